@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isReachable, keyFolder } from '../../cli/connection/cluster-client.ts';
 
-describe('the key of an operator, by its number', () => {
-  it('is found where its federation runs, or has run', () => {
+describe('operator key lookup by number', () => {
+  it('finds the key folder of a running or stopped federation', () => {
     const [before, folder] = [process.cwd(), mkdtempSync(join(tmpdir(), 'watershed-keys-'))];
     process.chdir(folder);
     try {

@@ -23,12 +23,12 @@ describe('watershed conform', function () {
     return { code: status, out: stdout, err: stderr };
   }
 
-  /** As it was before it was broken into lines of 80 columns. */
+  /** Undoes the wrapping at 80 columns. */
   function unwrapped(text: string): string {
     return text.replaceAll(/\s+/g, ' ');
   }
 
-  it('tells people what was found and what is none of its tasks, and exits with 0 where it conforms', () => {
+  it('reports passed and inapplicable suites, and exits with 0 for a conforming node', () => {
     const { code, out } = conform(SCENARIO, '--node', 'france/front-1', '--out', 'report.json');
     expect(code, out).to.equal(0);
     expect(out).to.include('✓ Can discover and join its cluster: passed');
@@ -63,7 +63,7 @@ describe('watershed conform', function () {
     expect(err).to.include('no report was signed: the node is not ready');
   });
 
-  it('exits with 64 for what is no scenario, no node of it and no address', async () => {
+  it('rejects a missing scenario, an unknown node, an unreachable address and a missing key', async () => {
     expect(conform().err).to.include('give a scenario, the address of a live node');
     const absent = conform('absent.yaml');
     expect([absent.code, absent.err]).to.deep.equal([

@@ -9,7 +9,7 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const PYTHON = process.env['PYTHON'] ?? 'python3';
 const PAGE = readFileSync(join(ROOT, 'docs/guides/experiments.md'), 'utf8');
 
-/** How each language of the page is asked whether it is here, and given the tables. */
+/** How to detect each language of the guide, and how to pass it the folder of tables. */
 const TOOLS = {
   python: {
     command: PYTHON,
@@ -25,13 +25,13 @@ const TOOLS = {
   },
 } as const;
 
-/** The example in a language that reads from this place. */
+/** Returns the guide's code block in `language` that mentions `place`. */
 function codeWith(place: string, language: string): string {
   const blocks = [...PAGE.matchAll(/^```(\w+)\n([^]*?)^```$/gm)];
   return blocks.find(([, one, code]) => one === language && code.includes(place))![2];
 }
 
-describe('the page on experiments', () => {
+describe('the guide to experiments', () => {
   let folder = '';
 
   before(function () {
@@ -46,7 +46,7 @@ describe('the page on experiments', () => {
   after(() => rmSync(folder, { recursive: true, force: true }));
 
   for (const [language, { command, needs, run, given }] of Object.entries(TOOLS))
-    it(`answers its questions with ${language === 'r' ? command : 'python3'}, where that is installed`, function () {
+    it(`has examples that run with ${language === 'r' ? command : 'python3'}, if it is installed`, function () {
       this.timeout(60_000);
       if (spawnSync(command, [run, needs]).status !== 0) this.skip();
       const code = codeWith('TABLES', language);
@@ -57,7 +57,7 @@ describe('the page on experiments', () => {
       for (const told of ['eu/fr', 'OK', 'during', 'europe/pod-']) expect(stdout).to.contain(told);
     });
 
-  it('tells with pandas what more gateways are worth, as the study does', function () {
+  it('has a pandas example that finds the same effect of more gateways as the study', function () {
     this.timeout(60_000);
     if (spawnSync(PYTHON, ['-c', 'import pandas']).status !== 0) this.skip();
     const study = join(folder, 'study');

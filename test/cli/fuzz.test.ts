@@ -23,7 +23,7 @@ class Copy {
   plant(file: string, right: string, wrong: string): void {
     const path = join(this.folder, file);
     const text = readFileSync(path, 'utf8');
-    expect(text.split(right), `${right} stands once in ${file}`).to.have.length(2);
+    expect(text.split(right), `${right} must occur once in ${file}`).to.have.length(2);
     writeFileSync(path, text.replace(right, wrong));
     bundleSeeds(pathToFileURL(join(this.folder, 'dist/')));
   }
@@ -40,7 +40,7 @@ describe('watershed fuzz', function () {
 
   before(() => {
     healthy = new Copy();
-    // One machine in France that nobody vouches for: what needs trust is to be answered elsewhere.
+    // Make one French node untrusted, so that requests that need trust must be served elsewhere.
     const pilot = readFileSync(join(healthy.folder, 'scenarios/pilot-three-clusters.yaml'), 'utf8');
     const untrusted = pilot.replace(
       'compute: { models: [watershed/hashed-ngrams-v1] } }\n  us-east',
@@ -51,7 +51,7 @@ describe('watershed fuzz', function () {
   });
   after(() => rmSync(healthy.folder, { recursive: true, force: true }));
 
-  it('finds nothing where nothing is wrong, and says what was covered', () => {
+  it('finds no failures in a correct build, and reports coverage', () => {
     const { status, stdout, stderr } = healthy.watershed(
       'fuzz',
       story,
@@ -69,7 +69,7 @@ describe('watershed fuzz', function () {
     expect(campaign.witnesses).to.include.keys('OK', 'CLUSTER_UNREACHABLE', 'UNKNOWN_OUTCOME');
   });
 
-  itLong('runs where Node was given flags that a thread refuses', () => {
+  itLong('runs if Node has flags that worker threads reject', () => {
     const node = ['--max-old-space-size=3000', '--no-warnings', '--stack-size=900', 'cli/watershed.js'];
     const args = [...node, 'fuzz', story, '--seeds', '1..1'];
     const { status, stderr } = spawnSync(process.execPath, args, { cwd: healthy.folder, encoding: 'utf8' });
@@ -84,7 +84,7 @@ describe('watershed fuzz', function () {
     expect(new Set(found).size).to.equal(1);
   });
 
-  itLong('finds a bug that was planted in routing, shrinks it, and the file it writes shows it', () => {
+  itLong('finds a planted routing bug, and shrinks it to a scenario that reproduces it', () => {
     const sick = new Copy();
     cpSync(join(healthy.folder, story), join(sick.folder, story));
     sick.plant('dist/core/requests/decide.js', 'candidate.trust < spec.minTrust', 'candidate.trust > 4');
@@ -102,14 +102,14 @@ describe('watershed fuzz', function () {
     expect(shrunk.stdout.replace(/\s+/g, ' ')).to.include(' 0 faults, 0 adversaries, 0 orders');
     const file = /npx watershed run (\S+)/.exec(shrunk.stdout)![1];
     expect(sick.watershed('run', file, '--quiet').status).to.equal(1);
-    // What it includes is found from where it lies.
+    // Keep the same path, because includes are relative to the scenario file.
     cpSync(join(sick.folder, file), join(healthy.folder, file));
     const { stdout } = healthy.watershed('run', file, '--quiet');
-    expect(stdout, 'the healthy one keeps what it promises').to.match(/^(?!violated)\w+ /);
+    expect(stdout, 'the correct build violates no invariant').to.match(/^(?!violated)\w+ /);
     rmSync(sick.folder, { recursive: true, force: true });
   });
 
-  itLong('refuses a resolved file that was changed, and a range that is none', () => {
+  itLong('rejects an edited resolved scenario and a reversed seed range', () => {
     const { stdout } = healthy.watershed('resolve', story);
     writeFileSync(join(healthy.folder, 'changed.json'), stdout.replace('"seed": 1,', '"seed": 2,'));
     const changed = healthy.watershed('run', 'changed.json');
@@ -118,11 +118,11 @@ describe('watershed fuzz', function () {
     expect(healthy.watershed('fuzz', story, '--seeds', '9..1').status).to.equal(64);
   });
 
-  itLong('stops at Ctrl-C and tells what it has', async () => {
+  itLong('stops at Ctrl-C and reports the completed seeds', async () => {
     const args = ['cli/watershed.js', 'fuzz', story, '--seeds', '1..100000', '--json'];
     let stdout = '';
     let signal: unknown;
-    // On a busy machine it may not have begun after five seconds.
+    // On a busy machine, the campaign may need more than five seconds to start.
     for (const afterMs of [5_000, 20_000]) {
       const child = spawn(process.execPath, args, { cwd: healthy.folder });
       child.stdout.on('data', (chunk: Buffer) => (stdout += chunk.toString()));

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { describeValidator } from '../../cli/governance/settings.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 
-describe('what is said of an operator', () => {
-  it('is who counts for it, and from when it votes, if ever', () => {
+describe('describeValidator', () => {
+  it("names an operator's validator, and whether and from when the operator may vote", () => {
     const noonUs = new Date(2026, 0, 31, 12).getTime() * 1_000;
     const say = (votesFromWallUs: number): string => describeValidator('france/one', votesFromWallUs, noonUs);
     expect(say(noonUs)).to.equal('validator france/one');

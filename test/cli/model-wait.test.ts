@@ -5,12 +5,12 @@ import type { ListedModel, ListedVersion } from '../../live/http/models-http.ts'
 
 const PATIENCE = { lookMs: 2, stallMs: 40 };
 
-describe('waiting for what a node was told to do with a model', () => {
-  it('says what it waits for once, and gives up when nothing changes, with the reason', async () => {
+describe('waiting for a model order', () => {
+  it('prints the status once, and fails with that status when progress stops', async () => {
     const told: string[] = [];
     const never = new Promise<never>(() => undefined);
     let looks = 0;
-    // It goes on for longer than the patience while something comes of it.
+    // The wait may exceed `stallMs` as long as there is progress.
     const look = (): Promise<Wait> => {
       const progress = String(Math.min(++looks, 30));
       return Promise.resolve({ what: 'it is being fetched', progress });
@@ -24,7 +24,7 @@ describe('waiting for what a node was told to do with a model', () => {
     expect(looks).to.be.greaterThan(30);
   });
 
-  it('gives what was asked for, or why it was refused', async () => {
+  it("returns the order's result, or rejects with its error", async () => {
     const look = (): Promise<Wait> => Promise.resolve({ what: '', progress: '' });
     const later = new Promise((resolve) => setTimeout(() => resolve('done'), 10));
     expect(await awaitOrder(later, look, () => undefined, { ...PATIENCE, stallMs: 60_000 })).to.equal('done');
@@ -35,7 +35,7 @@ describe('waiting for what a node was told to do with a model', () => {
     expect((end as Error).message).to.equal('NOT_ADMITTED');
   });
 
-  it('tells a fetch, one that nobody can serve, and a trial apart', () => {
+  it('distinguishes a download, a download without a source, and a trial', () => {
     const version = { id: 'b', version: 2, chunks: 3, held: 1 } as ListedVersion;
     const stable = { id: 'b', sequence: 2, previous: '' };
     const model: ListedModel = { name: 'm', stable, runs: null, versions: [version] };
@@ -50,7 +50,7 @@ describe('waiting for what a node was told to do with a model', () => {
     expect(whatOf({ ...model, versions: [{ ...version, held: 3 }] }, 0)).to.match(
       /waiting for its turn in the rollout$/,
     );
-    // Nobody has tried it: the one before is what is waited for, unless that is withdrawn.
+    // If no node has tried the version, the node waits for the previous one, unless that is revoked.
     const before = { ...version, id: 'a', version: 1, held: 0, verdict: null, withdrawnFrom: null };
     const untried = {
       ...model,

@@ -17,11 +17,11 @@ describe('the package', function () {
 
   before(() => {
     project = mkdtempSync(join(tmpdir(), 'watershed-package-'));
-    // With its scripts, as npm packs what it installs from git.
+    // Run the lifecycle scripts, as npm does when it installs from git.
     const pack = ['pack', '--silent', '--ignore-scripts=false', '--pack-destination', project];
     execFileSync('npm', pack, { cwd: HOME, stdio: 'pipe' });
     writeFileSync(join(project, 'package.json'), '{ "name": "somebody", "type": "module", "private": true }');
-    // The models' runtime is 200 MB and optional: the simulator and the page do without.
+    // The optional model runtime takes 200 MB, and neither the simulator nor the dashboard needs it.
     const options = ['--ignore-scripts', '--omit=optional', '--prefer-offline', '--no-audit', '--no-fund'];
     execFileSync('npm', ['install', ...options, `./watershed-${VERSION}.tgz`], {
       cwd: project,
@@ -30,13 +30,13 @@ describe('the package', function () {
   });
   after(() => rmSync(project, { recursive: true, force: true }));
 
-  it('brings a command that runs the scenarios in it', () => {
+  it('includes a command that runs the bundled scenarios', () => {
     const story = 'node_modules/watershed/scenarios/pilot-three-clusters.yaml';
     const said = execFileSync('npx', ['--no-install', 'watershed', 'run', story, '--json'], { cwd: project });
     expect(JSON.parse(said.toString())).to.include({ scenario: 'pilot-three-clusters', verdict: 'pass' });
   });
 
-  it('says what to install for runs on many machines', () => {
+  it('names the package to install for distributed runs', () => {
     const words = ['--no-install', 'watershed', 'worker', '--redis', 'redis://nowhere.invalid'];
     const { status, stderr } = spawnSync('npx', words, { cwd: project, encoding: 'utf8' });
     expect(status).to.equal(64);
@@ -45,7 +45,7 @@ describe('the package', function () {
     );
   });
 
-  it('brings the page', () => {
+  it('includes the dashboard', () => {
     const page = join(project, 'node_modules/watershed/dist/viz/page/index.html');
     expect(readFileSync(page, 'utf8')).to.match(/<title>/);
   });

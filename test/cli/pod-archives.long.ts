@@ -13,7 +13,7 @@ import { makeFolder, metricsWhen, pilotNode, pilotOf, removeFolder } from '../li
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 
-describe('watershed pod, where pods come and go', function () {
+describe('watershed pod archive commands', function () {
   this.timeout(180_000);
   const folder = makeFolder();
   const said: string[] = [];
@@ -48,7 +48,7 @@ describe('watershed pod, where pods come and go', function () {
     return { status, out: stdout, err };
   }
 
-  it('takes a folder to a pod, the pod to an archive, and the archive to hosts', () => {
+  it('pack a folder into a pod, export it, and import the archive', () => {
     const packed = run('pack', 'mine', 'diary.tree');
     expect(packed.out).to.match(
       /^ {10}5 bytes {2}profile\/a%20note\.txt\n {9}1 triple {2}profile\/card\ndiary\.tree: /,
@@ -79,7 +79,7 @@ describe('watershed pod, where pods come and go', function () {
     );
   });
 
-  it('says what is wrong, and where', async () => {
+  it('report the cause and location of an error', async () => {
     run('pack', 'mine', 'tree');
     const taken = run('pack', 'mine', 'tree');
     expect([taken.status, taken.err]).to.deep.equal([

@@ -34,7 +34,7 @@ describe('watershed pod certificate', function () {
       ).stdin!.end('mine');
     });
 
-  it('deletes nothing, and certifies what its owner has deleted', async () => {
+  it('certifies a deleted pod, and never deletes a pod itself', async () => {
     await run('create', 'diary', '--home', 'eu/fr');
     await run('write', 'diary');
     expect(await run('certificate', 'diary')).to.deep.equal({
@@ -50,8 +50,8 @@ describe('watershed pod certificate', function () {
   });
 });
 
-describe('a policy whose days are over', () => {
-  /** Of a pod that is 40 days old. `typed` null: there is no terminal. */
+describe('a policy whose retention period has already ended', () => {
+  /** Asks for confirmation for a pod that is 40 days old. If `typed` is null, there is no terminal. */
   async function confirm(options: object, typed: string | null): Promise<[boolean, string]> {
     const terms = { policy: policyOf('eu/fr', options), sinceWallUs: Date.now() * 1_000 - 40 * DAY_US };
     const input = Object.assign(new PassThrough().end(typed ?? ''), { isTTY: typed !== null });
@@ -59,20 +59,20 @@ describe('a policy whose days are over', () => {
     return [await confirmExpiry('diary', terms as never, input, output), output.read() ?? ''];
   }
 
-  it('is set at a terminal only if the person says yes', async () => {
+  it('is set at a terminal only after confirmation', async () => {
     const [isSet, said] = await confirm({ days: 30 }, 'Y\n');
     expect(said).to.match(/^diary was created .*, so this policy deletes it now, permanently\.\nContinue\? /);
     expect(isSet).to.equal(true);
     for (const typed of ['n\n', '\n', '']) expect((await confirm({ days: 30 }, typed))[0]).to.equal(false);
   });
 
-  it('is set for a program, with a warning', async () => {
+  it('is set with a warning if there is no terminal', async () => {
     const [isSet, said] = await confirm({ days: 30 }, null);
     expect(said).to.match(/deletes it now, permanently\.\n$/);
     expect(isSet).to.equal(true);
   });
 
-  it('is not mistaken for one with days left, without a limit, or under a legal hold', async () => {
+  it('is distinguished from a policy with days left, no limit or a legal hold', async () => {
     for (const options of [{ days: 41 }, {}, { days: 30, hold: true }])
       expect(await confirm(options, 'n\n')).to.deep.equal([true, '']);
   });

@@ -1,4 +1,7 @@
-/** Slips of an owner with two devices and two clusters: none may cost data, lift a protection, or be told as done. */
+/**
+ * Mistakes of an owner with two devices and two clusters. None may lose data, remove a protection or report a
+ * false success.
+ */
 import { spawnSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +17,7 @@ import { makeFolder, metricsWhen, pilotNode, pilotOf, removeFolder } from '../li
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 
-describe('watershed pod, with slips', function () {
+describe('watershed pod after user mistakes', function () {
   this.timeout(240_000);
   const folder = makeFolder();
   let federation: Federation;
@@ -37,7 +40,7 @@ describe('watershed pod, with slips', function () {
     removeFolder(folder);
   });
 
-  /** The exit code, and all that is printed. */
+  /** Returns the exit code, followed by all output. */
   function run(line: string, input = ''): string {
     const args = [CLI, 'pod', ...line.split(' ')];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, {
@@ -53,7 +56,7 @@ describe('watershed pod, with slips', function () {
     expect(run(`write ${name} ${here}`, name)).to.match(/^0/);
   }
 
-  it('a read that shows nothing does not let the next write replace what another device wrote', () => {
+  it("a failed read does not let the next write replace another device's version", () => {
     begin('shared');
     cpSync(join(folder, 'runs', 'owner'), join(folder, 'phone'), { recursive: true });
     run(`write shared ${here} --owner phone`, 'from the phone');
@@ -66,12 +69,12 @@ describe('watershed pod, with slips', function () {
     expect(run(`read shared ${here}`)).to.equal('0 both');
   });
 
-  it('an old archive lifts no hold, sealing or border, at home or elsewhere', () => {
+  it('importing an old archive keeps the legal hold, encryption and region limit in either cluster', () => {
     begin('held', ' --allow eu');
     run(`export held ${here}`);
     run(`policy held --no-allow --encrypt ${here}`);
     expect(run(`policy held --hold ${here}`)).to.match(/^0/);
-    expect(run(`where held ${here}`), 'the hold keeps no open copy abroad').to.match(
+    expect(run(`where held ${here}`), 'the hold leaves no plaintext replica abroad').to.match(
       /berlin +eu\/de +nothing/,
     );
     for (const [at, home] of [
@@ -85,7 +88,7 @@ describe('watershed pod, with slips', function () {
     }
   });
 
-  it('an old archive moves no home, and undoes days that have run out since', async () => {
+  it('importing an old archive keeps the current home region, and restores a pod that has since expired', async () => {
     run(`create german --home eu/de ${here}`);
     run(`write german ${here}`, 'x');
     run(`export german ${here}`);
@@ -112,13 +115,13 @@ describe('watershed pod, with slips', function () {
     expect(run(`read aged ${there}`)).to.equal('0 old');
   });
 
-  it('in a federation of several clusters a pod is sought where it lies', () => {
+  it('commands find the cluster that stores a pod', () => {
     run(`create second --home eu/fr ${there}`);
     expect(run('write second --at federation', 'x')).to.contain('written at other/lyon');
     expect(run('delete second --at federation')).to.contain('certified by other/lyon');
   });
 
-  it('a deletion that is repeated does not follow a pod to where it has moved', () => {
+  it('a repeated deletion spares the pod in the cluster that it has moved to', () => {
     begin('wandering');
     run(`export wandering ${here}`);
     run(`import wandering wandering.pod.zip ${there}`);
@@ -129,7 +132,7 @@ describe('watershed pod, with slips', function () {
     expect(run('read wandering --at federation')).to.equal('0 wandering');
   });
 
-  it('another cluster neither certifies a living pod as gone nor confirms what is said of it', () => {
+  it('a cluster that does not store a pod refuses to delete, certify or change it', () => {
     begin('only');
     for (const verb of ['delete only', 'certificate only', 'policy only --hold', 'withdraw only'])
       expect(run(`${verb} ${there}`), verb).to.match(/^1 .*no pod host of other knows only/);
@@ -142,11 +145,11 @@ describe('watershed pod, with slips', function () {
     expect(run(`delete only --force ${there}`)).to.match(/^0 only is deleted from/);
     run(`create only --home eu/fr ${there}`);
     const names = [...run(`list ${here}`).matchAll(/^(?:0 )?(pod-\d+) /gm)].map(([, name]) => name);
-    expect(names, 'it is found again, beside the one that has taken its name').to.have.length(1);
+    expect(names, 'the original pod is listed beside the new pod that took its name').to.have.length(1);
     expect(run(`read ${names[0]} ${here}`)).to.equal('0 only');
   });
 
-  it('a pod that has moved lives on, and is told as deleted where it was', () => {
+  it('a moved pod is readable in its new cluster, and reported as deleted in the old one', () => {
     begin('moved');
     run(`export moved ${here}`);
     run(`delete moved ${here}`);
@@ -157,14 +160,14 @@ describe('watershed pod, with slips', function () {
     expect(run(`read again ${there}`)).to.equal('0 moved');
   });
 
-  it('exports a version that a hold keeps', () => {
+  it('exports an overwritten version that a legal hold has preserved', () => {
     begin('versions', ' --hold');
     run(`write versions ${here}`, 'later');
     const [, hash] = /(\w{12}) {2}8 bytes/.exec(run(`history versions ${here}`))!;
     expect(run(`export versions --version ${hash} ${here}`)).to.match(/^0 versions: 8 bytes/);
   });
 
-  it('claims nothing of agents when nobody answers, and names words that are no address or id', async () => {
+  it('reports an unreachable gateway when listing agents, and rejects invalid addresses and ids', async () => {
     expect(run(`agents --at 127.0.0.1:${await freePort()}`)).to.match(/^75 no answer from/);
     for (const line of [`agents .. ${here}`, 'list --at http://', 'fetch http://127.0.0.1:port/ o.zip'])
       expect(run(line), line).to.match(/^64 [^\n]+\n$/);

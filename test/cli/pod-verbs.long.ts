@@ -20,7 +20,7 @@ interface Said {
   readonly err: string;
 }
 
-describe('watershed pod, at the terminal', function () {
+describe('watershed pod commands', function () {
   this.timeout(240_000);
   const folder = makeFolder();
   let federation: Federation;
@@ -54,7 +54,7 @@ describe('watershed pod, at the terminal', function () {
     return { status, out: stdout, err: stderr.replace(/^watershed: building once …\n/, '') };
   }
 
-  it('says why a grant of a pod without contents cannot be withdrawn yet, and how it can', () => {
+  it('withdraw explains why it fails for an empty pod, and works after the first write', () => {
     run(['create', 'blank', '--home', 'eu/fr', ...at], '', 'early');
     const reader = run(['key'], '', 'early-reader').out.trim();
     const granted = run(['grant', 'blank', reader, ...at], '', 'early');
@@ -69,7 +69,7 @@ describe('watershed pod, at the terminal', function () {
     expect(read().status).to.equal(1);
   });
 
-  it('a policy keeps the terms that are not named, and what holds is shown', () => {
+  it('policy keeps unspecified terms, and prints the effective ones', () => {
     const begun = run(['create', 'kept', '--home', 'eu/fr', '--hold', '--encrypt', '--days', '30', ...at]);
     expect(begun.out).to.equal(
       'kept created, stored only in eu/fr\n' +
@@ -97,7 +97,7 @@ describe('watershed pod, at the terminal', function () {
     expect(run(['delete', 'kept', ...at]).err).to.equal('');
   });
 
-  it('a policy follows the one in force, though it was set from elsewhere', () => {
+  it('policy builds on the current policy, even if another device set it', () => {
     run(['create', 'twice', '--home', 'eu/fr', ...at]);
     run(['write', 'twice', ...at], 'one');
     const records = join(folder, 'owner', 'pods.json');
@@ -110,7 +110,7 @@ describe('watershed pod, at the terminal', function () {
     );
   });
 
-  it('concurrent versions with the same bytes are read and taken along without a choice', () => {
+  it('read and export need no --version if concurrent versions have the same bytes', () => {
     run(['create', 'alike', '--home', 'eu/fr', ...at]);
     const records = join(folder, 'owner', 'pods.json');
     const old = readFileSync(records);
@@ -123,7 +123,7 @@ describe('watershed pod, at the terminal', function () {
     expect(run(['export', 'alike', 'alike.zip', ...at])).to.include({ status: 0, err: '' });
   });
 
-  it('R6.1-4: what lies open is sealed when its owner asks for it, and then on every disk', async () => {
+  it('R6.1-4: policy --encrypt removes the existing plaintext from every disk', async () => {
     const nodes = join(folder, 'federation', 'nodes');
     const filesWith = (words: string): string[] =>
       readdirSync(nodes, { recursive: true, withFileTypes: true })
@@ -142,12 +142,12 @@ describe('watershed pod, at the terminal', function () {
     expect(filesWith('words by the river')).to.deep.equal([]);
     expect(run(['read', 'opened', ...at]).out).to.equal('plain words by the river');
     expect(run(['write', 'opened', ...at], 'and more').status).to.equal(0);
-    // There is nothing to seal in a pod that nobody has written to.
+    // An empty pod has nothing to encrypt.
     run(['create', 'blank', '--home', 'eu/fr', ...at]);
     expect(run(['policy', 'blank', '--encrypt', ...at]).err).to.equal('');
   });
 
-  it('what may cross borders may stay at home, too, and stops crossing when it is told to', () => {
+  it('--allow adds regions to the home region, and --no-allow removes them', () => {
     const begun = run(['create', 'abroad', '--home', 'eu/de', '--allow', 'eu/fr', ...at]);
     expect(begun.out).to.equal('abroad created, stored anywhere in eu/de, eu/fr\n');
     expect(run(['create', 'wide', '--home', 'eu/de', '--allow', 'eu', ...at]).out).to.equal(
@@ -158,7 +158,7 @@ describe('watershed pod, at the terminal', function () {
     );
   });
 
-  it('as many begin at once as are asked for, under one key', async () => {
+  it('concurrent create commands with one key all succeed', async () => {
     const names = [1, 2, 3, 4, 5, 6].map((n) => `side-${n}`);
     const begun = await Promise.all(
       names.map((name) => {
@@ -172,7 +172,7 @@ describe('watershed pod, at the terminal', function () {
     for (const name of names) expect(listed).to.match(new RegExp(`^${name}  only in eu/fr`, 'm'));
   });
 
-  it('a pod is noted before it is asked for, and asked for again it is the same', async () => {
+  it('create records the pod before it sends the request, and a retry reuses its number', async () => {
     const records = join(folder, 'later', 'pods.json');
     const noted = (): { name: string; number: number; isBegun: boolean }[] =>
       (
@@ -196,7 +196,7 @@ describe('watershed pod, at the terminal', function () {
     expect([refused.status, noted().length], refused.err).to.deep.equal([1, 1]);
   });
 
-  it('is read, told of and taken along where only a gateway asked later may have it', () => {
+  it('read, history, log and export work if only a later gateway is in an allowed region', () => {
     run(['create', 'there', '--home', 'eu/de', ...at]);
     run(['write', 'there', ...at], 'zwei');
     expect(run(['read', 'there', ...at])).to.deep.equal({ status: 0, out: 'zwei', err: '' });
@@ -211,7 +211,7 @@ describe('watershed pod, at the terminal', function () {
     expect(run(['export', 'there', 'there.zip', '--force', ...at]).status).to.equal(0);
   });
 
-  it('a name is free again when it is certified that its pod is gone', () => {
+  it('a name can be reused after a certified deletion', () => {
     run(['create', 'short', '--home', 'eu/fr', ...at]);
     let deleted = run(['delete', 'short', ...at]);
     for (let i = 0; deleted.status === 75 && i < 10; i++) deleted = run(['certificate', 'short', ...at]);
@@ -221,7 +221,7 @@ describe('watershed pod, at the terminal', function () {
     expect(run(['list', ...at]).out).to.match(/^short {2}only in eu\/de/m);
   });
 
-  it('mistakes are said in a line', () => {
+  it('usage errors take one line', () => {
     run(['create', 'plain', '--home', 'eu/fr', ...at]);
     run(['write', 'plain', ...at], 'x');
     mkdirSync(join(folder, 'bad'));
@@ -260,11 +260,11 @@ describe('watershed pod, at the terminal', function () {
     expect(run(['show', 'x', ...at]).err).to.match(/unknown option '--at'/);
   });
 
-  it('who is no gateway, or answers nothing, is told of as that; an address needs no http', async () => {
+  it('--at reports a server that is unreachable or not a node, and accepts an address without a scheme', async () => {
     const page = createServer((_, response) => response.end('<html>'));
     await once(page.listen(0, '127.0.0.1'), 'listening');
     const place = `127.0.0.1:${(page.address() as AddressInfo).port}`;
-    // It must answer while the command runs.
+    // Spawn asynchronously, so that this process's server can respond to the command.
     const args = [CLI, 'pod', 'read', 'plain', '--owner', join(folder, 'owner'), '--at', place];
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'pipe'] });
     const said = text(child.stderr);

@@ -10,7 +10,7 @@ import { expect } from 'chai';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const CLI = join(ROOT, 'cli', 'watershed.js');
 
-/** The blocks of a section of docs/guides/pods.md: what is typed, and what is then seen. */
+/** Returns the commands in a section of docs/guides/pods.md, with their expected output. */
 function blocksOf(title: string): { typed: string[]; seen: string[] } {
   const page = readFileSync(join(ROOT, 'docs/guides/pods.md'), 'utf8');
   const [, section] = page.split(`\n## ${title}\n`);
@@ -21,12 +21,12 @@ function blocksOf(title: string): { typed: string[]; seen: string[] } {
   return { typed: ofKind(true), seen: ofKind(false) };
 }
 
-/** What differs from run to run is left out where it says "…". */
+/** The guide writes "…" for output that varies between runs. */
 function isAsShown(said: readonly string[], shown: readonly string[]): boolean {
   return shown.every((line, at) => line.split('…').every((part) => said[at]?.includes(part) === true));
 }
 
-describe('the pod of docs/guides/pods.md', function () {
+describe('the example in docs/guides/pods.md', function () {
   this.timeout(180_000);
   const { typed, seen } = blocksOf('Try it');
   const folder = mkdtempSync(join(tmpdir(), 'watershed-home-'));
@@ -42,7 +42,7 @@ describe('the pod of docs/guides/pods.md', function () {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  /** In a shell, with the command as it is in a checkout. */
+  /** Runs a line in a shell, with this checkout's `watershed` command. */
   function start(lines: string): ChildProcess {
     const text = lines.replaceAll('npx watershed', `${process.execPath} ${CLI}`);
     return spawn(
@@ -61,7 +61,7 @@ describe('the pod of docs/guides/pods.md', function () {
     return said;
   }
 
-  it('works as it is shown, in a narrow window', async () => {
+  it('prints the documented output, which fits a narrow terminal', async () => {
     expect([typed.length, seen.length]).to.deep.equal([4, 3]);
     live = start(typed[0]!.trim().replace('live ', 'live --port 0 '));
     let complaints = '';
@@ -72,7 +72,7 @@ describe('the pod of docs/guides/pods.md', function () {
       const [first, seconds, then] = lines.split(/^sleep (\d+)\n/m);
       let said = await hear(first!);
       if (then !== undefined) {
-        // Seen as soon as it is so, and at the latest when whoever types it looks.
+        // An effect may take a moment to appear, so retry until the output matches.
         const before = said;
         const untilMs = Date.now() + Number(seconds) * 1_000;
         do said = [...before, ...(await hear(then))];

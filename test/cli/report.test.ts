@@ -28,7 +28,7 @@ function linesOfRun(scenario: ResolvedScenario): string[] {
 }
 
 describe('the report of a run', () => {
-  it('tells in 80 columns who was missed, how soon, and who was found', () => {
+  it('fits failure detection and discovery statistics in 80 columns', () => {
     const lines = linesOf({ kind: 'crash', ...at(10, 25) });
     expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
     const text = lines.join('\n');
@@ -38,7 +38,7 @@ describe('the report of a run', () => {
     expect(text).to.match(/Discovery\n {2}directories +\d+ listed, 1 removed/);
   });
 
-  itLong('tells in 80 columns of a hundred nodes, and of a cut between continents', () => {
+  itLong('fits a hundred nodes and an intercontinental partition in 80 columns', () => {
     const lines = linesOfRun(briefQuickstart());
     expect(lines.filter((line) => [...line].length > 80)).to.deep.equal([]);
     const text = lines.join('\n');
@@ -46,7 +46,7 @@ describe('the report of a run', () => {
     expect(text).to.match(/cut france, germany ↔ us-east, us-west, brazil +affected \d/);
   });
 
-  it('tells in 80 columns who paid what, and for whom it was too dear', () => {
+  it('fits cash flows and answers by income quintile in 80 columns', () => {
     const lines = linesOfRun(loadScenario('scenarios/dear-tariff.yaml'));
     expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
     const text = lines.join('\n');
@@ -58,7 +58,7 @@ describe('the report of a run', () => {
     expect(text).to.match(/by income quintile +lowest +highest\n +answers( +\d+){5}\n/);
   });
 
-  it('tells in 80 columns where pods lie, which versions run, and who claims too much', () => {
+  it('fits pod replicas, model versions and overclaimed trust in 80 columns', () => {
     const names = Array.from({ length: 30 }, (_, i) => `united-kingdom/node-${i}`);
     const lines: string[] = [];
     const standing: FinalState = {
@@ -85,7 +85,7 @@ describe('the report of a run', () => {
     expect(text).to.include('united-kingdom/node-0 claims verified, is experimental');
   });
 
-  it('says of a pass whether anything was expected of answers', () => {
+  it('qualifies a pass if the scenario has no expectations for requests', () => {
     const scenario = withFaults();
     const verdictOf = (okAtLeastPpm: number): string | undefined =>
       linesOfRun({ ...scenario, expectations: { okAtLeastPpm, sometimes: [], never: ['INTERNAL'] } }).find(
@@ -95,7 +95,7 @@ describe('the report of a run', () => {
     expect(verdictOf(500_000)).to.equal('verdict  pass');
   });
 
-  it('says nothing of members where nobody was missed', () => {
+  it('omits failure detection if no node was suspected', () => {
     expect(linesOf().join('\n')).not.to.contain('Failure detection');
   });
 

@@ -4,7 +4,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 
 type Places = Pick<ResolvedScenario, 'clusters' | 'nodes'>;
 
-describe('the room that a scenario takes', () => {
+describe('the memory estimate of a scenario', () => {
   function placesOf(clusters: number, members: number, detector: 'swim' | 'heartbeat' = 'swim'): Places {
     const names = Array.from({ length: clusters }, (_, i) => `cluster-${i}`);
     return {
@@ -13,12 +13,12 @@ describe('the room that a scenario takes', () => {
     } as unknown as Places;
   }
 
-  it('is there for ten thousand nodes in eight clusters on a machine with 2 GB, and for as many that only beat on any', () => {
+  it('allows 10,000 nodes in 2 GB as eight SWIM clusters, or in 1 GB with heartbeats', () => {
     expect(findMemoryShortage(placesOf(8, 1_250), 2e9)).to.equal(null);
     expect(findMemoryShortage(placesOf(1, 10_000, 'heartbeat'), 1e9)).to.equal(null);
   });
 
-  it('is not there where members are too many for the machine, or for what Node may use', () => {
+  it("reports a shortage if the clusters exceed the machine's memory or Node's heap limit", () => {
     expect(findMemoryShortage(placesOf(8, 1_250), 1e9)).to.match(
       /with 1,250 nodes in cluster-0 the run needs about 2 GB of memory, but this machine has 1 GB; use smaller clusters$/,
     );

@@ -21,7 +21,7 @@ describe('the folder of a run', () => {
   });
   afterEach(() => rmSync(parent, { recursive: true }));
 
-  /** What a run of a scenario leaves that came out like this. */
+  /** Writes the files of a run with the given scenario and digest. */
   function write({ path }: RunDestination, scenario: string, digest = 'a', wallMs = 1): void {
     for (const name of ['frames.jsonl', 'requests.jsonl', 'facts.jsonl', 'metrics.csv'])
       writeFileSync(join(path, name), digest);
@@ -38,13 +38,13 @@ describe('the folder of a run', () => {
   const scenarioIn = (folder: string): string =>
     (JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8')) as { scenario: string }).scenario;
 
-  it('has the newest under its name, and keeps what came out otherwise beside it', () => {
+  it('holds the newest run, and moves a different earlier run to a numbered folder', () => {
     expect(run('first')).to.equal(null);
     expect(run('edited')).to.deep.equal({
       told: `${wanted} held a different run, which was moved to ${wanted}.1`,
       isLost: false,
     });
-    // The scenario is the same, the program is not.
+    // The same scenario gives another digest, as after a code change.
     writeFileSync(join(wanted, 'notes.md'), 'what I make of it');
     expect(run('edited', false, 'b')?.told).to.include(`${wanted}.2`);
     expect([existsSync(join(wanted, 'notes.md')), existsSync(`${wanted}.2/notes.md`)]).to.deep.equal([
@@ -58,12 +58,12 @@ describe('the folder of a run', () => {
     ]);
   });
 
-  it('has the same run once, however often it is run', () => {
+  it('keeps a single copy of identical runs', () => {
     for (const wallMs of [1, 2, 3]) expect(run('same', false, 'a', wallMs)).to.equal(null);
     expect(readdirSync(parent)).to.deep.equal(['story-1']);
   });
 
-  it('is of one run, if two are written at once', () => {
+  it('is not shared by two concurrent runs', () => {
     const one = new RunDestination(wanted, false);
     const other = new RunDestination(wanted, false);
     expect([one.path, other.path]).to.deep.equal([wanted, `${wanted}.1`]);
@@ -73,7 +73,7 @@ describe('the folder of a run', () => {
     expect([one, other].map(({ path }) => scenarioIn(path))).to.deep.equal(['one', 'other']);
   });
 
-  it('that was asked for by name is replaced once the new run is whole, which is said; nothing else there is touched', () => {
+  it('replaces the old run on completion if named explicitly, reports that, and keeps other files', () => {
     run('first', true);
     writeFileSync(join(wanted, 'notes.md'), 'mine');
     const place = new RunDestination(wanted, true);
@@ -88,7 +88,7 @@ describe('the folder of a run', () => {
     expect(readFileSync(join(wanted, 'notes.md'), 'utf8')).to.equal('mine');
   });
 
-  it('stays as it is with something else in it', () => {
+  it('is left unchanged if it contains unrelated files', () => {
     mkdirSync(wanted);
     writeFileSync(join(wanted, 'summary.json'), 'my own');
     expect(() => new RunDestination(wanted, false)).to.throw('files that are not from a run');

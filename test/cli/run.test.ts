@@ -22,7 +22,7 @@ import { itLong } from '../long.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 const SCENARIOS = fileURLToPath(new URL('../../scenarios', import.meta.url));
-/** In the folder of the tests: the first minute of the pilot. */
+/** The first minute of the pilot scenario, relative to the temporary folder. */
 const PILOT = 'stories/pilot.yaml';
 const QUICKSTART = fileURLToPath(new URL('../../scenarios/quickstart.yaml', import.meta.url));
 
@@ -46,7 +46,7 @@ describe('the command line', function () {
     return { status, stdout, stderr };
   }
 
-  /** Runs that several tests look at, in processes of their own; each is made when the first of them asks. */
+  /** Cache of runs that several tests share. Each runs in its own process on first use. */
   const runs = new Map<string, ReturnType<typeof watershed>>();
   function runOnce(...args: string[]) {
     const key = args.join(' ');
@@ -58,22 +58,19 @@ describe('the command line', function () {
   const traced = () => runOnce('--trace', '--out', 'here');
   const ofSeven = () => runOnce('--json', '--seed', '7');
 
-  itLong(
-    'run --jobs has several cores do one run, with the same digest and requests, and judges nothing',
-    () => {
-      const { status, stdout } = watershed('run', PILOT, '--jobs', '2', '--json');
-      const { digest, requests } = JSON.parse(plain().stdout);
-      expect(status).to.equal(2);
-      expect(JSON.parse(stdout)).to.deep.include({ digest, requests, verdict: 'unknown', cores: 2 });
-      const refused = watershed('run', PILOT, '--jobs', '2', '--trace');
-      expect([refused.status, refused.stderr]).to.deep.equal([
-        64,
-        '--trace: a run on several cores writes no files; omit --jobs\n',
-      ]);
-    },
-  );
+  itLong('run --jobs splits a run across cores, with the same digest and requests but no verdict', () => {
+    const { status, stdout } = watershed('run', PILOT, '--jobs', '2', '--json');
+    const { digest, requests } = JSON.parse(plain().stdout);
+    expect(status).to.equal(2);
+    expect(JSON.parse(stdout)).to.deep.include({ digest, requests, verdict: 'unknown', cores: 2 });
+    const refused = watershed('run', PILOT, '--jobs', '2', '--trace');
+    expect([refused.status, refused.stderr]).to.deep.equal([
+      64,
+      '--trace: a run on several cores writes no files; omit --jobs\n',
+    ]);
+  });
 
-  it('run --json prints one object with what it promises, and nothing else', () => {
+  it('run --json prints only one object, which has the documented fields', () => {
     const { status, stdout } = plain();
     expect(status).to.equal(0);
     const summary = JSON.parse(stdout);
@@ -112,7 +109,7 @@ describe('the command line', function () {
     }
   });
 
-  it('writes a run where it says: scenario, summary, frames, requests, metrics, and the trace if asked', () => {
+  it('run writes its result files to the reported folder, including a requested trace', () => {
     const { stdout } = traced();
     expect(stdout).to.match(/written {2}here\//);
     expect(readdirSync(join(folder, 'here')).sort()).to.deep.equal(
@@ -142,7 +139,7 @@ describe('the command line', function () {
     expect(trace.filter((entry) => !isDevice(entry)).length).to.be.within(sum - 100, sum);
   });
 
-  it('has one digest with and without a trace, in fresh processes', () => {
+  it('gives the same digest with and without a trace, in separate processes', () => {
     const digestOf = ({ stdout }: { stdout: string }): string => JSON.parse(stdout).digest;
     traced();
     const { digest } = JSON.parse(readFileSync(join(folder, 'here/summary.json'), 'utf8'));
@@ -150,7 +147,7 @@ describe('the command line', function () {
     expect(digestOf(ofSeven())).not.to.equal(digest);
   });
 
-  it('says nothing wider than 80 columns', () => {
+  it('prints no line wider than 80 columns', () => {
     for (const line of traced().stdout.split('\n')) expect([...line].length, line).to.be.at.most(80);
   });
 
@@ -159,14 +156,14 @@ describe('the command line', function () {
     expect([status, stdout.split(':')[0]]).to.deep.equal([0, 'equal']);
   });
 
-  it('exits 2 when stopped before the end, and says why, and what its digest is of', () => {
+  it('exits 2 with --until, and prints the reason and the period that the digest covers', () => {
     const { status, stdout } = watershed('run', PILOT, '--until', '20s');
     expect(status).to.equal(2);
     expect(stdout).to.include('stopped before the end of the scenario');
     expect(stdout).to.match(/digest {3}[0-9a-f]{16} {3}\(up to 20s: the same on every machine\)/);
   });
 
-  itLong('gives each kind of run a folder of its own, by which it can be run again', () => {
+  itLong('writes each kind of run to its own folder, from which it can be rerun', () => {
     const digests = [
       ofSeven(),
       runOnce('--json', '--seed', '7', '--until', '20s'),
@@ -182,7 +179,7 @@ describe('the command line', function () {
     expect(JSON.parse(again.stdout).digest).to.equal(digests[2]);
   });
 
-  it('validate takes what resolve prints and a run keeps, and sees that it was changed', () => {
+  it('validate accepts a resolved scenario, and rejects an edited one', () => {
     const { stdout } = watershed('resolve', PILOT);
     writeFileSync(join(folder, 'resolved.json'), stdout);
     writeFileSync(join(folder, 'changed.json'), stdout.replace('"seed": 1', '"seed": 2'));
@@ -195,7 +192,7 @@ describe('the command line', function () {
     expect(bad.stderr).to.match(/this file was edited/);
   });
 
-  itLong('exits by its verdict: 1 violated, 3 stalled, 4 vacuous', () => {
+  itLong('maps verdicts to exit codes: 1 violated, 3 stalled, 4 vacuous', () => {
     const text = readFileSync(join(folder, 'stories/pilot-three-clusters.yaml'), 'utf8');
     const exitOf = (ending: string, change = (from: string) => from): number | null => {
       const story = change(text).replace(/\nexpect:[^]*$/, '\n');
@@ -212,41 +209,38 @@ describe('the command line', function () {
     expect(exitOf('expect: { sometimes: [OVERLOADED] }')).to.equal(4);
   });
 
-  itLong(
-    'keeps what was simulated when stopped by Ctrl-C, and dies of it, which ends a loop of the shell',
-    async () => {
-      const child = spawn(process.execPath, [CLI, 'run', QUICKSTART, '--json', '--out', 'stopped'], {
-        cwd: folder,
-      });
-      let stdout = '';
-      child.stdout.on('data', (chunk: Buffer) => (stdout += chunk.toString()));
-      const waitForFrames = setInterval(() => {
-        const frames = join(folder, 'stopped/frames.jsonl');
-        if (!existsSync(frames) || readFileSync(frames).length === 0 || child.killed) return;
-        // As under npm, which passes on what the terminal has told already.
-        child.kill('SIGINT');
-        setTimeout(() => child.kill('SIGINT'), 5);
-      }, 20);
-      const signal = await new Promise((resolve) => child.on('close', (_, by) => resolve(by)));
-      clearInterval(waitForFrames);
-      const summary = JSON.parse(stdout);
-      expect([signal, summary.verdict]).to.deep.equal(['SIGINT', 'unknown']);
-      expect(JSON.parse(readFileSync(join(folder, 'stopped/summary.json'), 'utf8'))).to.deep.equal(summary);
-    },
-  );
+  itLong('saves partial results at Ctrl-C, then exits by SIGINT so that a shell loop stops', async () => {
+    const child = spawn(process.execPath, [CLI, 'run', QUICKSTART, '--json', '--out', 'stopped'], {
+      cwd: folder,
+    });
+    let stdout = '';
+    child.stdout.on('data', (chunk: Buffer) => (stdout += chunk.toString()));
+    const waitForFrames = setInterval(() => {
+      const frames = join(folder, 'stopped/frames.jsonl');
+      if (!existsSync(frames) || readFileSync(frames).length === 0 || child.killed) return;
+      // Under npm the signal arrives twice: from the terminal, and forwarded by npm.
+      child.kill('SIGINT');
+      setTimeout(() => child.kill('SIGINT'), 5);
+    }, 20);
+    const signal = await new Promise((resolve) => child.on('close', (_, by) => resolve(by)));
+    clearInterval(waitForFrames);
+    const summary = JSON.parse(stdout);
+    expect([signal, summary.verdict]).to.deep.equal(['SIGINT', 'unknown']);
+    expect(JSON.parse(readFileSync(join(folder, 'stopped/summary.json'), 'utf8'))).to.deep.equal(summary);
+  });
 
   for (const [what, args, says] of [
     ['an unknown option', ['run', PILOT, '--sed', '3'], /--seed/],
-    ['a seed that is no number', ['run', PILOT, '--seed', 'x'], /whole\s+number/],
+    ['a non-numeric seed', ['run', PILOT, '--seed', 'x'], /whole\s+number/],
     ['a time without unit', ['run', PILOT, '--until', '20'], /unit/],
-    ['a port that there is not', ['view', '--port', '65536'], /0\s+to\s+65535/],
-    ['a port of the page that there is not', ['live', PILOT, '--port', '99999'], /0\s+to\s+65535/],
+    ['an out-of-range port', ['view', '--port', '65536'], /0\s+to\s+65535/],
+    ['an out-of-range dashboard port', ['live', PILOT, '--port', '99999'], /0\s+to\s+65535/],
     ['no file', ['run'], /missing required argument/],
     ['an unknown command', ['rum'], /run/],
-    ['a file that is not there', ['run', 'nowhere.yaml'], /nowhere\.yaml/],
+    ['a missing file', ['run', 'nowhere.yaml'], /nowhere\.yaml/],
     ['a folder', ['run', '.'], /folder|directory/],
   ] as const) {
-    it(`exits 64 on ${what}, with a word on it and no stack`, () => {
+    it(`exits 64 on ${what}, with a message and no stack trace`, () => {
       const { status, stdout, stderr } = watershed(...args);
       expect([status, stdout]).to.deep.equal([64, '']);
       expect(stderr).to.match(says);
@@ -254,7 +248,7 @@ describe('the command line', function () {
     });
   }
 
-  it('leaves a --version to the command that has one', () => {
+  it('passes --version to a subcommand that has its own such option', () => {
     for (const [verb, version] of [
       ['model publish m.onnx --name my/model', '7'],
       ['pod read c', 'ab'],
@@ -267,7 +261,7 @@ describe('the command line', function () {
     expect(watershed('--version').stdout).to.match(/^\d+\.\d+\.\d+\n$/);
   });
 
-  itLong('writes no run into a folder with something else in it; over an earlier run, it does', () => {
+  itLong('refuses an output folder with unrelated files, but overwrites an earlier run', () => {
     mkdirSync(join(folder, 'mine'));
     writeFileSync(join(folder, 'mine/summary.json'), 'my own');
     const run = () => watershed('run', PILOT, '--until', '1s', '--quiet', '--out', 'mine');
@@ -281,13 +275,13 @@ describe('the command line', function () {
     expect([run().status, run().status]).to.deep.equal([2, 2]);
   });
 
-  it('says in 80 columns what is wrong with a command line', () => {
+  it('wraps usage errors at 80 columns', () => {
     const { stderr } = watershed('fuzz', PILOT, '--seeds', '1..2', '--jobs', '0');
     expect(stderr).to.match(/1 to\s+999999/);
     for (const line of stderr.split('\n')) expect(line.length, line).to.be.at.most(80);
   });
 
-  itLong('says so when a file of results may not grow to its end, and keeps the run that was there', () => {
+  itLong('reports a result file that reaches the size limit, and keeps the previous run', () => {
     const run = (limit: string) => {
       const command = `ulimit -f ${limit}; exec "$0" "$@"`;
       const words = [process.execPath, CLI, 'run', PILOT, '--until', '20s', '--quiet', '--out', 'short'];
@@ -306,7 +300,7 @@ describe('the command line', function () {
   });
 
   itLong(
-    'says beforehand that there is no room for a cluster of thirty thousand, and stops within a simulated second',
+    'refuses 30,000 nodes for lack of memory, and can interrupt a large run in its first simulated second',
     async () => {
       const huge = (count: number) => `--set=clusters.france.nodes.compute.count=${count}`;
       const refused = watershed('run', PILOT, huge(30_000), '--quiet');
@@ -319,7 +313,8 @@ describe('the command line', function () {
         cwd: folder,
       });
       const ended = once(child, 'exit');
-      // Its folder is there once it simulates; the first second takes much longer than that.
+      // The file appears when the simulation starts. The first simulated second takes much longer than this
+      // wait.
       while (!existsSync(join(folder, 'huge/scenario.json'))) await sleep(50);
       await sleep(1_000);
       child.kill('SIGINT');
@@ -330,7 +325,7 @@ describe('the command line', function () {
   );
 
   it('exits 64 when the run cannot be written', () => {
-    // Folders are made one by one: there, all at once would be tried for ever.
+    // A recursive mkdir would loop forever in /proc, so makeFolder creates one level at a time.
     if (existsSync('/proc/self')) expect(() => makeFolder('/proc/x/run')).to.throw('/proc/x');
     writeFileSync(join(folder, 'occupied'), '');
     const { status, stderr } = watershed('run', PILOT, '--out', 'occupied/run');

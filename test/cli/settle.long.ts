@@ -1,4 +1,4 @@
-/** Two live clusters of which one serves the other at a price: what is paid reaches the books of both, once. */
+/** One live cluster charges another for requests. Each payment must appear exactly once in both ledgers. */
 import { execFile } from 'node:child_process';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -55,7 +55,7 @@ describe('watershed ledger settle', function () {
     until(async () => what.test(await ledger(line)), 120_000);
   const nodeOf = (name: string) => federation.nodes.find((node) => node.name.startsWith(name))!;
 
-  it('R2-9: books a payment once, in both clusters, on their page, and with a bridge down', async () => {
+  it('R2-9: records a payment once in both ledgers and on the dashboard, even with a bridge down', async () => {
     for (const cluster of ['france', 'germany'])
       expect(await ledger(`--node ${cluster} tariff --fixed 3EUR`)).to.contain(`Entered in ${cluster}`);
     const body = JSON.stringify({ model: MODEL, text: 'Where does the water go?', regions: ['eu'] });
@@ -81,7 +81,7 @@ describe('watershed ledger settle', function () {
 
     process.kill(nodeOf('france/bridge').pid!, 'SIGKILL');
     expect(await ledger('settle germany 0.25EUR --reference 32')).to.contain('0.25 EUR received from');
-    // Germany may not hear of it yet: only one bridge of a side speaks with the other.
+    // Germany may not have received it yet, because only one bridge of each cluster contacts the peer.
     expect(await says('--node france', /settlement germany +0\.00 +0\.75/)).to.equal(true);
   });
 });

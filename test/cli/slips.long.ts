@@ -1,4 +1,4 @@
-/** Slips with the commands of the simulator: none may pass for a result, or cost somebody's files. */
+/** Mistakes with simulator commands must not produce misleading results or overwrite the user's files. */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { makeFolder, removeFolder } from '../live/pilot.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 
-describe('the simulator at the terminal, with slips', function () {
+describe('simulator commands after user mistakes', function () {
   this.timeout(180_000);
   const folder = makeFolder();
   const read = (path: string): string => readFileSync(join(folder, path), 'utf8');
@@ -32,7 +32,7 @@ describe('the simulator at the terminal, with slips', function () {
     return { status, said: stdout + stderr };
   }
 
-  it('a study draws a swarm by each seed, as a single run does', () => {
+  it('a study samples the same swarm faults for each seed as a single run', () => {
     run('run drawn.yaml --seeds 2..4 --out study');
     for (const seed of [2, 3, 4])
       expect(read('study/runs.csv')).to.contain(
@@ -40,7 +40,7 @@ describe('the simulator at the terminal, with slips', function () {
       );
   });
 
-  it('refuses options that would have no effect, and a range without end', () => {
+  it('options without effect and huge seed ranges are rejected', () => {
     const lines = ['--storm', '--until 10s', '--seed 3'].map(
       (option) => `run calm.yaml --seeds 1..2 ${option}`,
     );
@@ -52,11 +52,11 @@ describe('the simulator at the terminal, with slips', function () {
       expect(run(line).status, line).to.equal(64);
   });
 
-  it('a closed pipe hides no failure, and makes none', () => {
+  it('a closed pipe does not change the exit code', () => {
     expect(['broken', 'calm'].map((name) => run(`run ${name}.yaml | true`).status)).to.deep.equal([1, 0]);
   });
 
-  it('replaces no file of somebody else', () => {
+  it('unrelated files in the output folder are not overwritten', () => {
     mkdirSync(join(folder, 'mine'));
     for (const name of ['nodes.csv', 'metrics.csv', 'earlier-notes.txt']) write(`mine/${name}`, 'mine');
     for (const command of ['tables calm.yaml', 'run calm.yaml --seeds 1..2', 'run calm.yaml'])
@@ -64,7 +64,7 @@ describe('the simulator at the terminal, with slips', function () {
     expect(read('mine/nodes.csv') + read('mine/metrics.csv')).to.equal('minemine');
   });
 
-  it('fuzz shares its time, and says what it has not compared', () => {
+  it('fuzz divides its time between scenarios, and reports a skipped baseline comparison', () => {
     const { said } = run('fuzz calm.yaml drawn.yaml --seeds 1..100000 --minutes 1 --keep');
     expect(said)
       .to.match(/^calm.yaml: seeds 1\.\.\d+/m)

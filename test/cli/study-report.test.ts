@@ -23,7 +23,7 @@ const measured = (values: Record<string, number>) =>
     return name.endsWith('%') ? proportion(name, value, 100) : count(name, value);
   });
 
-/** What is printed of two seeds each. */
+/** Returns the report of a study with two seeds per variant. */
 function linesOf(...show: string[]): string[] {
   const parts = variants.map((_, i) =>
     [1, 2].map((seed): Part => {
@@ -71,32 +71,32 @@ function printed(variants: Variant[], parts: Part[][], show: string[] = []): str
 }
 
 describe('the report of a study', () => {
-  it('tells in 80 columns the figures that are asked for, below one another where they are too many', () => {
+  it('prints the requested metrics in 80 columns, stacked if they do not fit side by side', () => {
     const lines = linesOf('served');
     expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
     const text = lines.join('\n');
     expect(text)
       .to.match(/city: poorest served, %[^]*city: richest served, %/)
       .and.not.include('answered');
-    // The second tariff beside the first, with the same levy.
+    // The second tariff is compared with the first at the same levy.
     expect(text).to.match(/4 − 2 +−2/);
   });
 
-  it('has letters for long values, and writes them out once', () => {
+  it('abbreviates long values with letters, and defines each letter once', () => {
     const text = linesOf().join('\n');
     expect(text).to.include('answered').and.not.include('served');
     expect(text).to.match(/\n1 +a +0%\n2 +a +5%\n3 +b +0%\n4 +b +5%\n/);
     for (const tariff of TARIFFS) expect(text.split(tariff)).to.have.length(2);
   });
 
-  it('says which figures there are, where none is called so', () => {
+  it('lists the available metrics if none matches', () => {
     expect(linesOf('sreved').join(' ').replace(/\s+/g, ' ')).to.match(
       /no metric matches sreved; the metrics are: answered, %; city: poorest served, %/,
     );
   });
 });
 
-describe('what a study must not pass off as a finding', () => {
+describe('the caveats in a study report', () => {
   const pair = variants.filter((_, i) => i % 2 === 0);
   const partsOf = (...all: Record<string, number>[]): Part[][] =>
     all.map((measures) =>
@@ -113,7 +113,7 @@ describe('what a study must not pass off as a finding', () => {
   const textOf = (parts: Part[][], some = pair): string =>
     printed(some, parts).join(' ').replaceAll(/ +/g, ' ');
 
-  it('a share or a time that a variant lacks is not 0, while a count is', () => {
+  it('shows a missing share or duration as a dash, and a missing count as 0', () => {
     const text = textOf(partsOf({}, { 'served, %': 100, 'half answered within, s': 2, OVERLOADED: 3 }));
     expect(text)
       .to.contain('served, % – 100 –')
@@ -121,7 +121,7 @@ describe('what a study must not pass off as a finding', () => {
       .and.contain('OVERLOADED 0 3 +3');
   });
 
-  it('says when no outcome differs at all, and prints no star beside 0', () => {
+  it('notes when no outcome differs, and does not round a small difference to 0', () => {
     expect(textOf(partsOf({ messages: 7 }, { messages: 7 }))).to.contain('no outcome differs');
     expect(textOf(partsOf({ messages: 7 }, { messages: 7.001 })))
       .to.contain('+0.001')
@@ -157,13 +157,13 @@ describe('what a study must not pass off as a finding', () => {
     expect(text).to.contain('answered, % 95 [15, 99.9]').and.contain('covered, % 95 ± 63.53');
   });
 
-  it('says when runs have shown nothing', () => {
+  it('reports vacuous runs', () => {
     const [one, other] = partsOf({ messages: 7 }, { messages: 8 });
     const vacuous = other!.map((part) => ({ ...part, verdict: 'vacuous', reason: 'the fault never came' }));
     expect(textOf([one!, vacuous])).to.match(/2 runs of .* vacuous: the fault never came/);
   });
 
-  it('says when the last month of bills is cut short', () => {
+  it('warns if the last billing month is incomplete', () => {
     const paid = load(`${SMALL}economy: {}\nparameters: { billingMonth: 100s, billingDay: 10s }\n`);
     const textAt = (seconds: number): string =>
       textOf(partsOf({ messages: 7 }), [

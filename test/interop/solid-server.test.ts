@@ -23,10 +23,10 @@ const EVE = 'https://eve.example/profile/card#me';
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 const NOW_MS = Date.UTC(2026, 1, 1);
 
-// Not a dependency of the package: npm ci --prefix test/interop brings it.
+// The server is not a dependency. Install it with npm ci --prefix test/interop.
 if (!isInstalled)
   describe('a pod on a Community Solid Server', () => {
-    it('is asked for where one is installed', function () {
+    it('needs the server to be installed', function () {
       this.skip();
     });
   });
@@ -56,7 +56,7 @@ for (const language of LANGUAGES)
     const consented = consentedIn(owners.documents(ann), owners.ids, owner, POD_NUMBER);
     const access = accessOf(consented, ANN, new Map([[bob.id, BOB]]), NOW_MS);
 
-    /** Carries a tree to a place of its own. */
+    /** Uploads a tree to a new container. */
     async function carry(tree: ResourceTree, changes: Partial<PodArchive> = {}) {
       const archive = owners.archive(ann, tree, changes);
       const packed = await writeArchive(archive, ann, owners.ids);
@@ -65,7 +65,7 @@ for (const language of LANGUAGES)
       return { archive, packed, place };
     }
 
-    it('R6.2-3: serves in each form, triple for triple, what the archive has', async () => {
+    it('R6.2-3: is served with the same triples in every RDF format', async () => {
       const tree = await podOfAnn();
       const { place } = await carry(tree);
       for (const form of RDF_FORMAT_NAMES) {
@@ -73,7 +73,7 @@ for (const language of LANGUAGES)
         expect(served, form).to.deep.equal(tree);
         expect(hashOfTree(served)).to.equal(hashOfTree(tree));
       }
-      // Its own client that follows a link finds it there: nothing names the place that is none.
+      // Solid clients can follow the links, because the real URL replaces the placeholder root.
       const card = await (
         await fetch(`${place.url}profile/card`, {
           headers: { ...place.headers, accept: 'application/n-quads' },
@@ -84,14 +84,14 @@ for (const language of LANGUAGES)
     });
 
     for (const form of RDF_FORMAT_NAMES)
-      it(`R6.2-3: gives the archive back, byte for byte, that went there in ${form}`, async () => {
+      it(`R6.2-3: is downloaded as a byte-identical archive after an upload in ${form}`, async () => {
         const { packed, place, archive } = await carry(await podOfAnn(), { form });
         const found = await readFromSolidServer(place, 'turtle', owners.ids);
         expect(Buffer.from(found.packed!).equals(packed)).to.equal(true);
         expect(await readArchive(found.packed!, owners.ids)).to.deep.equal(archive);
       });
 
-    it('R6.2-3: whatever the tree, comes back equal', async () => {
+    it('R6.2-3: survives a round trip for any generated tree', async () => {
       await fc.assert(
         fc.asyncProperty(drawnTrees, fc.constantFrom(...RDF_FORMAT_NAMES), async (drawn, form) => {
           const tree = await treeOf(drawn);
@@ -104,7 +104,7 @@ for (const language of LANGUAGES)
       );
     });
 
-    it('R6.2-3: lets its owner and whom the owner consented to read, and nobody else', async () => {
+    it('R6.2-3: is readable only by its owner and by readers with consent', async () => {
       const { place } = await carry(await podOfAnn());
       const ask = async (webId: string | null, path: string, method = 'GET'): Promise<number> => {
         const body = method === 'GET' ? {} : { body: 'x' };
@@ -115,18 +115,18 @@ for (const language of LANGUAGES)
         expect(await ask(ANN, path), `Ann reads ${path}`).to.equal(200);
         expect(await ask(BOB, path), `Bob reads ${path}`).to.equal(200);
         expect(await ask(EVE, path), `Eve reads ${path}`).to.equal(403);
-        expect(await ask(null, path), `anybody reads ${path}`).to.equal(401);
+        expect(await ask(null, path), `an anonymous client reads ${path}`).to.equal(401);
       }
       expect(await ask(BOB, 'memory/nothing.bin', 'PUT')).to.equal(403);
       expect(await ask(ANN, 'memory/another', 'PUT')).to.equal(201);
-      // What the owner has signed, and who has read, is the owner's own.
+      // Only the owner may read the signed documents and the access log.
       expect(await ask(ANN, 'watershed/manifest.json')).to.equal(200);
       expect(await ask(BOB, 'watershed/manifest.json')).to.equal(403);
       const { url } = await findAccess(place, '');
       expect((await fetch(url, { headers: as(BOB) })).status).to.equal(403);
     });
 
-    it('R6.2-3: is not told of a consent that has run out, nor of a key without a WebID', async () => {
+    it('R6.2-3: grants no access for an expired consent or a key without a WebID', async () => {
       const archive = owners.archive(ann, await podOfAnn());
       const late = accessOf(consented, ANN, new Map([[bob.id, BOB]]), 5e12);
       expect(late.readers).to.deep.equal([]);
@@ -140,7 +140,7 @@ for (const language of LANGUAGES)
       expect((await fetch(place.url, { headers: as(BOB) })).status).to.equal(403);
     });
 
-    it('R6.2-3: what was changed there is read, and is no longer the archive that was signed', async () => {
+    it('R6.2-3: is readable after a change on the server, but no longer matches the signed archive', async () => {
       const { place } = await carry(await podOfAnn());
       const headers = { ...place.headers, 'content-type': 'text/turtle' };
       const said = '<> <https://schema.org/name> "changed" .';
@@ -154,7 +154,7 @@ for (const language of LANGUAGES)
       expect((await readArchive(signedAnew, owners.ids)).contents).to.deep.equal({ kind: 'tree', tree });
     });
 
-    it('R6.2-3: at the terminal: an archive is carried there, and fetched from there as the same bytes', async () => {
+    it('R6.2-3: survives a round trip through `pod carry` and `pod fetch`, byte for byte', async () => {
       const archive = join(owners.folder, `${language}.pod.zip`);
       const packed = await writeArchive(owners.archive(ann, await podOfAnn()), ann, owners.ids);
       writeFileSync(archive, packed);
@@ -182,7 +182,7 @@ for (const language of LANGUAGES)
         expect(line.length, line).to.be.at.most(80);
     });
 
-    it('R6.2-3: is never shut to its owner by a slip in the WebID, and leaves nothing behind then', async () => {
+    it('R6.2-3: is rolled back if a mistyped WebID would lock out its owner', async () => {
       const archive = owners.archive(ann, createTree([]));
       const packed = await writeArchive(archive, ann, owners.ids);
       const place = newPlace();
@@ -192,7 +192,7 @@ for (const language of LANGUAGES)
       expect((await fetch(place.url, { headers: place.headers })).status).to.equal(404);
     });
 
-    it('gives back pages and drawings as bytes, also at an address that it spells otherwise', async () => {
+    it('keeps HTML, Markdown, SVG and XML as bytes, even at a URL that the server encodes differently', async () => {
       const bytes = Buffer.from('<svg xmlns="http://www.w3.org/2000/svg"/>');
       const types = ['text/html', 'text/markdown', 'image/svg+xml', 'application/xml'];
       const tree = createTree(
@@ -206,7 +206,7 @@ for (const language of LANGUAGES)
       expect((await fetch(`${place.url}0`, { headers: as(EVE) })).status).to.equal(403);
     });
 
-    it('R6.2-3: replaces nothing that lies there', async () => {
+    it('R6.2-3: does not overwrite an existing container', async () => {
       const { archive, packed, place } = await carry(createTree([]));
       const again = await putOnSolidServer(packed, archive, place, access).catch((error: unknown) => error);
       expect(again).to.be.instanceOf(SolidError);

@@ -11,10 +11,10 @@ const SERVER = fileURLToPath(
 );
 const START_MS = 90_000;
 
-/** Not a dependency of the package, which needs no server of others: `npm ci --prefix test/interop` brings it. */
+/** The server is not a dependency. Install it with `npm ci --prefix test/interop`. */
 export const isInstalled = existsSync(SERVER);
 
-/** One that believes whom an `Authorization` header names, so that a test can ask as anybody. */
+/** A server that trusts the WebID in the `Authorization` header, so that a test can act as any user. */
 export class SolidServer {
   readonly url: string;
   private readonly child: ChildProcess;
@@ -38,7 +38,7 @@ export class SolidServer {
       stream.on('data', (text: Buffer) => (said += text.toString()));
     const byMs = Date.now() + START_MS;
     for (;;) {
-      if (child.exitCode !== null) throw new Error(`the Solid server ended: ${said}`);
+      if (child.exitCode !== null) throw new Error(`the Solid server exited: ${said}`);
       const answer = await fetch(url).catch(() => null);
       if (answer?.ok) return new SolidServer(url, child);
       if (Date.now() > byMs) throw new Error(`the Solid server does not answer: ${said}`);
@@ -53,7 +53,7 @@ export class SolidServer {
   }
 }
 
-/** How somebody with a WebID asks such a server. */
+/** Returns the headers that authenticate a request as this WebID. */
 export function as(webId: string | null): Record<string, string> {
   return webId === null ? {} : { authorization: `WebID ${webId}` };
 }

@@ -44,7 +44,7 @@ const TEXTS = [
 let folder: string;
 let modelPath: string;
 
-/** A graph over the features of one text, with the signature that the accelerator expects unless told otherwise. */
+/** A graph over the features of one text. By default it has the signature that the accelerator expects. */
 function createGraph(nodes: readonly GraphNode[], changes: Partial<ModelGraph> = {}): ModelGraph {
   return {
     name: 'test',
@@ -114,7 +114,9 @@ function multiply(left: ArrayLike<number>, right: ArrayLike<number>): number {
   return sum;
 }
 
-/** Forty products of 512 × 512 matrices: long enough, on any machine, to tell a blocked event loop from a free one. */
+/**
+ * Forty products of 512 × 512 matrices, which take long enough on any machine to detect a blocked event loop.
+ */
 function createSlowGraph(): ModelGraph {
   const nodes: GraphNode[] = [
     {
@@ -141,7 +143,7 @@ interface ProcessOutcome {
   readonly message?: string;
 }
 
-/** Embeds TEXTS[2] in a process of its own, and says what came of it. */
+/** Embeds TEXTS[2] in a child process, and returns the outcome. */
 async function inferInProcess(
   flags: readonly string[],
   acceleratorUrl: URL,
@@ -204,7 +206,7 @@ describe('live accelerator', () => {
       expect([...hashNgrams('')].every((value) => value === 0)).to.equal(true);
     });
 
-    it('is blind to case and to composed or decomposed letters, not to order', () => {
+    it('ignores case and Unicode composition, but not order', () => {
       expect(hashNgrams('CAFÉ au lait')).to.deep.equal(hashNgrams('cafe\u0301 AU LAIT'));
       expect(hashNgrams('abcd')).not.to.deep.equal(hashNgrams('dcba'));
       expect(() => hashNgrams('a', 0)).to.throw(RangeError, 'buckets');
@@ -212,23 +214,23 @@ describe('live accelerator', () => {
   });
 
   describe('embedding model: file', () => {
-    it('is the same bytes every time, and is described by them', async () => {
+    it('is deterministic, and matches its description', async () => {
       const path = join(folder, 'again.onnx');
       const written = await writeEmbeddingModel(path);
       const bytes = await readFile(path);
       expect(bytes.equals(await readFile(modelPath))).to.equal(true);
       expect(written.sizeBytes).to.equal(bytes.length);
       expect(written.sha256).to.equal(createHash('sha256').update(bytes).digest('hex'));
-      // Where it lies already it stays untouched: on a full disk it could not be written anew.
+      // An existing file is not rewritten, because that would fail on a full disk.
       await chmod(path, 0o400);
       const { mtimeMs } = await stat(path);
       expect(await writeEmbeddingModel(path)).to.deep.equal(written);
       expect((await stat(path)).mtimeMs).to.equal(mtimeMs);
-      // Changing the model is allowed, but never by accident: answers and hashes on record depend on it.
+      // Guards against accidental changes to the model, because recorded answers and hashes depend on it.
       expect(written.sha256).to.equal('09637521b2151195d9dd7ab84173d3a5ef25c68937634b38a5f6cc25215c2324');
     });
 
-    it('refuses shapes that are none', () => {
+    it('rejects invalid shapes', () => {
       const data = new Float32Array(5);
       const graph = createGraph([], { initializers: [{ name: 'w', shape: [2, 3], data }] });
       expect(() => encodeModel(graph)).to.throw(RangeError, 'holds 6 elements, the data 5');
@@ -238,7 +240,7 @@ describe('live accelerator', () => {
   });
 
   describe('accelerator: answers', () => {
-    it('equals the reference on every text, and says what ran', async () => {
+    it('equals the reference on every text, and reports the provider', async () => {
       await withAccelerator(modelPath, async (accelerator) => {
         expect(accelerator.provider).to.equal('cpu');
         const results = await Promise.all(TEXTS.map((text) => infer(accelerator, { model: 'model', text })));
@@ -254,7 +256,7 @@ describe('live accelerator', () => {
       });
     });
 
-    it('puts near-duplicates near and other texts far', async () => {
+    it('embeds near-duplicates close together, and unrelated texts far apart', async () => {
       await withAccelerator(modelPath, async (accelerator) => {
         const embed = async (text: string): Promise<Float32Array> =>
           (await infer(accelerator, { model: 'model', text })).output;
@@ -266,7 +268,7 @@ describe('live accelerator', () => {
       });
     });
 
-    it('keeps the two models of one thread apart, attributes included', async () => {
+    it('isolates two models in one thread, including their attributes', async () => {
       const attributes = {
         alpha: { type: 'float', value: -2.5 },
         transB: { type: 'int', value: 1 },
@@ -327,7 +329,7 @@ describe('live accelerator', () => {
       expect(await expectRefusal(openPath(cut), 'MODEL_REFUSED')).to.include(cut);
     });
 
-    it('says which signature it expects and which it found', async () => {
+    it('reports the expected and the actual signature', async () => {
       const nodes = [{ name: 'squash', operator: 'Tanh', inputs: ['tokens'], outputs: ['output'] }];
       const shape = ['batch', 7];
       const inputs = [{ name: 'tokens', shape }];
@@ -354,7 +356,8 @@ describe('live accelerator', () => {
     it('names the provider that this machine lacks, and why', async function () {
       const attempt = openPath(modelPath, 'cuda');
       if (existsSync('/dev/nvidiactl')) {
-        // A machine with the card may have CUDA's libraries or not; either way nothing but CUDA may answer.
+        // A machine with a GPU may or may not have the CUDA libraries. It must never fall back to another
+        // provider.
         const outcome = await attempt.catch((error: unknown) => error as AcceleratorError);
         if (outcome instanceof Accelerator) {
           expect((await infer(outcome, { model: 'mine', text: 'a' })).provider).to.equal('cuda');
@@ -373,7 +376,7 @@ describe('live accelerator', () => {
       expect(unknown).to.include("provider 'gpu' is unknown; known are cpu, webgpu, cuda");
     });
 
-    it('refuses requests that contradict themselves', async () => {
+    it('rejects inconsistent requests', async () => {
       const twice = [1, 2].map(() => ({ name: 'mine', path: modelPath }));
       const repeated = Accelerator.create({ models: twice, provider: 'cpu' });
       expect(await expectRefusal(repeated, 'BAD_REQUEST')).to.include('mine is given twice');
@@ -399,13 +402,13 @@ describe('live accelerator', () => {
           await new Promise((resolve) => setImmediate(resolve));
           turns += 1;
         }
-        // A run in this thread would let the loop turn a handful of times before it and after it, and never within.
+        // If inference blocked this thread, the event loop would run only a few times, before and after it.
         expect(turns).to.be.above(100);
         expect((await answer).output).to.have.lengthOf(FEATURE_COUNT);
       });
     });
 
-    it('resolves an aborted job without waiting for its run, and goes on', async () => {
+    it('resolves an aborted job without waiting for its run, and serves the next job', async () => {
       const path = await writeGraph('slow.onnx', createSlowGraph());
       await withAccelerator(path, async (accelerator) => {
         const controller = new AbortController();
@@ -418,7 +421,7 @@ describe('live accelerator', () => {
       });
     });
 
-    it('answers nothing after close, and closes twice', async () => {
+    it('rejects jobs after close, and can be closed twice', async () => {
       const accelerator = await openPath(await writeGraph('slow.onnx', createSlowGraph()));
       const pending = ['a', 'b', 'c'].map((text) =>
         expectRefusal(infer(accelerator, { model: 'mine', text }), 'CLOSED'),
@@ -434,7 +437,7 @@ describe('live accelerator', () => {
       ['burst', "throw new Error('burst pipe')", 'burst pipe'],
       ['leave', 'process.exit(3)', 'exit code 3'],
     ] as const) {
-      it(`rejects all that is pending when the thread dies (${statement})`, async () => {
+      it(`rejects all pending jobs when the thread dies (${statement})`, async () => {
         const workerPath = join(folder, `${text}.mjs`);
         const script = [
           `import ${JSON.stringify(new URL('devices/accelerator-worker.ts', SOURCE_URL).href)};`,
@@ -453,7 +456,7 @@ describe('live accelerator', () => {
       });
     }
 
-    it('says so when the thread cannot start', async () => {
+    it('reports a thread that cannot start', async () => {
       const workerUrl = pathToFileURL(join(folder, 'absent.mjs'));
       const models = [{ name: 'model', path: modelPath }];
       const attempt = Accelerator.create({ models, provider: 'cpu', workerUrl });
@@ -471,7 +474,7 @@ describe('live accelerator', () => {
       expect(await expectRefusal(attempt, 'RUNTIME_MISSING')).to.contain('macOS (arm64)');
     });
 
-    it('says what to do where npm has left out the runtime, which is optional', async () => {
+    it('names the remedy if npm has omitted the optional runtime', async () => {
       const workerUrl = pathToFileURL(join(folder, 'without-runtime.mjs'));
       await writeFile(workerUrl, "import 'onnxruntime-node';\n");
       const models = [{ name: 'model', path: modelPath }];
@@ -515,7 +518,7 @@ describe('live accelerator', () => {
       expectEmbedding(outcome, 'cpu');
     });
 
-    // Elsewhere Vulkan is not what WebGPU stands on, or the software renderer at hand is for another processor.
+    // On other platforms, WebGPU does not use Vulkan, or the software renderer is built for another CPU.
     if (process.platform !== 'linux' || process.arch !== 'x64') return;
     const tsxFlags = ['--import', import.meta.resolve('tsx/esm')];
     const sourceUrl = new URL('devices/accelerator.ts', SOURCE_URL);

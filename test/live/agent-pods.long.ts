@@ -27,19 +27,19 @@ import {
 import { AT_HOME } from '../pods.ts';
 import { writeSlowModel } from './slow-model.ts';
 
-/** So that a step takes a second or so, and nobody waits long for a lease. */
+/** These settings make a step take about a second, and keep leases short. */
 const PRODUCTS = 70;
 const QUICK = { podLeaseUs: 1_500_000, podRenewUs: 400_000, podWarmUs: 1_000_000, podSilenceUs: 700_000 };
 const HOSTS = ['france/paris', 'france/lyon'];
 const WORKER = 'france/worker';
 const [DIARY, LETTERS, UNKNOWN] = [1, 2, 99];
-/** More steps than are done until somebody has withdrawn something. */
+/** Enough steps that the agent is still running when consent is withdrawn. */
 const MANY = 30;
 const LOCKS = { understood: true, authorise: 'execute' };
 const PROPOSAL = 'Reads my diary, to find out what I think of rivers.';
 const WITHDRAWN = 'the second consent check (authorisation) failed: the owner has withdrawn consent';
 
-describe('agents over HTTP that are given pods of whom they act for', function () {
+describe("agents that read their owner's pods, over HTTP", function () {
   this.timeout(90_000);
   const folder = makeFolder();
   const diary = 'What I wrote by the river, and showed to nobody.';
@@ -47,7 +47,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
   let ann: PodOwner;
   let agents: PodAgents;
   let questions = 0;
-  /** How many results the worker had kept when a test began. */
+  /** Number of results that the worker had stored when the test began. */
   let kept = 0;
 
   before(async () => {
@@ -91,12 +91,12 @@ describe('agents over HTTP that are given pods of whom they act for', function (
   }
 
   function orderOf(pods: number[], model = 'near', steps = 1): Json {
-    // No two steps make the same.
+    // Distinct texts give every step a distinct result.
     const texts = Array.from({ length: steps }, () => `Question ${++questions}?`);
     return { proposal: PROPOSAL, steps: texts.map((text) => ({ model, text, pods })), ...LOCKS };
   }
 
-  /** Signed by somebody whose plan names the diary, which is not theirs. */
+  /** Signs another user's plan that names Ann's diary. */
   async function withPodOf({ ids, identity, peer }: PodOwner, by: PodAgents): ReturnType<PodAgents['sign']> {
     const { plan: own, ...texts } = await by.sign(orderOf([]));
     const pods = [{ owner: ids.peerOf(ann.id), number: DIARY }];
@@ -107,7 +107,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     return { plan: { ...own, plan, consent }, ...texts };
   }
 
-  /** Looks at an agent until it is as hoped for, or the time is over. Its host may be away for a while. */
+  /** Polls an agent until the predicate holds or the wait times out. Tolerates an unreachable host. */
   async function lookWhen(agent: string, isHopedFor: (look: AgentDetails) => boolean): Promise<AgentDetails> {
     const endMs = performance.now() + 40_000;
     for (;;) {
@@ -121,28 +121,28 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     }
   }
 
-  /** Of what the agent was given: of other agents there are receipts, too. */
+  /** Returns the pod's access receipts for this agent only. */
   async function receiptsOf({ consent }: StartedAgent, number = DIARY): Promise<Receipt[]> {
     return (await ann.look(number)).receipts.filter(({ proposal }) => proposal === consent);
   }
 
-  /** Begins one whose steps are slow, and waits until one of them, not the first, is at work with the diary. */
+  /** Starts a slow agent, and waits until a step after the first is processing the diary. */
   async function atWork(): Promise<StartedAgent> {
     const begun = await agents.begin(orderOf([DIARY], 'slow', MANY));
     const { step } = await lookWhen(begun.agent, (look) => look.step >= 1);
     const endMs = performance.now() + 10_000;
     while ((await receiptsOf(begun)).length <= step && performance.now() < endMs) await sleep(20);
-    // A receipt lies there before what it is of is given.
+    // The pod host stores the receipt before it releases the contents, so also wait for the job.
     const isRunning = async (): Promise<boolean> =>
       (await readMetric(nodeOf(WORKER).url, 'jobs_running'))[''] === 1;
     while (!(await isRunning()) && performance.now() < endMs) await sleep(20);
     return begun;
   }
 
-  /** Files of a node that hold some text, as it is or as a journal would write it. */
+  /** Returns the node's files that contain the text, either plain or in base64 as in a journal. */
   function filesWith(name: string, wanted: string): string[] {
     const { folder: own } = nodeOf(name);
-    // The middle of a text in base64, wherever it begins in it.
+    // Encode the middle of the text at each of the three base64 alignments.
     const coded = [0, 1, 2].map((skip) => Buffer.from(wanted).subarray(skip).toString('base64').slice(4, -8));
     return (readdirSync(own, { recursive: true }) as string[])
       .map((file) => join(own, file))
@@ -150,13 +150,13 @@ describe('agents over HTTP that are given pods of whom they act for', function (
       .filter((file) => [wanted, ...coded].some((text) => readFileSync(file).includes(text)));
   }
 
-  /** No byte of the diary lies where the agent ran, nor anything that a step has made that was not taken over. */
+  /** Asserts that the worker stores neither the diary nor the results of discarded steps. */
   async function expectNothingLeft(stepsKept: number): Promise<void> {
-    expect(filesWith(HOSTS[0]!, diary), 'it is looked for as it is found').not.to.deep.equal([]);
+    expect(filesWith(HOSTS[0]!, diary), 'the search finds the diary on a pod host').not.to.deep.equal([]);
     expect(filesWith(WORKER, diary)).to.deep.equal([]);
-    // What is told is on disk; what it has replaced goes a moment later.
+    // The reported state is already on disk, but superseded files are deleted a moment later.
     await until(() => resultsKept().length === kept + stepsKept, 5_000);
-    expect(resultsKept(), 'results that were kept').to.have.length(kept + stepsKept);
+    expect(resultsKept(), 'stored results').to.have.length(kept + stepsKept);
   }
 
   function resultsKept(): string[] {
@@ -167,7 +167,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     );
   }
 
-  it('R4-6, R6.2-4: each step is given what the plan names, under a consent that its receipt names', async () => {
+  it('R4-6, R6.2-4: each step reads the pods in the plan, and each receipt names the consent', async () => {
     const order = orderOf([DIARY, LETTERS], 'slow', 2);
     const begun = await agents.begin(order);
     expect(begun).to.include({ state: 'begun', steps: 2, host: WORKER });
@@ -195,7 +195,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     await expectNothingLeft(2);
   });
 
-  it('R6.2-4: what cannot be given is refused before anything begins, with the reason', async () => {
+  it('R6.2-4: a plan with an inaccessible pod is refused with the reason before the agent starts', async () => {
     const { url } = nodeOf('france/front');
     const unsigned = await fetch(`${url}/v1/agents`, {
       method: 'POST',
@@ -244,7 +244,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
       ],
       [() => agents.begin(orderOf([DIARY, DIARY])), 'BAD_REQUEST', /steps\[0\].pods/],
     ];
-    // Some are refused only when all who might know the pod have been heard: so all are asked at once.
+    // Some refusals need a reply from every possible pod host, so send the requests concurrently.
     const refusals = await Promise.all(cases.map(([asked]) => refusalOf(asked())));
     for (const [i, [, code, detail]] of cases.entries()) {
       const refused = refusals[i]!;
@@ -257,7 +257,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     expect((await refusalOf(bens.look(all[0]!.agent))).code).to.equal('NOT_FOUND');
   });
 
-  it('R5.3-2: under one Idempotency-Key one agent is begun, and nothing else', async () => {
+  it('R5.3-2: an Idempotency-Key starts one agent, and cannot be reused for another plan', async () => {
     const signed = await agents.sign(orderOf([DIARY]));
     const both = await Promise.all([agents.send(signed, 'once'), agents.send(signed, 'once')]);
     expect(both[0].agent).to.equal(both[1].agent);
@@ -268,7 +268,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     await expectNothingLeft(1);
   });
 
-  it('at a terminal: an order with names of pods, how it does, what it was given, and its stop', async () => {
+  it('the command line starts an agent with named pods, shows its state and reads, and stops it', async () => {
     const owner = join(folder, 'people', 'ann');
     const type = async (verb: string, ...words: unknown[]): Promise<[number, string[]]> => {
       const said: string[] = [];
@@ -310,13 +310,15 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     await expectNothingLeft(1);
   });
 
-  it('R4-6, R6.2-4: revoked in the midst of a step: nothing of the step is taken over, and its receipt says that it was given', async () => {
+  it("R4-6, R6.2-4: revoking an agent in mid-step discards that step's result, but keeps its receipt", async () => {
     const begun = await atWork();
     const { state: told, step } = await agents.stop(begun.agent, true);
     expect(told).to.equal('revoked');
     const receipts = await receiptsOf(begun);
-    expect(receipts, 'of what is done, and of what was at work').to.have.length(step + 1);
-    // The step at work comes to its end meanwhile.
+    expect(receipts, 'one receipt per finished step, and one for the interrupted step').to.have.length(
+      step + 1,
+    );
+    // Run another agent, to give the interrupted step time to finish.
     await agents
       .begin(orderOf([], 'slow'))
       .then(({ agent }) => lookWhen(agent, ({ state }) => state === 'done'));
@@ -327,7 +329,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     await expectNothingLeft(step + 1);
   });
 
-  it('R6.2-4: withdrawn at the pod in the midst of a step: the next one is refused with the reason, and so is every later agent', async () => {
+  it('R6.2-4: withdrawing consent in mid-step refuses the next step and any later agent under that consent', async () => {
     const order = await agents.sign(orderOf([DIARY], 'slow', MANY));
     const begun = await agents.send(order);
     await lookWhen(begun.agent, ({ step }) => step >= 1);
@@ -335,18 +337,19 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     const receipts = await receiptsOf(begun);
     const ended = await lookWhen(begun.agent, ({ state }) => state !== 'begun');
     expect(ended).to.include({ state: 'revoked', code: 'CONSENT_REQUIRED', detail: WITHDRAWN });
-    // What was given before is worked on to the end; a receipt may lie there of what was not given any more.
+    // A step that already has the pod finishes. There may be one extra receipt for a read that was then
+    // refused.
     expect(receipts.length - ended.step).to.be.within(0, 1);
     expect(ended.step).to.be.within(1, MANY - 1);
     expect(ended.used).to.have.length(ended.step);
-    expect(await receiptsOf(begun), 'no use after that').to.deep.equal(receipts);
+    expect(await receiptsOf(begun), 'no reads after the withdrawal').to.deep.equal(receipts);
     const again = await refusalOf(agents.send(order));
     expect(again).to.include({ code: 'CONSENT_REQUIRED', definite: true });
     expect(again.message).to.equal(`pod 1 of yours: ${WITHDRAWN}`);
     await expectNothingLeft(ended.step);
   });
 
-  /** The owner withdraws while the host of an agent is away. */
+  /** Withdraws consent while the agent's host is unreachable. */
   async function withdrawWithout(leave: () => unknown, comeBack: () => unknown): Promise<void> {
     const begun = await atWork();
     await leave();
@@ -355,29 +358,29 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     await comeBack();
     const ended = await lookWhen(begun.agent, ({ state }) => state !== 'begun');
     expect(ended).to.include({ state: 'revoked', code: 'CONSENT_REQUIRED', detail: WITHDRAWN });
-    // The step at work comes to its end or is lost, and another may have been about to begin.
+    // The running step either finishes or is lost, and the next one may have been about to start.
     expect(receipts.length - ended.step).to.be.within(0, 1);
     expect([ended.results.length, ended.used.length]).to.deep.equal([ended.step, ended.step]);
     expect(await receiptsOf(begun)).to.deep.equal(receipts);
     await expectNothingLeft(ended.step);
   }
 
-  it('R6.2-4: withdrawn while the host of the agent is paused: it is in force without it, and the host learns the reason', async () => {
+  it("R6.2-4: a withdrawal takes effect while the agent's host is paused, and the host later reports the reason", async () => {
     await withdrawWithout(
       () => signal('SIGSTOP'),
       () => signal('SIGCONT'),
     );
   });
 
-  it('R6.2-4: withdrawn while the host of the agent is killed: it is in force without it, and the host learns the reason', async () => {
-    // What a crash has cut short is not begun again.
+  it("R6.2-4: a withdrawal takes effect while the agent's host is down, and the host later reports the reason", async () => {
+    // The step that the crash interrupted is not restarted.
     await withdrawWithout(
       () => federation.kill(WORKER),
       () => federation.restart(WORKER),
     );
   });
 
-  it('start right after a restart of the only index node', async () => {
+  it('an agent starts right after a restart of the only index node', async () => {
     const plan = await agents.sign(orderOf([]));
     await federation.kill('france/front');
     const restarted = federation.restart('france/front');
@@ -398,7 +401,7 @@ describe('agents over HTTP that are given pods of whom they act for', function (
     process.kill(nodeOf(WORKER).pid, name);
   }
 
-  it('and the journals of every boot replay to equal outboxes', async () => {
+  it('the journals of every boot replay with identical outputs', async () => {
     await federation.stop();
     expectReplays(federation);
   });

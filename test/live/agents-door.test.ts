@@ -7,18 +7,18 @@ import { routeAgents } from '../../live/http/agents-http.ts';
 import { isLoopback } from '../../formats/host-check.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
 
-describe('agents of whoever runs a gateway', () => {
-  it('are there for its own machine only', () => {
+describe("agents of a gateway's local user", () => {
+  it('treat only loopback addresses as local', () => {
     for (const own of ['127.0.0.1', '127.8.0.1', '::1', '::ffff:127.0.0.1'])
       expect(isLoopback(own), own).to.equal(true);
     for (const other of ['10.0.0.7', '::ffff:10.0.0.7', 'fe80::1', '::12', undefined])
       expect(isLoopback(other), other).to.equal(false);
   });
 
-  it('are not begun, listed, read or stopped unsigned by anybody else', async () => {
+  it('cannot be started, listed, read or stopped by an unsigned non-local request', async () => {
     const folder = makeFolder();
     const app = express();
-    // Whoever is turned away at the door needs nothing behind it.
+    // The requests are rejected before they reach the node, so the test needs none.
     routeAgents(app, undefined!, { readBody: express.json() } as never);
     const server = createServer(app).listen(join(folder, 'door'));
     await once(server, 'listening');

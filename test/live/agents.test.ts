@@ -25,13 +25,13 @@ import {
 } from './pilot.ts';
 import { writeSlowModel } from './slow-model.ts';
 
-/** So that a step takes some hundred milliseconds. */
+/** Makes a step take a few hundred milliseconds. */
 const PRODUCTS = 30;
 const SLOW_STEPS = 6;
 const LOCKS = { understood: true, authorise: 'execute' };
 const SHORT = { proposal: 'Embeds a text, because I want to know where it lies.', ...LOCKS };
 
-describe('agents that act over HTTP for whoever runs a gateway', function () {
+describe("an agent of a gateway's local user, over HTTP", function () {
   this.timeout(60_000);
   const folder = makeFolder();
   let federation: Federation;
@@ -75,7 +75,7 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
     return { ...SHORT, steps };
   }
 
-  /** Looks at an agent until it is as hoped for, or the time is over. */
+  /** Polls an agent until the predicate holds or the wait times out. */
   async function agentWhen(agent: string, isHopedFor: (body: Json) => boolean): Promise<Json> {
     const endMs = performance.now() + 20_000;
     for (;;) {
@@ -89,7 +89,7 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
     return federation.nodes.find((node) => node.name === name)!;
   }
 
-  it('R6.2-4: does nothing unless both locks are opened, and says what is wrong with what was asked', async () => {
+  it('R6.2-4: is refused with the reason if a consent check fails or the request is invalid', async () => {
     const steps = [{ model: 'near', text: 'x' }];
     const cases: [object, number, RegExp][] = [
       [{ ...SHORT, steps, understood: false }, 403, /"understood": true/],
@@ -132,7 +132,7 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
     );
   });
 
-  it('R4-6: does its steps one after the other, and shows what each has made', async () => {
+  it('R4-6: runs its steps in order, and returns each result', async () => {
     const steps = [{ model: 'near', text: 'Where?' }, { model: 'near' }];
     const begun = await call('POST', '', { ...SHORT, steps, budgetTokens: 5_000 });
     expect(begun.status).to.equal(201);
@@ -153,10 +153,10 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
     expect(all['asked'].toSorted()).to.deep.equal(['france/compute-1', 'france/compute-2']);
     expect(all['silent']).to.deep.equal([]);
     const key = statSync(join(nodeOf('france/front').folder, 'user', 'key.pem'));
-    expect(key.mode & 0o777, 'what its owner signs with').to.equal(0o600);
+    expect(key.mode & 0o777, "permissions of the owner's signing key").to.equal(0o600);
   });
 
-  it('R5.3-2: under one Idempotency-Key one agent is begun, also when it has ended', async () => {
+  it('R5.3-2: starts only once per Idempotency-Key, even after it has finished', async () => {
     const key = { 'idempotency-key': 'the same' };
     const wanted = { ...SHORT, steps: [{ model: 'near', text: 'once' }] };
     const begun = await Promise.all([1, 2].map(() => call('POST', '', wanted, key)));
@@ -173,7 +173,7 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
     expect((await ask(url, { model: 'near', text: 'once' }, key)).status).to.equal(409);
   });
 
-  it('R4-6: one that would cost more than its budget ends before', async () => {
+  it('R4-6: stops before it exceeds its budget', async () => {
     const steps = [{ model: 'near', text: 'Where?' }, { model: 'near' }];
     const { body } = await call('POST', '', { ...SHORT, steps, budgetTokens: 6 });
     expect(await agentWhen(body['agent'], ({ state }) => state !== 'begun')).to.include({
@@ -187,7 +187,7 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
     ['', 'stopped'],
     ['?revoke=true', 'revoked'],
   ] as const) {
-    it(`R4-6: one that is ${state} in the midst of its work begins no further step`, async () => {
+    it(`R4-6: starts no further step after it is ${state}`, async () => {
       const { body } = await call('POST', '', slowAgent());
       const agent = body['agent'] as string;
       expect(await agentWhen(agent, ({ step }) => step >= 1)).to.include({ state: 'begun' });
@@ -196,7 +196,7 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
       expect(stopped.status).to.equal(200);
       expect(stopped.body).to.include({ state, host: 'france/compute-1' });
       expect(stopped.body['step']).to.be.within(1, SLOW_STEPS - 1);
-      // What was at work when it was stopped is dropped; the host is free for others when that is over.
+      // The running step's result is discarded. The host serves other requests once that step ends.
       expect((await ask(url, { model: 'slow', text: 'Who is next?' })).status).to.equal(200);
       const later = await agentWhen(agent, () => true);
       expect(later).to.include({ state, step: stopped.body['step'] });
@@ -205,14 +205,14 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
     });
   }
 
-  it('R4-6: goes on at its checkpoint when its host was killed, and no step is made twice', async () => {
+  it('R4-6: resumes from its checkpoint after its host is killed, with one result per step', async () => {
     const { body } = await call('POST', '', slowAgent());
     const agent = body['agent'] as string;
     const before = await agentWhen(agent, ({ step }) => step >= 2);
     expect(before['step']).to.be.within(2, SLOW_STEPS - 1);
     await federation.kill('france/compute-1');
     const meanwhile = await call('GET', '');
-    expect(meanwhile.body['silent'], 'who has not answered').to.deep.equal(['france/compute-1']);
+    expect(meanwhile.body['silent'], 'hosts that did not reply').to.deep.equal(['france/compute-1']);
     expect((await call('GET', `/${agent}`)).body).to.include({ code: 'UNKNOWN_OUTCOME', definite: false });
     await federation.restart('france/compute-1');
     const done = await agentWhen(agent, ({ state }) => state !== 'begun');
@@ -223,7 +223,7 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
     );
     const came = await readMetric(url, 'agent_results_total');
     expect(came['first']).to.be.at.least(SLOW_STEPS);
-    expect(came['other'], 'a result that is not the one that came before').to.equal(0);
+    expect(came['other'], 'conflicting results for one step').to.equal(0);
     expect(await readMetric(nodeOf('france/compute-1').url, 'agents')).to.include({ begun: 0 });
 
     const [first, second] = journalsOf(nodeOf('france/compute-1'));
@@ -238,8 +238,8 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
       }
   });
 
-  it('R4-6: its owner finds its agents again when the gateway has been killed', async () => {
-    // The host may have been thought dead, and is then found again within a moment.
+  it('R4-6: is still available to its owner after the gateway is killed and restarted', async () => {
+    // The previous test may have left the host declared dead, so retry until it is rediscovered.
     const endMs = performance.now() + 10_000;
     let begun = await call('POST', '', slowAgent());
     while (begun.status !== 201 && begun.body['definite'] === true && performance.now() < endMs) {
@@ -255,20 +255,20 @@ describe('agents that act over HTTP for whoever runs a gateway', function () {
     expect(done['results']).to.have.length(SLOW_STEPS);
   });
 
-  it('and the journals of every boot replay to equal outboxes', async () => {
+  it('the journals of every boot replay with identical outputs', async () => {
     await federation.stop();
     expectReplays(federation);
   });
 });
 
-/** What a journal says was sent of an agent, of one kind. */
+/** Returns the envelopes of one kind that a journal records as sent for an agent. */
 function sentOf(agent: string, journal: string, kind: number): Envelope[] {
   const n = Number(agent.split('-')[1]);
   const [head, ...lines] = readFileSync(journal, 'utf8').split('\n').filter(Boolean);
   const ids = new LiveIds(readRoster((JSON.parse(head!) as { roster: unknown }).roster));
   const sent: Envelope[] = [];
   for (const line of lines) {
-    // The last line of a node that was killed may be torn.
+    // A killed node may leave an incomplete last line.
     if (!line.endsWith('}')) continue;
     for (const bytes of (JSON.parse(line) as { outputs?: string[] }).outputs ?? []) {
       const envelope = new Envelope();

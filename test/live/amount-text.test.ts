@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { readAmount, formatAmount } from '../../live/client/amount-text.ts';
 
-describe('amounts of money, as people type them', () => {
-  it('are read as they are meant', () => {
+describe('amounts of money on the command line', () => {
+  it('are parsed in common notations', () => {
     for (const [text, micros] of [
       ['3.50EUR', 3_500_000],
       ['3,50 EUR', 3_500_000],
@@ -21,7 +21,7 @@ describe('amounts of money, as people type them', () => {
       expect(readAmount(text, 'EUR'), text).to.equal(micros);
   });
 
-  it('are refused by name where they could be something else', () => {
+  it('are rejected and quoted if they are ambiguous', () => {
     for (const [text, reason] of [
       ['1,200', /1200 or 1\.20:/],
       ['1,234', /1234 or 1\.2340:/],
@@ -41,7 +41,7 @@ describe('amounts of money, as people type them', () => {
       expect(() => readAmount(text, 'EUR'), text).to.throw(RangeError, reason);
   });
 
-  it('are the same when they are read again as they were told', () => {
+  it('survive formatting and parsing', () => {
     fc.assert(
       fc.property(fc.nat({ max: Number.MAX_SAFE_INTEGER }), (micros) => {
         expect(readAmount(formatAmount(micros, 'EUR'), 'EUR')).to.equal(micros);

@@ -1,4 +1,4 @@
-/** Questions in one's own name at a live federation: asked again, asked late, and asked at any gateway. */
+/** Signed inference requests to a live federation: retries, late requests and the choice of gateway. */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, request } from 'node:http';
@@ -24,7 +24,7 @@ import {
 } from './pilot.ts';
 import { runLine } from './terminal.ts';
 
-describe('questions in a name of one’s own', function () {
+describe('a signed inference request', function () {
   this.timeout(90_000);
   const folder = makeFolder();
   const ann = openIdentity(join(folder, 'ann'));
@@ -36,7 +36,10 @@ describe('questions in a name of one’s own', function () {
     removeFolder(folder);
   });
 
-  /** Three gateways in France, where Ann has an account, and one in Brazil. Not a hook, which would run without long tests, too. */
+  /**
+   * Starts three gateways in France, where Ann has an account, and one in Brazil. This is not a hook, because
+   * a hook would also run when long tests are skipped.
+   */
   async function gateways(): Promise<readonly string[]> {
     if (federation !== undefined) return federation.gatewayUrls;
     const pilot = pilotOf([
@@ -66,14 +69,14 @@ describe('questions in a name of one’s own', function () {
     );
   }
 
-  /** What somebody types after `watershed`, with `~` for the folder. Returns the exit code. */
+  /** Runs `watershed LINE`, with `~` standing for the test folder. Returns the exit code. */
   async function type(line: string): Promise<number> {
     const ran = await runLine(line, folder);
     said = ran.said;
     return ran.code;
   }
 
-  /** Ann asks once. The body follows the headers after `slowMs`. */
+  /** Sends one request as Ann. The body follows the headers after `slowMs`. */
   async function ask(url: string, key: string, question: object, slowMs = 0): Promise<Json> {
     const body = JSON.stringify({ model: 'near', ...question });
     const { id: gateway } = await readCard(url);
@@ -89,7 +92,7 @@ describe('questions in a name of one’s own', function () {
     });
   }
 
-  it('does not ask a gateway again that would repeat its refusal', async () => {
+  it('is not retried at a gateway that would repeat its refusal', async () => {
     let questions = 0;
     const busy = createServer(({ url, method }, reply) => {
       const refusal = { code: method === 'POST' ? 'OVERLOADED' : 'ELSEWHERE', definite: true, detail: '' };
@@ -104,12 +107,12 @@ describe('questions in a name of one’s own', function () {
     expect([code, questions], said).to.deep.equal([75, 1]);
   });
 
-  it('says what a bill takes to whoever names the receipts beside the key', async () => {
+  it('`bill --receipts` suggests --export when given the receipt log in the key folder', async () => {
     expect(await type('bill --receipts ~/ann/receipts-0123abcd.jsonl')).to.equal(64);
     expect(said).to.contain('--export');
   });
 
-  itLong('gives the answer that has been billed, though it is late', async () => {
+  itLong('returns the billed answer to a retry that arrives after the deadline', async () => {
     const [url] = await gateways();
     const question = { text: 'In time?', deadlineMs: 1_500 };
     const { answer } = await ask(url!, 'late', question);
@@ -118,7 +121,7 @@ describe('questions in a name of one’s own', function () {
     expect(late['answer']).to.deep.equal(answer);
   });
 
-  itLong('never gives the answer to another question that had the same key', async () => {
+  itLong('never gets the answer of a different request with the same idempotency key', async () => {
     const [one] = await gateways();
     const first = await ask(one!, 'used twice', { text: 'Where does the water go?' });
     // The gateway forgets the key, and the compute node still has the answer.
@@ -128,7 +131,7 @@ describe('questions in a name of one’s own', function () {
     expect(second['answer']).not.to.deep.equal(first['answer']);
   });
 
-  itLong('keeps the receipt of a gateway that does not keep the account', async () => {
+  itLong('has its receipt saved even if the gateway does not store the account', async () => {
     for (const url of (await gateways()).slice(0, 3)) {
       expect(await type(`ask Where? --model near --owner ~/ann --at ${url}`), said).to.equal(0);
       expect(said).to.contain('The receipt is saved with your key');
@@ -137,7 +140,7 @@ describe('questions in a name of one’s own', function () {
     expect(said).to.contain('You have 3 receipts');
   });
 
-  itLong('takes the text of somebody without an account abroad only if that is asked for', async () => {
+  itLong('is sent abroad only with --region if the user has no account', async () => {
     const brazil = (await gateways())[3]!;
     openIdentity(join(folder, 'ben'));
     const line = 'ask Secret --model far --owner ~/ben --at ~';
@@ -149,7 +152,7 @@ describe('questions in a name of one’s own', function () {
     expect(await readMetric(france, 'questions_total')).to.deep.equal(before);
   });
 
-  itLong('gives who asks again the receipt of one use, at any gateway and after a restart', async () => {
+  itLong('gets the same receipt on a retry, at any gateway and after a restart', async () => {
     const [one, two] = await gateways();
     const question = { text: 'Once?', untilMs: Date.now() + 60_000 };
     const useAt = async (url: string): Promise<unknown> => (await ask(url, 'again', question))['receipt']?.id;

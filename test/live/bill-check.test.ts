@@ -11,7 +11,7 @@ import { toJson } from '../../live/base/json-shape.ts';
 import { at, blocksOf, JANUARY, subscriptionOf, tariffOf } from '../core/economy/money.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
 
-describe('a bill that a person works out alone (R2-8)', () => {
+describe('offline bill verification (R2-8)', () => {
   const ids = new LiveIds([]);
   const [subscriber, gateway] = [ids.peerOf(ephemeralIdentity().id), ephemeralIdentity()];
   const useOf = (id: string, tokens: number, mibHours: number | null = null): Use => {
@@ -44,7 +44,7 @@ describe('a bill that a person works out alone (R2-8)', () => {
   const differ = (told: ReportedAccount, receipts = uses): string[] =>
     checkBill(ids, told, tariffs, receipts, JANUARY).differences.map(({ what }) => what);
 
-  it('is the same as that of the cluster, or names each answer that differs', () => {
+  it('accepts a matching bill, and reports each item that differs', () => {
     expect(checkBill(ids, account(), tariffs, uses, JANUARY).own!.micros).to.equal(8_000_000);
     expect(differ(account())).to.deep.equal([]);
     expect(differ(account(), uses.slice(1))).to.deep.equal(['no receipt']);
@@ -55,7 +55,7 @@ describe('a bill that a person works out alone (R2-8)', () => {
     expect(differ(account({ lines: [lines[0]!, { ...lines[1]!, micros: 2 }] }))).to.deep.equal(['price']);
   });
 
-  it('has what pods took from what their hosts have signed, for which nobody gets a receipt', () => {
+  it("takes storage charges from the hosts' signed usage records, without local receipts", () => {
     const stored = useOf('pod', 0, 3_000);
     const priced = [{ ...tariffs[0]!, tariff: tariffOf({ storageMicros: 100 }) }];
     const billed = { micros: 5_000_300, lines: [{ ...line, id: 'pod', tokens: 0, micros: 300 }] };
@@ -63,7 +63,7 @@ describe('a bill that a person works out alone (R2-8)', () => {
     expect([checked.own!.micros, checked.differences]).to.deep.equal([5_000_300, []]);
   });
 
-  it('takes no receipt that somebody has changed', () => {
+  it('rejects an altered receipt', () => {
     const json = toJson(useShape, uses[0]!, (peer) => ids.idOf(peer)) as Record<string, unknown>;
     expect(readReceipt(json, ids, 'receipt')).to.deep.equal(uses[0]);
     expect(() => readReceipt({ ...json, contextTokens: 1 }, ids, 'receipt')).to.throw(
@@ -71,7 +71,7 @@ describe('a bill that a person works out alone (R2-8)', () => {
     );
   });
 
-  it('keeps receipts readable that follow one which a full disk has cut off', () => {
+  it('reads receipts that follow a line truncated by a full disk', () => {
     const folder = makeFolder();
     try {
       const receipts = new Receipts(folder, 'genesis', ids);

@@ -26,12 +26,12 @@ describe('a live pilot with two bridges', function () {
     removeFolder(folder);
   });
 
-  it('R5.2-4: goes on over the other when one is lost', async () => {
+  it('R5.2-4: fails over to the other bridge when one crashes', async () => {
     const url = federation.gatewayUrls[0]!;
     const first = await askUntil(url, QUESTION, ({ status }) => status === 200, 20_000);
     expect(first.body).to.include({ servedBy: 'brazil/front', stage: 'federation' });
     await federation.kill('france/bridge-1');
-    // What is on its way to the lost one may be refused while nobody has noticed yet.
+    // Requests routed to the crashed bridge may fail until the crash is detected.
     await askUntil(url, QUESTION, ({ status }) => status === 200, 20_000);
     const replies = [];
     for (let i = 0; i < 20; i++)
@@ -40,7 +40,7 @@ describe('a live pilot with two bridges', function () {
     expect((await ask(url, QUESTION)).body['servedBy']).to.equal('brazil/front');
   });
 
-  it('and the journals of those that are left replay to equal outboxes', async () => {
+  it("the surviving nodes' journals replay with identical outputs", async () => {
     await federation.stop();
     for (const node of federation.nodes) {
       const [journal] = journalsOf(node);

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { readTrackRule, formatNumber } from '../../live/client/change-text.ts';
 
-describe('rules of a track, as operators type them', () => {
-  it('are read in the unit of each field, and said as they were typed', () => {
+describe('voting track rules on the command line', () => {
+  it("are parsed in each field's unit, and printed as typed", () => {
     for (const [text, field, value, unit] of [
       ['policy.ballot=3d', 'ballotUs', 259_200_000_000, 'us'],
       ['policy.quorum=40%', 'quorumPpm', 400_000, 'ppm'],
@@ -14,7 +14,7 @@ describe('rules of a track, as operators type them', () => {
     }
   });
 
-  it('are refused with what is expected', () => {
+  it('are rejected with the expected format if they are invalid', () => {
     for (const [text, why] of [
       ['policy.endsEarly=maybe', /^policy\.endsEarly=maybe: yes or no is expected$/],
       ['policy.quorum=many', /^policy\.quorum=many: .*% .*is expected/],

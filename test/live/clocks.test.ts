@@ -9,7 +9,7 @@ describe('the clocks of a live node', () => {
     Date.now = now;
   });
 
-  it('R6.1-3: count the time that the machine has slept, in which leases run out elsewhere', () => {
+  it('R6.1-3: count time spent in suspend, during which leases expire on other nodes', () => {
     const clocks = new Clocks();
     const read = (): number => {
       const time = { monoUs: 0, wallUs: 0 };
@@ -17,11 +17,14 @@ describe('the clocks of a live node', () => {
       return time.monoUs;
     };
     expect(read()).to.be.within(0, 5_000_000);
-    // To a process that is woken the calendar has leapt, and the steady clock has gone on.
+    // After a suspend, the wall clock has jumped ahead but the monotonic clock has not.
     Date.now = () => now() + HOUR_MS;
     const awake = read();
     expect(awake).to.be.within(HOUR_MS * 1_000, (HOUR_MS + 5_000) * 1_000);
     Date.now = now;
-    expect(read() - awake, 'a calendar that is set back turns no time back').to.be.within(0, 5_000_000);
+    expect(read() - awake, 'setting the wall clock back does not reverse monotonic time').to.be.within(
+      0,
+      5_000_000,
+    );
   });
 });

@@ -20,7 +20,10 @@ interface Town {
   close(): Promise<void>;
 }
 
-/** Two nodes of this process. Each knows of itself, and the newcomer of an address in DNS; neither of the other's key. */
+/**
+ * Starts two nodes in this process. Neither knows the other's key, and the newcomer has only a DNS seed
+ * address.
+ */
 async function openTown(): Promise<Town> {
   const folder = makeFolder();
   const scenario = pilotOf([

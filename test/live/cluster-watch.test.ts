@@ -25,8 +25,8 @@ function nodeOf(name: string, view: Partial<NodeView> | null): RunningNode {
   };
 }
 
-describe('what a federation tells of its clusters', () => {
-  it('is a line each, in columns, and told again only when it has changed', () => {
+describe('the cluster status of a live federation', () => {
+  it('prints one aligned line per cluster, and repeats it only after a change', () => {
     const watch = new ClusterWatch();
     const nodes = [
       nodeOf('france/index', { directory: 2 }),
@@ -42,7 +42,7 @@ describe('what a federation tells of its clusters', () => {
     expect(watch.takeNews(nodes)).to.deep.equal(['us-east  no node is running']);
   });
 
-  it('says how many copies of pods there are, and what waits for whom', () => {
+  it('shows replica counts, and the hosts that deletions are waiting for', () => {
     const shelf = { held: 2, bytes: 10, short: 0, deleting: 0, missing: [] };
     const nodes = [
       nodeOf('france/a', { pods: { ...shelf, short: 1 } }),
@@ -53,7 +53,7 @@ describe('what a federation tells of its clusters', () => {
     ]);
   });
 
-  it('says once that the disk of its nodes is full, and once that it has room again', () => {
+  it('reports a full disk once, and its recovery once', () => {
     const watch = new ClusterWatch();
     const nodes = ['france/a', 'france/b'].map((name) => nodeOf(name, {}));
     watch.takeNews(nodes);
@@ -68,12 +68,12 @@ describe('what a federation tells of its clusters', () => {
     ]);
   });
 
-  it('is nothing while nodes do not agree, for then it changes', () => {
+  it("prints nothing while the nodes' views disagree", () => {
     const watch = new ClusterWatch();
     const front = nodeOf('france/front', { directory: 2 });
     expect(watch.takeNews([front, nodeOf('france/b', { members: [1, 1, 0, 0] })])).to.deep.equal([]);
     expect(watch.takeNews([front, nodeOf('france/b', { directory: 1 })])).to.deep.equal([]);
-    // Who is no member yet says nothing of members.
+    // A node that has not joined yet has no membership view to disagree with.
     expect(watch.takeNews([front, nodeOf('france/b', { members: null })])).to.have.length(1);
   });
 });

@@ -1,4 +1,5 @@
-// The five suites of §9 over real sockets, against nodes in processes of their own and against programs that break one of them.
+// Runs the five conformance suites of §9 over real sockets, against correct nodes and nodes that violate one
+// suite.
 import { expect } from 'chai';
 import { execFile } from 'node:child_process';
 import { networkInterfaces } from 'node:os';
@@ -36,7 +37,7 @@ interface Town {
   close(): Promise<void>;
 }
 
-/** A cluster in this process, of which the first may be in disguise. */
+/** Starts a cluster in this process. If `create` is given, the first node misbehaves. */
 async function openTown(names: readonly string[], create: Disguise | null): Promise<Town> {
   const folder = makeFolder();
   const pilot = pilotOf(names.map((name) => pilotNode(name, 'eu/fr', TYPES, [MODEL])));
@@ -60,7 +61,7 @@ async function openTown(names: readonly string[], create: Disguise | null): Prom
   return expect.fail('the nodes did not form a cluster');
 }
 
-/** Puts somebody between a node and its sockets. */
+/** Inserts a message filter between a node and its transport. */
 function disguise({ driver, transport, ids, contents }: LiveNode, create: Disguise): void {
   const falsify = ({ hash, sizeBytes }: Ref): Ref =>
     contents.put(Buffer.from(`not ${hash} `.padEnd(sizeBytes).slice(0, sizeBytes)))!;
@@ -84,7 +85,7 @@ function disguise({ driver, transport, ids, contents }: LiveNode, create: Disgui
   };
 }
 
-/** Who lends the tester a hand: folders of keys, in that of the federation. */
+/** The key folders that the tester may use, relative to the federation's folder. */
 interface Hands {
   readonly operators: readonly string[];
   readonly publisher: string | null;
@@ -92,7 +93,7 @@ interface Hands {
 
 const ALL: Hands = { operators: [join('operators', 'france', '1')], publisher: PUBLISHER_FOLDER };
 
-/** Whoever tests it a second time is to find what it found at first. */
+/** Tests a conforming node twice, to check that the first run does not affect the second. */
 async function examineTwice(town: Town, hands: Hands): Promise<ConformanceReport> {
   const first = await examineAt({ ...town, close: () => Promise.resolve() }, hands);
   if (first.verdict === 'conforms') return await examineAt(town, hands);
@@ -116,10 +117,12 @@ async function examineAt({ url, folder, close }: Town, hands: Hands): Promise<Co
   }
 }
 
-describe('R9-1: five suites run against any node, live', function () {
+describe('R9-1: the five conformance suites against a live node', function () {
   this.timeout(600_000);
   const exams = new Map<string, Promise<ConformanceReport>>();
-  /** The exams mostly wait, so several run at once. More would starve the nodes, which share this process. */
+  /**
+   * The runs mostly wait, so four run concurrently. More would starve the nodes, which share this process.
+   */
   const lanes: Promise<unknown>[] = Array.from({ length: 4 }, () => Promise.resolve());
 
   function begin(
@@ -130,7 +133,7 @@ describe('R9-1: five suites run against any node, live', function () {
     put = examineAt,
   ): void {
     const exam = lanes.shift()!.then(async () => put(await openTown(names, create), hands));
-    // The test that awaits the exam reports its failure.
+    // The test that awaits this run reports its failure.
     lanes.push(exam.catch(() => undefined));
     exams.set(name, exam);
   }
@@ -146,12 +149,12 @@ describe('R9-1: five suites run against any node, live', function () {
 
   after(() => Promise.allSettled(exams.values()));
 
-  it('R9-1: a node that plays all roles conforms where an operator and a publisher take part, and does so again', async () => {
+  it('R9-1: a node with all roles conforms twice in a row, given operator and publisher keys', async () => {
     const report = await exams.get('honest')!;
     expect(report.verdict, formatReport(report).join('\n')).to.equal('conforms');
   });
 
-  it('R9-1: where no publisher takes part models are not tested, and how to lend its key is told', async () => {
+  it('R9-1: without a publisher key, the model suite is skipped and the report suggests --publisher', async () => {
     const report = await exams.get('no publisher')!;
     const told = formatReport(report).join('\n');
     expect(ended(report, 'failed'), told).to.deep.equal([]);
@@ -162,7 +165,7 @@ describe('R9-1: five suites run against any node, live', function () {
     );
   });
 
-  it('R9-1: a key that is none of a publisher there tests no models, and accuses nobody', async () => {
+  it('R9-1: with an untrusted publisher key, the model suite is skipped and no suite fails', async () => {
     const report = await exams.get('unknown publisher')!;
     const told = formatReport(report).join('\n');
     expect(ended(report, 'failed'), told).to.deep.equal([]);
@@ -170,7 +173,7 @@ describe('R9-1: five suites run against any node, live', function () {
     expect(told).to.include('check that it trusts this publisher');
   });
 
-  it('R9-1: where no operator takes part the test node is not admitted, and that is told', async () => {
+  it('R9-1: without an operator key, the report explains that the test node was not admitted', async () => {
     const report = await exams.get('no operator')!;
     const told = formatReport(report).join('\n');
     expect(ended(report, 'failed'), told).to.deep.equal([]);
@@ -178,19 +181,19 @@ describe('R9-1: five suites run against any node, live', function () {
     expect(told).to.include('not tested, because the test node has not been admitted');
   });
 
-  it('R9-1: a key that is none of an operator there admits nobody, and accuses nobody', async () => {
+  it('R9-1: with an unknown operator key, the node is not fully tested and no suite fails', async () => {
     const report = await exams.get('unknown operator')!;
     expect(ended(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([]);
     expect(report.verdict).to.equal('not fully tested');
   });
 
   for (const [suite, what] of ADVERSARIES)
-    it(`R9-1: one that ${what} fails ${suite}, and that alone`, async () => {
+    it(`R9-1: a node that ${what} fails only ${suite}`, async () => {
       const report = await exams.get(what)!;
       expect(ended(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([suite]);
     });
 
-  it('where nobody listens there is nothing to be tested', async () => {
+  it('an address without a listener raises ConformError', async () => {
     const target = {
       address: `127.0.0.1:${await freePort()}`,
       host: '127.0.0.1',
@@ -205,7 +208,7 @@ describe('R9-1: five suites run against any node, live', function () {
   });
 });
 
-describe('watershed conform, where the test itself meets an obstacle', function () {
+describe('watershed conform with setup and network problems', function () {
   this.timeout(300_000);
 
   function conform({ url, folder, close }: Town, ...words: string[]) {
@@ -235,7 +238,7 @@ describe('watershed conform, where the test itself meets an obstacle', function 
     expect(err).to.include('--host');
   });
 
-  it('signs nothing if the operator is not the one who runs the node', async () => {
+  it('signs nothing if the node takes no orders from the given operator', async () => {
     const town = await openTown(['france/one'], null);
     Object.assign(town.target.driver.node.config, { orderedBy: [], obeysOperators: undefined });
     const { code, out, err } = await conform(
@@ -262,7 +265,7 @@ describe('watershed conform, where the test itself meets an obstacle', function 
     ).to.equal(2);
   });
 
-  it('comes to its end if the connection for metrics breaks', async () => {
+  it('finishes if the metrics connection breaks', async () => {
     const town = await openTown(['france/one'], null);
     const serve = town.target.handler!;
     town.target.handler = (request, response) =>

@@ -56,7 +56,7 @@ import { makeFolder, removeFolder, sleep, until } from './pilot.ts';
 import { createPeerServer } from '../../live/net/peer-tls.ts';
 import { inEnglish } from '../reasons.ts';
 
-/** Asks a device and resolves to what it answers. */
+/** Sends a request to a device, and resolves to its reply. */
 function askDevice(device: Device, kind: number, body: unknown): Promise<{ kind: number; body: unknown }> {
   const asked = new Envelope();
   asked.kind = kind;
@@ -105,7 +105,7 @@ describe('the devices of a live node', function () {
     const versions = ({ entries }: Loaded): unknown =>
       entries.map(({ key, record }) => `${key} ${record.node?.manifestVersion}`);
 
-    it('what was stored is loaded, by another process too; nothing stored is no fault', async () => {
+    it('starts empty without an error, and loads stored records after it is reopened', async () => {
       const disk = open();
       expect(await load(disk)).to.deep.equal({ entries: [], corrupt: [], next: '', condition: DISK_FINE });
       await store(disk, write('node', 1), write('b', 1));
@@ -114,7 +114,7 @@ describe('the devices of a live node', function () {
         expect(versions(await load(again))).to.deep.equal(['a 1', 'node 2']);
     });
 
-    it('brings more than a page holds in pages, in the order of keys', async () => {
+    it('returns records in pages, sorted by key', async () => {
       const disk = open();
       const keys = Array.from({ length: 100 }, (_, i) => `k${String(i).padStart(3, '0')}`);
       for (const key of keys.toReversed()) await store(disk, write(key, 1));
@@ -125,7 +125,7 @@ describe('the devices of a live node', function () {
       expect([...first.entries, ...second.entries].map(({ key }) => key)).to.deep.equal(keys);
     });
 
-    it('a last line that a crash cut short was never acknowledged: what was before it holds', async () => {
+    it('ignores a last line truncated by a crash, and keeps the earlier records', async () => {
       await store(open(), write('node', 1));
       const whole = readFileSync(path(), 'latin1');
       await store(open(), write('node', 2), write('a', 2));
@@ -133,7 +133,7 @@ describe('the devices of a live node', function () {
       for (let length = whole.length; length < both.length; length++) {
         writeFileSync(path(), both.slice(0, length));
         const disk = open();
-        expect(await load(disk), `cut after ${length}`).to.deep.include({ corrupt: [] });
+        expect(await load(disk), `truncated to ${length} bytes`).to.deep.include({ corrupt: [] });
         expect(versions(await load(disk))).to.deep.equal(['node 1']);
       }
       const disk = open();
@@ -141,7 +141,7 @@ describe('the devices of a live node', function () {
       expect(versions(await load(open()))).to.deep.equal(['a 3', 'node 1']);
     });
 
-    it('what a damaged line may have replaced is corrupt until it is written again, never taken for what it was', async () => {
+    it('reports records that a damaged line may have replaced as corrupt, until they are rewritten', async () => {
       const disk = open();
       for (const version of [1, 2, 3]) await store(disk, write(version === 3 ? 'a' : 'node', version));
       const lines = readFileSync(path(), 'latin1').split('\n');
@@ -157,14 +157,14 @@ describe('the devices of a live node', function () {
       }
     });
 
-    it('a file that is none of its own is corrupt', async () => {
+    it('reports a file in an unknown format as corrupt', async () => {
       for (const content of ['{"format":1}\n', 'null', '\0\0\0']) {
         writeFileSync(path(), content);
         expect(await load(open())).to.deep.include({ entries: [], corrupt: ['unreadable'] });
       }
     });
 
-    it('R4-3: knows a backup that was put back, and does not go on from what it has said of itself', async () => {
+    it('R4-3: detects a restored backup, and discards its stale node record', async () => {
       const membership = {
         key: 'membership',
         record: recordOf({ membership: { incarnation: 3, known: [] } }),
@@ -185,7 +185,7 @@ describe('the devices of a live node', function () {
       expect(putBack).to.equal(1);
     });
 
-    it('leaves out what has been replaced before the file grows without bound', async () => {
+    it('compacts superseded records, so that the log stays bounded', async () => {
       const disk = open();
       const many = Array.from({ length: 16 }, (_, i) => write(`record-${i}-${'x'.repeat(100)}`, i));
       for (let i = 0; i < 200; i++) await store(disk, ...many);
@@ -193,7 +193,7 @@ describe('the devices of a live node', function () {
       expect((await load(open())).entries).to.have.length(16);
     });
 
-    it('keeps contents that records name, once each, and erases what none names any more', () => {
+    it('stores contents by hash, and deletes unreferenced ones', () => {
       const contents = new Contents();
       const files = new ContentFiles(join(folder, 'contents'));
       contents.files = files;
@@ -203,40 +203,40 @@ describe('the devices of a live node', function () {
       later.files = new ContentFiles(join(folder, 'contents'));
       expect(Buffer.from(later.get(content)!).toString()).to.equal('what somebody asked');
       writeFileSync(join(folder, 'contents', content.hash), 'something else');
-      expect(later.get(content), 'what is not what its name says is nothing').to.equal(undefined);
+      expect(later.get(content), 'a file that does not match its hash is ignored').to.equal(undefined);
       files.sweep();
       expect(readdirSync(join(folder, 'contents'))).to.deep.equal([]);
       expect(later.get({ ...content, hash: '../key.pem' })).to.equal(undefined);
     });
 
-    it('what a crash leaves while the records are written anew is no backup', async () => {
+    it('does not mistake a crash during a log rewrite for a restored backup', async () => {
       await store(open(), write('node', 1));
       const [before, mark] = [join(folder, 'before'), `${path()}.here`];
       linkSync(path(), before);
       const log = new RecordLog(path(), ids);
       log.forgetStale();
       expect(readFileSync(mark, 'utf8').split('\n')).to.have.length(3);
-      expect(new RecordLog(path(), ids).isPutBack, 'all was done').to.equal(false);
+      expect(new RecordLog(path(), ids).isPutBack, 'after a complete rewrite').to.equal(false);
       renameSync(before, path());
-      expect(new RecordLog(path(), ids).isPutBack, 'the old file is there still').to.equal(false);
+      expect(new RecordLog(path(), ids).isPutBack, 'with the old file still in place').to.equal(false);
       copyFileSync(path(), before);
       renameSync(before, path());
       const copy = new RecordLog(path(), ids);
       expect(copy.isPutBack).to.equal(true);
       copy.forgetStale();
-      expect(readFileSync(mark, 'utf8').split('\n'), 'of a backup nothing is known').to.have.length(2);
+      expect(readFileSync(mark, 'utf8').split('\n'), 'the marker does not list the backup').to.have.length(2);
     });
 
-    it('what cannot be read or written at all ends the node', () => {
+    it('stops the node if the log cannot be read or written', () => {
       const failed: string[] = [];
       const fail = (error: Error): void => void failed.push(error.message);
       const store = Object.assign(new Envelope(), { kind: STORE, body: { writes: [write('node', 1)] } });
       new Disk(join(folder, 'no', 'such'), ids, new Contents(), fail).handle(store, () =>
-        expect.fail('it answered'),
+        expect.fail('the disk must not reply'),
       );
       mkdirSync(path());
       const load = Object.assign(new Envelope(), { kind: LOAD, body: { after: '' } });
-      new Disk(folder, ids, new Contents(), fail).handle(load, () => expect.fail('it answered'));
+      new Disk(folder, ids, new Contents(), fail).handle(load, () => expect.fail('the disk must not reply'));
       expect(failed).to.have.length(2);
       expect(failed[0]).to.match(/ENOENT/);
     });
@@ -245,17 +245,17 @@ describe('the devices of a live node', function () {
   it('counts boots, durably', () => {
     const take = (): number => recordBoot(folder, 5_000_000).count;
     expect([1, 2, 3].map(take)).to.deep.equal([1, 2, 3]);
-    // An old count was put back; the journals are still there.
+    // Simulate a restored boot count that is older than the journals.
     writeFileSync(join(folder, 'journal-7.jsonl'), '');
     expect(take()).to.equal(8);
     writeFileSync(join(folder, 'boot-count.json'), '{"bootCount":"9"}');
     expect(take).to.throw('a whole number is expected');
   });
 
-  it('no two boots have one number, though the disk was lost, put back, or is of an older release', () => {
+  it('boot numbers are unique even if the disk was lost, restored or written by an older release', () => {
     const take = (wallMs: number): number => recordBoot(folder, wallMs * 1_000).number;
     const numbers = [take(9_000), take(9_500), take(9_500), take(8_000)];
-    expect(numbers, 'a clock that stands or is set back').to.deep.equal([9_000, 9_500, 9_501, 9_502]);
+    expect(numbers, 'with a clock that stops or goes back').to.deep.equal([9_000, 9_500, 9_501, 9_502]);
     const backup = readFileSync(join(folder, 'boot-count.json'));
     expect(take(20_000)).to.equal(20_000);
     writeFileSync(join(folder, 'boot-count.json'), backup);
@@ -266,7 +266,7 @@ describe('the devices of a live node', function () {
     expect(recordBoot(folder, 50_000_000)).to.deep.equal({ count: 8, number: 50_000 });
   });
 
-  it('a key that is to be there is not made; what is none is named, in our words', () => {
+  it('readIdentity explains a missing or invalid key, and does not create one', () => {
     const nowhere = join(folder, 'nowhere');
     expect(() => readIdentity(nowhere)).to.throw(KeyError, `${nowhere}: there is no key.pem in this folder`);
     expect(existsSync(nowhere)).to.equal(false);
@@ -283,7 +283,7 @@ describe('the devices of a live node', function () {
     }
   });
 
-  it('R4-3: an id is the SHA-256 of the public key; documents and frames are signed apart', async () => {
+  it('R4-3: an id is the SHA-256 of the public key, and document signatures are not valid for frames', async () => {
     const identity = openIdentity(join(folder, 'node'));
     expect(openIdentity(join(folder, 'node')).id).to.equal(identity.id);
     expect(identity.id).to.equal(hashBytes(Buffer.from(identity.publicKey, 'base64url')));
@@ -299,7 +299,7 @@ describe('the devices of a live node', function () {
     expect(ids.verify(ids.peerOf(hashBytes('stranger')), document, signature)).to.equal(false);
     expect(ids.verify(-1, document, signature)).to.equal(false);
     expect(ids.verify(self, document, 'no signature')).to.equal(false);
-    expect(new LiveIds([]).verify(0, document, signature), 'of an id that is not that of the key').to.equal(
+    expect(new LiveIds([]).verify(0, document, signature), 'with an id that does not match the key').to.equal(
       false,
     );
     const frame = Buffer.from(document);
@@ -317,7 +317,10 @@ describe('the devices of a live node', function () {
     const other = openIdentity(join(folder, 'other'));
     const strangers = new LiveIds([]);
     const stranger = strangers.peerOf(identity.id);
-    expect(strangers.verify(stranger, document, signature), 'by the key in the signature').to.equal(true);
+    expect(
+      strangers.verify(stranger, document, signature),
+      'using the public key embedded in the signature',
+    ).to.equal(true);
     const asOther = signature.replace(identity.publicKey, other.publicKey);
     expect(strangers.verify(strangers.peerOf(other.id), document, asOther)).to.equal(false);
     expect(strangers.verify(strangers.peerOf(other.id), document, signature)).to.equal(false);
@@ -327,7 +330,7 @@ describe('the devices of a live node', function () {
     expect(readFileSync(join(folder, 'node', 'key.pem'), 'utf8')).to.contain('PRIVATE KEY');
   });
 
-  it('gives numbers to a bounded number of ids', () => {
+  it('the peer table has a size limit', () => {
     const ids = new LiveIds([]);
     for (let i = 0; i < MAX_PEERS; i++) ids.peerOf(String(i));
     expect(() => ids.peerOf('one more')).to.throw(PeerTableFull);
@@ -335,11 +338,11 @@ describe('the devices of a live node', function () {
     expect(ids.idOf(5)).to.equal('5');
   });
 
-  it('contents are held by hash, up to a bound', () => {
+  it('the content buffer is keyed by hash, and has a size limit', () => {
     const contents = new Contents(10);
     const six = contents.put(Buffer.from('sixsix'))!;
     expect(six).to.deep.equal({ hash: hashBytes('sixsix'), sizeBytes: 6, keyId: 0 });
-    expect(contents.put(Buffer.from('sixsix')), 'the same again needs no room').to.deep.equal(six);
+    expect(contents.put(Buffer.from('sixsix')), 'a duplicate takes no space').to.deep.equal(six);
     expect(contents.put(Buffer.from('five5'))).to.equal(null);
     expect(contents.totalBytes).to.equal(6);
     expect(contents.get({ ...six, sizeBytes: 5 })).to.equal(undefined);
@@ -349,7 +352,7 @@ describe('the devices of a live node', function () {
     expect(isContentOf({ ...six, sizeBytes: 7 }, Buffer.from('sixsix'))).to.equal(false);
   });
 
-  it('ACCELERATOR: a prompt becomes an answer; what goes wrong is an answer too', async () => {
+  it('ACCELERATOR replies with an answer, or with an error if inference fails', async () => {
     const path = join(folder, 'model.onnx');
     await writeEmbeddingModel(path);
     const accelerator = await Accelerator.create({ provider: 'cpu', models: [{ name: 'near', path }] });
@@ -395,8 +398,8 @@ describe('the devices of a live node', function () {
   });
 });
 
-describe('the transport when a peer is out of reach', function () {
-  it('keeps the newest of what waits, within a bound, and counts what it drops', async () => {
+describe('the transport with an unreachable peer', function () {
+  it('keeps the newest messages in a bounded queue, and counts the dropped ones', async () => {
     const folder = makeFolder();
     const [here, there] = ['here', 'there'].map((name) => openIdentity(join(folder, name)));
     const roster = [here!, there!].map(({ id, publicKey }) => ({ id, name: id, cluster: 'c', publicKey }));

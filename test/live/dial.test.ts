@@ -30,7 +30,7 @@ describe('dialling', function () {
   const ids = new LiveIds([]);
   const closed: (() => Promise<unknown>)[] = [];
 
-  /** A transport that listens and calls `address` its own; '' stands for where it really listens. */
+  /** Starts a transport that advertises `address`, or its real address if that is empty. */
   async function station(identity: Identity, address = ''): Promise<string> {
     const http = createPeerServer(identity);
     const url = await listen(http);
@@ -51,7 +51,7 @@ describe('dialling', function () {
     return url;
   }
 
-  /** A program that speaks the protocol and answers a challenge as it likes. */
+  /** Starts a fake node that replies to the handshake challenge with `answer`. */
   async function impostor(answer: (challenge: Uint8Array) => Promise<unknown[]>): Promise<string> {
     const http = createPeerServer(there);
     const url = await listen(http);
@@ -70,14 +70,17 @@ describe('dialling', function () {
     removeFolder(folder);
   });
 
-  it('R5.1-2: finds whoever holds the key of an id at its address, and tells who is where', async () => {
+  it('R5.1-2: verifies the node at an address, and returns its id and URL', async () => {
     const url = await station(there);
     expect(await dial(url, there.id, ids, here)).to.deep.include({ id: there.id, detail: '' });
     const { id, url: found } = await dial(url.replace('https://127.0.0.1', 'localhost'), null, ids, here);
-    expect([id, found], 'a name is resolved').to.deep.equal([there.id, `${url.replace('https', 'http')}/`]);
+    expect([id, found], 'a host name is resolved').to.deep.equal([
+      there.id,
+      `${url.replace('https', 'http')}/`,
+    ]);
   });
 
-  it('R5.1-2: is not taken in by another node, by one that passes the question on, or by a bad proof', async () => {
+  it('R5.1-2: rejects a different node, a relayed challenge and an invalid proof', async () => {
     const url = await station(there);
     const other = await dial(url, here.id, ids, here);
     expect(other).to.deep.include({ id: there.id, url: null });
@@ -99,10 +102,10 @@ describe('dialling', function () {
 
     const liars: [string, (challenge: Uint8Array, own: string) => unknown[]][] = [
       ['with another key', (challenge, own) => [there.publicKey, own, signHello(here, challenge, own)]],
-      ['of another challenge', (_, own) => [there.publicKey, own, signHello(there, Buffer.alloc(32), own)]],
-      ['of another address', (challenge, own) => [there.publicKey, own, signHello(there, challenge, 'x')]],
-      ['that is none', () => []],
-      ['of odd types', () => [1, {}, 'text']],
+      ['for another challenge', (_, own) => [there.publicKey, own, signHello(there, Buffer.alloc(32), own)]],
+      ['for another address', (challenge, own) => [there.publicKey, own, signHello(there, challenge, 'x')]],
+      ['empty proof', () => []],
+      ['wrong field types', () => [1, {}, 'text']],
     ];
     for (const [what, answer] of liars) {
       let own = '';
@@ -113,7 +116,7 @@ describe('dialling', function () {
     }
   });
 
-  it('says why nobody was found, in time: nobody listens, nobody answers, no address', async () => {
+  it('promptly explains a refused connection, an invalid address and a timeout', async () => {
     const http = createServer();
     const url = await listen(http);
     await new Promise((resolve) => http.close(resolve));
@@ -126,7 +129,7 @@ describe('dialling', function () {
     expect(performance.now() - beganMs).to.be.lessThan(5_000);
   });
 
-  it('keeps little for a peer that is connected and takes nothing', async () => {
+  it('bounds the send buffer for a connected peer that stops reading', async () => {
     const [http, own] = [createPeerServer(there), createPeerServer(here)];
     const [url, ownUrl] = [await listen(http), await listen(own)];
     const connections: Socket[] = [];
@@ -160,7 +163,7 @@ describe('dialling', function () {
     for (const socket of connections) socket.destroy();
   });
 
-  it('tells at once that a connection was refused, each time that something is sent there', async () => {
+  it('reports a refused connection immediately on every send', async () => {
     const [http, gone] = [createPeerServer(here), createServer()];
     const [address, nowhere] = [await listen(http), await listen(gone)];
     await new Promise((resolve) => gone.close(resolve));
@@ -185,7 +188,7 @@ describe('dialling', function () {
       origin: ids.peerOf(here.id),
       body: {},
     });
-    // The third comes when attempts by themselves have become rare.
+    // The third send happens after automatic reconnection has backed off.
     for (const [i, pauseMs] of [0, 0, 1_000].entries()) {
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
       const beganMs = performance.now();

@@ -5,7 +5,7 @@ import { Cast } from '../cast.ts';
 import { configOf, FEDERATION } from '../rig.ts';
 
 describe('the stored configuration of a node', () => {
-  it('may lack parameters that came after it was written', () => {
+  it('may lack parameters that later releases added', () => {
     const cast = new Cast([]);
     const written = writeNodeConfig(configOf(cast, FEDERATION, FEDERATION[0]), cast) as {
       parameters: Record<string, number>;

@@ -21,7 +21,7 @@ describe('a request over a slow connection', () => {
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    // The first request of a process loads the client, which is no silence of the server.
+    // Warm up the HTTP client, so that its load time does not count towards the timeout.
     await (await fetch(`${url}/1/1`)).text();
   });
   after(() => {
@@ -32,12 +32,12 @@ describe('a request over a slow connection', () => {
   const ask = (path: string, body?: Uint8Array) =>
     exchange(url + path, { method: 'POST', ...(body === undefined ? {} : { body }) }, { silentMs: 300 });
 
-  it('may take longer than silence may, if something comes, or if there is much to send', async () => {
+  it('may outlast the idle timeout if data keeps arriving or the upload is large', async () => {
     expect((await ask('/50/12')).bytes).to.have.length(12);
     expect((await ask('/500/1', new Uint8Array(16_000))).bytes).to.have.length(1);
   });
 
-  it('is given up when nothing comes, at first or in the middle', async () => {
+  it('times out if no data arrives, before or during the response', async () => {
     for (const path of ['/700/1', '/700/2']) {
       const body = path === '/700/2' ? new Uint8Array(16_000) : new Uint8Array(8);
       const thrown = await ask(path, body).then(

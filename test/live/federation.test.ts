@@ -23,7 +23,7 @@ import {
 } from './pilot.ts';
 import { itLong } from '../long.ts';
 
-describe('a live federation: a process a node, on this machine', function () {
+describe('a local live federation with one process per node', function () {
   this.timeout(60_000);
   let folder: string;
 
@@ -33,7 +33,7 @@ describe('a live federation: a process a node, on this machine', function () {
 
   afterEach(() => removeFolder(folder));
 
-  it('answers over sockets in two processes, and both journals replay to equal outboxes', async () => {
+  it('serves a request across two processes, whose journals replay with identical outputs', async () => {
     const federation = await startFederation(pairOfNodes(), { folder });
     const question = { model: 'near', text: 'Where does the water go?' };
     try {
@@ -79,12 +79,12 @@ describe('a live federation: a process a node, on this machine', function () {
     }
     const [before, after] = journalsOf(compute!).map(replayJournal);
     expect(before!.verdict).to.equal('equal');
-    expect(before!.isSealed, 'it was killed').to.equal(false);
+    expect(before!.isSealed, 'a killed node does not sign its journal').to.equal(false);
     expect(after!.verdict).to.equal('equal');
     expect(after!.isSealed).to.equal(true);
   });
 
-  it('tells when a process is lost, and tells who still waits when it stops that nobody knows the outcome', async () => {
+  it('reports a crashed process, and fails pending requests with UNKNOWN_OUTCOME at shutdown', async () => {
     const lost: string[] = [];
     const federation = await startFederation(pairOfNodes(), {
       folder,
@@ -106,7 +106,7 @@ describe('a live federation: a process a node, on this machine', function () {
     }
   });
 
-  itLong('does not start without the provider that was asked for, and says which node lacks it', async () => {
+  itLong('fails to start without the requested provider, and names the node that lacks it', async () => {
     const pids: number[] = [];
     const reason = await startFederation(pairOfNodes(), { folder, provider: 'cuda' }).then(
       async (federation) => {
@@ -119,7 +119,7 @@ describe('a live federation: a process a node, on this machine', function () {
     expect(reason).to.match(/^france\/compute did not start: .*cuda/i);
   });
 
-  itLong('does not start on a port that is taken, nor with a model file that is not there', async () => {
+  itLong('fails to start if a port is in use or a model file is missing', async () => {
     const taken = createServer();
     await new Promise<void>((resolve) => taken.listen(0, '127.0.0.1', resolve));
     const { port } = taken.address() as { port: number };
@@ -168,7 +168,7 @@ describe('a live pilot of three clusters in nine processes', function () {
     removeFolder(folder);
   });
 
-  it('R5.1-1: nine that start at the same time find their clusters, and every directory holds its own', async () => {
+  it('R5.1-1: forms its clusters and fills their directories when all nodes start at once', async () => {
     const seen = await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 3, 10_000);
     expect(seen.map(({ alive }) => alive)).to.deep.equal(Array(9).fill(3));
     const indexes = federation.nodes.filter(({ types }) => types.includes('index'));
@@ -176,14 +176,14 @@ describe('a live pilot of three clusters in nine processes', function () {
     expect(sizes.map((size) => size[''])).to.deep.equal([3, 3, 3]);
   });
 
-  it('R5.3-1: a model of another cluster is reached through the bridges, and the story tells how', async () => {
+  it("R5.3-1: reaches another cluster's model through the bridges, and traces the route", async () => {
     const { status, body } = await askUntil(gateway, far, (reply) => reply.status === 200);
     expect(status).to.equal(200);
     expect(body['servedBy']).to.equal('us-east/compute-1');
     expect(body['cluster']).to.equal('us-east');
     expect(body['region']).to.equal('americas/us-east');
     expect(body['stage']).to.equal('federation');
-    // The answer is what that model says, with its own weights.
+    // The answer must match the remote model's own weights.
     const expected = embedReference(hashNgrams(far.text), hashFnv1a32(FAR));
     body['answer'].embedding.forEach((value: number, i: number) =>
       expect(value).to.be.closeTo(expected[i]!, 1e-6),
@@ -198,7 +198,7 @@ describe('a live pilot of three clusters in nine processes', function () {
     expect(notedBy).to.include('france/gateway-1 outcome');
   });
 
-  it('R5.3-4: without leave the prompt stays in the region of its gateway, and the refusal says so', async () => {
+  it("R5.3-4: keeps a prompt in the gateway's region by default, and explains the refusal", async () => {
     const { status, body } = await ask(gateway, { model: FAR, text: 'private' });
     expect(status).to.equal(403);
     expect(body['code']).to.equal('NO_ELIGIBLE_NODE');
@@ -213,7 +213,7 @@ describe('a live pilot of three clusters in nine processes', function () {
     });
   });
 
-  it('R4-4: trust that is claimed and not attested does not count', async () => {
+  it('R4-4: ignores trust that is claimed but not attested', async () => {
     const { status, body } = await ask(gateway, { ...far, minTrust: 'verified' });
     expect(status).to.equal(403);
     expect(body['code']).to.equal('TRUST_TOO_LOW');
@@ -227,7 +227,7 @@ describe('a live pilot of three clusters in nine processes', function () {
     expect((await ask(gateway, { ...far, minTrust: 'community' })).status).to.equal(200);
   });
 
-  it('R5.3-2: under one Idempotency-Key there is one run, and one outcome', async () => {
+  it('R5.3-2: runs a request once per Idempotency-Key, and returns the same answer to retries', async () => {
     const key = { 'idempotency-key': 'the same' };
     const question = { model: NEAR, text: 'once' };
     const replies = await Promise.all([1, 2, 3].map(() => ask(gateway, question, key)));
@@ -238,7 +238,7 @@ describe('a live pilot of three clusters in nine processes', function () {
     expect([other.status, other.body['code']]).to.deep.equal([409, 'KEY_REUSED']);
   });
 
-  it('says what is wrong with a question, and never shows its text', async () => {
+  it('explains an invalid request without quoting its text', async () => {
     const cases: [unknown, number, string][] = [
       ['{"model": ', 400, 'not valid JSON'],
       ['[]', 400, 'a JSON object is expected'],
@@ -269,12 +269,12 @@ describe('a live pilot of three clusters in nine processes', function () {
     expect((await fetch(`${gateway}/v1/ask`)).status).to.equal(405);
     const elsewhere = await ask(gateway, far, { origin: 'https://example.org' });
     expect([elsewhere.status, elsewhere.body['code']]).to.deep.equal([403, 'OTHER_SITE']);
-    // Its name may lead here, too.
+    // DNS rebinding: the other site's name may resolve to this gateway.
     const rebound = await ask(gateway, far, { origin: 'http://example.org', host: 'example.org' });
     expect([rebound.status, rebound.body['code']]).to.deep.equal([403, 'OTHER_SITE']);
   });
 
-  it('takes what features hear of people, and answers with their words', async () => {
+  it("serves users' feature messages at /v1/messages, and no other messages", async () => {
     const say = async (name: string, body: unknown): Promise<[number, Json]> => {
       const headers = { 'content-type': 'application/json' };
       const reply = await fetch(`${gateway}/v1/messages/${name}`, {
@@ -291,12 +291,12 @@ describe('a live pilot of three clusters in nine processes', function () {
       400,
       'body.from: a whole number of 0 to 9007199254740991 is expected, found -1',
     ]);
-    // Orders are for whoever runs the node, and others' words for members.
+    // This route exposes neither operators' orders nor messages between members.
     for (const name of ['REQUEST/set', 'REPLICATE/governance', 'REQUEST/ask', 'constructor/x'])
       expect((await say(name, {}))[0], name).to.equal(404);
   });
 
-  it('shows how a node is, and what it counts', async () => {
+  it('serves health, node details and metrics', async () => {
     expect(await (await fetch(`${gateway}/v1/health`)).json()).to.deep.equal({
       name: 'france/gateway-1',
       phase: 'ready',
@@ -315,7 +315,7 @@ describe('a live pilot of three clusters in nine processes', function () {
     expect(Number(/^watershed_received_total (\d+)$/m.exec(metrics)![1])).to.be.greaterThan(0);
   });
 
-  it('frames show every node up, what passes between clusters, and what came of the requests', async () => {
+  it('records node states, traffic between clusters and request outcomes in frames', async () => {
     const { source } = federation;
     const sent = (from: number, to: number): boolean =>
       source.frames.some(({ traffic }) =>
@@ -323,13 +323,13 @@ describe('a live pilot of three clusters in nine processes', function () {
       );
     expect(await until(() => sent(0, 1) && sent(1, 0), 5_000)).to.equal(true);
     expect(source.frames.at(-1)!.states).to.deep.equal(Array(9).fill('up'));
-    // Frames come once a second: what ended since the last one is in the next.
+    // Frames are written once a second, so a recent request appears only in the next one.
     const federated = (): number => source.frames.reduce((sum, { servedBy }) => sum + servedBy.federation, 0);
     expect(await until(() => federated() > 0, 5_000)).to.equal(true);
     expect(source.header.source).to.equal('live');
   });
 
-  it('R5.3-3: what has waited at a gateway until its deadline is not answered any more', async () => {
+  it('R5.3-3: rejects requests whose deadline passed while the gateway was paused', async () => {
     const near = { model: NEAR, text: 'in time', regions: ['eu'], deadlineMs: 1_000 };
     const { pid } = federation.nodes.find(({ url }) => url === gateway)!;
     process.kill(pid, 'SIGSTOP');
@@ -341,7 +341,7 @@ describe('a live pilot of three clusters in nine processes', function () {
     expect(later.status).to.equal(200);
   });
 
-  it('R3-1: the node that served is killed: another serves, or the refusal names the reason', async () => {
+  it('R3-1: fails over after the serving node is killed, or names that node in the refusal', async () => {
     const near = { model: NEAR, text: 'whoever can', regions: ['eu', 'asia-pac'] };
     const { body } = await ask(gateway, near);
     expect(body['servedBy']).to.equal('france/compute-1');
@@ -359,10 +359,10 @@ describe('a live pilot of three clusters in nine processes', function () {
     await federation.restart('france/compute-1');
     const again = await askUntil(gateway, near, (reply) => reply.body['stage'] === 'cluster', 15_000);
     expect(again.body['servedBy']).to.equal('france/compute-1');
-    expect(lost, 'it was killed on purpose').to.deep.equal([]);
+    expect(lost, 'a deliberate kill is not reported as a crash').to.deep.equal([]);
   });
 
-  it('stops every process, and each journal, hundreds of inputs long, replays to equal outboxes', async () => {
+  it('stops every process, and replays journals of hundreds of inputs with identical outputs', async () => {
     for (let i = 0; i < 8; i++) {
       const replies = await Promise.all(
         Array.from({ length: 16 }, (_, j) => ask(gateway, { ...far, text: `question ${i} ${j}` })),

@@ -11,7 +11,7 @@ describe('a file that several processes change', () => {
   const lock = join(folder, 'book.lock');
   after(() => removeFolder(folder));
 
-  it('is locked while it is changed, and free afterwards, however that ends', () => {
+  it('is locked during a change, and unlocked afterwards even if the change throws', () => {
     withLock(lock, () => expect(readFileSync(lock, 'utf8')).to.match(new RegExp(`^${process.pid} `)));
     expect(() =>
       withLock(lock, () => {
@@ -21,7 +21,7 @@ describe('a file that several processes change', () => {
     expect(readdirSync(folder)).to.deep.equal([]);
   });
 
-  it('is not held up by who died while changing it, or has stopped', () => {
+  it('is not blocked by the lock of a dead or stalled process', () => {
     const { pid } = spawnSync(process.execPath, ['-e', '']);
     writeFileSync(lock, `${pid} dead`);
     expect(withLock(lock, () => 'done')).to.equal('done');
@@ -31,7 +31,7 @@ describe('a file that several processes change', () => {
     expect(existsSync(lock)).to.equal(false);
   });
 
-  it('is written once by whoever is first', () => {
+  it("keeps the first writer's contents with writeOnceDurably", () => {
     const path = join(folder, 'key');
     expect([writeOnceDurably(path, 'first'), writeOnceDurably(path, 'second')]).to.deep.equal([true, false]);
     expect(readFileSync(path, 'utf8')).to.equal('first');

@@ -5,20 +5,20 @@ import { expect } from 'chai';
 import { lockFolder } from '../../live/base/folder-lock.ts';
 import { makeFolder, removeFolder, until } from './pilot.ts';
 
-describe('a folder that one process has', () => {
+describe('a folder lock', () => {
   const folder = makeFolder();
   const lock = join(folder, 'lock');
   after(() => removeFolder(folder));
 
-  it('is refused while its holder runs, and free again afterwards', () => {
+  it('is exclusive until its holder releases it', () => {
     const release = lockFolder(folder);
     expect(() => lockFolder(folder)).to.throw(`${folder} is in use by process ${process.pid}`);
     release();
     expect(readdirSync(folder)).to.deep.equal([]);
   });
 
-  it('is free when its holder is gone, though another process has its number now', () => {
-    // A container that was killed starts again on its volume: the same numbers are given out.
+  it('can be taken over from a dead holder whose pid has been reused', () => {
+    // A killed container that restarts on the same volume reuses the same pids.
     const release = lockFolder(folder);
     const own = readFileSync(lock, 'utf8');
     release();
@@ -28,10 +28,10 @@ describe('a folder that one process has', () => {
       lockFolder(folder, 200)();
     }
     writeFileSync(lock, String(process.ppid));
-    expect(() => lockFolder(folder), 'as earlier versions wrote it').to.throw('is in use');
+    expect(() => lockFolder(folder), 'a lock in the format of earlier versions').to.throw('is in use');
   });
 
-  it('is refused while a container that sees other processes has it, and free when that is gone', () => {
+  it('is respected while a holder in another pid namespace is alive, and taken over afterwards', () => {
     writeFileSync(lock, `${process.pid} 1@boot boot/pid:[1]`);
     const holder = spawn('sh', ['-c', 'while :; do touch "$0"; sleep 0.1; done', lock]);
     try {
@@ -44,7 +44,7 @@ describe('a folder that one process has', () => {
     expect(readdirSync(folder)).to.deep.equal([]);
   });
 
-  it('is seen to be held by those who cannot see the holder', async () => {
+  it('is touched regularly, for processes that cannot see its holder', async () => {
     const release = lockFolder(folder);
     const before = statSync(lock).mtimeMs;
     expect(await until(() => statSync(lock).mtimeMs > before, 2_000)).to.equal(true);

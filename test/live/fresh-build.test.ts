@@ -8,28 +8,28 @@ import { makeFolder, removeFolder } from './pilot.ts';
 
 const COMPILER = fileURLToPath(import.meta.resolve('typescript/lib/tsc.js'));
 
-describe('a build that live nodes are started from', function () {
+describe('the build that live nodes run', function () {
   this.timeout(30_000);
   const folder = makeFolder();
   after(() => removeFolder(folder));
 
-  it('is fresh while it is of these very sources', () => {
+  it('is fresh only while it matches the sources', () => {
     const build = pathToFileURL(join(folder, 'dist/'));
-    expect(isFresh(build), 'there is none').to.equal(false);
+    expect(isFresh(build), 'no build exists').to.equal(false);
     writeFileSync(join(folder, 'part.ts'), 'export const part = 1;\n');
     writeFileSync(join(folder, 'main.ts'), "export { part } from './part.js';\n");
     const options = ['--incremental', '--tsBuildInfoFile', 'dist/build.tsbuildinfo', '--outDir', 'dist'];
     const plain = ['--noLib', '--noCheck', '--module', 'nodenext', '--ignoreConfig'];
-    // Without the library it complains, and compiles all the same.
+    // With --noLib, tsc reports errors but still emits.
     spawnSync(process.execPath, [COMPILER, ...options, ...plain, 'main.ts'], { cwd: folder });
-    expect(isFresh(build), 'it is not said of which sources').to.equal(false);
+    expect(isFresh(build), 'the sources are not recorded').to.equal(false);
     recordSources(build, 0);
-    expect(isFresh(build), 'they were changed after it began').to.equal(false);
+    expect(isFresh(build), 'the sources changed after the build started').to.equal(false);
     recordSources(build, Date.now() + 1_000);
     expect(isFresh(build)).to.equal(true);
     writeFileSync(join(folder, 'part.ts'), 'export const part = 2;\n');
     expect(isFresh(build), 'a source was changed').to.equal(false);
     writeFileSync(join(folder, 'part.ts'), 'export const part = 1;\n');
-    expect(isFresh(build), 'and changed back').to.equal(true);
+    expect(isFresh(build), 'the change was reverted').to.equal(true);
   });
 });

@@ -19,7 +19,7 @@ describe('live nodes on a full disk', function () {
     removeFolder(folder);
   });
 
-  it('whoever starts them goes on when its log finds no room', async function () {
+  it('the launcher keeps running if it cannot write its log', async function () {
     if (!existsSync('/dev/full')) this.skip();
     const log = openLog('/dev/full');
     log.info('nobody will read this');
@@ -27,14 +27,15 @@ describe('live nodes on a full disk', function () {
     log.info('nor this');
   });
 
-  it('a federation that finds no room to start says so, and leaves nothing half written', async function () {
+  it('a federation that cannot start reports the full disk, and leaves no partial files', async function () {
     const limit = (bytes: string): number | null =>
       spawnSync('prlimit', ['--pid', String(process.pid), `--fsize=${bytes}:`]).status;
     if (limit('unlimited') !== 0) this.skip();
     const full = join(folder, 'full');
     const pilot = pilotOf([pilotNode('home/box', 'eu/fr', ['gateway', 'pod-host', 'index'])]);
     expect(limit('0')).to.equal(0);
-    // The lock is written before it waits for anything, so the rest of this process has room again.
+    // The lock is written before the first await, so the limit can be lifted at once for the rest of this
+    // process.
     const started = startFederation(pilot, { folder: full }).then(
       async (unexpected) => await unexpected.stop(),
       (error: Error) => error.message,
@@ -44,8 +45,8 @@ describe('live nodes on a full disk', function () {
     expect(readdirSync(full)).to.deep.equal([]);
   });
 
-  it('R6.1-6: what is kept there is read, writes are refused, and all is well when there is room', async function () {
-    // It sets what a file may hold at most: for a process that is as if its disk were full.
+  it('R6.1-6: a pod host serves reads, refuses writes, and recovers when space is freed', async function () {
+    // A file size limit makes the process's writes fail, as on a full disk.
     const limit = (pid: number, bytes: string): number | null =>
       spawnSync('prlimit', ['--pid', String(pid), `--fsize=${bytes}:`]).status;
     if (limit(process.pid, 'unlimited') !== 0) this.skip();
@@ -60,7 +61,7 @@ describe('live nodes on a full disk', function () {
     const read = async (): Promise<string[]> =>
       (await ann.read(1)).versions.map(({ bytes }) => Buffer.from(bytes).toString());
     expect(limit(pid, '1000')).to.equal(0);
-    // By now the journal has found out, too.
+    // Give the journal time to reach the limit too.
     await sleep(500);
     const { vector } = await ann.look(1);
     const askedMs = performance.now();
@@ -68,7 +69,7 @@ describe('live nodes on a full disk', function () {
       () => null,
       (error: unknown) => error,
     );
-    // Whoever asks would wait for 20 s, which brings no room.
+    // The refusal must come well before the client's 20 s timeout, because waiting frees no space.
     expect(performance.now() - askedMs).to.be.below(5_000);
     expect(refused).to.be.instanceOf(GatewayRefused).and.to.have.property('code', 'OVERLOADED');
     expect((refused as GatewayRefused).message).to.match(/disk is full, so it allows only reads/);
@@ -80,7 +81,7 @@ describe('live nodes on a full disk', function () {
     expect(await readMetric(url, 'phase')).to.deep.equal({ '': 4 });
   });
 
-  it('R6.1-6: a federation starts on a disk without any room, to be read, and takes writes when there is some', async function () {
+  it('R6.1-6: a federation restarts read-only on a full disk, and accepts writes when space is freed', async function () {
     const disk = join(folder, 'small');
     mkdirSync(disk);
     if (spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=3m', 'tmpfs', disk]).status !== 0) this.skip();
@@ -105,7 +106,7 @@ describe('live nodes on a full disk', function () {
       const { vector } = await ann.write(policy, Buffer.from('what I wrote'));
       fill();
       await small.stop();
-      // What they gave back when they stopped is taken, too.
+      // Also fill the space that the nodes released at shutdown.
       fill();
       small = await start();
       const [{ url }] = small.nodes as [Federation['nodes'][0]];
@@ -125,7 +126,7 @@ describe('live nodes on a full disk', function () {
       expect(await until(() => !small.nodes.some(({ isDiskFull }) => isDiskFull), 3_000)).to.equal(true);
     } finally {
       await small.stop();
-      // Lazily: the log of a federation stays open as long as its process.
+      // Unmount lazily, because the federation's log stays open until this process exits.
       spawnSync('umount', ['-l', disk]);
     }
   });

@@ -1,4 +1,4 @@
-/** Operators with keys of their own decide at a live federation, from a terminal each. */
+/** Operators with separate keys govern a live federation from the command line. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -14,7 +14,7 @@ import { startFederation, type Federation } from '../../live/pilot/federation.ts
 import { makeFolder, pilotNode, pilotOf, readMetric, removeFolder, until } from './pilot.ts';
 import { runLine } from './terminal.ts';
 
-describe('operators of a live cluster', function () {
+describe('governance in a live cluster', function () {
   this.timeout(90_000);
   let folder: string;
   let federation: Federation;
@@ -28,7 +28,7 @@ describe('operators of a live cluster', function () {
     ];
     const pilot = pilotOf(nodes);
     const clusters = pilot.clusters.map((one) => ({ ...one, operators: { count: 3, threshold: 2 } }));
-    // One machine is ahead of the others by as much as clocks may differ, and some.
+    // One node's clock is ahead by more than the allowed skew.
     const ahead = `if (process.argv[2]?.endsWith('france.two')) { const now = Date.now; Date.now = () => now() + 20_000; }`;
     process.env['NODE_OPTIONS'] = `--import=data:text/javascript,${encodeURIComponent(ahead)}`;
     try {
@@ -42,7 +42,7 @@ describe('operators of a live cluster', function () {
     removeFolder(folder);
   });
 
-  /** What somebody types after `watershed`, with `~` for the folder. Returns the exit code. */
+  /** Runs `watershed LINE`, with `~` standing for the test folder. Returns the exit code. */
   async function type(line: string): Promise<number> {
     const ran = await runLine(`${line} --dir ~`, folder);
     said = ran.said;
@@ -54,8 +54,9 @@ describe('operators of a live cluster', function () {
     expect(await until(isDecided, 30_000), said).to.equal(true);
   }
 
-  it('R8.2-3: three admit a fourth and change a parameter while one is cut off, and the fourth votes', async () => {
-    // Ballots end when they cannot fail any more: on a busy machine votes would come too late for a short one.
+  it('R8.2-3: operators admit a fourth and change a parameter while a validator is paused, and the fourth can vote', async () => {
+    // End ballots as soon as the result is certain. With a short fixed period, votes could be late on a busy
+    // machine.
     const rules = [
       ...['policy.endsEarly=yes', 'policy.swing=0s', 'policy.passes=50%', 'emergency.ballot=1s'],
       ...['membership.endsEarly=yes', 'membership.swing=0s', 'membership.probation=0s'],
@@ -70,7 +71,10 @@ describe('operators of a live cluster', function () {
     for (const line of [`~/charter --rule ${rules}`, '~/charter --sign --key 1', '~/charter --sign --key 2'])
       expect(await type(`charter ${line}`), said).to.equal(0);
     expect(said).to.contain('operator 3 has not signed');
-    expect(await type('charter ~/charter --rule policy.quorum=1%'), 'others have signed it').to.equal(64);
+    expect(
+      await type('charter ~/charter --rule policy.quorum=1%'),
+      'a signed charter cannot be edited',
+    ).to.equal(64);
     expect(await type('charter ~/charter --sign --key 3'), said).to.equal(0);
     expect(said).to.contain('in force');
 
@@ -80,7 +84,10 @@ describe('operators of a live cluster', function () {
     expect(await type('apply ~/ben.json --name ben --key ~/ben --teller france/four'), said).to.equal(0);
     expect(await type('propose "More of us" --admit ~/lena.json'), said).to.equal(0);
     const admission = said.slice(0, 4);
-    expect(await type('propose Ben --admit ~/ben.json'), 'it would be dropped').to.equal(64);
+    expect(
+      await type('propose Ben --admit ~/ben.json'),
+      'the validator is already proposed for another applicant',
+    ).to.equal(64);
     expect(said).to.contain('proposed as the validator for lena');
     expect(await type('propose "Five tries" --set retries=5 --key 2'), said).to.equal(0);
     const change = said.slice(0, 4);
@@ -136,7 +143,7 @@ describe('operators of a live cluster', function () {
     expect(await type('decisions --verify ~/all.json'), said).to.equal(0);
   });
 
-  it('R8.2-2: nobody votes in the name of others, and two different votes count for nobody', async () => {
+  it('R8.2-2: forged proposals and votes are rejected, and conflicting votes are not counted', async () => {
     const [one] = federation.nodes;
     const key = openIdentity(join(folder, 'stranger'));
     const caller = await Caller.open(one!.url, key);
@@ -167,7 +174,7 @@ describe('operators of a live cluster', function () {
       });
       expect(await faultOf('ballot', ballot(operators[0]!, [YES]), key)).to.match(/signature is invalid/);
       expect(await faultOf('ballot', ballot(key, [YES]), key)).to.match(/not authorised/);
-      // Operator 1 says one thing here and another there.
+      // Operator 1 equivocates by voting both yes and no.
       for (const choice of [[YES], [NO]])
         expect(await faultOf('ballot', ballot(operators[0]!, choice), operators[0]!)).to.equal('');
       for (const { url } of federation.nodes) {
@@ -191,7 +198,7 @@ describe('operators of a live cluster', function () {
     }
   });
 
-  it('says of a file in which somebody has changed a vote that it does not hold', async () => {
+  it('`decisions --verify` rejects an export with an altered vote', async () => {
     expect(await type('decisions --export ~/false.json'), said).to.equal(0);
     const told = readFileSync(join(folder, 'false.json'), 'utf8');
     writeFileSync(join(folder, 'false.json'), told.replace(/("choice": \[\s+)0/, '$11'));
@@ -203,13 +210,13 @@ describe('operators of a live cluster', function () {
     ).to.equal(0);
   });
 
-  it('a ballot in which nobody votes ends by the clocks of the tellers, though they differ', async () => {
+  it('a ballot without votes times out despite clock skew between validators', async () => {
     expect(await type('propose "No tries" --set retries=0 --track emergency'), said).to.equal(0);
     await decide(5);
     expect(said).to.match(/no quorum .*0 yes, 0 no/);
   });
 
-  it('finds what was decided by its title, and lets nobody vote on it', async () => {
+  it('a decided proposal can be found by its title, and accepts no more votes', async () => {
     expect(await type('discuss "Five tries" "It helped."'), said).to.equal(0);
     expect(await type('decisions "Five tries"'), said).to.equal(0);
     expect(said).to.match(/passed {2}Five tries.*“Three were too few.”/);
@@ -217,7 +224,7 @@ describe('operators of a live cluster', function () {
     expect(said).to.contain('Five tries has already been decided');
   });
 
-  it('R5.1-2: nodes are admitted again by those who are operators by then', async () => {
+  it('R5.1-2: the current operators renew admissions after an operator is removed', async () => {
     const [one] = federation.nodes;
     const leftOf = async (): Promise<number> =>
       (await readMetric(one!.url, 'certificate_expires_seconds'))['']!;
@@ -230,7 +237,7 @@ describe('operators of a live cluster', function () {
     expect(await until(async () => (await leftOf()) > before, 10_000)).to.equal(true);
   });
 
-  it('R8.2-5: of two decisions after one neither stands until operators have chosen', async () => {
+  it('R8.2-5: neither of two conflicting decisions takes effect until the operators choose one', async () => {
     const [one] = federation.nodes;
     const caller = await Caller.open(one!.url, openIdentity(join(folder, 'stranger')));
     const { ids } = caller;
@@ -241,7 +248,7 @@ describe('operators of a live cluster', function () {
         readIdentity(join(folder, 'nodes', `france.${name}`)),
       );
       const first = readIdentity(join(folder, 'operators', 'france', '1'));
-      // The node of operator 1 signs both, each with another one.
+      // Operator 1's validator signs both decisions, each with a different second validator.
       for (const [version, signers] of [
         [1, [0, 1]],
         [2, [0, 2]],
@@ -266,7 +273,7 @@ describe('operators of a live cluster', function () {
       expect(said).to.contain('These decisions conflict');
       const [chosen] = /[0-9a-f]{8}(?= {2}france.one is the validator)/.exec(said)!;
       for (const key of ['3', '~/lena']) {
-        expect(await type('decisions 7'), 'it does not stand yet').to.equal(64);
+        expect(await type('decisions 7'), 'the decision is not in force yet').to.equal(64);
         expect(await type(`settle ${chosen} --key ${key}`), said).to.equal(0);
       }
       await decide(7);
@@ -275,10 +282,10 @@ describe('operators of a live cluster', function () {
     }
   });
 
-  it('casts no vote where it is not sure which proposal is meant', async () => {
+  it('`vote` rejects an ambiguous proposal name', async () => {
     expect(await type('propose Again --set retries=3'), said).to.equal(0);
     expect(await type('vote "" yes')).to.equal(64);
-    // Until a name begins with a digit, as the number of a decision does.
+    // Propose until an id starts with a digit, so that its prefix looks like a decision number.
     let name = '';
     for (let n = 0; !/^\d/.test(name); n++) {
       expect(await type(`propose Again --set retries=${n} --key ${n % 2 === 0 ? 3 : 1}`), said).to.equal(0);
@@ -289,14 +296,14 @@ describe('operators of a live cluster', function () {
     expect(said).to.contain('matches several').and.to.contain(name);
   });
 
-  it('warns of a proposal about a model or a cluster that nobody here knows', async () => {
+  it('`propose` warns of an unknown model or cluster', async () => {
     expect(await type('propose Close --export my/modle=off --peering spian=off --key ~/lena'), said).to.equal(
       0,
     );
     expect(said).to.contain('has the model my/modle').and.to.contain('is named spian');
   });
 
-  it('refuses what would pass and do nothing, or be meant of somebody else', async () => {
+  it('commands reject ineffective proposals, ambiguous operator names and invalid arguments', async () => {
     const all = [1, 2, 3, 'lena'].map((one) => `--remove ${one}`).join(' ');
     const refused: [string, RegExp][] = [
       ['propose Off --model my/model=off --key ~/lena', /name one version/],

@@ -73,7 +73,7 @@ describe('live nodes that join a cluster and leave it', function () {
     return inEnglish((heard!.body as Refused).detail);
   }
 
-  it('R5.1-2: an applicant that is not reached where it says is turned down, whoever lends it a signature', async () => {
+  it('R5.1-2: an applicant that is unreachable at its advertised address is rejected despite a valid certificate', async () => {
     const outsider = openIdentity(join(folder, 'outsider'));
     const self = ids.peerOf(outsider.id);
     const {
@@ -107,14 +107,14 @@ describe('live nodes that join a cluster and leave it', function () {
     );
     expect(detailOf(await strange.hear(strange.say(LEAVE, {}), LEFT))).to.match(/only the node’s operator/);
     expect(await readMetric(front.url, 'members')).to.include({ alive: 2 });
-    expect(await readMetric(front.url, 'turned_away_total'), 'each with its reason').to.include({
+    expect(await readMetric(front.url, 'turned_away_total'), 'rejections are counted by reason').to.include({
       'not reached': 3,
       forged: 1,
     });
     expect(await readMetric(newcomer.url, 'turned_away_total')).to.include({ 'not admitted': 2 });
   });
 
-  it('R5.1-2: a newcomer is called back, waits for its operators, and is a member when they have signed', async () => {
+  it('R5.1-2: a new node is called back, and becomes a member once the operators have signed', async () => {
     const health = await fetch(`${newcomer.url}/v1/health`);
     expect([health.status, await health.json()]).to.deep.equal([
       503,
@@ -141,21 +141,21 @@ describe('live nodes that join a cluster and leave it', function () {
     await node.joinCluster('france', node.manifest);
   });
 
-  it('R5.1-2: whoever has started nodes renews their admissions while they run, and they tell how long those hold', async () => {
+  it('R5.1-2: the launcher renews the admissions of running nodes, whose metrics show the expiry', async () => {
     const leftOf = async ({ url }: RunningNode): Promise<number> =>
       (await readMetric(url, 'certificate_expires_seconds'))['']!;
     const before = await leftOf(front);
     expect(before / (24 * 3_600)).to.be.within(364, 365);
     await federation.renew();
-    expect(await leftOf(front), 'it is not due yet').to.be.most(before);
+    expect(await leftOf(front), 'the renewal is not due yet').to.be.most(before);
     await federation.renew(366 * 24 * 3_600_000);
     expect(await until(async () => (await leftOf(front)) > before, 10_000)).to.equal(true);
-    // Nobody is suspected for it, and nobody asked to join again.
+    // The renewal causes no suspicion, and no node has to rejoin.
     expect(await readMetric(front.url, 'members')).to.include({ alive: 3, suspect: 0, dead: 0, left: 0 });
   });
 
-  it('R5.1-3: one that leaves costs nobody an answer, and is not suspected', async () => {
-    // Whoever is to take over what the one that leaves did must have said how busy it is.
+  it('R5.1-3: a node leaves without failing a request or being suspected', async () => {
+    // The remaining compute node must have reported its load before it can take over.
     const isOfNewcomer = ({ body }: Reply): boolean => body['servedBy'] === 'france/newcomer';
     expect(isOfNewcomer(await askUntil(front.url, QUESTION, isOfNewcomer))).to.equal(true);
     let isLeaving = true;
@@ -177,7 +177,7 @@ describe('live nodes that join a cluster and leave it', function () {
     await node.leaveCluster('france');
   });
 
-  it('R5.1-2, R5.1-3: after a crash the one is a member without asking, and the other has still left', async () => {
+  it('R5.1-2, R5.1-3: after a crash, a member rejoins automatically and a node that had left stays out', async () => {
     await Promise.all([newcomer, first].map(({ name }) => federation.kill(name)));
     await Promise.all([newcomer, first].map(({ name }) => federation.restart(name)));
     const [, , there] = federation.nodes;
@@ -193,7 +193,7 @@ describe('live nodes that join a cluster and leave it', function () {
     expect(again.map(({ alive }) => alive)).to.deep.equal([3, 3, 3]);
   });
 
-  it('and the journals of every boot replay to equal outboxes', async () => {
+  it('the journals of every boot replay with identical outputs', async () => {
     await federation.stop();
     expectReplays(federation);
   });

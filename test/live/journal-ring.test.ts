@@ -40,7 +40,7 @@ describe('the journals of a live node', () => {
       ring.append({ cause: 'wake', now: { monoUs: i, wallUs: i }, input: null, outputs, broken: null });
   }
 
-  it('take as much as they may, over all boots, and the oldest goes first', () => {
+  it('stay within their size limit across boots, by deleting the oldest part first', () => {
     mkdirSync(join(folder, 'ring'));
     for (const boot of [1, 2, 3]) {
       const ring = open('ring', boot);
@@ -68,7 +68,7 @@ describe('the journals of a live node', () => {
     }
   });
 
-  it('are not kept where nobody wants them', () => {
+  it('are not written if the size limit is 0', () => {
     mkdirSync(join(folder, 'none'));
     const ring = open('none', 1, { bytes: 0, parts: 8 });
     write(ring, 10);
@@ -76,7 +76,7 @@ describe('the journals of a live node', () => {
     expect([listJournals(join(folder, 'none')), ring.entries]).to.deep.equal([[], 0]);
   });
 
-  it('end no node: why they cannot be written is told once', () => {
+  it('report a write failure once, without stopping the node', () => {
     const ring = open('nowhere', 1);
     write(ring, 100);
     ring.close();

@@ -43,7 +43,7 @@ describe('the journal of a live node', function () {
 
   after(() => removeFolder(folder));
 
-  /** Replays these lines from a file of their own. */
+  /** Writes these lines to a separate file, and replays it. */
   function replayLines(changed: readonly string[]): ReturnType<typeof replayJournal> {
     return replayJournal(writeLines(changed));
   }
@@ -60,7 +60,7 @@ describe('the journal of a live node', function () {
     return verdict;
   }
 
-  /** As someone would who knows how chains are made, but has no key. */
+  /** Recomputes the hash chain, as a forger without the node's key could. */
   function rechain(changed: readonly string[]): string[] {
     let chain = '';
     return changed.map((line) => {
@@ -74,7 +74,7 @@ describe('the journal of a live node', function () {
     return `${line.slice(0, line.lastIndexOf(',"chain":"'))}}`;
   }
 
-  /** The first entry, from 2 on, that has such a field; entry k stands in line k. */
+  /** Returns the index of the first matching entry, starting at 2. Entry k is at line index k. */
   function findEntry(isMeant: (entry: { input: string | null; outputs: string[] }) => boolean): number {
     return lines.findIndex((line, i) => i > 1 && i < lines.length - 1 && isMeant(JSON.parse(line)));
   }
@@ -84,7 +84,7 @@ describe('the journal of a live node', function () {
     return text.slice(0, middle) + (text[middle] === 'A' ? 'B' : 'A') + text.slice(middle + 1);
   }
 
-  it('replays to equal outboxes, and is sealed by the node', () => {
+  it('replays with identical outputs, and is signed by the node', () => {
     const { verdict, isSealed, inputs, name } = replayLines(lines);
     expect(verdict).to.equal('equal');
     expect(isSealed).to.equal(true);
@@ -92,7 +92,7 @@ describe('the journal of a live node', function () {
     expect(name).to.equal('france/gateway');
   });
 
-  it('shows at which entry a byte of an input or an output was changed', () => {
+  it('reveals the entry in which an input or output byte was changed', () => {
     const withInput = findEntry(({ input }) => input !== null);
     const withOutput = findEntry(({ outputs }) => outputs.length > 0);
     for (const [at, field] of [
@@ -106,14 +106,14 @@ describe('the journal of a live node', function () {
     }
   });
 
-  it('shows where entries were removed or moved, and that the header was changed', () => {
+  it('reveals removed, reordered or duplicated entries, and a changed header', () => {
     expect(differenceOf(lines.toSpliced(7, 1)).entry).to.equal(7);
     expect(differenceOf(lines.toSpliced(7, 2, lines[8]!, lines[7]!)).entry).to.equal(7);
     expect(differenceOf(lines.toSpliced(7, 0, lines[6]!)).entry).to.equal(7);
     expect(differenceOf(lines.with(0, lines[0]!.replace('"eu/fr"', '"eu/de"'))).entry).to.equal(0);
   });
 
-  it('shows what the core would have sent, in words, where an output was changed and all chains were made anew', () => {
+  it('reveals a forged output despite a recomputed hash chain, and describes the expected message', () => {
     const at = findEntry(({ outputs }) => outputs.length > 0);
     const entry = JSON.parse(textOf(lines[at]!)) as { outputs: string[] };
     const other = lines.map((line) => (JSON.parse(line) as { outputs?: string[] }).outputs ?? []).flat();
@@ -131,7 +131,7 @@ describe('the journal of a live node', function () {
     expect(expected).not.to.equal(found);
   });
 
-  it('shows by the seal that the end was cut off, though all chains were made anew', () => {
+  it('reveals truncation through its signature, despite a recomputed hash chain', () => {
     const seal = lines.at(-1)!;
     const cut = [...lines.slice(0, -3), seal];
     expect(differenceOf(rechain(cut)).what).to.equal('entries under the seal');
@@ -140,14 +140,14 @@ describe('the journal of a live node', function () {
     expect(differenceOf(forged)).to.include({ what: 'seal', expected: 'a signature of france/gateway' });
   });
 
-  it('passes over a last line that is torn, as a kill leaves it', () => {
+  it('replays without an incomplete last line left by a kill', () => {
     const file = writeLines(lines.slice(0, -2));
     appendFileSync(file, lines.at(-2)!.slice(0, 40));
     const { verdict, isSealed, inputs } = replayJournal(file);
     expect([verdict, isSealed, inputs]).to.deep.equal(['equal', false, lines.length - 3]);
   });
 
-  it('is told from other files', () => {
+  it('is distinguished from other files, which raise JournalError', () => {
     for (const content of [
       '',
       'no journal\n',
@@ -163,7 +163,7 @@ describe('the journal of a live node', function () {
     expect(() => replayJournal(folder)).to.throw(JournalError);
   });
 
-  it('`replay` says which of these it was, to people and by its exit code', async () => {
+  it('`replay` reports each outcome in its output and its exit code', async () => {
     const told: string[] = [];
     const [log, error] = [console.log, console.error];
     const codeOf = async (file: string): Promise<number> => {
@@ -176,7 +176,7 @@ describe('the journal of a live node', function () {
     };
     expect(await codeOf(path)).to.equal(0);
     expect(told[0]).to.match(/^equal: \d+ inputs, \d+ outputs$/);
-    // Its node runs, for all that can be seen; then an older one of the same node.
+    // The node appears to be running. Replay its current journal, then an older one.
     const own = join(folder, 'running');
     mkdirSync(own);
     writeFileSync(join(own, 'pid'), `${process.pid}\n`);
@@ -224,7 +224,7 @@ describe('the journal of a live node', function () {
     }
   });
 
-  it('keeps the step in which our own code broke, and a replay tells that it did not break again', async () => {
+  it('records a step that threw, and a replay reports that the exception did not recur', async () => {
     const config = configIn(nodeFolder);
     const identity = openIdentity(nodeFolder);
     const ids = new LiveIds(config.roster);
@@ -256,7 +256,7 @@ describe('the journal of a live node', function () {
       onBroken: (error) => (broken = error),
     });
     driver.start(boot);
-    // Its heartbeat goes to itself, for it is its own index node.
+    // The node is its own index node, so it sends its heartbeat to itself.
     expect(await until(() => driver.steps > 8, 5_000)).to.equal(true);
     expect(driver.node.index!.directory.size).to.equal(1);
     driver.node.presence = null as never;

@@ -36,7 +36,7 @@ const POD = hashBytes('a pod');
 const OTHER = hashBytes('another pod');
 const BOUND = hashBytes('a write');
 
-/** KEYS of a node, asked as its core would ask. */
+/** Calls a node's KEYS device as the core would. */
 class Asked {
   readonly contents = new Contents();
   readonly keys: Keys;
@@ -61,13 +61,13 @@ class Asked {
     return this.ask<kinds.KeysListed>(kinds.LIST_KEYS, { after: 0 }).keys.map(({ keyId }) => keyId);
   }
 
-  /** Hands a content on, as the transport would. */
+  /** Copies content to another node, as the transport would. */
   give(content: Ref, to: Asked): void {
     to.contents.keep(content, this.contents.get(content)!);
   }
 }
 
-describe('KEYS of a live node', () => {
+describe('the KEYS device of a live node', () => {
   let folder: string;
 
   beforeEach(() => {
@@ -78,7 +78,7 @@ describe('KEYS of a live node', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  /** Two holders of a key, and a gateway that is given it. */
+  /** Creates two key holders, and a gateway that receives the wrapped key. */
   function stage() {
     const [first, second, gateway] = ['first', 'second', 'gateway'].map(
       (name) => new Asked(join(folder, name)),
@@ -93,7 +93,7 @@ describe('KEYS of a live node', () => {
     return { first, second, gateway, keyId, wrapFor };
   }
 
-  it('R6.1-4: what one gateway seals another opens, with a key that neither holds', () => {
+  it('R6.1-4: lets one gateway decrypt what another encrypted, although neither stores the key', () => {
     const { first, second, gateway, keyId, wrapFor } = stage();
     const taken = wrapFor(first, second);
     expect(second.ask(kinds.TAKE_KEY, { pod: POD, keyId, wrapped: taken })).to.deep.equal({
@@ -107,7 +107,7 @@ describe('KEYS of a live node', () => {
     expect(sealed).to.deep.include({ keyId, sizeBytes: 10 + 28 });
     expect(Buffer.from(gateway.contents.get(sealed)!).includes('diary')).to.equal(false);
     const again = gateway.ask<kinds.Sealed>(kinds.SEAL, asked).content!;
-    expect(again.hash, 'another nonce').not.to.equal(sealed.hash);
+    expect(again.hash, 'each encryption uses a new nonce').not.to.equal(sealed.hash);
     const elsewhere = new Asked(join(folder, 'elsewhere'));
     gateway.give(sealed, elsewhere);
     const opening = { ...asked, content: sealed, wrapped: wrapFor(second, elsewhere) };
@@ -127,7 +127,7 @@ describe('KEYS of a live node', () => {
     ).not.to.include(POD);
   });
 
-  it('R6.1-4: a key is in a file of its own, for its owner alone, and is there after a start; what was wrapped before is not', () => {
+  it('R6.1-4: keeps a key in a private file across a restart, which invalidates wrapped keys', () => {
     const { first, gateway, keyId, wrapFor } = stage();
     const [file] = readdirSync(join(folder, 'first', 'keys'));
     expect(statSync(join(folder, 'first', 'keys', file)).mode & 0o777).to.equal(0o600);
@@ -144,7 +144,7 @@ describe('KEYS of a live node', () => {
     expect(later.ask<kinds.Sealed>(kinds.SEAL, asked).content).to.equal(null);
   });
 
-  it('R6.2-2: after its destruction nothing opens, and a backup without the keys is noise', () => {
+  it('R6.2-2: cannot recover a destroyed key from its folder or from a backup without keys', () => {
     const { first, gateway, keyId, wrapFor } = stage();
     const home = join(folder, 'first');
     const { keyId: kept } = first.ask<kinds.Keyed>(kinds.NEW_KEY, { pod: OTHER });
@@ -168,11 +168,11 @@ describe('KEYS of a live node', () => {
         if (statSync(path).isFile()) expect(readFileSync(path).includes(key), name).to.equal(false);
       }
     }
-    // Twice is as good as once.
+    // Destroying keys is idempotent.
     expect(first.ask(kinds.DESTROY_KEYS, { pod: POD })).to.deep.equal({ pod: POD, isDone: true });
   });
 
-  it('a node that is killed while a key is written or destroyed finds the key whole, or none', () => {
+  it('leaves no partial key if the node is killed while writing or destroying it', () => {
     const home = join(folder, 'keys');
     const script = fileURLToPath(new URL('./killed-keys.ts', import.meta.url));
     const die = (at: string) =>
@@ -203,12 +203,12 @@ describe('KEYS of a live node', () => {
   });
 });
 
-describe('laws of sealing', () => {
+describe('properties of pod encryption', () => {
   const bytes = fc.uint8Array({ maxLength: 300 });
   const key = fc.uint8Array({ minLength: 32, maxLength: 32 });
 
   law(
-    'what is sealed opens to what it was, and to nothing under another key, for another pod or write, or changed anywhere',
+    'ciphertext decrypts only if it is unchanged and the key, pod and write match',
     fc.record({
       bytes,
       key,
@@ -234,7 +234,7 @@ describe('laws of sealing', () => {
   );
 
   law(
-    'a wrapped key is unwrapped by whom it was wrapped for, and by nobody else, for no other pod, nor changed anywhere',
+    'a wrapped key unwraps only if it is unchanged and the recipient and pod match',
     fc.record({ key, pod: fc.string(), at: fc.nat(), mask: fc.integer({ min: 1, max: 255 }) }),
     ({ key: own, pod, at, mask }) => {
       const to = createAgreement();
@@ -253,7 +253,7 @@ describe('laws of sealing', () => {
     { seed: 72, runs: 60 },
   );
 
-  it('for what is no key nothing is wrapped', () => {
+  it('wrapKey returns null for an invalid public key', () => {
     for (const to of ['', 'x', 'A'.repeat(43), '!'.repeat(43)])
       expect(wrapKey(createKey(), POD, to)).to.equal(null);
   });

@@ -1,7 +1,9 @@
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 
-/** A node that writes a key and destroys it, and is killed at a call of the file system. Arguments: folder, pod, call. */
+/**
+ * Writes and destroys a key, and kills itself at the given file system call. Arguments: folder, pod, call.
+ */
 const [folder, pod, call] = process.argv.slice(2);
 
 const kill = (): never => {

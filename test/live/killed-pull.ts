@@ -7,7 +7,7 @@ import { NodeChild } from '../../live/pilot/node-child.ts';
 import { CHUNK_BYTES, described, MODEL, ModelTown, townNode, writeModel } from './model-town.ts';
 import { askUntil, expectReplays, pilotNode, readMetric, sleep, until } from './pilot.ts';
 
-/** Seeded, so that a failure comes again; the machine’s own pace is chance enough besides. */
+/** Seeded, to make failures reproducible. The machine's timing adds enough randomness. */
 function createDraw(seed: number): (below: number) => number {
   let word = seed;
   return (below) => {
@@ -16,9 +16,9 @@ function createDraw(seed: number): (below: number) => number {
   };
 }
 
-/** A node pulls a model from two others, and is killed again and again while it does. */
+/** A node pulls a model from two others, and is killed repeatedly during the download. */
 export function describeKilledPull(kills: number, sizeBytes: number): void {
-  describe('R7.2-1: a pull that is killed', function () {
+  describe('R7.2-1: a model download interrupted by crashes', function () {
     this.timeout(300_000);
     let town: ModelTown;
     let child: NodeChild | null = null;
@@ -50,7 +50,7 @@ export function describeKilledPull(kills: number, sizeBytes: number): void {
       return { child: started, url: member.url };
     }
 
-    it(`loses at most a chunk each time, of ${kills}; in the end the file is equal, and runs`, async () => {
+    it(`loses at most one chunk in each of ${kills} crashes, and ends with an identical model that runs`, async () => {
       const path = town.path('model.onnx');
       writeModel(path, sizeBytes);
       const bytes = readFileSync(path);
@@ -67,7 +67,7 @@ export function describeKilledPull(kills: number, sizeBytes: number): void {
         ({ child } = await boot());
         const chunks = 1 + (draw(3) === 0 ? 1 : 0);
         const isUnderWay = (): boolean => served() - from > (chunks - 1) * CHUNK_BYTES;
-        // Looked at often: a chunk takes a few milliseconds.
+        // Poll often, because a chunk takes only a few milliseconds.
         for (const endMs = performance.now() + 60_000; !isUnderWay() && performance.now() < endMs;)
           await sleep(1);
         expect(isUnderWay(), `after ${killed} kills`).to.equal(true);
@@ -91,11 +91,11 @@ export function describeKilledPull(kills: number, sizeBytes: number): void {
       expect(fetched).to.be.at.most(bytes.length + kills * CHUNK_BYTES);
       const pulled = release.chunks.map(({ hash }) => readFileSync(join(member.folder, 'contents', hash)));
       expect(Buffer.concat(pulled).equals(bytes)).to.equal(true);
-      // What the last life fetched is less than the whole: it went on where the one before had stopped.
+      // The last boot fetched less than the whole model, so it resumed the download.
       const { '': fetchedLast } = await readMetric(last.url, 'content_fetched_bytes_total');
       expect(fetchedLast).to.be.lessThan(bytes.length);
 
-      // It runs: of the three that have it, the one that is asked is drawn, so it is asked until it was this one.
+      // Routing picks one of the three holders at random, so repeat the request until this node serves it.
       const question = { model: MODEL, text: 'Where does the water go?' };
       const reply = await askUntil(
         town.node('front').url,

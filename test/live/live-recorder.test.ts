@@ -24,10 +24,10 @@ function reportOf(opinions: MemberStatus[], pods: NodeView['pods'] = null): Node
   return { type: 'report', state: 'up', view, ...quiet };
 }
 
-describe('what a live federation shows of its nodes', function () {
+describe('the live recorder', function () {
   this.timeout(10_000);
 
-  it('is what most of a cluster think of a member, when that changes, and what pod hosts keep', async () => {
+  it('records the majority view of each member, changes to that view, and pod counts', async () => {
     const recorder = new LiveRecorder(HEADER, NAMES);
     const { frames } = recorder.source;
     const shelf = { held: 2, bytes: 10, short: 1, deleting: 1, missing: ['france/c', 'nobody known'] };
@@ -36,7 +36,7 @@ describe('what a live federation shows of its nodes', function () {
     recorder.onMessage(2, reportOf([['france/a', 'suspect']]));
     recorder.onMessage(3, reportOf([]));
     expect(await until(() => frames.length === 1, 3_000)).to.equal(true);
-    // One of two is no majority.
+    // Only one of two peers suspects france/a, which is not a majority.
     expect(frames[0]).to.deep.include({ regards: [[2, 'dead']], pods: [[0, 2, 1, 1]], awaited: [[0, 2]] });
     expect(frames[0]!.changes!.map(({ node, what }) => [node, what])).to.deep.equal([[2, 'dead']]);
     recorder.onMessage(0, reportOf([], shelf));
@@ -48,7 +48,7 @@ describe('what a live federation shows of its nodes', function () {
     recorder.close();
   });
 
-  it('tells that a node went down and is up again, also where its cluster never gave it up', async () => {
+  it('records a restart even if the cluster never declared the node dead', async () => {
     const recorder = new LiveRecorder(HEADER, NAMES);
     const { frames } = recorder.source;
     for (const node of NAMES.keys()) recorder.onMessage(node, reportOf([]));
@@ -65,12 +65,12 @@ describe('what a live federation shows of its nodes', function () {
       ],
       [],
     ]);
-    // Whoever goes to the moment of an event is to see the node as it then is.
+    // Events carry their frame's time, so that jumping to an event shows the node's new state.
     expect(frames[0]!.changes!.map(({ timeUs }) => timeUs)).to.deep.equal(Array(2).fill(frames[0]!.timeUs));
     recorder.close();
   });
 
-  it('counts a request that has ended no more among those that wait', async () => {
+  it('does not count a finished request as open', async () => {
     const recorder = new LiveRecorder(HEADER, NAMES);
     const { frames } = recorder.source;
     recorder.onMessage(0, { ...reportOf([]), open: 2 });
@@ -87,7 +87,7 @@ describe('what a live federation shows of its nodes', function () {
     recorder.close();
   });
 
-  it('says who lacks decisions, and keeps what a node knew that has started again since', async () => {
+  it('records which nodes lag behind on decisions, and keeps the most complete report of a proposal', async () => {
     const recorder = new LiveRecorder(HEADER, NAMES);
     const { source } = recorder;
     const rules = {
@@ -159,7 +159,7 @@ describe('the models and trust levels of a live federation', () => {
     expect(nodes[1]).to.include({ level: 1, why: 'revoked by an attestor' });
   });
 
-  it('does not take what a node already had for a release', () => {
+  it('does not report a version that a node already had as newly published', () => {
     const standings = new LiveStandings(header, NAMES);
     const release = (version: number) => ({
       ...{ model: 'm', version, stableAt: version, hasFailed: false, withdrawnWallMs: null },

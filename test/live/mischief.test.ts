@@ -55,7 +55,7 @@ const LOAD = {
   draining: false,
 };
 
-/** Programs that speak the protocol and mean harm: an outsider, and one that has stolen the key of a member. */
+/** Two misbehaving peers use the protocol: an outsider, and a peer with a member's stolen key. */
 describe('a live cluster among misbehaving peers', function () {
   this.timeout(60_000);
   const folder = makeFolder();
@@ -66,9 +66,9 @@ describe('a live cluster among misbehaving peers', function () {
   let compute: RunningNode;
   let ids: LiveIds;
   let configOf: (node: RunningNode) => NodeConfig;
-  /** Knows everything that is public, and is nobody. */
+  /** A non-member that has only public information. */
   let outsider: Identity;
-  /** The key of a member, in the wrong hands. */
+  /** A member's stolen key. */
   let stolen: Identity;
 
   before(async () => {
@@ -120,7 +120,7 @@ describe('a live cluster among misbehaving peers', function () {
     return new Encoder(ids).envelope(envelope);
   }
 
-  /** Waits until what a node has counted under a reason has risen by so many, and no more; or the time is over. */
+  /** Waits for a metric to rise, and asserts that each reason rose by exactly the given amount. */
   async function expectCounted(
     node: RunningNode,
     metric: string,
@@ -148,7 +148,7 @@ describe('a live cluster among misbehaving peers', function () {
   let nowhere: string;
   before(async () => (nowhere = `http://127.0.0.1:${await freePort()}`));
 
-  /** What a node would say of itself in gossip. */
+  /** Builds the member record that a node would gossip about itself. */
   function memberOf(id: string, certificate: Certificate | null, changes: Partial<Member> = {}): Member {
     return {
       peer: ids.peerOf(id),
@@ -162,7 +162,7 @@ describe('a live cluster among misbehaving peers', function () {
     };
   }
 
-  it('R5.1-2: nobody becomes a member by a certificate that is forged, borrowed or of nobody', async () => {
+  it('R5.1-2: admits no node with a missing, borrowed or forged certificate', async () => {
     const { genesis, certificate } = configOf(compute);
     const own = { ...certificate!, subject: ids.peerOf(outsider.id) };
     const forgedBy = (signer: Identity): Certificate => ({
@@ -186,14 +186,14 @@ describe('a live cluster among misbehaving peers', function () {
     }
     const reason = 'not admitted';
     await expectCounted(front, 'turned_away_total', before, { [reason]: certificates.length });
-    // Nor by way of a member that vouches for it.
+    // The same certificates are rejected when a member gossips them.
     const items = certificates.map((claimed) => memberOf(outsider.id, claimed));
     linkTo(front)(bytesOf(stolen, front, GOSSIP, { items }));
     await expectCounted(front, 'turned_away_total', before, { [reason]: 2 * certificates.length });
     await expectUnharmed();
   });
 
-  it('R5.1-2: who is no member is heard on nothing that members say to one another', async () => {
+  it('R5.1-2: refuses member-only and operator-only messages from an outsider', async () => {
     const voice = await speakTo(compute);
     const refusals: string[] = [];
     voice.socket.on('envelope', (...frame: unknown[]) => {
@@ -220,7 +220,7 @@ describe('a live cluster among misbehaving peers', function () {
     const approve = { ticket: 'any', signature: signHash(outsider, 'any') };
     voice.socket.emit('envelope', ...signed(voice, bytesOf(outsider, compute, APPROVE, approve), outsider));
     expect(await until(() => refusals.length === 2, 5_000)).to.equal(true);
-    // Which of them is answered first depends on what else waits.
+    // The order of the replies depends on the node's queue.
     expect(refusals).to.have.members([
       'only cluster members may send this message',
       'only operators of the cluster admit nodes',
@@ -229,7 +229,7 @@ describe('a live cluster among misbehaving peers', function () {
     await expectUnharmed();
   });
 
-  it('R5.2-2: a liar kills nobody, and cannot use up the incarnations of others', async () => {
+  it('R5.2-2: survives false death reports, and rejects excessive incarnation numbers', async () => {
     const send = linkTo(front);
     const before = await readMetric(front.url, 'turned_away_total');
     const victim = configOf(compute).manifest.id;
@@ -250,7 +250,7 @@ describe('a live cluster among misbehaving peers', function () {
     await expectUnharmed();
   });
 
-  it('R4-3: nobody speaks for another: neither in a frame, nor by a manifest, nor with a signature of his own', async () => {
+  it('R4-3: rejects impersonation through a replayed envelope or a forged manifest', async () => {
     const send = linkTo(front);
     const refused = await readMetric(front.url, 'refused_total');
     const beat = { version: { epoch: 1, version: 1 }, load: LOAD };
@@ -273,7 +273,7 @@ describe('a live cluster among misbehaving peers', function () {
     await expectUnharmed();
   });
 
-  it('a flood of garbage is counted to the last frame, and questions are answered meanwhile', async () => {
+  it('counts every frame in a flood of garbage, and keeps serving requests', async () => {
     const voice = await speakTo(front);
     const refused = await readMetric(front.url, 'refused_total');
     const dropped = async (): Promise<number> => (await readMetric(front.url, 'inbox_dropped_total'))['']!;
@@ -307,13 +307,13 @@ describe('a live cluster among misbehaving peers', function () {
     for (let i = 0; i < floods; i++)
       voice.socket.emit('envelope', ...signed(voice, bytesOf(outsider, front, BEAT, beat), outsider));
     await expectCounted(front, 'turned_away_total', before, { 'of no member': floods });
-    expect(await dropped(), 'there was room for all').to.equal(droppedBefore);
+    expect(await dropped(), 'the inbox dropped nothing').to.equal(droppedBefore);
     await asking;
     expect(answered).to.equal(20);
     await expectUnharmed();
   });
 
-  it('and nobody was lost; the journals replay to equal outboxes', async () => {
+  it('has had no crash, and its journals replay with identical outputs', async () => {
     expect(lost).to.deep.equal([]);
     for (const { url } of federation.nodes)
       expect(await readMetric(url, 'boots_total')).to.deep.equal({ '': 1 });

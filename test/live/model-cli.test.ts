@@ -11,7 +11,7 @@ import { pilotNode } from './pilot.ts';
 import { writeSplitModel } from './split-model.ts';
 import { freePort } from '../free-port.ts';
 
-/** What people see who publish models from a terminal, and tell nodes what to have. */
+/** The output of the commands that publish and deploy models. */
 describe('watershed model', function () {
   this.timeout(90_000);
   let town: ModelTown;
@@ -48,7 +48,7 @@ describe('watershed model', function () {
     point: true,
   };
 
-  it('R7.1-1: publish signs a file and brings it; versions and list show it', async () => {
+  it('R7.1-1: publish signs and uploads a file, which versions and list then show', async () => {
     writeModel(town.path('one.onnx'), 3e6);
     expect(await type('publish', 'one', PUBLISHER_FOLDER, town.path('one.onnx'), published)).to.equal(0);
     expect(said.join(' ')).to.match(
@@ -63,11 +63,11 @@ describe('watershed model', function () {
     expect(said[1]).to.match(/has 1$/);
   });
 
-  it('R7.2-1: pull, check, a second version, update, remove: each says what came of it', async () => {
+  it('R7.2-1: pull, check, update and remove each report their result', async () => {
     expect(await type('pull', 'one', OPERATOR, MODEL)).to.equal(0);
     expect(said.join(' ')).to.match(/france\/one (runs|has) version 1/);
     expect(said.join(' ')).to.match(/watershed ask ".*" --model lifeos\/sense-maker-v1 .*--region eu$/);
-    // The other node hears of it with the next round of news.
+    // The other node learns of the model in the next registry sync.
     const heardBy = Date.now() + 15_000;
     while ((await type('pull', 'two', OPERATOR, MODEL)) !== 0) expect(Date.now()).to.be.below(heardBy);
     writeModel(town.path('two.onnx'), 3e6, 2);
@@ -79,13 +79,13 @@ describe('watershed model', function () {
     expect(await type('point', 'one', PUBLISHER_FOLDER, MODEL, 2)).to.equal(0);
     expect(await type('update', 'one', OPERATOR, MODEL)).to.equal(0);
     expect(said.join(' ')).to.match(/france\/one runs version 2, loaded,/);
-    // The only copy of the first version, which the region is promised, would not go.
+    // Update first: the node would not remove the region's only required replica of version 1.
     expect(await type('update', 'two', OPERATOR, MODEL)).to.equal(0);
     expect(await type('remove', 'two', OPERATOR, MODEL)).to.equal(0);
     expect(said.join(' ')).to.match(/^france\/two runs no version/);
   });
 
-  it('R7.2-2: revoke withdraws a version; whoever is not its publisher is told that nothing came of it', async () => {
+  it("R7.2-2: revoke withdraws a version, and fails without the publisher's key", async () => {
     expect(await type('revoke', 'one', PUBLISHER_FOLDER, MODEL, 1, 60)).to.equal(0);
     expect(await type('versions', 'one', PUBLISHER_FOLDER, MODEL)).to.equal(0);
     expect(said.join('\n')).to.match(/revoked from/);
@@ -98,7 +98,7 @@ describe('watershed model', function () {
     expect(said.join(' ')).to.match(/has no version 9; it has 2, 1/);
   });
 
-  it('brings a model whole whose weights lie in a file beside it, or says which file is missing', async () => {
+  it('publish includes external weights, or names the missing file', async () => {
     writeSplitModel(town.folder, 'split.onnx');
     const held = { ...published, name: 'my/split-v1', point: false };
     expect(await type('publish', 'one', PUBLISHER_FOLDER, town.path('split.onnx'), held)).to.equal(0);
@@ -109,7 +109,7 @@ describe('watershed model', function () {
     expect(said.join(' ')).to.match(/split\.onnx keeps weights in "split\.onnx\.data", which is missing/);
   });
 
-  it('signs no file that no node could run, and no odd name', async () => {
+  it('publish rejects invalid model files, names and regions', async () => {
     const publish = (file: string, changes: object): Promise<number> =>
       type('publish', 'one', PUBLISHER_FOLDER, file, { ...published, version: 9, ...changes });
     writeFileSync(town.path('text.onnx'), '# No model\n');
@@ -133,7 +133,7 @@ describe('watershed model', function () {
     expect(said.join(' ')).not.to.match(/^9/);
   });
 
-  it('warns of fewer places than before, of a copy that cannot be kept, and of a number given twice', async () => {
+  it('publish warns of narrower regions, an impossible replica and a duplicate version number', async () => {
     const wide = { ...published, name: 'my/wide-v1', point: false };
     writeModel(town.path('wide.onnx'), 1e6, 4);
     const publish = (changes: object): Promise<number> =>
@@ -149,19 +149,19 @@ describe('watershed model', function () {
       .and.to.contain('version 1 already exists');
   });
 
-  it('R7.2-2: revoke withdraws all that have the number, and says if the model points at it', async () => {
+  it('R7.2-2: revoke withdraws all versions with the given number, and warns if one is the stable version', async () => {
     expect(await type('revoke', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1, 0)).to.equal(0);
     expect(said.join(' ')).to.contain('still the stable version');
     const model = (await listModelsAt(town.node('one').url)).find(({ name }) => name === 'my/wide-v1')!;
     const withdrawn = model.versions.filter(({ withdrawnFrom }) => withdrawnFrom !== null);
     expect(withdrawn.map(({ version }) => version)).to.deep.equal([1, 1]);
     expect(await type('revoke', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1, 86_400)).to.equal(0);
-    expect(said.join(' '), 'the earlier date holds').to.contain(withdrawn[0]!.withdrawnFrom);
+    expect(said.join(' '), 'the earlier revocation date applies').to.contain(withdrawn[0]!.withdrawnFrom);
     expect(await type('point', 'one', PUBLISHER_FOLDER, 'my/wide-v1', 1)).to.equal(0);
     expect(said.join(' ')).to.contain('it is revoked');
   });
 
-  it('makes no key for a path that was mistyped, and says in words that nobody answers', async () => {
+  it('creates no key at a mistyped path, and explains an unreachable node', async () => {
     expect(await type('pull', 'one', 'nobody', MODEL)).to.equal(64);
     expect(said.join(' ')).to.match(/nobody: there is no key\.pem/);
     expect(existsSync(town.path('nobody'))).to.equal(false);

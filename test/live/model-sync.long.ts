@@ -29,7 +29,7 @@ async function setUp(): Promise<ModelStage> {
     await town.node(name).models.pullModel(MODEL);
   }
   let isOpen = true;
-  // A user whose requests are what new versions are tried on.
+  // Send requests continuously, because trials of new versions need traffic.
   const asking = (async () => {
     while (isOpen) {
       await ask(town.node('front').url, { model: MODEL, text: 'Where does the water go?' });

@@ -20,10 +20,10 @@ import type { NodeHost } from '../../live/host/node-host.ts';
 import { startHere } from './local-nodes.ts';
 
 export const MODEL = 'lifeos/sense-maker-v1';
-/** The least that lies in a file and is fetched, so that small models have many chunks. */
+/** Just large enough to be stored as a file and fetched separately, so that small models have many chunks. */
 export const CHUNK_BYTES = 1_114_112;
 
-/** Pulls and trials are over soon, so that a test need not wait for more. */
+/** Short periods for downloads and trials, to keep the tests fast. */
 const QUICK: Partial<Parameters> = {
   modelRoundUs: 300_000,
   pullWaitUs: 200_000,
@@ -33,7 +33,10 @@ const QUICK: Partial<Parameters> = {
   keepCopyUs: 4_000_000,
 };
 
-/** A model with the signature that accelerators expect, of at least so many bytes: layers, one after another, of pseudo-random weights. */
+/**
+ * Writes a model of at least `leastBytes` with the signature that accelerators expect. It is a stack of
+ * layers with pseudo-random weights.
+ */
 export function writeModel(path: string, leastBytes: number, seed = 1): void {
   const weights = FEATURE_COUNT * FEATURE_COUNT;
   const layers = Math.ceil(leastBytes / (4 * weights));
@@ -64,7 +67,7 @@ export function writeModel(path: string, leastBytes: number, seed = 1): void {
   writeGraph(path, initializers, nodes);
 }
 
-/** It loads, and its trial with an empty text does well; of any other text it makes what is no number. */
+/** Writes a model that loads and passes the check with an empty text, but returns NaN for any other text. */
 export function writeWrongModel(path: string): void {
   writeGraph(
     path,
@@ -93,7 +96,7 @@ function writeGraph(
   writeFileSync(path, encodeModel(graph));
 }
 
-/** What a publisher says of a version in tests. */
+/** Returns the publisher's description of a test version. */
 export function described(version: number, changes: Partial<Description> = {}): Description {
   return {
     name: MODEL,
@@ -117,20 +120,18 @@ export interface TownNode {
   readonly url: string;
 }
 
-/** Live nodes of this process, a publisher, and what their parts of the federation know of one another. */
+/** A federation of live nodes in this process, with a model publisher. */
 export class ModelTown {
   readonly folder: string;
   readonly nodes: readonly TownNode[];
-  /** What went wrong on a node. */
+  /** Errors that the nodes reported. */
   readonly failed: readonly Error[];
-  /** Names of whoever a node has noted as a liar. */
+  /** Names of the peers that a node caught sending corrupt content. */
   readonly lies: string[];
-  /** Nodes of the pilot that a test runs by itself. */
+  /** Nodes that are prepared but not started, so that the test can run them itself. */
   readonly apart: readonly PreparedNode[];
 
-  /**
-   * Opens the nodes of a pilot. `wrap` may stand before the HTTP side of a node: a program that speaks the protocol and lies.
-   */
+  /** Starts the nodes. `wrap` can intercept a node's HTTP handler to make it misbehave. */
   static async open(
     specs: ResolvedNode[],
     peerings: [string, string][] = [],
@@ -157,7 +158,7 @@ export class ModelTown {
       live.handler = wrap(name, live.handler);
       nodes.push({ name, host, live, models: modelSyncOf(console), url: member.url });
     }
-    // Whoever is not known yet is asked for nothing.
+    // Wait for full membership, because nodes send no requests to unknown peers.
     const clusterOf = ({ live }: TownNode): string => live.driver.node.config.manifest.cluster;
     const isReady = (one: TownNode): boolean => {
       const { phase, membership } = one.live.driver.node;
@@ -190,7 +191,7 @@ export class ModelTown {
     return join(this.folder, name);
   }
 
-  /** Brings a version to a node, and points at it if it is to run. */
+  /** Uploads a version to a node, and marks it as stable if `isPointed` is true. */
   async publish(
     to: string,
     path: string,
@@ -206,7 +207,7 @@ export class ModelTown {
       const release = await publisher.release(packModel({ graph: 'model.onnx', files }), described);
       await publisher.bring(release);
       if (isPointed) publisher.point(described.name, release.id, before);
-      // What is said without an answer leaves before the connection ends.
+      // These messages have no reply, so wait for their effect before closing the connection.
       await publisher.listed(release.entry.name, release.id, isPointed);
       return release;
     } finally {
@@ -214,12 +215,12 @@ export class ModelTown {
     }
   }
 
-  /** The number of the version that runs on a node; 0 none. */
+  /** Returns the version that a node runs, or 0 if it runs none. */
   async versionAt(name: string): Promise<number> {
     return (await this.node(name).models.checkVersion(MODEL)).installedVersion;
   }
 
-  /** Whether all that runs on a node lies on its disk. */
+  /** Returns true if the node has stored all chunks of its current version. */
   isWhole(name: string): boolean {
     const { models } = this.node(name).live.driver.node;
     return models?.held.get(models.currents.get(MODEL)?.id ?? '')?.isWhole === true;

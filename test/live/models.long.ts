@@ -31,7 +31,7 @@ async function untilSo(isSo: () => Promise<boolean>, withinMs = 30_000): Promise
 const servedBy = (town: ModelTown, name: string): number =>
   town.node(name).live.transport.carrier.servedBytes;
 
-/** The model lies on some nodes, and another is told to have it. */
+/** Publishes a model, has `holders` download it, and waits until `puller` knows of it. */
 async function spread(town: ModelTown, holders: readonly string[], layers = 12): Promise<Buffer> {
   const path = town.path('model.onnx');
   writeModel(path, layers * 1024 * 1024);
@@ -54,10 +54,10 @@ function pulledBytes(town: ModelTown, name: string): Buffer {
   );
 }
 
-describe('models that move between live nodes', function () {
+describe('model distribution between live nodes', function () {
   this.timeout(120_000);
 
-  it('R7.2-1: a chunk is fetched once, in turn from all that have it; the file is equal, and answers', async () => {
+  it('R7.2-1: a node fetches each chunk once, uses all holders, and serves an identical model', async () => {
     const holders = ['one', 'two', 'three'];
     const town = await ModelTown.open([
       FRONT,
@@ -65,13 +65,13 @@ describe('models that move between live nodes', function () {
     ]);
     try {
       const bytes = await spread(town, holders);
-      // Whoever has just handed out much is asked after the others.
+      // Wait until all holders are idle, because a holder that has just served many chunks is tried last.
       const isIdle = (name: string): boolean => town.node(name).live.driver.node.models!.handed === 0;
       expect(await untilSo(() => Promise.resolve(holders.every(isIdle)))).to.equal(true);
       const before = holders.map((name) => servedBy(town, name));
       await town.node('puller').models.pullModel(MODEL);
       const given = holders.map((name, i) => servedBy(town, name) - before[i]!);
-      // The last chunk is small, and goes with its envelope.
+      // The last chunk is small enough to be sent inline with its envelope.
       const large = Math.floor(bytes.length / CHUNK_BYTES) * CHUNK_BYTES;
       expect(given.reduce((sum, one) => sum + one, 0)).to.be.within(large, bytes.length);
       for (const one of given) expect(one).to.be.at.least(2 * CHUNK_BYTES);
@@ -84,10 +84,10 @@ describe('models that move between live nodes', function () {
     }
   });
 
-  it('R7.2-1, R8.1-3: who hands out other bytes is found out by their hash, counted, and asked no more', async () => {
+  it('R7.2-1, R8.1-3: a peer that serves a corrupt chunk is detected by the hash, counted and then skipped', async () => {
     let lies = 0;
     let askedOfLiar = 0;
-    // A program that speaks the protocol, and falsifies what it hands out.
+    // france/two flips one bit in each chunk that it serves.
     const wrap = (name: string, listener: RequestListener): RequestListener => {
       if (name !== 'france/two') return listener;
       return (request, response) => {
@@ -119,7 +119,7 @@ describe('models that move between live nodes', function () {
       const { live } = town.node('puller');
       expect([...live.lies]).to.deep.equal([['france/two', 1]]);
       expect(live.transport.refused.get('other content')).to.equal(1);
-      // Nor for the next version, of which it is the first to have a copy.
+      // The peer is also skipped for the next version, although it gets that version first.
       const path = town.path('second.onnx');
       writeModel(path, 8 * 1024 * 1024, 2);
       const sequence = { sequence: 1, id: live.driver.node.models!.currents.get(MODEL)!.id };
@@ -132,7 +132,7 @@ describe('models that move between live nodes', function () {
     }
   });
 
-  it('R7.2-1: what breaks off is gone on with by ranges: no byte comes twice', async () => {
+  it('R7.2-1: an interrupted download resumes with range requests, and fetches no byte twice', async () => {
     let broken = 0;
     const wrap = (name: string, listener: RequestListener): RequestListener => {
       if (name === 'france/puller') return listener;
@@ -140,7 +140,7 @@ describe('models that move between live nodes', function () {
         if (request.method === 'GET' && request.url!.startsWith('/v1/contents/') && broken < 3) {
           response.end = ((part: Uint8Array) => {
             broken++;
-            // Half of what was asked for, and then the line is dead.
+            // Send half of the requested bytes, then drop the connection.
             response.write(part.subarray(0, part.length >> 1), () => response.destroy());
             return response;
           }) as typeof response.end;
@@ -169,7 +169,7 @@ describe('models that move between live nodes', function () {
     }
   });
 
-  it('contents are handed out to whoever was sent an envelope that names them, and brought by publishers only', async () => {
+  it("downloading content needs a token for it, and uploading needs a publisher's signature", async () => {
     const town = await ModelTown.open([FRONT, townNode('france/one')]);
     try {
       const { live, url } = town.node('one');
@@ -221,9 +221,9 @@ describe('models that move between live nodes', function () {
     }
   });
 
-  it('R7.2-1, R7.2-3: one node tries a new version; one that cannot be loaded or answers wrongly is rolled back, and runs nowhere else', async () => {
+  it('R7.2-1, R7.2-3: a version that fails to load or gives invalid output is tried on one node only, and rolled back', async () => {
     const names = ['one', 'two', 'three'];
-    // Room for one version only, besides what stays free.
+    // Apart from the reserve, the memory fits only one version.
     const node = (name: string) => ({
       ...townNode(`france/${name}`),
       wantedModels: [MODEL],

@@ -1,4 +1,4 @@
-/** People with accounts, and the operators of their cluster, at a live federation: who pays what, and who is told of it. */
+/** Billing in a live federation: subscribers' charges, and access to accounts and the ledger. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -26,7 +26,7 @@ import { runLine } from './terminal.ts';
 
 const GATEWAYS = ['one', 'two', 'three'];
 
-describe('money in a live cluster', function () {
+describe('billing in a live cluster', function () {
   this.timeout(90_000);
   const folder = makeFolder();
   const [ann, ben] = ['ann', 'ben'].map((name) => openIdentity(join(folder, name))) as [Identity, Identity];
@@ -53,7 +53,7 @@ describe('money in a live cluster', function () {
     removeFolder(folder);
   });
 
-  /** What somebody types after `watershed`, with `~` for the folder. Returns the exit code. */
+  /** Runs `watershed LINE`, with `~` standing for the test folder. Returns the exit code. */
   async function type(line: string): Promise<number> {
     const place = /^(ask|account|bill|receipts)\b/.test(line) ? '--at' : '--dir';
     const ran = await runLine(`${line} ${place} ~`, folder);
@@ -65,7 +65,7 @@ describe('money in a live cluster', function () {
     expect(await type(line), `${line}: ${said}`).to.equal(0);
   }
 
-  /** What a gateway of the cluster answers somebody, or the code with which it refuses. */
+  /** Sends a signed GET request, and returns the JSON response or the refusal code. */
   async function read(who: Identity, path: string, urls = federation.gatewayUrls): Promise<Json | string> {
     try {
       const call = { method: 'GET', path, patienceMs: 5_000 } as const;
@@ -76,8 +76,8 @@ describe('money in a live cluster', function () {
     }
   }
 
-  it('R2-8: two operators sign a tariff, people ask and pay, and a bill is worked out from receipts alone', async () => {
-    expect(await type('ledger tariff'), 'no price is named').to.equal(64);
+  it('R2-8: charges requests under a co-signed tariff, records a payment, and verifies the bill from receipts', async () => {
+    expect(await type('ledger tariff'), 'the tariff has no price').to.equal(64);
     await done('ledger tariff --fixed 3,50EUR --lifeline 20 --block 0.004EUR --out ~/tariff.json');
     expect(said).to.contain('1 more operator must sign');
     await done('ledger sign ~/tariff.json --key 2');
@@ -90,14 +90,15 @@ describe('money in a live cluster', function () {
     expect(said).to.match(/20 free answers .* The cluster's bill matches, item by item/);
 
     await done(`ledger pay ${ann.id.slice(0, 6)} 10EUR --reference =1+1`);
-    expect(await type(`ledger pay ${ann.id.slice(0, 6)} 10EUR --reference =1+1`), 'entered twice').to.equal(
-      64,
-    );
+    expect(
+      await type(`ledger pay ${ann.id.slice(0, 6)} 10EUR --reference =1+1`),
+      'duplicate payment',
+    ).to.equal(64);
     const day = new Date().toISOString().slice(0, 10);
     await done(`ledger spend 1 jobs --to Berthe --out ~/spending.json --on ${day}`);
     await done(`ledger spend 1 jobs --to Berthe --out ~/twin.json --on ${day}T00:01`);
     await done('ledger --key 2 sign ~/spending.json');
-    expect(said, 'an option before the verb counts').to.contain('Entered in france');
+    expect(said, 'an option before the subcommand takes effect').to.contain('Entered in france');
     const isCounted = async (): Promise<boolean> =>
       (await type('ledger --csv ~/books.csv --force')) === 0 &&
       readFileSync(join(folder, 'books.csv'), 'utf8').includes('Berthe');
@@ -116,7 +117,7 @@ describe('money in a live cluster', function () {
     expect(said).to.contain('you have no receipt').and.to.contain('receipts --fetch');
   });
 
-  it('of an account its subscriber and operators are told, and strangers of sums only', async () => {
+  it('shows an account only to its subscriber and operators, and only totals to others', async () => {
     const operator = readIdentity(join(folder, 'operators', 'france', '2'));
     const mallory = openIdentity(join(folder, 'mallory'));
     await done(`ledger subscribe ${ben.id}`);
@@ -138,14 +139,14 @@ describe('money in a live cluster', function () {
       expect(told).to.include.keys('tariffs', 'balances').and.not.include.keys('documents', 'bills');
       expect(JSON.stringify(told)).not.to.contain(ann.id);
     }
-    // Nor does a node tell strangers in the protocol, or who asks through its own user.
+    // A stranger's protocol-level ledger query also returns only the tariff.
     const caller = await Caller.open(federation.gatewayUrls[0]!, mallory);
     const page = await caller.ask<{ documents: Json[] }>(LEDGER_QUERY, { after: '' }, LEDGER_PAGE);
     caller.close();
     expect(page.documents.map(({ tariff }) => tariff !== null)).to.deep.equal([true]);
   });
 
-  it('R2-10: an account is found by whoever asks a gateway first that does not keep it', async () => {
+  it('R2-10: finds an account even if the first gateway does not store it', async () => {
     const { gatewayUrls } = federation;
     const answers = await Promise.all(gatewayUrls.map((url) => read(ann, '/v1/account', [url])));
     expect(answers.filter((one) => typeof one === 'string')).to.deep.equal(['ELSEWHERE']);
@@ -153,21 +154,21 @@ describe('money in a live cluster', function () {
     expect(await read(ann, '/v1/account', [other, ...gatewayUrls])).to.include({ subscriber: ann.id });
   });
 
-  it('shows on its page what the books say, in sums alone', async () => {
+  it("shows the ledger's totals on the dashboard, without subscriber ids", async () => {
     const told = new Set<string>();
-    // By then gateways work their books out anew, one after the other.
+    // Wait for the gateways' cached totals to expire, so that each recomputes them.
     await new Promise((resolve) => setTimeout(resolve, 1_100));
     for (const name of GATEWAYS) {
       await done(`ledger --node france/${name}`);
       told.add(/subscribers +\S+ +\S+/.exec(said)![0]);
     }
-    expect(told, 'whichever gateway is asked first').to.have.length(1);
+    expect(told, 'all gateways report the same totals').to.have.length(1);
     const [, charged, paid] = [...told][0]!.split(/ +/);
     const { money, lifelines, tariffs } = await federation.source.readMoney();
     expect(money.map(({ cluster }) => cluster)).to.deep.equal(['france']);
     const { chargedMicros, fixedMicros, incomeMicros, spentMicros } = money[0]!;
     expect(tariffs).to.have.length(1);
-    // Two have an account, and one has paid.
+    // There are two subscribers, and one has paid.
     expect([fixedMicros, incomeMicros, spentMicros.jobs]).to.deep.equal([7_000_000, 10_000_000, 1_000_000]);
     expect(chargedMicros).to.be.above(fixedMicros);
     expect([chargedMicros, incomeMicros].map((micros) => micros / 1_000_000)).to.deep.equal(
@@ -177,7 +178,7 @@ describe('money in a live cluster', function () {
     expect(JSON.stringify({ money, lifelines, tariffs })).not.to.contain(ann.id.slice(0, 8));
   });
 
-  it('R2-5: tells Prometheus how many were answered by class, and what came in, and nobody’s name', async () => {
+  it('R2-5: exports answers by class and income to Prometheus, without subscriber ids', async () => {
     const answered = await Promise.all(federation.nodes.map(({ url }) => readMetric(url, 'answers_total')));
     const sumOf = (name: string): number => answered.reduce((sum, counts) => sum + (counts[name] ?? 0), 0);
     expect([sumOf('lifeline'), sumOf('paid')]).to.deep.equal([20, 1]);
@@ -187,7 +188,7 @@ describe('money in a live cluster', function () {
       .and.not.contain(ann.id.slice(0, 8));
   });
 
-  it('an account that ends with a month costs nothing in the next, and none is ended that is not there', async () => {
+  it('charges nothing after an account ends, and refuses to end an account that is not open', async () => {
     const cem = openIdentity(join(folder, 'cem'));
     const year = new Date().getUTCFullYear() + 2;
     expect(await type(`ledger subscribe ${cem.id} --end`), 'a mistyped id').to.equal(64);
@@ -210,16 +211,19 @@ describe('money in a live cluster', function () {
     const balance = balanceOf(await recordsOf(3), DEFAULT_PARAMETERS, ids.peerOf(cem.id), ofYear);
     expect(balance, 'January, February and June').to.equal(-3 * 3_500_000);
     expect(said).to.contain('reopens the account');
-    expect(await type(`ledger subscribe ${cem.id} --end --from ${year}-04-15`), 'ended before').to.equal(64);
+    expect(
+      await type(`ledger subscribe ${cem.id} --end --from ${year}-04-15`),
+      'the account has already ended',
+    ).to.equal(64);
     await done(`ledger subscribe ${cem.id} --end --until ${year}-02-01`);
-    expect(said, 'the end in February is no new beginning').to.match(
+    expect(said, 'the earlier end entry does not count as a reopening').to.match(
       /reopens the account at \d+-06-01 00:00 UTC/,
     );
     const less = balanceOf(await recordsOf(4), DEFAULT_PARAMETERS, ids.peerOf(cem.id), ofYear);
-    expect(less, 'an end that is brought forward').to.equal(-2 * 3_500_000);
+    expect(less, 'after the end is moved to an earlier date').to.equal(-2 * 3_500_000);
   });
 
-  it('refuses what would be booked twice, unseen, or in vain, and what would replace a file', async () => {
+  it('rejects duplicate or invalid entries, and does not overwrite a file', async () => {
     const pay = `ledger pay ${ann.id.slice(0, 6)} 2EUR`;
     const refused: [string, RegExp][] = [
       ['ledger spend 1 jobs --to Berthe --out ~/again.json', /already entered as/],
@@ -242,14 +246,17 @@ describe('money in a live cluster', function () {
     expect(readFileSync(join(folder, 'both.csv'), 'utf8')).to.contain('Berthe');
   });
 
-  it('changes of an account keep its tokens, and say what was entered for later', async () => {
+  it('keeps prepaid tokens when an account changes, and mentions changes scheduled for later', async () => {
     const { id } = openIdentity(join(folder, 'dana'));
     const from = `ledger subscribe ${id} --from ${new Date().getUTCFullYear() + 2}`;
     await done(`${from}-03-01 --prepaid 500`);
     const isKnown = async (): Promise<boolean> =>
       (await type('ledger')) === 0 && said.includes(id.slice(0, 8));
     expect(await until(isKnown, 30_000)).to.equal(true);
-    expect(await type(`${from}-03-01 --prepaid 600`), 'neither would be sure to count').to.equal(64);
+    expect(
+      await type(`${from}-03-01 --prepaid 600`),
+      'two changes with the same date would conflict',
+    ).to.equal(64);
     await done(`${from}-04-01`);
     expect(said).to.contain('with 500 tokens');
     await done(`${from}-02-01 --prepaid 900`);

@@ -13,11 +13,11 @@ import { READY } from '../../core/node/node-state.ts';
 import { LiveConsole } from '../../live/node/console.ts';
 import { approveTicket, configIn } from './local-nodes.ts';
 
-/** Tables are compared often, so that who is lost is soon looked for. */
+/** Frequent membership sync, so that nodes soon look for missing members. */
 const QUICK = { syncUs: 400_000, joinUs: 200_000, joinWaitUs: 1_000_000 };
 const WITHIN_MS = 15_000;
 
-/** Nodes of this process that stop, and start again elsewhere. */
+/** Nodes in this process that can restart at another address. */
 class Town {
   readonly folder = makeFolder();
   members: readonly PreparedNode[] = [];
@@ -31,7 +31,7 @@ class Town {
     return this;
   }
 
-  /** Starts a node, told of addresses by name; `fields` are changes of its configuration. */
+  /** Starts a node. `told` maps peer names to addresses, and `fields` overrides its configuration. */
   async start(
     name: string,
     told: Readonly<Record<string, string>> = {},
@@ -70,7 +70,7 @@ class Town {
     return this.running.get(name)!;
   }
 
-  /** Whether each of them knows so many live members, and will again after a restart. */
+  /** Waits until each node sees all the others as alive, and has stored their current addresses. */
   knowOneAnother(names: readonly string[]): Promise<boolean> {
     return until(
       () =>
@@ -88,13 +88,13 @@ class Town {
   }
 }
 
-describe('live nodes that come back at another address', function () {
+describe('live nodes that restart at another address', function () {
   this.timeout(60_000);
   let town: Town;
 
   afterEach(() => town.close());
 
-  it('R5.1-1: all at once, each where another was: one that they are told of brings them together', async () => {
+  it('R5.1-1: rejoin through one known address after all have swapped ports', async () => {
     const names = ['front', 'left', 'right'];
     town = await new Town().layOut(names.map((name) => pilotNode(`france/${name}`, 'eu/fr', ['index'])));
     const first = await town.start('front');
@@ -108,7 +108,7 @@ describe('live nodes that come back at another address', function () {
     expect(await town.knowOneAnother(names)).to.equal(true);
   });
 
-  it('R5.1-1: one after the other: what one remembers finds the one that it is told a former address of', async () => {
+  it('R5.1-1: rejoin through stored addresses if the configured address is stale', async () => {
     const names = ['front', 'left'];
     town = await new Town().layOut(names.map((name) => pilotNode(`france/${name}`, 'eu/fr', ['index'])));
     const former = await town.start('front');
@@ -116,9 +116,9 @@ describe('live nodes that come back at another address', function () {
     expect(await town.knowOneAnother(names)).to.equal(true);
     await town.stop('front');
     await town.start('front');
-    expect(await town.knowOneAnother(names), 'it was told nothing').to.equal(true);
+    expect(await town.knowOneAnother(names), 'rejoins without a configured address').to.equal(true);
     await town.stop('left');
-    // Somebody else listens there by now.
+    // An unrelated server now listens at the old address.
     const stranger = createServer((_request, response) => response.writeHead(404).end());
     await new Promise<void>((resolve) => stranger.listen(Number(new URL(former).port), '127.0.0.1', resolve));
     try {
@@ -130,7 +130,7 @@ describe('live nodes that come back at another address', function () {
     }
   });
 
-  it('R5.1-1: a newcomer finds its sponsor where the order says, whatever it was told before', async () => {
+  it('R5.1-1: reach the sponsor at the address in the join order, despite a stale seed', async () => {
     town = await new Town().layOut([
       pilotNode('france/front', 'eu/fr', ['index']),
       { ...pilotNode('france/newcomer', 'eu/fr', ['index']), isAdmitted: false },
@@ -153,7 +153,7 @@ describe('live nodes that come back at another address', function () {
     expect(await until(() => replies.includes(JOINED), WITHIN_MS)).to.equal(true);
   });
 
-  it('R5.2-4: a bridge of another cluster is answered over the connection by which it speaks', async () => {
+  it('R5.2-4: reply to a moved bridge of another cluster over its inbound connection', async () => {
     const names = ['france/door', 'japan/gate'] as const;
     const [door, gate] = names;
     town = await new Town().layOut(

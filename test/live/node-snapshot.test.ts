@@ -13,7 +13,7 @@ describe('the saved state of a node', () => {
     expect(restored.features).to.have.deep.property('cache', new Set(['a', 'b']));
   });
 
-  it('goes on with features that its release did not have', () => {
+  it('can be restored with features that its release did not have', () => {
     const rig = new Rig().start();
     const node = rig.node('front');
     const saved = saveNode(node, { all: [] } as unknown as LiveIds);

@@ -97,7 +97,7 @@ describe('a cluster started by `watershed live`', function () {
     await operate('tariff', '--fixed', '3EUR', '--lifeline', '20', '--block', '0.004EUR');
     await operate('subscribe', id);
     await operate('pay', id, '10EUR', '--reference', 'first');
-    // Lyon is no gateway, so it has to ask Paris.
+    // Lyon is not a gateway, so it has to ask Paris.
     const { url } = federation.nodes[1]!;
     const { out: link } = await must('cluster', 'dashboard', '--gateway', url, '--key', france.keys[0]!);
     const login = await fetch(`${url}/dashboard/session`, {

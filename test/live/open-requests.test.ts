@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { beganMsOf, OpenRequests } from '../../live/http/open-requests.ts';
 import { until } from './pilot.ts';
 
-/** Nothing else is done meanwhile. */
+/** Blocks the event loop. */
 function block(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
@@ -33,7 +33,7 @@ describe('open requests', () => {
 
   const release = (): void => held.splice(0).forEach((response) => response.end());
 
-  it('are refused at once where many wait and all takes long, and taken again when they have ended', async () => {
+  it('cause new requests to be refused while many are pending and the node is slow, until they finish', async () => {
     const many = Array.from({ length: 32 }, () => fetch(url));
     expect(await until(() => held.length === 32, 5_000)).to.equal(true);
     block(700);
@@ -47,7 +47,7 @@ describe('open requests', () => {
     expect((await next).status).to.equal(200);
   });
 
-  it('count as waiting for as long as the node has heard nobody', async () => {
+  it('count time during which the event loop was blocked as waiting time', async () => {
     const asked = fetch(url);
     await new Promise((resolve) => setImmediate(resolve));
     block(400);

@@ -19,11 +19,11 @@ describe('a scenario that is edited between two starts', () => {
   });
   after(() => removeFolder(folder));
 
-  it('is not warned of while the hosts with contents stay as they are', () => {
+  it('causes no warning if the hosts that store data are unchanged', () => {
     expect(warningsOf(paris, empty) + warningsOf(paris)).to.equal('');
   });
 
-  it('is warned of if a cluster has other operators than it was founded with', () => {
+  it("causes a warning if a cluster's operators differ from its founders", () => {
     const pilot = pilotOf([paris, empty]);
     const clusters = [{ ...pilot.clusters[0]!, operators: { count: 2, threshold: 1 } }];
     expect(findOrphanedData({ ...pilot, clusters }, folder).join()).to.match(
@@ -31,7 +31,7 @@ describe('a scenario that is edited between two starts', () => {
     );
   });
 
-  it('is warned of if such a host is renamed, keeps pods no more, or moves', () => {
+  it('causes a warning if a host that stores data is renamed, loses its pod-host role, or moves', () => {
     for (const changed of [{ name: 'union/paris' }, { types: ['gateway'] }])
       expect(warningsOf({ ...paris, ...changed })).to.match(
         /europe\.paris holds pods.*deletions and policy changes will not reach/,

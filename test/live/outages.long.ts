@@ -13,10 +13,13 @@ import {
   SHORT_JOURNALS,
 } from './pilot.ts';
 
-/** Members notice quickly, so that the tests need not wait for more. */
+/** Fast failure detection, to keep the tests short. */
 const PROBE_MS = 400;
 const SUSPICION_MAX_MULT = 3;
-/** R5.2-2: of five members: a round of probes, then the longest time of a suspicion; and a machine that is busy. */
+/**
+ * R5.2-2: detection bound for five members: one probe round, the maximum suspicion timeout, and slack for a
+ * busy machine.
+ */
 const DEATH_MS = 5 * PROBE_MS + 4 * PROBE_MS * SUSPICION_MAX_MULT + 6_000;
 const QUESTION = { model: 'near', text: 'Where does the water go?' };
 
@@ -51,7 +54,7 @@ describe('a live cluster that loses nodes', function () {
   });
 
   after(async () => {
-    // What is paused would not hear that it is to stop.
+    // Resume paused processes, which could not otherwise handle the shutdown.
     for (const { pid, isRunning } of federation?.nodes ?? []) if (isRunning) process.kill(pid, 'SIGCONT');
     await federation?.stop();
     removeFolder(folder);
@@ -65,7 +68,7 @@ describe('a live cluster that loses nodes', function () {
     return federation.nodes.filter(({ name }) => !names.includes(name));
   }
 
-  /** Asks so many times, one after the other, and counts the answers. */
+  /** Sends requests sequentially, and returns the number that succeed. */
   async function countAnswers(questions: number): Promise<number> {
     let answered = 0;
     for (let i = 0; i < questions; i++) if ((await ask(url, QUESTION)).status === 200) answered++;
@@ -83,13 +86,13 @@ describe('a live cluster that loses nodes', function () {
     expect(sizes.map((values) => values[''])).to.deep.equal([size, size]);
   }
 
-  it('R5.1-1: five that start at the same time know one another, and both directories hold all', async () => {
+  it('R5.1-1: five nodes that start together discover each other, and appear in both directories', async () => {
     await expectAlive(5, federation.nodes);
     await expectDirectories(5);
     expect((await askUntil(url, QUESTION, ({ status }) => status === 200)).status).to.equal(200);
   });
 
-  it('R5.2-2: one that is paused until it is suspected denies it, and serves on', async () => {
+  it('R5.2-2: a paused node refutes its suspicion after it resumes', async () => {
     const paused = nodeOf('france/compute-1');
     process.kill(paused.pid, 'SIGSTOP');
     const seers = others(paused.name);
@@ -106,13 +109,13 @@ describe('a live cluster that loses nodes', function () {
     expect(await readMetric(paused.url, 'boots_total')).to.deep.equal({ '': 1 });
   });
 
-  it('R5.2-2: one that is paused until it is thought dead is not dead for good: it serves again', async () => {
+  it('R5.2-2: a paused node that was declared dead serves again after it resumes', async () => {
     const paused = nodeOf('france/compute-1');
     process.kill(paused.pid, 'SIGSTOP');
     const seers = others(paused.name);
     const seen = await metricsWhen(seers, 'members', ({ dead }) => dead === 1, DEATH_MS);
     expect(seen.map(({ dead }) => dead)).to.deep.equal(seers.map(() => 1));
-    expect(await countAnswers(20), 'the other computes meanwhile').to.equal(20);
+    expect(await countAnswers(20), 'the other compute node serves all requests').to.equal(20);
     process.kill(paused.pid, 'SIGCONT');
     await expectAlive(5, federation.nodes);
     await expectDirectories(5);
@@ -121,7 +124,7 @@ describe('a live cluster that loses nodes', function () {
     expect(body['servedBy']).to.equal('france/compute-1');
   });
 
-  it('R5.2-2, R3-2: one that crashed is dead to all within the bound, and leaves the directories', async () => {
+  it('R5.2-2, R3-2: a crashed node is declared dead by all within the bound, and removed from the directories', async () => {
     const left = others('france/compute-2');
     const seen = await metricsWhen(left, 'members', ({ dead }) => dead === 1, DEATH_MS);
     expect(seen.map(({ alive, dead }) => [alive, dead])).to.deep.equal(left.map(() => [4, 1]));
@@ -132,7 +135,7 @@ describe('a live cluster that loses nodes', function () {
     await expectDirectories(5);
   });
 
-  it('R3-2: a cluster that has lost its index nodes serves on; when they are back they know all', async () => {
+  it('R3-2: requests succeed without index nodes, which rebuild their directories after a restart', async () => {
     await Promise.all(['france/index-1', 'france/index-2'].map((name) => federation.kill(name)));
     const left = others('france/index-1', 'france/index-2');
     const seen = await metricsWhen(left, 'members', ({ dead }) => dead === 2, DEATH_MS);
@@ -144,8 +147,8 @@ describe('a live cluster that loses nodes', function () {
     expect(await countAnswers(20)).to.equal(20);
   });
 
-  it('and the journals of every boot replay to equal outboxes', async () => {
-    expect(lost, 'nobody else was lost').to.deep.equal([]);
+  it('the journals of every boot replay with identical outputs', async () => {
+    expect(lost, 'no other node crashed').to.deep.equal([]);
     await federation.stop();
     expectReplays(federation);
   });

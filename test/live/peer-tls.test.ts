@@ -271,7 +271,7 @@ describe('mutual TLS between nodes', function () {
     await expectReceived(outbound, 1);
   });
 
-  it('exchanges releases, and refuses an incompatible wire version in words', async () => {
+  it('exchanges releases, and explains why it refuses an incompatible wire version', async () => {
     const [a, b] = [await startNode(), await startNode()];
     a.send(b);
     await expectReceived(b, 1);
@@ -286,7 +286,7 @@ describe('mutual TLS between nodes', function () {
     await once(openSocket(b.address, a.identity, { release: '0.3.0', wire: [1, 2] }) as never, 'connect');
   });
 
-  it('takes a missing greeting for release 0.1.0, and survives malformed ones', () => {
+  it('treats a missing greeting as release 0.1.0, and survives malformed ones', () => {
     expect(readGreeting(undefined)).to.deep.equal({ release: null, wire: [1, 1], fault: null });
     for (const sent of [7, 'x', {}, { wire: [2, 1] }, { wire: ['1', 1] }, { release: '\u001b[2J', wire: [] }])
       expect(readGreeting(sent)).to.include({

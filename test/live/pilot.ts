@@ -12,10 +12,10 @@ import { loadScenario } from '../../sim/explore/load.ts';
 import { peeringOf } from '../sim/tiny-scenario.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 
-/** Sessions and offers are learnt within a second, so that a test need not wait for more. */
+/** Short periods, so that sessions and offers spread within a second. */
 const QUICK = { heartbeatUs: 300_000, sessionUs: 300_000, offersUs: 500_000 };
 
-/** A node of a pilot; models make it compute, and a pod host has room for pods. */
+/** Builds a pilot node. A node with models gets compute resources, and a pod host gets storage. */
 export function pilotNode(
   name: string,
   region: string,
@@ -28,7 +28,7 @@ export function pilotNode(
     region,
     types,
     claimedTrust: 4,
-    // Only who is audited leads pods (R8.1-2).
+    // Only an audited host may be a pod's primary (R8.1-2).
     attestedTrust: types.includes('pod-host') ? 4 : 3,
     podStorage: types.includes('pod-host')
       ? { availableBytes: 1e9, maxPodBytes: 16e6, encryption: true }
@@ -74,7 +74,7 @@ export function pilotOf(nodes: ResolvedNode[], peerings: [string, string][] = []
   };
 }
 
-/** The pilot of nine nodes as it is shipped; quicker to learn of its own parts, and us-east is attested less than it claims. */
+/** The shipped nine-node pilot, with faster discovery, and with us-east attested below its claimed trust. */
 export function threeClusters(): ResolvedScenario {
   const file = fileURLToPath(new URL('../../scenarios/pilot-three-clusters.yaml', import.meta.url));
   const shipped = loadScenario(file);
@@ -85,7 +85,7 @@ export function threeClusters(): ResolvedScenario {
   };
 }
 
-/** Journals in many short parts, each of which begins with what its node was like then. */
+/** Splits journals into many short parts, each of which starts with a snapshot of the node. */
 export const SHORT_JOURNALS = { bytes: 1e9, parts: 10_000 };
 
 export function makeFolder(): string {
@@ -101,7 +101,7 @@ export function journalsOf(node: Pick<RunningNode, 'folder'>): string[] {
   return listJournals(node.folder).map((name) => join(node.folder, name));
 }
 
-/** What came, as JSON: each test says what it expects of it. */
+/** Untyped JSON. Each test asserts the fields that it needs. */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type Json = Record<string, any>;
 
@@ -124,7 +124,7 @@ export async function ask(url: string, body: unknown, headers: Record<string, st
   };
 }
 
-/** Asks again until the answer is as hoped for: a federation needs a moment to learn of its own parts. */
+/** Repeats a request until the reply satisfies the predicate, because discovery takes a moment. */
 export async function askUntil(
   url: string,
   body: unknown,
@@ -139,14 +139,14 @@ export async function askUntil(
   }
 }
 
-/** Values of a metric of a node by the value of its label; under '' where it has none. */
+/** Returns a node's metric, keyed by label value. An unlabelled metric has the key ''. */
 export async function readMetric(url: string, name: string): Promise<Record<string, number>> {
   const text = await (await fetch(`${url}/metrics`)).text();
   const lines = text.matchAll(new RegExp(`^watershed_${name}(?:\\{\\w+="([^"]*)"\\})? (\\S+)$`, 'gm'));
   return Object.fromEntries([...lines].map(([, label, value]) => [label ?? '', Number(value)]));
 }
 
-/** Reads a metric of each node until all are as hoped for, or the time is over; returns what was read last. */
+/** Polls a metric until the predicate holds on every node or the wait times out. Returns the last values. */
 export async function metricsWhen(
   nodes: readonly RunningNode[],
   name: string,
@@ -161,17 +161,17 @@ export async function metricsWhen(
   }
 }
 
-/** To be called when all have stopped: each boot of each node did what the core does with what it was given. */
+/** Asserts that every journal replays with identical outputs. Call it after all nodes have stopped. */
 export function expectReplays({ nodes }: Pick<Federation, 'nodes'>): void {
   for (const node of nodes)
     for (const journal of journalsOf(node)) {
-      // A node that was killed just as it began this part has written no line of it.
+      // A part is empty if its node was killed just after creating it.
       if (!readFileSync(journal, 'utf8').includes('\n')) continue;
       expect(replayJournal(journal).verdict, journal).to.equal('equal');
     }
 }
 
-/** With what gateways refuse something of a pod or an agent, which says why. */
+/** Returns the gateway's refusal of a pod or agent call, and fails if the call succeeds. */
 export async function refusalOf(asked: Promise<unknown>): Promise<GatewayRefused> {
   try {
     await asked;
@@ -179,7 +179,7 @@ export async function refusalOf(asked: Promise<unknown>): Promise<GatewayRefused
     if (error instanceof GatewayRefused) return error;
     throw error;
   }
-  return expect.fail('it was not refused');
+  return expect.fail('expected a refusal');
 }
 
 export function sleep(ms: number): Promise<void> {
@@ -198,7 +198,7 @@ export function isAlive(pid: number): boolean {
   } catch {
     return false;
   }
-  // A process that has ended and was not yet collected is not alive.
+  // A zombie process does not count as alive.
   return !existsSync(`/proc/${pid}/stat`) || readState(pid) !== 'Z';
 }
 

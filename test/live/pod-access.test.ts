@@ -26,8 +26,10 @@ interface Answer {
   readonly text: string;
 }
 
-/** One gateway that keeps pods in France, and a computer in Germany: nothing here depends on a second host. */
-describe('who has access to a pod over HTTP', function () {
+/**
+ * One gateway and pod host in France, and a compute node in Germany. No test here needs a second pod host.
+ */
+describe('pod access control over HTTP', function () {
   this.timeout(60_000);
   const folder = makeFolder();
   const identityOf = (name: string): Identity => openIdentity(join(folder, 'people', name));
@@ -52,7 +54,7 @@ describe('who has access to a pod over HTTP', function () {
     return new PodOwner(identityOf(name), federation.gatewayUrls, { patienceMs });
   }
 
-  /** Of the owner, for the contents of the pod, as any program can sign it. */
+  /** Returns the owner's Authorization header for reading the pod's contents. */
   async function signed(untilMs: number, key = ''): Promise<string> {
     const said = await (await fetch(`${federation.gatewayUrls[0]}/v1/node`)).json();
     const { manifest } = said as { manifest: { id: string } };
@@ -67,7 +69,10 @@ describe('who has access to a pod over HTTP', function () {
     return { status: response.status, text: await response.text() };
   }
 
-  /** The same header with the last letter of a field in its other spellings: those that a lenient reader takes for the same bytes. */
+  /**
+   * Returns variants of the header that differ in the unused bits of a field's last base64 character. A
+   * lenient decoder reads them as the same bytes.
+   */
   function respell(header: string, field: string, spareBits: number): string[] {
     const [, before, last, after] = new RegExp(`^(.*${field}=[\\w-]*)([\\w-])(.*)$`).exec(header)!;
     const others = Array.from(
@@ -77,7 +82,7 @@ describe('who has access to a pod over HTTP', function () {
     return others.map((letter) => `${before}${letter}${after}`);
   }
 
-  it('a request to read counts once, whatever its spelling, with a key or without', async () => {
+  it('a signed read cannot be replayed or re-encoded, with or without an idempotency key', async () => {
     const header = await signed(Date.now() + 60_000);
     for (const other of [...respell(header, 'signature', 4), ...respell(header, 'key', 2)])
       expect(await send(other)).to.have.property('status', 401);
@@ -89,7 +94,7 @@ describe('who has access to a pod over HTTP', function () {
     expect(statuses).to.deep.equal([200, 401]);
   });
 
-  it('a request counts until its time is over, and who is refused is told of the clock', async () => {
+  it('a request that has expired or is valid for too long is refused with a hint about the clock', async () => {
     const late = await send(await signed(Date.now() - 1));
     expect(late.status).to.equal(401);
     expect(late.text).to.match(/expired \d+ s ago.*client's clock is behind; the gateway's time is 20/);
@@ -98,7 +103,7 @@ describe('who has access to a pod over HTTP', function () {
     expect(early.text).to.match(/client's clock may be ahead/);
   });
 
-  it('whose clock is wrong by less than is allowed reads all the same', async () => {
+  it('a client can read if its clock skew is within the limit', async () => {
     const now = Date.now;
     for (const error of [-MAX_CLOCK_ERROR_MS + 10_000, MAX_CLOCK_ERROR_MS - 10_000]) {
       Date.now = () => now() + error;
@@ -110,7 +115,7 @@ describe('who has access to a pod over HTTP', function () {
     }
   });
 
-  /** What the owner has allowed somebody, as that one brings it. */
+  /** Grants the reader access, and returns the permission that the reader presents. */
   function allow(reader: PodOwner, purpose: string): Permission {
     const consent = ann.consentTo(1, reader.id, purpose, (Date.now() + 600_000) * 1_000);
     const given = reader.fromJson(patternShape, ann.toJson(patternShape, consent), '') as Pattern;
@@ -124,7 +129,7 @@ describe('who has access to a pod over HTTP', function () {
     return `${stdout}${stderr}`.trimEnd().split('\n');
   }
 
-  it('R6.2-1: who reads often shuts out neither the owner nor others, and the owner keeps the whole log', async () => {
+  it('R6.2-1: a frequent reader cannot lock out the owner or other readers, and the owner keeps the full log', async () => {
     const records = new PodRecords(join(folder, 'people', 'ann'), ann);
     records.heed(await ann.pods());
     const [ben, eve] = [personCalled('ben', 3_000), personCalled('eve')];
@@ -135,18 +140,19 @@ describe('who has access to a pod over HTTP', function () {
     const refused = await ben.read(1, ann.id, bens).catch((error: unknown) => error);
     expect(refused).to.be.instanceOf(GatewayRefused).and.to.have.property('code', 'OVERLOADED');
     const { text } = await send(await signed(Date.now() + 60_000));
-    expect(text.indexOf('\n'), 'programs read a first line of 64 KiB').to.be.below(65_536);
+    expect(text.indexOf('\n'), 'clients limit the first line to 64 KiB').to.be.below(65_536);
     expect(await ann.read(1)).to.have.property('receiptCount', most);
     expect((await eve.read(1, ann.id, allow(eve, 'to see'))).versions).to.have.length(1);
     const lines = log();
     expect(lines).to.have.length(most + 1);
     expect(lines[0]).to.match(/standing {2}care\\u000a\\u001b\[31mred$/);
-    expect(await ann.look(1), 'hosts have let go of it').to.have.property('receipts').that.is.empty;
+    expect(await ann.look(1), 'the hosts have dropped the collected receipts').to.have.property('receipts')
+      .that.is.empty;
     await ben.read(1, ann.id, bens);
     expect(log()).to.have.length(most + 2);
   });
 
-  it('R6.2-4: what was granted at a device whose clock is ahead is withdrawn with all else', async () => {
+  it('R6.2-4: withdrawing all consent also covers a grant from a device whose clock is ahead', async () => {
     const ida = personCalled('ida', 3_000);
     const now = Date.now;
     Date.now = () => now() + 60_000;
@@ -162,7 +168,7 @@ describe('who has access to a pod over HTTP', function () {
     expect(refused).to.be.instanceOf(GatewayRefused).and.to.have.property('code', 'CONSENT_REQUIRED');
   });
 
-  it('R6.1-5: under a legal hold what was written over is still there, until the hold ends', async () => {
+  it('R6.1-5: a legal hold preserves overwritten versions until it ends', async () => {
     const under = (version: number, legalHold: boolean): PodPolicy =>
       ann.signPolicy(2, version, 'eu/fr', { ...AT_HOME, retention: { maxDays: null, legalHold } });
     const { vector } = await ann.write(under(1, true), Buffer.from('What happened.'));
@@ -178,7 +184,7 @@ describe('who has access to a pod over HTTP', function () {
     expect(await textsOf('all')).to.deep.equal(['Nothing happened.']);
   });
 
-  it('R6.1-2: a pod is given to no computer where it may not be, though an agent of its owner may be there', async () => {
+  it("R6.1-2: a pod is not sent to a compute node outside its regions, even if the owner's agent may run there", async () => {
     const agents = new PodAgents(ann, federation.gatewayUrls);
     const steps = [{ model: 'near', text: 'Where?', pods: [1] }];
     const order = { proposal: 'Reads.', regions: ['eu'], steps, understood: true, authorise: 'execute' };
@@ -190,7 +196,7 @@ describe('who has access to a pod over HTTP', function () {
     expect(detail).to.match(/the reader lies where the policy of the pod allows nothing/);
   });
 
-  itLong('R6.2-1: many pods are told in pages, and all at once to who asks for no page', async () => {
+  itLong('R6.2-1: the pod list is paginated on request, and complete otherwise', async () => {
     const many = personCalled('many');
     const numbers = Array.from({ length: 260 }, (_, i) => i + 1);
     for (let i = 0; i < numbers.length; i += 20)
@@ -214,7 +220,7 @@ describe('who has access to a pod over HTTP', function () {
     ]);
   });
 
-  it('text in another encoding than UTF-8 is refused, not misread', async () => {
+  it('a body that is not UTF-8 is rejected', async () => {
     const body = Buffer.from('{"model":"watershed/hashed-ngrams-v1","text":"caf\xe9"}', 'latin1');
     for (const [type, status] of [
       ['application/json', 400],
@@ -228,12 +234,12 @@ describe('who has access to a pod over HTTP', function () {
       }
   });
 
-  it('what was answered is not answered again after the gateway was killed', async () => {
+  it('a request cannot be replayed after the gateway is killed and restarted', async () => {
     const header = await signed(Date.now() + 120_000);
     expect((await send(header)).text).to.include(TEXT);
     await federation.kill(HOST);
     await federation.restart(HOST);
-    expect((await ann.read(1)).versions, 'who signs anew reads').to.have.length(1);
+    expect((await ann.read(1)).versions, 'a newly signed read succeeds').to.have.length(1);
     expect(await send(header)).to.have.property('status', 401);
   });
 });

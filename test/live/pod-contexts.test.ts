@@ -12,7 +12,7 @@ interface WaitingJob {
   readonly fetches: { readonly contents: Ref[] }[];
 }
 
-/** A node that computes, as far as its jobs and contents go. */
+/** Builds a minimal compute node that has only jobs and contents. */
 function stage() {
   const jobs: WaitingJob[] = [];
   const contents = new Contents();
@@ -33,25 +33,27 @@ function stage() {
   return { jobs, contents, contexts, bring, wait };
 }
 
-describe('contents of pods that models are given', function () {
+describe('pod contents on a compute node', function () {
   this.timeout(20_000);
 
-  it('R6.1-2: are forgotten when the last that waits with them has begun', async () => {
+  it('R6.1-2: are dropped once the last job that needs them has started', async () => {
     const { contents, contexts, bring, wait } = stage();
     const diary = bring('a diary');
     const jobs = [wait(diary), wait(diary)];
     jobs[0]!.isStarted = true;
     contexts.used(diary.hash);
     await new Promise((resolve) => setImmediate(resolve));
-    expect(contents.has(diary), 'another waits with it').to.equal(true);
+    expect(contents.has(diary), 'another job still needs the contents').to.equal(true);
     jobs[1]!.isStarted = true;
     contexts.used(diary.hash);
-    expect(contents.has(diary), 'who begins in the same step has it still').to.equal(true);
+    expect(contents.has(diary), 'a job that starts in the same step can still read the contents').to.equal(
+      true,
+    );
     expect(await until(() => !contents.has(diary), 1_000)).to.equal(true);
     contexts.close();
   });
 
-  it('R6.1-2: are forgotten soon after whoever waited with them was given up', async () => {
+  it('R6.1-2: are dropped soon after the job that needed them is abandoned', async () => {
     const { jobs, contents, contexts, bring, wait } = stage();
     const [dropped, awaited] = [bring('a diary'), bring('letters')];
     const written = bring('what an owner brings', POD_WRITTEN);
@@ -64,7 +66,9 @@ describe('contents of pods that models are given', function () {
     jobs.pop();
     expect([dropped, opened].map((content) => contents.has(content))).to.deep.equal([true, true]);
     expect(await until(() => !contents.has(dropped), 10_000)).to.equal(true);
-    expect(await until(() => !contents.has(opened), 10_000), 'as it was opened').to.equal(true);
+    expect(await until(() => !contents.has(opened), 10_000), 'decrypted contents are dropped too').to.equal(
+      true,
+    );
     expect([awaited, written].map((content) => contents.has(content))).to.deep.equal([true, true]);
     contexts.close();
   });

@@ -7,8 +7,8 @@ import { ephemeralIdentity } from '../../live/base/identity.ts';
 import { PodLog } from '../../live/client/pod-log.ts';
 import { PodOwner, type PodDescription } from '../../live/client/pod-owner.ts';
 
-describe('the log of who has used a pod', () => {
-  it('R6.2-1: has each use once, also where a host has given one number twice', () => {
+describe("a pod's access log", () => {
+  it('R6.2-1: lists each access once, even if a host has reused a sequence number', () => {
     const owner = new PodOwner(ephemeralIdentity(), []);
     const log = new PodLog(mkdtempSync(join(tmpdir(), 'watershed-log-')), owner);
     const [host, asker] = [0, 1].map(() => owner.ids.peerOf(ephemeralIdentity().id));

@@ -18,7 +18,7 @@ import {
 } from './pilot.ts';
 import { AT_HOME } from '../pods.ts';
 
-/** So that a test need not wait for what takes longer where machines are far apart. */
+/** Short timeouts, which suffice on loopback and keep the tests fast. */
 const QUICK = {
   probeUs: 400_000,
   probeTimeoutUs: 200_000,
@@ -34,7 +34,7 @@ const BERLIN = 'union/berlin';
 const IN_EUROPE = { ...AT_HOME, allowedRegions: ['eu'], crossBorderAllowed: true };
 const WRITES = 2;
 
-describe('live pods whose hosts are lost', function () {
+describe('live pods after host failures', function () {
   this.timeout(90_000);
   const folder = makeFolder();
   let federation: Federation;
@@ -58,7 +58,7 @@ describe('live pods whose hosts are lost', function () {
     removeFolder(folder);
   });
 
-  /** So that one test that fails does not take the next with it. */
+  /** Restarts stopped nodes, so that one failed test does not break the next. */
   afterEach(async () => {
     for (const { name, isRunning } of federation.nodes)
       if (!isRunning && !isOver) await federation.restart(name);
@@ -73,7 +73,10 @@ describe('live pods whose hosts are lost', function () {
     expect(seen.map(({ alive }) => alive)).to.deep.equal([4, 4, 4, 4]);
   }
 
-  /** Asks the hosts what they have until it is as hoped for, or the time is over. */
+  /**
+   * Polls the replica states until the predicate holds or the wait times out. Returns the hosts with a
+   * replica.
+   */
   async function placesWhen(
     number: number,
     isHopedFor: (holders: string[], places: ReplicaState[]) => boolean,
@@ -93,7 +96,7 @@ describe('live pods whose hosts are lost', function () {
     return versions.map(({ bytes }) => Buffer.from(bytes).toString()).sort();
   }
 
-  /** Names of the nodes in whose folders these bytes lie in some file, as they are or in base64. */
+  /** Returns the names of the nodes whose files contain the text, either plain or in base64. */
   function nodesWith(text: string): string[] {
     const forms = [text, ...[0, 1, 2].map((skip) => toBase64Inside(text, skip))].map((form) =>
       Buffer.from(form),
@@ -104,8 +107,8 @@ describe('live pods whose hosts are lost', function () {
       .sort();
   }
 
-  it('R6.1-6: are made good on each of three new disks, one after the other, and none is lost', async function () {
-    // Three times a process starts, and its disk is filled.
+  it('R6.1-6: replicas are repaired without loss when all three disks are replaced in turn', async function () {
+    // The test waits for three restarts and three repairs.
     this.timeout(240_000);
     const text = 'No disk lasts as long as this: 6ed0.';
     await ann.write(ann.signPolicy(19, 1, 'eu/fr', AT_HOME), Buffer.from(text));
@@ -120,7 +123,7 @@ describe('live pods whose hosts are lost', function () {
     expect(await readTexts(19)).to.deep.equal([text]);
   });
 
-  it('R6.1-6: survive kill -9 and restart of a host, to the byte', async () => {
+  it('R6.1-6: contents are intact after kill -9 and restart of a host', async () => {
     const text = 'A host may go, the words stay: 5f3c.';
     const policy = ann.signPolicy(1, 1, 'eu/fr', AT_HOME);
     await ann.write(policy, Buffer.from(text));
@@ -133,17 +136,20 @@ describe('live pods whose hosts are lost', function () {
       const path = join(nodeOf(name).folder, 'contents', hashBytes(text));
       expect(readFileSync(path, 'utf8'), name).to.equal(text);
     }
-    expect(nodesWith(text), 'R6.1-2: in no file of who may not have it').to.deep.equal([...FRENCH].sort());
+    expect(nodesWith(text), 'R6.1-2: only hosts in allowed regions store the text').to.deep.equal(
+      [...FRENCH].sort(),
+    );
   });
 
-  it('R6.1-6: what was acknowledged survives kill -9 of the primary right then', async () => {
+  it('R6.1-6: an acknowledged write survives an immediate kill -9 of the primary', async () => {
     const policy = ann.signPolicy(2, 1, 'eu/fr', AT_HOME);
     await allThere();
     const texts: string[] = [];
     for (let i = 0; i < WRITES; i++) {
       const text = `The ${i}th thing that was acknowledged.`;
       let { primary, isFragile } = await ann.write(policy, Buffer.from(text), [], text);
-      // On a busy machine hosts are suspected for a moment; what only one has nobody promises to survive it.
+      // On a busy machine, a brief suspicion can leave a write with one replica. Such a write need not
+      // survive, so retry.
       for (let again = 0; isFragile && again < 5; again++) {
         await placesWhen(2, (holders) => holders.length === FRENCH.length);
         ({ primary, isFragile } = await ann.write(policy, Buffer.from(text), [], text));
@@ -157,7 +163,7 @@ describe('live pods whose hosts are lost', function () {
     }
   });
 
-  it('R5.3-2: a gateway that is killed in the midst of a write is passed over, and it is written once', async () => {
+  it('R5.3-2: the client fails over if its gateway is killed during a write, which is applied once', async () => {
     const policy = ann.signPolicy(6, 1, 'eu/fr', AT_HOME);
     await ann.setPolicy(policy);
     const writing = ann.write(policy, Buffer.alloc(1_000_000, 'long'));
@@ -169,7 +175,7 @@ describe('live pods whose hosts are lost', function () {
     await allThere();
   });
 
-  it('R5.3-2: a write that two hosts have taken without hearing each other is read as one', async () => {
+  it('R5.3-2: a write that two isolated hosts both accepted is read as one version', async () => {
     const text = 'Said once, and heard twice.';
     const policy = ann.signPolicy(20, 1, 'eu/fr', AT_HOME);
     await ann.setPolicy(policy);
@@ -190,7 +196,7 @@ describe('live pods whose hosts are lost', function () {
     expect(await readTexts(20)).to.deep.equal(['What follows both.']);
   });
 
-  it('R6.2-2: a backup of a host that is put back after a deletion brings nothing back for good', async () => {
+  it('R6.2-2: a host that is restored from a backup erases a pod that has since been deleted', async () => {
     const text = 'What was backed up and then forgotten: 4c1e.';
     const policy = ann.signPolicy(17, 1, 'eu/fr', AT_HOME);
     await ann.write(policy, Buffer.from(text));
@@ -203,7 +209,7 @@ describe('live pods whose hosts are lost', function () {
     await federation.kill('union/lyon');
     rmSync(home, { recursive: true });
     renameSync(backup, home);
-    expect(nodesWith(text), 'it is back on the disk').to.deep.equal(['union/lyon']);
+    expect(nodesWith(text), 'the backup contains the pod').to.deep.equal(['union/lyon']);
     await federation.restart('union/lyon');
     await allThere();
     const endMs = performance.now() + 20_000;
@@ -211,12 +217,12 @@ describe('live pods whose hosts are lost', function () {
     expect(nodesWith(text)).to.deep.equal([]);
     expect((await refusalOf(ann.read(17))).message).to.match(/deleted/);
     expect(readFileSync(join(home, 'node.log'), 'utf8')).to.include('a restored backup');
-    // It takes part again: what is written now lies there, too.
+    // The restored host receives replicas of new writes.
     await ann.write(ann.signPolicy(18, 1, 'eu/fr', AT_HOME), Buffer.from('Afterwards.'));
     expect(await placesWhen(18, (holders) => holders.length === 3)).to.deep.equal([...FRENCH].sort());
   });
 
-  it('R6.2-2: a deletion names who is missing until that one is back, and nothing returns', async () => {
+  it('R6.2-2: a deletion names an unreachable host until it returns, and is then permanent', async () => {
     const text = 'What is to be forgotten: 91aa.';
     const policy = ann.signPolicy(3, 1, 'eu/fr', AT_HOME);
     await ann.write(policy, Buffer.from(text));
@@ -225,14 +231,12 @@ describe('live pods whose hosts are lost', function () {
     await federation.kill('union/nantes');
     const pending = await ann.remove(3, 3_000);
     expect([pending.isCertified, pending.missing]).to.deep.equal([false, ['union/nantes']]);
-    expect(nodesWith(text), 'only the disk that is out of reach still has it').to.deep.equal([
-      'union/nantes',
-    ]);
+    expect(nodesWith(text), 'only the unreachable host still stores the pod').to.deep.equal(['union/nantes']);
     const waiting = await Promise.all(
       federation.nodes.filter(({ isRunning }) => isRunning).map(({ url }) => readMetric(url, 'pods_missing')),
     );
     const saying = waiting.filter((values) => values['union/nantes'] === 1);
-    expect(saying.length, 'whoever was asked says so').to.be.at.least(1);
+    expect(saying.length, 'a host reports the missing node in its metrics').to.be.at.least(1);
     await federation.restart('union/nantes');
     const done = await ann.remove(3, 20_000);
     expect([done.isCertified, done.missing]).to.deep.equal([true, []]);
@@ -244,10 +248,10 @@ describe('live pods whose hosts are lost', function () {
     expect(gone).to.include({ code: 'NO_ELIGIBLE_NODE', definite: true });
     expect(gone.message).to.match(/deleted/);
     expect(await placesWhen(3, (_, places) => places.every(({ isDeleted }) => isDeleted))).to.deep.equal([]);
-    expect(nodesWith(text), 'nothing returns').to.deep.equal([]);
+    expect(nodesWith(text), 'the pod stays deleted').to.deep.equal([]);
   });
 
-  it('R6.1-4: what is to be sealed lies open in no file of any node, survives a crash, and its key goes with it', async () => {
+  it('R6.1-4: an encrypted pod is never stored in plaintext, survives a crash, and loses its key on deletion', async () => {
     const text = 'What nobody else is to read: 04c6.';
     const policy = ann.signPolicy(7, 1, 'eu/fr', { ...AT_HOME, encryptionRequired: true });
     await ann.write(policy, Buffer.from(text));
@@ -267,7 +271,7 @@ describe('live pods whose hosts are lost', function () {
     expect(await refusalOf(ann.read(7))).to.include({ definite: true });
   });
 
-  it('R6.1-1: what may only lie elsewhere is refused, and the refusal says why', async () => {
+  it('R6.1-1: a pod is refused with the reason if no host is in an allowed region', async () => {
     const policy = ann.signPolicy(4, 1, 'asia-pac/japan', AT_HOME);
     const begun = await refusalOf(ann.setPolicy(policy));
     expect(begun.message).to.match(/no pod host of this cluster is in an allowed region/);
@@ -277,7 +281,7 @@ describe('live pods whose hosts are lost', function () {
     expect(nodesWith('kept at home')).to.deep.equal([]);
   });
 
-  it('R6.1-6: a policy that is tightened moves the copies, and no byte stays behind (R6.1-2)', async () => {
+  it('R6.1-6: a stricter policy moves the replicas, and leaves no data behind (R6.1-2)', async () => {
     const text = 'What is German from now on: 77e2.';
     const policy = ann.signPolicy(5, 1, 'eu/fr', IN_EUROPE);
     await ann.write(policy, Buffer.from(text));
@@ -288,7 +292,7 @@ describe('live pods whose hosts are lost', function () {
     expect(nodesWith(text)).to.deep.equal([BERLIN]);
     expect(
       await readMetric(nodeOf(BERLIN).url, 'pods_short'),
-      'one host may hold it, and says so',
+      'the only eligible host reports under-replication',
     ).to.include({
       '': 1,
     });
@@ -296,14 +300,14 @@ describe('live pods whose hosts are lost', function () {
     expect(stale.message).to.match(/newer policy/);
   });
 
-  it('and the journals of every boot replay to equal outboxes', async () => {
+  it('the journals of every boot replay with identical outputs', async () => {
     isOver = true;
     await federation.stop();
     expectReplays(federation);
   });
 });
 
-/** What an operator has apart from the disk: the keys that say who it is, and how it is configured. */
+/** The identity keys and configuration that an operator would restore onto a new disk. */
 const KEPT_APART = ['key.pem', 'user', 'node.yaml', 'documents.json', 'cluster.json'];
 
 function putNewDisk(folder: string): void {
@@ -323,7 +327,10 @@ function holdsAny(bytes: Buffer, forms: readonly Buffer[]): boolean {
   return forms.some((form) => bytes.includes(form));
 }
 
-/** How a text looks somewhere inside base64, where so many bytes of its first letters belong to another group of three. */
+/**
+ * Returns the text as it appears inside a longer base64 string, when its first `skip` bytes belong to the
+ * previous 3-byte group.
+ */
 function toBase64Inside(text: string, skip: number): string {
   const inside = Buffer.from(text).subarray(skip);
   return inside.subarray(0, inside.length - (inside.length % 3)).toString('base64');

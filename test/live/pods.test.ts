@@ -28,7 +28,7 @@ import { AT_HOME } from '../pods.ts';
 
 const HOSTS = ['france/paris', 'france/lyon', 'france/nantes'];
 
-describe('pods that people keep at live hosts', function () {
+describe('pods on live hosts', function () {
   this.timeout(60_000);
   const folder = makeFolder();
   let federation: Federation;
@@ -61,7 +61,7 @@ describe('pods that people keep at live hosts', function () {
     return new PodOwner(openIdentity(join(folder, 'people', name)), urls);
   }
 
-  it('R6.2-1: their owner writes them and reads the same bytes, through any gateway', async () => {
+  it('R6.2-1: the owner reads back the written bytes through any gateway', async () => {
     const policy = ann.signPolicy(1, 1, 'eu/fr', AT_HOME);
     await ann.setPolicy(policy);
     const { vector, isFragile } = await ann.write(policy, bytes);
@@ -72,15 +72,18 @@ describe('pods that people keep at live hosts', function () {
     }
     const blind = await ann.write(policy, Buffer.from('And by the sea.'));
     const both = await ann.look(1);
-    expect(both.versions, 'two that did not know of each other').to.have.length(2);
+    expect(both.versions, 'two concurrent versions').to.have.length(2);
     await ann.write(policy, Buffer.from('By the river and the sea.'), both.vector);
     expect((await ann.read(1)).versions.map(({ bytes: read }) => Buffer.from(read).toString())).to.deep.equal(
       ['By the river and the sea.'],
     );
-    expect([vector.length, blind.vector.length], 'who did not look has not seen').to.deep.equal([1, 0]);
+    expect(
+      [vector.length, blind.vector.length],
+      'a blind write returns an empty version vector',
+    ).to.deep.equal([1, 0]);
   });
 
-  it('R6.2-1: their owner sees them from any device, their policies and what is deleted, and nobody else’s', async () => {
+  it('R6.2-1: only the owner can list pods, policies and deletions, and can do so from any device', async () => {
     const eve = ownerCalled('eve');
     for (const number of [21, 22]) await eve.setPolicy(eve.signPolicy(number, 1, 'eu/fr', AT_HOME));
     const next = eve.signPolicy(21, 2, 'eu/fr', AT_HOME);
@@ -103,7 +106,7 @@ describe('pods that people keep at live hosts', function () {
     expect((await refusalOf(asked)).code).to.equal('NOT_ADMITTED');
   });
 
-  it('R6.1-6: the largest contents there may be, side by side, come to all who hold them', async () => {
+  it('R6.1-6: concurrent versions of the maximum size reach every replica', async () => {
     const policy = ann.signPolicy(6, 1, 'eu/fr', AT_HOME);
     const large = [1, 2, 3].map((byte) => Buffer.alloc(MAX_CONTENT_BYTES, byte));
     for (const content of large) await ann.write(policy, content);
@@ -122,7 +125,7 @@ describe('pods that people keep at live hosts', function () {
     expect(held).to.equal(HOSTS.length);
   });
 
-  it('R5.3-2: under one key a version is written once, through whichever gateway', async () => {
+  it('R5.3-2: a write is applied once per idempotency key, through any gateway', async () => {
     const policy = ann.signPolicy(2, 1, 'eu/fr', AT_HOME);
     for (const name of [...HOSTS, HOSTS[0]!]) await ownerCalled('ann', name).write(policy, bytes, [], 'once');
     expect((await ann.look(2)).versions).to.have.length(1);
@@ -130,7 +133,7 @@ describe('pods that people keep at live hosts', function () {
     expect(other).to.include({ code: 'KEY_REUSED', definite: true });
   });
 
-  it('R5.3-2: what came under a used key is let go of, and takes no room from what comes after', async () => {
+  it("R5.3-2: a write refused for a reused key frees its space in the gateway's buffer", async () => {
     const owner = ownerCalled('ann', HOSTS[0]!);
     const policy = owner.signPolicy(2, 1, 'eu/fr', AT_HOME);
     const { vector } = await owner.look(2);
@@ -144,7 +147,7 @@ describe('pods that people keep at live hosts', function () {
     await owner.write(policy, Buffer.alloc(MAX_CONTENT_BYTES, 99), vector, 'another');
   });
 
-  it('R6.2-1: others read with the consent of the owner, who sees it; a request counts for who signed it', async () => {
+  it("R6.2-1: other users need the owner's consent and a signed request to read, and each read is logged", async () => {
     const policy = ann.signPolicy(3, 1, 'eu/fr', AT_HOME);
     await ann.write(policy, bytes);
     const without = await refusalOf(ben.read(3, ann.id));
@@ -173,7 +176,7 @@ describe('pods that people keep at live hosts', function () {
     expect([unsigned.status, unsigned.headers.get('www-authenticate')]).to.deep.equal([401, 'Watershed']);
   });
 
-  it('any program with a key can ask, by what the documentation says of it', async () => {
+  it('a client can sign a request by following the documentation', async () => {
     await ann.write(ann.signPolicy(7, 1, 'eu/fr', AT_HOME), bytes);
     const [url] = urlsOf(HOSTS[0]!);
     const { manifest } = (await (await fetch(`${url}/v1/node`)).json()) as { manifest: { id: string } };
@@ -199,10 +202,10 @@ describe('pods that people keep at live hosts', function () {
       'NOT_SIGNED',
     ]);
     const elsewhere = await fetch(`${urlsOf(HOSTS[1]!)[0]}${target}`, { headers });
-    expect(elsewhere.status, 'taken to another gateway').to.equal(401);
+    expect(elsewhere.status, 'replayed at another gateway').to.equal(401);
   });
 
-  it('what is no request about a pod is refused with what is wrong, and nothing is kept of it', async () => {
+  it('a malformed or oversized request is refused with the reason', async () => {
     const calls = new GatewayCalls(ann.identity, urlsOf(HOSTS[0]!));
     const put = (path: string, body: Uint8Array): Promise<unknown> =>
       calls.ask({ method: 'PUT', path: `/v1/pods/${path}`, body, key: randomUUID(), patienceMs: 5_000 });
@@ -229,7 +232,7 @@ describe('pods that people keep at live hosts', function () {
     });
   });
 
-  it('who hangs up in mid-sentence harms nobody', async () => {
+  it('a disconnect during an upload causes no error at the gateway', async () => {
     const { url, folder: own } = federation.nodes.find(({ name }) => name === HOSTS[0])!;
     const { manifest } = (await (await fetch(`${url}/v1/node`)).json()) as { manifest: { id: string } };
     const target = `/v1/pods/${ann.id}/8/contents`;
@@ -246,7 +249,7 @@ describe('pods that people keep at live hosts', function () {
     expect(readFileSync(join(own, 'node.log'), 'utf8')).not.to.include('over HTTP failed');
   });
 
-  it('R6.1-2: what may not be in a region is not sent to a gateway there, and refused by one', async () => {
+  it('R6.1-2: the client sends no contents to a gateway in a forbidden region, and that gateway refuses them', async () => {
     const policy = ann.signPolicy(4, 1, 'eu/fr', AT_HOME);
     const elsewhere = await refusalOf(ownerCalled('ann', 'france/kyoto').write(policy, bytes));
     expect(elsewhere.message).to.match(/kyoto is in asia-pac\/japan.*nothing was sent/);
@@ -262,7 +265,7 @@ describe('pods that people keep at live hosts', function () {
     expect(read.message).to.match(/policy does not allow the \w+’s region/);
   });
 
-  it('and the journals of every boot replay to equal outboxes', async () => {
+  it('the journals of every boot replay with identical outputs', async () => {
     await federation.stop();
     expectReplays(federation);
   });

@@ -14,7 +14,7 @@ import { makeFolder, metricsWhen, pilotNode, pilotOf, removeFolder } from './pil
 import { itLong } from '../long.ts';
 import { AT_HOME } from '../pods.ts';
 
-describe('a pod that its owner carries from one federation to another', function () {
+describe('a pod that moves between federations', function () {
   this.timeout(120_000);
   const folders = { france: makeFolder(), japan: makeFolder() };
   const federations: Federation[] = [];
@@ -45,7 +45,7 @@ describe('a pod that its owner carries from one federation to another', function
     new PodOwner(openIdentity(join(folders.france, 'people', name)), urls[cluster]);
 
   for (const [i, form] of RDF_FORMAT_NAMES.entries())
-    it(`R6.2-3: has equal content there, through ${form}`, async () => {
+    it(`R6.2-3: has identical contents after export and import as ${form}`, async () => {
       const [here, there] = [ownerAt('ann', 'france'), ownerAt('ann', 'japan')];
       const content = await contentOfTree(await podOfAnn());
       const number = i + 1;
@@ -63,12 +63,14 @@ describe('a pod that its owner carries from one federation to another', function
       );
       expect(Buffer.from(fresh.versions[0]!.bytes).equals(content)).to.equal(true);
       expect(fresh.policy.terms).to.include({ version: 2, homeRegion: 'asia-pac/japan', number });
-      expect(await importPod(there, archive, TO_JAPAN), 'a second time').to.deep.include({ wasThere: true });
+      expect(await importPod(there, archive, TO_JAPAN), 'a repeated import').to.deep.include({
+        wasThere: true,
+      });
       const again = await exportPod(there, number, { form, nowMs: NOW_MS });
       expect(again.contents).to.deep.equal(archive.contents);
     });
 
-  it('R6.2-3: is read there by whom its owner lets read it, and by nobody from whom that was taken back', async () => {
+  it('R6.2-3: keeps its grants and withdrawals of consent', async () => {
     const [here, there] = [ownerAt('dan', 'france'), ownerAt('dan', 'japan')];
     const [eve, fay] = [ownerAt('eve', 'japan'), ownerAt('fay', 'japan')];
     const policy = here.signPolicy(1, 1, 'eu/fr', AT_HOME);
@@ -93,11 +95,11 @@ describe('a pod that its owner carries from one federation to another', function
     expect(receipts.map(({ reader }) => there.ids.idOf(reader))).to.deep.equal([eve.id]);
     const later = await exportPod(there, 1, { form: 'turtle', nowMs: NOW_MS });
     const { documents } = await readArchive(await writeArchive(later, there.identity, there.ids), there.ids);
-    expect(documents.receipts, 'goes along').to.deep.equal(receipts);
-    expect(documents.consent.withdrawals, 'stays taken back').to.have.length(1);
+    expect(documents.receipts, 'the export includes the receipts').to.deep.equal(receipts);
+    expect(documents.consent.withdrawals, 'the export includes the withdrawal').to.have.length(1);
   });
 
-  itLong('keeps what was taken back though somebody waits for an answer of its owner', async () => {
+  itLong('keeps a withdrawal even if a consent request is pending', async () => {
     const [here, there] = [ownerAt('hal', 'france'), ownerAt('hal', 'japan')];
     const [ida, idaThere] = [ownerAt('ida', 'france'), ownerAt('ida', 'japan')];
     const policy = here.signPolicy(1, 1, 'eu/fr', AT_HOME);
@@ -123,7 +125,7 @@ describe('a pod that its owner carries from one federation to another', function
     expect(imported).to.include({ requestsLeftOut: 1 });
   });
 
-  itLong('is said to be written if its consent could not be brought after it', async () => {
+  itLong('reports a partial import if the contents were written but the consent log was not', async () => {
     const [here, there] = [ownerAt('jo', 'france'), ownerAt('jo', 'japan')];
     const policy = here.signPolicy(1, 1, 'eu/fr', AT_HOME);
     await here.setPolicy(policy);
@@ -136,14 +138,14 @@ describe('a pod that its owner carries from one federation to another', function
     expect(String(refused)).to.include('your withdrawals of consent may not be in force');
   });
 
-  it('R6.2-3: is sealed there if it was sealed here, and the same when it is opened', async () => {
+  it('R6.2-3: stays encrypted, and decrypts to the same contents', async () => {
     const [here, there] = [ownerAt('gus', 'france'), ownerAt('gus', 'japan')];
     const policy = here.signPolicy(1, 1, 'eu/fr', { ...AT_HOME, encryptionRequired: true });
     const content = await contentOfTree(await podOfAnn());
     await here.setPolicy(policy);
     await here.write(policy, content);
     const exported = await exportPod(here, 1, { form: 'turtle', nowMs: NOW_MS });
-    expect(exported.contents.kind, 'its owner takes it along open').to.equal('tree');
+    expect(exported.contents.kind, "the owner's export is decrypted").to.equal('tree');
     const archive = await readArchive(await writeArchive(exported, here.identity, here.ids), there.ids);
     expect(await importPod(there, archive, TO_JAPAN)).to.deep.include({ wasThere: false });
     expect(await importPod(there, archive, TO_JAPAN)).to.deep.include({ wasThere: true });
@@ -152,7 +154,7 @@ describe('a pod that its owner carries from one federation to another', function
     expect(versions.map(({ bytes }) => Buffer.from(bytes).equals(content))).to.deep.equal([true]);
   });
 
-  it('R6.2-3: does not replace what is there, nor bring back what was deleted', async () => {
+  it('R6.2-3: neither overwrites existing contents nor revives a deleted pod', async () => {
     const [here, there] = [ownerAt('ben', 'france'), ownerAt('ben', 'japan')];
     const policy = here.signPolicy(1, 1, 'eu/fr', AT_HOME);
     await here.setPolicy(policy);

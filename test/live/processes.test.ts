@@ -36,13 +36,13 @@ describe('the processes of a live federation', function () {
     return started;
   }
 
-  itLong('leave nobody behind when whoever started them is killed', async () => {
+  itLong('all exit when their launcher is killed', async () => {
     const supervisor = start('--import', 'tsx/esm', 'test/live/supervisor.ts', folder);
     const [line] = (await once(createInterface(supervisor.stdout!), 'line')) as [string];
     const { pids } = JSON.parse(line) as { pids: number[] };
     expect(pids.filter(isAlive)).to.have.length(9);
     supervisor.kill('SIGKILL');
-    expect(await until(() => !pids.some(isAlive), 5_000), 'within 5 s all are gone').to.equal(true);
+    expect(await until(() => !pids.some(isAlive), 5_000), 'all processes exit within 5 s').to.equal(true);
     for (const name of readdirSync(join(folder, 'nodes'))) {
       const [journal] = journalsOf({ folder: join(folder, 'nodes', name) });
       const { verdict, isSealed } = replayJournal(journal!);
@@ -50,7 +50,7 @@ describe('the processes of a live federation', function () {
     }
   });
 
-  itLong('`watershed live` shows where to ask, and Ctrl-C stops all of them within 5 s', async () => {
+  itLong('`watershed live` prints a gateway URL, and Ctrl-C stops all nodes within 5 s', async () => {
     const scenario = 'scenarios/pilot-three-clusters.yaml';
     const command = start('cli/watershed.js', 'live', scenario, '--port', '0', '--dir', folder);
     const told: string[] = [];
@@ -63,7 +63,7 @@ describe('the processes of a live federation', function () {
     expect((await fetch(`${url}/v1/health`)).status).to.equal(200);
     const pids = readdirSync(join(folder, 'nodes')).map((name) => readPid(join(folder, 'nodes', name)));
     expect(pids.filter(isAlive)).to.have.length(9);
-    // The terminal is closed: all that were started there are told, and go on.
+    // Closing the terminal sends SIGHUP to every process. They must keep running.
     for (const pid of [command.pid!, ...pids]) process.kill(pid, 'SIGHUP');
     await sleep(200);
     expect((await fetch(`${url}/v1/health`)).status).to.equal(200);
@@ -76,7 +76,7 @@ describe('the processes of a live federation', function () {
     expect(pids.filter(isAlive)).to.deep.equal([]);
   });
 
-  itLong('`watershed live` has a page although a run is shown at the usual port', async () => {
+  itLong('`watershed live` serves the dashboard even if the default port is in use', async () => {
     const holder = createServer().listen(4173, '127.0.0.1');
     // If this fails the port is taken already, which is all that the test needs.
     await once(holder, 'listening').catch(() => undefined);
@@ -102,7 +102,7 @@ describe('the processes of a live federation', function () {
     }
   });
 
-  it('`watershed live` says that a model is none before it starts anything', async () => {
+  it('`watershed live` rejects an invalid model file before it starts any node', async () => {
     const bad = join(folder, 'bad.onnx');
     writeFileSync(bad, '# No model\n');
     const told: string[] = [];
@@ -119,7 +119,7 @@ describe('the processes of a live federation', function () {
     expect(existsSync(join(folder, 'none'))).to.equal(false);
   });
 
-  itLong('Ctrl-C while they start stops them too', async () => {
+  itLong('all exit after Ctrl-C during startup', async () => {
     const command = start(
       'cli/watershed.js',
       'live',

@@ -25,7 +25,7 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
   const dialled = new Set<number>();
   let [front, store, spare, nat]: Host[] = [];
   let [operator, ann] = ['', ''];
-  /** The admin of `store` and `spare`, who is no operator. */
+  /** The admin of `store` and `spare`, who is not an operator. */
   const bo = hosts.key('bo');
   const asBo = (...words: string[]) => must(...words, ...front.gateway, '--key', bo);
   const asOperator = (...words: string[]) => must(...words, ...front.gateway, '--key', operator);
@@ -83,7 +83,7 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     expect((await cli('decisions', ...front.gateway, '--key', ann)).said).to.include('ledger subscribe');
   });
 
-  it('keeps the ledger', async () => {
+  it('runs ledger commands', async () => {
     const { id } = readIdentity(ann);
     await asOperator('ledger', 'tariff', '--fixed', '3.50EUR');
     await must('ledger', ...front.gateway, '--key', operator, 'subscribe', id);
@@ -185,7 +185,7 @@ describe('a TLS cluster with an outbound-only node, used through one gateway', f
     );
   });
 
-  it('decides', async () => {
+  it('runs governance commands', async () => {
     await asOperator('charter', path('charter.json'));
     await asOperator('charter', path('charter.json'), '--sign');
     await asOperator('propose', 'More retries', '--set', 'retries=5');

@@ -1,4 +1,7 @@
-/** What operators are told when they repeat a command, overload a delegate, or type a title with decomposed accents. */
+/**
+ * Command output when operators repeat a command, overload a delegate, or type a title with decomposed
+ * accents.
+ */
 import { expect } from 'chai';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from './pilot.ts';
@@ -6,7 +9,7 @@ import { runLine } from './terminal.ts';
 
 const [COMPOSED, DECOMPOSED] = ['caf\u00e9', 'cafe\u0301'];
 
-describe('answers to operators', function () {
+describe('governance commands', function () {
   this.timeout(90_000);
   let folder: string;
   let federation: Federation;
@@ -35,7 +38,7 @@ describe('answers to operators', function () {
     removeFolder(folder);
   });
 
-  it('say that a repeated command is known, and make nothing twice', async () => {
+  it('recognise a repeated command, and create no duplicate', async () => {
     expect(await type('charter ~/charter --sign --key 3'))
       .to.contain('already signed')
       .and.to.contain('already in force');
@@ -48,7 +51,7 @@ describe('answers to operators', function () {
     for (const once of ['retries is 5', 'Enough']) expect(listed.split(once), listed).to.have.length(2);
   });
 
-  it('refuse a delegation that the delegate cannot carry', async () => {
+  it("refuse a delegation that exceeds the delegate's limit", async () => {
     expect(await type('delegate 1 --key 2')).to.contain('operator 1 votes for you');
     expect(await type('delegate 1 --key 2')).to.contain('operator 1 already votes for you');
     expect(await type('delegate 1 --key 3', 1)).to.contain(
@@ -56,7 +59,7 @@ describe('answers to operators', function () {
     );
   });
 
-  it('say which votes a chain of delegations loses', async () => {
+  it('report which votes a chain of delegations loses', async () => {
     await type('propose Chain --set retries=4');
     await type('vote Chain yes');
     await type('delegate 1 --key 2');
@@ -65,7 +68,7 @@ describe('answers to operators', function () {
     expect(await type('decisions Chain')).to.contain('not counted: 1 delegated vote');
   });
 
-  it('say how many votes a proposed rule would take', async () => {
+  it('report how many votes a proposed rule would require', async () => {
     const said = await type('propose Stricter --rule policy.passes=66.67%');
     expect(said).to.contain('it needs 3 yes').and.to.contain('write 2/3');
   });

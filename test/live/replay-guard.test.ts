@@ -4,14 +4,14 @@ import { expect } from 'chai';
 import { ReplayGuard } from '../../live/http/replay-guard.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
 
-/** Hashes that have their place in one row. */
+/** Returns hashes that all map to the same row of the table. */
 const hashOf = (n: number): string => String(n).padStart(32, '0').padEnd(64, '0');
 
-describe('requests that have counted', () => {
+describe('the replay guard', () => {
   const folder = makeFolder();
   after(() => removeFolder(folder));
 
-  it('are known until their time is over, also to who opens the table next, and make room then', () => {
+  it('remembers requests across restarts until they expire, and then reuses their slots', () => {
     const heard = new ReplayGuard(folder);
     for (let n = 0; n < 8; n++) expect(heard.take(hashOf(n), 100 + n, 50)).to.equal('new');
     expect(heard.take(hashOf(8), 200, 50)).to.equal('full');
@@ -21,7 +21,7 @@ describe('requests that have counted', () => {
     expect(next.take(hashOf(1), 101, 100)).to.equal('heard');
   });
 
-  it('are noted anew where the table is not whole, and in memory where there is no disk', () => {
+  it('recreates a truncated table, and falls back to memory if it cannot write the file', () => {
     truncateSync(join(folder, 'heard-requests'), 1_000);
     const heard = new ReplayGuard(folder);
     expect([heard.take(hashOf(1), 101, 50), heard.take(hashOf(1), 101, 50)]).to.deep.equal(['new', 'heard']);

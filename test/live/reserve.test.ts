@@ -7,7 +7,7 @@ import { makeFolder, removeFolder } from './pilot.ts';
 describe('the reserve for a full disk', () => {
   let folder: string;
   const path = (): string => join(folder, 'reserve');
-  /** There is room for a little only while the reserve is gone. */
+  /** Simulates a small write that succeeds only while the reserve file is deleted. */
   const writeLittle = (): string => {
     if (existsSync(path())) throw Object.assign(new Error('no room'), { code: 'ENOSPC' });
     return 'written';
@@ -19,14 +19,14 @@ describe('the reserve for a full disk', () => {
 
   afterEach(() => removeFolder(folder));
 
-  it('makes room for what has to be written, and is there again after it', () => {
+  it('is released for an essential write, and restored afterwards', () => {
     keepReserve(folder);
     const { size } = statSync(path());
     expect([1, 2].map(() => withReserve(folder, writeLittle))).to.deep.equal(['written', 'written']);
     expect(statSync(path()).size).to.equal(size).and.to.be.above(100_000);
   });
 
-  it('is not touched for anything else that goes wrong, nor for what has no right to so much of it', () => {
+  it('is not released for other errors, or for a write that may not use that much of it', () => {
     keepReserve(folder);
     const { ino } = statSync(path());
     const fail = (): never => {
@@ -37,7 +37,7 @@ describe('the reserve for a full disk', () => {
     expect(statSync(path()).ino).to.equal(ino);
   });
 
-  it('is as before when it was looked whether there is room', () => {
+  it('keeps its size after a check for free space', () => {
     keepReserve(folder);
     const { size } = statSync(path());
     const room = new DiskSpace(folder);

@@ -10,7 +10,7 @@ import { expectReplays, makeFolder, metricsWhen, removeFolder } from './pilot.ts
 import { AT_HOME } from '../pods.ts';
 import { readSettings } from '../../live/folder/settings.ts';
 
-describe('a live federation that is started again in the same folder', function () {
+describe('a live federation that restarts in the same folder', function () {
   this.timeout(120_000);
   const scenario = loadScenario(fileURLToPath(new URL('../../scenarios/pods-at-home.yaml', import.meta.url)));
   const folder = makeFolder();
@@ -46,7 +46,7 @@ describe('a live federation that is started again in the same folder', function 
     return versions.map(({ bytes }) => Buffer.from(bytes).toString());
   }
 
-  it('R5.1-1: comes together after it was stopped in order, and pods are what they were', async () => {
+  it('R5.1-1: reconnects after a clean shutdown, with its pods intact', async () => {
     await start();
     await write(1, 'By the river.');
     const urls = federation.nodes.map(({ url }) => url);
@@ -54,16 +54,16 @@ describe('a live federation that is started again in the same folder', function 
     await start();
     expect(
       federation.nodes.map(({ url }) => url),
-      'clients find them where they were',
+      'the nodes keep their URLs',
     ).to.deep.equal(urls);
     expect(await read()).to.deep.equal(['By the river.']);
   });
 
-  it('R5.1-1: comes together after all were killed, and pods are what they were', async () => {
+  it('R5.1-1: reconnects after all nodes were killed, with its pods intact', async () => {
     await write(2, 'By the sea.');
     await Promise.all(federation.nodes.map(({ name }) => federation.kill(name)));
     await federation.stop();
-    // Somebody else listens there now: nobody is where the nodes remember one another.
+    // Occupy the old ports, so that the addresses that the nodes have stored are stale.
     const others = federation.nodes
       .map((node) => readSettings(node.folder))
       .flatMap(({ users, address }) => [users!, address!])

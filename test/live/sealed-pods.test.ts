@@ -16,7 +16,7 @@ const MODEL = 'watershed/hashed-ngrams-v1';
 const HOSTS = ['france/paris', 'france/lyon', 'france/nantes'];
 const SEALED = { ...AT_HOME, encryptionRequired: true };
 
-describe('sealed pods at live hosts', function () {
+describe('encrypted pods on live hosts', function () {
   this.timeout(60_000);
   const folder = makeFolder();
   let federation: Federation;
@@ -44,7 +44,7 @@ describe('sealed pods at live hosts', function () {
     return new PodOwner(openIdentity(join(folder, 'people', 'ann')), urls);
   }
 
-  /** Files below the folder of the federation that hold some bytes. */
+  /** Returns the files in the federation's folder that contain these bytes. */
   function filesWith(wanted: Uint8Array): string[] {
     return (readdirSync(folder, { recursive: true }) as string[])
       .filter((name) => !name.startsWith('people') && existsSync(join(folder, name)))
@@ -58,7 +58,7 @@ describe('sealed pods at live hosts', function () {
   const keyFiles = (): string[] =>
     (readdirSync(folder, { recursive: true }) as string[]).filter((name) => /keys\/[0-9a-f]{64}-/.test(name));
 
-  it('R6.1-4: are written and read through any gateway that their owner lets, and lie sealed on every disk', async () => {
+  it('R6.1-4: are accessible through any authorised gateway, and are encrypted on every disk', async () => {
     const policy = ann.signPolicy(1, 1, 'eu/fr', SEALED);
     await ann.setPolicy(policy);
     const written = await ann.write(policy, bytes);
@@ -76,7 +76,9 @@ describe('sealed pods at live hosts', function () {
     for (const name of names) expect(statSync(join(folder, name)).mode & 0o777).to.equal(0o600);
   });
 
-  /** Somebody asks a model, which may be given Ann's pod; says what it makes of that, by its hash. */
+  /**
+   * Sends an inference request as `person`, with Ann's pod unless `plan` is null. Returns the answer's hash.
+   */
   async function think(person: string, text: string, plan: string | null): Promise<string> {
     const { url } = federation.nodes[0]!;
     const caller = await Caller.open(url, openIdentity(join(folder, 'people', person)));
@@ -127,9 +129,9 @@ describe('sealed pods at live hosts', function () {
     }
   }
 
-  it('R6.1-4, R6.2-4: are given to a model by the consent of their owner, and lie open in no file', async () => {
+  it("R6.1-4, R6.2-4: are passed to a model with the owner's consent, and never stored in plaintext", async () => {
     const given = await think('ben', 'What should I do?', MODEL);
-    // The same model makes the same of the same text, wherever it comes from.
+    // The model gives the same answer whether the text is in the pod or in the prompt.
     expect(given).to.equal(await think('eve', `${bytes.toString()}\nWhat should I do?`, null));
     expect(given).not.to.equal(await think('ida', 'What should I do?', null));
     const refused = await think('tom', 'What should I do?', 'another/model').catch(
@@ -142,7 +144,7 @@ describe('sealed pods at live hosts', function () {
     expect(receipts.map(({ use }) => use)).to.deep.equal([COMPUTE_USE]);
   });
 
-  it('R6.2-2: after a certified deletion no key is left, and nothing is read', async () => {
+  it('R6.2-2: leave no key and cannot be read after a certified deletion', async () => {
     const keys = keyFiles().map((name) => readFileSync(join(folder, name)));
     let state = await ann.remove(1);
     for (let i = 0; i < 5 && !state.isCertified; i++) state = await ann.remove(1);
@@ -156,7 +158,7 @@ describe('sealed pods at live hosts', function () {
     expect(error).to.be.instanceOf(GatewayRefused);
   });
 
-  it('journals of nodes that seal and open replay to equal outboxes', async () => {
+  it('leave journals that replay with identical outputs', async () => {
     await federation.stop();
     expectReplays(federation);
   });

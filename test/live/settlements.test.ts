@@ -10,12 +10,12 @@ import { BorderTrade, MONTH_US, REQUEST_MICROS } from '../core/economy/border-tr
 import { SECOND_US } from '../rig.ts';
 import { makeFolder, removeFolder } from './pilot.ts';
 
-describe('what a bridge tells of debts between clusters (R2-9)', () => {
+describe('settlement of debts between clusters (R2-9)', () => {
   const trade = new BorderTrade(['france', 'spain']);
   const folder = makeFolder();
   const place = { socketPath: join(folder, 'door'), path: '/v1/settlements' };
   let person = 'mallory';
-  // Whoever stands at the door has been let in before.
+  // Skip authentication, and treat every request as signed by `person`.
   const door = { admitPerson: () => ({ person: trade.rig.peer(person) }) };
   const app = express();
   routeSettlements(
@@ -40,11 +40,11 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
     return (await json(response)) as object;
   }
 
-  it('tells operators what is owed, and nobody else', async () => {
+  it("shows debts only to the cluster's own operators", async () => {
     trade.serve('france', 'spain', 3);
     trade.rig.advance(1.5 * MONTH_US);
     trade.serve('france', 'spain', 1);
-    // Until then it is on no disk.
+    // Give the bridge time to store the usage.
     trade.rig.advance(2 * SECOND_US);
     for (const who of ['mallory', 'operator 1 of france'])
       expect((await readAs(who)).code, who).to.equal('NOT_ADMITTED');
@@ -60,7 +60,7 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
     );
   });
 
-  it('has what came in paid for the oldest months first, together with what was paid before', () => {
+  it('allocates a payment to the oldest months first, on top of earlier payments', () => {
     const statement = { wallUs: 0, takenMicros: 0 };
     const told = {
       ...{ cluster: 'france', currency: 'EUR' },
@@ -76,7 +76,7 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
     ]);
   });
 
-  it('takes a payment back from the newest months first, once', () => {
+  it('reverses a payment from the newest months first, and only once', () => {
     const paid = { givenMicros: 5, takenMicros: 0, lastPaid: { wallUs: 7, reference: 'reversal a' } };
     const statements = [
       { ...paid, number: 1, paidMicros: 5, revision: 2 },
@@ -91,7 +91,7 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
     expect(() => reversePayment(told, 7, 'b')).to.throw(/must be positive and no larger/);
   });
 
-  it('takes no payment again that has the reference of the last', () => {
+  it('rejects a duplicate of the last payment, by reference and date', () => {
     const DAY_US = 86_400_000_000;
     const isTaken = (last: string, reference: string, day: number, isDated: boolean): boolean => {
       const paid = {
@@ -111,7 +111,7 @@ describe('what a bridge tells of debts between clusters (R2-9)', () => {
     expect(isTaken('bank 31', 'bank 31', 0, true), 'with the same date').to.equal(false);
     expect(isTaken('caf\u00e9', 'cafe\u0301', 0, false), 'with other accent encoding').to.equal(false);
     expect(isTaken('', '', 0, false), 'without a reference, on the same day').to.equal(false);
-    expect(isTaken('', '', 3, false), 'without a reference, on another').to.equal(true);
+    expect(isTaken('', '', 3, false), 'without a reference, on another day').to.equal(true);
     expect(isTaken('rent', 'rent', 30, true), 'with another date').to.equal(true);
     expect(isTaken('bank 31', 'bank 32', 0, false)).to.equal(true);
   });

@@ -3,8 +3,8 @@ import { FEATURE_COUNT, INPUT_NAME } from '../../live/devices/embedding-model.ts
 import { encodeModel, type GraphNode } from '../../live/devices/onnx-writer.ts';
 
 /**
- * Writes a model that answers with the features of the text, and takes its time: it makes the matrix that projects on them,
- * and multiplies it by itself so many times, which changes nothing but takes a few milliseconds each.
+ * Writes a slow model that returns the text's features. It builds the projection matrix onto the features and
+ * repeatedly multiplies it by itself. Each product takes a few milliseconds and leaves the result unchanged.
  */
 export function writeSlowModel(path: string, products: number): void {
   const power = (i: number): string => `power-${i}`;

@@ -7,15 +7,16 @@ const LENGTH = 64;
 const ROW_BYTES = FEATURE_COUNT * LENGTH * 4;
 
 export interface Split {
-  /** Where the model says that its weights are. */
+  /** The location of the weights, as declared in the graph. */
   readonly location?: string;
-  /** What the file beside it has of them. */
+  /** Determines how much of the weights the data file contains. */
   readonly bytes?: number;
 }
 
 /**
- * Writes a model as exporters write large ones: its weights, of a layer and of a constant in a branch, lie one behind the other in a file
- * beside it. Returns the bytes of the same model in one file.
+ * Writes a model with external data, as exporters do for large models. The weights of a layer and of a
+ * constant in a branch are stored consecutively in a separate file. Returns the bytes of the equivalent
+ * single-file model.
  */
 export function writeSplitModel(folder: string, name: string, split: Split = {}): Uint8Array {
   const { location = `${name}.data`, bytes = 2 * ROW_BYTES } = split;

@@ -4,10 +4,10 @@ import { expect } from 'chai';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, sleep } from './pilot.ts';
 
-/** Longer than Node's server keeps a connection that is idle. */
+/** Longer than the keep-alive timeout of Node's HTTP server. */
 const STALL_MS = 7_000;
 
-/** The first line of the answer, or how the connection ended without one. */
+/** Returns the first line of the response, or how the connection ended without one. */
 function askOn(socket: Socket): Promise<string> {
   socket.write('GET /v1/node HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n');
   return new Promise((resolve) => {
@@ -17,7 +17,7 @@ function askOn(socket: Socket): Promise<string> {
   });
 }
 
-describe('a live node that stands still, as on a machine with too much to do', function () {
+describe('a live node that stalls, as on an overloaded machine', function () {
   this.timeout(60_000);
   const folder = makeFolder();
   let federation: Federation;
@@ -33,7 +33,7 @@ describe('a live node that stands still, as on a machine with too much to do', f
     removeFolder(folder);
   });
 
-  it('answers what came meanwhile on a connection that was kept, and closes those that stayed idle', async () => {
+  it('serves requests that arrived on keep-alive connections during the stall, and closes idle ones', async () => {
     const { pid, url } = federation.nodes[0]!;
     const open = (): Socket => connect(Number(new URL(url).port), '127.0.0.1');
     const [used, idle] = [open(), open()];

@@ -196,7 +196,7 @@ describe('the stored format of a live node', () => {
       expect(read()).to.equal('garbage\n');
     });
 
-    it('does not count a last line that a crash cut short', () => {
+    it('does not treat a last line truncated by a crash as damage', () => {
       new RecordLog(path, ids).append(write('a'));
       appendFileSync(path, '0123');
       new RecordLog(path, ids).append(write('b'));

@@ -1,4 +1,4 @@
-// Starts a federation as a process that a test can kill: prints the ids of its processes, and stays.
+// Starts a federation in a process that a test can kill. Prints the nodes' pids, and keeps running.
 import { startFederation } from '../../live/pilot/federation.ts';
 import { threeClusters } from './pilot.ts';
 

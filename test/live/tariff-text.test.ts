@@ -15,8 +15,8 @@ const LAST: Prices = {
   ...{ renewalPpm: 200_000, jobsPpm: 300_000, levyPpm: 50_000, storageMicros: null },
 };
 
-describe('tariffs, as operators write them', () => {
-  it('change what is named, on the line and in a file alike, and nothing else', () => {
+describe('tariffs from flags and files', () => {
+  it('change only the specified prices', () => {
     const blocks = [
       { upToTokens: 100_000, microsPerThousand: 2_000 },
       { upToTokens: NEVER_US, microsPerThousand: 5_000 },
@@ -40,7 +40,7 @@ describe('tariffs, as operators write them', () => {
     ]);
   });
 
-  it('are refused where they say nothing that can be meant', () => {
+  it('are rejected with the reason if a value is invalid', () => {
     for (const [wanted, reason] of [
       [{ block: ['100000=0.002EUR'] }, /the last block has no limit/],
       [{ block: ['0.002EUR', '0.004EUR'] }, /expected a monthly token limit/],

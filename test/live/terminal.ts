@@ -1,6 +1,6 @@
 import { program } from '../../cli/main.ts';
 
-/** Runs what somebody types after `watershed` in this process, with `~` for the folder. */
+/** Runs `watershed LINE` in this process, with `~` standing for the folder. */
 export async function runLine(line: string, folder: string): Promise<{ code: number; said: string }> {
   const words = (line.match(/"[^"]*"|\S+/g) ?? []).map((word) =>
     word.replaceAll('"', '').replace('~', folder),

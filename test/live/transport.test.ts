@@ -35,7 +35,7 @@ const LOAD = {
   draining: false,
 };
 
-describe('the signed frames of earlier clients, on an anonymous user port', function () {
+describe('an anonymous user port that receives signed frames from earlier clients', function () {
   this.timeout(30_000);
   const folder = makeFolder();
   let federation: Federation;
@@ -63,7 +63,7 @@ describe('the signed frames of earlier clients, on an anonymous user port', func
     }));
     ids = new LiveIds(roster);
     encoder = new Encoder(ids);
-    // Before they know one another a heartbeat is turned away.
+    // Wait for membership, because until then the nodes' own heartbeats count as rejected.
     await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 2, 20_000);
     voice = await openVoice(federation.nodes[1]!.url);
   });
@@ -101,7 +101,7 @@ describe('the signed frames of earlier clients, on an anonymous user port', func
     });
   }
 
-  /** Sends a frame, and returns which counts of the node rose. */
+  /** Sends a frame, and returns the increase of each refusal counter that changed. */
   async function send(...frame: unknown[]): Promise<Record<string, number>> {
     const before = await readCounts();
     voice.socket.emit('envelope', ...frame);
@@ -126,7 +126,7 @@ describe('the signed frames of earlier clients, on an anonymous user port', func
   const prompt = Buffer.from('what the gateway was told');
   const reference = (): Ref => ({ hash: hashBytes(prompt), sizeBytes: prompt.length, keyId: 0 });
 
-  it('takes a frame that its sender signed', async () => {
+  it('accepts a frame signed by its sender', async () => {
     const receivedOf = async (): Promise<number> => {
       const text = await (await fetch(`${federation.nodes[1]!.url}/metrics`)).text();
       const counted = /^watershed_turned_away_total\{reason="of no member"\} (\d+)$/m.exec(text);
@@ -140,7 +140,7 @@ describe('the signed frames of earlier clients, on an anonymous user port', func
   });
 
   it('replies to an unknown key over its connection, with a signed frame', async () => {
-    // A node that has just started calls nobody a stranger.
+    // During warm-up, a node does not reject unknown peers as strangers.
     await sleep(DEFAULT_PARAMETERS.warmUs / 1_000);
     const stranger = openIdentity(`${folder}/stranger`);
     const from = ids.peerOf(stranger.id);
@@ -159,10 +159,10 @@ describe('the signed frames of earlier clients, on an anonymous user port', func
     const answer = new Envelope();
     expect(decodeEnvelope(bytes, ids, answer)).to.equal(null);
     expect([answer.kind, answer.to]).to.deep.equal([REFUSED, from]);
-    expect((answer.body as Refused).code, 'it is no member').to.equal(NOT_ADMITTED);
+    expect((answer.body as Refused).code, 'the sender is not a member').to.equal(NOT_ADMITTED);
   });
 
-  it('refuses frames that are not what they say, each with its reason', async () => {
+  it('rejects malformed and forged frames, and counts them by reason', async () => {
     const stranger = openIdentity(`${folder}/stranger`);
     const foreign = ids.peerOf(hashBytes('somebody else'));
     const changed = (at: number, value: number): Uint8Array =>
@@ -205,7 +205,7 @@ describe('the signed frames of earlier clients, on an anonymous user port', func
     for (const [reason, frame] of cases) expect(await send(...frame), reason).to.deep.equal({ [reason]: 1 });
   });
 
-  it('takes more contents with one envelope than socket.io takes pieces, and looks at each', async () => {
+  it("verifies all contents of an envelope, even beyond socket.io's attachment limit", async () => {
     const texts = Array.from({ length: 20 }, (_, i) => Buffer.from(`what step ${i} is given`));
     const refs = texts.map((text) => ({ hash: hashBytes(text), sizeBytes: text.length, keyId: 0 }));
     const [proposal, ...prompts] = refs;
@@ -218,7 +218,7 @@ describe('the signed frames of earlier clients, on an anonymous user port', func
     expect(await send(...frame)).to.deep.equal({ 'other content': 1 });
   });
 
-  it('refuses what was said before, over this connection or another', async () => {
+  it('rejects a frame replayed on the same connection or another', async () => {
     const said = signed(voice, beat(), client);
     voice.socket.emit('envelope', ...said);
     expect(await send(...said)).to.deep.equal({ 'said before': 1 });
@@ -234,7 +234,7 @@ describe('the signed frames of earlier clients, on an anonymous user port', func
     other.socket.disconnect();
   });
 
-  it('ends a connection over which too much comes at once, and counts it', async () => {
+  it('closes the connection after an oversized frame, and counts it', async () => {
     const other = await openVoice(federation.nodes[1]!.url);
     const ended = new Promise((resolve) => other.socket.once('disconnect', resolve));
     const before = await readCounts();
@@ -246,7 +246,7 @@ describe('the signed frames of earlier clients, on an anonymous user port', func
     expect(await count()).to.equal(1);
   });
 
-  it('serves on after all of that, and none of it reached the node', async () => {
+  it("still serves requests after the invalid frames, and the node's journal replays", async () => {
     const question = { model: 'near', text: 'still there?' };
     const { status } = await askUntil(federation.gatewayUrls[0]!, question, (reply) => reply.status === 200);
     expect(status).to.equal(200);

@@ -31,7 +31,7 @@ describe('a rollout among live nodes that differ in memory, trust and roles', fu
   const nodeOf = (name: string) => town.node(name).live.driver.node;
   const currentAt = (name: string) => nodeOf(name).models!.currents.get(MODEL);
   const rankOf = (name: string): number => nodeOf(name).pure.rank(nodeOf(name).self);
-  /** Keys are drawn anew each time, and ranks with them. */
+  /** Returns the French node that runs the trial. Ranks depend on the keys, which are random in each run. */
   const first = (): string => (rankOf('neighbour') < rankOf('compute') ? 'neighbour' : 'compute');
 
   async function publish(version: number, write: (path: string) => void): Promise<string> {
@@ -43,7 +43,7 @@ describe('a rollout among live nodes that differ in memory, trust and roles', fu
     return id;
   }
 
-  /** Who tries a version before `isOver`. */
+  /** Returns the nodes that try the version before `isOver` returns true. */
   async function trialsOf(id: string, isOver: () => boolean): Promise<string[]> {
     const tried = new Set<string>();
     const look = (): boolean => {
@@ -77,14 +77,14 @@ describe('a rollout among live nodes that differ in memory, trust and roles', fu
     await town.close();
   });
 
-  it('R7.2-1: one node of each cluster tries a good version, and those follow that have room for it', async () => {
+  it('R7.2-1: one node per cluster tries a good version, and nodes with enough memory then adopt it', async () => {
     const id = await publish(2, (path) => writeModel(path, 3e6, 2));
     const isOver = (): boolean => ['neighbour', 'compute', 'all'].every((name) => runs(name, id));
     expect(await trialsOf(id, isOver)).to.have.members([first(), 'all']);
     expect([await town.versionAt('tiny'), await town.versionAt('mirror')]).to.deep.equal([1, 0]);
   });
 
-  it('R7.2-1: a version that answers wrongly reaches nobody else', async () => {
+  it('R7.2-1: a version with invalid output reaches only the trial nodes', async () => {
     const good = pointer!.id;
     const id = await publish(3, writeWrongModel);
     const isOver = (): boolean =>

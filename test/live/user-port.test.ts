@@ -105,7 +105,7 @@ describe('the user port', () => {
     expect(await errorOf({ port: (await open({})).port })).to.contain('(EADDRINUSE); change users.host');
   });
 
-  it('serves plain HTTP only to a declared proxy, or if told to', async () => {
+  it('serves plain HTTP only to a declared proxy, or if configured to', async () => {
     expect(await visit(await open({ plainHttp: true }))).to.equal(200);
     expect(await visit(await open({ proxy: ['127.0.0.0/8'] }))).to.equal(200);
     expect(await visit(await open({ proxy: ['::1'] }))).to.equal('ECONNRESET');

@@ -30,7 +30,7 @@ export async function openVoice(url: string): Promise<Voice> {
   return { socket, sent: { nonce: theirs, n: 0 }, nonce };
 }
 
-/** A frame as `signer` would say it next over the connection. */
+/** Builds the next frame of the connection, signed by `signer`. */
 export function signed(
   voice: Voice,
   bytes: Uint8Array,
@@ -48,7 +48,9 @@ export interface Heard {
   readonly body: unknown;
 }
 
-/** A program with a key of its own that speaks with one node, and hears what that says over the same connection. */
+/**
+ * A protocol client with its own key. It sends to one node, and receives replies over the same connection.
+ */
 export class Caller {
   readonly identity: Identity;
   private readonly voice: Voice;
@@ -72,7 +74,7 @@ export class Caller {
     });
   }
 
-  /** Says it, and returns the number by which the answers go. */
+  /** Sends a message, and returns the request number that its replies will carry. */
   say(kind: number, body: unknown, contents: FrameContent[] = []): number {
     const envelope = new Envelope();
     const n = this.nextN++;
@@ -86,7 +88,7 @@ export class Caller {
     return n;
   }
 
-  /** The next answer under a number that is of that kind or a refusal; null: there was none in time. */
+  /** Returns the next reply to a request that is of the given kind or a refusal, or null after a timeout. */
   async hear(n: number, kind: number, withinMs = 10_000): Promise<Heard | null> {
     const isIt = (one: Heard): boolean => one.n === n && (one.kind === kind || one.kind === REFUSED);
     await until(() => this.heard.some(isIt), withinMs);
@@ -115,7 +117,7 @@ export class Caller {
   private decode(bytes: Uint8Array): Envelope {
     const envelope = new Envelope();
     const refusal = decodeEnvelope(bytes, this.ids, envelope);
-    if (refusal !== null) throw new Error(`a node said what cannot be read: ${refusal}`);
+    if (refusal !== null) throw new Error(`cannot decode the node's message: ${refusal}`);
     return envelope;
   }
 }

@@ -194,7 +194,7 @@ describe(`release ${PREVIOUS.version}`, function () {
           };
         }));
 
-    it("refuses a stranger's commands in words", async () => {
+    it("explains why it refuses a stranger's commands", async () => {
       await PREVIOUS.must('cluster key stranger', pilot);
       for (const line of [`ask Where? --model ${EMBED} --owner stranger`, 'cluster invite --key stranger']) {
         const { code, said } = await PREVIOUS.run(line, pilot.at(berlin));

@@ -86,7 +86,7 @@ describe(`a three-node pilot of ${PREVIOUS.version} under load`, function () {
     await pilot.openAccount(PREVIOUS, nodes[0]);
     // Each client prefers a different gateway, so every node is in use when it stops.
     for (const i of nodes.keys()) {
-      // A client of 0.2.0 asks only the gateway that it reached first, so each call connects anew.
+      // A 0.2.0 client uses only the first gateway that it reached, so reconnect for each call.
       const connect = () => pilot.connect(PREVIOUS, ...nodes.slice(i), ...nodes.slice(0, i));
       loads.push(new Load(connect, (i + 1) * 1_000_000));
     }
@@ -141,7 +141,7 @@ describe(`a three-node pilot of ${PREVIOUS.version} under load`, function () {
         const billed = lines.filter((line) => line.id === id).map(({ tokens }) => tokens);
         expect(billed, `receipt ${id}`).to.deep.equal([contextTokens + generatedTokens]);
       }
-      // A request may be billed without an answer only if its client was told that the outcome is unknown.
+      // A request may be billed without an answer only if its client received an unknown outcome.
       expect(lines.length).to.be.within(receipts.length, receipts.length + unknown.length);
       for (const { tokens, freeTokens, micros } of lines)
         expect(micros).to.equal((tokens - freeTokens) * 1_000);

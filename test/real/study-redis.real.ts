@@ -26,7 +26,8 @@ describe('a study over Redis', () => {
       stdio: 'ignore',
     });
     async function filesOf(out: string, ...where: string[]) {
-      // No run sends a request, so this count is alike in all runs and needs two checks with at least 60 seeds.
+      // No run sends a request, so this count is the same in all runs and needs two checks with at least 60
+      // seeds.
       const words = [
         'sweep',
         'idle.yaml',

@@ -147,11 +147,11 @@ describe('a cluster’s board', () => {
     const late = town.agenda.list(CHOICES)[0]!.terms;
     expect(town.sign(late)).to.deep.equal(['no operator in office has signed it', null]);
     expect(isAdmitted(town, late)).to.equal(false);
-    expect(town.board.grants.has(peerOf(town.bridge)), 'what was complete stays').to.equal(true);
+    expect(town.board.grants.has(peerOf(town.bridge)), 'a fully signed item stays valid').to.equal(true);
     expect(town.waiting).to.deep.equal(['admission', 'renewal']);
   });
 
-  it('asks for a renewal from half time, and still after the expiry', () => {
+  it('asks for a renewal after half the lifetime, and also after expiry', () => {
     const town = new Town();
     const terms = town.apply('lyon');
     town.sign(terms);
@@ -195,7 +195,7 @@ describe('a cluster’s board', () => {
     expect(town.board.record!.bridges).to.have.length(2);
   });
 
-  it('does not believe another node that a batch is complete', () => {
+  it("does not trust another node's claim that a batch is complete", () => {
     const town = new Town();
     const terms = town.apply('lyon');
     const claimed = {
@@ -257,7 +257,7 @@ describe('a cluster’s board', () => {
       exchange();
     });
 
-    it('peers once both sides have signed, renews from half time, and ends by either side', () => {
+    it('peers once both sides have signed, renews after half the lifetime, and lets either side end it', () => {
       france.sign(france.offer(brazil));
       expect([exchange(), brazil.waiting]).to.deep.equal([[false, false], ['peering']]);
       signWaiting(brazil);
@@ -301,7 +301,7 @@ describe('a cluster’s board', () => {
       expect(brazil.waiting).to.deep.equal([]);
     });
 
-    it('refuses a report from no bridge, with a changed record, with a bad log, or under a known name', () => {
+    it('refuses a report from a non-bridge, with a changed record, with a bad log, or under a known name', () => {
       const record = { ...france.board.record!, region: 'elsewhere' };
       expect(() => france.tell(brazil, {}, ephemeralIdentity())).to.throw('one of its bridges');
       expect(() => france.tell(brazil, { record })).to.throw('have not signed its record');

@@ -5,7 +5,7 @@ import { admit, approve, cli, eventually, Hosts, must, type Cluster, type Host }
 
 const [LOCAL, FOREIGN, PRIVATE] = ['lifeos/local-v1', 'lifeos/foreign-v1', 'lifeos/private-v1'];
 
-/** The tests build on each other, as the life of a cluster does. */
+/** The tests follow the lifecycle of one cluster, so each depends on the previous ones. */
 describe('a cluster of separately configured nodes', function () {
   this.timeout(180_000).bail(true);
   const hosts = new Hosts();

@@ -43,7 +43,7 @@ describe('nodes that run from their own folders', function () {
   const ask = () =>
     cli('ask', 'river', '--model', 'acme/chat', '--json', ...paris.gateway, '--owner', operator);
   const logs = (host: Host, text: string) =>
-    eventually(`the log says ${text}`, () => host.log.includes(text));
+    eventually(`the log contains ${text}`, () => host.log.includes(text));
   const health = () => clientFetch(`${paris.url}/v1/health`, {});
   async function status({ folder }: Host): Promise<NodeStatus & { code: number; areas: string[] }> {
     const { code, out } = await cli('node', 'status', folder, '--json');

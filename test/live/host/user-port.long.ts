@@ -54,7 +54,7 @@ describe('the user port of a node made by node init', function () {
     expect(said).to.contain('UNREACHABLE');
   });
 
-  it("serves the dashboard from a node that is no gateway, after an operator's login", async () => {
+  it("serves the dashboard from a node that is not a gateway, after an operator's login", async () => {
     const { out } = await must('cluster', 'dashboard', ...gpu.gateway, '--key', france.keys[0]!);
     gpu.trust();
     const login = await clientFetch(`${gpu.url}/dashboard/session`, {
@@ -89,7 +89,7 @@ describe('the user port of a node made by node init', function () {
     expect(gate.log).to.contain('plainHttp: true');
   });
 
-  it('serves plain HTTP to a local proxy, and takes no loopback address for an identity', async () => {
+  it('serves plain HTTP to a local proxy, and does not treat a loopback address as an identity', async () => {
     await restartWith({ proxy: ['127.0.0.1'] });
     await eventually('plain HTTP', () =>
       must('trust', 'show', '--gateway', plainUrl, '--key', france.keys[0]!),

@@ -201,7 +201,7 @@ describe('downloads from the hub', () => {
     expect(readFileSync(weightsPath()).equals(WEIGHTS)).to.equal(true);
   });
 
-  it('work from the cache when the hub is down or silent, also if another library filled it', async () => {
+  it('work from the cache when the hub is down or times out, even if another library filled it', async () => {
     hub.intercept = (_request, response) => Boolean(response.writeHead(503).end());
     expect(await refusalOf()).to.match(/HTTP 503, and acme\/chat is not in the cache/);
     hub.intercept = () => false;

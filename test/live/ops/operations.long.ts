@@ -90,7 +90,7 @@ describe('operating a cluster on separate hosts', function () {
     ).to.equal(403);
   });
 
-  it('blames only the node whose clock is wrong, and tells when documents expire', async () => {
+  it('blames only the node whose clock is wrong, and reports when documents expire', async () => {
     const offsetOf = (host: Host) => metric(host, 'watershed_clock_offset_seconds');
     for (const host of [nice, paris])
       await eventually('a measurement', async () => !Number.isNaN(await offsetOf(host)), 90_000);

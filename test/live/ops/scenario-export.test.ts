@@ -132,7 +132,7 @@ describe('an exported scenario', function () {
     );
   });
 
-  it('refuses a preferred gateway that is none', () => {
+  it('rejects a preferred gateway that is not a gateway', () => {
     const text = write(SURVEY).replace('gateway: france/paris', 'gateway: germany/bonn');
     expect(() => load(text)).to.throw(/not a gateway of france[^]*france\/paris-1/);
   });

@@ -39,7 +39,7 @@ describe('dashboard sessions', () => {
     expect(sessions.find(secret)).to.equal(null);
   });
 
-  it('end with the office, and stay ended if the operator returns', () => {
+  it('end when the operator is removed, and stay ended if the operator returns', () => {
     const [bo, token, ann] = [logIn('bo'), sessions.invite(grantOf('ann')), logIn('ann')];
     inOffice.delete('ann');
     expect(sessions.newest?.operator).to.equal('bo');

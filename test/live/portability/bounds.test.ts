@@ -7,13 +7,13 @@ import { itLong } from '../../long.ts';
 
 const MIB = 1024 * 1024;
 
-describe('archives at their bounds', function () {
+describe('edge cases of archives', function () {
   this.timeout(120_000);
-  /** Text with so much in it that has to be escaped that a regular expression, which recurs, would run out of stack. */
+  /** Text with so many escapes that a recursive regular expression would overflow the stack. */
   const longText = '"a\\\n'.repeat(MIB / 2);
 
   for (const form of RDF_FORMAT_NAMES)
-    itLong(`R6.2-3: a literal of many megabytes goes through ${form}`, async () => {
+    itLong(`R6.2-3: a literal of many megabytes survives a round trip through ${form}`, async () => {
       const path = 'memory/long';
       const iri = iriOfPath(path);
       const literal = JSON.stringify(longText);
@@ -22,14 +22,14 @@ describe('archives at their bounds', function () {
       expect((await RDF_FORMATS[form].read(text, iri, path)) === canonical).to.equal(true);
     });
 
-  it('a blank node without a name is not taken for one that N3.js has named before', async () => {
+  it('an anonymous blank node does not collide with a label that N3.js generated earlier', async () => {
     const next = Number(DataFactory.blankNode().value.replace('n3-', '')) + 1;
     const read = (name: string) =>
       RDF_FORMATS.turtle.read(`_:${name} <x:n> "Ann". [] <x:n> "Bob".`, 'x:a', 'a');
     expect(await read(`n3-${next}`)).to.equal(await read('ann'));
   });
 
-  it('R6.2-3: IRIs are moved, and what only looks like one is not', () => {
+  it('R6.2-3: IRIs are rebased, but text that only looks like an IRI is not', () => {
     const line = `<${POD_ROOT}a> <${POD_ROOT}b> "<${POD_ROOT}c> \\"<${POD_ROOT}"^^<${POD_ROOT}d> .\n`;
     const moved = `<http://s/a> <http://s/b> "<${POD_ROOT}c> \\"<${POD_ROOT}"^^<http://s/d> .\n`;
     expect(rebase(line, POD_ROOT, 'http://s/')).to.equal(moved);

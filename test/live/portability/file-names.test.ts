@@ -6,7 +6,7 @@ import { unpackFiles } from '../../../live/portability/packing.ts';
 import { createTree, type Resource, type ResourceTree } from '../../../live/portability/tree.ts';
 import { graphAt, Owners } from './some-pods.ts';
 
-describe('names of files in an archive', () => {
+describe('file names in an archive', () => {
   const owners = new Owners();
   after(() => owners.close());
 
@@ -29,7 +29,7 @@ describe('names of files in an archive', () => {
     return { version, names: [...files.keys()].slice(2), bytes: Buffer.from(bytes) };
   }
 
-  it('R6.2-3: are those that people gave', async () => {
+  it('R6.2-3: match the original names, without percent-encoding', async () => {
     const names = ['100% sure?.txt', 'été/au lac.txt', '水.txt'];
     const tree = createTree([...names.map(note), await graphAt('caf%C3%A9', '<> <x:a> 1 .')]);
     const found = await packed(tree);
@@ -37,14 +37,14 @@ describe('names of files in an archive', () => {
     expect(found.version).to.equal(2);
   });
 
-  it('R6.2-3: are in an archive that earlier programs read, where none needs more', async () => {
+  it('R6.2-3: use archive version 1 unless a name needs version 2', async () => {
     expect(await packed(createTree([note('plain.txt')]))).to.deep.include({
       version: 1,
       names: ['tree/plain.txt'],
     });
   });
 
-  it('are told where other systems would lose one', async () => {
+  it('cause a warning if they collide or are invalid on Windows or macOS', async () => {
     const lost = (...names: string[]): string[] => findUnportableNames(names.map(note), RDF_FORMATS.turtle);
     expect(lost('a/Notes.txt', 'a/notes.txt', 'b/notes.txt')).to.deep.equal([
       'a/Notes.txt and a/notes.txt are the same name on Windows and macOS, where one would overwrite the other',

@@ -5,11 +5,11 @@ import { expect } from 'chai';
 import { ArchiveError } from '../../../live/portability/archive-error.ts';
 import { readFolder } from '../../../live/portability/folder.ts';
 
-describe('a folder as the tree of a pod', () => {
+describe('packing a folder into a pod tree', () => {
   const folder = mkdtempSync(join(tmpdir(), 'watershed-folder-'));
   after(() => rmSync(folder, { recursive: true }));
 
-  /** What of each resource, by its path, is in a folder with these files. */
+  /** Packs a folder with these files, and returns each resource's triples or media type by path. */
   async function packed(name: string, files: Readonly<Record<string, string | Buffer>>): Promise<unknown> {
     for (const [file, text] of Object.entries(files)) {
       mkdirSync(dirname(join(folder, name, file)), { recursive: true });
@@ -21,7 +21,7 @@ describe('a folder as the tree of a pod', () => {
     );
   }
 
-  it('knows endings in any case, and the text in them in UTF-8 and UTF-16', async () => {
+  it('recognises extensions in any case, and reads UTF-8 and UTF-16', async () => {
     const triple = '<x:a> <x:b> "\u00f9" .\n';
     const files = {
       'CARD.TTL': Buffer.from(`\ufeff${triple}`, 'utf16le'),
@@ -39,25 +39,25 @@ describe('a folder as the tree of a pod', () => {
     });
   });
 
-  it('has one name for the same accents, and nothing that desktops have put there', async () => {
+  it('normalises accents in names, and skips desktop metadata files', async () => {
     const files = { 'cafe\u0301/e\u0301te\u0301.txt': '', '.DS_Store': '', 'cafe\u0301/Thumbs.db': '' };
     expect(await packed('accents', files)).to.deep.equal({ 'caf%C3%A9/%C3%A9t%C3%A9.txt': 'text/plain' });
   });
 
-  it('leaves out the file that the tree is written to', async () => {
+  it('skips its own output file', async () => {
     await packed('again', { 'a.txt': '', 'again.tree': '' });
     const { resources } = await readFolder(join(folder, 'again'), join(folder, 'again', 'again.tree'));
     expect(resources.map(({ path }) => path)).to.deep.equal(['a.txt']);
   });
 
-  it('is refused with a link in it', async () => {
+  it('rejects a symlink', async () => {
     await packed('linked', { 'a.txt': '' });
     symlinkSync('a.txt', join(folder, 'linked', 'b.txt'));
     const fault = await readFolder(join(folder, 'linked')).catch((error: Error) => error.message);
     expect(fault).to.match(/b\.txt: is a link/);
   });
 
-  it('is refused with RDF in a form that is not read, and with text in another encoding', async () => {
+  it('rejects unsupported RDF formats and text encodings', async () => {
     const faultOf = async (file: string, text: string | Buffer): Promise<string> => {
       try {
         await packed(`with ${file}`, { [file]: text });

@@ -9,7 +9,9 @@ import { Owners, podOfAnn } from './some-pods.ts';
 
 const RUNS = 400;
 
-/** Read, or refused with a reason; anything else is thrown. */
+/**
+ * Returns true if the input was parsed, or false if it was rejected with a reason. Rethrows any other error.
+ */
 async function isRead(reading: Promise<unknown>): Promise<boolean> {
   try {
     await reading;
@@ -21,7 +23,7 @@ async function isRead(reading: Promise<unknown>): Promise<boolean> {
   }
 }
 
-describe('whatever comes, it is read or refused with a reason', function () {
+describe('fuzzed input is parsed, or rejected with a reason', function () {
   this.timeout(120_000);
   const owners = new Owners();
   const stray: unknown[] = [];
@@ -30,7 +32,7 @@ describe('whatever comes, it is read or refused with a reason', function () {
   after(() => {
     process.off('unhandledRejection', note);
     owners.close();
-    expect(stray, 'nobody has looked at it').to.deep.equal([]);
+    expect(stray, 'unhandled rejections').to.deep.equal([]);
   });
 
   const pieces = fc.constantFrom(
@@ -93,7 +95,7 @@ describe('whatever comes, it is read or refused with a reason', function () {
   }));
 
   for (const form of RDF_FORMAT_NAMES)
-    it(`R6.2-3: a file in ${form} in which something was changed`, async () => {
+    it(`R6.2-3: mutated ${form} files`, async () => {
       const { resources } = await podOfAnn();
       const texts = await Promise.all(
         resources.flatMap((resource) =>
@@ -119,10 +121,10 @@ describe('whatever comes, it is read or refused with a reason', function () {
         }),
         { seed: 605, numRuns: RUNS },
       );
-      expect(read, 'some stay what can be read').to.be.above(0);
+      expect(read, 'some mutated files are still valid').to.be.above(0);
     });
 
-  it('R6.2-3: any JSON as JSON-LD', async () => {
+  it('R6.2-3: arbitrary JSON as JSON-LD', async () => {
     const texts = fc.oneof(
       jsonLd,
       jsonTrees.map((value) => JSON.stringify(value)),
@@ -135,7 +137,7 @@ describe('whatever comes, it is read or refused with a reason', function () {
     );
   });
 
-  it('R6.2-3: an archive and a content with bytes replaced, and any bytes', async () => {
+  it('R6.2-3: mutated archives and arbitrary bytes', async () => {
     const ann = owners.of('ann');
     const archive = await writeArchive(owners.archive(ann, await podOfAnn()), ann, owners.ids);
     const spots = fc.array(fc.tuple(fc.nat(), fc.uint8Array({ minLength: 1, maxLength: 8 })), {

@@ -17,7 +17,7 @@ import { patternHash } from '../../../core/consent/consent-hashes.ts';
 import { graphAt, Owners, POD_NUMBER, podOfAnn } from './some-pods.ts';
 import { itLong } from '../../long.ts';
 
-/** The fault that something is refused for. */
+/** Returns the ArchiveError that the call throws. */
 async function faultOf(tried: Promise<unknown> | (() => unknown)): Promise<ArchiveError> {
   try {
     await (typeof tried === 'function' ? tried() : tried);
@@ -25,7 +25,7 @@ async function faultOf(tried: Promise<unknown> | (() => unknown)): Promise<Archi
     if (error instanceof ArchiveError) return error;
     throw error;
   }
-  return expect.fail('it was not refused');
+  return expect.fail('expected a refusal');
 }
 
 const textFile = (path: string, mediaType = 'text/plain'): Resource => ({
@@ -35,7 +35,7 @@ const textFile = (path: string, mediaType = 'text/plain'): Resource => ({
   bytes: Buffer.from('x'),
 });
 
-describe('archives that are not as they should be', function () {
+describe('archive validation', function () {
   this.timeout(60_000);
   const owners = new Owners();
   const [ann, eve] = [owners.of('ann'), owners.of('eve')];
@@ -50,7 +50,7 @@ describe('archives that are not as they should be', function () {
   const refusal = (changed: Files): Promise<ArchiveError> =>
     faultOf(() => readArchive(packFiles(changed), owners.ids));
 
-  /** What somebody could make who has a key: files and manifest changed, all checksums right, and signed anew. */
+  /** Applies a change to the manifest and files, and signs the manifest again with the given key. */
   function forge(
     change: (manifest: Record<string, unknown>, of: Map<string, Uint8Array>) => void,
     by: Identity = ann,
@@ -65,7 +65,7 @@ describe('archives that are not as they should be', function () {
     return changed;
   }
 
-  it('R6.2-3: names the file that was changed, is missing, or does not belong', async () => {
+  it('R6.2-3: names a changed, missing or extra file', async () => {
     const card = 'tree/profile/card$.ttl';
     const changed = await refusal(new Map(files).set(card, Buffer.from('<a> <b> <c> .')));
     expect(changed.message).to.match(/^tree\/profile\/card\$\.ttl: has 13 bytes, not \d+$/);
@@ -83,7 +83,7 @@ describe('archives that are not as they should be', function () {
     );
   });
 
-  it('R6.2-3: is taken from nobody but the owner', async () => {
+  it("R6.2-3: accepts only the owner's signature", async () => {
     const message = `${SIGNATURE}: the owner has not signed this manifest`;
     expect((await refusal(forge(() => {}, eve))).message).to.equal(message);
     expect((await refusal(forge((manifest) => (manifest['owner'] = eve.id)))).message).to.equal(message);
@@ -94,7 +94,7 @@ describe('archives that are not as they should be', function () {
     const tree = createTree([]);
     const byEve = await faultOf(writeArchive(owners.archive(ann, tree), eve, owners.ids));
     expect(byEve.message).to.equal(`${SIGNATURE}: only the owner of a pod can sign its archive`);
-    // The same signature, written otherwise: base64 leaves bits over.
+    // Non-canonical encodings of the same signature are rejected too.
     const text = Buffer.from(files.get(SIGNATURE)!).toString();
     for (const other of [
       text.replace('==.', '.'),
@@ -105,7 +105,7 @@ describe('archives that are not as they should be', function () {
       expect((await refusal(new Map(files).set(SIGNATURE, Buffer.from(other)))).message).to.equal(message);
   });
 
-  it('R6.2-3: is of one pod: policy, deletion and contents', async () => {
+  it('R6.2-3: rejects a foreign or altered policy, and contents in a deleted pod', async () => {
     const other = { ...owners.policy(eve) };
     const foreign = await writeArchive(
       owners.archive(ann, createTree([]), { documents: { ...owners.documents(ann), policy: other } }),
@@ -135,7 +135,7 @@ describe('archives that are not as they should be', function () {
     ).to.equal(`${MANIFEST}.contents: must be "none" if and only if the pod is deleted`);
   });
 
-  it('R6.2-3: has consent of its owner only, and what was taken back stays so', async () => {
+  it('R6.2-3: accepts only consent signed by the owner, and preserves withdrawals', async () => {
     const documents = owners.documents(ann);
     const who = (changes: Partial<ConsentLog>): ConsentedReader[] => {
       const consent = { ...documents.consent, ...changes };
@@ -164,7 +164,7 @@ describe('archives that are not as they should be', function () {
     );
   });
 
-  it('R6.2-3: a deletion goes with the archive of what is left of a pod, which is nothing', async () => {
+  it("R6.2-3: accepts a deleted pod's archive, which has the deletion but no contents", async () => {
     const archive = owners.archive(ann, createTree([]), {
       contents: { kind: 'none' },
       documents: owners.deleted(ann),
@@ -173,7 +173,7 @@ describe('archives that are not as they should be', function () {
     expect(back).to.deep.equal(archive);
   });
 
-  it('R6.2-3: bytes that are no tree are carried as they are', async () => {
+  it('R6.2-3: preserves raw contents that are not a tree', async () => {
     const contents = { kind: 'bytes', bytes: Buffer.from('What I wrote by the river.') } as const;
     const archive = owners.archive(ann, createTree([]), { contents });
     const back = await readArchive(await writeArchive(archive, ann, owners.ids), owners.ids);
@@ -187,7 +187,7 @@ describe('archives that are not as they should be', function () {
     expect(broken.where).to.equal('archive');
   });
 
-  it('R6.2-3: says which field of its manifest is wrong', async () => {
+  it('R6.2-3: names the invalid manifest field', async () => {
     const wrong: [(manifest: Record<string, unknown>) => unknown, RegExp][] = [
       [(manifest) => (manifest['version'] = 3), /^manifest\.json\.version: /],
       [(manifest) => (manifest['form'] = 'rdf-xml'), /^manifest\.json\.form: /],
@@ -208,7 +208,7 @@ describe('archives that are not as they should be', function () {
     );
   });
 
-  it('R6.2-3: is read as it was written in version 1, with names as in a URL', async () => {
+  it('R6.2-3: accepts version 1, whose file names are percent-encoded', async () => {
     const earlier = forge((manifest, of) => {
       manifest['version'] = 1;
       const renamed = new Map<string, string>();
@@ -226,7 +226,7 @@ describe('archives that are not as they should be', function () {
     expect(contents).to.deep.equal({ kind: 'tree', tree: await podOfAnn() });
   });
 
-  it('R6.2-3: leads nowhere but into its own tree', async () => {
+  it('R6.2-3: rejects path traversal, and invalid or reserved names', async () => {
     const zip = (names: Zippable): Uint8Array =>
       zipSync(names, { level: 0, mtime: new Date(1980, 0, 1, 12) });
     for (const name of [
@@ -272,7 +272,7 @@ describe('archives that are not as they should be', function () {
     expect(listed.message).to.match(/must not contain “\.”|is not the file name/);
   });
 
-  it('R6.2-3: has nothing twice, and no resource where a container is', async () => {
+  it("R6.2-3: rejects duplicate names, and a resource with a container's name", async () => {
     expect((await faultOf(() => createTree([textFile('a'), textFile('a')]))).message).to.equal(
       'a: appears twice',
     );
@@ -281,7 +281,7 @@ describe('archives that are not as they should be', function () {
     expect((await faultOf(() => createTree([textFile('memory')]))).message).to.match(
       /^memory\/: is a container/,
     );
-    // A ZIP may say a name twice, of which one reader takes the first and another the last.
+    // A ZIP file can list a name twice, and readers disagree about which entry wins.
     const once = zipSync(
       { 'tree/a': Buffer.from('x'), 'tree/b': Buffer.from('x') },
       { level: 0, mtime: new Date(1980, 0, 1, 12) },
@@ -290,13 +290,13 @@ describe('archives that are not as they should be', function () {
     expect((await faultOf(() => unpackFiles(twice))).message).to.equal('tree/a: appears twice');
   });
 
-  it('R6.2-3: unpacks to no more than it is', async () => {
+  it('R6.2-3: rejects compressed entries, false sizes and oversized archives', async () => {
     const bomb = zipSync({ 'tree/a': new Uint8Array(10_000_000) }, { level: 9 });
     expect(bomb.length).to.be.below(20_000);
     expect((await faultOf(() => unpackFiles(bomb))).message).to.equal(
       'tree/a: is compressed, which a pod archive does not allow',
     );
-    // Sizes that are claimed: the central directory has them at 20 and 24 bytes after its mark.
+    // The declared sizes are at offsets 20 and 24 of the central directory entry.
     const packed = Buffer.from(packFiles(new Map([['tree/a', deflateRawSync('x')]])));
     const directory = packed.indexOf('PK\u0001\u0002', 0, 'latin1');
     packed.writeUInt32LE(0x7fff_ffff, directory + 20);
@@ -308,7 +308,7 @@ describe('archives that are not as they should be', function () {
     expect(tooLarge.message).to.match(/the limit is 67108864$/);
   });
 
-  it('R6.2-3: has no byte that belongs to no file', async () => {
+  it('R6.2-3: rejects bytes that belong to no file', async () => {
     const owned = 'archive: has bytes that do not belong to its files, or were changed';
     const withComment = zipSync(
       { 'tree/a': [Buffer.from('x'), { comment: 'y' }] },
@@ -322,7 +322,7 @@ describe('archives that are not as they should be', function () {
   });
 });
 
-describe('graphs that are not as they should be', function () {
+describe('RDF graph validation', function () {
   this.timeout(60_000);
   const path = 'profile/card';
   const read = (form: RdfFormatName, text: string): Promise<string> =>
@@ -351,12 +351,12 @@ describe('graphs that are not as they should be', function () {
     ['n-quads', '<x:a> _:b <x:c> .', /line 1/],
   ];
   for (const [form, text, expected] of wrong) {
-    it(`R6.2-3: in ${form}: ${text.slice(0, 60).replaceAll('\n', ' ')}`, async () => {
+    it(`R6.2-3: rejects invalid ${form}: ${text.slice(0, 60).replaceAll('\n', ' ')}`, async () => {
       expect((await faultOf(read(form, text))).message).to.match(expected);
     });
   }
 
-  itLong('R6.2-3: too many triples, at once or under short names for long ones', async () => {
+  itLong('R6.2-3: rejects too many triples, and prefixes that expand beyond the size limit', async () => {
     const triples = Array.from({ length: MAX_TRIPLES_OF_RESOURCE + 1 }, (_, i) => `<x:a> <x:b> ${i}.`).join(
       '\n',
     );
@@ -367,7 +367,7 @@ describe('graphs that are not as they should be', function () {
     );
   });
 
-  itLong('R6.2-3: blank nodes that nobody can tell apart in reasonable time', async () => {
+  itLong('R6.2-3: rejects blank nodes that are too expensive to canonicalise', async () => {
     const nodes = Array.from({ length: 12 }, (_, i) => `_:n${i}`);
     const clique = nodes.flatMap((from) =>
       nodes.filter((to) => to !== from).map((to) => `${from} <x:p> ${to}.`),
@@ -379,7 +379,7 @@ describe('graphs that are not as they should be', function () {
     expect((await read('turtle', ring)).split('\n')).to.have.length(13);
   });
 
-  it('R6.2-3: equal graphs have one text, whatever their blank nodes are called and whatever is said twice', async () => {
+  it('R6.2-3: gives equal graphs the same canonical text, regardless of blank node labels and duplicate triples', async () => {
     const reading = [
       ['_:a', '_:b'],
       ['_:c14n1', '_:c14n0'],
@@ -393,7 +393,7 @@ describe('graphs that are not as they should be', function () {
     expect(read2[0]!.match(/\n/g)).to.have.length(2);
   });
 
-  it('R6.2-3: what is relative is relative to the resource, in the pod', async () => {
+  it("R6.2-3: resolves relative IRIs against the resource's path in the pod", async () => {
     const { canonical } = (await graphAt(
       'a/b/c',
       '<> <../d#e> <#f>, </g>, <//h/i>, <?j>, <../../../../k> .',
@@ -408,7 +408,7 @@ describe('graphs that are not as they should be', function () {
     ]);
   });
 
-  it('R6.2-3: bytes of no known type, or that are triples after all', async () => {
+  it('R6.2-3: rejects a binary resource with an unknown or RDF media type', async () => {
     for (const mediaType of [
       '',
       'text',

@@ -13,7 +13,10 @@ import { hashOf, hashOfTree, type ResourceTree } from '../../../live/portability
 import { drawnTrees, Owners, podOfAnn, treeOf, type DrawnTree } from './some-pods.ts';
 import { itLong, shareOf } from '../../long.ts';
 
-/** The hash of a pod as one data set, a graph a resource, told apart from hashOfTree: blank nodes of all resources at once. */
+/**
+ * Hashes a pod as one dataset with a graph per resource. Unlike hashOfTree, it canonicalises the blank nodes
+ * of all resources together.
+ */
 async function hashOfDataset({ resources }: ResourceTree): Promise<string> {
   const all: object[] = [];
   for (const [i, resource] of resources.entries()) {
@@ -29,7 +32,7 @@ async function hashOfDataset({ resources }: ResourceTree): Promise<string> {
   );
 }
 
-describe('laws of archives', function () {
+describe('properties of archives', function () {
   this.timeout(120_000);
   const owners = new Owners();
   const ann = owners.of('ann');
@@ -45,7 +48,7 @@ describe('laws of archives', function () {
   };
 
   for (const form of RDF_FORMAT_NAMES)
-    it(`R6.2-3: what is exported in ${form} is imported as it was`, async () => {
+    it(`R6.2-3: export and import as ${form} preserve a pod`, async () => {
       await fc.assert(
         fc.asyncProperty(trees, async (drawn) => {
           const tree = await make(drawn);
@@ -63,7 +66,7 @@ describe('laws of archives', function () {
       );
     });
 
-  itLong('R6.2-3: a pod goes from form to form and comes back as it was', async () => {
+  itLong('R6.2-3: conversion between RDF formats preserves a pod', async () => {
     const routes = fc.array(fc.constantFrom(...RDF_FORMAT_NAMES), { minLength: 2, maxLength: 5 });
     await fc.assert(
       fc.asyncProperty(trees, routes, async (drawn, route) => {
@@ -74,14 +77,14 @@ describe('laws of archives', function () {
           at = treeIn(await read(await writeArchive(owners.archive(ann, at, { form }), ann, owners.ids)));
         expect(hashOfTree(at)).to.equal(hashOfTree(tree));
         expect(await hashOfDataset(at)).to.equal(await hashOfDataset(tree));
-        expect(Buffer.from(await contentOfTree(at)).equals(content), 'one content').to.equal(true);
+        expect(Buffer.from(await contentOfTree(at)).equals(content), 'identical contents').to.equal(true);
         expect(await treeOfContent(content)).to.deep.equal(tree);
       }),
       { seed: 602, numRuns: shareOf(30) },
     );
   });
 
-  it('R6.2-3: whichever byte of an archive changes, it is refused', async () => {
+  it('R6.2-3: an archive with any byte changed is rejected', async () => {
     const archives = await Promise.all(
       RDF_FORMAT_NAMES.map(async (form) =>
         writeArchive(owners.archive(ann, await podOfAnn(), { form }), ann, owners.ids),
@@ -99,7 +102,7 @@ describe('laws of archives', function () {
     );
   });
 
-  it('R6.2-3: cut, doubled or longer, it is refused', async () => {
+  it('R6.2-3: a truncated, duplicated or extended archive is rejected', async () => {
     const bytes = await writeArchive(owners.archive(ann, await podOfAnn()), ann, owners.ids);
     const others = [
       new Uint8Array(0),

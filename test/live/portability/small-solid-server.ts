@@ -1,6 +1,6 @@
 /**
- * A Solid server in a few lines, with Web Access Control and the habits of servers that people have: what Community Solid Server does is tested
- * against itself (`test/interop`).
+ * A minimal Solid server with Web Access Control, which can imitate the quirks of real servers.
+ * `test/interop` tests against the real Community Solid Server.
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -10,15 +10,18 @@ import { Parser } from 'n3';
 const ACL = 'http://www.w3.org/ns/auth/acl#';
 
 export interface Habits {
-  /** As Node Solid Server has it: conditions do not count for containers, and JSON is parsed and written anew. */
+  /** Imitates Node Solid Server, which ignores preconditions on containers and reserialises JSON. */
   readonly ofNode?: boolean;
-  /** A path at which the connection breaks in the middle of what is served. */
+  /** A path whose connection drops in the middle of the response. */
   readonly breaksAt?: string;
-  /** A path at which the connection breaks after what was put there is stored. */
+  /** A path whose connection drops after a PUT has been stored. */
   readonly unansweredAt?: string;
-  /** As Community Solid Server has it: whoever prefers Turtle gets the triples that are embedded in a page, here none. */
+  /**
+   * Imitates Community Solid Server: a client that prefers Turtle gets a page's embedded triples (here,
+   * none).
+   */
   readonly converts?: boolean;
-  /** How it writes a path, however that was asked for. */
+  /** Normalises a requested path to the server's own spelling. */
   readonly spell?: (path: string) => string;
 }
 
@@ -28,9 +31,9 @@ interface Stored {
 }
 
 export class SmallSolidServer {
-  /** By path, rules of access among them. */
+  /** The stored resources by path, including ACLs. */
   readonly stored = new Map<string, Stored>();
-  /** What was asked for that changes something. */
+  /** The mutating requests that the server has received. */
   readonly changes: string[] = [];
   url = '';
   private readonly habits: Habits;
@@ -65,7 +68,7 @@ export class SmallSolidServer {
     if (!isRead) this.changes.push(`${method} ${path}`);
     const webId = headers.authorization?.replace(/^WebID /, '');
     const mode = path.endsWith('.acl') ? 'Control' : isRead ? 'Read' : 'Write';
-    // Whether a container is empty is told to those who may read it.
+    // Read access is needed to learn whether a container is empty.
     const modes = method === 'DELETE' && path.endsWith('/') ? [mode, 'Read'] : [mode];
     if (!modes.every((one) => this.allows(path.replace(/\.acl$/, ''), one, webId)))
       return end(webId === undefined ? 401 : 403);
@@ -110,7 +113,7 @@ export class SmallSolidServer {
     return 201;
   }
 
-  /** Directly in a container. */
+  /** Returns the direct children of a container. */
   private below(container: string): string[] {
     if (!container.endsWith('/')) return [];
     return [...this.stored.keys()].filter(
@@ -127,7 +130,10 @@ export class SmallSolidServer {
       .join('');
   }
 
-  /** By the rules of the resource, or of the nearest container above that has any; without them anybody may do anything. */
+  /**
+   * Checks the ACL of the resource, or of its nearest ancestor that has one. Without an ACL, everything is
+   * allowed.
+   */
   private allows(path: string, mode: string, webId: string | undefined): boolean {
     for (let at = path; at !== ''; at = at.replace(/[^/]*\/?$/, '')) {
       const rules = this.stored.get(`${at}.acl`);

@@ -47,8 +47,8 @@ describe('a pod on a Solid server', () => {
   }
 
   for (const ofNode of [false, true]) {
-    const whose = ofNode ? 'one that writes JSON anew' : 'any other';
-    it(`R6.2-3: comes back from ${whose} as the archive that was signed`, async () => {
+    const whose = ofNode ? 'a server that reserialises JSON' : 'an ordinary server';
+    it(`R6.2-3: is downloaded from ${whose} as the original signed archive`, async () => {
       const { place } = await serve({ ofNode });
       const { packed, changed } = await carry(place);
       expect(changed).to.deep.equal([]);
@@ -56,7 +56,7 @@ describe('a pod on a Solid server', () => {
       expect(Buffer.from(found.packed!).equals(packed)).to.equal(true);
     });
 
-    it(`changes nothing that is there, at ${whose}`, async () => {
+    it(`does not overwrite existing data on ${whose}`, async () => {
       const { server, place } = await serve({ ofNode });
       server.put('/pod/', 'text/turtle', '');
       server.put('/pod/.acl', 'text/turtle', rulesOf(server, ANN));
@@ -68,7 +68,7 @@ describe('a pod on a Solid server', () => {
     });
   }
 
-  it('is never shut to its owner by a slip in the WebID, and leaves nothing behind then', async () => {
+  it('is rolled back if a mistyped WebID would lock out its owner', async () => {
     const { server, place } = await serve();
     expect(await faultOf(carry(place, [], ANN.replace('#me', '')))).to.match(
       /check the exact spelling of the WebID/,
@@ -76,7 +76,7 @@ describe('a pod on a Solid server', () => {
     expect([...server.stored.keys()]).to.deep.equal([]);
   });
 
-  it('is taken back when it cannot be brought to its end', async () => {
+  it('is rolled back if the upload cannot finish', async () => {
     const { server, place } = await serve({ breaksAt: '/pod/profile/portrait.png' });
     expect(await faultOf(carry(place))).to.match(
       /portrait\.png: the connection closed before the response was complete/,
@@ -84,7 +84,7 @@ describe('a pod on a Solid server', () => {
     expect([...server.stored.keys()]).to.deep.equal([]);
   });
 
-  it('is said to be stored otherwise where it is', async () => {
+  it('is uploaded with a warning if the server alters a resource', async () => {
     const { place } = await serve({ ofNode: true });
     const bytes = Buffer.from('{ "id": 12345678901234567890 }');
     const json = { kind: 'bytes', path: 'memory/ids.json', mediaType: 'application/json', bytes } as const;
@@ -93,7 +93,7 @@ describe('a pod on a Solid server', () => {
     ]);
   });
 
-  it('is read with a word on text whose encoding is not kept', async () => {
+  it('is downloaded with a warning if a charset is lost', async () => {
     const { server, place } = await serve();
     server.put('/pod/', 'text/turtle', '');
     server.put('/pod/old.html', 'text/html; Charset="ISO-8859-1"', 'x');
@@ -102,7 +102,7 @@ describe('a pod on a Solid server', () => {
     expect(notKept).to.deep.equal(['old.html: its bytes are kept, but its charset iso-8859-1 is lost']);
   });
 
-  it('comes back with its pages from a server that would turn them into triples', async () => {
+  it('keeps its HTML pages on a server that can convert them to triples', async () => {
     const { place } = await serve({ converts: true });
     const bytes = Buffer.from('<p>By the river</p>');
     const { packed } = await carry(place, [{ kind: 'bytes', path: 'a.html', mediaType: 'text/html', bytes }]);
@@ -110,38 +110,38 @@ describe('a pod on a Solid server', () => {
     expect(Buffer.from(found.packed ?? []).equals(packed)).to.equal(true);
   });
 
-  it('is not shut to its owner where the server spells its address otherwise', async () => {
+  it('stays accessible to its owner if the server encodes its URL differently', async () => {
     const { server, place } = await serve({ spell: (path) => path.replace('@', '%40') });
     expect((await carry({ ...place, url: `${server.url}/ann@home/` })).changed).to.deep.equal([]);
   });
 
-  it('is read whole where the server spells a container otherwise', async () => {
+  it("is downloaded completely if the server encodes a container's name differently", async () => {
     const { server, place } = await serve({ spell: decodeURIComponent });
     for (const path of ['/pod/', '/pod/a,b/', '/pod/a,b/note']) server.put(path, 'text/turtle', '');
     const { tree } = await readFromSolidServer(place, 'turtle', owners.ids);
     expect(tree.resources.map(({ path }) => path)).to.deep.equal(['a%2Cb/note']);
   });
 
-  it('is not taken for empty where the server knows it by another address', async () => {
+  it('is not mistaken for empty if the server lists it under another URL', async () => {
     const { server, place } = await serve({ spell: (path) => path.replace('/pod/', '/ann/') });
     for (const path of ['/ann/', '/ann/note']) server.put(path, 'text/turtle', '');
     expect(await faultOf(readFromSolidServer(place, 'turtle', owners.ids))).to.include(`${server.url}/ann/`);
   });
 
-  it('is taken back with what was stored and not confirmed', async () => {
+  it('is rolled back completely, including a write that was not acknowledged', async () => {
     const { server, place } = await serve({ unansweredAt: '/pod/profile/portrait.png' });
     await faultOf(carry(place));
     expect([...server.stored.keys()]).to.deep.equal([]);
   });
 
-  it('is no longer the archive once a container was added', async () => {
+  it('no longer matches the signed archive after a container is added', async () => {
     const { server, place } = await serve();
     await carry(place);
     server.put('/pod/new/', 'text/turtle', '');
     expect((await readFromSolidServer(place, 'turtle', owners.ids)).packed === null).to.equal(true);
   });
 
-  it('is read with a word on what others have put in watershed/', async () => {
+  it('is downloaded with a warning about foreign files in watershed/', async () => {
     const { server, place } = await serve();
     for (const path of ['/pod/', '/pod/watershed/', '/pod/watershed/map'])
       server.put(path, 'text/turtle', '');
@@ -149,7 +149,7 @@ describe('a pod on a Solid server', () => {
     expect(notKept.join()).to.match(/^watershed\/map: is left out/);
   });
 
-  itLong('goes there and back with as many uses as an archive tells of', async () => {
+  itLong('survives a round trip with the maximum number of receipts', async () => {
     const { place } = await serve();
     const peer = owners.ids.peerOf(ann.id);
     const dot = { host: peer, epoch: 1, n: 1 };
@@ -183,7 +183,7 @@ describe('a pod on a Solid server', () => {
     expect(Buffer.from(found.packed!).equals(packed)).to.equal(true);
   });
 
-  it('gives no access by a consent that holds in no region', () => {
+  it('grants no access for a consent that allows no region', () => {
     const [owner, proposer] = [owners.ids.peerOf(ann.id), owners.ids.peerOf(owners.of('bob').id)];
     const notary = Object.assign(Object.create(owners.ids) as typeof owners.ids, { mint: () => '' });
     const proposal = signProposal(notary, {
@@ -206,7 +206,7 @@ describe('a pod on a Solid server', () => {
     expect(accessOf(consented, ANN, webIds, 0).readers).to.deep.equal([]);
   });
 
-  it('has its links read in each form that they may have', () => {
+  it('has its ACL found in every valid form of the Link header', () => {
     const to = (link: string): string | null => linkTo({ headers: new Headers({ link }) }, 'acl');
     for (const link of [
       '<a>; rel="acl"',
@@ -220,7 +220,7 @@ describe('a pod on a Solid server', () => {
   });
 });
 
-/** That somebody may do anything with the pod. */
+/** Returns an ACL that gives the WebID full access to the pod. */
 function rulesOf({ url }: SmallSolidServer, webId: string): string {
   const acl = 'http://www.w3.org/ns/auth/acl#';
   const modes = ['Read', 'Write', 'Control'].map((mode) => `<${acl}${mode}>`).join(', ');

@@ -1,4 +1,4 @@
-/** Pods, owners and archives for tests: drawn ones and one that can be read. */
+/** Pods, owners and archives for tests: random generators, and one fixed example. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -64,7 +64,7 @@ export class Owners {
     return { terms, signature: signHash(owner, policyHash(this.ids, terms)) };
   }
 
-  /** That somebody may read a pod until 2027, signed by its owner at both locks. */
+  /** Returns a consent to read the pod until 2027, with the owner's signatures for both consent checks. */
   pattern(owner: Identity, reader: Identity): Pattern {
     const { ids } = this;
     const of = ids.peerOf(owner.id);
@@ -78,14 +78,14 @@ export class Owners {
     return { terms, understood, authorised: signHash(owner, lockedPatternHash(ids, SECOND_LOCK, hash)) };
   }
 
-  /** What an owner takes back: one thing by its hash, or all. */
+  /** Returns a withdrawal of one consent by its hash, or of all consent. */
   withdrawal(owner: Identity, target: string): Withdrawal {
     const terms = { target, wallUs: Date.UTC(2026, 0, 31) * 1_000 };
     const pod = podIdOf(this.ids, this.ids.peerOf(owner.id), POD_NUMBER);
     return { ...terms, signature: signHash(owner, withdrawalHash(this.ids, pod, terms)) };
   }
 
-  /** What an owner has said of a pod that Bob may read. */
+  /** Returns the owner's signed documents for a pod that Bob may read. */
   documents(owner: Identity): OwnerDocuments {
     const consent = { ...EMPTY_CONSENT_LOG, patterns: [this.pattern(owner, this.of('bob'))] };
     return { policy: this.policy(owner), deletion: null, consent, receipts: [] };
@@ -115,7 +115,7 @@ export async function graphAt(path: string, turtle: string): Promise<Resource> {
   return { kind: 'graph', path, canonical: await RDF_FORMATS.turtle.read(turtle, iriOfPath(path), path) };
 }
 
-/** A small pod of somebody called Ann. */
+/** Ann's small example pod. */
 export async function podOfAnn(): Promise<ResourceTree> {
   const prefixes = `
     @prefix foaf: <http://xmlns.com/foaf/0.1/>. @prefix schema: <https://schema.org/>. @prefix as: <https://www.w3.org/ns/activitystreams#>.
@@ -176,7 +176,7 @@ const RDF = 'http://www.w3.org/1999/02/22-rdf-syntax-ns#';
 const XSD = 'http://www.w3.org/2001/XMLSchema#';
 const { blankNode, literal, namedNode, quad } = DataFactory;
 
-/** Any text that has bytes: no half characters. */
+/** Arbitrary text without lone surrogates. */
 const texts = fc.oneof(
   fc.string({ unit: 'binary', maxLength: 8 }),
   fc.constantFrom('', '"', '\\', '\n', '\r\n', `'''`, '\u0000', '\u0085', '\u2028', '\uffff', ' .', '<a>'),
@@ -189,7 +189,7 @@ const segments = fc.oneof(
 );
 const paths = fc.array(segments, { minLength: 1, maxLength: 4 }).map((parts) => parts.join('/'));
 
-/** IRIs elsewhere and in the pod, with whatever an IRI may have in it. */
+/** Arbitrary IRIs inside and outside the pod, with any characters that an IRI allows. */
 const iris = fc.oneof(
   fc.constantFrom(...['type', 'first', 'rest', 'nil'].map((name) => RDF + name)),
   fc.constantFrom(`${XSD}integer`, POD_ROOT, 'urn:a:b', 'mailto:ann@example.org', 'x:', 'tag:a,2026:(b)'),
@@ -217,7 +217,7 @@ const triples = fc
   .tuple(fc.oneof(nodes, blanks), nodes, fc.oneof(nodes, blanks, literals))
   .map(([subject, predicate, object]) => quad(subject, predicate, object));
 
-/** What a tree is made of; where paths collide the later one is left out. */
+/** Arbitrary resources for a tree. If two paths collide, the later one is dropped. */
 export interface DrawnTree {
   readonly graphs: readonly { readonly path: string; readonly triples: readonly BaseQuad[] }[];
   readonly files: readonly Omit<ByteResource, 'kind'>[];

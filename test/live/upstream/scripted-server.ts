@@ -1,4 +1,4 @@
-/** An HTTP server on loopback that records requests and answers as a test tells it to. */
+/** An HTTP server on loopback that records requests and sends scripted responses. */
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
