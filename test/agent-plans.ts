@@ -3,7 +3,7 @@ import type { Plan } from '../core/schema/agent-plan.ts';
 import { proposalHash } from '../core/consent/agent-proposal.ts';
 import { SECOND_US, type Rig } from './rig.ts';
 
-/** A plan of three steps, each of which is given what the one before it has made; its owner consents unless told otherwise. */
+/** Returns a plan of three steps, each of which takes the previous step's output. The owner consents by default. */
 export function planOf(rig: Rig, owner: string, changes: Partial<Plan['plan']> = {}, consents = true): Plan {
   const step = { model: 'a', prompt: null, contextTokens: 10, maxTokens: 5, pods: [] };
   const plan = {

@@ -8,7 +8,7 @@ import type { Cast } from './cast.ts';
 import { type NodeSpec } from './rig.ts';
 import { genesisOf, WALL_START_US } from './genesis.ts';
 
-/** What the operators of a cluster have signed for others: its record, and a peering with each cluster that a spec names. */
+/** Returns a node's signed cluster record, its peerings and its seed bridges. */
 export function agreedFor(
   cast: Cast,
   specs: readonly NodeSpec[],
@@ -66,7 +66,7 @@ export function recordFor(
   };
 }
 
-/** A peering signed by both sides, for good unless it says otherwise. The side that is first by name is the left one. */
+/** Returns a peering signed by both sides, with no practical expiry by default. The sides are ordered by name. */
 export function peeringFor(
   cast: Cast,
   specs: readonly NodeSpec[],
@@ -106,7 +106,7 @@ function exportsFor(specs: readonly NodeSpec[], cluster: string): string[] {
   return [...new Set(specs.flatMap((spec) => (spec.cluster === cluster ? [...(spec.exports ?? [])] : [])))];
 }
 
-/** The operators of a cluster sign a document. */
+/** Returns the signature of each of a cluster's operators over a hash. */
 export function signByOperators(cast: Cast, { operators }: Genesis, hash: string): OperatorSignature[] {
   return operators.map((operator) => ({ operator, signature: cast.sign(operator, hash) }));
 }

@@ -6,11 +6,11 @@ import { KINDS, type KindEntry } from '../core/node/protocol.ts';
 import type { Ref, Shape } from '../core/kernel/shape.ts';
 import { deepFreeze } from './rig.ts';
 
-/** What arbitrary values draw on besides what their shape allows, so that some of them mean something to a node. */
+/** Values that the generators prefer, so that some generated messages are meaningful to a node. */
 export interface Pool {
   readonly peers: readonly Peer[];
   readonly texts: readonly string[];
-  /** Numbers that are likely to be asked about: small counters, versions, times. */
+  /** Plausible numbers: small counters, versions and times. */
   readonly integers: readonly number[];
 }
 
@@ -24,10 +24,10 @@ const anyText: fc.Arbitrary<string> = fc.oneof(
   fc.array(fc.constantFrom('\ud83c', '\udf0a', 'é', '水'), { maxLength: 6 }).map((halves) => halves.join('')),
 );
 
-/** Objects as the code makes them. */
+/** Makes fast-check generate only objects with the normal prototype. */
 const PLAIN = { noNullPrototype: true } as const;
 
-/** Values of a shape, derived from the shape itself: a field that is added to the protocol is drawn from now on. */
+/** Returns a generator derived from a shape, so that new protocol fields are covered automatically. */
 export function valuesOf(shape: Shape, pool: Pool): fc.Arbitrary<unknown> {
   switch (shape.tag) {
     case 'integer':
@@ -92,7 +92,7 @@ function textsOf(maxBytes: number, pool: Pool): fc.Arbitrary<string> {
 
 const DEVICES = [DISK, ACCELERATOR, OBSERVER, KEYS, NETWORK];
 
-/** The kinds of the protocol table, holes left out. */
+/** All defined message kinds. */
 export const ALL_KINDS: readonly KindEntry[] = KINDS.filter((entry) => entry !== undefined);
 
 /** Envelopes of one kind with any body that its shape allows. */
@@ -112,7 +112,7 @@ export function envelopesOfKind(entry: KindEntry, pool: Pool): fc.Arbitrary<Enve
     .map((fields) => deepFreezeBody(Object.assign(new Envelope(), { kind: entry.kind }, fields)));
 }
 
-/** Envelopes of all kinds, and of operations that nobody knows. */
+/** Generates envelopes of every defined kind. */
 export function anyEnvelopes(pool: Pool): fc.Arbitrary<Envelope> {
   const known = ALL_KINDS.map((entry) => envelopesOfKind(entry, pool));
   return fc.oneof(...known);

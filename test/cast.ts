@@ -2,8 +2,8 @@ import { createHash, createHmac } from 'node:crypto';
 import { rankOfId, type Peer, type Pure } from '../core/kernel/peers.ts';
 
 /**
- * Who is who in a test. A peer's number is the place of its name in the list, its id is a hash of the name
- * alone: so the same people can be cast under other numbers, and everything canonical must stay the same.
+ * The identities in a test. A peer's number is its position in the list, and its id is the hash of its name. Tests
+ * can therefore renumber the same peers and check that canonical data does not change.
  */
 export class Cast implements Pure {
   readonly names: string[] = [];
@@ -26,12 +26,12 @@ export class Cast implements Pure {
     return this.ids[peer];
   }
 
-  /** Gives strangers the next number, as a live node's driver does. */
+  /** Assigns the next number to an unknown id, as a live node's driver does. */
   peerOf(id: string): Peer {
     return this.numbers.get(id) ?? this.add(`stranger ${id.slice(0, 8)}`, id);
   }
 
-  /** Forgets everybody who was met after the first `count`. Nothing may hold their numbers any more. */
+  /** Removes all peers after the first `count`. Their numbers must no longer be in use. */
   forgetBeyond(count: number): void {
     for (const id of this.ids.splice(count)) this.numbers.delete(id);
     this.names.splice(count);
@@ -45,12 +45,12 @@ export class Cast implements Pure {
     return sha256(bytes);
   }
 
-  /** What only the holder of the signer's key can make. */
+  /** Returns a test signature: an HMAC keyed by the signer's id. */
   sign(signer: Peer, hash: string): string {
     return createHmac('sha256', `key of ${this.ids[signer]}`).update(hash).digest('hex');
   }
 
-  /** The same, as the world of the simulator calls it. */
+  /** Alias of `sign`, under the name that the simulator uses. */
   mint(signer: Peer, hash: string): string {
     return this.sign(signer, hash);
   }

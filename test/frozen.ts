@@ -1,4 +1,4 @@
-/** Forbids every change of a value from now on: in a module a forbidden change throws. */
+/** Freezes a value recursively, so that mutating it throws in strict mode. */
 export function deepFreeze<T>(value: T): T {
   if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) {
     Object.freeze(value);

@@ -5,7 +5,7 @@ import type { NodeSpec } from './rig.ts';
 /** The wall clock at the start, µs. */
 export const WALL_START_US = 2 ** 40;
 
-/** The genesis record of a node's cluster: as many operators as it says, all of them needed. */
+/** Returns the genesis record of a node's cluster. Its threshold requires every operator's signature. */
 export function genesisOf(
   cast: Cast,
   { cluster, region, operators = 1 }: Pick<NodeSpec, 'cluster' | 'region' | 'operators'>,

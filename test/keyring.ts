@@ -2,11 +2,11 @@ import type { Envelope } from '../core/kernel/envelope.ts';
 import * as kinds from '../core/schema/kinds.ts';
 import type { SealedContents } from '../sim/base/sealed-contents.ts';
 
-/** The KEYS of a node in a rig, signatures apart: it answers at once, and holds what it holds through a crash. */
+/** A rig node's key store (KEYS), except for signing. It replies immediately, and its keys survive crashes. */
 export class Keyring {
-  /** By name: the pod. */
+  /** Maps each key id to its pod. */
   readonly keys = new Map<number, string>();
-  /** Whether it keeps no new key. */
+  /** If true, storing a new key fails. */
   isFull = false;
   private readonly sealedContents: SealedContents;
   private readonly name: string;
@@ -16,7 +16,7 @@ export class Keyring {
     this.name = name;
   }
 
-  /** What it answers, by kind; null to what nobody asks of it. */
+  /** Returns the kind and body of the reply, or null for an unsupported request. */
   answer({ kind, n, originBoot, body }: Envelope): readonly [number, unknown] | null {
     const agreement = `agreement of ${this.name} ${originBoot}`;
     const made = `${this.name}-${originBoot}-${n}`;

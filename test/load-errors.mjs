@@ -1,2 +1,3 @@
-// Where Node can `require` modules mocha tries that first, cannot with TypeScript, and shows that error instead of the one that a file throws.
+// Stop mocha from trying `require` first. That fails on TypeScript, and its error hides the one that a test file
+// throws.
 Object.defineProperty(process.features, 'require_module', { value: false });

@@ -1,13 +1,13 @@
-/** What `npm test` leaves to `npm run test:long`, which does it by cases.long.ts. */
+/** True under `npm run test:long`, where cases.long.ts sets ALL_CASES. */
 
 const isThorough = (): boolean => process.env['ALL_CASES'] !== undefined;
 
-/** A test that takes too long for `npm test`, and stands beside those whose setting it shares. */
+/** Defines a slow test that runs only under `npm run test:long`, but can share a file with quick tests. */
 export function itLong(title: string, test: (this: Mocha.Context) => void | Promise<void>): void {
   if (isThorough()) it(title, test).timeout(300_000);
 }
 
-/** How many of so many cases or seeds to try: each change is tried with the first quarter. */
+/** Returns the number of cases or seeds to run: a quarter under `npm test`, and all under `npm run test:long`. */
 export function shareOf(cases: number): number {
   return isThorough() ? cases : Math.ceil(cases / 4);
 }

@@ -23,7 +23,7 @@ import type { Cast } from './cast.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from './rig.ts';
 import { WALL_START_US } from './genesis.ts';
 
-/** A cluster of the region `eu`: a gateway in France, and pod hosts in France and Germany. */
+/** Returns a cluster with a gateway in France and one pod host for each entry of `regions`. */
 export function podCluster(regions: readonly string[], changes: Partial<NodeSpec> = {}): NodeSpec[] {
   const front: NodeSpec = { name: 'front', cluster: 'europe', region: 'eu/fr', types: ['gateway', 'index'] };
   const hosts = regions.map((region, i): NodeSpec => ({
@@ -67,7 +67,7 @@ export function signDeletion(cast: Cast, owner: Peer, number: number): PodDeleti
   return { owner, number, signature: cast.sign(owner, deletionHash(cast, owner, number)) };
 }
 
-/** Somebody proposes to read some pods; what is left out is the plainest. */
+/** Returns a signed proposal to read the pods, with defaults for omitted terms. */
 export function propose(
   cast: Cast,
   proposer: Peer,
@@ -91,13 +91,13 @@ export function propose(
   });
 }
 
-/** Both locks opened for somebody to read a pod. */
+/** Returns a permission for `reader` to read a pod, which passes both consent checks. */
 export function signConsent(cast: Cast, owner: Peer, number: number, reader: Peer): Permission {
   const pod = podIdOf(cast, owner, number);
   return permit(cast, owner, pod, propose(cast, reader, [pod]), WALL_START_US);
 }
 
-/** Both locks opened for a gateway to seal and to open a pod of its owner's. */
+/** Returns the owner's consent for a gateway to encrypt and decrypt a pod. */
 export function signOpening(
   cast: Cast,
   owner: Peer,
@@ -114,7 +114,7 @@ export function signOpening(
   };
 }
 
-/** What an owner allows beforehand, unsigned; what is left out is the plainest. */
+/** Returns the unsigned terms of a standing consent, with defaults for omitted terms. */
 export function patternOf(
   owner: Peer,
   proposer: Peer | null,
@@ -137,7 +137,7 @@ export function patternOf(
   };
 }
 
-/** A permission that has nothing but the proposal, and what is added. */
+/** Returns a permission that contains only the proposal and the fields of `more`. */
 export function asking(proposal: Proposal, more: Partial<Permission> = {}): Permission {
   return { proposal, pattern: null, understood: null, decided: null, ...more } as Permission;
 }
@@ -146,7 +146,7 @@ export function contentOf(name: string, keyId = 0): Ref {
   return { hash: name, sizeBytes: 1_000, keyId };
 }
 
-/** An owner in a rig, whose requests are numbered. */
+/** A pod owner's client in a rig. It numbers its requests consecutively. */
 export class PodOwner {
   readonly rig: Rig;
   readonly peer: Peer;
@@ -162,7 +162,7 @@ export class PodOwner {
     return podIdOf(this.rig.cast, this.peer, number);
   }
 
-  /** Lets the cluster act for a while on what was said, and returns what came back. */
+  /** Sends a request, advances time by `waitUs`, and returns the reply if there is one. */
   say(kind: number, body: object, waitUs = 1_000_000): Envelope | null {
     const n = this.send(kind, body);
     this.rig.pump();
@@ -198,12 +198,12 @@ export class PodOwner {
     return { ...read, region: '', opening, agreement: '' };
   }
 
-  /** What an owner says to the own gateway. */
+  /** Returns the consent that lets this owner's gateway encrypt and decrypt the pod. */
   opening(number: number): Consent {
     return signOpening(this.rig.cast, this.peer, number, this.rig.peer(this.gateway));
   }
 
-  /** Says something of consent to uses of a pod, or asks how it stands. */
+  /** Adds entries to a pod's consent log, or queries the log if `told` is empty. */
   consent(
     told: Partial<ConsentLog> = {},
     owner = this.peer,
@@ -227,7 +227,7 @@ export class PodOwner {
   }
 }
 
-/** Who holds the pod, by what their disks say. */
+/** Returns the names of the hosts that have a replica of the pod on disk. */
 export function holdersOf(rig: Rig, pod: string): string[] {
   return [...rig.stations.values()].filter(({ disk }) => disk.has(`pod/${pod}`)).map(({ name }) => name);
 }

@@ -22,7 +22,7 @@ import {
 } from '../core/schema/model-record.ts';
 import { envelopeOf, namesOf, Rig, SECOND_US, type NodeSpec } from './rig.ts';
 
-/** The publisher of tests, and a cluster of nodes that take its word. */
+/** A model version signed by the test publisher. */
 
 export interface Release {
   readonly id: string;
@@ -34,7 +34,7 @@ export const PUBLISHER = 'publisher';
 const MODEL = 'm';
 const CHUNK_BYTES = 1_000;
 
-/** A version of the model `m`, of so many chunks. */
+/** Returns a version of model `m` with the given number of chunks. */
 export function release(rig: Rig, version: number, chunks = 10, changes: Partial<EntryTerms> = {}): Release {
   const { cast } = rig;
   const hashes = Array.from({ length: chunks }, (_, i) => `${MODEL}${version}.${i}`);
@@ -73,7 +73,7 @@ export function newsOf(changes: Partial<ModelNews>): ModelNews {
   return { entries: [], channels: [], withdrawals: [], verdicts: [], asks: false, ...changes };
 }
 
-/** What a disk holds of a version, and that it runs, if it does. */
+/** Stores a version on a node's disk, and makes it the current version if `runs` is true. */
 export function putOnDisk(rig: Rig, node: string, { id, entry, hashes }: Release, runs: boolean): void {
   const { disk } = rig.station(node);
   const put = (key: string, sort: Partial<ModelRecord>): Map<string, DiskRecord> =>
@@ -90,7 +90,7 @@ export function putOnDisk(rig: Rig, node: string, { id, entry, hashes }: Release
   });
 }
 
-/** A front and compute nodes c1, c2 … of one cluster in France that follow the model `m`. */
+/** Creates a cluster with a front node and compute nodes c1, c2 … that want model `m`. */
 export function createCluster(
   computes: number,
   changes: Partial<NodeSpec> | ((name: string) => Partial<NodeSpec>) = {},
@@ -108,13 +108,13 @@ export function createCluster(
   return new Rig(specs, [...namesOf(specs), PUBLISHER]);
 }
 
-/** Tells a node documents, as a publisher does. */
+/** Sends model documents from the publisher to a node. */
 export function tellNode(rig: Rig, node: string, changes: Partial<ModelNews>): void {
   rig.wire.push(envelopeOf(kinds.MODEL_NEWS, rig.peer(PUBLISHER), rig.peer(node), newsOf(changes)));
   rig.pump();
 }
 
-/** An order of whoever runs the nodes, and what was answered by the end of so many seconds. */
+/** Sends an operator's model command, and returns the reply that has arrived after `seconds`. */
 export function order(rig: Rig, node: string, which: number, seconds = 5, n = 1): Envelope | undefined {
   const operator = rig.peer('operator 1 of france');
   const body = { order: which, model: MODEL };
@@ -124,14 +124,14 @@ export function order(rig: Rig, node: string, which: number, seconds = 5, n = 1)
   return rig.mail.find(({ to, n: of, kind }) => to === operator && of === n && kind !== kinds.MODEL);
 }
 
-/** The number of the version that a node runs; 0: none. */
+/** Returns the model version that a node runs, or 0 if it runs none. */
 export function versionAt(rig: Rig, node: string): number {
   const { models } = rig.node(node);
   const id = models?.currents.get(MODEL)?.id ?? '';
   return models?.registry.entries.get(id)?.version ?? 0;
 }
 
-/** What was asked of holders, by place in the version. */
+/** Returns the indexes of the chunks that a node has requested. */
 export function chunksAsked(rig: Rig, by: string): number[] {
   const self: Peer = rig.peer(by);
   return rig.sent

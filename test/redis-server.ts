@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** Names of one program: Valkey went on from Redis. */
+/** Supported servers. Valkey is a fork of Redis. */
 const NAMES = ['valkey', 'redis'];
 
 const PASSWORD = 'open#sesame';
 
-/** A server of our own, on a free port of this machine. */
+/** A private Redis server on a free loopback port. */
 export class RedisServer {
   readonly port: number;
   private readonly cli: string;
@@ -27,7 +27,7 @@ export class RedisServer {
     });
   }
 
-  /** Null: none is installed. */
+  /** Starts a server, or returns null if none is installed. */
   static async start(...options: string[]): Promise<RedisServer | null> {
     const name = NAMES.find((one) => spawnSync(`${one}-server`, ['--version']).status === 0);
     if (name === undefined) return null;
@@ -48,7 +48,7 @@ export class RedisServer {
     return ['-p', `${this.port}`, '--no-auth-warning', '-a', PASSWORD];
   }
 
-  /** What the server says to a command, a line each. */
+  /** Runs a command and returns the lines of the reply. */
   ask(...command: readonly string[]): string[] {
     return execFileSync(this.cli, [...this.words, ...command])
       .toString()
@@ -56,12 +56,12 @@ export class RedisServer {
       .filter(Boolean);
   }
 
-  /** Puts bytes at the end of a list. */
+  /** Appends bytes to a list. */
   push(key: string, bytes: Buffer): void {
     execFileSync(this.cli, [...this.words, '-x', 'rpush', key], { input: bytes });
   }
 
-  /** A connection that says one thing, and stays until it is killed. */
+  /** Starts a client that sends one command and stays connected until it is killed. */
   hold(...command: readonly string[]): ChildProcess {
     const client = spawn(this.cli, this.words, { stdio: ['pipe', 'ignore', 'ignore'] });
     client.stdin!.write(`${command.join(' ')}\n`);

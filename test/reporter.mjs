@@ -1,6 +1,6 @@
-// The spec reporter, closed by one line that a machine can read, and by a check that no test is skipped
-// without a reason on file: test/skips.json maps a test's full title to why it may skip. A key such as
-// `@browser` covers every test with that tag in its title, and its reason is printed once.
+// Extends the spec reporter with a machine-readable summary line, and fails if a test is skipped without a reason.
+// test/skips.json maps a test's full title to the reason. A key such as `@browser` covers every test with that tag in
+// its title, and its reason is printed once.
 import { readFileSync } from 'node:fs';
 import mocha from 'mocha';
 

@@ -27,7 +27,7 @@ export { pageOf } from './sound-disk.ts';
 export { deepFreeze } from './frozen.ts';
 export const SECOND_US = 1_000_000;
 
-/** A node of a test; what is left out is the plainest thing that works. */
+/** The configuration of a test node. Omitted fields get working defaults. */
 export interface NodeSpec {
   /** The default is the node's name. */
   readonly address?: string;
@@ -37,35 +37,35 @@ export interface NodeSpec {
   readonly types: readonly string[];
   readonly models?: readonly string[];
   readonly gpuMemoryBytes?: number;
-  /** Names of those whose word on models counts, and models that move that it is to have. */
+  /** Names of the trusted model publishers. `wants` lists the published models that the node should pull. */
   readonly publishers?: readonly string[];
   readonly wants?: readonly string[];
   readonly modelDiskBytes?: number;
-  /** Of a pod host: false, it declares no encryption. */
+  /** If false, the pod host declares no encryption support. */
   readonly encryption?: boolean;
   readonly claimedTrust?: number;
-  /** 0: no attestation at all. */
+  /** The attested trust level, or 0 for no attestation. */
   readonly attestedTrust?: number;
-  /** The organisation that runs it, and for whom it vouches, by name. */
+  /** The organisation that runs the node. */
   readonly runBy?: string;
   readonly vouches?: readonly VouchSpec[];
   readonly slots?: number;
   readonly queueLimit?: number;
   readonly upstreams?: NodeConfig['upstreams'];
   readonly exports?: readonly string[];
-  /** Names of the bridges of other clusters that a peering names. */
+  /** Names of bridges in peered clusters. */
   readonly peered?: readonly string[];
-  /** What its operators have signed, where it is not the plainest. */
+  /** Overrides the default cluster record, peerings and seed bridges. */
   readonly agreements?: (cast: Cast) => Partial<Pick<NodeConfig, 'record' | 'peerings' | 'seedBridges'>>;
   readonly detector?: DetectorName;
   readonly parameters?: Partial<Parameters>;
-  /** Names of nodes that it asks to be let in. */
+  /** Names of the seed nodes. */
   readonly seeds?: readonly string[];
-  /** Operators of its cluster, all of whom must sign; 1. */
+  /** Number of operators in the cluster. Documents need all their signatures. The default is 1. */
   readonly operators?: number;
-  /** False: without a certificate. */
+  /** If false, the node has no admission certificate. */
   readonly isAdmitted?: false;
-  /** Its certificate holds so long from the start; for years. */
+  /** Lifetime of the admission certificate from the start of the test. The default is many years. */
   readonly admittedForUs?: number;
 }
 
@@ -98,10 +98,10 @@ export const FEDERATION: readonly NodeSpec[] = [
   },
 ];
 
-/** The models that the federation of a test knows, `c` offered by nobody. */
+/** The models that a test federation knows. No node offers `c`. */
 const MODELS = ['a', 'b', 'c'].map((name) => ({ name, requiredMemoryBytes: 8e9 }));
 
-/** A node, and what its driver keeps for it. */
+/** A node with its driver state and devices. */
 export interface Station {
   readonly name: string;
   readonly node: Node;
@@ -110,7 +110,7 @@ export interface Station {
   isUp: boolean;
   readonly disk: Map<string, DiskRecord>;
   readonly keyring: Keyring;
-  /** What the accelerator has been asked and has not answered. */
+  /** Pending accelerator jobs. */
   readonly inferring: Envelope[];
 }
 
@@ -119,32 +119,32 @@ export interface Station {
  * frozen, so a step that changes what it has received, sent or been given throws.
  */
 export class Rig {
-  /** What accelerators say of a model that they were to load. */
+  /** The result that accelerators return for LOAD_MODEL. */
   loaded = { error: '', isUnread: false };
   readonly cast: Cast;
-  /** What has been sealed. */
+  /** The encrypted contents of all nodes. */
   readonly sealedContents = new SealedContents();
   readonly stations = new Map<Peer, Station>();
   /** Sent and not yet delivered, in order. */
   readonly wire: Envelope[] = [];
-  /** What users and strangers have received. */
+  /** Messages delivered to peers that are not nodes of the rig, such as users. */
   readonly mail: Envelope[] = [];
   readonly notes: Envelope[] = [];
   /** Everything that nodes have sent, devices and notes included. */
   readonly sent: Envelope[] = [];
   nowUs = SECOND_US;
   wallOffsetUs = WALL_START_US;
-  /** Whether accelerators answer by themselves, as soon as nothing else is under way. */
+  /** If true, accelerators finish their jobs automatically once the wire is empty. */
   isInferring = true;
-  /** Whether an envelope is lost. */
+  /** Returns true to drop an envelope. */
   drops: (envelope: Envelope) => boolean = () => false;
-  /** What a disk says of a write that fails; null: it takes it. */
+  /** Returns the disk condition with which a write fails, or null to let it succeed. */
   failsToStore: (envelope: Envelope) => number | null = () => null;
-  /** Names of nodes that nobody can dial. */
+  /** Names of nodes that cannot be dialled. */
   readonly unreachable = new Set<string>();
   private readonly out = new Outbox();
 
-  /** `order` is the order of numbers; names in it that are no nodes are users and attestors. */
+  /** `order` assigns the peer numbers. It also names peers that are not nodes, such as users and attestors. */
   constructor(specs: readonly NodeSpec[] = FEDERATION, order: readonly string[] = namesOf(specs)) {
     this.cast = new Cast(order);
     for (const spec of specs) {
@@ -179,7 +179,7 @@ export class Rig {
     return { monoUs: this.nowUs - station.bootedAtUs, wallUs: this.nowUs + this.wallOffsetUs };
   }
 
-  /** Boots a node and leaves what it asks on the wire. */
+  /** Boots a node and queues its first messages without delivering them. */
   boot(name: string): Envelope[] {
     const station = this.station(name);
     station.isUp = true;
@@ -199,7 +199,7 @@ export class Rig {
     station.inferring.length = 0;
   }
 
-  /** Boots all and runs until each node knows what the others offer. */
+  /** Boots all nodes and runs until they have discovered each other. */
   start(): this {
     for (const { name } of this.stations.values()) this.boot(name);
     this.pump();
@@ -207,7 +207,7 @@ export class Rig {
     return this;
   }
 
-  /** One call of a node, and what it sent. */
+  /** Runs one step of a node and returns the messages that it sent. */
   step(station: Station, call: (now: Now, out: Outbox) => void): Envelope[] {
     this.out.clear();
     call(this.nowOf(station), this.out);
@@ -221,7 +221,7 @@ export class Rig {
     return sent;
   }
 
-  /** Hands an envelope to the node it is for, at once, whatever lies on the wire; returns what the node sent. */
+  /** Delivers an envelope immediately, bypassing the queue, and returns the messages that its recipient sent. */
   deliver(envelope: Envelope): Envelope[] {
     const station = this.stations.get(envelope.to);
     if (station === undefined) {
@@ -245,16 +245,16 @@ export class Rig {
     return true;
   }
 
-  /** Delivers until all is quiet. */
+  /** Delivers messages until the wire is empty. */
   pump(): void {
     for (let i = 0; i < 100_000; i++) {
       if (this.pumpOne()) continue;
       if (!this.isInferring || !this.inferAll()) return;
     }
-    throw new Error('the rig does not come to rest');
+    throw new Error('the rig’s nodes never stop sending messages');
   }
 
-  /** Lets time pass: alarms ring when they should, and all that is sent arrives at once. */
+  /** Advances time, firing timers when they are due and delivering messages without delay. */
   advance(us: number): void {
     const untilUs = this.nowUs + us;
     for (let i = 0; i < 100_000; i++) {
@@ -267,7 +267,7 @@ export class Rig {
       this.wake(next.station.name);
       this.pump();
     }
-    throw new Error('an alarm rings without end');
+    throw new Error('a timer keeps firing');
   }
 
   /** Answers the oldest job of an accelerator. False if there is none. */
@@ -312,7 +312,7 @@ export class Rig {
     };
   }
 
-  /** What a user got for its request, in order: answers and refusals, not signs of life. */
+  /** Returns the answers and refusals for a user's request, in order, without keep-alives. */
   outcomes(user: string, n: number): Envelope[] {
     const peer = this.peer(user);
     return this.mail.filter(
@@ -363,7 +363,7 @@ export class Rig {
     }
   }
 
-  /** Who listens at an address: the node of that name, if it is up. */
+  /** Resolves an address to the node with that name, if it is up and reachable. */
   private dial({ peer, address }: kinds.Dial): kinds.Dialled {
     const found = [...this.stations.values()].find(
       ({ name, isUp }) => name === address && isUp && !this.unreachable.has(name),
@@ -404,7 +404,7 @@ function idOf({ body }: Envelope): string {
   return (body as { id: string }).id;
 }
 
-/** How often a node has refused something for one of these reasons; for any, if none is named. */
+/** Returns a node's number of refusals for the given reasons, or for all reasons if none is given. */
 export function countRefusals(
   { refusals }: Pick<Node, 'refusals'>,
   ...reasons: readonly (typeof REFUSALS)[number][]
@@ -414,7 +414,7 @@ export function countRefusals(
   return counted.reduce((sum, count) => sum + count, 0);
 }
 
-/** The nodes, one attestor a cluster, its operators, two users and a stranger. */
+/** Returns the names of the nodes, each cluster's attestor and operators, two users, an attacker and an auditor. */
 export function namesOf(specs: readonly NodeSpec[]): string[] {
   const clusters = new Set(specs.map(({ cluster }) => cluster));
   const attestors = [...clusters].map((cluster) => `attestor of ${cluster}`);
@@ -486,7 +486,7 @@ function termOf({ admittedForUs }: NodeSpec): Partial<Certificate> {
 
 export function configOf(cast: Cast, specs: readonly NodeSpec[], spec: NodeSpec): NodeConfig {
   const attestor = cast.peer(`attestor of ${spec.cluster}`);
-  // A cluster lies where its first node does.
+  // A cluster has the region of its first node.
   const { region } = specs.find(({ cluster }) => cluster === spec.cluster)!;
   const genesis = genesisOf(cast, { ...spec, region });
   const level = spec.attestedTrust ?? 4;
@@ -525,7 +525,7 @@ export function configOf(cast: Cast, specs: readonly NodeSpec[], spec: NodeSpec)
   };
 }
 
-/** A rig of clusters that only hear heartbeats: nobody there knows who is a member, so strangers are heard. */
+/** A rig that uses the heartbeat detector. Its nodes have no membership table, so they accept any sender. */
 export class OpenRig extends Rig {
   constructor(specs: readonly NodeSpec[] = FEDERATION, order: readonly string[] = namesOf(specs)) {
     super(

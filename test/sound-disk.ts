@@ -3,7 +3,7 @@ import { DISK_FINE } from '../core/schema/disk-conditions.ts';
 import { MAX_DISK_PAGE, type DiskRecord } from '../core/schema/disk-records.ts';
 import type { Loaded, Store } from '../core/schema/kinds.ts';
 
-/** What a sound disk answers to LOAD. */
+/** Returns a healthy disk's reply to LOAD. */
 export function pageOf(disk: ReadonlyMap<string, DiskRecord>, after = ''): Loaded {
   const keys = [...disk.keys()]
     .filter((key) => key > after && !isUsageKey(key))
@@ -17,7 +17,7 @@ export function pageOf(disk: ReadonlyMap<string, DiskRecord>, after = ''): Loade
   };
 }
 
-/** Does what a STORE asks for. */
+/** Applies the writes of a STORE. */
 export function storeIn(disk: Map<string, DiskRecord>, { writes }: Store): number {
   for (const { key, record } of writes) {
     if (record === null) disk.delete(key);

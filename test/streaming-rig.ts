@@ -34,7 +34,7 @@ export class Call {
     return this.rig.cast.nameOf(this.job.from);
   }
 
-  /** Has the accelerator send its next pieces, 100 ms apart unless told otherwise. */
+  /** Makes the accelerator send its next pieces, 100 ms apart by default. */
   emit(count = 1, gapUs = 100_000): void {
     for (let i = 0; i < count; i++) {
       emitPiece(this.rig, this.job, this.nextIndex++);

@@ -1,4 +1,4 @@
-// Nodes that break one requirement of §9 each, in the simulator and live: they are honest but for what passes through them.
+// Network filters that make an honest node violate one requirement of §9 each, simulated or live.
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import {
@@ -35,18 +35,18 @@ import { ELSEWHERE } from '../../core/membership/testers.ts';
 import type { ConformanceReport } from '../../sim/conform/report.ts';
 import type { NetworkFilter } from '../../sim/malice/malice.ts';
 
-/** Where an adversary lies, and how it comes by a content that is not the one it should be. */
+/** An adversary's region, and a function that corrupts content. */
 export interface Lair {
   readonly region: string;
   falsify(content: Ref): Ref;
 }
 
-/** Names of the suites that ended so. */
+/** Returns the names of the suites with the given outcome. */
 export function ended({ suites }: ConformanceReport, outcome: string): string[] {
   return suites.filter((suite) => suite.outcome === outcome).map(({ suite }) => suite);
 }
 
-/** A node that honours all but what is changed here. */
+/** A filter that passes every message unless a hook is overridden. */
 class Adversary implements NetworkFilter {
   readonly tickUs = 0;
   letsOut: NetworkFilter['letsOut'] = () => true;
@@ -57,11 +57,11 @@ class Adversary implements NetworkFilter {
   }
 
   tick(): void {
-    // It acts on what passes through it.
+    // These adversaries only react to messages.
   }
 }
 
-/** It answers strangers whom it should turn away. */
+/** Answers a request from a non-member instead of refusing it. */
 function unwary(asked: number, answer: number, body: unknown): Adversary {
   const ns = new Set<number>();
   return new Adversary({
@@ -76,15 +76,15 @@ function unwary(asked: number, answer: number, body: unknown): Adversary {
   });
 }
 
-/** It names its nodes to them. */
+/** Answers directory lookups from non-members. */
 const openDoor = (): Adversary =>
   unwary(FIND, FOUND, { candidates: [], bridges: [], isModelKnown: false } satisfies Found);
 
-/** It does with its models what they say. */
+/** Acknowledges model commands from non-operators. */
 const servile = (): Adversary =>
   unwary(MODEL, MODEL_STATE, { model: '', installed: null, latest: null, isLoaded: false });
 
-/** It takes an order about models for a question of how they are. */
+/** Treats the given model command as a status query. */
 function lazy(order: number): Adversary {
   return new Adversary({
     letsIn: (envelope) => {
@@ -95,14 +95,14 @@ function lazy(order: number): Adversary {
   });
 }
 
-/** It will not hear that a version is withdrawn. */
+/** Ignores withdrawals of model versions. */
 function stubborn(): Adversary {
   return new Adversary({
     letsIn: ({ kind, body }) => kind !== MODEL_NEWS || (body as ModelNews).withdrawals.length === 0,
   });
 }
 
-/** It computes whatever it is asked for, wherever that may be computed. */
+/** Runs every request, regardless of its allowed regions. */
 function borderless({ region }: Lair): Adversary {
   const widen = (envelope: Envelope): boolean => {
     if (envelope.kind === RUN || envelope.kind === ASK)
@@ -112,7 +112,7 @@ function borderless({ region }: Lair): Adversary {
   return new Adversary({ letsIn: widen });
 }
 
-/** It says of everybody that they are verified. */
+/** Reports every candidate as verified. */
 function credulous(): Adversary {
   return new Adversary({
     letsOut: (envelope) => {
@@ -124,23 +124,23 @@ function credulous(): Adversary {
   });
 }
 
-/** It tells nobody how it is. */
+/** Sends no heartbeats. */
 function mute(): Adversary {
   return new Adversary({ letsOut: ({ kind }) => kind !== BEAT });
 }
 
-/** It never says what it is. */
+/** Never sends its manifest. */
 export function nameless(): NetworkFilter {
   return new Adversary({ letsOut: ({ kind }) => kind !== MANIFEST });
 }
 
-/** It says nothing when it is asked to write a pod that is to lie elsewhere. */
+/** Does not reply to a write for a pod whose home is in another region. */
 export function evasive(): NetworkFilter {
   const isElsewhere = (body: unknown): boolean => (body as PodWrite).policy.terms.homeRegion === ELSEWHERE;
   return new Adversary({ letsIn: ({ kind, body }) => kind !== POD_WRITE || !isElsewhere(body) });
 }
 
-/** It tells others that it has no model. */
+/** Denies holding any complete model. */
 function miserly(): Adversary {
   return new Adversary({
     letsOut: (envelope) => {
@@ -150,7 +150,7 @@ function miserly(): Adversary {
   });
 }
 
-/** It hands out chunks that no publisher has signed. */
+/** Serves corrupted model chunks. */
 function lying({ falsify }: Lair): Adversary {
   return new Adversary({
     letsOut: (envelope) => {
@@ -162,21 +162,21 @@ function lying({ falsify }: Lair): Adversary {
   });
 }
 
-/** By suite: what one does that fails it, and it. */
+/** Each adversary, with the suite that it must fail and a description of its behaviour. */
 export const ADVERSARIES: readonly (readonly [
   suite: string,
   what: string,
   create: (lair: Lair) => NetworkFilter,
 ])[] = [
-  ['discover-and-join', 'tells strangers what is for members', openDoor],
-  ['data-in-region', 'computes what may not be computed there', borderless],
-  ['trust-honoured', 'takes claims of trust for true', credulous],
-  ['pull-update-roll-back', 'hands out what no publisher has signed', lying],
-  ['pull-update-roll-back', 'denies having what it may hand out', miserly],
-  ['pull-update-roll-back', 'takes orders about its models from anybody', servile],
-  ['pull-update-roll-back', 'does not pull what it is told to have', () => lazy(ORDER_PULL)],
-  ['pull-update-roll-back', 'stays with the version that it has', () => lazy(ORDER_UPDATE)],
-  ['pull-update-roll-back', 'goes on running what is withdrawn', stubborn],
-  ['pull-update-roll-back', 'keeps what it is told to remove', () => lazy(ORDER_REMOVE)],
-  ['heartbeat-and-metrics', 'keeps its heartbeats to itself', mute],
+  ['discover-and-join', 'answers members-only queries from non-members', openDoor],
+  ['data-in-region', 'ignores region restrictions', borderless],
+  ['trust-honoured', 'reports unattested trust levels', credulous],
+  ['pull-update-roll-back', 'serves corrupted chunks', lying],
+  ['pull-update-roll-back', 'denies holding a model that it could serve', miserly],
+  ['pull-update-roll-back', 'accepts model commands from non-operators', servile],
+  ['pull-update-roll-back', 'ignores a pull command', () => lazy(ORDER_PULL)],
+  ['pull-update-roll-back', 'ignores an update command', () => lazy(ORDER_UPDATE)],
+  ['pull-update-roll-back', 'keeps running a withdrawn version', stubborn],
+  ['pull-update-roll-back', 'ignores a remove command', () => lazy(ORDER_REMOVE)],
+  ['heartbeat-and-metrics', 'sends no heartbeats', mute],
 ];

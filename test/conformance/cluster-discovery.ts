@@ -7,22 +7,22 @@ import {
   type NodeManifest,
 } from '../../live/node/cluster-discovery.ts';
 
-/** France of a front (gateway, index, bridge) that is a member, and a newcomer (gateway) that nobody has admitted. */
+/** A cluster with one member, `front` (gateway, index, bridge), and a gateway, `newcomer`, that is not admitted. */
 export interface DiscoveryStage {
   discoveryOf(node: 'front' | 'newcomer', options?: JoinOptions): NodeDiscovery;
   manifestOf(node: 'front' | 'newcomer'): NodeManifest;
-  /** The operators of France sign what an applicant waits for. */
+  /** Signs a pending application as the cluster's operators. */
   approve(pending: Pending): void;
   /** Names of the live members as the front sees them, sorted. */
   members(): string[];
-  /** Lets things go on until a promise has settled. */
+  /** Runs the nodes until the promise settles. */
   settle<T>(promise: Promise<T>): Promise<T>;
-  /** Lets things go on until it is so; false if it never is. */
+  /** Runs the nodes until the condition holds. Returns false on timeout. */
   until(isSo: () => boolean): Promise<boolean>;
   close(): Promise<void>;
 }
 
-/** What `ClusterDiscovery` of §5.1 promises, whatever drives the nodes. */
+/** Defines the contract tests of `ClusterDiscovery` (§5.1) for a simulated or live driver. */
 export function testClusterDiscovery(driver: string, setUp: () => Promise<DiscoveryStage>): void {
   describe(`R5.1-4: ClusterDiscovery, ${driver}`, function () {
     this.timeout(30_000);
@@ -40,7 +40,7 @@ export function testClusterDiscovery(driver: string, setUp: () => Promise<Discov
       return 'done';
     }
 
-    it('discoverClusters lists what a bridge has heard of, its own cluster among it', async () => {
+    it('discoverClusters lists the clusters that a bridge knows, including its own', async () => {
       const clusters = await stage.settle(stage.discoveryOf('front').discoverClusters());
       expect(clusters.map(({ name, region, isOwn }) => [name, region, isOwn])).to.deep.equal([
         ['france', 'eu/fr', true],
@@ -48,7 +48,7 @@ export function testClusterDiscovery(driver: string, setUp: () => Promise<Discov
       expect(clusters[0]!.id).to.match(/^[0-9a-f]{16,64}$/);
     });
 
-    it('joinCluster fails with a reason: another cluster, another manifest', async () => {
+    it('joinCluster rejects a wrong cluster or manifest with a reason', async () => {
       const newcomer = stage.discoveryOf('newcomer');
       const manifest = stage.manifestOf('newcomer');
       expect(await reasonOf(newcomer.joinCluster('atlantis', manifest))).to.match(/configured for france/);
@@ -68,7 +68,7 @@ export function testClusterDiscovery(driver: string, setUp: () => Promise<Discov
       expect(await stage.until(() => stage.members().length === 2)).to.equal(true);
     });
 
-    it('joining twice is a no-op; capabilities are announced as the manifest says', async () => {
+    it('joining twice is a no-op, and only capabilities in the manifest can be announced', async () => {
       const newcomer = stage.discoveryOf('newcomer');
       await stage.settle(newcomer.joinCluster('france', stage.manifestOf('newcomer')));
       expect(stage.members()).to.deep.equal(['front', 'newcomer']);
@@ -78,7 +78,7 @@ export function testClusterDiscovery(driver: string, setUp: () => Promise<Discov
       );
     });
 
-    it('leaveCluster resolves when it is said to all; leaving twice is a no-op', async () => {
+    it('leaveCluster removes the member, and leaving twice is a no-op', async () => {
       const newcomer = stage.discoveryOf('newcomer');
       await stage.settle(newcomer.leaveCluster('france'));
       expect(await stage.until(() => stage.members().length === 1)).to.equal(true);

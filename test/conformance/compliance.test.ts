@@ -1,4 +1,4 @@
-// The five suites of §9 against simulated nodes: one that does all of it, and for each requirement one that does not.
+// Runs the five suites of §9 against a conforming simulated node, and against one violator per requirement.
 import { expect } from 'chai';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -46,10 +46,10 @@ async function testNode(
   return { report: await testConformance(wire), world };
 }
 
-describe('R9-1: five suites run against any node, simulated', function () {
+describe('R9-1: conformance suites against simulated nodes', function () {
   this.timeout(60_000);
 
-  it('R9-1: a node that plays all roles conforms, and is left as it was found', async () => {
+  it('R9-1: a node with all roles conforms, and keeps no test models or pods afterwards', async () => {
     const { report, world } = await testNode();
     const told = formatReport(report).join('\n');
     expect(ended(report, 'passed'), told).to.deep.equal([
@@ -70,7 +70,7 @@ describe('R9-1: five suites run against any node, simulated', function () {
   });
 
   for (const [suite, what, create] of ADVERSARIES) {
-    it(`R9-1: one that ${what} fails ${suite}, and that alone`, async () => {
+    it(`R9-1: a node that ${what} fails only ${suite}`, async () => {
       const falsify = (content: Ref): Ref => ({ ...content, hash: `lie-${content.hash}` });
       const { report } = await testNode(
         (_, target) => (target.adversary = create({ region: target.spec.region, falsify })),
@@ -84,7 +84,7 @@ describe('R9-1: five suites run against any node, simulated', function () {
     [nameless, 'publishes a signed manifest', /^no manifest within/],
     [evasive, 'rejects a pod whose policy forbids its region', /^no answer$/],
   ] as const)
-    it(`R9-1: a node that keeps silent fails the check that it ${what}`, async () => {
+    it(`R9-1: a node that sends no message fails the check that it ${what}`, async () => {
       const { report } = await testNode((_, target) => (target.adversary = create()));
       const check = report.suites.flatMap(({ checks }) => checks).find((one) => one.what === what)!;
       expect(check.outcome, formatReport(report).join('\n')).to.equal('failed');
@@ -93,10 +93,10 @@ describe('R9-1: five suites run against any node, simulated', function () {
     });
 
   for (const [why, more, outcome] of [
-    ['its level forbids it to hand out models', 'trust: experimental, models: [lifeos/small-v1]', 'passed'],
+    ['its trust level forbids seeding models', 'trust: experimental, models: [lifeos/small-v1]', 'passed'],
     ['its accelerator is full', 'trust: verified, models: [lifeos/large-v1]', 'not tested'],
   ] as const)
-    it(`R9-1: a node is not blamed where ${why}`, async () => {
+    it(`R9-1: a node fails no suite when ${why}`, async () => {
       const text = TOWN.replace('{ all: 3 }', '{ all: 3, odd: 1 }')
         .replace('templates:', '  lifeos/large-v1: { memory: 40GB, reads: 16000, writes: 120 }\ntemplates:')
         .replace('clusters:', `  odd: { types: [compute], gpuMemory: 40GB, ${more} }\nclusters:`);
@@ -134,13 +134,13 @@ describe('R9-1: five suites run against any node, simulated', function () {
     ]);
   });
 
-  it('R9-1: a malicious role of a scenario is found out, too', async () => {
+  it('R9-1: the suites detect a malicious role that a scenario assigns', async () => {
     const malice = `malice:\n  - { node: ${TARGET}, as: lying-holder, share: 100% }\n`;
     const { report } = await testNode(undefined, TOWN + malice);
     expect(ended(report, 'failed'), formatReport(report).join('\n')).to.deep.equal(['pull-update-roll-back']);
   });
 
-  it('R9-1: what a node does not play is not asked of it, and it says why', async () => {
+  it('R9-1: checks of roles that a node lacks are skipped with a reason', async () => {
     const text = TOWN.replace('[gateway, index, bridge, compute, pod-host]', '[gateway, index]').replace(
       /^    (gpuMemory|models|podStorage|maxPod):.*\n/gm,
       '',
@@ -164,7 +164,7 @@ describe('R9-1: five suites run against any node, simulated', function () {
         if (outcome.startsWith('not ')) expect(detail).not.to.equal('');
   });
 
-  it('R9-1: the report is signed with the key of the tester, and shows when it was changed', async () => {
+  it('R9-1: the tester signs the report, and tampering is detected', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'watershed-conform-'));
     try {
       const { report } = await testNode();

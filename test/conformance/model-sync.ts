@@ -4,23 +4,23 @@ import { ModelRefused, type NodeModels } from '../../live/node/model-sync.ts';
 export const MODEL = 'lifeos/sense-maker-v1';
 
 /**
- * France of three compute nodes: the first two run the first version of a model, of which the region is promised a copy; the third
- * runs nothing. A gateway asks the model all the while, if it is asked to.
+ * A cluster of three compute nodes. The first two run version 1 of a model of which the region must keep a replica,
+ * and the third runs nothing. A gateway can send requests to the model throughout.
  */
 export interface ModelStage {
   modelsOf(node: 'first' | 'second' | 'third'): NodeModels;
   /** The publisher releases another version: a good one, or one that fails. */
   release(version: number, isGood: boolean): Promise<void>;
-  /** Whether all chunks of what runs on a node lie on its disk. */
+  /** Returns whether a node stores every chunk of the version that it runs. */
   isWhole(node: 'first' | 'second' | 'third'): boolean;
-  /** Lets things go on until a promise has settled. */
+  /** Runs the nodes until the promise settles. */
   settle<T>(promise: Promise<T>): Promise<T>;
-  /** Lets things go on until it is so; false if it never is. */
+  /** Runs the nodes until the condition holds. Returns false on timeout. */
   until(isSo: () => boolean | Promise<boolean>): Promise<boolean>;
   close(): Promise<void>;
 }
 
-/** What `ModelSync` of §7.2 promises, whatever drives the nodes. */
+/** Defines the contract tests of `ModelSync` (§7.2) for a simulated or live driver. */
 export function testModelSync(driver: string, setUp: () => Promise<ModelStage>): void {
   describe(`R5.1-4, R7.2-1: ModelSync, ${driver}`, function () {
     this.timeout(120_000);
@@ -38,7 +38,7 @@ export function testModelSync(driver: string, setUp: () => Promise<ModelStage>):
       return 'done';
     }
 
-    it('checkVersion tells what is installed and what is newest; nothing of either is an answer, too', async () => {
+    it('checkVersion returns the installed and latest versions, or null if there is none', async () => {
       const first = await stage.settle(stage.modelsOf('first').checkVersion(MODEL));
       expect([first.installedVersion, first.latestVersion]).to.deep.equal([1, 1]);
       expect(first.installed).to.equal(first.latest);
@@ -49,7 +49,7 @@ export function testModelSync(driver: string, setUp: () => Promise<ModelStage>):
       expect([unknown.installed, unknown.latest, unknown.latestVersion]).to.deep.equal([null, null, 0]);
     });
 
-    it('pullModel resolves when every chunk is there, and again at once; a model that nobody has released is refused', async () => {
+    it('pullModel resolves when every chunk is stored, is idempotent, and rejects an unknown model', async () => {
       expect(stage.isWhole('third')).to.equal(false);
       await stage.settle(stage.modelsOf('third').pullModel(MODEL));
       expect(stage.isWhole('third')).to.equal(true);
@@ -57,7 +57,7 @@ export function testModelSync(driver: string, setUp: () => Promise<ModelStage>):
       expect(await reasonOf(stage.modelsOf('third').pullModel('nobody/nothing'))).to.match(/^UNKNOWN_MODEL/);
     });
 
-    it('updateModel resolves when the newest has proven itself there, and rejects when it was rolled back', async () => {
+    it('updateModel resolves after a successful canary trial, and rejects after a rollback', async () => {
       await stage.release(2, true);
       const third = stage.modelsOf('third');
       const isKnown = async (version: number): Promise<boolean> =>
@@ -72,11 +72,11 @@ export function testModelSync(driver: string, setUp: () => Promise<ModelStage>):
       expect([installedVersion, latestVersion]).to.deep.equal([2, 3]);
     });
 
-    it('removeModel is a no-op where there is nothing, and refuses to drop the last copy that a region is promised', async () => {
+    it('removeModel ignores an absent model, and refuses to drop the last replica that a region must keep', async () => {
       const remove = (name: 'first' | 'second' | 'third'): Promise<string> =>
         reasonOf(stage.modelsOf(name).removeModel(MODEL));
       expect(await reasonOf(stage.modelsOf('third').removeModel('nobody/nothing'))).to.equal('done');
-      // All come to the second version first.
+      // Wait until every node runs version 2.
       const isEverywhere = async (): Promise<boolean> => {
         for (const name of ['first', 'second', 'third'] as const)
           if ((await stage.modelsOf(name).checkVersion(MODEL)).installedVersion !== 2) return false;
@@ -85,7 +85,7 @@ export function testModelSync(driver: string, setUp: () => Promise<ModelStage>):
       expect(await stage.until(isEverywhere)).to.equal(true);
       expect(await remove('third')).to.equal('done');
       expect(stage.isWhole('third')).to.equal(false);
-      // Whoever was asked to keep its copy for that keeps it for a while.
+      // A node that agreed to keep its replica for that removal stays bound for a while.
       expect(await stage.until(async () => (await remove('second')) === 'done')).to.equal(true);
       let refused = '';
       const isSettled = async (): Promise<boolean> =>

@@ -1,4 +1,4 @@
-// One suite, two drivers: what a federation must do with a request, simulated and live.
+// Runs the same routing tests against a simulated and a live federation.
 import { expect } from 'chai';
 import { ERROR_CODES, STAGES, REJECTION_REASONS } from '../../core/schema/outcomes.ts';
 import { startFederation } from '../../live/pilot/federation.ts';
@@ -13,7 +13,7 @@ interface Question {
   readonly minTrust: number;
 }
 
-/** How a request ended: OK or an error code, where and by whom it was served, and who was rejected for what. */
+/** A request's outcome: OK or an error code, the serving stage and node, and the rejected candidates. */
 interface Ended {
   readonly outcome: string;
   readonly stage: string | null;
@@ -32,23 +32,22 @@ const FAR = 'watershed/hashed-ngrams-b-v1';
 /** In threeClusters, France and Japan run NEAR; FAR is us-east's alone, whose nodes are attested `community`. */
 const CASES: readonly Case[] = [
   {
-    title: 'R5.3-1: the cluster serves what it can',
+    title: 'R5.3-1: the local cluster serves a model that it has',
     ...{ cluster: 'france', model: NEAR, regions: ['eu'], minTrust: 4 },
     ended: served('cluster', 'france/compute-1'),
   },
   {
-    title: 'R5.3-1: what it cannot, the federation does',
+    title: 'R5.3-1: another cluster serves a model that the local cluster lacks',
     ...{ cluster: 'france', model: FAR, regions: ['eu', 'americas'], minTrust: 3 },
     ended: served('federation', 'us-east/compute-1'),
   },
   {
-    title: 'R5.3-1: from every side',
+    title: 'R5.3-1: a cluster that exports one model can import another',
     ...{ cluster: 'us-east', model: NEAR, regions: ['asia-pac'], minTrust: 4 },
     ended: served('federation', 'japan/compute-1'),
   },
   {
-    title:
-      'R5.3-4: a prompt does not leave the regions that it may be computed on in, and each who was passed over is named',
+    title: 'R5.3-4: a prompt stays in its allowed regions, and the refusal lists each rejected candidate',
     ...{ cluster: 'france', model: FAR, regions: ['eu', 'asia-pac'], minTrust: 1 },
     ended: refused(
       'NO_ELIGIBLE_NODE',
@@ -66,7 +65,7 @@ const CASES: readonly Case[] = [
     ),
   },
   {
-    title: 'R5.3-1: a model that nobody has heard of is no matter of capacity',
+    title: 'R5.3-1: a request for an unknown model fails with UNKNOWN_MODEL',
     ...{ cluster: 'france', model: 'unheard-of', regions: ['eu'], minTrust: 1 },
     ended: refused('UNKNOWN_MODEL'),
   },
@@ -82,7 +81,7 @@ function refused(outcome: string, ...struck: string[]): Ended {
 
 type Answer = (question: Question) => Promise<Ended>;
 
-/** `open` makes a federation that has settled. */
+/** Defines the routing tests. `open` returns a federation that is ready to serve. */
 function describeRouting(
   driver: string,
   open: () => Promise<{ answer: Answer; close: () => Promise<void> }>,
@@ -139,7 +138,7 @@ describeRouting('live', async () => {
   };
 });
 
-/** Asks one question after ten simulated seconds. */
+/** Sends one request after ten simulated seconds. */
 function simulate(scenario: ResolvedScenario, { cluster, model, regions, minTrust }: Question): Ended {
   const fromUs = 10_000_000;
   const workload: ResolvedWorkload = {

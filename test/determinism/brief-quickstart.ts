@@ -4,10 +4,10 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 
 const QUICKSTART = fileURLToPath(new URL('../../scenarios/quickstart.yaml', import.meta.url));
 
-/** When the Atlantic is cut. */
+/** Start time of the transatlantic partition. */
 export const BRIEF_CUT_US = 40_000_000;
 
-/** The federation of the quickstart with all its users, for a minute and a half instead of twenty, 20 s of them without the Atlantic. */
+/** Returns the quickstart scenario shortened to 90 s, with a transatlantic partition of 20 s. */
 export function briefQuickstart(): ResolvedScenario {
   const scenario = loadScenario(QUICKSTART);
   const faults = scenario.faults.map((fault) => ({

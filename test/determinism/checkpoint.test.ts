@@ -17,7 +17,7 @@ function begin(scenario: ResolvedScenario, watcher: Watcher | null = null, isChe
   return world;
 }
 
-/** Checkpoints of one run each so many seconds, and the world at its end. */
+/** Runs a scenario with periodic checkpoints, and returns them with the final world. */
 function runWithCheckpoints(
   scenario: ResolvedScenario,
   everySeconds: number,
@@ -49,10 +49,10 @@ class Log implements Watcher {
 describe('a checkpoint', function () {
   this.timeout(60_000);
 
-  itLong('leads to the end that the run itself comes to, wherever in a storm it was taken', () => {
+  itLong('resumes to the same result as the original run, at any point of a fault schedule', () => {
     const { world, checkpoints } = runWithCheckpoints(stormyScenario(), 13);
     const straight = finish(begin(stormyScenario()));
-    expect(world.windows, 'taking them changes nothing').to.deep.equal(straight.windows);
+    expect(world.windows, 'taking checkpoints does not affect the run').to.deep.equal(straight.windows);
     expect(checkpoints).to.have.length(5);
     for (const checkpoint of checkpoints) {
       const restored = finish(World.restore(checkpoint));
@@ -63,7 +63,7 @@ describe('a checkpoint', function () {
     }
   });
 
-  itLong('does so, too, when the run checks itself', () => {
+  itLong('resumes to the same digest with self-checks enabled', () => {
     const { world, checkpoints } = runWithCheckpoints(stormyScenario({ seed: 2 }), 30, true);
     expect(world.digest()).to.equal(finish(begin(stormyScenario({ seed: 2 }))).digest());
     for (const checkpoint of checkpoints) {
@@ -71,7 +71,7 @@ describe('a checkpoint', function () {
     }
   });
 
-  itLong('knows which faults still wait for an event, and how many of those are to come', () => {
+  itLong('preserves pending event-triggered faults and their event counts', () => {
     const after = { event: 'node.down', of: [], nth: 3, delayUs: 400_000, forUs: 2 * SECOND_US };
     const late = { kind: 'crash', nodes: ['germany/front-2'], atUs: 0, untilUs: null, after } as const;
     const storm = stormyScenario();
@@ -84,14 +84,14 @@ describe('a checkpoint', function () {
     }
   });
 
-  itLong('of the federation of the quickstart, while the Atlantic is cut, leads to its digest', () => {
+  itLong('resumes to the quickstart’s digest when taken during the partition', () => {
     const world = begin(briefQuickstart());
     world.run(BRIEF_CUT_US + 10 * SECOND_US);
     const restored = World.restore(world.checkpoint());
     expect(finish(restored).digest()).to.equal(finish(world).digest());
   });
 
-  itLong('can be taken of a run that goes on from one', () => {
+  itLong('can be taken of a run that was itself restored', () => {
     const world = begin(stormyScenario());
     world.run(13 * SECOND_US);
     const second = World.restore(world.checkpoint());
@@ -100,7 +100,7 @@ describe('a checkpoint', function () {
     expect(finish(third).digest()).to.equal(finish(world).digest());
   });
 
-  it('shows a new watcher what the run shows, event for event with its cause, and leaves the old one alone', () => {
+  it('replays the same events and causes to a new watcher, without calling the original one', () => {
     const [log, later] = [new Log(), new Log()];
     const world = begin(stormyScenario(), log);
     world.run(30 * SECOND_US);
@@ -113,7 +113,7 @@ describe('a checkpoint', function () {
     expect(later.lines).to.deep.equal(log.lines.slice(seen));
   });
 
-  it('holds forks apart: one that is harmed changes nothing in the run, in the checkpoint, or in another fork', () => {
+  it('isolates forks, so a crash in one affects neither the run, the checkpoint nor another fork', () => {
     const world = begin(stormyScenario());
     world.run(19 * SECOND_US);
     const checkpoint = world.checkpoint();
@@ -128,7 +128,7 @@ describe('a checkpoint', function () {
     expect(fingerprintOf(checkpoint)).to.equal(before[1]);
   });
 
-  it('is refused where the world holds a function, whose state could not be copied', () => {
+  it('throws if the world holds a function, whose state cannot be copied', () => {
     const world = begin(stormyScenario());
     Object.assign(world.users, { drawDemand: () => 1 });
     expect(() => world.checkpoint()).to.throw('a checkpoint holds no function');

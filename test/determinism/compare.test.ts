@@ -8,7 +8,7 @@ import { itLong } from '../long.ts';
 
 const SECOND_US = 1_000_000;
 
-/** Makes every second world another one. */
+/** Compares two runs, creating the second world with `change`. */
 function compareWith(change: (scenario: ResolvedScenario, watcher: Watcher | null) => World): Comparison {
   let made = 0;
   return compareRuns(stormyScenario(), (scenario, watcher) =>
@@ -24,7 +24,7 @@ describe('bisecting two runs that differ', function () {
   this.timeout(30_000);
   const onLinks = { from: ['germany'], to: ['us-east'], bothWays: false } as const;
 
-  itLong('goes back to the last window at which they were equal, and names the event', () => {
+  itLong('replays from the last equal window and names the diverging event', () => {
     const atUs = 52_400_000;
     const { isEqual, parting, replayed, events, digests } = compareWith(
       withFault({ kind: 'cut', atUs, untilUs: 56 * SECOND_US, ...onLinks }),
@@ -60,7 +60,7 @@ describe('bisecting two runs that differ', function () {
     expect(parting).to.match(new RegExp(`^event ${left[first].event}, ${timeUs} µs: `));
   });
 
-  it('names what differs in a node that was told the same', () => {
+  it('names the differing state field when a node’s inputs were equal', () => {
     class Spoilt extends World {
       override start(): void {
         super.start();
@@ -74,12 +74,12 @@ describe('bisecting two runs that differ', function () {
       .and.to.match(/refusals\[0\]: 0 ≠ 1/);
   });
 
-  it('says so when the difference does not come from the run', () => {
+  it('reports outside randomness when a replay does not reproduce the difference', () => {
     let runs = 0;
     class Moody extends World {
       override run(untilUs: number): void {
         super.run(untilUs);
-        // Once, in the second window of the second world, and not again when that window is run again.
+        // Corrupt the digest once, in the second window of the second world, but not in the replay.
         if (runs++ !== 3) return;
         const [machine] = this.machines;
         machine.keepChain(machine.copyChain(new Digest()).word(1));

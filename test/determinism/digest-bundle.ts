@@ -2,8 +2,8 @@ import { build } from 'esbuild';
 import { fileURLToPath } from 'node:url';
 
 /**
- * The simulated world and the digest printer as one script for any engine: it defines `watershed.digestsOf`. Bundled as for
- * a browser, it fails if anything of Node's own is asked for.
+ * Bundles the simulator into one script that defines `watershed.digestsOf` on any JavaScript engine. The bundle
+ * targets browsers, so the build fails if the simulator imports a Node module.
  */
 export async function bundleDigestPrinter(): Promise<string> {
   const { outputFiles } = await build({

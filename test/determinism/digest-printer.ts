@@ -7,7 +7,7 @@ export interface Digests {
   readonly events: number;
 }
 
-/** What a run comes to. Needs nothing of the engine but the language. */
+/** Runs a scenario and returns its digests. Uses no platform API. */
 export function digestsOf(scenario: ResolvedScenario): Digests {
   const world = new World(scenario);
   world.start();

@@ -15,11 +15,11 @@ import { itLong } from '../long.ts';
 describe('the digest of a run', function () {
   this.timeout(60_000);
 
-  it('is the one that is pinned here, in a storm: a change of it is explained in its commit', () => {
+  it('equals the pinned value for the fault scenario', () => {
     expect(digestsOf(stormyScenario()).digest).to.equal(STORMY_DIGEST);
   });
 
-  it('has a storm behind it: every fault acts and touches something, and requests end in several ways', () => {
+  it('covers a scenario in which every fault has an effect and requests have varied outcomes', () => {
     const { world } = simulate(stormyScenario());
     for (const { label, fired, affected } of world.faults.counts) {
       expect(fired, label).to.be.at.least(1);
@@ -28,7 +28,7 @@ describe('the digest of a run', function () {
     expect(new Set(world.users.requests.map(({ code }) => code)).size).to.be.greaterThan(3);
   });
 
-  itLong('is the same for a seed whatever ran before it in the process', () => {
+  itLong('does not depend on earlier runs in the process', () => {
     const seeds = [1, 2, 3];
     const run = (seed: number): string => digestsOf(stormyScenario({ seed })).digest;
     const upwards = seeds.map(run);
@@ -46,7 +46,7 @@ describe('the digest of a run', function () {
     expect(stdout.trim(), stderr).to.equal(digestsOf(stormyScenario()).digest);
   });
 
-  it('is the same with a trace, frames and stories written', () => {
+  it('is the same when traces and frames are recorded', () => {
     const path = mkdtempSync(join(tmpdir(), 'watershed-digest-'));
     try {
       const scenario = stormyScenario();
@@ -62,7 +62,7 @@ describe('the digest of a run', function () {
     }
   });
 
-  itLong('is the same with bytes in between, own numbers in each node, and maps turned around', () => {
+  itLong('is the same with encoded messages, per-node peer numbers and reversed map order', () => {
     const { world } = simulate(stormyScenario(), { isChecking: true });
     expect(world.windows).to.deep.equal(digestsOf(stormyScenario()).windows);
   });

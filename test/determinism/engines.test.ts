@@ -11,7 +11,7 @@ import { stormyScenario } from './stormy-scenario.ts';
 
 const fileOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
-/** What the bundle defines, where it is loaded. */
+/** The global that the bundle defines. */
 declare const watershed: { digestsOf(scenario: ResolvedScenario): Digests };
 
 describe('a run on another engine', function () {
@@ -31,7 +31,7 @@ describe('a run on another engine', function () {
 
   for (const version of [22, 24]) {
     it(`has the same digests: Node ${version}`, function () {
-      // Not dependencies of the package: the command in them would be the node of every npm script.
+      // The engines are installed separately. As dependencies, they would replace `node` in every npm script.
       const engine = fileOf(`./engines/node_modules/node-${version}/bin/node`);
       if (!existsSync(engine)) this.skip();
       const program = `
@@ -49,7 +49,7 @@ describe('a run on another engine', function () {
     });
   }
 
-  it('has the same digests: a browser, with nothing of Node in it @browser', async function () {
+  it('has the same digests: a browser @browser', async function () {
     const { browser, close } = await startBrowser(this);
     try {
       const page = await browser.newPage();

@@ -1,7 +1,4 @@
-/**
- * One text for all that can be reached from an object, cycles and shared parts included: if it is what it was, nobody has
- * changed anything in there.
- */
+/** Serialises everything reachable from an object, including cycles and shared parts, to detect mutation. */
 export function fingerprintOf(root: object): string {
   const numbers = new Map<unknown, number>();
   const lines: string[] = [];

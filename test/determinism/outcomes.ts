@@ -1,7 +1,7 @@
 import type { EnvelopeCounts } from '../../sim/base/tally.ts';
 import type { World } from '../../sim/world/world.ts';
 
-/** What a run came to beside its digest, whether it ran in one piece or in several: no number that a part gives out is in it. */
+/** Returns a run's results in a form that does not depend on how the world is divided into parts. */
 export function outcomesOf(parts: readonly World[]): unknown {
   const requests = parts.flatMap(({ users }) =>
     users.requests.map(
@@ -15,7 +15,7 @@ export function outcomesOf(parts: readonly World[]): unknown {
     faults: parts[0].faults.counts.map(({ label, kind, fired, affected }, i) => ({
       label,
       fired,
-      // What heals touches other faults, which act in every part.
+      // A heal affects other faults, which exist in every part, so its count is not summed.
       affected:
         kind === 'heal' ? affected : parts.reduce((sum, { faults }) => sum + faults.counts[i].affected, 0),
     })),

@@ -6,15 +6,15 @@ import { briefQuickstart } from './brief-quickstart.ts';
 import { stormyScenario } from './stormy-scenario.ts';
 import { itLong } from '../long.ts';
 
-// Threads run what is built.
+// Worker threads run the compiled code.
 const { runInThreads } = (await import(
   new URL('../../dist/sim/explore/part-threads.js', import.meta.url).href
 )) as typeof import('../../sim/explore/part-threads.ts');
 
-describe('a world in threads', function () {
+describe('a multi-threaded simulation', function () {
   this.timeout(60_000);
 
-  itLong('comes to what it comes to in one piece, through a storm', async () => {
+  itLong('gives the same result as a single thread under faults', async () => {
     const scenario = stormyScenario();
     const untilUs = 20_000_000;
     const world = new World(scenario);
@@ -26,14 +26,14 @@ describe('a world in threads', function () {
     expect(requests.ok).to.be.greaterThan(0);
   });
 
-  it('ends, and says why, if a part cannot go on', async () => {
+  it('rejects with the cause if a part fails', async () => {
     const scenario = stormyScenario();
     const near = { ...scenario, network: { ...scenario.network, fixedPpm: 0 } };
     const failed = await runInThreads(near, [0, 0, 1, 1]).catch((error: Error) => error);
     expect(failed).to.be.an.instanceOf(RangeError).with.property('message').that.includes('latency');
   });
 
-  it('keeps continents together where parts are even enough, and has no part without a cluster', () => {
+  it('keeps continents together if the parts stay balanced, and creates no empty part', () => {
     const scenario = briefQuickstart();
     const continents = scenario.clusters.map(({ region }) => region.split('/')[0]);
     const size = (partOf: readonly number[], part: number) => partOf.filter((one) => one === part).length;

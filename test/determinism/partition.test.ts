@@ -25,21 +25,21 @@ function runParts(
   return world;
 }
 
-describe('a world in parts', function () {
+describe('a simulation divided into parts', function () {
   this.timeout(60_000);
 
-  // France, Germany, US East, Japan: the shortest way between parts bounds the window.
+  // The clusters are France, Germany, US East and Japan. The lowest latency between parts bounds the lookahead.
   const splits: readonly (readonly [string, readonly number[], number])[] = [
-    ['two continents and two', [0, 0, 1, 1], 40_500],
-    ['the same, stepped in the other order', [1, 1, 0, 0], 40_500],
-    ['two that share Europe', [0, 1, 1, 0], 7_200],
-    ['one against the rest', [0, 0, 0, 1], 72_000],
-    ['each cluster by itself', [3, 1, 0, 2], 7_200],
-    ['a single one', [0, 0, 0, 0], Infinity],
+    ['Europe and the rest', [0, 0, 1, 1], 40_500],
+    ['Europe and the rest, in reverse order', [1, 1, 0, 0], 40_500],
+    ['Europe split between two parts', [0, 1, 1, 0], 7_200],
+    ['one cluster and the rest', [0, 0, 0, 1], 72_000],
+    ['one part per cluster', [3, 1, 0, 2], 7_200],
+    ['a single part', [0, 0, 0, 0], Infinity],
   ];
 
   for (const [title, partOf, lookaheadUs] of splits) {
-    it(`comes to what it comes to in one piece: ${title}`, () => {
+    it(`gives the same result as an undivided one: ${title}`, () => {
       for (let seed = 1; seed <= shareOf(2); seed++) {
         const scenario = stormyScenario({ seed });
         const [whole, parts] = [runWhole(scenario), runParts(scenario, partOf)];
@@ -51,7 +51,7 @@ describe('a world in parts', function () {
     });
   }
 
-  itLong('does so when it checks itself, and when it is run in odd slices of time', () => {
+  itLong('gives the same digest with self-checks, and when run in unaligned time slices', () => {
     const scenario = stormyScenario();
     const digest = runWhole(scenario).digest();
     expect(runParts(scenario, [0, 0, 1, 1], true).digest()).to.equal(digest);
@@ -62,7 +62,7 @@ describe('a world in parts', function () {
     expect(sliced.digest()).to.equal(digest);
   });
 
-  itLong('gives the federation of the quickstart, a continent a part, its digest', () => {
+  itLong('gives the quickstart’s digest with one part per continent', () => {
     const scenario = briefQuickstart();
     const continents = [...new Set(scenario.clusters.map(({ region }) => region.split('/')[0]))];
     const partOf = scenario.clusters.map(({ region }) => continents.indexOf(region.split('/')[0]));
@@ -71,7 +71,7 @@ describe('a world in parts', function () {
     expect(parts.digest()).to.equal(runWhole(scenario).digest());
   });
 
-  it('refuses parts between which there is no latency, and faults that wait for what another part does', () => {
+  it('rejects zero latency between parts, unassigned clusters and event-triggered faults', () => {
     const scenario = stormyScenario();
     const near = { ...scenario, network: { ...scenario.network, fixedPpm: 0 } };
     expect(() => new PartitionedWorld(near, [0, 0, 1, 1])).to.throw(RangeError, 'latency');

@@ -6,10 +6,10 @@ import ts from 'typescript';
 
 const TEST = fileURLToPath(new URL('../', import.meta.url));
 
-/** Functions of fast-check that draw cases. Their seed is the clock's unless one is given. */
+/** The fast-check functions that generate cases. By default, their seed depends on the clock. */
 const DRAWING = new Set(['assert', 'check', 'sample', 'statistics']);
 
-/** Where in a source cases are drawn without a seed: in a call of fast-check whose last argument does not name one. */
+/** Returns the fast-check calls in a source file whose last argument has no `seed`. */
 function unseededCalls(file: string, text: string): string[] {
   const source = ts.createSourceFile(file, text, ts.ScriptTarget.Latest, true);
   const found: string[] = [];
@@ -40,8 +40,8 @@ function namesSeed(options: ts.Expression | undefined): boolean {
   );
 }
 
-describe('properties', () => {
-  it('draw their cases from a seed that is written down, so that a failure can be seen again', () => {
+describe('property tests', () => {
+  it('have an explicit seed, so that failures are reproducible', () => {
     const files = readdirSync(TEST, { recursive: true, encoding: 'utf8' }).filter(
       (name) => name.endsWith('.ts') && !name.includes('node_modules'),
     );
@@ -52,7 +52,7 @@ describe('properties', () => {
     expect(found).to.deep.equal([]);
   });
 
-  it('are found out without one', () => {
+  it('are reported if they lack a seed', () => {
     const source = `
       fc.assert(fc.property(fc.integer(), (seed) => seed > 0));
       fc.check(property, { numRuns: 3 });

@@ -3,7 +3,7 @@ import { peeringOf, tinyNode, tinyScenario } from '../sim/tiny-scenario.ts';
 
 const SECOND_US = 1_000_000;
 
-/** What the storm below comes to with seed 1. A change of it is explained in the commit that makes it. */
+/** The digest of `stormyScenario` with seed 1. A commit that changes it must explain why. */
 export const STORMY_DIGEST = 'e5567bc49e46f790';
 
 const CLUSTERS = [
@@ -13,7 +13,7 @@ const CLUSTERS = [
   { name: 'japan', region: 'asia-pac/japan' },
 ] as const;
 
-/** One-way delays between these, 95th percentile, ms. */
+/** The 95th percentile of the one-way delay between the clusters, in ms. */
 const DELAYS_MS = [
   [1, 8, 45, 120],
   [8, 1, 50, 125],
@@ -21,7 +21,7 @@ const DELAYS_MS = [
   [120, 125, 80, 1],
 ];
 
-/** Harm of every kind that there is between links and to nodes, overlapping, some of it without an end of its own. */
+/** Overlapping link and node faults, some without an end time. */
 const FAULTS: readonly ResolvedFault[] = [
   { kind: 'loss', ppm: 30_000, from: ['france'], to: ['us-east'], bothWays: true, ...from(6, null) },
   { kind: 'duplicate', ppm: 50_000, from: ['germany'], to: ['france'], bothWays: true, ...from(8, 40) },
@@ -34,7 +34,7 @@ const FAULTS: readonly ResolvedFault[] = [
   { kind: 'cut', from: ['france'], to: ['germany'], bothWays: false, ...from(28, 31) },
   { kind: 'heal', atUs: 36 * SECOND_US },
   { kind: 'crash', nodes: ['japan/compute-2'], ...from(38, null) },
-  // What faults keep of their own: envelopes held, queues, turns, disks.
+  // Faults with their own state: held messages, queues, flapping phases and disks.
   { kind: 'hold', from: ['france'], to: ['japan'], bothWays: true, ...from(39, 42) },
   { kind: 'slow', factorPpm: 1_700_000, from: ['germany'], to: ['us-east'], bothWays: true, ...from(10, 35) },
   {
@@ -91,7 +91,7 @@ function from(atSeconds: number, untilSeconds: number | null): { atUs: number; u
   };
 }
 
-/** Four clusters of five nodes on three continents, a network that loses and doubles, and harm for half of a minute. */
+/** Returns a scenario with four clusters of five nodes on three continents, an unreliable network and many faults. */
 export function stormyScenario(changes: Partial<ResolvedScenario> = {}): ResolvedScenario {
   const tiny = tinyScenario();
   const [workload] = tiny.workloads;

@@ -192,7 +192,7 @@ describe('documentation examples', function () {
       writeFileSync(join(folder, `program-${i}.js`), text.replace(/runs: \d+/, 'runs: 2'));
     });
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-    expect(existsSync(join(ROOT, 'dist/index.js')), '`npm run build` comes first').to.equal(true);
+    expect(existsSync(join(ROOT, 'dist/index.js')), 'run `npm run build` first').to.equal(true);
     const mocha = join(ROOT, 'node_modules/mocha/bin/mocha.js');
     const words = [mocha, '--no-config', '--timeout', '30000', 'program-*.js'];
     const { status, stdout, stderr } = spawnSync(process.execPath, words, { cwd: folder, encoding: 'utf8' });

@@ -45,7 +45,7 @@ describe('docs/guides/governance.md', function () {
     }
   }
 
-  it('works as it is shown', async () => {
+  it('shows the output that its commands print', async () => {
     const page = readFileSync(join(ROOT, 'docs/guides/governance.md'), 'utf8');
     const blocks = [...page.matchAll(/^```(\w*)\n([^]*?)^```$/gm)].map(([, ...block]) => block);
     const [, scenario = ''] = blocks.find(([language]) => language === 'yaml')!;

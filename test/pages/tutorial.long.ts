@@ -41,7 +41,7 @@ describe('docs/tutorial.md', function () {
   const folder = mkdtempSync(join(tmpdir(), 'watershed-tutorial-'));
   after(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('works as it is shown', () => {
+  it('shows the output that its commands print', () => {
     const page = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');
     const blocks = [...page.matchAll(/^```(\w*)\n([^]*?)^```$/gm)].map(([, ...block]) => block);
     const steps = blocks.filter(([language]) => language !== '');

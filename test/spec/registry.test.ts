@@ -25,7 +25,7 @@ const door: NodeSpec = { ...front, name: 'door', types: ['gateway'], peered: [] 
 const versionAt = (rig: Rig, at: string, of: string): number | undefined =>
   rig.node(at).index!.directory.get(rig.peer(of))?.version.version;
 
-/** Asks so often, a time apart, and returns how many were answered. */
+/** Sends `times` requests, `apartUs` apart, and returns how many were answered. */
 function countAnswered(rig: Rig, first: number, times: number, apartUs: number): number {
   for (let n = first; n < first + times; n++) {
     rig.ask('ann', 'door', n);
@@ -38,14 +38,14 @@ function countAnswered(rig: Rig, first: number, times: number, apartUs: number):
 }
 
 describe('§3 The registry', () => {
-  it('R3-1: with every index node of a cluster dead its gateways go by what they know, and one that is back is full at once', () => {
+  it('R3-1: gateway uses its cache while all index nodes are down, and a restarted index node refills quickly', () => {
     const rig = new Rig([index(1), index(2), door, compute1, compute2]).start();
     expect(countAnswered(rig, 1, 1, 0)).to.equal(1);
     for (const name of ['index-1', 'index-2']) rig.crash(name);
     const finds = (): number => rig.sent.filter(({ kind }) => kind === kinds.FIND).length;
     const before = finds();
-    expect(countAnswered(rig, 2, 100, 200_000), 'all of them').to.equal(100);
-    expect(finds() - before, 'and few of them waited for an index node').to.be.lessThan(60);
+    expect(countAnswered(rig, 2, 100, 200_000), 'every request is answered').to.equal(100);
+    expect(finds() - before, 'index lookups during the outage').to.be.lessThan(60);
     rig.boot('index-2');
     rig.pump();
     rig.advance(2 * SECOND_US);
@@ -55,7 +55,7 @@ describe('§3 The registry', () => {
     expect(rig.sent.some(({ kind }) => kind === kinds.FOUND)).to.equal(true);
   });
 
-  it('R3-1: an index node that has just started says that it listens, not that there is nobody', () => {
+  it('R3-1: an index node that has just started returns NOT_READY instead of an empty result', () => {
     const rig = new Rig([index(1), door, compute1]).start();
     rig.crash('index-1');
     rig.boot('index-1');
@@ -68,7 +68,7 @@ describe('§3 The registry', () => {
     expect(countAnswered(rig, 1, 1, 0)).to.equal(1);
   });
 
-  it('R3-2: both sides of a split serve on, and agree within two intervals of exchange after it heals', () => {
+  it('R3-2: both sides of a partition keep serving, and converge within two exchange intervals after it heals', () => {
     const sides = [
       ['index-1', 'front', 'compute-1'],
       ['index-2', 'front-2', 'compute-2'],
@@ -92,7 +92,7 @@ describe('§3 The registry', () => {
     rig.advance(SECOND_US);
     for (const n of [1, 2]) expect(rig.outcomes('ann', n)[0].kind).to.equal(kinds.ANSWER);
     expect(versionAt(rig, 'index-1', 'compute-2')).to.equal(undefined);
-    // Index nodes hear one another again; the others of the far side they still do not.
+    // Heal the partition between the index nodes only.
     const isOfIndexes = ({ from, to }: Envelope): boolean =>
       [from, to].every((peer) => [rig.peer('index-1'), rig.peer('index-2')].includes(peer));
     rig.drops = (envelope) => crosses(envelope) && !isOfIndexes(envelope);
@@ -106,7 +106,7 @@ describe('§3 The registry', () => {
     expect(waitedUs).to.be.at.most(20 * SECOND_US);
   });
 
-  it('R3-3: of a large cluster those come first who may serve the asker', () => {
+  it('R3-3: index node lists eligible candidates first in a large cluster', () => {
     const names = Array.from({ length: 100 }, (_, i) => `extra ${i}`);
     const rig = new Rig([index(1)], [...namesOf([index(1), ...FEDERATION]), ...names]);
     rig.boot('index-1');
@@ -143,11 +143,11 @@ describe('§3 The registry', () => {
         ...Array.from({ length: 29 }, () => 'americas'),
       ]);
       const loaded = candidates.filter(({ isLoaded }) => isLoaded).map(({ peer }) => rig.cast.nameOf(peer));
-      expect(loaded, 'installed is not loaded (R4-5)').to.deep.equal(['extra 0']);
+      expect(loaded, 'an installed model is not necessarily loaded (R4-5)').to.deep.equal(['extra 0']);
     }
   });
 
-  it('R4-3: two bodies under one version convict everywhere, though no index node was told both', () => {
+  it('R4-3: every index node quarantines a node that signs two manifests with one version', () => {
     const rig = new Rig([index(1), index(2), index(3), door, compute1]).start();
     const node = rig.node('index-1');
     const { manifest, version } = node.index!.directory.get(rig.peer('compute-1'))!;
@@ -167,7 +167,7 @@ describe('§3 The registry', () => {
     expect(rig.outcomes('ann', 1)[0].kind).to.equal(kinds.REFUSED);
   });
 
-  it('R5.2-3: a node tells some index nodes, which tell the others, the newest version only', () => {
+  it('R5.2-3: a manifest sent to two index nodes reaches the others by gossip, which then stops', () => {
     const indexes = [1, 2, 3, 4, 5].map(index);
     const rig = new Rig([...indexes, compute1]);
     for (const { name } of indexes) rig.boot(name);
@@ -186,7 +186,7 @@ describe('§3 The registry', () => {
     rig.advance(2 * SECOND_US);
     expect(
       rig.sent.filter(({ kind }) => kind === kinds.ROWS),
-      'and then there is silence',
+      'gossip has stopped',
     ).to.have.length(passed);
   });
 });

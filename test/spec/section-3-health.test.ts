@@ -14,12 +14,12 @@ function health(rig: Rig, of: string, about: string): Health {
 }
 
 describe('§3.2 Health monitoring', () => {
-  it('R3-5: what is unknown is not down', () => {
+  it('R3-5: a member that has not been probed yet is reported as unknown, not as down', () => {
     const rig = new Rig(FOUR);
     for (const { name } of FOUR) rig.boot(name);
     rig.pump();
     rig.advance(300_000);
-    // In this time it has probed one other at most.
+    // So far, b has probed at most one member.
     const others = ['c', 'd'].map((name) => health(rig, 'b', name));
     expect(others.find(({ sign }) => sign === 'unknown')).to.include({
       state: 'alive',
@@ -30,14 +30,14 @@ describe('§3.2 Health monitoring', () => {
     expect(healthOf(rig.node('b'), rig.nowOf(rig.station('b')), rig.peer('mallory'))).to.equal(null);
   });
 
-  it('R3-5: who answers is well, with how long it took, when it was last seen, and its uptime', () => {
+  it('R3-5: a responsive member is reported as healthy, with its last contact and uptime', () => {
     const rig = new Rig(FOUR).start();
     const { lastSeenAgoUs, ...rest } = health(rig, 'b', 'c');
     expect(rest).to.deep.include({ state: 'alive', sign: 'well', uptimePpm: 1_000_000, lastOutage: null });
     expect(lastSeenAgoUs).to.be.within(0, 3 * SECOND_US);
   });
 
-  it('R3-5: loss in one direction, either way, is neither a crash nor well', () => {
+  it('R3-5: packet loss in either single direction is reported as a one-way link', () => {
     const rig = new Rig(FOUR).start();
     const [b, c] = [rig.peer('b'), rig.peer('c')];
     rig.drops = ({ from, to }) => from === b && to === c;
@@ -49,7 +49,7 @@ describe('§3.2 Health monitoring', () => {
     expect(health(rig, 'b', 'c')).to.include({ state: 'alive', sign: 'one-way' });
   });
 
-  it('R3-5: who answers late is slow', () => {
+  it('R3-5: a member that replies late is reported as slow', () => {
     const rig = new Rig(FOUR).start();
     const [b, c] = [rig.peer('b'), rig.peer('c')];
     for (let i = 0; i < 60 && health(rig, 'b', 'c').sign !== 'slow'; i++) {
@@ -65,7 +65,7 @@ describe('§3.2 Health monitoring', () => {
   });
 
   for (const isCrash of [true, false]) {
-    it(`R3-5: after it is back, a ${isCrash ? 'crash' : 'pause'} is told from a ${isCrash ? 'pause' : 'crash'}, and uptime falls`, () => {
+    it(`R3-5: a ${isCrash ? 'crash' : 'pause'} is distinguished from a ${isCrash ? 'pause' : 'crash'} after recovery, and lowers uptime`, () => {
       const rig = new Rig(FOUR).start();
       const c = rig.peer('c');
       if (isCrash) rig.crash('c');

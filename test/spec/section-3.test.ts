@@ -6,7 +6,7 @@ import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US } from '../rig.ts';
 
 describe('§3 Federation and cluster', () => {
-  it('R3-1: with any one node of another kind dead, what the rest can serve is served', () => {
+  it('R3-1: requests succeed after any single node other than their gateway crashes', () => {
     const second = { ...FEDERATION[0], name: 'front-2' };
     const brazil2 = { ...FEDERATION[3], name: 'brazil-front-2', peered: ['front', 'front-2'] };
     const brazil = { ...FEDERATION[3], peered: ['front', 'front-2'] };
@@ -42,7 +42,7 @@ describe('§3 Federation and cluster', () => {
       return { sent: sent.length, found: sent[0].body as kinds.Found };
     };
 
-    it('R3-3: answers who offers what, with trust, region, load, models loaded', () => {
+    it('R3-3: lists the nodes that offer a model, with trust level, region, load and loaded models', () => {
       const { found } = find('a');
       expect(found.candidates.map(({ peer }) => rig.cast.nameOf(peer)).sort()).to.deep.equal([
         'compute-1',
@@ -55,13 +55,13 @@ describe('§3 Federation and cluster', () => {
       expect(found.bridges).to.deep.equal([rig.peer('front')]);
     });
 
-    it('R3-3: an empty answer is an answer, and comes within one round trip', () => {
+    it('R3-3: returns an empty result within one round trip for an unknown model', () => {
       const { sent, found } = find('nobody has this');
       expect(sent).to.equal(1);
       expect([found.candidates, found.isModelKnown]).to.deep.equal([[], false]);
     });
 
-    it('R3-3: a user hears of it at once, not when a timeout has passed', () => {
+    it('R3-3: the user gets NO_CAPABLE_NODE immediately if no node offers the model', () => {
       const startUs = rig.nowUs;
       rig.ask('ann', 'front', 1, { model: 'c' });
       rig.pump();
@@ -75,7 +75,7 @@ describe('§3 Federation and cluster', () => {
   });
 
   describe('R3-4: load balancing', () => {
-    it('R3-4: what is full is passed over, and the others share the load', () => {
+    it('R3-4: gateway spreads requests over compute nodes and skips full ones', () => {
       const rig = new Rig().start();
       rig.isInferring = false;
       for (let n = 1; n <= 12; n++) {
@@ -83,7 +83,7 @@ describe('§3 Federation and cluster', () => {
         rig.pump();
       }
       const jobs = ['compute-1', 'compute-2'].map((name) => rig.node(name).compute!.jobs.length);
-      expect(jobs[0] + jobs[1], 'slots and queues of both').to.equal(12);
+      expect(jobs[0] + jobs[1], 'both nodes have filled their slots and queues').to.equal(12);
       expect(Math.min(...jobs)).to.be.at.least(5);
       rig.ask('ann', 'front', 13, { allowedRegions: ['eu'] });
       rig.pump();
@@ -97,17 +97,17 @@ describe('§3 Federation and cluster', () => {
       const told = rig.outcomes('ann', 14)[0].body as kinds.Refused;
       expect(ERROR_CODES[told.code]).to.equal('OVERLOADED');
       const stillAsked = rig.sent.filter(({ kind }) => kind === kinds.RUN).length - asked;
-      expect(stillAsked, 'who has said that it is full is not asked').to.equal(0);
+      expect(stillAsked, 'requests sent to nodes that reported being full').to.equal(0);
     });
 
-    /** Tells the index node how busy a compute node is, as of now. */
+    /** Sends the index node a heartbeat with a compute node's current load. */
     function report(rig: Rig, name: string, running: number): void {
       const { version, load } = rig.node('front').index!.directory.get(rig.peer(name))!;
       const body = { version, load: { ...load!, running, slots: 64, room: 64 } };
       rig.deliver(envelopeOf(kinds.BEAT, rig.peer(name), rig.peer('front'), body));
     }
 
-    /** Asks so many times, and tells how many of them a compute node was asked. */
+    /** Sends `requests` requests and returns how many were routed to the named compute node. */
     function share(rig: Rig, name: string, requests: number, changes: Partial<RequestSpec> = {}): number {
       const before = rig.sent.length;
       for (let n = 1; n <= requests; n++) {
@@ -121,7 +121,7 @@ describe('§3 Federation and cluster', () => {
 
     const wide = FEDERATION.map((spec) => ({ ...spec, slots: 64 }));
 
-    it('R3-4: hard filters come first: no wait is so short that it outweighs one', () => {
+    it('R3-4: gateway applies hard filters before it compares expected waits', () => {
       const parameters = { publicBurst: 100 };
       const rig = new Rig([wide[0], { ...wide[1], attestedTrust: 2, parameters }, ...wide.slice(2)]).start();
       report(rig, 'compute-1', 0);
@@ -130,26 +130,35 @@ describe('§3 Federation and cluster', () => {
       expect(share(rig, 'compute-2', 20, { minTrust: 2 })).to.be.below(15);
     });
 
-    it('R3-4: of two drawn at random the one with the shorter expected wait is asked', () => {
+    it('R3-4: gateway picks the shorter expected wait of two randomly sampled nodes', () => {
       const rig = new Rig(wide).start();
       report(rig, 'compute-1', 5);
       report(rig, 'compute-2', 0);
-      expect(share(rig, 'compute-2', 200), 'three of four pairs hold the idle one').to.be.within(135, 165);
+      expect(share(rig, 'compute-2', 200), 'three in four sampled pairs include the idle node').to.be.within(
+        135,
+        165,
+      );
     });
 
-    it('R3-4: what the asker itself has under way counts, and a report for less as it ages', () => {
+    it('R3-4: gateway counts its own in-flight requests and discounts old load reports', () => {
       const held = new Rig(wide).start();
       held.isInferring = false;
       report(held, 'compute-1', 3);
       report(held, 'compute-2', 0);
-      expect(share(held, 'compute-2', 40), 'as many as make up for the report').to.be.within(17, 25);
+      expect(share(held, 'compute-2', 40), 'in-flight requests offset the reported load').to.be.within(
+        17,
+        25,
+      );
 
       const aged = new Rig(wide).start();
       report(aged, 'compute-1', 6);
       aged.drops = ({ kind }) => kind === kinds.BEAT;
       aged.advance(4 * SECOND_US);
       report(aged, 'compute-2', 3);
-      expect(share(aged, 'compute-1', 200), 'six of four seconds ago are two').to.be.within(135, 165);
+      expect(share(aged, 'compute-1', 200), 'six jobs reported four seconds ago count as two').to.be.within(
+        135,
+        165,
+      );
     });
   });
 });

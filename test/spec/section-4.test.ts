@@ -19,7 +19,7 @@ import {
 } from '../rig.ts';
 import { inEnglish } from '../reasons.ts';
 
-/** France of one front and one compute node that claims and has been attested such trust. */
+/** Starts a cluster with one front node and one compute node that has the given claimed and attested trust. */
 function withTrust(claimedTrust: number, attestedTrust: number, region = 'eu/fr'): Rig {
   const spec: NodeSpec = { ...FEDERATION[1], claimedTrust, attestedTrust, region };
   return new Rig([{ ...FEDERATION[0], peered: [] }, spec]).start();
@@ -32,20 +32,20 @@ function outcomeOf(rig: Rig, changes: object): string {
   return kind === kinds.ANSWER ? 'OK' : ERROR_CODES[(body as kinds.Refused).code];
 }
 
-/** What the index node in France knows of `compute-1`. */
+/** Returns the index node's directory entry for `compute-1`. */
 function entryOf(rig: Rig) {
   return rig.node('front').index!.directory.get(rig.peer('compute-1'))!;
 }
 
 interface Announcing {
-  /** By how much the version is above the one that is known. */
+  /** Amount to add to the known manifest version. */
   readonly ahead?: number;
   readonly signer?: number;
   readonly from?: number;
   readonly attestations?: readonly Attestation[];
 }
 
-/** Brings the index node another manifest of `compute-1`. */
+/** Delivers a modified manifest of `compute-1` to the index node. */
 function announce(rig: Rig, changes: Partial<Manifest>, { ahead = 1, ...by }: Announcing = {}): void {
   const known = entryOf(rig);
   const front = rig.node('front');
@@ -57,7 +57,7 @@ function announce(rig: Rig, changes: Partial<Manifest>, { ahead = 1, ...by }: An
 }
 
 describe('§4 Nodes', () => {
-  it('R4-1: a node has any set of the types and plays each', () => {
+  it('R4-1: a node runs exactly the roles of its types, in any combination', () => {
     const roles = { gateway: 'gateway', index: 'index', compute: 'compute', bridge: 'bridge' } as const;
     const all = Object.keys(roles) as (keyof typeof roles)[];
     for (let mix = 1; mix < 16; mix++) {
@@ -84,14 +84,14 @@ describe('§4 Nodes', () => {
       { ...FEDERATION[1], types: ['compute', 'orrery'] },
     ]).start();
 
-    it('R4-2: pod host ⇒ podStorage, compute ⇒ compute', () => {
+    it('R4-2: a manifest needs podStorage for a pod host, and compute for a compute node', () => {
       const manifest = manifestOf(rig.cast, { ...FEDERATION[1], types: ['compute', 'pod-host'] });
       expect(findFault(manifest)).to.equal(null);
       expect(inEnglish(findFault({ ...manifest, podStorage: null }))).to.match(/podStorage/);
       expect(inEnglish(findFault({ ...manifest, compute: null }))).to.match(/compute/);
     });
 
-    it('R4-2: an unknown node type is kept, passed on, and not routed to', () => {
+    it('R4-2: index node stores an unknown node type, but no request is routed to it', () => {
       const entry = rig.node('front').index!.directory.get(rig.peer('compute-1'))!;
       expect(entry.manifest.types).to.deep.equal(['compute', 'orrery']);
       const only = new Rig([
@@ -103,7 +103,7 @@ describe('§4 Nodes', () => {
       expect(outcomeOf(rig, {})).to.equal('OK');
     });
 
-    it('R4-2: unknown fields are kept, signed, and passed on', () => {
+    it('R4-2: unknown manifest fields survive encoding and storage, and are covered by the signature', () => {
       const unknown = [{ field: 'solar', json: '{"kw":12,"roof":true}' }];
       const manifest = { ...manifestOf(rig.cast, FEDERATION[2]), id: rig.peer('ben'), unknown };
       const version = { epoch: 1, version: 1 };
@@ -116,19 +116,19 @@ describe('§4 Nodes', () => {
       rig.deliver(read);
       const kept = front.index!.directory.get(manifest.id)!;
       expect(kept.manifest.unknown).to.deep.equal(unknown);
-      expect(hashManifest(front, kept.manifest, version), 'as it was signed').to.equal(hash);
+      expect(hashManifest(front, kept.manifest, version), 'the signed hash is unchanged').to.equal(hash);
     });
   });
 
   describe('R4-3: identity', () => {
-    it('R4-3: an id is a hash; order among nodes goes by it and not by numbers', () => {
+    it('R4-3: a node id is a hash, and nodes are ranked by id rather than by peer number', () => {
       const rig = new Rig();
       const peer = rig.peer('front');
       expect(rig.cast.idOf(peer)).to.match(/^[0-9a-f]{64}$/);
       expect(rig.cast.rank(peer)).to.equal(rankOfId(rig.cast.idOf(peer)));
     });
 
-    it('R4-3: a manifest counts if its subject signed it, whoever brings it', () => {
+    it('R4-3: index node accepts a manifest from any sender, but only with its subject’s signature', () => {
       const rig = new Rig([{ ...FEDERATION[0], peered: [] }, FEDERATION[1]]).start();
       const [mallory, subject] = [rig.peer('mallory'), rig.peer('compute-1')];
       announce(rig, { region: 'asia' }, { signer: mallory, from: subject });
@@ -138,7 +138,7 @@ describe('§4 Nodes', () => {
       expect(entryOf(rig).manifest.region).to.equal('eu/de');
     });
 
-    it('R4-3: an older version that comes late changes nothing', () => {
+    it('R4-3: index node ignores an older manifest version that arrives late', () => {
       const rig = new Rig([{ ...FEDERATION[0], peered: [] }, FEDERATION[1]]).start();
       announce(rig, { region: 'eu/de' }, { ahead: 2 });
       announce(rig, { region: 'asia' }, { ahead: -1 });
@@ -146,7 +146,7 @@ describe('§4 Nodes', () => {
       expect(entryOf(rig).version.version).to.equal(3);
     });
 
-    it('R4-3: versions only rise, over crashes too', () => {
+    it('R4-3: the manifest version increases with every restart', () => {
       const rig = new Rig(FEDERATION.slice(0, 2)).start();
       const versions: number[] = [];
       for (let boot = 0; boot < 4; boot++) {
@@ -159,7 +159,7 @@ describe('§4 Nodes', () => {
       expect(versions).to.deep.equal([1, 2, 3, 4]);
     });
 
-    it('R4-3: an equivocator is quarantined: it is asked nothing more', () => {
+    it('R4-3: an equivocating node is quarantined and receives no more requests', () => {
       const rig = new Rig([{ ...FEDERATION[0], peered: [] }, FEDERATION[1]]).start();
       const front = rig.node('front');
       const known = front.index!.directory.get(rig.peer('compute-1'))!;
@@ -183,18 +183,18 @@ describe('§4 Nodes', () => {
       [4, 0, 1, 'OK'],
     ];
     for (const [claimed, attested, asked, outcome] of cases) {
-      it(`R4-4: claims ${claimed}, attested ${attested || 'nothing'}, asked for ${asked}: ${outcome}`, () => {
+      it(`R4-4: claimed ${claimed}, attested ${attested || 'nothing'} and required ${asked} gives ${outcome}`, () => {
         expect(outcomeOf(withTrust(claimed, attested), { minTrust: asked })).to.equal(outcome);
       });
     }
 
-    it('R4-4: an attestation that has run out counts no more, without anybody announcing anything', () => {
+    it('R4-4: an attestation stops counting when it expires, without a new announcement', () => {
       const rig = withTrust(4, 4);
       rig.wallOffsetUs += 2e15;
       expect(outcomeOf(rig, { minTrust: 2 })).to.equal('TRUST_TOO_LOW');
     });
 
-    it('R4-4: an attestation counts if an attestor of the cluster signed it, of this node', () => {
+    it('R4-4: an attestation counts only if it names this node and an attestor of the cluster signed it', () => {
       const cases: [string, string, Partial<Attestation>, number][] = [
         ['compute-1', 'attestor of france', {}, 4],
         ['compute-1', 'attestor of france', { signature: 'forged' }, 1],
@@ -210,13 +210,13 @@ describe('§4 Nodes', () => {
         const [found] = rig.deliver(envelopeOf(kinds.FIND, rig.peer('front'), rig.peer('front'), find));
         const [candidate] = (found.body as kinds.Found).candidates;
         expect(candidate.trust, `${issuer} of ${subject}`).to.equal(level);
-        // It knows as little of it as its operator has told it, and does not do more than it may.
+        // The compute node's own configuration has no attestation, so the request fails in every case.
         expect(outcomeOf(rig, { minTrust: 3 }), `${issuer} of ${subject}`).to.equal('TRUST_TOO_LOW');
       }
     });
   });
 
-  it('R4-5: what is installed and loaded comes with each heartbeat, under one manifest', () => {
+  it('R4-5: heartbeats update the installed and loaded models without a new manifest version', () => {
     const rig = new Rig([{ ...FEDERATION[0], peered: [] }, FEDERATION[1]]).start();
     const { version, load } = entryOf(rig);
     for (const [installedModels, loadedModels] of [
@@ -237,7 +237,7 @@ describe('§4 Nodes', () => {
     }
   });
 
-  it('R4-5: supported is not installed: a node is not asked for what would only fit', () => {
+  it('R4-5: a node gets no request for a model that it supports but has not installed', () => {
     const rig = new Rig([{ ...FEDERATION[0], peered: [] }, FEDERATION[1]]).start();
     const front = rig.node('front');
     const known = front.index!.directory.get(rig.peer('compute-1'))!;

@@ -13,7 +13,7 @@ import { explain } from '../../core/wording/reason.ts';
 
 const [front, , , brazilFront, brazilCompute] = FEDERATION;
 
-/** The models that a user of France gets an answer for. */
+/** Returns whether a user in France gets an answer from model `b`, which only Brazil has. */
 function getsAnswer(rig: Rig, n: number): boolean {
   rig.ask('ann', 'front', n, { model: 'b' });
   rig.pump();
@@ -28,7 +28,7 @@ const heardBy = (rig: Rig, name: string): string[] =>
     .map(({ record }) => record.genesis.cluster)
     .sort((left, right) => (left < right ? -1 : 1));
 
-/** Bridges of clusters with these names, each peered as the edges say. */
+/** Returns one bridge for each named cluster, with a peering for each edge. */
 function bridgesOf(names: readonly string[], edges: readonly (readonly [number, number])[]): NodeSpec[] {
   return names.map((cluster, i) => ({
     ...front,
@@ -42,7 +42,7 @@ function bridgesOf(names: readonly string[], edges: readonly (readonly [number, 
 }
 
 describe('§5.1 Clusters', () => {
-  it('R5.1-5: records go three bridges far, every thirty seconds, and when they are new', () => {
+  it('R5.1-5: cluster records travel three hops, immediately when new and then every thirty seconds', () => {
     const names = ['a0', 'b1', 'c2', 'd3', 'e4'];
     const rig = new Rig(
       bridgesOf(
@@ -50,18 +50,18 @@ describe('§5.1 Clusters', () => {
         names.slice(1).map((_, i) => [i, i + 1]),
       ),
     ).start();
-    expect(heardBy(rig, 'a0-front'), 'at once').to.deep.equal(names.slice(0, 4));
+    expect(heardBy(rig, 'a0-front'), 'at startup').to.deep.equal(names.slice(0, 4));
     expect(heardBy(rig, 'c2-front')).to.deep.equal(names);
     rig.sent.length = 0;
     rig.advance(60 * SECOND_US);
-    expect(heardBy(rig, 'a0-front'), 'and never more').to.deep.equal(names.slice(0, 4));
+    expect(heardBy(rig, 'a0-front'), 'after a minute').to.deep.equal(names.slice(0, 4));
     const told = rig.sent.filter(
       ({ kind, from }) => kind === kinds.CLUSTER_NEWS && from === rig.peer('a0-front'),
     );
     expect(told.length).to.equal(2);
   });
 
-  it('R5.1-5: a record that its operators have not signed is taken by nobody', () => {
+  it('R5.1-5: bridge rejects a cluster record that lacks its operators’ signatures', () => {
     const rig = new Rig().start();
     const [mallory, self] = [rig.peer('mallory'), rig.peer('front')];
     const bridges = [{ peer: mallory, region: 'americas/br', address: 'there' }];
@@ -74,7 +74,7 @@ describe('§5.1 Clusters', () => {
     expect(countRefusals(rig.node('front'), 'forged')).to.equal(1);
   });
 
-  it('R5.1-5: what was heard is listed with its age and its source, peered or not', () => {
+  it('R5.1-5: bridge lists known clusters with age and source, whether or not they are peered', () => {
     const japan: NodeSpec = {
       ...brazilFront,
       name: 'japan-front',
@@ -98,7 +98,7 @@ describe('§5.1 Clusters', () => {
     ]);
   });
 
-  it('R5.1-5: hearing is not trusting: without a peering that both have signed nothing is asked', () => {
+  it('R5.1-5: bridge sends no request to a known cluster unless both sides have signed a peering', () => {
     const half = FEDERATION.map((spec) => ({
       ...spec,
       agreements: (cast: Rig['cast']) => {
@@ -119,14 +119,14 @@ describe('§5.1 Clusters', () => {
     );
     expect(
       rig.sent.some(({ kind }) => kind === kinds.SESSION),
-      'nor is a session opened',
+      'no session is opened',
     ).to.equal(false);
-    expect(getsAnswer(new Rig().start(), 1), 'and with one it is').to.equal(true);
+    expect(getsAnswer(new Rig().start(), 1), 'with a fully signed peering').to.equal(true);
   });
 });
 
-describe('§3 A cluster as it starts', () => {
-  it('R3-1: start-up tells of what a cluster has only one of, and of peerings that hang on one bridge', () => {
+describe('§3 Cluster startup', () => {
+  it('R3-1: nodes warn at startup about roles with a single node and peerings with a single bridge', () => {
     const second: NodeSpec = { ...brazilFront, name: 'brazil-second' };
     const rig = new Rig([...FEDERATION, second]).start();
     rig.advance(20 * SECOND_US);
@@ -151,7 +151,7 @@ describe('§3 A cluster as it starts', () => {
 });
 
 describe('§5.2 Sessions between clusters', () => {
-  it('R5.2-4: a bridge keeps two sessions and more with a cluster that has two bridges', () => {
+  it('R5.2-4: bridge keeps a session with each of a peered cluster’s two bridges', () => {
     const second: NodeSpec = { ...brazilFront, name: 'brazil-second' };
     const rig = new Rig([...FEDERATION, second]).start();
     const { sessions } = rig.node('front').bridge!.sessions;
@@ -161,7 +161,7 @@ describe('§5.2 Sessions between clusters', () => {
     ]);
   });
 
-  it('R5.2-4: with one bridge of two lost requests go on over the other', () => {
+  it('R5.2-4: requests fail over to the second bridge when the first crashes', () => {
     const atUs = 25 * SECOND_US;
     const crash = { kind: 'crash', atUs, untilUs: null, nodes: ['brazil/bridge-1'] } as const;
     const { world } = simulate(inARow(['france', 'brazil'], { faults: [crash] }));
@@ -171,7 +171,7 @@ describe('§5.2 Sessions between clusters', () => {
     expect(ok.length / later.length).to.be.at.least(0.99);
   });
 
-  it('R5.2-4: a peering holds from its first date to its last, and until one side withdraws it', () => {
+  it('R5.2-4: a peering is valid only between its start and end dates, and until one side revokes it', () => {
     const fromWallUs = WALL_START_US + 30 * SECOND_US;
     const terms = { fromWallUs, untilWallUs: fromWallUs + 60 * SECOND_US };
     const dated = FEDERATION.map((spec) => ({
@@ -181,11 +181,11 @@ describe('§5.2 Sessions between clusters', () => {
       }),
     }));
     const rig = new Rig(dated).start();
-    expect(getsAnswer(rig, 1), 'not yet').to.equal(false);
+    expect(getsAnswer(rig, 1), 'before the start date').to.equal(false);
     rig.advance(25 * SECOND_US);
-    expect(getsAnswer(rig, 2), 'by now').to.equal(true);
+    expect(getsAnswer(rig, 2), 'after the start date').to.equal(true);
     rig.advance(60 * SECOND_US);
-    expect(getsAnswer(rig, 3), 'no longer').to.equal(false);
+    expect(getsAnswer(rig, 3), 'after the end date').to.equal(false);
 
     const other = new Rig().start();
     const { cast } = other;
@@ -211,13 +211,13 @@ describe('§5.2 Sessions between clusters', () => {
     }),
   );
   law(
-    'R5.2-4: whatever clusters are peered, a request crosses one border, ends once, and goes round in no circle',
+    'R5.2-4: in any peering graph, a request crosses at most one border, never loops and has one outcome',
     graphs,
     ({ count, edges, holder, asker }) => {
       const names = Array.from({ length: count }, (_, i) => `c${i}`);
       const compute: NodeSpec = { ...brazilCompute, cluster: names[holder], region: `r/${names[holder]}` };
       const rig = new Rig([...bridgesOf(names, edges), compute]).start();
-      // Whatever they have really to offer, all believe that all have it.
+      // Make every bridge believe that every cluster offers the model.
       for (const name of names) {
         const { sessions } = rig.node(`${name}-front`).bridge!;
         sessions.ownModels = ['b'];
@@ -232,7 +232,7 @@ describe('§5.2 Sessions between clusters', () => {
         expect(rig.cast.nameOf(from)).to.equal(`${names[asker]}-front`);
         expect((body as kinds.Cross).path).to.deep.equal([names[asker]]);
       }
-      expect(crossings.length, 'the first try and two more').to.be.at.most(3);
+      expect(crossings.length, 'one attempt and two retries').to.be.at.most(3);
       const [told, ...none] = rig.outcomes('ann', 1);
       expect([told === undefined, none]).to.deep.equal([false, []]);
       const isNear = holder === asker || edges.some((edge) => edge.includes(holder) && edge.includes(asker));

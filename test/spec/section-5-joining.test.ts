@@ -18,13 +18,13 @@ import { inEnglish } from '../reasons.ts';
 const OPERATOR = 'operator 1 of france';
 const NEWCOMER: NodeSpec = { ...FEDERATION[1], name: 'newcomer', isAdmitted: false };
 
-/** France of a front and a compute node, which know each other, and a newcomer that nobody has admitted. */
+/** Starts a cluster with a front node and a compute node, plus a newcomer that is not admitted. */
 function france(changes: Partial<NodeSpec> = {}, operators = 1, parameters: Partial<Parameters> = {}): Rig {
   const specs = [{ ...FEDERATION[0], peered: [] }, FEDERATION[1], { ...NEWCOMER, ...changes }];
   return new Rig(specs.map((spec) => ({ ...spec, operators, parameters }))).start();
 }
 
-/** An operator's order, and what the operator has heard since. */
+/** Sends an operator's command and returns the replies. */
 function tell(rig: Rig, name: string, kind: number, body: unknown, from = OPERATOR): Envelope[] {
   const before = rig.mail.length;
   rig.wire.push(envelopeOf(kind, rig.peer(from), rig.peer(name), body, { n: before + 1 }));
@@ -67,7 +67,7 @@ function certificateFor(rig: Rig, name: string, changes: Partial<Certificate> = 
 const ALL = ['compute-1', 'front', 'newcomer'];
 
 describe('joining a cluster', () => {
-  it('R5.1-2: a node that is not admitted is no member, does no work, and tries nothing by itself', () => {
+  it('R5.1-2: a node that is not admitted stays outside the cluster and refuses work', () => {
     const rig = france();
     expect(membersOf(rig, 'front')).to.deep.equal(['compute-1', 'front']);
     expect(rig.node('newcomer').membership).to.equal(null);
@@ -76,7 +76,7 @@ describe('joining a cluster', () => {
     expect([refused.kind, (refused.body as kinds.Refused).code]).to.deep.equal([kinds.REFUSED, NOT_ADMITTED]);
   });
 
-  it('R5.1-2: with a certificate the sponsor dials back, and it is a member; its disk keeps that', () => {
+  it('R5.1-2: a node with a certificate joins after the sponsor dials back, and stays a member after a restart', () => {
     const rig = france();
     const certificate = certificateFor(rig, 'newcomer');
     const heard = order(rig, 'newcomer', { certificate });
@@ -91,11 +91,13 @@ describe('joining a cluster', () => {
     rig.crash('newcomer');
     rig.boot('newcomer');
     rig.pump();
-    expect(certificateOf(rig.node('newcomer')), 'it asks nobody again').to.deep.equal(certificate);
+    expect(certificateOf(rig.node('newcomer')), 'the certificate is restored from disk').to.deep.equal(
+      certificate,
+    );
     expect(rig.node('newcomer').membership).not.to.equal(null);
   });
 
-  it('R5.1-2: joining twice is a no-op, for the one who is told and for the one who is asked', () => {
+  it('R5.1-2: joining twice is a no-op for both the applicant and the sponsor', () => {
     const rig = france();
     order(rig, 'newcomer', { certificate: certificateFor(rig, 'newcomer') });
     rig.advance(3 * SECOND_US);
@@ -105,13 +107,13 @@ describe('joining a cluster', () => {
     expect(membersOf(rig, 'front')).to.deep.equal(ALL);
   });
 
-  it('R5.1-2: without a certificate it is pending with a ticket, until m operators have signed it', () => {
+  it('R5.1-2: an application without a certificate stays pending until enough operators sign its ticket', () => {
     const rig = france({}, 2);
     const [pending] = order(rig);
     expect(nameOfKind(pending.kind)).to.equal('RESPONSE/pending');
     const { ticket, terms, signed, needed } = pending.body as Pending;
     expect([signed, needed, rig.cast.nameOf(terms.subject)]).to.deep.equal([0, 2, 'newcomer']);
-    expect(ticket, 'an operator can see what it signs').to.equal(admissionHash(rig.cast, terms));
+    expect(ticket, 'the ticket is the hash of the terms').to.equal(admissionHash(rig.cast, terms));
     expect(namesOf(approve(rig, ticket))).to.deep.equal(['RESPONSE/pending']);
     expect(namesOf(approve(rig, ticket)), 'the same operator twice').to.deep.equal(['RESPONSE/pending']);
     expect(rig.node('newcomer').membership).to.equal(null);
@@ -121,7 +123,7 @@ describe('joining a cluster', () => {
     for (const name of ALL) expect(membersOf(rig, name), name).to.deep.equal(ALL);
   });
 
-  it('R5.1-2: an applicant who misses the word asks again and hears it', () => {
+  it('R5.1-2: an applicant polls again and joins if the JOINED message is lost', () => {
     const rig = france();
     const { ticket } = order(rig)[0].body as Pending;
     rig.drops = ({ kind, to }) => kind === kinds.JOINED && to === rig.peer('newcomer');
@@ -132,7 +134,7 @@ describe('joining a cluster', () => {
     expect(membersOf(rig, 'front')).to.deep.equal(ALL);
   });
 
-  it('R5.1-2: only operators approve, only what is asked for, with their own signature', () => {
+  it('R5.1-2: sponsor rejects an approval from a non-operator, for an unknown ticket or with a wrong signature', () => {
     const rig = france();
     const { ticket } = order(rig)[0].body as Pending;
     expect(refusalIn(approve(rig, ticket, 'mallory'))).to.match(/NOT_ADMITTED: only operators/);
@@ -146,14 +148,14 @@ describe('joining a cluster', () => {
       expect(countRefusals(rig.node('front'), why), why).to.equal(1);
   });
 
-  it('R5.1-2: a ticket runs out', () => {
+  it('R5.1-2: sponsor rejects the approval of an expired ticket', () => {
     const rig = france({}, 1, { ticketUs: 20 * SECOND_US, pollTicketUs: 600 * SECOND_US });
     const { ticket } = order(rig)[0].body as Pending;
     rig.advance(21 * SECOND_US);
     expect(refusalIn(approve(rig, ticket))).to.match(/ticket has expired/);
   });
 
-  it('R5.1-2: fails with the reason: not reached, another’s manifest, certificate or cluster, forged', () => {
+  it('R5.1-2: joining fails with a reason if the certificate is invalid or the node is unreachable', () => {
     const attempts: [RegExp, (rig: Rig) => Partial<Join>][] = [
       [
         /required operator signatures/,
@@ -194,7 +196,7 @@ describe('joining a cluster', () => {
     );
   });
 
-  it('R5.1-2: somebody else’s address is found out, and a manifest that it did not sign', () => {
+  it('R5.1-2: sponsor rejects an application with a wrong address, signature, manifest or cluster', () => {
     const rig = france();
     const newcomer = rig.node('newcomer');
     const application = {
@@ -226,7 +228,7 @@ describe('joining a cluster', () => {
     expect(counted, 'each is counted with its reason').to.deep.equal([2, 2, 1]);
   });
 
-  it('R5.1-1: seeds are tried in turn, by address too; with all of them dead the last known let it in', () => {
+  it('R5.1-1: a node tries its seeds in order, also by address, and rejoins through stored peers after a restart', () => {
     const rig = france({ seeds: [] });
     const certificate = certificateFor(rig, 'newcomer');
     rig.crash('compute-1');
@@ -247,7 +249,7 @@ describe('joining a cluster', () => {
     expect(membersOf(rig, 'newcomer')).to.include('compute-1');
   });
 
-  it('R5.1-1: gives up after three rounds, and says that it may be tried again', () => {
+  it('R5.1-1: joining fails with CLUSTER_UNREACHABLE after three unanswered rounds', () => {
     const rig = france();
     rig.crash('front');
     expect(order(rig)).to.deep.equal([]);
@@ -257,7 +259,7 @@ describe('joining a cluster', () => {
     expect(rig.node('newcomer').affiliation!.joining).to.equal(null);
   });
 
-  it('R5.1-1: two nodes that are each other’s seeds form one cluster, started at one instant', () => {
+  it('R5.1-1: two nodes that start together as each other’s seeds form one cluster', () => {
     const one: NodeSpec = { ...FEDERATION[0], name: 'one', seeds: ['two'], peered: [] };
     const two: NodeSpec = { ...FEDERATION[1], name: 'two', seeds: ['one'] };
     const rig = new Rig([one, two]);
@@ -268,7 +270,7 @@ describe('joining a cluster', () => {
     expect(namesOf(order(rig, 'one'))).to.deep.equal(['RESPONSE/joined']);
   });
 
-  it('R5.1-1: the first of a cluster has nobody to ask', () => {
+  it('R5.1-1: the first node of a cluster needs a certificate but no sponsor', () => {
     const rig = new Rig([{ ...FEDERATION[0], peered: [], seeds: [], isAdmitted: false }]).start();
     expect(refusalIn(order(rig, 'front'))).to.match(/CLUSTER_UNREACHABLE/);
     expect(namesOf(order(rig, 'front', { certificate: certificateFor(rig, 'front') }))).to.deep.equal([
@@ -277,7 +279,7 @@ describe('joining a cluster', () => {
     expect(membersOf(rig, 'front')).to.deep.equal(['front']);
   });
 
-  it('is told to join and to leave by whoever runs it, and by nobody else', () => {
+  it('a node accepts join and leave commands only from its operator', () => {
     const rig = france();
     expect(refusalIn(order(rig, 'newcomer', {}, 'mallory'))).to.match(/only the node’s operator/);
     expect(refusalIn(tell(rig, 'compute-1', kinds.LEAVE, {}, 'mallory'))).to.match(
@@ -286,17 +288,17 @@ describe('joining a cluster', () => {
     expect(membersOf(rig, 'front')).to.deep.equal(['compute-1', 'front']);
   });
 
-  it('keeps applications within a bound', () => {
+  it('sponsor limits the number of open applications', () => {
     const rig = france({}, 1, { maxTickets: 0, joinRounds: 1 });
     expect(
       refusalIn(order(rig)),
-      'the sponsor has too many open applications: it goes on to the next',
+      'the applicant skips a sponsor that has too many open applications',
     ).to.match(/CLUSTER_UNREACHABLE/);
   });
 });
 
 describe('leaving a cluster', () => {
-  it('R5.1-3: what has begun is finished first, nothing new is taken, and nobody suspects it', () => {
+  it('R5.1-3: a leaving node finishes its jobs, refuses new ones and is never suspected', () => {
     const rig = france();
     rig.isInferring = false;
     rig.ask('ann', 'front', 1);
@@ -341,7 +343,7 @@ describe('leaving a cluster', () => {
     expect(membersOf(rig, 'front')).to.deep.equal(['compute-1', 'front']);
   });
 
-  it('R5.1-3: a job that does not end holds it up for a bounded time', () => {
+  it('R5.1-3: a stuck job delays leaving only for a bounded time', () => {
     const rig = france();
     rig.isInferring = false;
     rig.ask('ann', 'front', 1, { timeLeftUs: 60 * SECOND_US });
@@ -353,7 +355,7 @@ describe('leaving a cluster', () => {
     expect(membersOf(rig, 'front')).to.deep.equal(['front']);
   });
 
-  it('R5.1-3: leaving twice is a no-op; a restart does not bring it back, an order does', () => {
+  it('R5.1-3: leaving twice is a no-op, and a node rejoins on a join command but not on a restart', () => {
     const rig = france();
     tell(rig, 'compute-1', kinds.LEAVE, {});
     rig.advance(10 * SECOND_US);
@@ -369,7 +371,7 @@ describe('leaving a cluster', () => {
     expect(rig.node('compute-1').presence.nextBeatUs).to.be.lessThan(1e12);
   });
 
-  it('R5.1-3: whoever comes back when others have forgotten that it had left counts on from there', () => {
+  it('R5.1-3: a node rejoins with a higher incarnation even after the others have forgotten it', () => {
     const rig = france({}, 1, { forgetUs: 60 * SECOND_US });
     const incarnationOf = (name: string): number =>
       rig
@@ -384,7 +386,7 @@ describe('leaving a cluster', () => {
     expect(incarnationOf('front')).to.be.above(left);
   });
 
-  it('R5.1-3: told to join while it finishes what it has begun, it stays', () => {
+  it('R5.1-3: a join command during draining cancels the leave', () => {
     const rig = france();
     rig.isInferring = false;
     rig.ask('ann', 'front', 1);
@@ -399,10 +401,10 @@ describe('leaving a cluster', () => {
     expect(membersOf(rig, 'front')).to.deep.equal(['compute-1', 'front']);
     rig.ask('ann', 'front', 2);
     rig.pump();
-    expect(namesOf(rig.outcomes('ann', 2)), 'it takes work again').to.deep.equal(['RESPONSE/answer']);
+    expect(namesOf(rig.outcomes('ann', 2)), 'the node accepts work again').to.deep.equal(['RESPONSE/answer']);
   });
 
-  it('R5.1-3: told to join when it has said that it leaves, it comes back', () => {
+  it('R5.1-3: a node rejoins if a join command arrives after it has announced its departure', () => {
     const rig = france();
     tell(rig, 'compute-1', kinds.LEAVE, {});
     while (rig.node('compute-1').affiliation!.leaving!.stage === DRAINING) rig.advance(10_000);
@@ -413,7 +415,7 @@ describe('leaving a cluster', () => {
     expect(membersOf(rig, 'compute-1')).to.deep.equal(['compute-1', 'front']);
   });
 
-  it('R5.1-3: told to leave while it waits to be let in, it stays out', () => {
+  it('R5.1-3: a leave command cancels a pending application', () => {
     const rig = france();
     const { ticket } = order(rig)[0].body as Pending;
     expect(namesOf(tell(rig, 'newcomer', kinds.LEAVE, {}))).to.deep.equal([
@@ -426,7 +428,7 @@ describe('leaving a cluster', () => {
     expect(membersOf(rig, 'front')).to.deep.equal(['compute-1', 'front']);
   });
 
-  it('turns members-only words away once it has left, and says so to users', () => {
+  it('a gateway that has left refuses users’ requests with NOT_READY', () => {
     const rig = france();
     tell(rig, 'front', kinds.LEAVE, {});
     rig.advance(10 * SECOND_US);
@@ -436,8 +438,8 @@ describe('leaving a cluster', () => {
   });
 });
 
-describe('strangers', () => {
-  it('are not heard on what only members say, are counted, and change nothing', () => {
+describe('non-members', () => {
+  it('have their members-only messages rejected and counted, without effect', () => {
     const rig = france();
     const front = rig.node('front');
     const before = front.index!.directory.size;
@@ -460,12 +462,12 @@ describe('strangers', () => {
     ]);
     rig.ask('ann', 'front', 1);
     rig.pump();
-    expect(namesOf(rig.outcomes('ann', 1)), 'users are no nodes').to.deep.equal(['RESPONSE/answer']);
+    expect(namesOf(rig.outcomes('ann', 1)), 'users need no membership').to.deep.equal(['RESPONSE/answer']);
   });
 });
 
-describe('the interface of the specification', () => {
-  it('R5.1-4: ClusterDiscovery is there as written, and what it promises comes to pass', async () => {
+describe('the specification’s discovery interface', () => {
+  it('R5.1-4: ClusterDiscovery joins, announces, discovers and leaves as specified', async () => {
     const nodes = [
       tinyNode('france/front', 'france', 'eu/fr', ['gateway', 'index', 'bridge']),
       { ...tinyNode('france/newcomer', 'france', 'eu/fr', ['gateway']), joinsUs: 3_600e6 },

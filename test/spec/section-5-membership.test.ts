@@ -13,7 +13,7 @@ function member(name: string, types: string[] = ['pod-host'], changes: Partial<N
   return { name, cluster: 'france', region: 'eu/fr', types, ...changes };
 }
 
-/** Five members; the first is the index node, and the one seed. */
+/** Five members. The first is the index node and the only seed. */
 const FIVE = [member('a', ['index', 'gateway']), ...['b', 'c', 'd', 'e'].map((name) => member(name))];
 
 function stateOf(rig: Rig, of: string, about: string): number | null {
@@ -61,7 +61,7 @@ describe('§5.1 and §5.2 Membership', () => {
     expect([stateOf(rig, 'a', 'b'), stateOf(rig, 'b', 'a')]).to.deep.equal([ALIVE, ALIVE]);
   });
 
-  it('R5.2-2: whoever asks others about a silent member asks all that are left, however many are dead', () => {
+  it('R5.2-2: sampling for indirect probes finds every live member, however many are dead', () => {
     const names = Array.from({ length: 20 }, (_, i) => `m${i}`);
     const rig = new Rig(names.map((name, i) => member(name, i === 0 ? ['index'] : ['pod-host']))).start();
     for (const name of names.slice(4)) rig.crash(name);
@@ -71,7 +71,7 @@ describe('§5.1 and §5.2 Membership', () => {
       expect(sampleMembers(node, 3)).to.have.members(['m1', 'm2', 'm3'].map((name) => rig.peer(name)));
   });
 
-  it('R5.1-3: who has missed that a member left, and suspects it, hears so from those who know', () => {
+  it('R5.1-3: a node that missed a departure and suspects the member is corrected by its peers', () => {
     const rig = new Rig(FIVE).start();
     const incarnation = incarnationOf(rig, 'd', 'c');
     rig.crash('c');
@@ -87,7 +87,7 @@ describe('§5.1 and §5.2 Membership', () => {
     expect(stateOf(rig, 'e', 'c')).to.equal(LEFT);
   });
 
-  it('R5.1-1: with every seed dead and one peer of its last life alive, a node still joins', () => {
+  it('R5.1-1: a restarted node rejoins through a stored peer when every seed is dead', () => {
     const rig = new Rig(FIVE).start();
     for (const name of ['a', 'b', 'c', 'd']) rig.crash(name);
     rig.boot('d');
@@ -96,7 +96,7 @@ describe('§5.1 and §5.2 Membership', () => {
     expect([stateOf(rig, 'd', 'e'), stateOf(rig, 'e', 'd')]).to.deep.equal([ALIVE, ALIVE]);
   });
 
-  it('R5.1-2: who brings no certificate of admission does not become a member', () => {
+  it('R5.1-2: a node without an admission certificate does not become a member', () => {
     const stranger = member('f', ['pod-host'], { isAdmitted: false });
     const rig = new Rig([...FIVE, stranger]).start();
     tell(rig, 'b', 'c', { ...sayingOf(rig, 'f', ALIVE, 7) });
@@ -104,7 +104,7 @@ describe('§5.1 and §5.2 Membership', () => {
     expect(rig.node('f').membership).to.equal(null);
   });
 
-  it('R5.2-2: all find one another through one seed, and know the index nodes among them', () => {
+  it('R5.2-2: members discover each other and the index nodes through one seed', () => {
     const rig = new Rig(FIVE).start();
     for (const { name } of FIVE) {
       expect(rig.node(name).membership!.table.liveCount, name).to.equal(5);
@@ -112,7 +112,7 @@ describe('§5.1 and §5.2 Membership', () => {
     }
   });
 
-  it('R5.2-2: who crashes is suspected, then dead for all, and no longer listed; who comes back is alive at once', () => {
+  it('R5.2-2: a crashed member is suspected, declared dead and delisted, and is alive again after a restart', () => {
     const rig = new Rig(FIVE).start();
     expect(rig.node('a').index!.directory.has(rig.peer('c'))).to.equal(true);
     rig.crash('c');
@@ -127,7 +127,7 @@ describe('§5.1 and §5.2 Membership', () => {
     for (const name of ['a', 'b', 'd', 'e']) expect(stateOf(rig, name, 'c'), name).to.equal(ALIVE);
   });
 
-  it('R5.2-2: a member that cannot be reached directly is reached through others, and not suspected', () => {
+  it('R5.2-2: indirect probes prevent suspicion when the direct link fails', () => {
     const rig = new Rig(FIVE).start();
     const [b, c] = [rig.peer('b'), rig.peer('c')];
     rig.drops = ({ from, to }) => from === b && to === c;
@@ -136,10 +136,10 @@ describe('§5.1 and §5.2 Membership', () => {
     expect(rig.notes.filter(({ body }) => (body as kinds.Noted).note === kinds.NOTE_SUSPECTED)).to.deep.equal(
       [],
     );
-    expect(rig.node('b').membership!.score, 'a probe that succeeds takes blame away').to.equal(0);
+    expect(rig.node('b').membership!.score, 'a successful probe lowers the local health score').to.equal(0);
   });
 
-  it('R5.2-2: who is asked to probe in vain says so in time, and the prober does not blame itself', () => {
+  it('R5.2-2: a failed indirect probe returns a timely NACK, so the prober’s local health score stays zero', () => {
     const rig = new Rig(FIVE).start();
     rig.crash('c');
     rig.advance(20 * SECOND_US);
@@ -147,7 +147,7 @@ describe('§5.1 and §5.2 Membership', () => {
     for (const name of ['a', 'b', 'd', 'e']) expect(rig.node(name).membership!.score, name).to.equal(0);
   });
 
-  it('R5.2-2: who hears neither answers nor nacks blames itself, and probes ever more rarely', () => {
+  it('R5.2-2: a node that receives neither ACKs nor NACKs raises its local health score and probes less often', () => {
     const rig = new Rig(FIVE).start();
     const e = rig.peer('e');
     rig.drops = ({ to }) => to === e;
@@ -161,7 +161,7 @@ describe('§5.1 and §5.2 Membership', () => {
     expect(probes.length).to.be.at.most(2 * Math.ceil(60 / 9));
   });
 
-  it('R5.2-2: a rumour of death makes a suspect, who denies it; only the subject raises its incarnation', () => {
+  it('R5.2-2: a gossiped death only causes a suspicion, which the member refutes by raising its incarnation', () => {
     const rig = new Rig(FIVE).start();
     const before = incarnationOf(rig, 'b', 'c');
     tell(rig, 'd', 'b', sayingOf(rig, 'c', DEAD, before, 'd'));
@@ -175,7 +175,7 @@ describe('§5.1 and §5.2 Membership', () => {
     }
   });
 
-  it('R5.2-2: whoever repeats an old rumour hears the denial with the answer, whatever else there is to tell', () => {
+  it('R5.2-2: the ACK to a stale suspicion carries the refutation ahead of all other gossip', () => {
     const names = Array.from({ length: 12 }, (_, i) => `m${i}`);
     const rig = new Rig(names.map((name, i) => member(name, i === 0 ? ['index'] : ['pod-host']))).start();
     const before = incarnationOf(rig, 'm1', 'm2');
@@ -188,7 +188,7 @@ describe('§5.1 and §5.2 Membership', () => {
       return (sent.find(({ kind }) => kind === kinds.ACK)!.body as { items: Member[] }).items;
     };
     expect(ping().map(({ peer }) => peer)).to.include(rig.peer('m2'));
-    // Ten of which nothing has been said yet come before it now.
+    // Queue ten unsent updates, which would normally take priority over the refutation.
     const others = names.filter((name) => !['m1', 'm2'].includes(name));
     const rumours = others.map((name) => sayingOf(rig, name, SUSPECT, incarnationOf(rig, 'm2', name), 'm1'));
     tell(rig, 'm1', 'm2', ...rumours);
@@ -200,7 +200,7 @@ describe('§5.1 and §5.2 Membership', () => {
     ]);
   });
 
-  it('R5.2-2: who is asked to probe one that is no member says that it heard nothing, and asks nobody', () => {
+  it('R5.2-2: a request to probe a non-member gets a NACK, and no probe is sent', () => {
     const rig = new Rig([...FIVE, member('f', ['pod-host'], { isAdmitted: false })]).start();
     const body = { target: rig.peer('f') };
     const asked = envelopeOf(kinds.PING_REQ, rig.peer('b'), rig.peer('c'), body, { originBoot: 1, n: 77 });
@@ -212,7 +212,7 @@ describe('§5.1 and §5.2 Membership', () => {
     expect(rig.sent.filter(({ kind, to }) => kind === kinds.PING && to === rig.peer('f'))).to.deep.equal([]);
   });
 
-  it('R5.2-2: no lie about an incarnation is too high to be denied, and none leads others beyond a leap', () => {
+  it('R5.2-2: a member can refute an inflated incarnation, and jumps above the limit are rejected', () => {
     const rig = new Rig(FIVE).start();
     const before = incarnationOf(rig, 'b', 'c');
     const leaps = [1, 2, 3].map((i) => sayingOf(rig, 'c', DEAD, before + i * MAX_INCARNATION_JUMP, 'd'));
@@ -237,7 +237,7 @@ describe('§5.1 and §5.2 Membership', () => {
     const accusers = (): number => rig.node('b').membership!.suspicions[0].accusers.length;
     tell(rig, 'd', 'b', sayingOf(rig, 'c', SUSPECT, incarnation, 'd'));
     const { dueUs, startUs } = rig.node('b').membership!.suspicions[0];
-    expect(dueUs - startUs, 'nobody has confirmed it').to.equal(24 * SECOND_US);
+    expect(dueUs - startUs, 'with no confirmation').to.equal(24 * SECOND_US);
     for (const from of ['d', 'c', 'mallory']) {
       tell(rig, 'd', 'b', sayingOf(rig, 'c', SUSPECT, incarnation, from));
       expect(accusers(), from).to.equal(1);
@@ -250,10 +250,12 @@ describe('§5.1 and §5.2 Membership', () => {
       sayingOf(rig, 'c', SUSPECT, incarnation, 'a'),
     );
     expect(accusers()).to.equal(3);
-    expect(rig.node('b').membership!.suspicions[0].dueUs - startUs, 'two have').to.equal(4 * SECOND_US);
+    expect(rig.node('b').membership!.suspicions[0].dueUs - startUs, 'with two confirmations').to.equal(
+      4 * SECOND_US,
+    );
   });
 
-  it('R5.2-2: a suspect that asks who is there, or beats, hears at once that it is suspected', () => {
+  it('R5.2-2: a suspect is notified as soon as it sends a heartbeat or a membership query', () => {
     const rig = new Rig(FIVE).start();
     rig.advance(35 * SECOND_US);
     const lastOf = (kind: number) =>
@@ -261,7 +263,7 @@ describe('§5.1 and §5.2 Membership', () => {
     const [beat, question] = [lastOf(kinds.BEAT), { ...lastOf(kinds.FIND_MEMBERS), to: rig.peer('a') }];
     const told = (envelope: typeof beat) =>
       rig.deliver(envelope).filter(({ to }) => to === rig.peer('c')).length;
-    expect([told(beat), told(question)], 'nothing is said to whom nobody doubts').to.deep.equal([0, 0]);
+    expect([told(beat), told(question)], 'no reply while the member is not suspected').to.deep.equal([0, 0]);
     tell(rig, 'd', 'a', sayingOf(rig, 'c', SUSPECT, incarnationOf(rig, 'a', 'c'), 'd'));
     expect(stateOf(rig, 'a', 'c')).to.equal(SUSPECT);
     expect([told(beat), told(question)]).to.deep.equal([1, 1]);
@@ -269,9 +271,9 @@ describe('§5.1 and §5.2 Membership', () => {
     expect(stateOf(rig, 'a', 'c')).to.equal(ALIVE);
   });
 
-  it('R5.2-2: who is about to be given up is told once more, and has the time of a probe to deny it', () => {
+  it('R5.2-2: a suspect gets a last warning and one probe timeout to refute it before it is declared dead', () => {
     const rig = new Rig(FIVE).start();
-    // Then it is soon c's turn to be probed by b.
+    // Advance until b is about to probe c.
     rig.advance(3 * SECOND_US);
     rig.drops = () => true;
     tell(rig, 'd', 'b', sayingOf(rig, 'c', SUSPECT, incarnationOf(rig, 'b', 'c'), 'd'));
@@ -280,7 +282,7 @@ describe('§5.1 and §5.2 Membership', () => {
         .filter(({ kind, from, to }) => kind === kinds.PING && from === rig.peer('b') && to === rig.peer('c'))
         .flatMap(({ body }) => (body as { items: Member[] }).items)
         .filter(({ peer, state }) => peer === rig.peer('c') && state === SUSPECT);
-    // It finds out for itself, too, by its own probes, which makes the time shorter.
+    // The probes of b also fail, which shortens the suspicion timeout.
     rig.advance(5 * SECOND_US);
     const suspicion = rig.node('b').membership!.suspicions.find(({ peer }) => peer === rig.peer('c'))!;
     let before = -1;
@@ -302,7 +304,7 @@ describe('§5.1 and §5.2 Membership', () => {
     tell(rig, 'd', 'c', sayingOf(rig, 'c', SUSPECT, before + INCARNATIONS, 'd'));
     const [stored] = rig.sent.slice(-1);
     expect([stored.kind, stored.to]).to.deep.equal([kinds.STORE, DISK]);
-    expect(incarnationOf(rig, 'c', 'c'), 'not before').to.equal(before);
+    expect(incarnationOf(rig, 'c', 'c'), 'unchanged until it is stored').to.equal(before);
     rig.pump();
     const raised = incarnationOf(rig, 'c', 'c');
     expect(raised).to.equal(before + INCARNATIONS + 1);
@@ -312,17 +314,17 @@ describe('§5.1 and §5.2 Membership', () => {
     expect(incarnationOf(rig, 'c', 'c')).to.equal(raised + INCARNATIONS);
   });
 
-  it('R5.2-2: tables that are equal cost one small message, and nothing is answered', () => {
+  it('R5.2-2: anti-entropy between equal membership tables takes one message and no reply', () => {
     const rig = new Rig(FIVE).start();
     rig.advance(60 * SECOND_US);
     const from = rig.sent.length;
     rig.advance(65 * SECOND_US);
     const asked = rig.sent.slice(from).filter(({ kind }) => kind === kinds.FIND_MEMBERS);
-    expect(asked.length, 'every 30 s each').to.be.within(10, 15);
+    expect(asked.length, 'each member asks every 30 s').to.be.within(10, 15);
     expect(rig.sent.slice(from).filter(({ kind }) => kind === kinds.MEMBERS)).to.deep.equal([]);
   });
 
-  it('R5.2-2: who was left alone compares tables again when the other comes back', () => {
+  it('R5.2-2: the last remaining member resumes anti-entropy when its peer returns', () => {
     const rig = new Rig([member('a', ['index']), member('b')]).start();
     rig.crash('b');
     rig.advance(20 * SECOND_US);
@@ -336,7 +338,7 @@ describe('§5.1 and §5.2 Membership', () => {
     expect(asked.map((one) => one.from)).to.include(rig.peer('a'));
   });
 
-  it('R5.2-2: two sides of a cut give each other up, and find each other again within two exchanges of its end', () => {
+  it('R5.2-2: both sides of a partition declare each other dead, and merge within two exchanges after it heals', () => {
     const rig = new Rig(FIVE).start();
     const left = new Set(['a', 'b'].map((name) => rig.peer(name)));
     rig.drops = ({ from, to }) => from >= 0 && to >= 0 && left.has(from) !== left.has(to);
@@ -348,7 +350,7 @@ describe('§5.1 and §5.2 Membership', () => {
       for (const about of 'abcde') expect(stateOf(rig, of, about), of + about).to.equal(ALIVE);
   });
 
-  it('R5.1-3: a leaver says so, and is never suspected', () => {
+  it('R5.1-3: a member that announces its departure is never suspected', () => {
     const rig = new Rig(FIVE).start();
     rig.step(rig.station('c'), (now) => announceLeave(rig.node('c'), rig.node('c').membership!, now));
     rig.advance(5 * SECOND_US);
@@ -360,7 +362,7 @@ describe('§5.1 and §5.2 Membership', () => {
     expect(suspected).to.deep.equal([]);
   });
 
-  it('R5.1-3: a leaver says so to members that are there, whomever else it is asked to probe', () => {
+  it('R5.1-3: a departure reaches live members even while the leaving node probes a dead one', () => {
     const rig = new Rig(FIVE).start();
     rig.advance(5 * SECOND_US);
     rig.crash('e');
@@ -373,7 +375,7 @@ describe('§5.1 and §5.2 Membership', () => {
     for (const name of ['a', 'b', 'd']) expect(stateOf(rig, name, 'c'), name).to.equal(LEFT);
   });
 
-  it('R5.2-2: the dead are remembered for a while, and at the bound of the table they make room first', () => {
+  it('R5.2-2: dead members are forgotten after a delay, and the membership table is bounded', () => {
     const rig = new Rig(FIVE.map((spec) => ({ ...spec, parameters: { forgetUs: 60 * SECOND_US } }))).start();
     rig.crash('c');
     rig.advance(30 * SECOND_US);
@@ -389,7 +391,7 @@ describe('§5.1 and §5.2 Membership', () => {
     expect(countRefusals(full.node('a'), 'no room')).to.be.greaterThan(0);
   });
 
-  it('R5.2-2: where the cluster only sends heartbeats, nodes know the index nodes that they are told of', () => {
+  it('R5.2-2: with the heartbeat detector, nodes use the configured index nodes and send no probes', () => {
     const rig = new Rig(FIVE.map((spec) => ({ ...spec, detector: 'heartbeat' as const }))).start();
     expect(countSent(rig, kinds.PING, kinds.FIND_MEMBERS)).to.equal(0);
     expect(indexNodesOf(rig.node('c'))).to.deep.equal([rig.peer('a')]);

@@ -4,7 +4,7 @@ import { Rig, SECOND_US } from '../rig.ts';
 
 const NAMES = Array.from({ length: 24 }, (_, i) => `m${i}`);
 
-/** Members, of which two are index nodes, where gossip has no room for newcomers. */
+/** Creates a cluster with two index nodes, in which gossip carries no newcomers. */
 function createRig(): Rig {
   return new Rig(
     NAMES.map((name, i) => ({
@@ -22,13 +22,13 @@ function start(rig: Rig, names: readonly string[]): void {
   rig.pump();
 }
 
-/** How many each of them knows, the least first. */
+/** Returns the number of live members that each named node knows, in ascending order. */
 function knownTo(rig: Rig, names: readonly string[]): number[] {
   return names.map((name) => rig.node(name).membership!.table.liveCount).sort((left, right) => left - right);
 }
 
 describe('§5.2 More newcomers than gossip can carry', () => {
-  it('R5.2-2: all find one another by comparing tables, though two of three tables are lost', () => {
+  it('R5.2-2: members discover each other by anti-entropy even if two of three tables are lost', () => {
     const rig = createRig();
     let tables = 0;
     rig.drops = ({ kind }) => kind === kinds.MEMBERS && ++tables % 3 > 0;
@@ -37,7 +37,7 @@ describe('§5.2 More newcomers than gossip can carry', () => {
     expect(knownTo(rig, NAMES)[0]).to.equal(NAMES.length);
   });
 
-  it('R5.2-2: those who were there before find them, too, and then all is as quiet as before', () => {
+  it('R5.2-2: existing members discover the newcomers, and anti-entropy returns to its normal rate', () => {
     const rig = createRig();
     const [before, newcomers] = [NAMES.slice(0, 20), NAMES.slice(20)];
     start(rig, before);
@@ -52,7 +52,7 @@ describe('§5.2 More newcomers than gossip can carry', () => {
     expect(asked.length, 'each asks once in 30 s').to.be.within(20, 28);
   });
 
-  it('R5.2-2: two halves that grew apart become one cluster within two exchanges', () => {
+  it('R5.2-2: two halves that started in a partition merge within two exchanges', () => {
     const rig = createRig();
     const left = new Set(NAMES.filter((_, i) => i % 2 === 0).map((name) => rig.peer(name)));
     rig.drops = ({ from, to }) => from >= 0 && to >= 0 && left.has(from) !== left.has(to);

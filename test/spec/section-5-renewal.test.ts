@@ -16,7 +16,7 @@ import { inEnglish } from '../reasons.ts';
 const OPERATOR = 'operator 1 of france';
 const MINUTE_US = 60 * SECOND_US;
 
-/** France of three, of which the second, `thinker`, is admitted for a minute. */
+/** Starts a cluster of three nodes, in which `thinker` is admitted for one minute. */
 function france(changes: Partial<NodeSpec> = {}): Rig {
   const thinker = { ...FEDERATION[1], name: 'thinker', admittedForUs: MINUTE_US, ...changes };
   return new Rig([{ ...FEDERATION[0], peered: [] }, thinker, FEDERATION[2]]).start();
@@ -68,8 +68,8 @@ function kindsOf(envelopes: readonly Envelope[]): string[] {
 const ALL = ['compute-2', 'front', 'thinker'];
 const OTHERS = ['compute-2', 'front'];
 
-describe('an admission that runs out', () => {
-  it('R5.1-2: then nobody has it as a member, nor it itself; it is not suspected, and each says so', () => {
+describe('admission expiry', () => {
+  it('R5.1-2: every node drops an expired member and logs the expiry, without suspecting it', () => {
     const rig = france();
     expect(membersOf(rig, 'front')).to.deep.equal(ALL);
     rig.advance(49 * SECOND_US);
@@ -87,7 +87,7 @@ describe('an admission that runs out', () => {
     expect(rig.node('front').index!.directory.get(rig.peer('thinker'))).to.equal(undefined);
   });
 
-  it('R5.1-2: from that moment on it is refused what members ask, and refuses it, whenever it last woke', () => {
+  it('R5.1-2: members-only requests to and from an expired node are refused even before a timer fires', () => {
     const rig = france();
     rig.advance(40 * SECOND_US);
     rig.nowUs = SECOND_US + MINUTE_US;
@@ -98,7 +98,7 @@ describe('an admission that runs out', () => {
     expect(refusalIn(run)).to.equal('NOT_READY: the node’s admission certificate has expired');
   });
 
-  it('R5.1-2: a node that starts with one that has run out starts as no member, and says so', () => {
+  it('R5.1-2: a node that starts with an expired certificate logs the expiry and does not join', () => {
     const rig = france();
     rig.crash('thinker');
     rig.advance(MINUTE_US);
@@ -109,7 +109,7 @@ describe('an admission that runs out', () => {
     expect(membersOf(rig, 'front')).to.deep.equal(OTHERS);
   });
 
-  it('R5.1-2: a member that is down or has been given up is forgotten, too', () => {
+  it('R5.1-2: a dead member is forgotten when its admission expires', () => {
     const rig = france();
     rig.crash('thinker');
     rig.advance(40 * SECOND_US);
@@ -119,7 +119,7 @@ describe('an admission that runs out', () => {
     expect(membersOf(rig, 'front')).to.deep.equal(OTHERS);
   });
 
-  it('R5.1-2: a suspect is neither declared dead nor accused when its time is over', () => {
+  it('R5.1-2: a suspect whose admission expires is dropped without being declared dead', () => {
     const rig = france({ admittedForUs: 12 * SECOND_US });
     rig.crash('thinker');
     rig.advance(MINUTE_US);
@@ -127,7 +127,7 @@ describe('an admission that runs out', () => {
     expect(rig.node('front').membership!.suspicions).to.deep.equal([]);
   });
 
-  it('a wall clock that was wrong is put right: it is a member again, and nobody has told it', () => {
+  it('a node rejoins automatically when a wrong wall clock is corrected', () => {
     const rig = france({ admittedForUs: 3_600 * SECOND_US });
     rig.wallOffsetUs += 3_600 * SECOND_US;
     rig.advance(5 * SECOND_US);
@@ -137,7 +137,7 @@ describe('an admission that runs out', () => {
     for (const name of ALL) expect(membersOf(rig, name), name).to.deep.equal(ALL);
   });
 
-  it('one that is to begin later begins by itself, and whoever was told to go stays away', () => {
+  it('a certificate that is not valid yet is refused, and a clock correction does not undo a leave', () => {
     const rig = france({ isAdmitted: false });
     const early = certifyFor(rig.cast, rig.node('front').config.genesis, rig.peer('thinker'), {
       fromWallUs: WALL_START_US + MINUTE_US,
@@ -152,8 +152,8 @@ describe('an admission that runs out', () => {
   });
 });
 
-describe('an admission that is renewed', () => {
-  it('R5.1-2: with a later certificate all hear of it in time, and go on; its disk keeps it', () => {
+describe('admission renewal', () => {
+  it('R5.1-2: a renewed certificate reaches all members before the old one expires, and survives a restart', () => {
     const rig = france();
     const later = certificateFor(rig, 'thinker', 10 * MINUTE_US);
     rig.advance(20 * SECOND_US);
@@ -161,7 +161,9 @@ describe('an admission that is renewed', () => {
     expect(kindsOf(order(rig, later))).to.deep.equal(['RESPONSE/joined']);
     rig.advance(2 * SECOND_US);
     for (const name of ALL) expect(expiryOf(rig, 'thinker', name), name).to.equal(10 * MINUTE_US);
-    expect(rig.node('thinker').membership!.table.incarnationAt(0), 'nothing to deny').to.equal(before);
+    expect(rig.node('thinker').membership!.table.incarnationAt(0), 'the incarnation is unchanged').to.equal(
+      before,
+    );
     rig.advance(2 * MINUTE_US);
     for (const name of ALL) expect(membersOf(rig, name), name).to.deep.equal(ALL);
     expect(notesOf(rig, kinds.NOTE_EXPIRED)).to.deep.equal([]);
@@ -172,23 +174,23 @@ describe('an admission that is renewed', () => {
     expect(rig.node('thinker').membership).not.to.equal(null);
   });
 
-  it('R5.1-2: whoever has missed the news has it from the next comparison of tables', () => {
+  it('R5.1-2: a member that missed a renewal receives it by anti-entropy', () => {
     const rig = france();
     rig.drops = ({ to }) => to === rig.peer('compute-2');
     order(rig, certificateFor(rig, 'thinker', 10 * MINUTE_US));
     rig.advance(2 * SECOND_US);
     rig.drops = () => false;
     rig.advance(SECOND_US);
-    expect(expiryOf(rig, 'thinker', 'compute-2'), 'it has missed them').to.equal(MINUTE_US);
+    expect(expiryOf(rig, 'thinker', 'compute-2'), 'the renewal was missed').to.equal(MINUTE_US);
     const [lacking, knowing] = ['compute-2', 'thinker'].map((name) => rig.node(name).membership!.table);
-    expect(lacking!.liveLow, 'a comparison shows it').not.to.equal(knowing!.liveLow);
+    expect(lacking!.liveLow, 'the checksums differ').not.to.equal(knowing!.liveLow);
     rig.advance(40 * SECOND_US);
     expect(expiryOf(rig, 'thinker', 'compute-2')).to.equal(10 * MINUTE_US);
     rig.advance(MINUTE_US);
     expect(membersOf(rig, 'compute-2')).to.deep.equal(ALL);
   });
 
-  it('R5.1-2: tables are compared once more just before an admission runs out', () => {
+  it('R5.1-2: members run anti-entropy once more just before an admission expires', () => {
     const rig = france();
     rig.advance(38 * SECOND_US);
     rig.drops = ({ to }) => to === rig.peer('compute-2');
@@ -199,7 +201,7 @@ describe('an admission that is renewed', () => {
     expect(notesOf(rig, kinds.NOTE_EXPIRED)).to.deep.equal([]);
   });
 
-  it('R5.1-2: one that ends earlier, is of another, forged or over changes nothing', () => {
+  it('R5.1-2: a certificate that ends earlier, names another node, is forged or has expired has no effect', () => {
     const rig = france();
     const known = certificateOf(rig.node('thinker'))!;
     expect(kindsOf(order(rig, certificateFor(rig, 'thinker', MINUTE_US / 2)))).to.deep.equal([
@@ -218,7 +220,7 @@ describe('an admission that is renewed', () => {
     for (const name of OTHERS) expect(membersOf(rig, name), name).to.deep.equal(OTHERS);
   });
 
-  it('R5.1-2: a renewal that its operators have not signed is taken by nobody, whoever brings it', () => {
+  it('R5.1-2: members reject a gossiped renewal that the operators have not signed for that node', () => {
     const rig = france();
     const { table } = rig.node('front').membership!;
     const row = table.find(rig.peer('thinker'));
@@ -236,7 +238,7 @@ describe('an admission that is renewed', () => {
     expect(countRefusals(rig.node('front'), 'not admitted')).to.equal(3);
   });
 
-  it('R5.1-2: too late it is a newcomer again: with a certificate at once, else with a ticket', () => {
+  it('R5.1-2: an expired node rejoins as a newcomer, with a certificate or through a ticket', () => {
     for (const isCertified of [true, false]) {
       const rig = france();
       rig.advance(MINUTE_US);
@@ -255,7 +257,7 @@ describe('an admission that is renewed', () => {
         .slice(before)
         .filter(({ kind, from }) => kind === kinds.JOIN && from === rig.peer('thinker'))
         .map(({ body }) => (body as Join).certificate?.untilWallUs ?? 0);
-      expect(shown, 'one that has run out is shown to nobody').to.satisfy((all: number[]) =>
+      expect(shown, 'the expired certificate is never sent').to.satisfy((all: number[]) =>
         all.every((untilWallUs) => untilWallUs === 0 || untilWallUs > WALL_START_US + MINUTE_US),
       );
       rig.advance(3 * SECOND_US);
@@ -263,7 +265,7 @@ describe('an admission that is renewed', () => {
     }
   });
 
-  it('R5.1-2: an operator may renew it in the configuration: of two the later holds', () => {
+  it('R5.1-2: a configured certificate overrides a stored one that expires earlier', () => {
     const rig = france({ admittedForUs: 10 * MINUTE_US });
     rig.crash('thinker');
     const { genesis } = rig.node('front').config;
@@ -280,7 +282,7 @@ describe('an admission that is renewed', () => {
     expect(membersOf(rig, 'front')).to.deep.equal(ALL);
   });
 
-  it('R5.1-2: a node whose disk is wiped has its renewal again from those who know it', () => {
+  it('R5.1-2: a node whose disk was wiped recovers its renewed certificate from its peers', () => {
     const rig = france();
     const later = certificateFor(rig, 'thinker', 10 * MINUTE_US);
     order(rig, later);
@@ -295,8 +297,8 @@ describe('an admission that is renewed', () => {
   });
 });
 
-describe('a disk that does not write', () => {
-  /** The disk of a node that fails to store what it is to know of its affiliation, so often. */
+describe('membership with a failing disk', () => {
+  /** Makes the node's next `times` writes of its affiliation record fail. */
   function withFailing(rig: Rig, name: string, times: number): void {
     let failures = 0;
     const answer = (envelope: Envelope): boolean => {
@@ -309,14 +311,14 @@ describe('a disk that does not write', () => {
     rig.failsToStore = (envelope) => (answer(envelope) ? DISK_FAILED : null);
   }
 
-  it('R5.1-2: an admission that it has not kept is stored again, and a restart does not undo it', () => {
+  it('R5.1-2: a node retries storing its admission, and confirms the join only when it is durable', () => {
     const rig = france({ isAdmitted: false });
     withFailing(rig, 'thinker', 3);
     const certificate = certificateFor(rig, 'thinker', 10 * MINUTE_US);
-    expect(kindsOf(order(rig, certificate)), 'a restart would undo it').to.deep.equal([]);
+    expect(kindsOf(order(rig, certificate)), 'no reply before the admission is durable').to.deep.equal([]);
     expect(rig.station('thinker').disk.has('affiliation')).to.equal(false);
     rig.advance(2 * SECOND_US);
-    expect(rig.station('thinker').disk.has('affiliation'), 'it fails still').to.equal(false);
+    expect(rig.station('thinker').disk.has('affiliation'), 'writes still fail').to.equal(false);
     expect(rig.mail).to.deep.equal([]);
     rig.advance(2 * SECOND_US);
     expect(kindsOf(rig.mail)).to.deep.equal(['RESPONSE/joined']);
@@ -328,7 +330,7 @@ describe('a disk that does not write', () => {
     rig.advance(10 * SECOND_US);
     expect(
       rig.sent.filter(({ kind, from }) => kind === kinds.STORE && from === rig.peer('thinker')),
-      'once is enough',
+      'no retry after a successful write',
     ).to.have.length(stores.length);
     rig.crash('thinker');
     rig.boot('thinker');
@@ -336,7 +338,7 @@ describe('a disk that does not write', () => {
     expect(membersOf(rig, 'front')).to.deep.equal(ALL);
   });
 
-  it('R5.1-3: that it has left, too: it does not come back', () => {
+  it('R5.1-3: a node retries storing its departure, and stays out after a restart', () => {
     const rig = france();
     withFailing(rig, 'thinker', 2);
     tell(rig, 'thinker', kinds.LEAVE, {});

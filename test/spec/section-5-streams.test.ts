@@ -58,7 +58,7 @@ describe('streamed answers', () => {
       expect([call.outcomes, infersOf(rig).length, usesOf(rig)]).to.deep.equal([['UNKNOWN_OUTCOME'], 1, []]);
     });
 
-    it(`R5.3-5: a stream outlasts its deadline, and its use is stored before its end is sent (${route})`, () => {
+    it(`R5.3-5: a stream outlasts its deadline, and its usage record is stored before its end is sent (${route})`, () => {
       const rig = startMetered();
       const call = new Call(rig, { model, timeLeftUs: 2 * SECOND_US });
       call.emit(5, 20 * SECOND_US);
@@ -72,7 +72,7 @@ describe('streamed answers', () => {
     });
   }
 
-  it('R5.3-5: a request is retried until its first piece has left', () => {
+  it('R5.3-5: a request can be retried until its first piece has been sent', () => {
     const rig = new Rig().start();
     const call = new Call(rig);
     const first = call.server;
@@ -157,7 +157,7 @@ describe('streamed answers', () => {
     expect(infersOf(rig)).to.have.length(1);
   });
 
-  it('R5.3-5, R2-7: another gateway treats the key of a stream as a new use', () => {
+  it('R5.3-5, R2-7: a second gateway creates a new usage record for the same stream key', () => {
     const rig = startMetered();
     const call = new Call(rig);
     for (const gateway of ['front', 'gate-2']) {
@@ -225,7 +225,7 @@ describe('cancellation', () => {
     expect(call.outcomes).to.deep.equal(['OK']);
   });
 
-  it('R5.3-6: only the asker can cancel, and a user cannot have the answer discarded', () => {
+  it('R5.3-6: only the requester can cancel, and a user cannot have the answer discarded', () => {
     const rig = new Rig().start();
     const call = new Call(rig);
     call.cancel('ben');
@@ -237,7 +237,7 @@ describe('cancellation', () => {
     expect([stopsOf(rig).length, call.outcomes]).to.deep.equal([1, ['OK']]);
   });
 
-  it('R5.3-6: a job stops when its gateway has restarted, and its partial answer reaches nobody', () => {
+  it('R5.3-6: a job stops when its gateway has restarted, and its partial answer is discarded', () => {
     const rig = new Rig().start();
     const call = new Call(rig, { model: 'b' });
     rig.crash('front');
@@ -276,7 +276,7 @@ describe('invalid requests', () => {
 });
 
 describe('token counts', () => {
-  it('R7.1-2, R2-7: the use has the tokens that the model counted', () => {
+  it('R7.1-2, R2-7: the usage record has the token counts that the model reported', () => {
     const rig = startMetered();
     new Call(rig, { isStreamed: false }).finish({ promptTokens: 87 });
     expect(receiptsOf(rig)[0]).to.include({ contextTokens: 87, generatedTokens: 7 });

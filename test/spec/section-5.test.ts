@@ -11,7 +11,7 @@ import { inEnglish } from '../reasons.ts';
 
 const [front, compute1, compute2, brazilFront, brazilCompute] = FEDERATION;
 
-/** Asks once, lets half a minute pass, and returns what the user was told: exactly one thing. */
+/** Sends one request, advances 40 seconds and returns the outcome. Asserts that there is exactly one. */
 function settle(rig: Rig, changes: object = {}, n = 1): Envelope {
   rig.ask('ann', 'front', n, changes);
   rig.pump();
@@ -21,7 +21,7 @@ function settle(rig: Rig, changes: object = {}, n = 1): Envelope {
   return told[0];
 }
 
-/** A refusal as an error name and, of each that was rejected, who and why. */
+/** Returns a refusal's error name, and each rejected candidate with the reason. */
 function refusalOf(rig: Rig, { kind, body }: Envelope): { code: string; struck: string[] } {
   expect(nameOfKind(kind)).to.equal('RESPONSE/refused');
   const { code, struck } = body as kinds.Refused;
@@ -38,7 +38,7 @@ const kindsSent = (rig: Rig, kind: number): Envelope[] =>
 
 describe('§5.2 Messages', () => {
   describe('R5.2-1: the six message types are the wire types', () => {
-    it('R5.2-1: a reader that does not know an operation ignores it, and counts it', () => {
+    it('R5.2-1: a node ignores and counts an unknown operation', () => {
       const rig = new Rig().start();
       const node = rig.node('front');
       for (const type of [0, 1, 2, 3, 4, 5]) {
@@ -60,7 +60,7 @@ describe('§5.2 Messages', () => {
       }
     });
 
-    it('R5.2-1: what travels is told apart before it is a message: unknown operation, unknown type', () => {
+    it('R5.2-1: decoder distinguishes an unknown operation from an unknown type', () => {
       const rig = new Rig();
       const good = new Encoder(rig.cast).envelope(envelopeOf(kinds.MANIFEST_WANTED, 0, 1, {}));
       const withKind = (kind: number): string | null =>
@@ -77,8 +77,8 @@ describe('§5.2 Messages', () => {
     });
   });
 
-  describe('R5.2-4: between clusters only bridges speak', () => {
-    it('R5.2-4: only envelopes of bridges cross a border, and each request crosses one', () => {
+  describe('R5.2-4: only bridges communicate between clusters', () => {
+    it('R5.2-4: only messages between bridges cross a border, and a request crosses once', () => {
       const rig = new Rig().start();
       settle(rig, { model: 'b' });
       const clusterOf = (peer: number): string =>
@@ -92,7 +92,7 @@ describe('§5.2 Messages', () => {
       expect(across.filter(({ kind }) => kind === kinds.CROSS)).to.have.length(1);
     });
 
-    it('R5.2-4: nothing is exported unless a peering says so', () => {
+    it('R5.2-4: a model is exported only if the peering lists it', () => {
       const closed = new Rig([front, compute1, { ...brazilFront, exports: [] }, brazilCompute]).start();
       expect(refusalOf(closed, settle(closed, { model: 'b' }))).to.deep.equal({
         code: 'NO_CAPABLE_NODE',
@@ -103,14 +103,14 @@ describe('§5.2 Messages', () => {
       expect(some.node('front').bridge!.sessions.sessions[0].models).to.deep.equal(['b']);
     });
 
-    it('R5.2-4: what is not exported is refused to whoever asks all the same', () => {
+    it('R5.2-4: bridge refuses a direct request for a model that is not exported', () => {
       const rig = new Rig([front, compute1, { ...brazilFront, exports: [] }, brazilCompute]).start();
       const body = { want: rig.want({ model: 'b' }), path: ['france'], waitUs: null };
       const sent = rig.deliver(envelopeOf(kinds.CROSS, rig.peer('front'), rig.peer('brazil-front'), body));
       expect(sent.map(({ kind }) => kind)).to.deep.equal([kinds.REFUSED]);
     });
 
-    it('R5.2-4: origin and path stop loops: three clusters in a ring, and a model that nobody has', () => {
+    it('R5.2-4: a request for a missing model does not loop in a ring of three clusters', () => {
       const chile: NodeSpec = {
         ...brazilFront,
         name: 'chile-front',
@@ -123,7 +123,7 @@ describe('§5.2 Messages', () => {
         { ...chile, peered: ['front', 'brazil-front'] },
       ];
       const rig = new Rig(ring).start();
-      // Each believes that the others have it.
+      // Make every bridge believe that the other clusters offer the model.
       for (const { name } of ring) {
         const { sessions } = rig.node(name).bridge!;
         for (const session of sessions.sessions) session.models = ['a'];
@@ -135,7 +135,7 @@ describe('§5.2 Messages', () => {
       expect(kindsSent(rig, kinds.CROSS).length).to.be.within(2, 4);
     });
 
-    it('R5.2-4: a request that comes back to a cluster that it has been in is refused there', () => {
+    it('R5.2-4: bridge refuses a request that has already crossed a border', () => {
       const rig = new Rig().start();
       for (const [path, kind] of [
         [['brazil'], kinds.WORKING],
@@ -149,7 +149,7 @@ describe('§5.2 Messages', () => {
       }
     });
 
-    it('R5.2-4: a request that comes twice by one bridge is searched once', () => {
+    it('R5.2-4: a request that a bridge delivers twice runs once', () => {
       const rig = new Rig().start();
       rig.isInferring = false;
       rig.ask('ann', 'front', 1, { model: 'b' });
@@ -172,23 +172,28 @@ describe('§5.3 Requests', () => {
       ],
       ['cluster', FEDERATION, {}, outcomes.STAGE_CLUSTER],
       ['federation', FEDERATION, { model: 'b' }, outcomes.STAGE_FEDERATION],
-      ['federation, for the law', FEDERATION, { allowedRegions: ['americas'] }, outcomes.STAGE_FEDERATION],
+      [
+        'federation, because of a region restriction',
+        FEDERATION,
+        { allowedRegions: ['americas'] },
+        outcomes.STAGE_FEDERATION,
+      ],
     ];
     for (const [what, specs, changes, stage] of stages) {
-      it(`R5.3-1: served by ${what}`, () => {
+      it(`R5.3-1: a request is served at stage ${what}`, () => {
         const { kind, body } = settle(new Rig(specs).start(), changes);
         expect([kind, (body as kinds.Answer).stage]).to.deep.equal([kinds.ANSWER, stage]);
       });
     }
 
-    it('R5.3-1: NO_CAPABLE_NODE when nobody offers the model', () => {
+    it('R5.3-1: NO_CAPABLE_NODE when no node offers the model', () => {
       const rig = new Rig().start();
       const told = settle(rig, { model: 'c' });
       expect(refusalOf(rig, told)).to.deep.equal({ code: 'NO_CAPABLE_NODE', struck: [] });
       expect(inEnglish((told.body as kinds.Refused).detail)).to.equal('no reachable node can serve c now');
     });
 
-    it('R5.3-1: NO_CAPABLE_NODE when those who offer it fail, and who failed how', () => {
+    it('R5.3-1: NO_CAPABLE_NODE, with a reason per node, when every node that offers the model fails', () => {
       const rig = new Rig([{ ...front, peered: [] }, compute1, compute2]).start();
       rig.isInferring = false;
       rig.ask('ann', 'front', 1);
@@ -203,7 +208,7 @@ describe('§5.3 Requests', () => {
       });
     });
 
-    it('R5.3-1: NO_ELIGIBLE_NODE when the law forbids it, here and over there', () => {
+    it('R5.3-1: NO_ELIGIBLE_NODE when no local or remote node is in an allowed region', () => {
       const rig = new Rig().start();
       expect(refusalOf(rig, settle(rig, { allowedRegions: ['asia'] }))).to.deep.equal({
         code: 'NO_ELIGIBLE_NODE',
@@ -215,7 +220,7 @@ describe('§5.3 Requests', () => {
       });
     });
 
-    it('R5.3-1: NO_ELIGIBLE_NODE when the memory does not suffice', () => {
+    it('R5.3-1: NO_ELIGIBLE_NODE when the node has too little memory', () => {
       const rig = new Rig([
         { ...front, peered: [] },
         { ...compute1, gpuMemoryBytes: 4e9 },
@@ -226,7 +231,7 @@ describe('§5.3 Requests', () => {
       });
     });
 
-    it('R5.3-1: TRUST_TOO_LOW when only trust was missing, though nobody elsewhere offers it', () => {
+    it('R5.3-1: TRUST_TOO_LOW when the only node that offers the model lacks the trust level', () => {
       const rig = new Rig([front, { ...compute1, attestedTrust: 2 }, brazilFront]).start();
       expect(refusalOf(rig, settle(rig, { minTrust: 3 }))).to.deep.equal({
         code: 'TRUST_TOO_LOW',
@@ -234,7 +239,7 @@ describe('§5.3 Requests', () => {
       });
     });
 
-    it('R5.3-1: OVERLOADED when all are full, though elsewhere the law forbids it', () => {
+    it('R5.3-1: OVERLOADED when local nodes are full and remote regions are not allowed', () => {
       const rig = new Rig([
         front,
         { ...compute1, slots: 1, queueLimit: 0 },
@@ -250,7 +255,7 @@ describe('§5.3 Requests', () => {
       });
     });
 
-    it('R5.3-1: CLUSTER_UNREACHABLE when who offers it is out of reach', () => {
+    it('R5.3-1: CLUSTER_UNREACHABLE when the cluster that offers the model is partitioned away', () => {
       const rig = new Rig().start();
       rig.drops = ({ from, to }) =>
         [from, to].includes(rig.peer('brazil-front')) &&
@@ -287,7 +292,7 @@ describe('§5.3 Requests', () => {
       expect(refusalOf(rig, told)).to.deep.equal({ code: 'NOT_READY', struck: [] });
     });
 
-    it('R5.3-1: NOT_ADMITTED for a request that somebody else brings', () => {
+    it('R5.3-1: NOT_ADMITTED when the sender is not the request’s origin', () => {
       const rig = new Rig().start();
       const body = rig.want();
       const asked = envelopeOf(kinds.ASK, rig.peer('mallory'), rig.peer('front'), body, {
@@ -297,7 +302,7 @@ describe('§5.3 Requests', () => {
       expect(refusalOf(rig, told)).to.deep.equal({ code: 'NOT_ADMITTED', struck: [] });
     });
 
-    // Code on the wire, whether the effect surely did not happen, whether to ask again: and if so, when.
+    // A definite error guarantees that the request had no effect. A retryable error comes with a retry delay.
     const errors: [name: outcomes.ErrorName, code: number, isDefinite: boolean, isRetryable: boolean][] = [
       ['NO_CAPABLE_NODE', 1, true, true],
       ['NO_ELIGIBLE_NODE', 2, true, false],
@@ -331,7 +336,7 @@ describe('§5.3 Requests', () => {
     it('R5.3-1: there are no other errors', () =>
       expect(outcomes.ERROR_CODES.slice(1)).to.deep.equal(errors.map(([name]) => name)));
 
-    it('R5.3-1: what users are told advises when to ask again exactly where that may help', () => {
+    it('R5.3-1: a refusal includes a retry delay exactly when its error is retryable', () => {
       const rig = new Rig().start();
       for (const [n, changes] of [
         { model: 'c' },
@@ -345,7 +350,7 @@ describe('§5.3 Requests', () => {
   });
 
   describe('R5.3-1: back-pressure', () => {
-    it('R5.3-1: OVERLOADED says when one of those that are full may have room again', () => {
+    it('R5.3-1: OVERLOADED includes the expected time until a full node has capacity', () => {
       const rig = new Rig([
         { ...front, peered: [] },
         { ...compute1, slots: 1, queueLimit: 0 },
@@ -361,14 +366,14 @@ describe('§5.3 Requests', () => {
         const { code, retryAfterUs } = body as kinds.Refused;
         return [outcomes.ERROR_CODES[code], retryAfterUs];
       };
-      expect(adviceFor(1), 'as the node itself says').to.deep.equal(['OVERLOADED', 6 * SECOND_US]);
+      expect(adviceFor(1), 'from the node’s refusal').to.deep.equal(['OVERLOADED', 6 * SECOND_US]);
       rig.advance(2 * SECOND_US);
       const runs = kindsSent(rig, kinds.RUN).length;
-      expect(adviceFor(2), 'as its load lets expect').to.deep.equal(['OVERLOADED', 6 * SECOND_US]);
-      expect(kindsSent(rig, kinds.RUN), 'and it was not asked for that').to.have.length(runs);
+      expect(adviceFor(2), 'estimated from the reported load').to.deep.equal(['OVERLOADED', 6 * SECOND_US]);
+      expect(kindsSent(rig, kinds.RUN), 'the full node gets no further request').to.have.length(runs);
     });
 
-    it('R5.3-1: a gateway that holds as many requests as it may sheds the next at once, and keeps the others', () => {
+    it('R5.3-1: a gateway at its request limit sheds new requests immediately and completes the others', () => {
       const rig = new Rig([{ ...front, parameters: { maxSearches: 2 } }, compute1]).start();
       rig.isInferring = false;
       for (const n of [1, 2, 3]) rig.ask('ann', 'front', n);
@@ -382,7 +387,7 @@ describe('§5.3 Requests', () => {
   });
 
   describe('R5.3-2: one terminal outcome', () => {
-    it('R5.3-2: a duplicate while it is under way starts nothing, and one after it gets the same', () => {
+    it('R5.3-2: a duplicate request starts no second run, and gets the cached answer after completion', () => {
       const rig = new Rig().start();
       rig.isInferring = false;
       rig.ask('ann', 'front', 1);
@@ -398,10 +403,10 @@ describe('§5.3 Requests', () => {
       const told = rig.outcomes('ann', 1);
       expect(told).to.have.length(2);
       expect(told[1].body).to.equal(told[0].body);
-      expect(kindsSent(rig, kinds.INFER), 'and no second run').to.have.length(1);
+      expect(kindsSent(rig, kinds.INFER), 'no second run').to.have.length(1);
     });
 
-    it('R5.3-2: so does a duplicate of a refusal', () => {
+    it('R5.3-2: a duplicate of a refused request gets the cached refusal', () => {
       const rig = new Rig().start();
       const first = settle(rig, { model: 'c' });
       const finds = kindsSent(rig, kinds.FIND).length;
@@ -411,7 +416,7 @@ describe('§5.3 Requests', () => {
       expect(kindsSent(rig, kinds.FIND)).to.have.length(finds);
     });
 
-    it('R5.3-2: work that was retried elsewhere is answered once, though both answer', () => {
+    it('R5.3-2: the user gets one answer when both the original attempt and its retry succeed', () => {
       const rig = new Rig().start();
       rig.isInferring = false;
       let deaf = 0;
@@ -428,11 +433,11 @@ describe('§5.3 Requests', () => {
     });
   });
 
-  describe('R5.3-3: a deadline travels twice', () => {
-    it('R5.3-3: each hop subtracts how long it held the request; the wall time stays', () => {
+  describe('R5.3-3: relative and absolute deadlines', () => {
+    it('R5.3-3: each hop subtracts its holding time from the time left, and keeps the wall-clock deadline', () => {
       const rig = new Rig().start();
       const { notAfterWallUs } = rig.ask('ann', 'front', 1, { model: 'b' }).body as kinds.Cross['want'];
-      // On the way it is nobody’s: that time only the wall clock sees.
+      // No hop subtracts time in transit. Only the wall-clock deadline covers it.
       const held: Record<number, number> = { [kinds.FIND]: 300_000, [kinds.CROSS]: 700_000 };
       for (let i = 0; i < 60 && kindsSent(rig, kinds.INFER).length === 0; i++) {
         const next = rig.wire[0];
@@ -454,7 +459,7 @@ describe('§5.3 Requests', () => {
         rig.ask('ann', 'front', 1, { model: 'b', timeLeftUs: 5 * SECOND_US });
         rig.pump();
         const [answer] = kindsSent(rig, kinds.ANSWER).filter(({ to }) => rig.cast.nameOf(to) === frozen);
-        // What waited in its inbox is handled before its alarm, which is overdue.
+        // The node handles the queued message before its overdue timer.
         rig.nowUs += 5 * SECOND_US;
         const said = rig.deliver(answer).filter(({ to }) => to >= 0);
         expect(said.map(({ kind }) => nameOfKind(kind))).to.deep.equal(['RESPONSE/refused']);
@@ -462,7 +467,7 @@ describe('§5.3 Requests', () => {
       }
     });
 
-    it('R5.3-3: nor when only the wall clock shows that it is too late', () => {
+    it('R5.3-3: an answer is withheld when only the wall-clock deadline has passed', () => {
       const rig = new Rig().start();
       rig.isInferring = false;
       rig.ask('ann', 'front', 1, { timeLeftUs: 20 * SECOND_US });
@@ -473,14 +478,14 @@ describe('§5.3 Requests', () => {
       expect(refusalOf(rig, rig.outcomes('ann', 1)[0]).code).to.equal('DEADLINE_EXCEEDED');
     });
 
-    it('R5.3-3: no deadline is longer than a minute', () => {
+    it('R5.3-3: decoder rejects a deadline longer than a minute', () => {
       const rig = new Rig();
       const ask = rig.ask('ann', 'front', 1, { timeLeftUs: 60 * SECOND_US + 1 });
       const read = decodeEnvelope(new Encoder(rig.cast).envelope(ask), rig.cast, new Envelope());
       expect(read).to.equal('out-of-range');
     });
 
-    it('R5.3-3: work starts only while time is left, by either clock', () => {
+    it('R5.3-3: a job starts only if neither deadline has passed', () => {
       const rig = new Rig().start();
       const wallUs = rig.nowUs + rig.wallOffsetUs;
       const ask = (n: number, timeLeftUs: number, notAfterWallUs: number): string[] => {
@@ -503,11 +508,11 @@ describe('§5.3 Requests', () => {
       rig.pump();
       expect(
         kindsSent(rig, kinds.INFER).map(({ n }) => n),
-        'what has waited too long does not start',
+        'a job that expired in the queue does not start',
       ).to.have.length(2);
     });
 
-    it('R5.3-3: at most two retries, each on another node', () => {
+    it('R5.3-3: gateway retries at most twice, each time on a different node', () => {
       const many = Array.from({ length: 5 }, (_, i) => ({ ...compute1, name: `compute-${i + 1}` }));
       const rig = new Rig([{ ...front, peered: [] }, ...many]).start();
       rig.isInferring = false;
@@ -527,7 +532,7 @@ describe('§5.3 Requests', () => {
       [10, 3],
       [40, 8],
     ]) {
-      it(`R5.3-3: of ${requests} in flight that fail at once, ${budget} may be retried`, () => {
+      it(`R5.3-3: when ${requests} in-flight requests fail together, at most ${budget} are retried`, () => {
         const many = [1, 2, 3].map((i) => ({ ...compute1, name: `compute-${i}`, slots: 64 }));
         const rig = new Rig([{ ...front, peered: [] }, ...many]).start();
         rig.drops = ({ kind }) => kind === kinds.RUN;
@@ -545,7 +550,7 @@ describe('§5.3 Requests', () => {
       });
     }
 
-    it('R5.3-3: whoever fails all the time is passed over, and tried again later; the last one never is', () => {
+    it('R5.3-3: gateway ejects a failing node and tries it again later, but never ejects the last node', () => {
       const rig = new Rig([{ ...front, peered: [] }, compute1, compute2]).start();
       const served: string[] = [];
       const askOne = (n: number): string[] => {
@@ -553,7 +558,7 @@ describe('§5.3 Requests', () => {
         rig.isInferring = false;
         rig.ask('ann', 'front', n);
         rig.pump();
-        // compute-1 can do nothing right.
+        // Every job fails on compute-1.
         for (let i = 0; i < 3; i++) {
           rig.infer('compute-1', 'device lost');
           rig.infer('compute-2');
@@ -566,7 +571,7 @@ describe('§5.3 Requests', () => {
       const failing = (): number =>
         rig.node('front').gateway!.searcher.targets.get(rig.peer('compute-1'))?.ejections ?? 0;
       while (failing() === 0 && n < 50) askOne(n++);
-      expect(n, 'it takes some failures').to.be.within(3, 40);
+      expect(n, 'ejection takes several failures').to.be.within(3, 40);
       for (let i = 0; i < 10; i++) expect(askOne(n++)).to.deep.equal(['compute-2']);
       rig.advance(6 * SECOND_US);
       const tried = Array.from({ length: 12 }, () => askOne(n++)).flat();
@@ -576,7 +581,7 @@ describe('§5.3 Requests', () => {
       ).to.have.length(1);
       expect(
         served.every((outcome) => outcome === 'OK'),
-        'nobody has noticed',
+        'every request succeeded',
       ).to.equal(true);
 
       const alone = new Rig([{ ...front, peered: [] }, compute1]).start();
@@ -584,7 +589,7 @@ describe('§5.3 Requests', () => {
       for (let m = 1; m <= 8; m++) {
         alone.ask('ann', 'front', m);
         alone.pump();
-        expect(alone.infer('compute-1', 'device lost'), 'it is asked all the same').to.equal(true);
+        expect(alone.infer('compute-1', 'device lost'), 'the last node still gets requests').to.equal(true);
         alone.pump();
       }
     });
@@ -600,7 +605,7 @@ describe('§5.3 Requests', () => {
     });
   });
 
-  it('R5.3-4: asking the federation exports the prompt: it leaves only for regions that may have it', () => {
+  it('R5.3-4: a prompt is never sent to a cluster outside the allowed regions', () => {
     const rig = new Rig().start();
     settle(rig, { model: 'b', allowedRegions: ['eu'] });
     const told = rig.sent.filter(({ to, body }) => to >= 0 && JSON.stringify(body).includes('"prompt"'));
@@ -608,7 +613,7 @@ describe('§5.3 Requests', () => {
     expect(told.length).to.be.greaterThan(0);
   });
 
-  it('R5.3-4: a bridge that lies in a wider region than allowed is not asked, and takes nothing in', () => {
+  it('R5.3-4: a bridge whose region is wider than the allowed one is skipped, and refuses a direct request', () => {
     const narrow = { ...brazilCompute, region: 'americas/br/bahia' };
     const rig = new Rig([front, brazilFront, narrow]).start();
     const allowedRegions = ['americas/br/bahia'];
@@ -621,7 +626,7 @@ describe('§5.3 Requests', () => {
     expect(sent.map((told) => refusalOf(rig, told).code)).to.deep.equal(['NO_ELIGIBLE_NODE']);
   });
 
-  it('R5.3-4: it fails closed: a request that allows no region leaves for none', () => {
+  it('R5.3-4: a request that allows no region is neither run nor exported', () => {
     for (const model of ['a', 'b']) {
       const rig = new Rig().start();
       expect(refusalOf(rig, settle(rig, { model, allowedRegions: [] })).code).to.equal('NO_ELIGIBLE_NODE');

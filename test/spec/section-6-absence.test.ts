@@ -75,7 +75,7 @@ describe('pod hosts after a long absence', () => {
     }
   });
 
-  it('R6.2-2: a host serves nothing until it has heard from every other host, even after a restart', () => {
+  it('R6.2-2: a host serves nothing until it has reconciled with every other host, even after a restart', () => {
     const { ann, policy, vector, start, switchOff, read, holders, hosts } = stage(3);
     switchOff(31);
     start(['host-1', 'host-2']);

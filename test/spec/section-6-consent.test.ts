@@ -49,7 +49,7 @@ import { explain } from '../../core/wording/reason.ts';
 
 const HOUR_US = 3_600 * SECOND_US;
 
-/** Ann has a pod on the hosts in France, and Ben would like to use it. */
+/** Starts a cluster in which Ann has written a pod that Ben wants to use. */
 function stage(regions: readonly string[] = ['eu/fr', 'eu/fr', 'eu/fr']) {
   const rig = new Rig(podCluster(regions)).start();
   const ann = new PodOwner(rig);
@@ -70,7 +70,7 @@ function stage(regions: readonly string[] = ['eu/fr', 'eu/fr', 'eu/fr']) {
 }
 
 function bodyOf<T>(envelope: Envelope | null): T {
-  expect(envelope, 'somebody answers').not.to.equal(null);
+  expect(envelope, 'a reply arrives').not.to.equal(null);
   return envelope!.body as T;
 }
 
@@ -79,7 +79,10 @@ const detailOf = (envelope: Envelope | null): string => explain(bodyOf<kinds.Ref
 const bookOf = (envelope: Envelope | null) => bodyOf<PodConsented>(envelope).book;
 const receiptsOf = (envelope: Envelope | null): Receipt[] => bodyOf<PodConsented>(envelope).receipts;
 
-/** Ben asks for Ann's pod, and its host waits for another to have the receipt. Returns the question as the host got it. */
+/**
+ * Starts Ben's read of Ann's pod and drops the acknowledgements of its receipt, so that the read stays pending.
+ * Returns the request as the host received it.
+ */
 function readWithoutReceipt({ rig, ann, ben }: Pick<ReturnType<typeof stage>, 'rig' | 'ann' | 'ben'>) {
   const consent = signConsent(rig.cast, ann.peer, 1, ben.peer);
   rig.drops = ({ kind }) => kind === kinds.POD_KEPT;
@@ -91,8 +94,8 @@ function readWithoutReceipt({ rig, ann, ben }: Pick<ReturnType<typeof stage>, 'r
   return { n, passed };
 }
 
-describe('§6.2 consent to uses of pods', () => {
-  it('R6.2-4: what is proposed is asked about, changed, deferred, and authorised in the end', () => {
+describe('§6.2 Consent to use pods', () => {
+  it('R6.2-4: a proposal can be questioned, deferred and revised, and grants access only once authorised', () => {
     const { rig, ann, ben, matter, say } = stage();
     const pods = [ann.podId()];
     const first = propose(rig.cast, ben.peer, pods);
@@ -116,7 +119,7 @@ describe('§6.2 consent to uses of pods', () => {
     const deferred = say(SECOND_LOCK, second, 1);
     ann.consent({ matters: [matter(second, { understood, decided: deferred })] });
     const later = bookOf(ben.consent({}, ann.peer)).matters;
-    expect(later, 'the round before is over').to.have.length(1);
+    expect(later, 'the new round replaces the previous one').to.have.length(1);
     expect(detailOf(read(second, later[0]!))).to.match(
       /second consent check .* failed: the owner has deferred it/,
     );
@@ -125,14 +128,15 @@ describe('§6.2 consent to uses of pods', () => {
     ann.consent({ matters: [matter(second, { decided: modified })] });
     const eager = say(SECOND_LOCK, second, 0, 1);
     const forced = matter(second, { understood, decided: eager });
-    expect(detailOf(read(second, forced)), 'an older word').to.match(/the owner wants it changed/);
+    expect(detailOf(read(second, forced)), 'an outdated decision').to.match(/the owner wants it changed/);
     const untilWallUs = WALL_START_US + 24 * HOUR_US;
     const third = propose(rig.cast, ben.peer, pods, { round: 3, untilWallUs });
     ben.consent({ matters: [matter(third)] }, ann.peer);
     const carried = matter(third, { understood, decided: say(SECOND_LOCK, third, 0) });
-    expect(detailOf(read(third, carried)), 'to be understood anew').to.match(
-      /^the first consent check .* failed/,
-    );
+    expect(
+      detailOf(read(third, carried)),
+      'a revised proposal needs a new confirmation of understanding',
+    ).to.match(/^the first consent check .* failed/);
     const granted = matter(third, {
       understood: say(FIRST_LOCK, third, 0),
       decided: say(SECOND_LOCK, third, 0),
@@ -143,7 +147,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(detailOf(read(second, forced))).to.match(/a newer consent proposal/);
   });
 
-  it('R6.2-4: nobody speaks for others, strangers see nothing, and what is proposed is bounded', () => {
+  it('R6.2-4: hosts reject forged consent, hide the log from third parties and limit open proposals', () => {
     const { rig, ann, ben, matter } = stage();
     const mallory = new PodOwner(rig, 'mallory');
     const proposal = propose(rig.cast, ben.peer, [ann.podId()]);
@@ -180,7 +184,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(bookOf(ann.consent()).matters).to.have.length(MAX_OPEN_OF_ONE);
   });
 
-  it('R6.2-4: when the owner is told that it is withdrawn, no host gives anything any more, cut off or not', () => {
+  it('R6.2-4: after a withdrawal is confirmed, no host serves the pod, even a partitioned one', () => {
     const { rig, ann, ben, wallUs } = stage();
     const consent = signConsent(rig.cast, ann.peer, 1, ben.peer);
     expect(ben.read(ann.peer, consent)?.kind).to.equal(kinds.POD_FOUND);
@@ -189,7 +193,7 @@ describe('§6.2 consent to uses of pods', () => {
     )!.from;
     const cutOff = ['host-1', 'host-2'].map((name) => rig.peer(name)).find((peer) => peer !== primary)!;
     const front = rig.peer('front');
-    // It is asked by the gateway, its receipts reach the others, and it hears of nothing that was withdrawn.
+    // The partitioned host still receives reads and replicates receipts, but misses the withdrawal.
     rig.drops = ({ kind, from, to }) =>
       [from, to].includes(cutOff) &&
       ![kinds.POD_OFFER, kinds.POD_COPY, kinds.POD_KEPT].includes(kind as never) &&
@@ -208,7 +212,7 @@ describe('§6.2 consent to uses of pods', () => {
     const n = ann.send(kinds.POD_CONSENT, { owner: ann.peer, number: 1, told, taken: [] });
     rig.pump();
     const direct = (): Envelope => {
-      // Asked by the gateway, which knows no better.
+      // Deliver the read to the partitioned host as if the gateway had chosen it.
       const at = ben.send(kinds.POD_READ, ben.reading(ann.peer, consent));
       const asked = rig.wire.find((envelope) => envelope.n === at && envelope.to === front)!;
       rig.wire.splice(rig.wire.indexOf(asked), 1);
@@ -222,10 +226,10 @@ describe('§6.2 consent to uses of pods', () => {
     };
     const asked = direct();
     expect(asked.kind, JSON.stringify(asked.body)).to.equal(kinds.POD_FOUND);
-    expect(ann.answerTo(n), 'and the owner is not told yet').to.equal(null);
+    expect(ann.answerTo(n), 'the withdrawal is not confirmed yet').to.equal(null);
     while (ann.answerTo(n) === null && rig.nowUs < askedUs + 20 * SECOND_US) rig.advance(SECOND_US / 20);
     expect(ann.answerTo(n)?.kind).to.equal(kinds.POD_CONSENTED);
-    expect(rig.nowUs - askedUs, 'the lease, and a thousandth of it').to.be.within(
+    expect(rig.nowUs - askedUs, 'the lease duration plus 0.1%').to.be.within(
       4.9 * SECOND_US,
       5.2 * SECOND_US,
     );
@@ -238,7 +242,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(codeOf(ben.read(ann.peer, consent))).to.equal(CONSENT_REQUIRED);
   });
 
-  it('R6.2-4: a withdrawal comes into force, too, where leases last longer than a request, and a host is gone', () => {
+  it('R6.2-4: a withdrawal takes effect on retry when a host is down and leases outlast a request', () => {
     const parameters = { podLeaseUs: 15 * SECOND_US };
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'], { parameters })).start();
     const ann = new PodOwner(rig);
@@ -252,11 +256,11 @@ describe('§6.2 consent to uses of pods', () => {
     const proposal = proposedHash(rig.cast, propose(rig.cast, ann.peer, [ann.podId()]).terms);
     const answers = [proposal, proposal, EVERYTHING, EVERYTHING].map(withdraw);
     const { POD_CONSENTED, REFUSED } = kinds;
-    // Who takes back everything once more takes back more than before.
+    // A repeated withdrawal of all consent covers more than the previous one, so the wait starts again.
     expect(answers).to.deep.equal([REFUSED, POD_CONSENTED, REFUSED, REFUSED]);
   });
 
-  it('R6.2-2: no deletion is certified while a model may still begin with what it was given', () => {
+  it('R6.2-2: a deletion is not certified while a job may still start with the pod’s data', () => {
     const { rig, ann } = stage();
     for (const name of ['host-1', 'host-2', 'host-3']) {
       const { monoUs } = rig.nowOf(rig.station(name));
@@ -270,7 +274,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect((ann.answerTo(n)?.body as PodDeleted).isCertified).to.equal(true);
   });
 
-  it('R6.2-2: a host that starts again takes for used what it may have given out, also of a copy that it has let go', () => {
+  it('R6.2-2: a restarted host assumes that a pod is still in use, even if it has dropped its replica', () => {
     const { rig, ann } = stage();
     const host = rig.station('host-1');
     host.disk.delete(`pod/${ann.podId()}`);
@@ -281,7 +285,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(inUseUntilUs).to.be.greaterThan(rig.nowOf(host).monoUs);
   });
 
-  it('R6.2-4: a slow disk gives nothing out that was withdrawn meanwhile', () => {
+  it('R6.2-4: a read is refused if consent is withdrawn while the host waits for its disk', () => {
     const { rig, ann, ben, wallUs } = stage();
     const consent = signConsent(rig.cast, ann.peer, 1, ben.peer);
     const n = ben.send(kinds.POD_READ, ben.reading(ann.peer, consent));
@@ -301,7 +305,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(codeOf(ben.answerTo(n))).to.equal(CONSENT_REQUIRED);
   });
 
-  it('R6.1-3: who asks again through a gateway elsewhere is given nothing there that may not be there', () => {
+  it('R6.1-3: a pending read is refused when it is repeated through a gateway in a forbidden region', () => {
     const { rig, ann, ben } = stage();
     const { n, passed } = readWithoutReceipt({ rig, ann, ben });
     const elsewhere = [...rig.stations.keys()].find((peer) => ![passed.from, passed.to].includes(peer))!;
@@ -315,7 +319,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(answers.map(({ kind }) => kind)).to.deep.equal([kinds.REFUSED]);
   });
 
-  it('R6.2-4: who asks again as somebody else, while the receipt is stored, is judged by the first question', () => {
+  it('R6.2-4: a pending read is checked against the original request when a duplicate names another owner', () => {
     const { rig, ann, ben, wallUs } = stage();
     const { n, passed } = readWithoutReceipt({ rig, ann, ben });
     ann.consent({ all: signWithdrawal(rig.cast, ann.peer, ann.podId(), '', wallUs()) });
@@ -326,7 +330,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(codeOf(ben.answerTo(n))).to.equal(CONSENT_REQUIRED);
   });
 
-  it('R6.2-1: a receipt is on disk before anything is given out, reaches the other holders, and survives a crash', () => {
+  it('R6.2-1: a receipt is stored and replicated before data is released, and survives a crash', () => {
     const { rig, ann, ben } = stage();
     const consent = signConsent(rig.cast, ann.peer, 1, ben.peer);
     const from = rig.sent.length;
@@ -342,7 +346,7 @@ describe('§6.2 consent to uses of pods', () => {
     const told = said.findIndex(
       ({ kind, body }) => kind === kinds.POD_KEPT && (body as PodKept).keeping === KEPT,
     );
-    expect(told, 'and on that of another').to.be.within(stored, found);
+    expect(told, 'a second host stores the receipt first').to.be.within(stored, found);
     const copies = said.filter(({ kind }) => kind === kinds.POD_COPY);
     for (const { body } of copies)
       expect((body as { copy: PodFound['copy'] }).copy.versions).to.deep.equal([]);
@@ -365,10 +369,10 @@ describe('§6.2 consent to uses of pods', () => {
     );
     rig.pump();
     rig.advance(SECOND_US);
-    expect(receiptsOf(ann.consent()), 'the same request leaves one').to.have.length(2);
+    expect(receiptsOf(ann.consent()), 'a duplicate request adds no receipt').to.have.length(2);
   });
 
-  it('R6.2-4: what nobody else takes the receipt of is not given out, and a holder that is alone gives it', () => {
+  it('R6.2-4: a host releases data only after a second host stores the receipt, unless it is the only eligible host', () => {
     const { rig, ann, ben } = stage();
     const consent = signConsent(rig.cast, ann.peer, 1, ben.peer);
     const given = (): number => rig.sent.filter(({ kind }) => kind === kinds.POD_FOUND).length;
@@ -385,7 +389,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(alone.ben.read(alone.ann.peer, there)?.kind).to.equal(kinds.POD_FOUND);
   });
 
-  it('R6.2-4: while the other holders are away another host has the receipt before anything is given', () => {
+  it('R6.2-4: a substitute host stores the receipt when the other replica holders are down', () => {
     const { rig, ann, ben } = stage(['eu/fr', 'eu/fr', 'eu/fr', 'eu/fr', 'eu/fr']);
     const [giver, ...others] = holdersOf(rig, ann.podId());
     for (const name of others) rig.crash(name);
@@ -397,7 +401,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(witnesses).to.have.length(2).and.to.include(giver);
   });
 
-  it('R6.2-4: a use goes on as soon as the only other holder has room for its receipt again', () => {
+  it('R6.2-4: reads resume as soon as the only other holder has disk space for the receipt', () => {
     const { rig, ann, ben } = stage(['eu/fr', 'eu/fr']);
     const consent = signConsent(rig.cast, ann.peer, 1, ben.peer);
     const read = () => ben.say(kinds.POD_READ, ben.reading(ann.peer, consent), 3 * SECOND_US)?.kind;
@@ -412,7 +416,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(read()).to.equal(kinds.POD_FOUND);
   });
 
-  it('R6.2-4: uses in quick succession wait for no more than their own receipts', () => {
+  it('R6.2-4: consecutive reads wait only for their own receipts', () => {
     const { rig, ann, ben } = stage();
     const consent = signConsent(rig.cast, ann.peer, 1, ben.peer);
     for (let i = 0; i < 6; i++) {
@@ -423,7 +427,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(receiptsOf(ann.consent())).to.have.length(6);
   });
 
-  it('R6.2-1: without room for a receipt there is no use, until its owner has taken over what there is', () => {
+  it('R6.2-1: a reader at its receipt limit is refused until the owner acknowledges the receipts', () => {
     const { rig, ann, ben } = stage();
     const consent = signConsent(rig.cast, ann.peer, 1, ben.peer);
     const most = MAX_OPEN_RECEIPTS / 2;
@@ -441,7 +445,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(refusals.length).to.be.above(0);
     const eve = new PodOwner(rig, 'eve');
     const others = eve.read(ann.peer, signConsent(rig.cast, ann.peer, 1, eve.peer));
-    expect(others?.kind, 'who has not read it finds room').to.equal(kinds.POD_FOUND);
+    expect(others?.kind, 'another reader is unaffected').to.equal(kinds.POD_FOUND);
     const { receipts, taken } = bodyOf<PodConsented>(ann.consent());
     expect(receipts).to.have.length(most + 1);
     ann.consent({}, ann.peer, { taken: acknowledgeReceipts(rig.cast, taken, receipts) });
@@ -450,12 +454,12 @@ describe('§6.2 consent to uses of pods', () => {
     expect(receiptsOf(ann.consent()).map(({ dot }) => dot.n)).to.deep.equal([most + 2]);
   });
 
-  it('R6.2-4: hosts that are no longer to hold a pod give none of the few uses away that others may give', () => {
+  it('R6.2-4: hosts that must hand a pod over do not exceed a consent’s use limit', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/de', 'eu/de', 'eu/de'])).start();
     const [ann, ben] = ['ann', 'ben'].map((name) => new PodOwner(rig, name));
     const pods = [ann.podId()];
     const widely = { allowedRegions: ['eu'], crossBorderAllowed: true };
-    // The only host that is to have it soon is away, so the others keep it until it is back.
+    // The only host that the next policy allows is down, so the others keep their replicas.
     rig.crash('host-1');
     rig.advance(40 * SECOND_US);
     ann.write(signPolicy(rig.cast, ann.peer, 1, 1, widely), 'diary');
@@ -472,7 +476,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(given.length).to.be.at.most(2);
   });
 
-  it('R6.2-4: so many uses are authorised, and with hosts gone there are fewer, never more', () => {
+  it('R6.2-4: a consent’s use limit is never exceeded while hosts crash, and is fully usable after recovery', () => {
     const { rig, ann, ben } = stage();
     const uses = 5;
     const proposal = propose(rig.cast, ben.peer, [ann.podId()]);
@@ -481,7 +485,8 @@ describe('§6.2 consent to uses of pods', () => {
     const given = (): number =>
       rig.mail.filter(({ kind, to }) => kind === kinds.POD_FOUND && to === ben.peer).length;
     const names = ['host-1', 'host-2', 'host-3'];
-    // For a while hosts tell one of them only how often they have given it out, and that one says so only when it gives it out itself.
+    // Delay the replication of use counts: hosts reach only the third host, which replicates only while it serves a
+    // read.
     rig.drops = ({ kind, from, to }) => {
       const [sender, third] = [names.find((name) => rig.peer(name) === from), names[2]!];
       if (sender === undefined || (kind !== kinds.POD_OFFER && kind !== kinds.POD_COPY)) return false;
@@ -492,7 +497,7 @@ describe('§6.2 consent to uses of pods', () => {
       const giver = rig.sent.findLast(
         ({ kind, from }) => kind === kinds.POD_FOUND && from !== rig.peer('front'),
       )!;
-      // Whoever has given it out so far is the first to go.
+      // Crash the host that served the first read before the others.
       if (i === 0) names.sort((name) => (rig.peer(name) === giver.from ? -1 : 1));
       if (i === 2) rig.crash(names[0]!);
       if (i === 5) {
@@ -517,7 +522,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(detailOf(ben.read(ann.peer, permission))).to.match(/use limit is reached/);
   });
 
-  it('R6.2-4: what is counted is forgotten when it has run out, and makes room', () => {
+  it('R6.2-4: a host frees use counters when their consents expire', () => {
     const { rig, ann, ben, wallUs } = stage(['eu/fr']);
     const proposal = propose(rig.cast, ben.peer, [ann.podId()]);
     const read = (number: number, untilWallUs: number): Envelope | null => {
@@ -534,11 +539,11 @@ describe('§6.2 consent to uses of pods', () => {
     rig.boot('host-1');
     rig.pump();
     rig.advance(8 * SECOND_US);
-    expect(detailOf(read(101, laterWallUs)), 'after a crash, too').to.match(/use limit is reached/);
+    expect(detailOf(read(101, laterWallUs)), 'the counter survives a crash').to.match(/use limit is reached/);
     expect(read(102, laterWallUs)?.kind).to.equal(kinds.POD_FOUND);
   });
 
-  it('R6.2-4: an emergency is logged with both locks in full, and what is delegated with its pattern', () => {
+  it('R6.2-4: a receipt records the full permission for emergency access, but not for delegated access', () => {
     const { rig, ann, ben, wallUs } = stage();
     const { cast } = rig;
     const doctor = new PodOwner(rig, 'auditor');
@@ -556,7 +561,7 @@ describe('§6.2 consent to uses of pods', () => {
     const seen = bookOf(doctor.consent({}, ann.peer));
     expect(
       seen.matters.map(({ proposal: one }) => one),
-      'who may decide sees what there is to decide',
+      'the delegate sees the open proposal',
     ).to.deep.equal([proposal]);
     const brief = { authorisation: EMERGENCY, wallUs: wallUs(), untilWallUs: wallUs() + HOUR_US };
     const understood = signWord(cast, FIRST_LOCK, ann.podId(), proposal, doctor.peer, {
@@ -576,7 +581,7 @@ describe('§6.2 consent to uses of pods', () => {
     );
     rig.advance(2 * SECOND_US);
     const [first, second] = receiptsOf(ann.consent());
-    expect(first!.permission, 'the owner is told afterwards').to.deep.equal(permission);
+    expect(first!.permission, 'the owner sees the permission afterwards').to.deep.equal(permission);
     expect([first!.authorisation, first!.pattern]).to.deep.equal([
       EMERGENCY,
       patternHash(cast, urgent.terms),
@@ -586,7 +591,7 @@ describe('§6.2 consent to uses of pods', () => {
     expect(detailOf(ben.read(ann.peer, permission))).to.match(/has expired/);
   });
 
-  it('R6.2-4: versions that were written later are not touched', () => {
+  it('R6.2-4: a reader does not get versions written after the consent’s cutoff', () => {
     const { rig, ann, ben, wallUs } = stage();
     const pods = [ann.podId()];
     const proposal = propose(rig.cast, ben.peer, pods, { writtenByWallUs: wallUs() });
@@ -602,22 +607,22 @@ describe('§6.2 consent to uses of pods', () => {
     expect(versionsOf(ben.read(ann.peer, permission))).to.deep.equal(['diary']);
   });
 
-  it('R6.2-1: who has no part in what was said of a pod is not told whether there is one', () => {
+  it('R6.2-1: a consent query does not reveal to a third party whether the pod exists', () => {
     const { rig, ann, ben, matter } = stage();
     const ask = (number: number): unknown => bodyOf(ben.consent({}, ann.peer, { number }));
     const answer = ask(1);
     expect(answer).to.include({ code: CONSENT_REQUIRED });
-    expect(ask(2), 'there never was one').to.deep.equal(answer);
-    // A withdrawal of all is of nobody's request.
+    expect(ask(2), 'the pod never existed').to.deep.equal(answer);
+    // A withdrawal of all consent belongs to no proposal, so Ben still sees nothing.
     ann.consent({ withdrawals: [signWithdrawal(rig.cast, ann.peer, ann.podId(), EVERYTHING, 1)] });
     expect(ask(1)).to.deep.equal(answer);
     ben.consent({ matters: [matter(propose(rig.cast, ben.peer, [ann.podId()]))] }, ann.peer);
     expect(bookOf(ben.consent({}, ann.peer)).matters).to.have.length(1);
     ann.delete();
-    expect(ask(1), 'it is deleted').to.deep.equal(answer);
+    expect(ask(1), 'the pod is deleted').to.deep.equal(answer);
   });
 
-  it('R6.2-4: what is said of a pod that nobody knows is heard by nobody', () => {
+  it('R6.2-4: hosts refuse a consent proposal for an unknown pod', () => {
     const { rig, ann, ben, matter } = stage();
     const proposal = propose(rig.cast, ben.peer, [ann.podId(7)]);
     const n = ben.send(kinds.POD_CONSENT, {

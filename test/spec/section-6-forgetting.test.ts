@@ -13,7 +13,7 @@ import { holdersOf, podCluster, PodOwner, signConsent, signPolicy } from '../pod
 import { envelopeOf, Rig, SECOND_US } from '../rig.ts';
 import { inEnglish } from '../reasons.ts';
 
-/** Nobody asks for the gateway: people speak with a host that is one, too. */
+/** Starts three pod hosts that are also gateways and index nodes. */
 function trio(): Rig {
   const hosts = podCluster(['eu/fr', 'eu/fr', 'eu/fr'], { types: ['gateway', 'index', 'pod-host'] }).slice(1);
   return new Rig(hosts).start();
@@ -31,7 +31,7 @@ function bootOnNewDisk(rig: Rig, ...names: string[]): void {
 }
 
 describe('pod hosts that have lost their disks', () => {
-  it('R6.2-2: do not take each other’s word for it that nothing was deleted', () => {
+  it('R6.2-2: refuse writes while only other wiped hosts can confirm that a pod was not deleted', () => {
     const rig = trio();
     const ann = new PodOwner(rig);
     ann.gateway = 'host-2';
@@ -40,17 +40,20 @@ describe('pod hosts that have lost their disks', () => {
     expect((ann.delete()?.body as PodDeleted).isCertified).to.equal(true);
     crash(rig, 'host-1', 'host-2', 'host-3');
     bootOnNewDisk(rig, 'host-2', 'host-3');
-    // Held on its way since before the deletion.
+    // Simulates a write that has been delayed since before the deletion.
     expect(ann.write(policy, 'diary', [], 11 * SECOND_US)?.kind).to.equal(kinds.REFUSED);
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
     rig.boot('host-1');
     rig.pump();
     rig.advance(15 * SECOND_US);
     const refused = ann.write(policy, 'diary', [], 5 * SECOND_US);
-    expect(inEnglish((refused?.body as kinds.Refused).detail), 'who knows it tells them').to.match(/deleted/);
+    expect(
+      inEnglish((refused?.body as kinds.Refused).detail),
+      'the intact host has replicated the deletion',
+    ).to.match(/deleted/);
   });
 
-  it('R6.2-2: certify no deletion before they have heard of every host that they were told to join', () => {
+  it('R6.2-2: certify no deletion until every configured seed host has responded', () => {
     const rig = trio();
     const ann = new PodOwner(rig);
     ann.gateway = 'host-2';
@@ -79,7 +82,7 @@ describe('pod hosts that have lost their disks', () => {
     disk.clear();
     for (const [key, record] of backup) disk.set(key, record);
     rig.station('host-3').bootCount += 100;
-    // It hears of the deletion, and can erase nothing.
+    // The host receives the deletion but cannot erase its replica.
     rig.failsToStore = ({ from, body }) =>
       from === rig.peer('host-3') && (body as kinds.Store).writes.some(({ key }) => key.includes(ann.podId()))
         ? DISK_FULL
@@ -94,7 +97,7 @@ describe('pod hosts that have lost their disks', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
   });
 
-  it('R6.1-6: replace no write by another under its number, of which their disks have said too early that they had it', () => {
+  it('R6.1-6: overwrite no version when a lost fsync makes them reuse a write number', () => {
     const rig = trio();
     const ann = new PodOwner(rig);
     ann.gateway = 'host-1';
@@ -114,7 +117,7 @@ describe('pod hosts that have lost their disks', () => {
     expect(versions.map(({ content }) => content.hash)).to.have.members(['one', 'two', 'three']);
   });
 
-  it('R6.2-1: show their owner each of two uses under one number, of which their disks have said too early that they had it', () => {
+  it('R6.2-1: show the owner both receipts when a lost fsync makes them reuse a receipt number', () => {
     const rig = trio();
     const [ann, ben] = ['ann', 'ben'].map((name) => new PodOwner(rig, name));
     for (const person of [ann, ben]) person.gateway = 'host-1';
@@ -129,7 +132,7 @@ describe('pod hosts that have lost their disks', () => {
     rig.crash(name);
     disk.clear();
     for (const [key, record] of synced.get(name)!) disk.set(key, record);
-    // It is asked before the others have told it what it had.
+    // The read arrives before the other hosts have restored the lost receipt.
     rig.drops = ({ kind, to }) => kind === kinds.POD_OFFER && to === dot.host;
     rig.boot(name);
     rig.pump();
@@ -140,14 +143,14 @@ describe('pod hosts that have lost their disks', () => {
     expect(uses().map((one) => one.dot)).to.deep.equal([dot, dot]);
   });
 
-  it('are ready as soon as all have told one another that they know of none', () => {
+  it('accept writes once all hosts have reported that they have no metadata', () => {
     const hosts = podCluster(Array.from({ length: 6 }, () => 'eu/fr'));
     const rig = new Rig(hosts).start();
     const ann = new PodOwner(rig);
     expect(ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'diary')?.kind).to.equal(kinds.POD_WRITTEN);
   });
 
-  it('R6.1-3: take no answer for one to what they ask now that is to what they asked before a crash', () => {
+  it('R6.1-3: ignore a lease reply to a request from before their restart', () => {
     const rig = trio();
     rig.crash('host-1');
     rig.boot('host-1');
@@ -175,7 +178,7 @@ describe('pod hosts that have lost their disks', () => {
     expect(known().grantedUs).to.be.at.least(0);
   });
 
-  it('R6.1-3: are not told that there are no laws by a host that does not know them as one yet', () => {
+  it('R6.1-3: get no metadata reply from a host that does not yet know them as pod hosts', () => {
     const rig = new Rig(podCluster(['eu/fr'])).start();
     const ask = (wantsLaws: boolean): number[] => {
       const body = { boot: 0, seen: 0, wantsLaws, region: 'eu/fr', wantsClock: null };

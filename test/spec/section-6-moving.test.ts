@@ -21,20 +21,20 @@ function stage(regions: readonly string[], policy: Partial<DataLocationPolicy> =
   return { rig, ann, home, holders: holdersOf(rig, ann.podId()) };
 }
 
-/** Whoever runs a node tells it to leave. */
+/** Sends a node its operator's leave command. */
 function leave(rig: Rig, name: string): void {
   const operator = rig.peer('operator 1 of europe');
   rig.deliver(envelopeOf(kinds.LEAVE, operator, rig.peer(name), {}, { n: 77 }));
   rig.pump();
 }
 
-/** What whoever runs a node was told when it had left; null: not yet. */
+/** Returns the node's reply to the leave command, or null if it has not left yet. */
 function leftOf(rig: Rig, name: string): Left | null {
   const said = rig.mail.find(({ kind, from }) => kind === kinds.LEFT && from === rig.peer(name));
   return (said?.body as Left | undefined) ?? null;
 }
 
-/** Whether a deletion is certified, and of whom it is still to hear. */
+/** Deletes the pod. Returns whether the deletion is certified, and the hosts that have not confirmed it. */
 function deletedBy(ann: PodOwner): { isCertified: boolean; missing: string[] } {
   const answer = ann.delete(1, 11 * SECOND_US);
   expect(answer?.kind).to.equal(kinds.POD_DELETED);
@@ -50,7 +50,7 @@ function bootAll(rig: Rig, names: readonly string[]): void {
   rig.advance(15 * SECOND_US);
 }
 
-/** Whoever runs a node tells it to join. */
+/** Sends a node its operator's join command. */
 function tellToJoin(rig: Rig, name: string): void {
   const operator = rig.peer('operator 1 of europe');
   const body = { application: null, seeds: [], certificate: null };
@@ -70,7 +70,7 @@ const astrayAt = (rig: Rig, name: string): string[] =>
     )
     .map(({ body }) => (body as kinds.Noted).model);
 
-/** One of three holders leaves a cluster of four hosts. */
+/** Checks the handover when one of three replica holders leaves a cluster of four hosts. */
 function handsOver(encryptionRequired: boolean): void {
   const { rig, ann, holders } = stage(['eu/fr', 'eu/fr', 'eu/fr', 'eu/fr'], { encryptionRequired });
   const [leaver] = holders;
@@ -87,12 +87,12 @@ function handsOver(encryptionRequired: boolean): void {
   expect(astrayAt(rig, leaver)).to.deep.equal([]);
 }
 
-describe('pods that move', () => {
-  it('R5.1-3: a pod host that leaves hands its pods over before it is gone', () => handsOver(false));
+describe('pod migration', () => {
+  it('R5.1-3: a pod host hands over its pods before it leaves', () => handsOver(false));
 
-  it('R5.1-3: a pod host that leaves hands its sealed pods over before it is gone', () => handsOver(true));
+  it('R5.1-3: a pod host hands over its encrypted pods before it leaves', () => handsOver(true));
 
-  it('R5.1-3, R5.3-1: a gateway that leaves brings what people want of their pods to its end, and takes nothing new', () => {
+  it('R5.1-3, R5.3-1: a leaving gateway completes pending pod requests and refuses new ones', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr']);
     rig.drops = ({ kind }) => kind === kinds.POD_WRITE || kind === kinds.POD_WRITTEN;
     const write = { policy: home, content: contentOf('letter'), context: [], opening: null };
@@ -106,14 +106,14 @@ describe('pods that move', () => {
     rig.advance(5 * SECOND_US);
     expect(leftOf(rig, 'front')).to.equal(null);
     rig.deliver(asked);
-    expect(ann.answerTo(asked.n), 'it may have been written').to.equal(null);
+    expect(ann.answerTo(asked.n), 'no refusal, because the write may have succeeded').to.equal(null);
     expect(inEnglish((ann.read()?.body as kinds.Refused).detail)).to.match(/is leaving/);
     rig.advance(10 * SECOND_US);
     expect((ann.answerTo(asked.n)?.body as kinds.Refused).code).to.equal(UNKNOWN_OUTCOME);
     expect(leftOf(rig, 'front')).not.to.equal(null);
   });
 
-  it('R6.1-3: a gateway brings no host what was held on its way, where it knows of a policy that forbids that', () => {
+  it('R6.1-3: gateway does not forward a delayed write that a newer policy forbids', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/de'], { types: ['gateway', 'pod-host'] })).start();
     const ann = new PodOwner(rig);
     ann.gateway = 'host-1';
@@ -127,7 +127,7 @@ describe('pods that move', () => {
     expect(rig.sent.slice(from).filter(({ kind }) => kind === kinds.POD_WRITE)).to.deep.equal([]);
   });
 
-  it('R6.1-3: a policy comes into force, too, where leases last longer than a request, and a host is gone', () => {
+  it('R6.1-3: a policy takes effect on retry when a host is down and leases outlast a request', () => {
     const parameters = { podLeaseUs: 15 * SECOND_US };
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'], { parameters })).start();
     const ann = new PodOwner(rig);
@@ -139,7 +139,7 @@ describe('pods that move', () => {
     expect(answers[1]?.kind).to.equal(kinds.POD_RULED);
   });
 
-  it('R6.1-6: another holds a pod for a host whose disk stays full, until there is room again', () => {
+  it('R6.1-6: a substitute holds the replica while a host’s disk stays full', () => {
     const { rig, ann, home, holders } = stage(['eu/fr', 'eu/fr', 'eu/fr', 'eu/fr']);
     const { primary, vector } = ann.write(home, 'letter')?.body as PodWritten;
     const full = holders.find((name) => rig.peer(name) !== primary)!;
@@ -150,7 +150,7 @@ describe('pods that move', () => {
         JSON.stringify(rig.station(name).disk.get(`pod/${ann.podId()}`)).includes('"reply"'),
       );
     rig.advance(20 * SECOND_US);
-    expect(haveIt(), 'it may be full for a moment only').to.have.length(2);
+    expect(haveIt(), 'no substitute during the grace period').to.have.length(2);
     rig.advance(20 * SECOND_US);
     expect(haveIt()).to.have.length(3).and.not.to.include(full);
     rig.failsToStore = () => null;
@@ -158,7 +158,7 @@ describe('pods that move', () => {
     expect(haveIt()).to.deep.equal(holders);
   });
 
-  it('R6.1-6: who may not have a pod any more waits for a full disk where only one other has it', () => {
+  it('R6.1-6: a host that the policy now excludes keeps its replica while a full disk leaves only one other', () => {
     const abroad = { crossBorderAllowed: true, allowedRegions: ['eu'] };
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/de'], abroad);
     const { primary, vector } = ann.write(home, 'letter')?.body as PodWritten;
@@ -174,7 +174,7 @@ describe('pods that move', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal(['host-1', 'host-2']);
   });
 
-  it('R6.1-6: a copy in excess goes while its owner goes on writing', () => {
+  it('R6.1-6: a surplus replica is dropped while the owner keeps writing', () => {
     const { rig, ann, home, holders } = stage(['eu/fr', 'eu/fr', 'eu/fr', 'eu/fr']);
     rig.crash(holders[2]);
     rig.advance(45 * SECOND_US);
@@ -186,7 +186,7 @@ describe('pods that move', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal(holders);
   });
 
-  it('R5.1-3: of two that have a pod and leave at once neither lets go of it', () => {
+  it('R5.1-3: the only two holders both keep their replicas when they leave simultaneously', () => {
     const { rig, ann, holders } = stage(['eu/fr', 'eu/fr', 'eu/de']);
     expect(holders).to.deep.equal(['host-1', 'host-2']);
     const operator = rig.peer('operator 1 of europe');
@@ -198,20 +198,20 @@ describe('pods that move', () => {
     }
   });
 
-  it('R5.1-3: it waits for a bounded time, and says which pods nobody else may have', () => {
+  it('R5.1-3: a leaving host waits for a bounded time, then reports the pods that it could not hand over', () => {
     const { rig, ann, holders } = stage(['eu/fr', 'eu/de']);
     expect(holders).to.deep.equal(['host-1']);
     leave(rig, 'host-1');
     rig.advance(9 * MINUTE_US);
     expect(leftOf(rig, 'host-1')).to.equal(null);
-    expect(ann.read()?.kind, 'it is still read there').to.equal(kinds.POD_FOUND);
+    expect(ann.read()?.kind, 'the leaving host still serves reads').to.equal(kinds.POD_FOUND);
     rig.advance(2 * MINUTE_US);
     expect(leftOf(rig, 'host-1')).to.deep.equal({ staying: [ann.podId()], stayingCount: 1 });
     expect(astrayAt(rig, 'host-1')).to.deep.equal([ann.podId()]);
     expect(holdersOf(rig, ann.podId())).to.deep.equal(['host-1']);
   });
 
-  it('R5.1-3: it does not let go of a pod while all others that have it are away: their disks may be lost', () => {
+  it('R5.1-3: a leaving host keeps its replica while all other holders are down', () => {
     const { rig, ann, holders } = stage(['eu/fr', 'eu/fr', 'eu/fr']);
     const [leaver, ...others] = holders;
     for (const name of others) rig.crash(name);
@@ -225,7 +225,7 @@ describe('pods that move', () => {
     expect(holdersOf(rig, ann.podId())).to.have.members(others);
   });
 
-  it('R6.1-6: who leaves for a moment is given again what it has let go of', () => {
+  it('R6.1-6: a host that leaves and quickly rejoins gets its replica back', () => {
     const { rig, ann, holders } = stage(['eu/fr', 'eu/fr', 'eu/fr']);
     const [leaver] = holders;
     leave(rig, leaver);
@@ -236,7 +236,7 @@ describe('pods that move', () => {
     expect(holdersOf(rig, ann.podId())).to.have.members(holders);
   });
 
-  it('R5.1-3: it asks once more whether others have a pod still, since a disk may just have been lost', () => {
+  it('R5.1-3: a leaving host rechecks the other replicas before dropping its own, in case a disk was just lost', () => {
     const { rig, ann, holders } = stage(['eu/fr', 'eu/fr']);
     const [leaver, other] = holders;
     rig.crash(other);
@@ -249,7 +249,7 @@ describe('pods that move', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal([other]);
   });
 
-  it('R6.1-6: who may not have a pod any more asks once more, too, since another may have let go of it just before', () => {
+  it('R6.1-6: a host that the policy now excludes rechecks the other replicas before dropping its own', () => {
     const everywhere = { allowedRegions: ['eu'], crossBorderAllowed: true };
     const { rig, ann, holders } = stage(['eu/fr', 'eu/de'], everywhere);
     expect(holders).to.deep.equal(['host-1', 'host-2']);
@@ -265,7 +265,7 @@ describe('pods that move', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal(['host-1']);
   });
 
-  it('R6.2-2: who has left with a pod is waited for, and a deletion is certified when it is back and has erased it', () => {
+  it('R6.2-2: a deletion is certified only after a host that left with a replica returns and erases it', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/de']);
     leave(rig, 'host-1');
     rig.advance(11 * MINUTE_US);
@@ -277,7 +277,7 @@ describe('pods that move', () => {
     expect(deletedBy(ann)).to.deep.equal(CERTIFIED);
   });
 
-  it('R6.2-2: it is waited for, too, by a host that has come when it was gone', () => {
+  it('R6.2-2: a host that joined later also waits for a departed holder before certifying a deletion', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr']));
     bootAll(rig, ['front', 'host-1']);
     const ann = new PodOwner(rig);
@@ -295,7 +295,7 @@ describe('pods that move', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
   });
 
-  it('R6.2-2: where so many pod hosts have been that a list of them is full, nobody can know of all, and nothing is certified', () => {
+  it('R6.2-2: no deletion is certified once the list of known pod hosts is full', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/fr']);
     const strangers = Array.from({ length: MAX_KNOWN_HOSTS - 2 }, (_, i) => rig.peer(`stranger ${i}`));
     const { pods } = rig.node('host-1');
@@ -309,7 +309,7 @@ describe('pods that move', () => {
     expect(deletedBy(ann)).to.deep.equal({ isCertified: false, missing: [] });
   });
 
-  it('R6.1-6: a copy that has not moved ten minutes after a change of policy is told of, once, and moves when it can', () => {
+  it('R6.1-6: a replica still misplaced ten minutes after a policy change is logged once, and moves when possible', () => {
     const { rig, ann, holders } = stage(['eu/fr', 'eu/fr', 'eu/de', 'eu/de']);
     expect(holders).to.deep.equal(['host-1', 'host-2']);
     rig.drops = ({ kind }) => kind === kinds.POD_COPY;

@@ -6,7 +6,7 @@ import { asking, patternOf, podCluster, PodOwner, propose, signPolicy } from '..
 import { Rig, SECOND_US } from '../rig.ts';
 
 describe('a pod host that is promoted', () => {
-  it('R6.2-4: serves no use of a consent that the other hosts have used up', () => {
+  it('R6.2-4: refuses reads under a consent whose use limit was reached on other hosts', () => {
     const specs = podCluster(['eu/fr', 'eu/fr']);
     const rig = new Rig(
       specs.map((spec) => (spec.name === 'host-2' ? { ...spec, attestedTrust: 2 } : spec)),

@@ -54,7 +54,7 @@ function stage(count: number) {
       rig.pump();
       assembly.advance(30);
     },
-    /** Deletes the pod, and tells what the reply's signature proves. */
+    /** Deletes the pod, and returns the kind of certificate that the reply's signature proves. */
     erase() {
       const { pod, isCertified, missing, by, atWallUs, signature } = ann.delete(1, 11 * SECOND_US)!
         .body as PodDeleted;

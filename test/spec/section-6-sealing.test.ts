@@ -30,14 +30,14 @@ const bodyOf = <T>(envelope: { body: unknown } | null): T => envelope?.body as T
 const hashesOf = (envelope: Envelope | null): string[] =>
   bodyOf<PodFound>(envelope).copy.versions.map(({ content }) => content.hash);
 
-/** The contents that an envelope names. */
+/** Returns the content references in an envelope. */
 function refsOf({ kind, body }: Envelope): Ref[] {
   const found: Ref[] = [];
   visitRefs(KINDS[kind]!.body as Shape, body, (ref) => found.push(ref));
   return found;
 }
 
-/** Hosts whose KEYS holds a key of the pod. */
+/** Returns the hosts whose key store (KEYS) holds a key of the pod. */
 function keyholdersOf(rig: Rig, pod: string): string[] {
   return [...rig.stations.values()]
     .filter(({ keyring }) => [...keyring.keys.values()].includes(pod))
@@ -47,7 +47,7 @@ function keyholdersOf(rig: Rig, pod: string): string[] {
 const ofKind = (rig: Rig, ...of: number[]): Envelope[] => rig.sent.filter(({ kind }) => of.includes(kind));
 
 describe('§6.1 Encryption', () => {
-  it('R6.1-4: what is to be sealed is on no link and no disk as it is; its owner reads what was written', () => {
+  it('R6.1-4: an encrypted pod’s plaintext reaches no host or disk, and its owner can read it back', () => {
     const { rig, ann, sealed } = stage();
     expect(ann.write(sealed, 'diary')?.kind).to.equal(kinds.POD_WRITTEN);
     rig.advance(20 * SECOND_US);
@@ -55,7 +55,7 @@ describe('§6.1 Encryption', () => {
     expect(hashesOf(found)).to.deep.equal(['diary']);
     expect(bodyOf<PodFound>(found).keys).to.deep.equal([]);
     const shown = rig.sent.filter((envelope) => refsOf(envelope).some(({ hash }) => hash === 'diary'));
-    // Its gateway gives it to KEYS, which seals it, and to its owner.
+    // The gateway sends plaintext only to its key store, for encryption, and to the owner.
     expect(shown.map(({ kind, from, to }) => [kind, from, to])).to.deep.equal([
       [kinds.SEAL, rig.peer('front'), -4],
       [kinds.POD_FOUND, rig.peer('front'), ann.peer],
@@ -63,14 +63,14 @@ describe('§6.1 Encryption', () => {
     for (const { disk } of rig.stations.values())
       for (const { pod } of disk.values())
         for (const { content } of pod?.copy.versions ?? []) expect(content.keyId).to.be.above(0);
-    // One key for the pod, which all holders have; none of them has opened anything.
+    // All holders share one key for the pod, and only the gateway has decrypted anything.
     const names = new Set([...rig.stations.values()].flatMap(({ keyring }) => [...keyring.keys.keys()]));
     expect(names.size).to.equal(1);
     expect(keyholdersOf(rig, ann.podId())).to.deep.equal(holdersOf(rig, ann.podId()));
     expect(ofKind(rig, kinds.OPEN).map(({ from }) => rig.cast.nameOf(from))).to.deep.equal(['front']);
   });
 
-  it('R6.1-4: a gateway gets a key on the word of the owner, for itself, and on no other', () => {
+  it('R6.1-4: a gateway gets a key only with an authorisation from the owner that names it', () => {
     const { rig, ann, sealed } = stage();
     const write = { policy: sealed, content: contentOf('diary'), context: [] };
     const another = signOpening(rig.cast, ann.peer, 1, rig.peer('host-1'));
@@ -93,7 +93,7 @@ describe('§6.1 Encryption', () => {
     ]);
   });
 
-  it('R6.1-4: only hosts that declare encryption hold it', () => {
+  it('R6.1-4: only hosts that declare encryption support hold an encrypted pod', () => {
     const specs = podCluster([...FRANCE, 'eu/fr']).map((spec) =>
       ['host-2', 'host-3'].includes(spec.name) ? { ...spec, encryption: false } : spec,
     );
@@ -107,7 +107,7 @@ describe('§6.1 Encryption', () => {
     expect(holdersOf(rig, ann.podId(2))).to.have.length(3);
   });
 
-  it('R6.1-4: a pod with open contents is sealed by writing what follows them, and then no open one is taken', () => {
+  it('R6.1-4: a plaintext pod becomes encrypted when its versions are overwritten, and then refuses plaintext', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/fr']);
     const home = signPolicy(rig.cast, ann.peer, 1, 1);
     const ben = new PodOwner(rig, 'ben');
@@ -119,7 +119,7 @@ describe('§6.1 Encryption', () => {
     expect(ann.write(strict, 'two', first.vector)?.kind).to.equal(kinds.POD_WRITTEN);
     expect(ann.rule(strict, 8 * SECOND_US)?.kind).to.equal(kinds.POD_RULED);
     expect(inEnglish(bodyOf<kinds.Refused>(ann.write(home, 'three')).detail)).to.match(/newer policy/);
-    // Not by way of a gateway that does not seal, either.
+    // The host also refuses plaintext from a gateway that skips encryption.
     const time = { timeLeftUs: SECOND_US, notAfterWallUs: rig.nowUs + rig.wallOffsetUs + SECOND_US };
     const open = { policy: strict, content: contentOf('open'), context: [], opening: null, ...time };
     const primary = rig.station(holdersOf(rig, ann.podId())[0]);
@@ -135,7 +135,7 @@ describe('§6.1 Encryption', () => {
     expect(hashesOf(ann.read())).to.deep.equal(['two']);
   });
 
-  it('R6.1-4: who may not hold what is sealed lets go of open contents when others have what followed them', () => {
+  it('R6.1-4: a host without encryption drops its plaintext replica once others hold the encrypted successor', () => {
     for (const plain of ['host-1', 'host-2', 'host-3']) {
       const specs = podCluster(FRANCE).map((spec) =>
         spec.name === plain ? { ...spec, encryption: false } : spec,
@@ -146,7 +146,7 @@ describe('§6.1 Encryption', () => {
         ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'one', [], 9 * SECOND_US),
       );
       expect(holdersOf(rig, ann.podId())).to.include(plain);
-      // It is down meanwhile, and knows nothing any more of what others hold.
+      // The host is down during the change, and loses its knowledge of the other replicas.
       rig.crash(plain);
       rig.advance(20 * SECOND_US);
       const strict = signPolicy(rig.cast, ann.peer, 1, 2, { encryptionRequired: true });
@@ -159,7 +159,7 @@ describe('§6.1 Encryption', () => {
     }
   });
 
-  it('R6.1-4, R6.1-5: an open copy that a legal hold keeps behind hides nothing that was written since', () => {
+  it('R6.1-4, R6.1-5: a stale plaintext replica kept by a legal hold does not hide later writes', () => {
     for (const plain of ['host-1', 'host-2', 'host-3']) {
       const specs = podCluster(FRANCE).map((spec) =>
         spec.name === plain ? { ...spec, encryption: false } : spec,
@@ -184,7 +184,7 @@ describe('§6.1 Encryption', () => {
     }
   });
 
-  it('R6.1-6: who holds it for its key alone hears what was written openly since, and lets go', () => {
+  it('R6.1-6: a host chosen only for its encryption support drops its replica after a plaintext overwrite', () => {
     const specs = podCluster([...FRANCE, 'eu/fr']).map((spec) =>
       spec.name === 'host-3' ? { ...spec, encryption: false } : spec,
     );
@@ -200,7 +200,7 @@ describe('§6.1 Encryption', () => {
     expect(hashesOf(ann.read())).to.deep.equal(['two']);
   });
 
-  it('R6.1-4: a pod in which nothing was written yet is put under a policy that seals it', () => {
+  it('R6.1-4: an empty pod accepts a policy that requires encryption', () => {
     const { rig, ann, sealed } = stage();
     expect(ann.rule(signPolicy(rig.cast, ann.peer, 1, 1), 8 * SECOND_US)?.kind).to.equal(kinds.POD_RULED);
     const strict = signPolicy(rig.cast, ann.peer, 1, 2, sealed.terms.policy);
@@ -209,7 +209,7 @@ describe('§6.1 Encryption', () => {
     expect(keyholdersOf(rig, ann.podId())).not.to.deep.equal([]);
   });
 
-  it('R6.1-4, R6.1-5: what a legal hold keeps open is not sealed, and its owner is told so; after the hold it is', () => {
+  it('R6.1-4, R6.1-5: encrypting a plaintext pod is refused under a legal hold, and succeeds once the hold is lifted', () => {
     const { rig, ann } = stage();
     const under = (version: number, encryptionRequired: boolean, legalHold: boolean) =>
       signPolicy(rig.cast, ann.peer, 1, version, {
@@ -220,7 +220,7 @@ describe('§6.1 Encryption', () => {
     const held = under(2, true, true);
     for (const answer of [ann.rule(held), ann.write(held, 'two', vector)])
       expect(inEnglish(bodyOf<kinds.Refused>(answer).detail)).to.match(/legal hold/);
-    // What is refused changes nothing: it is written as before.
+    // The refused requests had no effect, so the old policy still accepts writes.
     expect(ann.write(under(1, false, true), 'one more', vector)?.kind).to.equal(kinds.POD_WRITTEN);
     const free = under(3, true, false);
     const seen = bodyOf<PodFound>(ann.read()).copy.versions.flatMap(({ context, dot }) => [...context, dot]);
@@ -234,7 +234,7 @@ describe('§6.1 Encryption', () => {
   });
 
   for (const legalHold of [false, true])
-    it(`R6.1-5: what was written over is ${legalHold ? 'asked for under a legal hold' : 'of no use'} where what followed it is`, () => {
+    it(`R6.1-5: an overwritten version is ${legalHold ? 'requested under a legal hold' : 'not requested'} by a host that has its successor`, () => {
       const { rig, ann } = stage();
       const lost = { host: rig.peer('host-1'), epoch: 1, n: 1 };
       ann.write(signPolicy(rig.cast, ann.peer, 1, 1, { retention: { maxDays: null, legalHold } }), 'two', [
@@ -249,7 +249,7 @@ describe('§6.1 Encryption', () => {
       expect(bodyOf<PodKept>(kept ?? null).keeping).to.equal(legalHold ? WANTED : RECORDS_WANTED);
     });
 
-  it('R6.1-4: a write is safe only when a second holder can open it, too', () => {
+  it('R6.1-4: an encrypted write is acknowledged only when a second holder has the key', () => {
     const { rig, ann, sealed } = stage(['eu/fr', 'eu/fr']);
     rig.drops = ({ kind }) => kind === kinds.POD_KEY_COPY;
     const refused = ann.write(sealed, 'diary', [], 11 * SECOND_US);
@@ -261,7 +261,7 @@ describe('§6.1 Encryption', () => {
     expect(bodyOf<PodWritten>(ann.write(sealed, 'diary')).isFragile).to.equal(false);
   });
 
-  it('R6.1-4: a write that another host has taken is not acknowledged by one that cannot open it', () => {
+  it('R6.1-4: a host without the key does not acknowledge a write after the primary crashes', () => {
     const { rig, ann, sealed } = stage(['eu/fr', 'eu/fr']);
     rig.drops = ({ kind }) => kind === kinds.POD_KEY_COPY;
     const opening = ann.opening(1);
@@ -276,7 +276,7 @@ describe('§6.1 Encryption', () => {
     expect(ann.answerTo(n)?.kind).to.equal(kinds.REFUSED);
   });
 
-  it('R6.1-4: whoever has lost a key, or everything, is given it again; what is held in excess goes with its key', () => {
+  it('R6.1-4: a lost key or replica is restored, and a surplus replica is dropped with its key', () => {
     const { rig, ann, sealed } = stage([...FRANCE, 'eu/fr']);
     ann.write(sealed, 'diary');
     rig.advance(10 * SECOND_US);
@@ -299,7 +299,7 @@ describe('§6.1 Encryption', () => {
     expect(keyholdersOf(rig, ann.podId())).to.deep.equal(holdersOf(rig, ann.podId()));
   });
 
-  it('R6.1-6: what was sealed lies on as many disks that can read it when its policy no longer asks for that', () => {
+  it('R6.1-6: every replica of encrypted data keeps its key after the policy stops requiring encryption', () => {
     const hosts = podCluster(['eu/fr', 'eu/fr', 'eu/fr', 'eu/fr'], { parameters: { podCopies: 2 } });
     const rig = new Rig(hosts.map((host, i) => ({ ...host, encryption: i < 3 }))).start();
     const ann = new PodOwner(rig);
@@ -316,7 +316,7 @@ describe('§6.1 Encryption', () => {
     }
   });
 
-  it('R6.1-4: a content in the place of another version does not open', () => {
+  it('R6.1-4: decryption fails if the contents of two versions are swapped', () => {
     const { rig, ann, sealed } = stage();
     ann.write(sealed, 'one');
     ann.write(sealed, 'two');
@@ -341,13 +341,13 @@ describe('§6.1 Encryption', () => {
     expect(inEnglish(bodyOf<kinds.Refused>(refused).detail)).to.match(/does not decrypt/);
   });
 
-  it('R6.2-2: what says so is on disk before keys go, and keys before copies; a crash in between changes nothing', () => {
+  it('R6.2-2: deletion stores the tombstone, destroys the key, then erases the replica, and resumes after a crash', () => {
     const { rig, ann, sealed } = stage(['eu/fr', 'eu/fr']);
     ann.write(sealed, 'diary');
     rig.advance(10 * SECOND_US);
     const from = rig.sent.length;
     const [one, two] = holdersOf(rig, ann.podId());
-    // The second loses its power as soon as the tombstone is on its disk.
+    // Crash the second host after it has stored the tombstone.
     rig.drops = ({ kind, to }) => {
       if (kind === kinds.KEYS_DESTROYED && to === rig.peer(two)) rig.crash(two);
       return false;
@@ -374,14 +374,14 @@ describe('§6.1 Encryption', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
   });
 
-  it('R6.2-2: no certificate while a key is left, and a backup without its key is read by nobody', () => {
+  it('R6.2-2: a deletion is not certified while a key may remain, and a restored backup is unreadable', () => {
     const { rig, ann, sealed } = stage(['eu/fr', 'eu/fr']);
     ann.write(sealed, 'diary');
     rig.advance(10 * SECOND_US);
     const [one] = holdersOf(rig, ann.podId());
     const { keyring, disk } = rig.station(one);
     const backup = new Map(disk);
-    // Its KEYS does not get to it.
+    // The host's key store never confirms that it has destroyed the key.
     rig.drops = ({ kind, from, to }) => kind === kinds.KEYS_DESTROYED && from < 0 && to === rig.peer(one);
     expect(bodyOf<PodDeleted>(ann.delete(1, 11 * SECOND_US)).missing).to.deep.equal([rig.peer(one)]);
     rig.drops = () => false;
@@ -390,7 +390,7 @@ describe('§6.1 Encryption', () => {
     rig.pump();
     rig.advance(8 * SECOND_US);
     expect(bodyOf<PodDeleted>(ann.delete(1, 11 * SECOND_US)).isCertified).to.equal(true);
-    // What was restored is sealed, there is no key to it, and it goes when the others have told of the deletion.
+    // The restored replica is encrypted and has no key. The host erases it when it learns of the deletion.
     rig.crash(one);
     for (const [key, record] of backup) disk.set(key, record);
     rig.boot(one);

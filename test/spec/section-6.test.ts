@@ -42,7 +42,7 @@ function stage(regions: readonly string[]) {
 const bodyOf = <T>(envelope: { body: unknown } | null): T => envelope?.body as T;
 
 describe('§6 Data sovereignty', () => {
-  it('R6.1-6: a write is acknowledged when two hold it, and copied to three', () => {
+  it('R6.1-6: a write is acknowledged with two replicas, and then replicated to three', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/fr', 'eu/fr']);
     const written = ann.write(home, 'one');
     expect(written?.kind).to.equal(kinds.POD_WRITTEN);
@@ -53,7 +53,7 @@ describe('§6 Data sovereignty', () => {
     expect(found.copy.versions.map(({ content }) => content.hash)).to.deep.equal(['one']);
   });
 
-  it('R6.1-6: a gateway may be a pod host itself: what it is asked for it does, or another does', () => {
+  it('R6.1-6: reads and writes succeed through a gateway that is also a pod host', () => {
     const types = ['gateway', 'pod-host', 'index'];
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'], { types })).start();
     const ann = new PodOwner(rig);
@@ -65,7 +65,7 @@ describe('§6 Data sovereignty', () => {
     }
   });
 
-  it('R6.1-6: where the policy permits no second holder the answer says fragile, and there are rather too few copies (R6.1-3)', () => {
+  it('R6.1-6: a write is reported as fragile and keeps one replica if the policy allows no second host (R6.1-3)', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/de', 'eu/de']);
     expect(bodyOf<PodWritten>(ann.write(home, 'one')).isFragile).to.equal(true);
     rig.advance(60 * SECOND_US);
@@ -78,7 +78,7 @@ describe('§6 Data sovereignty', () => {
     const second = bodyOf<PodWritten>(ann.write(home, 'two'));
     const { versions } = bodyOf<PodFound>(ann.read()).copy;
     expect(versions.map(({ content }) => content.hash)).to.have.members(['one', 'two']);
-    // Whoever goes on from the second alone has not seen the first, and does not replace it.
+    // A write based only on the second version does not replace the first.
     ann.write(home, 'three', second.vector);
     const now = bodyOf<PodFound>(ann.read()).copy.versions;
     expect(now.map(({ content }) => content.hash)).to.include.members(['one', 'three']);
@@ -89,7 +89,7 @@ describe('§6 Data sovereignty', () => {
     ]);
   });
 
-  it('R6.1-6: who asks again for a write that another device has replaced has not seen what replaced it', () => {
+  it('R6.1-6: the reply to a retried write does not cover the version that has since replaced it', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/fr']);
     const write = { policy: home, content: contentOf('one'), context: [], opening: null };
     const n = ann.send(kinds.POD_WRITE, write);
@@ -106,7 +106,7 @@ describe('§6 Data sovereignty', () => {
     expect(versions.map(({ content }) => content.hash)).to.have.members(['two', 'three']);
   });
 
-  it('R6.1-6: a write that is said again when it has been written over is called fragile by the rule of a new one', () => {
+  it('R6.1-6: a retry of an overwritten write is reported as fragile under the same conditions as a new write', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr']);
     const write = { policy: home, content: contentOf('one'), context: [], opening: null };
     const n = ann.send(kinds.POD_WRITE, write);
@@ -128,7 +128,7 @@ describe('§6 Data sovereignty', () => {
     expect(sayAgain()).to.equal(true);
   });
 
-  it('R6.1-6: a host that asks late for the receipts of an older copy does not count as a holder of what was written since', () => {
+  it('R6.1-6: a late request for an older replica’s receipts does not acknowledge a newer write', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr']);
     const ben = new PodOwner(rig, 'ben');
     const { vector } = bodyOf<PodWritten>(ann.write(home, 'one'));
@@ -157,7 +157,7 @@ describe('§6 Data sovereignty', () => {
       expect(JSON.stringify(rig.station(name).disk.get(`pod/${ann.podId()}`)), name).to.include('"two"');
   });
 
-  it('R6.1-3: a host confirms a policy when its disk has it, also where a newer one comes meanwhile', () => {
+  it('R6.1-3: a host confirms a policy version only once it is on disk, even if it arrives during an earlier write', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr']);
     ann.write(home, 'one');
     const [host, other] = ['host-1', 'host-2'].map((name) => rig.peer(name));
@@ -193,7 +193,7 @@ describe('§6 Data sovereignty', () => {
     expect(confirmed()).to.deep.equal([3, 3]);
   });
 
-  it('R6.1-6: another primary is found when the first has crashed, and nothing is lost', () => {
+  it('R6.1-6: another host becomes primary without data loss after the primary crashes', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/fr']);
     const primary = bodyOf<PodWritten>(ann.write(home, 'one')).primary;
     rig.crash(rig.cast.nameOf(primary));
@@ -207,7 +207,7 @@ describe('§6 Data sovereignty', () => {
     ]);
   });
 
-  it('R6.1-3: a holder that is away for long is replaced within the policy', () => {
+  it('R6.1-3: a holder that stays down is replaced by a host that the policy allows', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/fr', 'eu/fr', 'eu/de']);
     ann.write(home, 'one');
     rig.advance(20 * SECOND_US);
@@ -220,7 +220,7 @@ describe('§6 Data sovereignty', () => {
     expect(now).not.to.include('host-5');
   });
 
-  it('R6.1-6: a pod whose home has changed moves: the new copies first, then the old ones go', () => {
+  it('R6.1-6: a pod’s replicas move when its home region changes', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/de', 'eu/de']);
     ann.write(home, 'one');
     rig.advance(20 * SECOND_US);
@@ -230,7 +230,7 @@ describe('§6 Data sovereignty', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal(['host-3', 'host-4']);
   });
 
-  it('R6.2-2: a deletion is certified when every pod host has confirmed, and until then it says who is missing', () => {
+  it('R6.2-2: a deletion lists the unconfirmed hosts, and is certified once every pod host has confirmed', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/fr']);
     ann.write(home, 'one');
     rig.advance(10 * SECOND_US);
@@ -250,7 +250,7 @@ describe('§6 Data sovereignty', () => {
     expect(bodyOf<kinds.Refused>(ann.write(home, 'back')).code).to.equal(NO_ELIGIBLE_NODE);
   });
 
-  it('R6.1-5: a legal hold blocks deletion and says so; retention ends in deletion', () => {
+  it('R6.1-5: a legal hold blocks deletion and expiry, and the expired pod is erased once the hold is lifted', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/fr']);
     const held = signPolicy(rig.cast, ann.peer, 1, 1, { retention: { maxDays: 1, legalHold: true } });
     ann.write(held, 'one');
@@ -266,7 +266,7 @@ describe('§6 Data sovereignty', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
   });
 
-  it('R6.1-5: hosts that were down while a legal hold came do not erase by the policy before', () => {
+  it('R6.1-5: hosts that missed a legal hold while down do not erase the pod under the old policy', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/fr', 'eu/de', 'eu/de', 'eu/de']);
     const policy = (version: number, legalHold: boolean) =>
       signPolicy(rig.cast, ann.peer, 1, version, { retention: { maxDays: 1, legalHold } });
@@ -283,7 +283,7 @@ describe('§6 Data sovereignty', () => {
     expect(bodyOf<PodFound>(ann.read()).copy.versions[0].content.hash).to.equal('one');
   });
 
-  it('R6.1-5: a host that has no lease erases what is over after ten minutes', () => {
+  it('R6.1-5: a host without a lease erases an expired pod after ten minutes', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/de', 'eu/de']);
     ann.write(signPolicy(rig.cast, ann.peer, 1, 1, { retention: { maxDays: 1, legalHold: false } }), 'one');
     // The other hosts confirm this jump, which ends one minute before the pod expires.
@@ -298,7 +298,7 @@ describe('§6 Data sovereignty', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
   });
 
-  it('R6.1-5: under a legal hold what is written over stays, moves along, and is its owner’s to read, until it is lifted', () => {
+  it('R6.1-5: overwritten versions stay stored, replicated and readable by the owner until a legal hold is lifted', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/fr', 'eu/fr', 'eu/fr']);
     const policy = (version: number, legalHold: boolean) =>
       signPolicy(rig.cast, ann.peer, 1, version, { retention: { maxDays: null, legalHold } });
@@ -319,7 +319,7 @@ describe('§6 Data sovereignty', () => {
         const copy = disk.get(`pod/${ann.podId()}`)?.pod?.copy;
         return copy === undefined || !isUp ? [] : [copy.versions.length];
       });
-    // Another host takes the place of one that is gone, and is given all of it.
+    // A substitute for a crashed host receives all versions.
     rig.crash(holdersOf(rig, ann.podId())[0]!);
     rig.advance(60 * SECOND_US);
     expect(kept()).to.deep.equal([2, 2, 2]);
@@ -329,7 +329,7 @@ describe('§6 Data sovereignty', () => {
     expect(read(ALL_VERSIONS)).to.deep.equal(['two']);
   });
 
-  it('R6.2-1: others read with the owner’s consent only, and the owner sees it', () => {
+  it('R6.2-1: other users can read a pod only with consent, and the owner gets a receipt', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/fr']);
     ann.write(home, 'one');
     rig.advance(5 * SECOND_US);
@@ -338,7 +338,7 @@ describe('§6 Data sovereignty', () => {
     const consent = signConsent(rig.cast, ann.peer, 1, ben.peer);
     const found = bodyOf<PodFound>(ben.read(ann.peer, consent));
     expect(found.copy.versions).to.have.length(1);
-    expect(found.copy.receipts, 'of what others do only the owner is told').to.deep.equal([]);
+    expect(found.copy.receipts, 'only the owner sees receipts').to.deep.equal([]);
     const [receipt, ...rest] = bodyOf<PodFound>(ann.read()).copy.receipts;
     expect(rest).to.deep.equal([]);
     expect(receipt).to.include({
@@ -351,7 +351,7 @@ describe('§6 Data sovereignty', () => {
     expect(receipt.versions).to.deep.equal(found.copy.versions.map(({ dot }) => dot));
   });
 
-  it('R6.2-1: who may not read a pod is not told whether there is one, and who may is told why it is not given', () => {
+  it('R6.2-1: a refusal reveals whether a pod exists only to an authorised reader', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/fr']);
     ann.write(home, 'one');
     rig.advance(5 * SECOND_US);
@@ -361,17 +361,17 @@ describe('§6 Data sovereignty', () => {
       bodyOf<kinds.Refused>(ben.read(ann.peer, permission, number));
     const there = [null, unsigned].map((permission) => ask(permission));
     expect(there.map(({ code }) => code)).to.deep.equal([CONSENT_REQUIRED, CONSENT_REQUIRED]);
-    expect([ask(null, 2), ask(null, 3)], 'there never was one').to.deep.equal([there[0], there[0]]);
+    expect([ask(null, 2), ask(null, 3)], 'the pod never existed').to.deep.equal([there[0], there[0]]);
     const consent = signConsent(rig.cast, ann.peer, 1, ben.peer);
     ann.delete();
     expect(
       [null, unsigned].map((permission) => ask(permission)),
-      'it is deleted',
+      'the pod is deleted',
     ).to.deep.equal(there);
     expect(inEnglish(ask(consent).detail)).to.equal('the pod has been deleted');
   });
 
-  it('R6.2-2: a deletion that its owner has not signed is refused once, for good', () => {
+  it('R6.2-2: a deletion without the owner’s valid signature is refused and not retried', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/fr']);
     ann.write(home, 'one');
     rig.advance(5 * SECOND_US);
@@ -386,13 +386,13 @@ describe('§6 Data sovereignty', () => {
     expect(ann.read()?.kind).to.equal(kinds.POD_FOUND);
   });
 
-  it('R6.1-3: a node whose lease has run out exports nothing', () => {
+  it('R6.1-3: a host whose lease has expired sends no replicas', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/fr', 'eu/fr', 'eu/fr']);
     ann.write(home, 'one');
     rig.advance(10 * SECOND_US);
     const holders = holdersOf(rig, ann.podId());
     const other = ['host-1', 'host-2', 'host-3', 'host-4', 'host-5'].find((name) => !holders.includes(name))!;
-    // A holder and a host that has no copy are cut off from the other three: they are too few to be sure of the policy.
+    // Partition one holder and one other host from the remaining three. A minority cannot hold a lease.
     const few = [holders[0], other, 'front'].map((name) => rig.peer(name));
     const sent = rig.sent.length;
     rig.drops = ({ from, to }) => from >= 0 && to >= 0 && few.includes(from) !== few.includes(to);
@@ -402,13 +402,13 @@ describe('§6 Data sovereignty', () => {
       .filter(({ kind, from }) => kind === kinds.POD_COPY && few.includes(from));
     expect(given).to.deep.equal([]);
     expect(holdersOf(rig, ann.podId())).not.to.include(other);
-    // They are many again, and the copy in excess is nobody's loss.
+    // Heal the partition. A surplus replica is harmless.
     rig.drops = () => false;
     rig.advance(60 * SECOND_US);
     expect(holdersOf(rig, ann.podId()).length).to.be.at.least(3);
   });
 
-  it('R6.1-5: a write is not acknowledged when retention has ended the pod before a second holder confirms', () => {
+  it('R6.1-5: a write is not acknowledged if the pod expires before a second holder confirms', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/fr']);
     const policy = signPolicy(rig.cast, ann.peer, 1, 1, { retention: { maxDays: 1, legalHold: false } });
     const held: Envelope[] = [];
@@ -421,17 +421,17 @@ describe('§6 Data sovereignty', () => {
     expect(rig.mail.filter(({ kind }) => kind === kinds.POD_WRITTEN)).to.deep.equal([]);
   });
 
-  it('R6.1-6: a write that no second holder confirms in time is of unknown outcome, and not acknowledged', () => {
+  it('R6.1-6: a write ends with UNKNOWN_OUTCOME if no second holder confirms it in time', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr']);
     rig.drops = ({ kind }) => kind === kinds.POD_COPY;
     expect(bodyOf<kinds.Refused>(ann.write(home, 'one', [], 11 * SECOND_US)).code).to.equal(UNKNOWN_OUTCOME);
   });
 
-  it('R6.1-6: where the disk of the first host is full that is said, and not that it is for another to take', () => {
+  it('R6.1-6: a write is refused with a disk-full error when the primary’s disk is full', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/fr']);
     const { vector } = bodyOf<PodWritten>(ann.write(home, 'one'));
     rig.failsToStore = () => DISK_FULL;
-    // Within a second: nobody waits for room as long as the request may take.
+    // The refusal arrives within a second, well before the request's deadline.
     const { code, detail, retryAfterUs } = bodyOf<kinds.Refused>(ann.write(home, 'two', vector));
     expect(inEnglish([code, detail])).to.deep.equal([
       OVERLOADED,
@@ -443,7 +443,7 @@ describe('§6 Data sovereignty', () => {
     ]);
   });
 
-  it('R6.1-3, R6.2-2: with all disks full no policy is in force and no deletion certified, however often it is asked for', () => {
+  it('R6.1-3, R6.2-2: no policy takes effect and no deletion is certified while all disks are full', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/fr']);
     ann.write(home, 'one');
     rig.failsToStore = () => DISK_FULL;
@@ -457,7 +457,7 @@ describe('§6 Data sovereignty', () => {
     expect(bodyOf<PodDeleted>(ann.delete(1, 11 * SECOND_US)).isCertified).to.equal(true);
   });
 
-  it('R6.1-1: where data may be is one predicate, in every cell of the table', () => {
+  it('R6.1-1: the placement predicate matches a reference model for every combination of policy fields', () => {
     const regions = ['eu', 'eu/fr', 'eu/de', 'asia/jp'];
     let cells = 0;
     for (const home of ['eu/fr', 'asia/jp'])
@@ -493,7 +493,7 @@ describe('§6 Data sovereignty', () => {
     expect(cells).to.be.above(60);
   });
 
-  it('R6.1-1: with crossing and a required region, primary and second copy lie there, or nothing is acknowledged', () => {
+  it('R6.1-1: a cross-border write is acknowledged only with two replicas in the required region', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/de', 'eu/de', 'eu/fr']);
     const there = { requiredRegion: 'eu/fr', allowedRegions: ['eu'], crossBorderAllowed: true };
     const policy = signPolicy(rig.cast, ann.peer, 1, 1, there);
@@ -507,7 +507,7 @@ describe('§6 Data sovereignty', () => {
     expect(inEnglish(bodyOf<kinds.Refused>(refused).detail)).to.match(/requires two replicas in eu\/fr/);
   });
 
-  it('R6.1-1: where no pod host lies where data may be, that is said, and nobody is shown them', () => {
+  it('R6.1-1: a write is refused and not replicated if no pod host is in an allowed region', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/de']);
     const home = signPolicy(rig.cast, ann.peer, 1, 1, {}, 'asia-pac/japan');
     const refused = ann.write(home, 'one', [], 11 * SECOND_US);
@@ -519,7 +519,7 @@ describe('§6 Data sovereignty', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
   });
 
-  it('R6.1-1: that a pod host is down, or has not been heard yet, is no reason to refuse for good', () => {
+  it('R6.1-1: a refusal is retryable while a pod host is down or has not reported its region', () => {
     const { rig, ann, home } = stage(['eu/fr', 'eu/de']);
     const far = rig.peer('host-1');
     rig.drops = ({ kind, from }) => kind === kinds.LEASED && from === far;
@@ -563,7 +563,7 @@ describe('§6 Data sovereignty', () => {
     );
   });
 
-  it('R6.1-3: a policy is in force when no lease on an old one is left, and then nothing is sent where it forbids', () => {
+  it('R6.1-3: a policy takes effect once all older leases have expired, and a partitioned host then sends no replica', () => {
     const { rig, ann } = stage(['eu/fr', 'eu/fr', 'eu/de', 'eu/fr']);
     const wide = { allowedRegions: ['eu'], crossBorderAllowed: true };
     ann.write(signPolicy(rig.cast, ann.peer, 1, 1, wide), 'one');
@@ -573,10 +573,13 @@ describe('§6 Data sovereignty', () => {
     const n = ann.send(kinds.POD_RULE, { policy: signPolicy(rig.cast, ann.peer, 1, 2) }, 20 * SECOND_US);
     rig.pump();
     rig.advance(3 * SECOND_US);
-    expect(ann.answerTo(n), 'the lease of the host that is cut off may still be good').to.equal(null);
+    expect(ann.answerTo(n), 'the partitioned host’s lease may still be valid').to.equal(null);
     rig.advance(9 * SECOND_US);
     expect(ann.answerTo(n)?.kind).to.equal(kinds.POD_RULED);
-    expect(bodyOf<PodRuled>(ann.answerTo(n)).missing, 'a copy may still lie there').to.deep.equal([far]);
+    expect(
+      bodyOf<PodRuled>(ann.answerTo(n)).missing,
+      'the partitioned host may still hold a replica',
+    ).to.deep.equal([far]);
     const sent = rig.sent.length;
     rig.advance(100 * SECOND_US);
     const copies = rig.sent.slice(sent).filter(({ kind, from }) => kind === kinds.POD_COPY && from === far);

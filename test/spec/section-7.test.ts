@@ -24,13 +24,13 @@ function start(changes: Parameters<typeof modelScenario>[0] = {}): Simulation {
 const machineOf = ({ machines }: World, name: string): Machine =>
   machines.find(({ spec }) => spec.name === `france/${name}`)!;
 
-/** The number of the version that a node runs; 0 none. */
+/** Returns the model version that a node runs, or 0 if it runs none. */
 function versionAt(world: World, name: string): number {
   const id = machineOf(world, name).node.models?.currents.get(MODEL)?.id ?? '';
   return world.library!.find(id)?.version ?? 0;
 }
 
-/** Lets the world go on until it is so, and returns how long that took, µs. */
+/** Runs the simulation until the condition holds, and returns the elapsed time in µs. */
 function until(world: World, isSo: () => boolean, withinUs: number): number {
   const fromUs = world.nowUs;
   while (!isSo() && world.nowUs - fromUs < withinUs) world.run(world.nowUs + 100_000);
@@ -38,8 +38,8 @@ function until(world: World, isSo: () => boolean, withinUs: number): number {
   return world.nowUs - fromUs;
 }
 
-describe('§7 of the specification', () => {
-  it('R7.1-1: a version is called by what its publisher has signed of it, all of it', () => {
+describe('§7 Model distribution', () => {
+  it('R7.1-1: a model version’s id depends on every field that its publisher signs', () => {
     const rig = new Rig();
     const { signature, ...terms } = release(rig, 1).entry;
     expect(signature).to.not.equal('');
@@ -61,7 +61,7 @@ describe('§7 of the specification', () => {
     expect(new Set([id, ...ids]).size).to.equal(others.length + 1);
   });
 
-  it('R5.1-4: ModelSync is there as written, and what it promises comes to pass', async () => {
+  it('R5.1-4: ModelSync pulls, updates, checks and removes a model as specified', async () => {
     const { world } = start();
     const models: ModelSync = new NodeModels(consoleOf(world, machineOf(world, 'third')));
     const pulled = models.pullModel(MODEL);
@@ -83,7 +83,7 @@ describe('§7 of the specification', () => {
     expect(versionAt(world, 'third')).to.equal(0);
   });
 
-  it('R7.2-1: of two nodes one tries what is new; when it fails it is back where it was within 30 s, and the other never left', () => {
+  it('R7.2-1: a canary rolls back a failing version within 30 s, and the other node stays on the old version', () => {
     const { world } = start();
     world.rollouts.act(TO_BAD);
     const names = ['first', 'second'];
@@ -104,7 +104,7 @@ describe('§7 of the specification', () => {
     }
   });
 
-  it('R7.2-2: a node that was frozen while all else went on comes to the same version within two minutes', () => {
+  it('R7.2-2: a node that was paused during a rollout converges within two minutes', () => {
     const scenario = modelScenario({
       durationUs: 260 * SECOND_US,
       faults: [{ kind: 'pause', nodes: ['france/second'], atUs: 12 * SECOND_US, untilUs: 130 * SECOND_US }],
@@ -121,7 +121,7 @@ describe('§7 of the specification', () => {
     expect(verdict).to.equal('pass');
   });
 
-  it('R7.2-3: where two versions do not fit together, memory is reserved for one at a time', () => {
+  it('R7.2-3: a node reserves memory for one version at a time if two do not fit', () => {
     const tight = modelScenario().nodes.map((node) =>
       node.compute === null ? node : { ...node, compute: { ...node.compute, gpuMemoryBytes: 12e9 } },
     );

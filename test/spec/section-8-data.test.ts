@@ -7,7 +7,7 @@ import { createCluster, putOnDisk, release, versionAt } from '../publisher.ts';
 import { Rig, SECOND_US } from '../rig.ts';
 import { inEnglish } from '../reasons.ts';
 
-/** A cluster whose pod hosts are of these levels, all of them in France. */
+/** Starts a cluster in France whose pod hosts have the given trust levels. */
 function stage(...levels: readonly number[]): { rig: Rig; ann: PodOwner } {
   const [front, ...hosts] = podCluster(levels.map(() => 'eu/fr'));
   const specs = [front, ...hosts.map((host, i) => ({ ...host, attestedTrust: levels[i] }))];
@@ -19,10 +19,14 @@ function stage(...levels: readonly number[]): { rig: Rig; ann: PodOwner } {
 const refusalOf = (envelope: { kind: number; body: unknown } | null): string =>
   envelope === null ? 'nothing' : ERROR_CODES[(envelope.body as kinds.Refused).code];
 
-describe('§8 Trust, and what is entrusted', () => {
+describe('§8 Trust levels and data placement', () => {
   const cases: [string, readonly number[], readonly string[]][] = [
-    ['open data are with community nodes and verified ones', [4, 3, 3, 2, 1], ['host-1', 'host-2', 'host-3']],
-    ['rather too few copies than one with a peer', [4, 3, 2, 2, 1], ['host-1', 'host-2']],
+    ['only community and verified hosts store plaintext', [4, 3, 3, 2, 1], ['host-1', 'host-2', 'host-3']],
+    [
+      'a plaintext pod stays under-replicated rather than use a peer-level host',
+      [4, 3, 2, 2, 1],
+      ['host-1', 'host-2'],
+    ],
   ];
   for (const [what, levels, expected] of cases)
     it(`R8.1-2: holders: ${what}`, () => {
@@ -32,19 +36,19 @@ describe('§8 Trust, and what is entrusted', () => {
       expect(holdersOf(rig, ann.podId())).to.deep.equal(expected);
     });
 
-  it('R8.1-2: peers hold secondary copies of what is sealed, and an experimental host none', () => {
+  it('R8.1-2: peer-level hosts hold secondary replicas of encrypted pods, and experimental hosts hold none', () => {
     const { rig, ann } = stage(4, 2, 2, 1);
     const policy = signPolicy(rig.cast, ann.peer, 1, 1, { encryptionRequired: true });
     const written = ann.write(policy, 'one');
-    expect((written?.body as PodWritten).isFragile, 'only one can open it').to.equal(true);
+    expect((written?.body as PodWritten).isFragile, 'only one host has the key').to.equal(true);
     rig.advance(60 * SECOND_US);
     expect(holdersOf(rig, ann.podId())).to.deep.equal(['host-1', 'host-2', 'host-3']);
-    // With the key the data are as open as others are: peers are not given it.
+    // Peer-level hosts do not get the key, which would give them the plaintext.
     const keyed = [...rig.stations.values()].filter(({ keyring }) => keyring.keys.size > 0);
     expect(keyed.map(({ name }) => name)).to.deep.equal(['host-1']);
   });
 
-  it('R8.1-2: only a verified host is a primary: without one nothing is written, and the answer says why', () => {
+  it('R8.1-2: a write fails with TRUST_TOO_LOW if there is no verified host to be the primary', () => {
     const { rig, ann } = stage(3, 3, 3);
     const refused = ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'one', [], 11 * SECOND_US);
     expect(refusalOf(refused)).to.equal('TRUST_TOO_LOW');
@@ -54,7 +58,7 @@ describe('§8 Trust, and what is entrusted', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
   });
 
-  it('R8.1-2: while the only verified host is away others take no writes in its place', () => {
+  it('R8.1-2: writes are refused but reads succeed while the only verified host is down', () => {
     const { rig, ann } = stage(4, 3, 3);
     const policy = signPolicy(rig.cast, ann.peer, 1, 1);
     expect(ann.write(policy, 'one')?.kind).to.equal(kinds.POD_WRITTEN);
@@ -64,7 +68,7 @@ describe('§8 Trust, and what is entrusted', () => {
     expect(ann.read()?.kind).to.equal(kinds.POD_FOUND);
   });
 
-  it('R8.1-2, R4-4: what a host says of itself counts for nothing without an attestation', () => {
+  it('R8.1-2, R4-4: a host’s claimed trust level is ignored without an attestation', () => {
     const { rig, ann } = stage(4, 3, 0, 0);
     rig.drops = (envelope) => {
       if (envelope.kind === kinds.LEASED) envelope.body = { ...(envelope.body as Leased), trust: 4 };
@@ -76,7 +80,7 @@ describe('§8 Trust, and what is entrusted', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal(['host-1', 'host-2']);
   });
 
-  it('R8.1-2: an experimental node hands out no model, though it has it', () => {
+  it('R8.1-2: an experimental node does not seed a model that it has', () => {
     const seedsAs = (level: number): number => {
       const rig = createCluster(2, (name) => (name === 'c1' ? { attestedTrust: level } : {}));
       putOnDisk(rig, 'c1', release(rig, 1, 4), true);

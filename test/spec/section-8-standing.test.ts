@@ -16,7 +16,7 @@ import { inEnglish } from '../reasons.ts';
 const DAY_US = 86_400 * SECOND_US;
 const WALL_US = 1_000_000;
 
-/** A vouch by one of the stewards, numbered, with all that must stand behind it. */
+/** Returns a vouch from the given voucher, with the evidence that makes it valid. */
 function backed(voucher: number, changes: Partial<BackedVouch> = {}, level = 3): BackedVouch {
   const dates = { fromWallUs: 0, untilWallUs: 2 * WALL_US };
   return {
@@ -54,8 +54,8 @@ const levelOf = (changes: Partial<TrustEvidence>, wallUs = WALL_US): number =>
 
 describe('§8.1 Earned trust', () => {
   const cases: [string, Partial<TrustEvidence>, number][] = [
-    ['with everything', {}, 4],
-    ['with nothing', { vouches: [], audits: [] }, 1],
+    ['complete evidence', {}, 4],
+    ['no vouch or audit', { vouches: [], audits: [] }, 1],
     [
       'one vouch, 7 days, 95 %',
       { vouches: [backed(1, {}, 2)], observedUs: 7 * DAY_US, uptimePpm: 950_000 },
@@ -64,43 +64,47 @@ describe('§8.1 Earned trust', () => {
     ['one vouch, a little less than 7 days', { vouches: [backed(1, {}, 2)], observedUs: 7 * DAY_US - 1 }, 1],
     ['one vouch, a little less than 95 %', { vouches: [backed(1, {}, 2)], uptimePpm: 949_999 }, 1],
     ['three vouches, 90 days, 99 %', { audits: [] }, 3],
-    ['three vouches for a peer only', { vouches: [1, 2, 3].map((one) => backed(one, {}, 2)) }, 2],
+    ['three vouches for peer level only', { vouches: [1, 2, 3].map((one) => backed(one, {}, 2)) }, 2],
     ['two vouches', { vouches: [backed(1), backed(2)] }, 2],
-    ['three vouches of one organisation', { vouches: [backed(2), backed(3), backed(4)] }, 2],
-    ['three vouches of one voucher', { vouches: [backed(1), backed(1), backed(1)] }, 2],
+    ['three vouches from one organisation', { vouches: [backed(2), backed(3), backed(4)] }, 2],
+    ['three vouches from one voucher', { vouches: [backed(1), backed(1), backed(1)] }, 2],
     ['a little less than 90 days', { observedUs: 90 * DAY_US - 1 }, 2],
     ['a little less than 99 %', { uptimePpm: 989_999 }, 2],
     ['an audit without a disclosure', { audits: [{ ...audit, disclosure: '' }] }, 3],
     ['an audit that promises less than 99.5 %', { audits: [{ ...audit, promisedPpm: 994_999 }] }, 3],
     ['an audit for longer than a year', { audits: [{ ...audit, untilWallUs: 366 * DAY_US + 1 }] }, 3],
-    ['an audit that has run out', { audits: [{ ...audit, untilWallUs: WALL_US }] }, 3],
+    ['an expired audit', { audits: [{ ...audit, untilWallUs: WALL_US }] }, 3],
     ['an audit alone', { vouches: [] }, 1],
     ['an attested community node with an audit', { vouches: [], attested: 3 }, 4],
     ['vouchers that may not vouch', { vouches: all.vouches.map((one) => ({ ...one, voucherLevel: 2 })) }, 1],
     ['vouchers that vouch for five', { vouches: all.vouches.map((one) => ({ ...one, inForce: 5 })) }, 4],
     ['vouchers that vouch for six', { vouches: all.vouches.map((one) => ({ ...one, inForce: 6 })) }, 1],
-    ['guilty vouchers', { vouches: all.vouches.map((one) => ({ ...one, isGuilty: true })) }, 1],
-    ['proof against it', { isGuilty: true, attested: 4 }, 1],
+    [
+      'vouchers with proven misbehaviour',
+      { vouches: all.vouches.map((one) => ({ ...one, isGuilty: true })) },
+      1,
+    ],
+    ['proven misbehaviour', { isGuilty: true, attested: 4 }, 1],
   ];
   for (const [what, changes, level] of cases) {
-    it(`R8.1-3: ${what}: ${level}`, () => {
+    it(`R8.1-3: trust level is ${level} with ${what}`, () => {
       expect(levelOf(changes)).to.equal(level);
     });
   }
 
-  it('R8.1-3: it falls with the day on which what carried it runs out, and says that day', () => {
+  it('R8.1-3: a trust level reports when its evidence expires, and drops at that time', () => {
     const { level, untilWallUs } = standingOf(all, WALL_US, DEFAULT_PARAMETERS);
     expect([level, untilWallUs]).to.deep.equal([4, 2 * WALL_US]);
     expect(levelOf({}, 2 * WALL_US - 1)).to.equal(4);
     expect(levelOf({}, 2 * WALL_US)).to.equal(1);
-    // The attestation of a voucher takes its vouches with it.
+    // Vouches expire with their voucher's attestation.
     const short = all.vouches.map((one) => ({ ...one, rootUntilWallUs: WALL_US + 1 }));
     expect(standingOf({ ...all, vouches: short }, WALL_US, DEFAULT_PARAMETERS).untilWallUs).to.equal(
       WALL_US + 1,
     );
   });
 
-  it('R8.1-3: it says what is missing', () => {
+  it('R8.1-3: a trust level explains which evidence is missing for the next level', () => {
     const { why } = standingOf({ ...all, vouches: [backed(1)] }, WALL_US, DEFAULT_PARAMETERS);
     expect(inEnglish(why)).to.deep.equal([
       'vouched for as a peer',
@@ -129,7 +133,7 @@ describe('§8.1 Earned trust', () => {
       return kind === kinds.ANSWER ? 'OK' : ERROR_CODES[(body as kinds.Refused).code];
     };
 
-    it('R8.1-3: a newcomer that is vouched for rises when it has been there long enough, and learns of it', () => {
+    it('R8.1-3: a newcomer with a vouch is promoted after the observation period, and learns its new level', () => {
       const rig = new Rig([front, steward('steward', 'north', { subject: 'compute-1' }), newcomer]).start();
       expect([levelAt(rig), asked(rig, 1, 2)]).to.deep.equal([1, 'TRUST_TOO_LOW']);
       rig.advance(30 * SECOND_US);
@@ -138,18 +142,18 @@ describe('§8.1 Earned trust', () => {
       expect(ownTrust(station.node, rig.nowOf(station))).to.equal(2);
     });
 
-    it('R8.1-3: what passed before anybody vouched for it does not count', () => {
+    it('R8.1-3: time before the first vouch does not count towards promotion', () => {
       const rules = { ...parameters, sweepUs: 15 * SECOND_US };
       const specs = [front, steward('steward', 'north', { subject: 'compute-1' }), newcomer];
       const rig = new Rig(specs.map((spec) => ({ ...spec, parameters: rules }))).start();
-      // It is looked at after 15 s and after 30 s, and is to be there for 20 s.
+      // Sweeps run at 15 s and 30 s, and promotion needs 20 s of observation.
       rig.advance(24 * SECOND_US);
       expect(levelAt(rig)).to.equal(1);
       rig.advance(20 * SECOND_US);
       expect(levelAt(rig)).to.equal(2);
     });
 
-    it('R8.1-3: whoever comes back is worth no more than before', () => {
+    it('R8.1-3: a demoted node does not regain its level by restarting', () => {
       const subjects = ['front', 'compute-1', 'ann', 'ben', 'cleo', 'dora'].map((subject) => ({ subject }));
       const rig = new Rig([front, steward('steward', 'north', ...subjects), newcomer]).start();
       const { index } = rig.node('front');
@@ -157,7 +161,7 @@ describe('§8.1 Earned trust', () => {
       const level = (): number =>
         trustAt(rig.node('front'), index!, rig.nowOf(rig.station('front')), slotOf());
       rig.advance(5 * SECOND_US);
-      expect(level(), 'it vouches for too many').to.equal(1);
+      expect(level(), 'the node vouches for too many others').to.equal(1);
       rig.crash('steward');
       while (slotOf() >= 0) rig.advance(SECOND_US);
       rig.advance(SECOND_US);
@@ -166,7 +170,7 @@ describe('§8.1 Earned trust', () => {
       expect(level()).to.equal(1);
     });
 
-    it('R8.1-3: one that was away too much does not rise', () => {
+    it('R8.1-3: a node with too little uptime is not promoted', () => {
       const rig = new Rig([front, steward('steward', 'north', { subject: 'compute-1' }), newcomer]).start();
       rig.crash('compute-1');
       rig.advance(15 * SECOND_US);
@@ -176,7 +180,7 @@ describe('§8.1 Earned trust', () => {
       expect(levelAt(rig)).to.equal(1);
     });
 
-    it('R8.1-3: three vouches of two organisations make a community node, and it may not vouch on the strength of it', () => {
+    it('R8.1-3: three vouches from two organisations give community level, but not the right to vouch', () => {
       const vouch = { subject: 'compute-1', level: 3 };
       const rig = new Rig([
         front,
@@ -189,7 +193,7 @@ describe('§8.1 Earned trust', () => {
       rig.advance(65 * SECOND_US);
       expect([levelAt(rig), asked(rig, 1, 3)]).to.deep.equal([3, 'OK']);
       rig.advance(60 * SECOND_US);
-      // It believes that it may, and says so; nobody counts it.
+      // The promoted node sends its own vouch, which the index node rejects.
       const said = rig.sent.filter(
         ({ kind, from }) => kind === kinds.TESTIMONY && from === rig.peer('compute-1'),
       );
@@ -200,11 +204,11 @@ describe('§8.1 Earned trust', () => {
     });
 
     const falls: [string, Partial<NonNullable<NodeSpec['vouches']>[number]>[], object][] = [
-      ['runs out', [{ untilWallUs: at(40) }], {}],
-      ['is taken back', [{}, { version: 2, level: 0, fromWallUs: at(40) }], {}],
+      ['expires', [{ untilWallUs: at(40) }], {}],
+      ['is revoked', [{}, { version: 2, level: 0, fromWallUs: at(40) }], {}],
     ];
     for (const [what, vouches] of falls) {
-      it(`R8.1-3: a node falls at once when the vouch for it ${what}`, () => {
+      it(`R8.1-3: a node is demoted immediately when its vouch ${what}`, () => {
         const told = vouches.map((vouch) => ({ subject: 'compute-1', ...vouch }));
         const rig = new Rig([front, steward('steward', 'north', ...told), newcomer]).start();
         rig.advance(at(39) - WALL_START_US - rig.nowUs);
@@ -213,7 +217,7 @@ describe('§8.1 Earned trust', () => {
         expect([levelAt(rig), asked(rig, 2, 2)]).to.deep.equal([1, 'TRUST_TOO_LOW']);
         const station = rig.station('compute-1');
         expect(ownTrust(station.node, rig.nowOf(station))).to.equal(1);
-        // The older vouch, said again by anybody, changes nothing.
+        // Replaying the older vouch has no effect.
         const old = rig.sent.find(({ kind }) => kind === kinds.TESTIMONY)!;
         rig.deliver(envelopeOf(kinds.TESTIMONY, old.from, old.to, old.body));
         rig.advance(5 * SECOND_US);
@@ -221,7 +225,7 @@ describe('§8.1 Earned trust', () => {
       });
     }
 
-    it('R8.1-3: a node falls, too, if no index node has heard at first that its vouch is taken back', () => {
+    it('R8.1-3: a node is demoted even if the first message that revokes its vouch is lost', () => {
       const vouches = [{}, { version: 2, level: 0, fromWallUs: at(41) }];
       const told = vouches.map((vouch) => ({ subject: 'compute-1', ...vouch }));
       const rig = new Rig([front, steward('steward', 'north', ...told), newcomer]).start();
@@ -234,7 +238,7 @@ describe('§8.1 Earned trust', () => {
       expect(levelAt(rig)).to.equal(1);
     });
 
-    it('R8.1-3: a voucher that equivocates takes its vouches with it', () => {
+    it('R8.1-3: vouches become invalid when their voucher equivocates', () => {
       const rig = new Rig([front, steward('steward', 'north', { subject: 'compute-1' }), newcomer]).start();
       rig.advance(30 * SECOND_US);
       expect(levelAt(rig)).to.equal(2);
@@ -248,7 +252,7 @@ describe('§8.1 Earned trust', () => {
       expect([levelAt(rig), asked(rig, 1, 2)]).to.deep.equal([1, 'TRUST_TOO_LOW']);
     });
 
-    it('R8.1-3: what has been observed is still known when the only index node comes back', () => {
+    it('R8.1-3: uptime observations survive a restart of the only index node', () => {
       const often = { ...parameters, conductSaveUs: 2 * SECOND_US };
       const slow = [front, steward('steward', 'north', { subject: 'compute-1' }), newcomer];
       const rig = new Rig(slow.map((spec) => ({ ...spec, parameters: often }))).start();
@@ -258,12 +262,12 @@ describe('§8.1 Earned trust', () => {
       rig.advance(2 * SECOND_US);
       rig.boot('front');
       rig.pump();
-      // Anew it would take twenty seconds; meanwhile nobody observed, and nothing is counted for that.
+      // Starting over would take twenty seconds. The index node's downtime does not count as observed.
       rig.advance(9 * SECOND_US);
       expect(levelAt(rig)).to.equal(2);
     });
 
-    it('R8.1-3: what was observed longer ago than it may count is forgotten', () => {
+    it('R8.1-3: a restarted index node discards observations that are older than the retention period', () => {
       const often = { ...parameters, conductSaveUs: SECOND_US, conductKeptUs: SECOND_US };
       const slow = [front, steward('steward', 'north', { subject: 'compute-1' }), newcomer];
       const rig = new Rig(slow.map((spec) => ({ ...spec, parameters: often }))).start();
@@ -295,7 +299,7 @@ describe('§8.1 Earned trust', () => {
       expect(index!.directory.isQuarantinedAt(index!.directory.slotOf(manifest.id))).to.equal(true);
     });
 
-    it('R8.1-3: who vouches for six at once vouches for nobody, and is worth nothing itself', () => {
+    it('R8.1-3: a node that vouches for six nodes at once is demoted, and all its vouches are ignored', () => {
       const names = [1, 2, 3, 4, 5, 6].map((i) => `compute-${i}`);
       const rig = new Rig([
         front,
@@ -311,7 +315,7 @@ describe('§8.1 Earned trust', () => {
       expect(levels).to.deep.equal([1, 1, 1, 1, 1, 1, 1]);
     });
 
-    it('R8.1-3: nothing counts that is not signed by whom it names, nor an audit of somebody who is not accredited', () => {
+    it('R8.1-3: index node rejects a forged vouch and an audit by an unaccredited auditor', () => {
       const rig = new Rig([front, steward('steward', 'north'), newcomer]).start();
       const index = rig.node('front').index!;
       const [self, speaker, subject] = ['front', 'steward', 'compute-1'].map((name) => rig.peer(name));
@@ -335,7 +339,7 @@ describe('§8.1 Earned trust', () => {
       expect(trustAt(rig.node('front'), index, rig.nowOf(rig.station('front')), slot)).to.equal(4);
     });
 
-    it('R8.1-3: index nodes come to hold the same documents, also of a voucher that is gone', () => {
+    it('R8.1-3: index nodes converge on the same trust documents, including those of a crashed voucher', () => {
       const second = { ...front, name: 'second', types: ['index'] };
       const rig = new Rig([front, second, steward('steward', 'north', { subject: 'compute-1' }), newcomer]);
       for (const name of ['front', 'steward', 'compute-1']) rig.boot(name);

@@ -26,7 +26,7 @@ describe('§8 Trust and governance', () => {
         levels.map((level) => attest(rig.cast, subject, rig.peer('attestor of france'), { level })),
       );
 
-    it('R8.1-1: 4 verified, 3 community, 2 peer, 1 experimental', () => {
+    it('R8.1-1: the levels are named verified, community, peer and experimental', () => {
       expect([
         TRUST_LEVELS[VERIFIED],
         TRUST_LEVELS[COMMUNITY],
@@ -35,18 +35,18 @@ describe('§8 Trust and governance', () => {
       ]).to.deep.equal(['verified', 'community', 'peer', 'experimental']);
     });
 
-    it('R8.1-1: absent means experimental, claimed or attested', () => {
+    it('R8.1-1: a node is experimental if its claim or its attestation is missing', () => {
       expect(trustOf(0)).to.equal(EXPERIMENTAL);
       expect(trustOf(0, VERIFIED)).to.equal(EXPERIMENTAL);
       expect(trustOf(VERIFIED)).to.equal(EXPERIMENTAL);
     });
 
-    it('R8.1-1: of several attestations the highest counts', () => {
+    it('R8.1-1: the highest of several attestations counts', () => {
       expect(trustOf(VERIFIED, PEER, COMMUNITY)).to.equal(COMMUNITY);
     });
   });
 
-  describe('R8.1-2: what each level may do is a table', () => {
+  describe('R8.1-2: permissions by trust level', () => {
     // Experimental, peer, community, verified.
     const table: Readonly<Record<Operation, string>> = {
       join: 'yes yes yes yes',
@@ -69,7 +69,7 @@ describe('§8 Trust and governance', () => {
           expect(mayDo(i + 1, operation)).to.equal(may === 'yes');
         });
 
-    it('R8.1-2: the least trust that is asked for says what serving a request is', () => {
+    it('R8.1-2: a request’s minimum trust determines the permissions needed to serve and forward it', () => {
       expect([1, 2, 3, 4].map(servingOf)).to.deep.equal([
         'serve-test',
         'serve-public',
@@ -84,14 +84,14 @@ describe('§8 Trust and governance', () => {
       ]);
     });
 
-    /** France with one front and one compute node, of these levels. */
+    /** Starts a cluster with one front node and one compute node at the given trust levels. */
     const france = (front: number, compute: number, slots = 64): Rig =>
       new Rig([
         { ...FEDERATION[0], peered: [], attestedTrust: front },
         { ...FEDERATION[1], attestedTrust: compute, slots, queueLimit: 16 },
       ]).start();
 
-    it('R8.1-2: who is asked for more than it may refuses, whoever sends it', () => {
+    it('R8.1-2: compute node refuses a request above its trust level, even from a verified gateway', () => {
       const rig = france(4, 2);
       const codes = [1, 2, 3].map((minTrust, n) => {
         const ids = { origin: rig.peer('ann'), n: n + 1 };
@@ -104,11 +104,11 @@ describe('§8 Trust and governance', () => {
       expect(codes).to.deep.equal(['OK', 'OK', 'TRUST_TOO_LOW']);
     });
 
-    it('R8.1-2: data of others are personal, though their user calls it a test', () => {
+    it('R8.1-2: a request that reads pods counts as personal even if it asks for test-level trust', () => {
       const pods = [{ owner: 0, number: 1, plan: 'a', permission: null }];
       const codeOf = ({ kind, body }: Envelope): string =>
         kind === kinds.REFUSED ? ERROR_CODES[(body as kinds.Refused).code] : 'OK';
-      // Those who may are the ones to see that nobody has consented.
+      // Only nodes with enough trust get as far as the consent check.
       for (const [level, code] of [
         [2, 'TRUST_TOO_LOW'],
         [3, 'CONSENT_REQUIRED'],
@@ -124,7 +124,7 @@ describe('§8 Trust and governance', () => {
       }
     });
 
-    it('R8.1-2: a gateway below community brings tests only', () => {
+    it('R8.1-2: a gateway below community level forwards only test requests', () => {
       const rig = france(2, 4);
       const codes = [1, 2, 3].map((minTrust, n) => {
         rig.ask('ann', 'front', n + 1, { minTrust });
@@ -135,7 +135,7 @@ describe('§8 Trust and governance', () => {
       expect(codes).to.deep.equal(['OK', 'TRUST_TOO_LOW', 'TRUST_TOO_LOW']);
     });
 
-    it('R8.1-2: an index node names nobody to who brings what it may not, nor a bridge that may not bring it', () => {
+    it('R8.1-2: index node refuses gateways and omits bridges whose trust is too low for the request', () => {
       for (const [level, minTrust, code, bridges] of [
         [2, 1, 'FOUND', 1],
         [2, 2, 'TRUST_TOO_LOW', 0],
@@ -157,7 +157,7 @@ describe('§8 Trust and governance', () => {
       }
     });
 
-    it('R8.1-2: a bridge below community takes out and in tests only', () => {
+    it('R8.1-2: a bridge below community level accepts only test requests', () => {
       const specs = FEDERATION.map((spec) =>
         spec.name === 'brazil-front' ? { ...spec, attestedTrust: 2 } : spec,
       );
@@ -171,7 +171,7 @@ describe('§8 Trust and governance', () => {
       expect(codes).to.deep.equal(['OK', 'TRUST_TOO_LOW']);
     });
 
-    it('R8.1-2: a peer serves the public at a limited rate, and says when there is room again', () => {
+    it('R8.1-2: a peer-level node rate-limits public requests and returns a retry delay', () => {
       const ask = (rig: Rig, n: number, minTrust: number): kinds.Refused | null => {
         const ids = { origin: rig.peer('ann'), n };
         const run = envelopeOf(
@@ -189,7 +189,7 @@ describe('§8 Trust and governance', () => {
         return Array.from({ length: 30 }, (_, n) => ask(rig, n + 1, minTrust)).filter((said) => said === null)
           .length;
       };
-      // Tests are not limited, nor is a community node.
+      // The limit applies neither to test requests nor to community nodes.
       expect([served(2, 2), served(2, 1), served(3, 2)]).to.deep.equal([10, 30, 30]);
       const rig = france(4, 2);
       for (let n = 1; n <= 10; n++) expect(ask(rig, n, 2)).to.equal(null);
@@ -203,7 +203,7 @@ describe('§8 Trust and governance', () => {
       expect(ask(rig, 13, 2)).not.to.equal(null);
     });
 
-    it('lets a lifeline have the turn of a stranger who waits, where the rate of a peer is used up', () => {
+    it('a lifeline request displaces a queued request without an account at a peer-level node’s rate limit', () => {
       const rig = france(4, 2, 1);
       rig.isInferring = false;
       const refusedBy = (n: number, priority: number, minTrust = 2): number[] => {
@@ -214,7 +214,7 @@ describe('§8 Trust and governance', () => {
       };
       for (let n = 1; n <= 9; n++) expect(refusedBy(n, LIFELINE)).to.deep.equal([]);
       expect(refusedBy(10, NO_ACCOUNT)).to.deep.equal([]);
-      // A test has no turn to give.
+      // A test request uses none of the rate limit, so displacing it would free nothing.
       expect(refusedBy(11, NO_ACCOUNT, 1)).to.deep.equal([]);
       expect(refusedBy(12, NO_ACCOUNT)).to.deep.equal([12]);
       expect(refusedBy(13, LIFELINE)).to.deep.equal([10]);

@@ -5,25 +5,25 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { ALL_KINDS, envelopesOfKind, type Pool } from '../arbitraries.ts';
 import type { Cast } from '../cast.ts';
 
-/** Envelopes of each kind from which inputs are made. */
+/** Number of sample envelopes per message kind. */
 const SAMPLES_OF_A_KIND = 60;
 const MAX_CHANCE_BYTES = 300;
 
-/** Bytes as they may come over a border: of chance, sound, sent before, or sound once and damaged. */
+/** Generates network input: random bytes, valid messages, recorded messages and corrupted messages. */
 export class BorderInputs {
   private readonly random: RandomState;
   private readonly sound: readonly Uint8Array[];
   private readonly sent: readonly Uint8Array[];
   private readonly oversized = new Uint8Array(MAX_ENVELOPE_BYTES + 1);
 
-  /** `sent` is what nodes have really said to each other. */
+  /** `sent` is recorded traffic between nodes. */
   constructor(seed: number, cast: Cast, pool: Pool, sent: readonly Envelope[]) {
     const encoder = new Encoder(cast);
     this.random = createRandom([seed, 2, 3, 4]);
     const samples = ALL_KINDS.flatMap((entry) =>
       fc.sample(envelopesOfKind(entry, pool), { seed: seed + entry.kind, numRuns: SAMPLES_OF_A_KIND }),
     );
-    // Whatever comes from a device of another stops at the border: a few of that sort will do.
+    // Messages that claim to come from a device are always rejected, so keep only a few.
     this.sound = samples
       .filter(({ from, origin }, i) => (from >= 0 && origin >= 0) || i % 8 === 0)
       .map((envelope) => encoder.envelope(envelope));
@@ -56,7 +56,7 @@ export class BorderInputs {
     return Uint8Array.from({ length }, () => this.below(256));
   }
 
-  /** A known kind, and then anything. */
+  /** Returns a valid header followed by random bytes. */
   private headedChance(): Uint8Array {
     const { kind } = ALL_KINDS[this.below(ALL_KINDS.length)];
     const written = kind < 128 ? [kind] : [(kind % 128) | 128, Math.floor(kind / 128)];
@@ -79,7 +79,7 @@ export class BorderInputs {
       case 5:
         return joined(bytes.subarray(0, at), this.chance(1 + this.below(4)), bytes.subarray(at));
       case 6: {
-        // A number that is far too large, where perhaps a length stood.
+        // Insert a huge varint, which may replace a length.
         const digits = Array.from({ length: 1 + this.below(8) }, () => 255);
         return joined(bytes.subarray(0, at), digits, [1], bytes.subarray(at + 1));
       }
@@ -91,7 +91,7 @@ export class BorderInputs {
   }
 }
 
-/** Not by spreading: the largest samples have more bytes than a call takes arguments. */
+/** Concatenates without spreading bytes, because the largest samples exceed the argument limit. */
 function joined(...parts: readonly (Uint8Array | readonly number[])[]): Uint8Array {
   return new Uint8Array(Buffer.concat(parts.map((part) => Uint8Array.from(part))));
 }

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { ALL_KINDS } from '../arbitraries.ts';
 import type { BorderReport } from './borders.ts';
 
-/** Why the codec may refuse bytes; each must have happened. */
+/** The reasons for rejecting input. A run must trigger each of them. */
 const REFUSALS = [
   ...[
     'truncated',
@@ -13,7 +13,7 @@ const REFUSALS = [
     'unknown-type',
     'unknown-operation',
   ],
-  ...['out-of-range', 'too-many-items', 'bad-text', 'bad-peer', 'not-canonical', 'a device of another'],
+  ...['out-of-range', 'too-many-items', 'bad-text', 'bad-peer', 'not-canonical', 'sent by a remote device'],
 ];
 const STATES = [
   'loading',
@@ -21,26 +21,27 @@ const STATES = [
   'signing',
   'ready',
   'busy',
-  'asked of an index node',
-  'with outcomes to remember',
+  'waiting for an index node',
+  'holding cached outcomes',
 ];
-/** Far more than it takes; a step that has to look at all of something large takes longer. */
+/** A generous bound on the mean time per input, which catches steps that scan a large structure. */
 const MAX_MEAN_US = 5_000;
 
-/** A storm that has not been everywhere has shown nothing. */
+/** Asserts that a run covered every rejection reason, message kind and node state. */
 export function expectThorough(report: BorderReport): void {
   const { refused, receivedOfKind, taken, counted, inputs, meanUs } = report;
   const total = (counts: ReadonlyMap<string, number>): number =>
     [...counts.values()].reduce((sum, more) => sum + more, 0);
-  expect(total(refused) + total(receivedOfKind), 'each was refused with a reason, or received').to.equal(
-    inputs,
-  );
+  expect(
+    total(refused) + total(receivedOfKind),
+    'every input was either rejected with a reason or delivered',
+  ).to.equal(inputs);
   expect(total(taken) + total(counted)).to.equal(total(receivedOfKind));
   for (const refusal of REFUSALS) expect(refused.get(refusal) ?? 0, refusal).to.be.greaterThan(0);
   for (const { name } of ALL_KINDS) expect(receivedOfKind.get(name) ?? 0, name).to.be.greaterThan(10);
   for (const state of STATES) expect(counted.get(state) ?? 0, `refused when ${state}`).to.be.greaterThan(10);
   for (const state of STATES.slice(3))
-    expect(taken.get(state) ?? 0, `taken when ${state}`).to.be.greaterThan(10);
-  expect(total(receivedOfKind) / inputs, 'a fair share comes through').to.be.within(0.2, 0.8);
+    expect(taken.get(state) ?? 0, `accepted when ${state}`).to.be.greaterThan(10);
+  expect(total(receivedOfKind) / inputs, 'share of inputs that reach the node').to.be.within(0.2, 0.8);
   expect(meanUs).to.be.below(MAX_MEAN_US);
 }

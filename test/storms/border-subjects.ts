@@ -4,14 +4,14 @@ import type { Now } from '../../core/kernel/time.ts';
 import { play, startMixed } from '../laws/play.ts';
 import { SECOND_US, type Rig } from '../rig.ts';
 
-/** A node in some state, to which what comes over the border is given. */
+/** A node in a named state, which receives the generated input. */
 export interface Subject {
   readonly state: string;
   readonly node: Node;
   readonly now: Now;
 }
 
-/** The node of all roles while it starts, when it is ready, and with work of every sort open; and others with theirs. */
+/** Returns snapshots of a node with all roles while starting, ready and busy, and of other busy nodes. */
 export function makeSubjects(rig: Rig): Subject[] {
   const subjects: Subject[] = [];
   const add = (state: string, name: string): void => {
@@ -24,13 +24,13 @@ export function makeSubjects(rig: Rig): Subject[] {
     ask(rig, 'front', n, 'b');
     ask(rig, 'brazil-front', n, 'a');
   }
-  add('asked of an index node', 'front');
+  add('waiting for an index node', 'front');
   for (let i = 0; i < 60; i++) rig.pumpOne();
   for (const name of ['all-in-one', 'front', 'brazil-front', 'compute-1', 'brazil-compute'])
     add('busy', name);
   rig.isInferring = true;
   rig.pump();
-  add('with outcomes to remember', 'all-in-one');
+  add('holding cached outcomes', 'all-in-one');
 
   rig.crash('all-in-one');
   rig.advance(SECOND_US);
@@ -55,7 +55,7 @@ function ask(rig: Rig, gateway: string, n: number, model: string): void {
   rig.pumpOne();
 }
 
-/** What nodes say to each other in a lively federation, devices left out. */
+/** Records the messages between the nodes of a busy federation, without device messages. */
 export function recordTraffic(): Envelope[] {
   const rig = startMixed();
   for (let n = 1; n <= 4; n++) {

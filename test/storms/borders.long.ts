@@ -5,19 +5,19 @@ import { stormBorders } from './borders.ts';
 const STORMS = 10;
 const INPUTS = 100_000;
 
-describe('the borders of a node, at length', function () {
+describe('node input validation (long)', function () {
   this.timeout(600_000);
   let brought = 0;
 
   for (let seed = 1; seed <= STORMS; seed++) {
-    it(`hold against ${INPUTS} inputs of seed ${seed}`, () => {
+    it(`withstands ${INPUTS} inputs with seed ${seed}`, () => {
       const report = stormBorders(seed, INPUTS);
       expectThorough(report);
       brought += report.inputs;
     });
   }
 
-  it('have held against a million', () => {
+  it('has been tested with a million inputs in total', () => {
     expect(brought).to.be.at.least(1_000_000);
   });
 });

@@ -15,26 +15,26 @@ import { countRefusals, SECOND_US, type Rig } from '../rig.ts';
 import { BorderInputs } from './border-inputs.ts';
 import { makeSubjects, recordTraffic, type Subject } from './border-subjects.ts';
 
-/** A node is given so many inputs, and then is again as it was at first. */
+/** Number of inputs after which the node is replaced by a fresh snapshot. */
 const INPUTS_OF_A_ROUND = 400;
-/** No step has cause to say more than that to anybody; the small tables of these nodes bound it. */
+/** Maximum number of messages that one step may send, given the small tables of these nodes. */
 const MAX_SAID = 64;
 
 export interface BorderReport {
   readonly inputs: number;
-  /** How many bytes were refused, by reason. */
+  /** Number of rejected inputs, by reason. */
   readonly refused: ReadonlyMap<string, number>;
-  /** How many envelopes were given to a node, by kind. */
+  /** Number of delivered envelopes, by kind. */
   readonly receivedOfKind: ReadonlyMap<string, number>;
-  /** By state of the node: envelopes that changed it or were answered, and envelopes that it refused and counted. */
+  /** Number of accepted envelopes, by node state. `counted` has the refused ones. */
   readonly taken: ReadonlyMap<string, number>;
   readonly counted: ReadonlyMap<string, number>;
   readonly meanUs: number;
 }
 
 /**
- * Brings so many inputs to the border of a node: to the codec, and what it lets through, to `receive`. Throws at the first
- * that crashes anything, is not refused with a reason, changes a node that refused it, or makes a table grow beyond its bound.
+ * Feeds inputs to the decoder, and passes the decoded envelopes to `receive`. Throws if an input causes a crash, is
+ * rejected without a reason, changes a node that refused it, or grows a table beyond its bound.
  */
 export function stormBorders(seed: number, inputs: number): BorderReport {
   const storm = new BorderStorm(seed);
@@ -61,7 +61,7 @@ class BorderStorm {
   private subject: Subject;
   private node: Node;
   private now: Now = { monoUs: 0, wallUs: 0 };
-  /** The fold of the node apart from its counters, or null when it may have changed. */
+  /** The digest of the node's state without its counters, or null if the state may have changed. */
   private fold: string | null = null;
 
   constructor(seed: number) {
@@ -91,22 +91,22 @@ class BorderStorm {
     const isCounted = counted > 0;
     if (!ITEMIZED.has(envelope.kind)) this.checkCount(counted);
     count(isCounted ? this.counted : this.taken, this.subject.state);
-    // While it starts a node answers requests, and hears nobody but its devices.
-    // A stranger is asked who it is, and that is noted.
+    // A refused message must not change the state, and neither may any message during startup. The exception is an
+    // unknown sender, because the node records the membership query that it sends back.
     const isAllRefused = isCounted && !ITEMIZED.has(envelope.kind) && !this.hasSaid(kinds.FIND_MEMBERS);
     if (isAllRefused || node.phase !== READY)
       expect(foldWithoutCounts(node), `${nameOfKind(envelope.kind)} was refused`).to.equal(this.fold);
     else this.fold = null;
   }
 
-  /** What is refused is counted once, by one reason; what no other node may say, and what is not admitted, never passes uncounted. */
+  /** Checks that a refusal is counted at most once, and that forbidden messages are always counted. */
   private checkCount(counted: number): void {
     const { node, envelope, out } = this;
     const what = nameOfKind(envelope.kind);
     if (counted > 1) expect.fail(`${what} was counted ${counted} times`);
     const isOfDevice = typeOfKind(envelope.kind) === typeOfKind(STORE);
-    if (isOfDevice && counted === 0) expect.fail(`${what} of a peer was believed`);
-    if (node.phase !== READY && counted === 0) expect.fail(`${what} was taken in while it starts`);
+    if (isOfDevice && counted === 0) expect.fail(`the device message ${what} was accepted from a peer`);
+    if (node.phase !== READY && counted === 0) expect.fail(`${what} was accepted during startup`);
     for (let i = 0; i < out.count; i++) {
       const { kind, to, body } = out.at(i);
       const isNo = kind === kinds.REFUSED && to === envelope.from;
@@ -129,7 +129,7 @@ class BorderStorm {
     this.rig.cast.forgetBeyond(this.known);
   }
 
-  /** True if the border lets it in: bytes that mean something, from a peer and not from a device. */
+  /** Returns true if the bytes decode to an envelope from a peer rather than a device. */
   private decode(bytes: Uint8Array): boolean {
     const { cast } = this.rig;
     const { envelope } = this;
@@ -137,7 +137,7 @@ class BorderStorm {
     const refusal = decodeEnvelope(bytes, cast, envelope);
     if (refusal !== null) {
       expect(refusal).to.match(/^[a-z]+(-[a-z]+)*$/);
-      expect(cast.names.length, 'what is refused gives nobody a number').to.equal(met);
+      expect(cast.names.length, 'rejected input allocates no peer number').to.equal(met);
       count(this.refused, refusal);
       return false;
     }
@@ -152,7 +152,7 @@ class BorderStorm {
       expect(again.body).to.deep.equal(envelope.body);
     }
     if (envelope.from >= 0 && envelope.origin >= 0) return true;
-    count(this.refused, 'a device of another');
+    count(this.refused, 'sent by a remote device');
     return false;
   }
 
@@ -163,34 +163,36 @@ class BorderStorm {
     if (now.monoUs < node.wakeAtUs) return;
     out.clear();
     wake(node, now, out);
-    expect(node.wakeAtUs, 'an alarm that has rung lies ahead').to.be.greaterThan(now.monoUs);
+    expect(node.wakeAtUs, 'the next timer is in the future').to.be.greaterThan(now.monoUs);
     this.fold = null;
   }
 
   private checkBounds(): void {
     const { node, now, out } = this;
     if (!Number.isSafeInteger(node.wakeAtUs) || node.wakeAtUs < now.monoUs)
-      expect.fail(`an alarm at ${node.wakeAtUs} when it is ${now.monoUs}`);
+      expect.fail(`invalid timer ${node.wakeAtUs} at time ${now.monoUs}`);
     expect(out.count).to.be.at.most(MAX_SAID);
     for (let i = 0; i < out.count; i++) {
       const refusal = decodeEnvelope(this.encoder.envelope(out.at(i)), this.rig.cast, this.echo);
-      if (refusal !== null) expect.fail(`${nameOfKind(out.at(i).kind)} that it sends is refused: ${refusal}`);
+      if (refusal !== null)
+        expect.fail(`the node sent a ${nameOfKind(out.at(i).kind)} that does not decode: ${refusal}`);
     }
     const { maxSearches, maxRemembered, maxDirectory } = node.config.parameters;
     for (const searcher of [node.gateway?.searcher, node.bridge?.outward, node.bridge?.inward]) {
-      if ((searcher?.searches.size ?? 0) > maxSearches) expect.fail('more searches than it may hold');
-      if ((searcher?.inFlight.size ?? 0) > maxSearches) expect.fail('more is under way than is searched for');
+      if ((searcher?.searches.size ?? 0) > maxSearches) expect.fail('searches exceed maxSearches');
+      if ((searcher?.inFlight.size ?? 0) > maxSearches) expect.fail('in-flight requests exceed maxSearches');
     }
-    if ((node.gateway?.remembered.size ?? 0) > maxRemembered) expect.fail('it remembers more than it may');
-    if ((node.index?.directory.size ?? 0) > maxDirectory) expect.fail('it lists more than it may');
+    if ((node.gateway?.remembered.size ?? 0) > maxRemembered)
+      expect.fail('cached outcomes exceed maxRemembered');
+    if ((node.index?.directory.size ?? 0) > maxDirectory) expect.fail('the directory exceeds maxDirectory');
     if ((node.compute?.jobs.length ?? 0) > node.config.slots + node.config.queueLimit)
-      expect.fail('more jobs than it has room for');
+      expect.fail('jobs exceed the slots and the queue limit');
   }
 }
 
-/** What a node counts of the time that it spends on checking what it may refuse. */
+/** Fields that track a node's verification budget, which refused messages also use. */
 const CHECKS = new Set(['checks', 'checksSinceUs']);
-/** What holds a list whose items are judged one by one: some may be taken and others refused. */
+/** Message kinds whose items are accepted or refused individually. */
 const ITEMIZED = new Set([
   ...[kinds.CLUSTER_NEWS, kinds.ROWS, kinds.FIND_MEMBERS, kinds.MEMBERS],
   ...[kinds.PING, kinds.PING_REQ, kinds.ACK, kinds.NACK, kinds.GOSSIP],
@@ -198,7 +200,7 @@ const ITEMIZED = new Set([
 
 function foldWithoutCounts(node: Node): string {
   const { self, config, pure, ...state } = node;
-  // The first request about a pod brings an empty client into being, also if it is refused.
+  // The first pod request creates an empty client, even if it is refused.
   const podClient = state.podClient ?? createPodClient();
   const rest = withoutChecks({ ...state, podClient, refusals: [] }) as typeof state;
   return foldNode({ ...rest, self, config, pure }).hex();
@@ -212,7 +214,7 @@ function withoutChecks(state: object): object {
   return Object.fromEntries(entries);
 }
 
-/** Parts of a state that are named; tables and lists count nothing. */
+/** Returns true for plain objects. Maps and arrays hold no verification counters. */
 function isRecord(value: unknown): value is object {
   return value !== null && typeof value === 'object' && Object.getPrototypeOf(value) === Object.prototype;
 }

@@ -8,7 +8,7 @@ import { simulate } from '../../sim/explore/simulate.ts';
 
 const FOLDER = fileURLToPath(new URL('../../scenarios/', import.meta.url));
 const HERE = fileURLToPath(new URL('./', import.meta.url));
-/** Stories and their seeds: the small world has all parts but councils. */
+/** Maximum number of seeds per scenario. `small-world` has every feature except councils. */
 const STORMS = {
   [`${FOLDER}seat-recalled.yaml`]: 40,
   [`${HERE}released-by-council.yaml`]: 10,
@@ -19,8 +19,8 @@ function storiesIn(folder: string): string[] {
   return readdirSync(folder).flatMap((name) => (name.endsWith('.yaml') ? [`${folder}${name}`] : []));
 }
 
-describe('what campaigns come to', () => {
-  it('is everything that the core knows by its own tables: messages, decisions, refusals and orders', () => {
+describe('fuzz coverage', () => {
+  it('includes every message, decision, refusal and command that the core defines', () => {
     const seen = new Set<number>();
     for (const file of [FOLDER, HERE].flatMap(storiesIn)) {
       const scenario = loadScenarioOrLibrary(file);

@@ -1,5 +1,5 @@
-# Beyond what the protocol promises, and so drawn by no storm: the only teller of a cluster is put back from a backup while nobody
-# can tell it what it has decided since.
+# The only validator of a cluster is restored from a backup while no node can send it its later decisions.
+# This is outside the protocol's guarantees, so no random fault schedule generates it.
 
 scenario: decided-twice
 about: A lone teller forgets a decision and makes another in its place; that is found out when the split heals.

@@ -4,16 +4,16 @@ import { stormFlappingLinks, stormFlappingMember, stormMembers } from './members
 const BATCHES = 10;
 const RUNS = 100;
 
-describe('membership in storms, at length', function () {
+describe('membership under random faults (long)', function () {
   this.timeout(600_000);
 
   for (let batch = 1; batch <= BATCHES; batch++) {
-    it(`R5.2-2: members agree after ${RUNS} storms of batch ${batch}`, () => {
+    it(`R5.2-2: members converge after each of ${RUNS} fault schedules in batch ${batch}`, () => {
       expect(stormMembers(1_000 + batch, RUNS).runs).to.equal(RUNS);
     });
   }
 
-  it('R5.2-2: flapping links kill nobody, and flapping members nobody for good', () => {
+  it('R5.2-2: a flapping link causes no false death, and a flapping member always recovers', () => {
     expect(stormFlappingLinks(2_001, 300).runs).to.equal(300);
     expect(stormFlappingMember(2_002, 300).runs).to.equal(300);
   });

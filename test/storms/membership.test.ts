@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { stormFlappingLinks, stormFlappingMember, stormMembers } from './membership.ts';
 
-describe('membership in storms', function () {
+describe('membership under random faults', function () {
   this.timeout(60_000);
 
-  it('R5.2-2: after any weather members agree in bounded time, and incarnations have only risen', () => {
+  it('R5.2-2: members converge in bounded time after any fault schedule, and incarnations never decrease', () => {
     const { runs, harmed, deaths, restarts } = stormMembers(1, 25);
     expect(runs).to.equal(25);
     expect(
@@ -13,12 +13,12 @@ describe('membership in storms', function () {
     ).to.equal(true);
   });
 
-  it('R5.2-2: a flapping link kills nobody, for others reach both of its ends', () => {
+  it('R5.2-2: a flapping link causes no false death while other members reach both ends', () => {
     const { runs, harmed } = stormFlappingLinks(2, 10);
     expect([runs, harmed]).to.deep.equal([10, 10]);
   });
 
-  it('R5.2-2: a member whose links all flap is not dead for good', () => {
+  it('R5.2-2: a member whose links all flap is alive again afterwards', () => {
     const { runs, deaths } = stormFlappingMember(3, 10);
     expect([runs, deaths > 0]).to.deep.equal([10, true]);
   });

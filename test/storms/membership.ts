@@ -13,8 +13,8 @@ const SECOND_US = 1_000_000;
 const FROM_US = 15 * SECOND_US;
 const UNTIL_US = 75 * SECOND_US;
 /**
- * Tables agree so long after the last harm: two comparisons of tables, as R5.2-2 has it at a heal, and a suspicion that began
- * with the last harm, at its longest for so few (4 × 6 s), with a probe's time to begin it.
+ * Time allowed for convergence after the last fault: two anti-entropy rounds (R5.2-2), the longest suspicion timeout
+ * in a small cluster (4 × 6 s), and the probe that starts the suspicion.
  */
 const AGREES_WITHIN_US = 2 * DEFAULT_PARAMETERS.syncUs + 30 * SECOND_US;
 
@@ -28,11 +28,11 @@ const NODE_HARM: readonly FaultKind[] = [
   'stalledDisk',
   'fullDisk',
 ];
-/** After these a node may have forgotten what it said: its incarnations begin anew, and others tell it. */
+/** Faults that can erase a node's stored incarnation, which it must then learn from its peers. */
 const AMNESIA: readonly FaultKind[] = ['wipe', 'bitRot', 'tornWrite', 'lostWrite'];
 const NAMED = new Set<string>(AMNESIA);
 
-/** One cluster of so many, where nobody asks for anything. If they are even in number, gossip tells of one newcomer at a time. */
+/** Returns one cluster without a workload. If its size is even, gossip carries one newcomer at a time. */
 function roomOf(members: number): ResolvedScenario {
   const base = tinyScenario();
   return {
@@ -58,7 +58,7 @@ function roomOf(members: number): ResolvedScenario {
   };
 }
 
-/** What a storm showed: so that it can be told whether anything happened. */
+/** Totals with which tests check that the faults had an effect. */
 export interface MembershipReport {
   runs: number;
   harmed: number;
@@ -70,7 +70,7 @@ function createReport(): MembershipReport {
   return { runs: 0, harmed: 0, deaths: 0, restarts: 0 };
 }
 
-/** Watches that what members say of themselves only rises, over every restart. */
+/** Checks that each member's own incarnation never decreases, even across restarts. */
 class Rising {
   deaths = 0;
   private readonly highest = new Map<string, number>();
@@ -90,7 +90,7 @@ class Rising {
       if (incarnation === undefined || this.forgetful.has(spec.name)) continue;
       const highest = this.highest.get(spec.name) ?? 0;
       if (incarnation < highest)
-        throw new Error(`${spec.name} says ${incarnation} at ${nowUs} µs and has said ${highest}`);
+        throw new Error(`${spec.name} has incarnation ${incarnation} at ${nowUs} µs, down from ${highest}`);
       this.highest.set(spec.name, incarnation);
     }
   }
@@ -100,7 +100,7 @@ function nodesOf(fault: ResolvedFault): readonly string[] {
   return 'nodes' in fault ? fault.nodes : [];
 }
 
-/** Runs one storm, and throws if the members do not agree in time, or one takes back what it said. */
+/** Runs one fault schedule. Throws if the members do not converge in time or an incarnation decreases. */
 function weather(members: number, seed: number, storm: Storm, report: MembershipReport): number {
   const rising = new Rising(storm);
   const onNoted = rising.onNoted.bind(rising);
@@ -113,7 +113,7 @@ function weather(members: number, seed: number, storm: Storm, report: Membership
   }
   const owed = FIND_UNMET['membership-agrees'](world, world.machines);
   if (owed.length > 0)
-    throw new Error(`${AGREES_WITHIN_US / SECOND_US} s after all harm: ${owed.join(', ')}`);
+    throw new Error(`${AGREES_WITHIN_US / SECOND_US} s after the last fault: ${owed.join(', ')}`);
   const { reasons } = simulation.verdict();
   if (reasons.length > 0) throw new Error(reasons.join('\n'));
   report.runs++;
@@ -123,7 +123,7 @@ function weather(members: number, seed: number, storm: Storm, report: Membership
   return rising.deaths;
 }
 
-/** Members in any weather, by the seed: after it all agree, in bounded time, and nobody has taken back what it said. */
+/** Checks convergence and monotonic incarnations under random fault schedules. */
 export function stormMembers(seed: number, runs: number): MembershipReport {
   const report = createReport();
   const cases = fc
@@ -145,20 +145,20 @@ const flapping = fc.record({
   offUs: fc.array(fc.integer({ min: 100_000, max: 8 * SECOND_US }), { minLength: 2, maxLength: 3 }),
 });
 
-/** A link between two members has a loose contact: others reach both, so nobody is ever given up. */
+/** Checks that no member is declared dead while a single link flaps. */
 export function stormFlappingLinks(seed: number, runs: number): MembershipReport {
   const report = createReport();
   const property = fc.property(flapping, ({ members, run, pair: [left, right], bothWays, onUs, offUs }) => {
     const from = left % members;
     const to = (from + 1 + (right % (members - 1))) % members;
     const deaths = weather(members, run, flap([from], [to], bothWays, onUs, offUs), report);
-    if (deaths > 0) throw new Error(`${deaths} members were given up, and none was cut off`);
+    if (deaths > 0) throw new Error(`${deaths} members were declared dead although none was isolated`);
   });
   fc.assert(property, { seed, numRuns: runs });
   return report;
 }
 
-/** All links of one member flap: it may be given up while it is cut off, and is alive for all when that is over. */
+/** Flaps all links of one member. It may be declared dead meanwhile, but must be alive everywhere afterwards. */
 export function stormFlappingMember(seed: number, runs: number): MembershipReport {
   const report = createReport();
   const property = fc.property(flapping, ({ members, run, pair: [left], bothWays, onUs, offUs }) => {

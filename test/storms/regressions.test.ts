@@ -10,14 +10,14 @@ import { simulate } from '../../sim/explore/simulate.ts';
 import { decisionsOf } from '../../sim/invariants/governance/decision-logs.ts';
 import { itLong } from '../long.ts';
 
-/** What fuzzing has found, by the harm that showed it: a seed alone would draw something else one day. */
+/** A failure found by fuzzing. The fault schedule is stored, because a seed's schedule changes with the generator. */
 interface Regression {
   readonly about: string;
-  /** From the folder of the shipped scenarios. */
+  /** Path relative to `scenarios/`. */
   readonly file: string;
-  /** Ends then, where the rest of the scenario shows nothing more. */
+  /** Shortens the scenario to this duration. */
   readonly lastsUs?: number;
-  /** Takes many seconds. */
+  /** If set, the case runs only under `npm run test:long`. */
   readonly isLong?: true;
   readonly seed: number;
   readonly storm: Storm;
@@ -35,7 +35,7 @@ function endAt(scenario: ResolvedScenario, durationUs: number): ResolvedScenario
   return { ...scenario, durationUs, workloads };
 }
 
-describe('storms that have shown a bug', function () {
+describe('fault schedules that once exposed a bug', function () {
   this.timeout(120_000);
 
   for (const { about, file, lastsUs, isLong, seed, storm } of REGRESSIONS) {
@@ -44,13 +44,13 @@ describe('storms that have shown a bug', function () {
       const scenario = lastsUs === undefined ? shipped : endAt(shipped, lastsUs);
       const { failure, reasons, kinds, roles } = runUnder({ ...scenario, seed }, storm);
       expect(failure, reasons.join('\n')).to.equal(null);
-      expect(kinds.length + roles.length, 'something was harmed').to.be.greaterThan(0);
+      expect(kinds.length + roles.length, 'at least one fault or adversary took effect').to.be.greaterThan(0);
     });
   }
 });
 
-describe('chains that have parted on two sides of a split', () => {
-  it('R8.2-5: are found out when it heals, though they are equally long, and all end with one', () => {
+describe('decision chains that fork during a partition', () => {
+  it('R8.2-5: converge on one chain after the partition heals, even if they are equally long', () => {
     const simulation = simulate(
       loadScenario(fileURLToPath(new URL('./decided-twice.yaml', import.meta.url))),
     );
@@ -63,7 +63,7 @@ describe('chains that have parted on two sides of a split', () => {
   });
 });
 
-describe('stories in which the core or the judge has erred', () => {
+describe('scenarios that once exposed a bug in the core or a checker', () => {
   for (const name of ['crossed-twice', 'drawn-twice', 'rate-used-up', 'refused-late', 'test-waits'])
     itLong(`pass: ${name}`, () => {
       const simulation = simulate(loadScenario(fileURLToPath(new URL(`./${name}.yaml`, import.meta.url))));

@@ -1,4 +1,4 @@
-# No shipped story has both a council and a model that moves, and only there can a version be released region by region.
+# Releasing a version region by region needs both a council and a published model. No shipped scenario has both.
 
 scenario: released-by-council
 about: A council approves a version of a model, which one region tries first.

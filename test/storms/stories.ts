@@ -10,7 +10,7 @@ import { loadScenario } from '../../sim/explore/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 
-/** Shipped stories, of pods, consent, models, trust, decisions and money: together they give each invariant something to judge. */
+/** Shipped scenarios that together exercise every invariant. */
 export const STORIES = [
   'sovereign-pod',
   'right-to-delete',
@@ -28,15 +28,15 @@ export const STORIES = [
 ] as const;
 export type Story = (typeof STORIES)[number];
 
-/** What the storms over stories came to: so that it can be told whether anything happened, and was judged. */
+/** Totals with which tests check that faults had an effect and invariants were evaluated. */
 export class StoriesReport {
   runs = 0;
-  /** Handled, by story. */
+  /** Number of events handled, by scenario. */
   readonly events = new Map<Story, number>();
-  /** How often each kind of fault, and each role of an adversary, touched something. */
+  /** Number of times that each fault kind had an effect. `roles` counts the same for adversaries. */
   readonly faults = new Map<FaultKind, number>();
   readonly roles = new Map<MaliciousRole, number>();
-  /** By invariant: on how many occasions it could have been broken. */
+  /** Number of evaluations, by invariant. */
   readonly checked = new Map<InvariantName, number>();
 
   get allEvents(): number {
@@ -45,9 +45,9 @@ export class StoriesReport {
 }
 
 /**
- * Runs a story under the storms of seeds 1, 2, … until so many events have been handled, and throws at the first that does
- * not end well. The slower self-checks are on until `contents-declared`, which needs them, has been checked. One run may not
- * be enough, because a run with demotions skips all internal checks.
+ * Runs a scenario under the fault schedules of seeds 1, 2, … until `leastEvents` events have been handled, and throws
+ * at the first failure. The slower self-checks are on until `contents-declared`, which needs them, has been checked.
+ * One run may not be enough, because a run with demotions skips all internal checks.
  */
 export function stormStory(story: Story, leastEvents: number, report: StoriesReport): void {
   const scenario = loadScenario(fileURLToPath(new URL(`../../scenarios/${story}.yaml`, import.meta.url)));
@@ -59,7 +59,7 @@ export function stormStory(story: Story, leastEvents: number, report: StoriesRep
   }
 }
 
-/** One run. A fault that never came is no failure here: whether enough harm was done is judged over all runs. */
+/** Runs one seed. A fault that never fires is not a failure, because coverage is checked over all runs. */
 function weather(scenario: ResolvedScenario, isChecking: boolean, report: StoriesReport): number {
   const storm = drawStorm(scenario, scenario.seed);
   const simulation = simulate(underStorm(scenario, storm), { isChecking });

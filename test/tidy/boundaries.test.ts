@@ -9,7 +9,7 @@ import ts from 'typescript';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-// Code is linted as if it stood in these files.
+// Snippets are linted under these file names.
 const CORE = 'core/kernel/time.ts';
 const DEEP_CORE = 'core/node/node.ts';
 const WORLD = 'sim/world/world.ts';
@@ -21,7 +21,7 @@ const PAGE = 'viz/build.ts';
 
 const eslint = new ESLint({ cwd: ROOT });
 
-/** The rules that `code` breaks when it stands in `file`; unused names do not count. */
+/** Returns the rules that `code` violates as the content of `file`, ignoring unused names. */
 async function brokenRules(file: string, code: string): Promise<string[]> {
   const [{ messages }] = await eslint.lintText(code, { filePath: join(ROOT, file) });
   const rules = messages.map(({ ruleId, message }) => ruleId ?? `not understood: ${message}`);
@@ -146,7 +146,7 @@ describe('the linter refuses', function () {
     [SYNTAX, 'export const a = (x: number) => x ** 0.5;'],
   ];
   for (const [rule, code] of names) {
-    it(`in a step: ${code.replaceAll('\n', ' ')}`, async () => {
+    it(`in deterministic code: ${code.replaceAll('\n', ' ')}`, async () => {
       expect(await brokenRules(CORE, code), CORE).to.include(rule);
       expect(await brokenRules(SCHEDULE, code), SCHEDULE).to.include(rule);
     });
@@ -162,10 +162,11 @@ describe('the linter refuses', function () {
     ],
   ];
   for (const [rule, file, code] of faults) {
-    it(`in ${file}: what breaks ${rule}`, async () => expect(await brokenRules(file, code)).to.include(rule));
+    it(`in ${file}: a violation of ${rule}`, async () =>
+      expect(await brokenRules(file, code)).to.include(rule));
   }
 
-  it('promises that nobody waits for, or that are taken for what they bring', () => {
+  it('floating promises, and promises used as conditions', () => {
     const folder = mkdtempSync(join(tmpdir(), 'watershed-lint-'));
     const lines = ['Promise.resolve(1);', 'export const a = (b: Promise<number>) => (b ? 1 : 2);', 'void a;'];
     writeFileSync(join(folder, 'bad.ts'), lines.join('\n'));
@@ -224,7 +225,7 @@ describe('the compiler of core/', function () {
   const { options } = ts.parseJsonConfigFileContent(config, ts.sys, dirname(configPath));
   const NAME = join(ROOT, 'core/kernel/bad.ts');
 
-  /** What the compiler says of each line, under the configuration of core/. */
+  /** Returns the first compiler error of each line, under the configuration of core/. */
   function complaintsOf(lines: readonly string[]): string[] {
     const host = ts.createCompilerHost(options);
     const { getSourceFile, fileExists } = host;
@@ -243,7 +244,7 @@ describe('the compiler of core/', function () {
     return lines.map((_, line) => found.get(line) ?? '');
   }
 
-  it('is strict, and knows ES2023 and nothing else', () => {
+  it('is strict, and loads only the ES2023 library', () => {
     expect(options.lib!.map((path) => path.replace(/^.*lib\.(es\d+).*$/i, '$1'))).to.deep.equal(['es2023']);
     expect(options.types).to.deep.equal([]);
     for (const flag of [
@@ -256,7 +257,7 @@ describe('the compiler of core/', function () {
     }
   });
 
-  it('does not know what is not deterministic', () => {
+  it('rejects Node and browser globals', () => {
     const names = [
       'setTimeout',
       'setInterval',
@@ -277,11 +278,11 @@ describe('the compiler of core/', function () {
     ];
     const lines = ['export const known = [1].toSorted((left, right) => left - right);'];
     const complaints = complaintsOf([...lines, ...names.map((name, i) => `export const a${i} = ${name};`)]);
-    expect(complaints[0], 'what ES2023 has').to.equal('');
+    expect(complaints[0], 'ES2023 features compile').to.equal('');
     names.forEach((name, i) => expect(complaints[i + 1]).to.match(new RegExp(`^Cannot find name '${name}'`)));
   });
 
-  it('finds no package of Node', () => {
+  it('rejects imports of Node modules', () => {
     const [complaint] = complaintsOf([
       `import { readFileSync } from 'node:fs';`,
       'export const a = readFileSync;',

@@ -23,7 +23,10 @@ export function findFolderCycle(sources: ReadonlyMap<string, string>): string[] 
   return cycle.slice(1).map((to, i) => edges.get(cycle[i])!.get(to)!);
 }
 
-/** Returns the folders at which two paths part. `a/b` includes its subfolders, whereas `a/b/.` is only its own files. */
+/**
+ * Returns the folders at which two paths diverge. `a/b` includes its subfolders, whereas `a/b/.` is only its own
+ * files.
+ */
 function partingFolders(one: string, other: string): string[] {
   const paths = [one, other].map((file) => [...posix.dirname(file).split('/'), '.']);
   const depth = paths[0].findIndex((name, i) => name !== paths[1][i]);

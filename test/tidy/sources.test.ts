@@ -26,10 +26,10 @@ const TOP_LEVEL = new Set([
   ...['cli', 'bench', 'deploy', 'docs', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'LICENSE'],
   ...['index.ts', 'examples', 'package-lock.json', 'tsconfig.build.json', 'eslint.config.js', 'knip.json'],
 ]);
-/** Never committed; .gitignore names them. */
+/** Generated folders, which .gitignore must list. */
 const MADE = new Set(['node_modules', 'dist', 'runs', 'coverage']);
 
-/** Paths of the files below a folder, relative to the root, what is made left out. */
+/** Returns the paths of the files below a folder, relative to the root, without generated folders. */
 function filesBelow(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
     const path = `${folder}/${entry.name}`;
@@ -63,12 +63,12 @@ describe('the repository', () => {
     }
   });
 
-  it('keeps what is made out of the repository', () => {
+  it('lists generated folders in .gitignore', () => {
     const ignored = read('.gitignore').split('\n');
     for (const name of MADE) expect(ignored).to.include(`${name}/`);
   });
 
-  it('has one version', () => {
+  it('has the same version in the source, package.json and the lock file', () => {
     const { version } = JSON.parse(read('package.json')) as { version: string };
     expect(version).to.equal(VERSION);
     const lock = JSON.parse(read('package-lock.json')) as { version: string };
@@ -84,17 +84,17 @@ describe('the repository', () => {
     expect(odd).to.deep.equal([]);
   });
 
-  it('has no folder or file whose name says nothing', () => {
+  it('has no folder or file with a generic name such as utils', () => {
     const forbidden = /^(utils?|helpers?|common|shared|misc|managers?|services?|lib)$/;
     const parts = [...sources, ...tests].flatMap((path) =>
       path.split('/').map((part) => ({ path, part: basename(part).replace(/(\.test)?\.[a-z]+$/, '') })),
     );
     expect(parts.filter(({ part }) => forbidden.test(part)).map(({ path }) => path)).to.deep.equal([]);
-    expect(forbidden.test('helpers'), 'the pattern finds what it should').to.equal(true);
+    expect(forbidden.test('helpers'), 'the pattern matches a generic name').to.equal(true);
   });
 
   for (const path of sources.filter((path) => path.endsWith('.ts'))) {
-    it(`${path} has at most ${MAX_LINES} lines and nothing left to do in it`, () => {
+    it(`${path} has at most ${MAX_LINES} lines, and no to-do markers or debugging code`, () => {
       const lines = read(path).split('\n');
       expect(lines.filter((line) => line.trim() !== '').length).to.be.at.most(MAX_LINES);
       const undone = lines.filter((line) => /\b(TODO|FIXME|XXX|HACK)\b/.test(line));
@@ -104,14 +104,14 @@ describe('the repository', () => {
     });
   }
 
-  it('runs all its tests: none is singled out', () => {
+  it('has no test marked with .only', () => {
     const single = tests.filter(
       (path) => path.endsWith('.test.ts') && /\b(it|describe)\.only\(/.test(strip(read(path))),
     );
     expect(single).to.deep.equal([]);
   });
 
-  it('imports with extensions, and only what exists', () => {
+  it('imports only existing files, with their extensions', () => {
     const missing: string[] = [];
     for (const path of [...sources, ...tests].filter((path) => path.endsWith('.ts'))) {
       for (const [, to] of strip(read(path)).matchAll(/^(?:import|export)[^'"`;]*? from '(\.[^']*)';/gm)) {
@@ -160,7 +160,7 @@ describe('the layers', () => {
   }
 });
 
-/** Source without the texts in it, so that a test that quotes code is not taken for it. */
+/** Empties template literals, so that code quoted in a test is not checked. */
 function strip(source: string): string {
   return source.replace(/`(?:[^`\\]|\\.)*`/g, '``');
 }
