@@ -21,7 +21,7 @@ describe('amounts of money on the command line', () => {
       expect(readAmount(text, 'EUR'), text).to.equal(micros);
   });
 
-  it('are rejected and quoted if they are ambiguous', () => {
+  it('are rejected with the reason if they are ambiguous or invalid', () => {
     for (const [text, reason] of [
       ['1,200', /1200 or 1\.20:/],
       ['1,234', /1234 or 1\.2340:/],

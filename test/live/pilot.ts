@@ -15,7 +15,7 @@ import type { ResolvedNode, ResolvedScenario } from '../../sim/scenario/resolved
 /** Short periods, so that sessions and offers spread within a second. */
 const QUICK = { heartbeatUs: 300_000, sessionUs: 300_000, offersUs: 500_000 };
 
-/** Builds a pilot node. A node with models gets compute resources, and a pod host gets storage. */
+/** Builds a pilot node. A compute node gets GPU memory and `models`, and a pod host gets storage. */
 export function pilotNode(
   name: string,
   region: string,

@@ -9,7 +9,7 @@ const ROW_BYTES = FEATURE_COUNT * LENGTH * 4;
 export interface Split {
   /** The location of the weights, as declared in the graph. */
   readonly location?: string;
-  /** Determines how much of the weights the data file contains. */
+  /** Number of bytes of the weights to write to the data file. */
   readonly bytes?: number;
 }
 
