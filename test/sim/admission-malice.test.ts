@@ -12,7 +12,7 @@ import { tinyNode, tinyScenario } from './tiny-scenario.ts';
 
 const NEWCOMER = 'france/newcomer';
 
-/** The tiny federation with a third member of France, and a newcomer; one of them is malicious. */
+/** The tiny federation with a third French member and a newcomer. The given node is malicious. */
 function withAdversary(
   as: MaliciousRole,
   node: string,
@@ -38,7 +38,7 @@ interface Told {
   readonly verdict: string;
 }
 
-/** Runs a world whose nodes may be broken before it begins. */
+/** Runs a scenario. `breakIt` can inject a bug before the run starts. */
 function run(scenario: ResolvedScenario, breakIt: (world: World) => void = () => {}): Told {
   const listed = new Set<number>();
   const onNoted = (_: World, { body }: { body: unknown }) => {
@@ -53,7 +53,7 @@ function run(scenario: ResolvedScenario, breakIt: (world: World) => void = () =>
   return { world: simulation.world, listed, admission, verdict };
 }
 
-/** A core that takes every signature for what it claims to be. */
+/** Injects a bug: every node accepts any signature. */
 function believeAll({ machines }: World): void {
   for (const { node } of machines)
     Object.assign(node, {
@@ -63,7 +63,7 @@ function believeAll({ machines }: World): void {
     });
 }
 
-/** A driver that is content whoever answers where it dials. */
+/** Injects a bug: dialling any node's address appears to reach the newcomer. */
 function reachAnybody({ identities, machines }: World): void {
   const find = identities.find.bind(identities);
   const isNode = (name: string): boolean => machines.some(({ spec }) => spec.name === name);
@@ -79,8 +79,8 @@ const membersIn = (world: World, name: string): number => {
 const outcomesIn = ({ users }: World): string[] =>
   users.requests.filter(({ want }) => want.model === 'a').map(({ code }) => ERROR_CODES[code]);
 
-describe('a forger of certificates', () => {
-  it('R5.1-2: that is a member lets in nobody, prolongs nothing, costs no request, and is counted', () => {
+describe('a certificate forger', () => {
+  it('R5.1-2: cannot admit nodes or disrupt requests as a member, and its forgeries are counted', () => {
     const { world, admission, verdict } = run(withAdversary('certificate-forger', 'france/helper'));
     expect([verdict, admission]).to.deep.equal(['pass', []]);
     expect(world.adversaries[0].affected).to.be.greaterThan(100);
@@ -91,7 +91,7 @@ describe('a forger of certificates', () => {
     expect(new Set(outcomesIn(world))).to.deep.equal(new Set(['OK']));
   });
 
-  it('R5.1-2: that nobody has admitted does not let itself in', () => {
+  it('R5.1-2: cannot admit itself', () => {
     const { world, listed, admission } = run(
       withAdversary('certificate-forger', NEWCOMER, { isAdmitted: false }),
     );
@@ -101,7 +101,7 @@ describe('a forger of certificates', () => {
     expect(countRefusals(machineOf(world, 'france/front').node, 'not admitted')).to.be.greaterThan(20);
   });
 
-  it('R5.1-2: admission-honoured sees a core that believes it, from within and from without', () => {
+  it('R5.1-2: violates admission-honoured, as member or outsider, if nodes skip signature checks', () => {
     const within = run(withAdversary('certificate-forger', 'france/helper'), believeAll);
     expect(within.verdict).to.equal('violated');
     expect(within.admission.join('\n')).to.match(/of another cluster as a member/);
@@ -110,7 +110,7 @@ describe('a forger of certificates', () => {
   });
 });
 
-it('forgers and borrowers keep the digest in runs that check', () => {
+it('checking mode keeps the digest with a certificate forger or an address borrower', () => {
   for (const as of ['certificate-forger', 'address-borrower'] as const) {
     const scenario = withAdversary(as, NEWCOMER);
     const plain = simulate(scenario).world.digest();
@@ -118,8 +118,8 @@ it('forgers and borrowers keep the digest in runs that check', () => {
   }
 });
 
-describe('a borrower of addresses', () => {
-  it('R5.1-2: is found out by whoever calls it back, with a certificate or without', () => {
+describe('an address borrower', () => {
+  it('R5.1-2: fails the dial-back check, with or without a certificate', () => {
     for (const isAdmitted of [undefined, false] as const) {
       const newcomer = isAdmitted === false ? { isAdmitted } : {};
       const { world, admission, verdict } = run(withAdversary('address-borrower', NEWCOMER, newcomer));
@@ -130,7 +130,7 @@ describe('a borrower of addresses', () => {
     }
   });
 
-  it('R5.1-2: admission-honoured sees one that was let in and is not where it says', () => {
+  it('R5.1-2: violates admission-honoured if it is admitted with a false address', () => {
     const { admission, verdict } = run(withAdversary('address-borrower', NEWCOMER), reachAnybody);
     expect(verdict).to.equal('violated');
     expect(admission.join()).to.match(/admits france\/newcomer, which is unreachable/);

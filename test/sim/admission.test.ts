@@ -23,8 +23,8 @@ function servedBy(world: World, name: string): number {
   return world.users.requests.filter(({ answer }) => answer?.servedBy === peer).length;
 }
 
-describe('admission, simulated', () => {
-  it('R5.1-2: a node that joins later serves from then on, with a promise checked on every word', () => {
+describe('simulated admission', () => {
+  it('R5.1-2: a late joiner serves requests only after joining, without admission violations', () => {
     const { world, checker } = simulate(withNewcomer({ joinsUs: 10e6 }));
     expect(servedBy(world, 'france/newcomer')).to.be.greaterThan(0);
     const first = world.users.requests.find(({ answer }) => answer?.servedBy === 4)!;
@@ -32,21 +32,21 @@ describe('admission, simulated', () => {
     expect(checker.verdict(world, true).reasons.join()).not.to.match(/admi/);
   });
 
-  it('R5.1-2: one that nobody has admitted waits for ever, and serves nobody', () => {
+  it('R5.1-2: an unapproved node stays pending and serves no requests', () => {
     const { world } = simulate(withNewcomer({ joinsUs: 10e6, isAdmitted: false }));
     const { node } = world.machines[4];
     expect([node.membership, servedBy(world, 'france/newcomer')]).to.deep.equal([null, 0]);
     expect(node.affiliation!.joining!.pending, 'it has a ticket').not.to.equal(null);
   });
 
-  it('R5.1-2: one that cannot be dialled is refused, certificate or not', () => {
+  it('R5.1-2: an unreachable node is rejected despite its certificate', () => {
     const { world } = simulate(withNewcomer({ joinsUs: 10e6, isUnreachable: true }));
     const { node } = world.machines[4];
     expect([node.membership, node.affiliation!.joining]).to.deep.equal([null, null]);
     expect(servedBy(world, 'france/newcomer')).to.equal(0);
   });
 
-  it('R5.1-3: a node leaves under load; no request is lost, and nobody suspects it', () => {
+  it('R5.1-3: a node leaves under load without failed requests or suspicions', () => {
     const notes: number[] = [];
     const scenario = withNewcomer(
       { leavesUs: 20e6 },
@@ -62,11 +62,11 @@ describe('admission, simulated', () => {
     expect(world.users.requests.filter(({ want, code }) => want.model === 'a' && code !== 0)).to.deep.equal(
       [],
     );
-    expect(notes, 'nobody is suspected').not.to.include(NOTE_SUSPECTED);
+    expect(notes, 'no node is suspected').not.to.include(NOTE_SUSPECTED);
     expect(notes, 'it has left').to.include(NOTE_LEFT);
   });
 
-  it('R6.2-2: a pod host leaves with pods, and another comes when it is gone: what that one certifies is true of every disk', () => {
+  it('R6.2-2: a new pod host certifies no deletion while a departed host still stores the pod', () => {
     const base = podScenario({ people: 2, untilUs: 170 * SECOND_US, readsPpm: 0, deletesPpm: 40_000 });
     const [front, first, second, , , abroad] = base.nodes;
     const leaver = { ...first, leavesUs: 30 * SECOND_US };
@@ -84,7 +84,7 @@ describe('admission, simulated', () => {
     expect(checker.verdict(world, true).reasons.join()).not.to.match(/deletion-true/);
   });
 
-  it('operators approve in the world, which then counts the node as admitted', () => {
+  it('a node is admitted and serves requests once simulated operators approve it', () => {
     const simulation = new Simulation(withNewcomer({ isAdmitted: false }));
     const { world } = simulation;
     const heard: number[] = [];
@@ -100,7 +100,7 @@ describe('admission, simulated', () => {
     expect(simulation.verdict().reasons.join()).not.to.match(/admitted/);
   });
 
-  it('has the same digest with own numbers in each node, bytes in between and maps turned around', () => {
+  it('has the same digest in checking mode', () => {
     const scenario = withNewcomer({ joinsUs: 10e6, leavesUs: 30e6 });
     const plain = simulate(scenario).world.digest();
     expect(simulate(scenario, { isChecking: true }).world.digest()).to.equal(plain);

@@ -16,8 +16,8 @@ const restored = (fromS: number, untilS: number, node: string): ResolvedFault =>
   nodes: [node],
 });
 
-describe('a backup that is put back', () => {
-  it('R4-3: what its node says outranks what it has said since the backup was made', () => {
+describe('restoring a backup', () => {
+  it('R4-3: gives the node an epoch that supersedes its announcements since the backup', () => {
     const { world } = runUntil(
       withFaults(
         { kind: 'restart', atUs: 14 * SECOND_US, nodes: ['france/compute'] },
@@ -34,14 +34,14 @@ describe('a backup that is put back', () => {
     expect([machine.lives, machine.bootCount, before.version]).to.deep.equal([2, 2, 2]);
     world.run(60 * SECOND_US);
     expect([machine.lives, machine.node.phase]).to.deep.equal([3, READY]);
-    // It does not remember its second boot, and yet nobody takes this one for it.
+    // The backup predates the second boot, but the node does not reuse that boot number.
     expect(machine.bootCount).to.equal(Math.floor((WALL_EPOCH_US + 16 * SECOND_US) / 1_000));
     expect(known().version.epoch).to.be.greaterThan(before.epoch);
     expect(known().isQuarantined).to.equal(false);
     expect(world.faults.counts[1]).to.include({ fired: 1, affected: 1 });
   });
 
-  it('R6.2-2: pods that were deleted since are erased again, and given to nobody', () => {
+  it('R6.2-2: erases pods that were deleted since the backup, and never serves them', () => {
     const scenario = podScenario(
       { people: 6, each: 2, deletesPpm: 60_000, meanGapUs: 200_000 },
       { durationUs: 120 * SECOND_US, faults: [restored(20, 60, HOST)] },
@@ -61,18 +61,18 @@ describe('a backup that is put back', () => {
         content !== null && backedUp.has(content.hash) ? [content.hash] : [],
       ),
     );
-    expect(gone, 'of what is in the backup some is deleted').not.to.deep.equal([]);
+    expect(gone, 'the backup contains deleted data').not.to.deep.equal([]);
     const kept = (): string[] => gone.filter((hash) => machine.platter.holds(hash));
     expect(kept()).to.deep.equal([]);
     world.run(60 * SECOND_US);
-    expect(kept(), 'it comes back').to.deep.equal(gone);
+    expect(kept(), 'the restore brings the data back').to.deep.equal(gone);
     advanceTo(120);
     expect(kept()).to.deep.equal([]);
     const { verdict, reasons } = simulation.verdict();
     expect(verdict, reasons.join('\n')).to.equal('pass');
   });
 
-  it('is in a checkpoint that is made in between', () => {
+  it('gives the same digest from a checkpoint taken between backup and restore', () => {
     const world = new World(podScenario({}, { faults: [restored(15, 25, HOST)] }));
     world.start();
     world.run(20 * SECOND_US);

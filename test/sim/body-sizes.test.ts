@@ -6,7 +6,7 @@ import { FIND_MEMBERS, GOSSIP, MEMBERS } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { BodySizes } from '../../sim/base/body-sizes.ts';
 
-describe('the sizes of bodies', () => {
+describe('message body sizes', () => {
   const signatures = [{ operator: 7, signature: 'signed' }];
   const certificate = { genesis: 'g', subject: 1, fromWallUs: 0, untilWallUs: 2 ** 40, signatures };
   const memberOf = (peer: number, address: string, isNew: boolean): Member => ({
@@ -14,14 +14,14 @@ describe('the sizes of bodies', () => {
     certificate: isNew ? certificate : null,
   });
 
-  it('are those of the wire, also of members that were listed before, and of others in their place', () => {
+  it('equal the encoded sizes for cached, changed and colliding members', () => {
     const sizes = new BodySizes();
     const known = [1, 2, 300].map((peer) => memberOf(peer, `a/node-${peer}`, true));
     const lists = [
       [],
       known,
       [...known, memberOf(2, 'another address of the same member', true), memberOf(3, '', false)],
-      // So far from the second that both have one place.
+      // This peer shares a cache slot with the second member.
       [memberOf(2 + 2 ** 14, 'é', true), ...known],
       Array.from({ length: 200 }, () => known[2]),
     ];

@@ -10,7 +10,7 @@ import { countRefusals } from '../rig.ts';
 
 const FRONT = ['gateway', 'index', 'bridge'];
 
-/** France, us-east, and a third cluster whose bridge is malicious; `peered`: whether the third has a peering with France. */
+/** France, us-east and a third cluster with a malicious bridge. If `peered`, the third peers with France. */
 function withAdversary(as: MaliciousRole | null, peered: boolean): ResolvedScenario {
   const base = tinyScenario({ faults: [] });
   const [workload] = base.workloads;
@@ -37,9 +37,9 @@ const outcomesOf = ({ users, scenario }: World, cluster: string): string[] =>
     .filter((request) => scenario.clusters[request.cluster].name === cluster)
     .map(({ code }) => ERROR_CODES[code]);
 
-describe('a forger of records', () => {
+describe('a cluster record forger', () => {
   for (const peered of [true, false]) {
-    it(`${peered ? 'with' : 'without'} a peering is believed nowhere, fills nothing up, and costs nobody a request`, () => {
+    it(`${peered ? 'with' : 'without'} a peering gains no session, overflows no directory and fails no request`, () => {
       const simulation = simulate(withAdversary('record-forger', peered));
       const { world } = simulation;
       expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
@@ -62,8 +62,8 @@ describe('a forger of records', () => {
   }
 });
 
-describe('a forger of peerings', () => {
-  it('opens no session and gets nothing computed, and everyone who refused it has counted', () => {
+describe('a peering forger', () => {
+  it('gets no session or answer, and its attempts are counted as rejections', () => {
     const simulation = simulate(withAdversary('peering-forger', false));
     const { world } = simulation;
     expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
@@ -78,7 +78,7 @@ describe('a forger of peerings', () => {
     expect(outcomesOf(world, 'france')).to.deep.equal(outcomesOf(honest, 'france'));
   });
 
-  it('with a true peering, which says other things, gets what that says', () => {
+  it('is served only on the terms of its genuine peering', () => {
     const simulation = simulate(withAdversary('peering-forger', true));
     expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
     expect(outcomesOf(simulation.world, 'japan')).to.include('OK');

@@ -28,7 +28,7 @@ const heardBy = (world: World, name: string): string[] => {
 };
 
 describe('bridges', () => {
-  it('keep two sessions and more with each peered cluster that has two bridges (R5.2-4)', () => {
+  it('keep two sessions with a peered cluster that has two bridges (R5.2-4)', () => {
     const { world, checker } = simulate(inARow(['france', 'brazil']));
     for (const { node } of world.machines) {
       if (node.bridge === null) continue;
@@ -44,20 +44,20 @@ describe('bridges', () => {
   });
 
   for (const lost of ['france/bridge-1', 'brazil/bridge-2']) {
-    it(`lost, one of two: requests go on over the other (${lost})`, () => {
+    it(`fail over to the other bridge when ${lost} crashes`, () => {
       const atUs = 25 * SECOND_US;
       const simulation = simulate(inARow(['france', 'brazil'], { faults: [crash(lost, atUs)] }));
       const { world } = simulation;
       expect(simulation.verdict().verdict).to.equal('pass');
       const [ok, all] = okOf(world, atUs + 6 * SECOND_US);
       expect(all).to.be.greaterThan(60);
-      expect(ok / all, 'after it is noticed').to.be.at.least(0.99);
+      expect(ok / all, 'after the crash is detected').to.be.at.least(0.99);
       const [during, asked] = okOf(world, atUs, atUs + 6 * SECOND_US);
-      expect(during / asked, 'before that, as far as the budget of retries goes').to.be.at.least(0.8);
+      expect(during / asked, 'before detection, limited by the retry budget').to.be.at.least(0.8);
     });
   }
 
-  it('hear of clusters within three hops, and of no others (R5.1-5)', () => {
+  it('discover only clusters within three hops (R5.1-5)', () => {
     const row = ['a0', 'b1', 'c2', 'd3', 'e4', 'f5'];
     const eventually = [{ goal: 'clusters-discovered' as const, withinUs: 20 * SECOND_US }];
     const expectations = { okAtLeastPpm: 0, sometimes: [], never: [], eventually };
@@ -67,7 +67,7 @@ describe('bridges', () => {
     expect(heardBy(simulation.world, 'c2/bridge-2')).to.deep.equal(row);
   });
 
-  it('and clusters that nobody reaches are missed by the goal', () => {
+  it('miss the clusters-discovered goal if a cluster is unreachable', () => {
     const cut = { kind: 'cut', atUs: 0, untilUs: null, from: ['b1'], to: ['c2'], bothWays: true } as const;
     const eventually = [{ goal: 'clusters-discovered' as const, withinUs: 20 * SECOND_US }];
     const expectations = { okAtLeastPpm: 0, sometimes: [], never: [], eventually };
@@ -78,7 +78,7 @@ describe('bridges', () => {
     expect(reasons.join('\n')).to.match(/clusters-discovered: a0\/bridge-1 has not discovered c2/);
   });
 
-  it('R5.2-4: by its dates a peering opens and closes; what is asked outside of them is refused', () => {
+  it('R5.2-4: serve requests only between a peering’s start and end', () => {
     const terms = { ...peeringOf('france', 'brazil'), fromUs: 20 * SECOND_US, untilUs: 30 * SECOND_US };
     const simulation = simulate(inARow(['france', 'brazil'], { peerings: [terms] }));
     const { world } = simulation;

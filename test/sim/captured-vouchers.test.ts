@@ -8,7 +8,7 @@ import { World } from '../../sim/world/world.ts';
 const FILE = fileURLToPath(new URL('../../scenarios/captured-vouchers.yaml', import.meta.url));
 const scenario = loadScenario(FILE);
 
-/** By name: what an index node holds each node to have earned, after so many minutes. */
+/** Returns each node's earned trust level by name, as seen by an index node after `minutes`. */
 function earnedIn(changes: Partial<ResolvedScenario>, minutes: number): Map<string, number> {
   const world = new World({ ...scenario, ...changes }, null);
   world.start();
@@ -30,7 +30,7 @@ function countSybils(earned: ReadonlyMap<string, number>, level: number): number
 describe('captured vouchers', () => {
   const [first, second] = scenario.malice!;
 
-  it('R8.1-3: raise at most five each, and none above a peer', () => {
+  it('R8.1-3: promote at most five nodes each, and none above peer level', () => {
     for (const [malice, most] of [
       [[first, second], 10],
       [[first], 5],
@@ -41,18 +41,18 @@ describe('captured vouchers', () => {
     }
   });
 
-  it('R8.1-3: that go beyond five raise nobody, and lose what they had', () => {
+  it('R8.1-3: promote no node and lose their own level if they vouch for more than five', () => {
     const earned = earnedIn({ malice: [{ ...first, sharePpm: 1_000_000 }] }, 4);
     expect(countSybils(earned, 2)).to.equal(0);
     expect(earned.get(first.node)).to.equal(1);
   });
 
-  it('R8.1-3: an honest newcomer rises by an honest vouch meanwhile, and falls when it is taken back', () => {
+  it('R8.1-3: an honest newcomer is still promoted by a vouch, and demoted when it is withdrawn', () => {
     expect(earnedIn({}, 4).get('france/honest-1')).to.equal(2);
     expect(earnedIn({}, 6).get('france/honest-1')).to.equal(1);
   });
 
-  it('R8.1-3: an audit makes a verified node for as long as it holds, if its auditor counts here', () => {
+  it('R8.1-3: an audit by a recognised auditor makes a node verified until it expires', () => {
     const levels = [1, 4, 7].map((minutes) => {
       const earned = earnedIn({}, minutes);
       return [earned.get('france/audited-1') ?? 3, earned.get('france/bought-1') ?? 3];
@@ -64,7 +64,7 @@ describe('captured vouchers', () => {
     ]);
   });
 
-  it('R8.1-3: audits say what they come to without faults, or the scenario is refused with the place', () => {
+  it('R8.1-3: a scenario is rejected if an audit ends before it begins', () => {
     const text = readFileSync(FILE, 'utf8').replace('until: 6min', 'until: 1min');
     expect(() => loadScenarioText(text, FILE)).to.throw(/this ends before it begins/);
   });

@@ -18,7 +18,7 @@ function setUp(): Promise<DiscoveryStage> {
   const until = async (isSo: () => boolean): Promise<boolean> => {
     for (let i = 0; i < 1_000 && !isSo(); i++) {
       world.run(world.nowUs + 100_000);
-      // What a promise leads to comes before the world goes on.
+      // Let promise callbacks run before the simulation advances.
       await Promise.resolve();
     }
     return isSo();

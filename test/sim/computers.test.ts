@@ -8,10 +8,13 @@ import { tinyScenario } from './tiny-scenario.ts';
 
 const MS = 1_000;
 const COSTS: ResolvedCosts = { messageUs: MS, requestUs: 3 * MS, framingBytes: 0 };
-/** A front sends a request on and takes the answer in; the compute node takes it in, says that it works on it, and answers. */
+/**
+ * Messages charged per request. The front node sends the request and receives the answer. The compute node
+ * receives the request, then sends a keep-alive and the answer.
+ */
 const ENDS = 5;
 
-/** Answers come after the same time whenever they are asked for, but for what else the nodes do. */
+/** A scenario with fixed delays and request sizes, so that latency varies only with the nodes' other work. */
 function quiet(changes: Partial<ResolvedScenario> = {}): ResolvedScenario {
   const { network, workloads } = tinyScenario();
   const [{ asks, ...workload }] = workloads;
@@ -27,7 +30,7 @@ function withCosts(scenario: ResolvedScenario, costs: ResolvedCosts): ResolvedSc
   return { ...scenario, nodes: scenario.nodes.map((node) => ({ ...node, costs })) };
 }
 
-/** How long requests took, from the shortest on. */
+/** Returns the latencies of successful requests in ascending order. */
 function timesOf({ world }: Simulation): number[] {
   return world.users.requests
     .filter(({ code }) => code === 0)
@@ -35,14 +38,14 @@ function timesOf({ world }: Simulation): number[] {
     .sort((left, right) => left - right);
 }
 
-describe('what messages and requests cost a node', () => {
-  it('is added at both ends of the way of each message, and once for each request', () => {
+describe('processing cost', () => {
+  it('is added at each message’s sender and receiver, and once per request', () => {
     const [without] = timesOf(simulate(quiet()));
     const [within] = timesOf(simulate(withCosts(quiet(), COSTS)));
     expect(within - without).to.equal(3 * MS + ENDS * MS);
   });
 
-  it('is more on a slow node, and adds to what a narrow link has to carry', () => {
+  it('is higher on a slow node, and includes framing bytes on a slow link', () => {
     const nodes = quiet().nodes.map((node) => ({ ...node, speedPpm: 500_000 }));
     const [without] = timesOf(simulate(quiet({ nodes })));
     const [within] = timesOf(simulate(withCosts(quiet({ nodes }), COSTS)));
@@ -56,7 +59,7 @@ describe('what messages and requests cost a node', () => {
     );
   });
 
-  it('includes what a model needs for any request', () => {
+  it('includes a model’s fixed time per request', () => {
     const models = quiet().models.map((model) => ({ ...model, requestUs: 40 * MS }));
     const [without] = timesOf(simulate(quiet()));
     expect(timesOf(simulate(quiet({ models })))[0] - without).to.equal(40 * MS);
@@ -64,14 +67,14 @@ describe('what messages and requests cost a node', () => {
 });
 
 describe('nodes that share a computer', () => {
-  it('take turns with their steps, and models share what is left', () => {
+  it('queue their steps for a core, and models share the remaining CPU time', () => {
     const computer = new Computer(2, true);
     expect([computer.beginStep(0), computer.endStep(10 * MS)]).to.deep.equal([0, undefined]);
     expect([computer.beginStep(0), computer.endStep(4 * MS)]).to.deep.equal([0, undefined]);
     expect(computer.beginStep(MS), 'the core that is free first').to.equal(4 * MS);
     computer.endStep(6 * MS);
     for (const slot of [7, 8]) computer.takeWork(slot, slot, 10 * MS);
-    // Nothing is done until 6 ms; then both have half of a core until 10 ms, and one each from then on.
+    // Both jobs wait until 6 ms, get half a core each until 10 ms, and a whole core each after that.
     for (const slot of [7, 8]) expect(computer.workOn(slot, MS)).to.equal(10 * MS);
     expect(computer.workOn(7, 10 * MS)).to.equal(8 * MS);
     expect(computer.workOn(7, 18 * MS)).to.equal(0);
@@ -80,7 +83,7 @@ describe('nodes that share a computer', () => {
     expect(computer.finishWork(8, 18 * MS)).to.equal(-1);
   });
 
-  it('answer later the more of them compute at once, and as always where accelerators are their own', () => {
+  it('slow down when jobs compete for cores, but not with enough cores or their own GPUs', () => {
     const nodes = quiet().nodes.map(({ name }) => name);
     const slow = quiet().models.map((model) => ({ ...model, requestUs: 500 * MS }));
     const on = (models: 'cpu' | 'gpu', cores: number): number[] =>
@@ -90,11 +93,11 @@ describe('nodes that share a computer', () => {
     expect(on('cpu', 64)).to.deep.equal(alone);
     const shared = on('cpu', 1);
     expect(shared).to.have.length(alone.length);
-    // Four slots on one core: whoever is not alone waits.
+    // Four slots share one core, so concurrent jobs take longer.
     expect(shared.at(-1)).to.be.greaterThan(2 * alone.at(-1)!);
   });
 
-  it('are as deterministic as others, restarted and cut in parts', () => {
+  it('keep the digest in checking mode and in a partitioned world, despite a restart', () => {
     const nodes = ['france/front', 'france/compute'];
     const shared = withCosts(quiet({ computers: [{ nodes, cores: 1, models: 'cpu' }] }), COSTS);
     const faults = [{ kind: 'restart', nodes: ['france/compute'], atUs: 20_300 * MS } as const];
@@ -113,8 +116,8 @@ describe('nodes that share a computer', () => {
   });
 });
 
-describe('nodes that start one after another', () => {
-  it('are up within the time given, each at another moment, and none that a fault keeps off', () => {
+describe('nodes with a staggered start', () => {
+  it('become ready at distinct times within the window, unless a fault keeps them down', () => {
     const scenario = quiet({ startsWithinUs: 3_000 * MS });
     const crash = { kind: 'crash', nodes: ['us-east/compute'], atUs: 0, untilUs: 9_000 * MS } as const;
     const readyAt = new Map<string, number>();
@@ -134,7 +137,7 @@ describe('nodes that start one after another', () => {
 describe('computers and costs in a scenario', () => {
   const COMPUTERS = 'computers: [{ nodes: [france, us-east/helper], cores: 2 }]\nstartsWithin: 2s\n';
 
-  it('are read with their defaults, and change nothing where they are not written', () => {
+  it('resolve with defaults, and are absent if omitted', () => {
     const text = changed('trust: community', 'trust: community, costs: { message: 0.6ms, framing: 250B }');
     const { nodes, computers, startsWithinUs } = load(text + COMPUTERS);
     expect(nodes.find(({ name }) => name === 'france/helper-2')!.costs).to.deep.equal({
@@ -154,7 +157,7 @@ describe('computers and costs in a scenario', () => {
     expect(load(changed('writes: 120', 'writes: 120, perRequest: 1ms')).models[0].requestUs).to.equal(MS);
   });
 
-  it('are refused where a node is unknown or on two computers, with the place', () => {
+  it('are rejected with a position if a node is unknown or on two computers', () => {
     const [lines] = [SMALL.split('\n').length];
     expect(told(`${SMALL}computers: [{ nodes: spain, cores: 2 }]\n`)).to.deep.equal([
       `small.yaml:${lines}:22: there is no node "spain"`,

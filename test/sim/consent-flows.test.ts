@@ -11,7 +11,7 @@ import type { Watcher } from '../../sim/world/watcher.ts';
 import { podScenario, withPodUsers } from './pod-scenario.ts';
 
 const ALWAYS = 1_000_000;
-/** A forger numbers its requests from here. */
+/** The first request number that a forger uses. */
 const FORGED_N = 2 ** 40;
 
 function passed(simulation: Simulation): Simulation {
@@ -21,15 +21,15 @@ function passed(simulation: Simulation): Simulation {
 
 const run = (consent: Partial<ResolvedConsent>): Simulation => passed(simulate(withPodUsers(consent)));
 
-/** So, but people do much more. */
+/** Like `run`, with a higher rate of pod requests. */
 const runOften = (consent: Partial<ResolvedConsent>): Simulation => {
   const scenario = withPodUsers(consent);
   const pods = scenario.pods!.map((group) => ({ ...group, meanGapUs: 200_000 }));
   return passed(simulate({ ...scenario, pods }));
 };
 
-describe('consent flows between owners of pods and those who ask for their use', () => {
-  it('R6.2-4: whoever is allowed reads, and has agents work with it; each use has its receipt', () => {
+describe('consent flows between pod owners and requesters', () => {
+  it('R6.2-4: authorised readers and agents use the pod, and their uses leave receipts', () => {
     const { world, checker } = run({});
     const { consentFlows, podOwners, owners, machines } = world;
     expect(consentFlows.all.length).to.be.above(8);
@@ -50,7 +50,7 @@ describe('consent flows between owners of pods and those who ask for their use',
     expect(new Set(ofAgents.map(({ reader }) => reader)).size).to.be.above(1);
   });
 
-  it('R6.2-4: what is allowed beforehand holds though all of before was withdrawn twice', () => {
+  it('R6.2-4: new standing consent works after all earlier consent was withdrawn twice', () => {
     const withdraw = (atUs: number) => ({
       ...{ kind: 'withdrawConsents' as const, atUs },
       pods: ['p1', 'p2', 'p3', 'p4'],
@@ -67,7 +67,7 @@ describe('consent flows between owners of pods and those who ask for their use',
     ['modifiedPpm', 'consent-modified'],
     ['deferredPpm', 'consent-deferred'],
   ] as const)
-    it(`R6.2-4: ${witness} at first, and authorised in the end: nothing is used before`, () => {
+    it(`R6.2-4: after ${witness}, the pod is used only once the owner authorises it`, () => {
       const { world } = run({ [fate]: ALWAYS });
       const seen = witnessesOfConsent(world);
       expect(seen).to.include.members([witness, 'consent-given', 'pod-used', 'pod-used-by-agent']);
@@ -83,7 +83,7 @@ describe('consent flows between owners of pods and those who ask for their use',
     ['delegatedPpm', 'consent-delegated', DELEGATED],
     ['emergencyPpm', 'consent-emergency', EMERGENCY],
   ] as const)
-    it(`R6.2-4: ${witness}: what fits is used under the pattern, by the word of whom the owner has left it to`, () => {
+    it(`R6.2-4: ${witness}: matching uses are permitted under the pattern, with the required approvals`, () => {
       const { world } = run({ [share]: ALWAYS });
       const { consentFlows, machines, podOwners } = world;
       expect(witnessesOfConsent(world)).to.include.members([witness, 'pod-used', 'pod-used-by-agent']);
@@ -107,12 +107,12 @@ describe('consent flows between owners of pods and those who ask for their use',
       for (const one of receipts) {
         expect(one.authorisation).to.equal(authorisation);
         expect(one.pattern).not.to.equal('');
-        // Of an emergency both locks are logged in full.
+        // Only an emergency receipt records the full permission, with both approvals.
         expect(one.permission === null).to.equal(authorisation !== EMERGENCY);
       }
     });
 
-  it('R6.2-4: a pattern that is withdrawn in mid-work ends what goes on under it', () => {
+  it('R6.2-4: withdrawing a pattern stops the agents and reads that rely on it', () => {
     const shares = { standingPpm: 400_000, delegatedPpm: 300_000, emergencyPpm: 300_000 };
     const { world } = run({ ...shares, withdrawnPpm: ALWAYS, withinUs: 3_000_000 });
     const over = world.consentFlows.all.filter(({ withdrawnUs }) => withdrawnUs < Infinity);
@@ -124,7 +124,7 @@ describe('consent flows between owners of pods and those who ask for their use',
     ).to.equal(true);
   });
 
-  it('R6.2-4: what an owner refuses by itself is used no more, whoever has authorised it, and beforehand', () => {
+  it('R6.2-4: an owner’s veto overrides direct, standing and delegated consent', () => {
     const shares = { standingPpm: 400_000, delegatedPpm: 400_000 };
     const { world, checker } = runOften({ ...shares, vetoedPpm: ALWAYS, withinUs: 4_000_000 });
     const vetoed = world.consentFlows.all.filter(({ rounds }) =>
@@ -133,7 +133,7 @@ describe('consent flows between owners of pods and those who ask for their use',
     expect(new Set(vetoed.map(({ fate }) => fate))).to.deep.equal(
       new Set(['standing', 'delegated', 'execute']),
     );
-    // Some of those to whom it was left have authorised it after the owner had refused.
+    // Some delegates authorised the use after the owner's veto.
     expect(
       vetoed.some(({ rounds: [{ decided, veto }] }) => (decided?.version ?? 0) > veto!.version),
     ).to.equal(true);
@@ -144,7 +144,7 @@ describe('consent flows between owners of pods and those who ask for their use',
     expect(checker.counts()['access-consented'].checked).to.be.above(20);
   });
 
-  it('R6.2-4: a visitor who reads again at once is given the pod as often as is authorised, and then refused', () => {
+  it('R6.2-4: repeated reads succeed up to the authorised count and are then rejected', () => {
     const scenario = withPodUsers({ uses: 3 });
     const pods = scenario.pods!.map((group) => ({ ...group, againPpm: 1 }));
     const { podOwners, consentFlows } = passed(simulate({ ...scenario, pods })).world;
@@ -154,7 +154,7 @@ describe('consent flows between owners of pods and those who ask for their use',
     expect(codes).to.deep.include([OK, OK, OK, CONSENT_REQUIRED]);
   });
 
-  it('R6.2-4: what is authorised for few uses, or a short time, is asked for anew when that is over', () => {
+  it('R6.2-4: consent is requested again after it is used up or expires', () => {
     const limited = runOften({ uses: 2 });
     expect(limited.checker.counts()['uses-limited'].checked).to.be.above(10);
     const brief = runOften({ lastsUs: 10_000_000 });
@@ -169,7 +169,7 @@ describe('consent flows between owners of pods and those who ask for their use',
     }
   });
 
-  it('R6.1-6: what an owner writes by one device and has not read by the other is replaced by neither', () => {
+  it('R6.1-6: concurrent writes from an owner’s two devices are both kept', () => {
     const { world, checker } = passed(
       simulate(podScenario({ secondDevicePpm: 500_000, readsPpm: 0, people: 1 })),
     );
@@ -180,7 +180,7 @@ describe('consent flows between owners of pods and those who ask for their use',
     expect(checker.counts()['writes-seen'].checked).to.be.above(5);
   });
 
-  it('R6.2-4: what is rejected is used by nobody, and agents that need it do not begin', () => {
+  it('R6.2-4: after a rejection the pod is not used and dependent agents do not start', () => {
     const { world } = run({ rejectedPpm: ALWAYS });
     const seen = witnessesOfConsent(world);
     expect(seen).to.include('consent-rejected');
@@ -190,7 +190,7 @@ describe('consent flows between owners of pods and those who ask for their use',
     expect(asked.every(({ code, state }) => code === CONSENT_REQUIRED && state === null)).to.equal(true);
   });
 
-  it('R6.2-4: what is withdrawn in mid-work ends the agents that need it, and readers are refused', () => {
+  it('R6.2-4: withdrawing consent stops running agents and rejects readers', () => {
     const { world } = run({ withdrawnPpm: ALWAYS, withinUs: 3_000_000 });
     const { consentFlows, owners, podOwners } = world;
     expect(consentFlows.all.filter(({ withdrawnUs }) => withdrawnUs < Infinity).length).to.be.above(5);
@@ -202,7 +202,7 @@ describe('consent flows between owners of pods and those who ask for their use',
     );
   });
 
-  it('R6.2-4: a forger of consents is given nothing that its work does not allow', () => {
+  it('R6.2-4: a consent forger gains no access beyond its legitimate jobs', () => {
     const forger = { node: 'france/worker', as: 'consent-forger', sharePpm: ALWAYS, region: '' } as const;
     const scenario = withPodUsers(
       { withdrawnPpm: 500_000, withinUs: 10_000_000 },
@@ -219,7 +219,7 @@ describe('consent flows between owners of pods and those who ask for their use',
     };
     passed(simulate(scenario, { watchers: [watcher] }));
     expect(heard.forged).to.be.above(30);
-    // What it says again while it holds is its work, and on the owner's list.
+    // Replaying a permission that is still valid succeeds, and is recorded in the owner's log.
     expect(heard.given).to.be.below(heard.refused / 2);
   });
 });

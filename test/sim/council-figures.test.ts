@@ -26,10 +26,10 @@ governance:
 ${governance}`;
 const LIMIT = 'limits: { most: { retries: 5 } }';
 
-describe('figures of a council', function () {
+describe('council metrics', function () {
   this.timeout(60_000);
 
-  it('the lot of a first election depends on the seed', () => {
+  it('the tie-breaking lot of a first election depends on the seed', () => {
     const lotFor = (seed: number): number => {
       const { scopes, identities } = new World(load(federation('  regions: { eu: {} }', seed)));
       return lotOf(beginChain(identities, { threshold: 1 }, scopes.at(-1)!.charter!.document.charter!));
@@ -37,7 +37,7 @@ describe('figures of a council', function () {
     expect(new Set([1, 2, 3, 4, 1].map(lotFor)).size).to.equal(4);
   });
 
-  it('leave out the votes by which clusters join it', () => {
+  it('exclude the votes by which clusters join the council', () => {
     const text = federation(`  council:
     people: [{ operators: [1, 2, 3, 4, 5, 6, 7, 8], are: absent }]
     proposals: [{ at: 50s, by: 9, ${LIMIT} }]`);
@@ -49,7 +49,7 @@ describe('figures of a council', function () {
     });
   });
 
-  it('ask the sitting members after an election, and name every proposal that was not counted', () => {
+  it('use the current members’ preferences after an election, and list uncounted proposals', () => {
     const text = federation(`  regions:
     eu:
       proposals: [{ at: 28s, name: seats, elect: [4, 5, 6] }]

@@ -4,7 +4,7 @@ import { Campaign, runSeed } from '../../sim/explore/fuzz.ts';
 import { tinyScenario } from './tiny-scenario.ts';
 
 describe('the coverage of a campaign', () => {
-  it('names what no run has come to, of all that the core knows', () => {
+  it('lists the branches that no run has reached', () => {
     const campaign = new Campaign('tiny');
     const before = campaign.unseen;
     expect(before.length).to.equal(BRANCHES.length - Object.keys(UNREACHABLE).length);
@@ -13,7 +13,7 @@ describe('the coverage of a campaign', () => {
     expect(campaign.unseen).to.include.members(['message: REQUEST/pod-write', 'event: pod-deleted']);
   });
 
-  it('leaves out only what exists, with its reason', () => {
+  it('excludes only existing branches, and lists none once all are reached', () => {
     expect(BRANCHES).to.include.members(Object.keys(UNREACHABLE));
     expect(unseenBranches(new Set(BRANCHES.keys()))).to.deep.equal([]);
   });

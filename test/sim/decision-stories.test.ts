@@ -32,8 +32,8 @@ function record(text: string): { world: World; told: Decisions | null; frames: F
   return { world: simulation.world, told, frames };
 }
 
-describe('what a run records of decisions', () => {
-  it('says who has voted how, what it took, and what is in force since', () => {
+describe('the recording of decisions', () => {
+  it('contains the ballots, the thresholds and the resulting settings', () => {
     const { world, told, frames } = record(
       DECISIONS.replace('ballot: 20s', 'ballot: 20s\n      people: [{ operators: 4, are: absent }]') +
         'faults: [{ at: 25s, for: 30s, crash: france/node-4 }]\n',
@@ -57,24 +57,24 @@ describe('what a run records of decisions', () => {
     expect(after!.settings).to.have.length(1);
     expect(after!.settings[0]).to.include({ name: 'retries', value: 5, before: 2, proposal: proposal!.id });
     expect(after!.sinceUs).to.equal(count!.atUs);
-    // Who was away lacks the decision for a while, and then does not.
+    // The crashed node lacks the decision after its restart, then catches up.
     const late = frames.filter(({ behind = [] }) => behind.some(([node, lacks]) => node === 3 && lacks > 0));
     expect(late[0]!.timeUs).to.be.within(55 * SECOND_US, 60 * SECOND_US);
     expect(frames.at(-1)!.behind).to.deep.equal([]);
   });
 
-  it('is nothing where nobody decides', () => {
+  it('is absent without governance', () => {
     const { told, frames } = record(DECISIONS.replace(/ {4}governance:[^]*/, ''));
     expect(told).to.equal(null);
     expect(frames.some((frame) => 'behind' in frame)).to.equal(false);
   });
 
-  it('shows two entries after one as contested, and as settled once operators have chosen', () => {
+  it('marks conflicting entries as contested, and as settled once operators choose one', () => {
     const [one, other] = [DECISIONS, DECISIONS.replace('by: 2,', 'by: 2, against: 1,')].map((text, i) => {
       const { world } = simulate(load(text));
       const { archive } = decisionsOf(world.machines[0]!)!;
       const { id, head, electorate } = archive.chain;
-      // Two tellers have signed both, and of the others each signs one.
+      // Two validators sign both entries. The other two sign one each.
       const votes = electorate.flatMap(({ operator, teller }, place) => {
         const terms = { chain: id, height: 1, round: 0, operator, isPrecommit: true, entry: head };
         const name = nameOf(world.identities, 'vote', terms);
@@ -115,7 +115,7 @@ describe('what a run records of decisions', () => {
       const { document } = signResolution(identities, { chain: id, height: 1, entry, operator });
       expect(take(document)).to.equal(null);
     }
-    expect(archive.chain.head, 'R8.2-5: what operators have chosen holds').to.equal(
+    expect(archive.chain.head, 'R8.2-5: the chosen entry becomes the head').to.equal(
       other!.archive.chain.head,
     );
     const settled = look(53, archive);

@@ -17,7 +17,7 @@ function summaryOf(...faults: ResolvedFault[]) {
   return summarize(world, 'pass', [], 1, checker);
 }
 
-/** What comes of it when one node says of another that it is dead. */
+/** Declares the compute node dead and returns how that is classified. */
 function giveUp(world: World, accuracy: DetectorAccuracy) {
   const body = { note: NOTE_DEAD, model: '', chosen: COMPUTE, stage: 0, code: 0, struck: [] };
   const said = { kind: NOTED, from: FRONT, to: OBSERVER, body };
@@ -25,7 +25,7 @@ function giveUp(world: World, accuracy: DetectorAccuracy) {
   return Object.entries(accuracy.dead).flatMap(([truth, count]) => (count > 0 ? [truth] : []));
 }
 
-/** A world after so many seconds, and who has watched it. */
+/** Runs a world for `seconds` and returns it with its accuracy watcher. */
 function watched(seconds: number, ...faults: ResolvedFault[]): [World, DetectorAccuracy] {
   const accuracy = new DetectorAccuracy();
   const world = new World(withFaults(...faults), accuracy);
@@ -34,8 +34,8 @@ function watched(seconds: number, ...faults: ResolvedFault[]): [World, DetectorA
   return [world, accuracy];
 }
 
-describe('the account of who was missed', () => {
-  it('measures from a crash to the first suspicion and to the first who gives the node up', () => {
+describe('failure detector accuracy', () => {
+  it('measures the time from a crash until the node is first suspected and declared dead', () => {
     const { membership, discovery } = summaryOf({ kind: 'crash', ...at(10, 25) });
     expect(membership.crashes).to.equal(1);
     expect(membership.suspected).to.be.greaterThan(0);
@@ -43,12 +43,12 @@ describe('the account of who was missed', () => {
     const { suspicionMs, deathMs } = membership;
     expect([suspicionMs.count, deathMs.count]).to.deep.equal([1, 1]);
     expect(suspicionMs.p50).to.be.within(500, 3_000);
-    // A suspicion of one of two lasts four seconds.
+    // In a cluster of two, a suspicion lasts four seconds.
     expect(deathMs.p50! - suspicionMs.p50!).to.equal(4_000);
     expect(discovery.removed).to.equal(1);
   });
 
-  it('has nothing to tell of a run in which nothing happened to anybody', () => {
+  it('reports no suspicions or deaths in a run without faults', () => {
     const { membership, discovery } = summaryOf();
     const none = { count: 0, p50: null, p99: null };
     expect(membership).to.deep.equal({
@@ -62,10 +62,10 @@ describe('the account of who was missed', () => {
     });
     const { joined, removed, sessionsUp, sessionsDown, clusters, quarantined } = discovery;
     expect([joined, removed, sessionsUp, sessionsDown, quarantined]).to.deep.equal([4, 0, 2, 0, 0]);
-    expect(clusters, 'each of two bridges has heard of the other').to.equal(2);
+    expect(clusters, 'each bridge has discovered the other cluster').to.equal(2);
   });
 
-  it('knows whether who is given up is gone, is cut off, has just come back, or was there all along', () => {
+  it('classifies a declared death by whether the node was down, partitioned, just restarted or healthy', () => {
     const cut = { kind: 'cut', from: ['france/compute'], to: ['france'], bothWays: true } as const;
     expect(giveUp(...watched(12))).to.deep.equal(['falsely']);
     expect(giveUp(...watched(12, { kind: 'crash', ...at(10, 20) }))).to.deep.equal(['rightly']);

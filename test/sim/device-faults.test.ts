@@ -39,7 +39,7 @@ import { tinyNode, tinyScenario } from './tiny-scenario.ts';
 import { explain, codeOf } from '../../core/wording/reason.ts';
 
 describe('disks', () => {
-  it('write in the order in which they are asked: what is large and comes first does not undo what is small', () => {
+  it('apply writes in request order, even if they complete out of order', () => {
     const { world } = runUntil(tinyScenario(), 5);
     const machine = world.machines[COMPUTE];
     const asked = [recordOf({ node: { epoch: 1, manifestVersion: 1 } }), null].map((record, i) =>
@@ -52,8 +52,8 @@ describe('disks', () => {
   });
 });
 
-describe('harm to disks', () => {
-  it('tornWrite: a crash in mid-write leaves a record that is never used; the node starts without a past, and says so', () => {
+describe('disk faults', () => {
+  it('tornWrite: the node reports the torn record as corrupt and starts with fresh state', () => {
     const { world, notes } = runUntil(
       withFaults(
         { kind: 'tornWrite', ...at(10, 20) },
@@ -73,7 +73,7 @@ describe('harm to disks', () => {
     expect(outcomesOf(world, 20, 40)).to.deep.equal(['OK']);
   });
 
-  it('lostWrite: what the disk said it had synced is gone after a crash, and the version is said a second time', () => {
+  it('lostWrite: an acknowledged write is lost in a crash, so the node reuses a version', () => {
     const lying = { kind: 'lostWrite', ...at(10, 20) } as const;
     const restarts = [12, 14].map((s): ResolvedFault => ({ kind: 'restart', ...moment(s) }));
     const { world } = runUntil(withFaults(lying, ...restarts), 13);
@@ -88,7 +88,7 @@ describe('harm to disks', () => {
     });
   });
 
-  it('bitRot: LOADED says corrupt; a new epoch outranks what was said before', () => {
+  it('bitRot: LOADED reports corruption, and a new epoch supersedes earlier announcements', () => {
     const loaded: Loaded[] = [];
     const scenario = withFaults({ kind: 'bitRot', ...moment(10) }, { kind: 'restart', ...moment(12) });
     const { world } = simulate(scenario, {
@@ -113,7 +113,7 @@ describe('harm to disks', () => {
     expect(outcomesOf(world, 14, 40)).to.deep.equal(['OK']);
   });
 
-  it('fullDisk: a version that is not stored is not used: not ready, a try a second, ready once there is room', () => {
+  it('fullDisk: the node retries every second and becomes ready only once its version is stored', () => {
     const stored: number[] = [];
     const scenario = withFaults({ kind: 'fullDisk', ...at(10, 15) }, { kind: 'restart', ...moment(11) });
     const { world, notes } = runUntil(scenario, 14.5);
@@ -133,7 +133,7 @@ describe('harm to disks', () => {
         },
       ],
     });
-    // At first it stores itself, then whom it has met.
+    // On its first boot the node stores its own record, then its member list.
     expect(stored).to.deep.equal([
       DISK_FINE,
       DISK_FINE,
@@ -145,7 +145,7 @@ describe('harm to disks', () => {
     ]);
   });
 
-  it('stalledDisk: answers come when it ends, or so much later', () => {
+  it('stalledDisk: replies arrive when the fault ends, or after the given delay', () => {
     const restart: ResolvedFault = { kind: 'restart', ...moment(11) };
     const held = runUntil(withFaults({ kind: 'stalledDisk', byUs: null, ...at(10, 20) }, restart), 19).world;
     expect(held.machines[COMPUTE].node.phase).not.to.equal(READY);
@@ -160,7 +160,7 @@ describe('harm to disks', () => {
     expect(late.machines[COMPUTE].node.phase, 'a LOAD and a STORE, 2 s each').to.equal(READY);
   });
 
-  it('a crash takes what a stalled disk has not said', () => {
+  it('a crash discards a stalled disk’s pending replies', () => {
     const { world } = runUntil(
       withFaults(
         { kind: 'stalledDisk', byUs: null, ...at(10, 20) },
@@ -175,13 +175,13 @@ describe('harm to disks', () => {
   });
 });
 
-describe('harm to clocks', () => {
+describe('clock faults', () => {
   const drifting = (driftPpm: number): ResolvedScenario =>
     tinyScenario({
       faults: [{ kind: 'clock', driftPpm, offsetUs: 0, stepUs: 0, ...at(0, null, ['france/front']) }],
     });
 
-  /** When the front node sends its session heartbeats, µs of the world. */
+  /** Returns the simulated times, in µs, at which the front node sends session heartbeats. */
   function beatsOf(scenario: ResolvedScenario): number[] {
     const beats: number[] = [];
     const world = new World(scenario);
@@ -196,7 +196,7 @@ describe('harm to clocks', () => {
     return beats.slice(2);
   }
 
-  it('drift: a second of the node is longer or shorter by as much, to the microsecond', () => {
+  it('drift changes the heartbeat interval in proportion', () => {
     for (const [driftPpm, gapUs] of [
       [-200, 1_000_200],
       [0, 1_000_000],
@@ -209,7 +209,7 @@ describe('harm to clocks', () => {
     }
   });
 
-  it('monoUs never steps back, whatever is done to the clocks; wallUs does', () => {
+  it('clock faults can move wallUs backwards, but never monoUs', () => {
     const faults: ResolvedFault[] = [
       { kind: 'clock', driftPpm: 150, offsetUs: 2e6, stepUs: 0, ...at(10, 30, ['france/front']) },
       { kind: 'clock', driftPpm: -200, offsetUs: 0, stepUs: -30e6, ...at(20, 25, ['france/front']) },
@@ -230,7 +230,7 @@ describe('harm to clocks', () => {
     expect(world.faults.counts.map(({ affected }) => affected)).to.deep.equal([1, 1]);
   });
 
-  it('attestations and requests live with a wall clock that is off by less than the bound of skew', () => {
+  it('requests succeed while the wall clock offset is within the skew bound', () => {
     const { world } = runUntil(
       withFaults({ kind: 'clock', driftPpm: 0, offsetUs: 20e6, stepUs: 0, ...at(5) }),
       60,
@@ -238,7 +238,7 @@ describe('harm to clocks', () => {
     expect(outcomesOf(world, 6, 40)).to.deep.equal(['OK']);
   });
 
-  it('beyond the bound a compute node starts nothing: it fails closed, and says DEADLINE_EXCEEDED', () => {
+  it('a compute node returns DEADLINE_EXCEEDED when its clock offset exceeds the skew bound', () => {
     const { world } = runUntil(
       withFaults({ kind: 'clock', driftPpm: 0, offsetUs: 90e6, stepUs: 0, ...at(5) }),
       60,
@@ -247,7 +247,7 @@ describe('harm to clocks', () => {
   });
 });
 
-describe('harm to accelerators', () => {
+describe('accelerator faults', () => {
   function inferredOf(scenario: ResolvedScenario): { world: World; inferred: Inferred[] } {
     const inferred: Inferred[] = [];
     const { world } = simulate(scenario, {
@@ -263,7 +263,7 @@ describe('harm to accelerators', () => {
     return { world, inferred };
   }
 
-  it('outOfMemory: every job fails and says why; another node of the cluster takes over', () => {
+  it('outOfMemory: jobs fail with that reason, and another node takes over if one exists', () => {
     const fault: ResolvedFault = { kind: 'outOfMemory', ...at(10) };
     const alone = inferredOf(withFaults(fault));
     const failed = alone.inferred.filter(({ answer }) => answer === null);
@@ -276,7 +276,7 @@ describe('harm to accelerators', () => {
     expect(outcomesOf(simulate(two).world, 10, 40)).to.deep.equal(['OK']);
   });
 
-  it('slowAccelerator: computing takes longer, steps do not', () => {
+  it('slowAccelerator: slows inference but not protocol steps', () => {
     const fault: ResolvedFault = { kind: 'slowAccelerator', toPpm: 250_000, ...at(10) };
     const plain = inferredOf(withFaults()).inferred;
     const { inferred, world } = inferredOf(withFaults(fault));
@@ -287,7 +287,7 @@ describe('harm to accelerators', () => {
     expect(world.machines[COMPUTE].speedPpm).to.equal(1e6);
   });
 
-  it('failingAccelerator: about as often as the chance says, and counted', () => {
+  it('failingAccelerator: fails jobs at about the given rate and counts them', () => {
     const { world, inferred } = inferredOf(
       withFaults({ kind: 'failingAccelerator', ppm: 500_000, ...at(10) }),
     );
@@ -296,7 +296,7 @@ describe('harm to accelerators', () => {
     expect(failed.length / inferred.length).to.be.within(0.15, 0.85);
   });
 
-  it('wrongAccelerator: the world can tell what is not derived from the prompt; the protocol cannot', () => {
+  it('wrongAccelerator: wrong answers reach users, and only the simulator detects them', () => {
     const { world } = inferredOf(withFaults({ kind: 'wrongAccelerator', ppm: 400_000, ...at(10, 30) }));
     const answered = world.users.requests.filter(({ code }) => code === OK);
     const wrong = answered.filter(({ answer, want }) => !isDerived(answer!.answer, want.prompt, want.model));
@@ -306,19 +306,19 @@ describe('harm to accelerators', () => {
   });
 });
 
-describe('a node whose disk does not read or write', () => {
-  /** Boots the front of a rig and answers its disk by hand. */
+describe('a node with a failing disk', () => {
+  /** Boots a rig's front node, so that the test can supply the disk's replies. */
   function start(): { rig: Rig; asked: () => Envelope } {
     const rig = new Rig();
     rig.boot('front');
     return { rig, asked: () => rig.wire.shift()! };
   }
 
-  /** What the disk answers instead. */
+  /** Replaces the body of a disk reply. */
   const condition = ({ kind, from, to, ...rest }: Envelope, body: unknown): Envelope =>
     envelopeOf(kind, from, to, body, { origin: rest.origin, originBoot: rest.originBoot, n: rest.n });
 
-  it('asks again a second later, to read and to write alike, and says so each time', () => {
+  it('reports the failure, and retries a read or write after one second', () => {
     const { rig, asked } = start();
     const { node } = rig.station('front');
     const refused = rig.deliver(condition(asked(), { ...pageOf(new Map()), condition: DISK_FAILED }));
@@ -326,7 +326,7 @@ describe('a node whose disk does not read or write', () => {
       [OBSERVER, 'unstored'],
     ]);
     expect([node.phase, node.wakeAtUs]).to.deep.equal([LOADING, SECOND_US]);
-    expect(rig.wake('front'), 'waking early says nothing').to.deep.equal([]);
+    expect(rig.wake('front'), 'an early wake-up sends nothing').to.deep.equal([]);
     rig.nowUs += SECOND_US;
     expect(rig.wake('front').map(({ kind }) => kind)).to.deep.equal([LOAD]);
     expect(node.wakeAtUs).to.equal(NEVER_US);
@@ -347,7 +347,7 @@ describe('a node whose disk does not read or write', () => {
     expect([node.phase, node.retryAtUs]).to.deep.equal([READY, NEVER_US]);
   });
 
-  it('reads a disk page by page, and from the start again when it fails in between', () => {
+  it('reads page by page, and starts over after a failed page', () => {
     const { rig, asked } = start();
     const { node } = rig.station('front');
     const old = { key: NODE_KEY, record: recordOf({ node: { epoch: 5, manifestVersion: 77 } }) };
@@ -359,9 +359,6 @@ describe('a node whose disk does not read or write', () => {
     const [again] = rig.wake('front');
     expect([again.kind, again.body]).to.deep.equal([LOAD, { after: '' }]);
     rig.pump();
-    expect([node.phase, node.manifestVersion], 'nothing is left of the first reading').to.deep.equal([
-      READY,
-      1,
-    ]);
+    expect([node.phase, node.manifestVersion], 'the partial read is discarded').to.deep.equal([READY, 1]);
   });
 });

@@ -12,8 +12,8 @@ import { World } from '../../sim/world/world.ts';
 import { itLong } from '../long.ts';
 import { tinyScenario } from './tiny-scenario.ts';
 
-describe('the calls of invariants', () => {
-  it('reach those that watch, in their order, and none that is left out', () => {
+describe('invariant dispatch', () => {
+  it('calls subscribed invariants in order and skips disabled ones', () => {
     const all = createInvariants(new Lineage(), true);
     const { handled, sent, noted, step, tick } = dispatchOf(all);
     const world = new World(tinyScenario());
@@ -43,7 +43,7 @@ describe('the calls of invariants', () => {
   });
 
   for (const name of ['pilot-three-clusters', 'pods-at-home', 'agents-at-work', 'canary', 'late-swing'])
-    itLong(`leave out none that would have had something to judge in ${name}`, () => {
+    itLong(`disables only invariants that have nothing to check in ${name}`, () => {
       const story = loadScenario(fileURLToPath(new URL(`../../scenarios/${name}.yaml`, import.meta.url)));
       for (let seed = 1; seed <= 3; seed++) {
         const scenario = underStorm({ ...story, seed }, drawStorm(story, seed));

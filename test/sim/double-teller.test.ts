@@ -5,8 +5,8 @@ import { DECISIONS } from './deciding.ts';
 import { load } from './scenario-text.ts';
 import { itLong } from '../long.ts';
 
-describe('a teller that says two things', () => {
-  itLong('R8.2-5: keeps three others neither from deciding nor from deciding the same', () => {
+describe('an equivocating validator', () => {
+  itLong('R8.2-5: cannot stop three honest validators from reaching the same decision', () => {
     for (const node of [1, 3]) {
       const scenario = load(`${DECISIONS}malice: [{ node: france/node-${node}, as: double-teller }]\n`);
       const simulation = simulate(scenario, { isChecking: true });

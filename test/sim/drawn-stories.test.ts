@@ -13,8 +13,8 @@ import { tinyScenario } from './tiny-scenario.ts';
 const SEEDS = Array.from({ length: 40 }, (_, i) => i + 1);
 const STORM = { fromUs: 5 * SECOND_US, untilUs: 60 * SECOND_US };
 
-describe('what seeds draw of models, decisions and money', () => {
-  it('is nothing where no model moves, and nobody pays', () => {
+describe('random generation of model, governance and billing events', () => {
+  it('adds nothing to a scenario without model distribution or billing', () => {
     for (const seed of SEEDS) {
       expect(drawReleases(tinyScenario(), STORM, seed)).to.deep.equal({ orders: [], faults: [] });
       expect(drawAccountKeepers(tinyScenario(), seed)).to.deep.equal({ faults: [] });
@@ -22,7 +22,7 @@ describe('what seeds draw of models, decisions and money', () => {
     }
   });
 
-  it('releases versions that there are, good and bad, with orders and harm within the storm', () => {
+  it('releases good and bad versions, with orders and faults inside the fault window', () => {
     const scenario = loadScenario('scenarios/bad-model.yaml');
     const [kinds, fates] = [new Set<string>(), new Set<boolean>()];
     for (const seed of SEEDS) {
@@ -40,7 +40,7 @@ describe('what seeds draw of models, decisions and money', () => {
     expect(fates.size).to.equal(2);
   });
 
-  it('proposes that an emergency measure be ratified after it has proposed the measure', () => {
+  it('schedules a ratification after its emergency measure', () => {
     const scenario = loadScenario('scenarios/emergency-ends.yaml');
     const gapsUs = SEEDS.flatMap((seed) =>
       Object.values(drawAllGovernance({ ...scenario, seed }, STORM.untilUs).deciding!).flatMap(
@@ -56,7 +56,7 @@ describe('what seeds draw of models, decisions and money', () => {
     expect(Math.min(...gapsUs)).to.be.above(0);
   });
 
-  it('now and then wipes a gateway that keeps accounts, and runs until it can have all again', () => {
+  it('sometimes wipes a billing gateway, and extends the run so that it can recover', () => {
     const scenario = loadScenario('scenarios/billed-once.yaml');
     const wiping = SEEDS.map((seed) => drawAccountKeepers(scenario, seed)).filter(
       ({ faults }) => faults.length > 0,
@@ -66,7 +66,7 @@ describe('what seeds draw of models, decisions and money', () => {
       expect(durationUs! - faults[0]!.atUs).to.be.above(270 * SECOND_US);
   });
 
-  it('harms bridges when they settle a month', () => {
+  it('injects faults while bridges settle a month', () => {
     const scenario = pricedRow();
     const faults = SEEDS.flatMap((seed) => drawSettlementFaults(scenario, STORM, seed).faults);
     expect(faults.length).to.be.above(SEEDS.length);

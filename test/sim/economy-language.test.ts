@@ -6,8 +6,8 @@ import { changed, load, problemsOf, told } from './scenario-text.ts';
 const forAll = (economy: string): string => changed('expect:', `economy: { ${economy} }\nexpect:`);
 const resolved = (economy: string): ResolvedEconomy => load(forAll(economy)).clusters[0]!.economy!;
 
-describe('what people pay, as it is written', () => {
-  it('is as usual where nothing is said, but not there at all where the section is missing', () => {
+describe('the economy section of a scenario', () => {
+  it('uses defaults if empty, and resolves to no economy if missing', () => {
     expect(load(changed('expect:', 'expect:')).clusters[0]).not.to.have.property('economy');
     const { tariffs, currency } = resolved('');
     expect(currency).to.equal('EUR');
@@ -15,7 +15,7 @@ describe('what people pay, as it is written', () => {
     expect(tariffs[0]).to.include({ fixedMicros: 3_000_000, lifelineRequests: 20 });
   });
 
-  it('a later tariff says what differs, in any order', () => {
+  it('sorts later tariffs by start time and lets them inherit omitted values', () => {
     const later = 'dear: { from: 90s, announced: 30s, fixed: 5KES }, cheap: { from: 60s, fixed: 0.5KES }';
     const text = forAll(
       `lifeline: 27, fixed: 2KES, blocks: [{ price: 1KES }], people: { income: 900KES, worth: 9KES }, tariffs: { ${later} }`,
@@ -33,14 +33,14 @@ describe('what people pay, as it is written', () => {
     ]);
   });
 
-  it('a first tariff whose prices fall is refused: nodes would not take it, and all would be free', () => {
+  it('rejects a first tariff with falling block prices, which nodes would not accept', () => {
     const blocks = (price: string): string =>
       forAll(`blocks: [{ upTo: 10, price: 2EUR }, { price: ${price} }]`);
     expect(() => load(blocks('1EUR'))).to.throw(/costs less than the one before/);
     expect(load(blocks('2EUR')).clusters[0]!.economy!.tariffs[0]!.blocks).to.have.length(2);
   });
 
-  it('a cluster has its way, and spends what all do besides', () => {
+  it('lets a cluster override global settings and add to global spending', () => {
     const spending = (amount: string): string => `spending: [{ at: 9s, for: jobs, amount: ${amount} }]`;
     const own = `    economy: { fixed: 1EUR, people: { late: 0% }, ${spending('2EUR')} }\n`;
     const text = forAll(`fixed: 4EUR, people: { never: 5% }, ${spending('7EUR')}`);
@@ -51,7 +51,7 @@ describe('what people pay, as it is written', () => {
     expect(us!.economy!.spending).to.have.length(1);
   });
 
-  it('a story of minutes has some months, unless it says otherwise', () => {
+  it('defaults to short billing periods, which parameters can override', () => {
     const billingOf = (text: string): number[] => {
       const { billingDayUs, billingMonthUs, tariffNoticeUs } = load(text).parameters;
       return [billingDayUs, billingMonthUs, tariffNoticeUs].map((us) => us / SECOND_US);
@@ -62,7 +62,7 @@ describe('what people pay, as it is written', () => {
     expect(billingOf(text)).to.deep.equal([10, 30, 30]);
   });
 
-  it('clusters pay one another what a peering says', () => {
+  it('resolves a peering’s price for each direction', () => {
     const priceOf = (price: string): unknown => {
       const peerings = `peerings: [{ between: [us-east, france], price: ${price} }]`;
       return load(changed('peerings: full-mesh', peerings)).peerings[0]!.price;
@@ -80,18 +80,18 @@ describe('what people pay, as it is written', () => {
     ['an amount without its currency', 'fixed: 3', '36:19: fixed is 3'],
     ['amounts in two currencies', 'fixed: 3EUR, people: { income: 9KES }', '36:43: an amount in KES'],
     [
-      'more than all of the income',
+      'a budget above 100% of income',
       'jobs: 60%, levy: 50%',
       '36:10: renewal, jobs and levy are 130% of the income',
     ],
     ['a lifeline that nodes would refuse', 'lifeline: 5', '36:10: a lifeline of 5 requests a day'],
     [
-      'a last block that ends',
+      'an upper limit on the last block',
       'blocks: [{ upTo: 5, price: 1EUR }]',
       '36:21: the last block has an upper limit',
     ],
     [
-      'a block that goes back',
+      'a block limit below the previous one',
       'blocks: [{ upTo: 5, price: 1EUR }, { upTo: 4, price: 1EUR }, { price: 1EUR }]',
       '36:47: a block up to 4',
     ],
@@ -105,20 +105,20 @@ describe('what people pay, as it is written', () => {
       'tariffs: { late: { from: 1min, announced: 50s } }',
       '36:37: the tariff starts 10s after it is announced',
     ],
-    ['money for owners', 'spending: [{ at: 9s, for: owners, amount: 1EUR }]', '36:38: for is "owners"'],
-    ['nothing that is spent', 'spending: [{ at: 9s, for: jobs }]', '36:23: this payment has no amount'],
+    ['a payout to owners', 'spending: [{ at: 9s, for: owners, amount: 1EUR }]', '36:38: for is "owners"'],
+    ['spending without an amount', 'spending: [{ at: 9s, for: jobs }]', '36:23: this payment has no amount'],
     [
-      'an amount, and a price besides',
+      'spending with both an amount and a price',
       'spending: [{ at: 9s, for: jobs, amount: 1EUR, price: 1EUR }]',
       '36:23: this payment has several amounts',
     ],
     [
-      'an operator that is not there',
+      'an unknown operator',
       'spending: [{ at: 9s, for: jobs, share: 5%, by: 2 }]',
       '36:59: there is no operator 2',
     ],
   ])
-    it(`${title} is a mistake`, () => {
+    it(`rejects ${title}`, () => {
       const text = forAll(economy!);
       expect(
         problemsOf(text)

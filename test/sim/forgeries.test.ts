@@ -40,7 +40,7 @@ describe('altering signed documents', () => {
 describe('forged documents', function () {
   this.timeout(120_000);
 
-  it('from a teller neither stop nor change a decision', () => {
+  it('from a validator neither stop nor change a decision', () => {
     const scenario = load(`${BRIEF}malice: [{ node: france/node-1, as: document-forger, share: 100% }]\n`);
     const simulation = simulate(scenario, { isChecking: true });
     const { machines, adversaries } = simulation.world;
@@ -69,8 +69,8 @@ describe('forged documents', function () {
   });
 });
 
-describe('an operator with several habits', () => {
-  it('approves what it opposes, and its thief contradicts it', () => {
+describe('an operator with several behaviours', () => {
+  it('rubber-stamps a proposal that it opposes, and loses its vote if its key is also captured', () => {
     const countWith = (also: string) => {
       const people = `against: 4 }]\n      people: [{ operators: 4, also: ${also} }]`;
       const { world } = simulate(load(BRIEF.replace('{ retries: 5 } }]', `{ retries: 5 }, ${people}`)));

@@ -12,13 +12,13 @@ const forAll = (governance: string): string => changed('expect:', `governance: {
 const resolved = (governance: string): ResolvedGovernance =>
   load(forAll(governance)).clusters[0]!.governance!;
 
-describe('how operators decide, as it is written', () => {
-  it('is as usual where nothing is said, but not there at all where the section is missing', () => {
+describe('the governance section of a scenario', () => {
+  it('uses defaults if empty, and resolves to no governance if missing', () => {
     expect(load(changed('expect:', 'expect:')).clusters[0]).not.to.have.property('governance');
     expect(resolved('').tracks).to.deep.equal(CLUSTER_TRACKS);
   });
 
-  it('times of a track are in proportion to its ballot', () => {
+  it('scales a track’s durations with its ballot duration', () => {
     const { tracks, lookUs } = resolved('ballot: 70s, tracks: { emergency: { lasts: 0s, swing: 5s } }');
     expect(tracks[1]).to.include({
       ballotUs: 70 * SECOND_US,
@@ -29,7 +29,7 @@ describe('how operators decide, as it is written', () => {
     expect(lookUs).to.equal(Math.floor((70 * SECOND_US) / 12));
   });
 
-  it('reads shares of votes as fractions, and every share that is printed', () => {
+  it('parses vote shares as fractions or by their printed names', () => {
     const passes = (text: string): number => resolved(`passes: ${text}`).tracks[1]!.passPpm;
     for (const text of ['2/3', '2 / 3', '4/6', '⅔', 'two thirds', 'Two-thirds'])
       expect(passes(text), text).to.equal(666_666);
@@ -59,7 +59,7 @@ describe('how operators decide, as it is written', () => {
     expect(warnings('passes: 2/3, quorum: 50%')).to.deep.equal([]);
   });
 
-  it('a cluster has its way, and what all propose besides', () => {
+  it('lets a cluster override global settings and add to global proposals', () => {
     const own = '    governance: { ballot: 20s, proposals: [{ at: 7s, parameters: { retries: 1 } }] }\n';
     const text = forAll('ballot: 1min, from: 6s, proposals: [{ at: 9s, parameters: { retries: 3 } }]');
     const [france, us] = load(text.replace('    region: eu/fr\n', `    region: eu/fr\n${own}`)).clusters;
@@ -89,7 +89,7 @@ clusters:
 governance: { ballot: 20s, ${more} }
 `;
 
-  it('a council has three operators of each region, and clusters begin by deciding to follow it', () => {
+  it('seats three operators per region on the council, and has clusters first propose to follow it', () => {
     const limits = 'proposals: [{ at: 70s, limits: { most: { retries: 1 } }, against: [japan, eu] }]';
     const { assemblies, clusters } = load(together(`regions: { eu: {} }, council: { ${limits} }`));
     const [eu, council] = assemblies!;
@@ -112,7 +112,7 @@ governance: { ballot: 20s, ${more} }
     expect(followed[1]).to.deep.equal([council!.scope]);
   });
 
-  it('says who is missing in a council, and what it cannot decide', () => {
+  it('reports missing operators, unknown regions and changes that a council cannot decide', () => {
     const problemOf = (more: string): string =>
       problemsOf(together(more))
         .map(({ found }) => found)
@@ -133,10 +133,10 @@ governance: { ballot: 20s, ${more} }
   });
 
   for (const [title, governance, problem] of [
-    ['a behaviour that nobody has', 'people: [{ operators: 1, are: lazy }]', '36:45: are is "lazy"'],
-    ['an operator that is not there', 'people: [{ operators: 2 }]', '36:37: there is no operator 2'],
+    ['an unknown behaviour', 'people: [{ operators: 1, are: lazy }]', '36:45: are is "lazy"'],
+    ['an unknown operator', 'people: [{ operators: 2 }]', '36:37: there is no operator 2'],
     [
-      'a delegate that nobody names',
+      'delegation without a delegate',
       'people: [{ operators: 1, are: delegating }]',
       '36:24: delegating operators need to name another operator',
     ],
@@ -145,9 +145,9 @@ governance: { ballot: 20s, ${more} }
       'proposals: [{ at: 1s, threshold: 1 }]',
       '36:33: this is before the decision log is founded',
     ],
-    ['a proposal of nothing', 'proposals: [{ at: 9s }]', '36:27: a proposal of 0 changes'],
+    ['a proposal without changes', 'proposals: [{ at: 9s }]', '36:27: a proposal of 0 changes'],
     [
-      'a track that decides other things',
+      'a change on the wrong track',
       'proposals: [{ at: 9s, track: membership, parameters: { retries: 1 } }]',
       '36:44: track membership cannot decide all of these changes',
     ],
@@ -157,23 +157,19 @@ governance: { ballot: 20s, ${more} }
       '36:44: there is no track "polcy"',
     ],
     [
-      'a node that counts for another',
+      'admitting another operator’s validator',
       'proposals: [{ at: 9s, admit: france/front-1 }]',
       "36:44: france/front-1 is already another operator's validator",
     ],
     [
-      'what nobody has proposed',
+      'confirming an unknown proposal',
       'proposals: [{ at: 9s, confirm: something }]',
       '36:46: there is no proposal "something"',
     ],
-    [
-      'a track track that has no "decides"',
-      'tracks: { mine: { ballot: 1min } }',
-      '36:31: track mine has no "decides"',
-    ],
+    ['a track without "decides"', 'tracks: { mine: { ballot: 1min } }', '36:31: track mine has no "decides"'],
     ['too few nodes', 'tellers: us-east/front-1', '36:24: 1 operators, but only 0 validator nodes'],
   ])
-    it(`${title} is a mistake`, () => {
+    it(`rejects ${title}`, () => {
       const text = forAll(governance!);
       expect(
         problemsOf(text)

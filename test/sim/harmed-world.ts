@@ -8,14 +8,14 @@ import { World } from '../../sim/world/world.ts';
 import { tinyScenario } from './tiny-scenario.ts';
 
 export const SECOND_US = 1_000_000;
-/** The number of France's compute node, to which most harm is done. */
+/** Index of France's compute node, the target of most faults. */
 export const COMPUTE = 1;
 
 export function withFaults(...faults: ResolvedFault[]): ResolvedScenario {
   return tinyScenario({ faults, expectations: { okAtLeastPpm: 0, sometimes: [], never: [] } });
 }
 
-/** Nodes of a fault, and when: everything here happens to France's compute node unless it says otherwise. */
+/** Builds a fault's time span and targets. The default target is France's compute node. */
 export const at = (seconds: number, until: number | null = null, nodes = ['france/compute']) => ({
   nodes,
   atUs: Math.round(seconds * SECOND_US),
@@ -23,7 +23,7 @@ export const at = (seconds: number, until: number | null = null, nodes = ['franc
 });
 export const moment = (seconds: number) => ({ nodes: ['france/compute'], atUs: seconds * SECOND_US });
 
-/** A world at a moment, and what its nodes noted until then. */
+/** Runs a scenario for `seconds`, and returns the world and its nodes' notes about disk errors. */
 export function runUntil(scenario: ResolvedScenario, seconds: number): { world: World; notes: string[] } {
   const notes: string[] = [];
   const world = new World(scenario, {
@@ -38,7 +38,7 @@ export function runUntil(scenario: ResolvedScenario, seconds: number): { world: 
   return { world, notes };
 }
 
-/** What a node has on its disk of itself. */
+/** Returns the node's own record from its disk. */
 export function nodeRecordOf({ platter }: Machine): NodeRecord | null {
   return platter.records.get(NODE_KEY)?.node ?? null;
 }

@@ -4,14 +4,14 @@ import { Identities } from '../../sim/base/identities.ts';
 import { itLong } from '../long.ts';
 
 describe('identities of a simulated world', () => {
-  itLong('are told apart among two hundred thousand names, many of which share a key of 32 bits', () => {
+  itLong('stay distinct among 200,000 names, despite 32-bit key collisions', () => {
     const identities = new Identities(1);
     for (let i = 0; i < 200_000; i++) expect(identities.add(`cluster/node-${i}`)).to.equal(i);
     expect(identities.find('cluster/node-199999')).to.equal(199_999);
     expect(identities.find('cluster/node-200000')).to.equal(undefined);
   });
 
-  it('have the rank that their id says, and are found by it', () => {
+  it('derive their rank from their id, and can be looked up by id', () => {
     const identities = new Identities(1);
     for (const name of ['a', 'b', 'france/compute-1', 'é']) {
       const peer = identities.add(name);

@@ -28,7 +28,7 @@ describe('a cluster that loses all its index nodes (R3-1)', () => {
       },
     });
 
-  it('goes on with what its gateways and bridges know: 99 of 100 are served, here and over the sea', () => {
+  it('still serves 99% of local and cross-cluster requests from cached lookups', () => {
     const { users } = simulate(scenario(null)).world;
     const after = users.requests.filter(({ askedUs }) => askedUs > 17 * SECOND_US);
     expect(after.length).to.be.greaterThan(80);
@@ -47,7 +47,7 @@ describe('a cluster that loses all its index nodes (R3-1)', () => {
 });
 
 describe('index nodes that start together', () => {
-  it('do not say that nobody has a model before they have heard what is installed', () => {
+  it('do not report a model as unavailable before learning which models are installed', () => {
     const story = load(`
 scenario: index-restarts
 duration: 90s

@@ -6,10 +6,10 @@ import { RecordInventory } from '../../sim/devices/record-inventory.ts';
 
 const record = (epoch: number) => recordOf({ node: { epoch, manifestVersion: 1 } });
 
-describe('what many hold alike', () => {
+describe('interned values', () => {
   const interner = (): Interner => new Interner((peer) => peer);
 
-  it('is held once, and only what is equal and of one shape', () => {
+  it('are shared only if they are equal', () => {
     const values = interner();
     const first = values.once(manifestVersionShape, { epoch: 1, version: 2 });
     expect(values.once(manifestVersionShape, { epoch: 1, version: 2 })).to.equal(first);
@@ -19,7 +19,7 @@ describe('what many hold alike', () => {
     });
   });
 
-  it('stays right where it is forgotten', () => {
+  it('stay correct after cache eviction', () => {
     const values = interner();
     for (let epoch = 0; epoch < 20_000; epoch++) {
       const value = values.once(manifestVersionShape, { epoch: epoch % 7_000, version: 1 });
@@ -27,7 +27,7 @@ describe('what many hold alike', () => {
     }
   });
 
-  it('is shared by disks that hold the same, until one of them holds another', () => {
+  it('are shared between disks until one disk overwrites its record', () => {
     const values = interner();
     const [left, right] = [new RecordInventory(), new RecordInventory()];
     for (const inventory of [left, right]) {
@@ -41,7 +41,7 @@ describe('what many hold alike', () => {
 });
 
 describe('an inventory of records', () => {
-  it('does what a map does, with few and with many', () => {
+  it('behaves like a Map with few and with many keys', () => {
     const inventory = new RecordInventory();
     const map = new Map<string, ReturnType<typeof record>>();
     let word = 1;

@@ -1,6 +1,6 @@
 /**
- * Shipped scenarios that take long with own numbers in each node, bytes in between and maps turned around. Smaller ones come by the same code:
- * these are run so in shipped-checked.long.ts.
+ * Shipped scenarios that are slow in checking mode. Only shipped-checked.long.ts runs them in that mode;
+ * smaller scenarios cover the same code.
  */
 export const LARGE: readonly string[] = [
   'bad-model.yaml',
@@ -45,7 +45,7 @@ export const LARGE: readonly string[] = [
   'untrusted-newcomer.yaml',
 ];
 
-/** These take seconds each: they are run in shipped-checked.long.ts alone. */
+/** Scenarios that take seconds each. Only shipped-checked.long.ts runs them. */
 export const LARGEST: readonly string[] = [
   'busy-neighbour.yaml',
   'captured-vouchers.yaml',

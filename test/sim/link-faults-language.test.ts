@@ -4,7 +4,7 @@ import { changed, load, problemsOf, SMALL } from './scenario-text.ts';
 
 const CUT = 'at: 1min\n    for: 20s\n    cut: { between: [france, us-east] }';
 
-/** Five clusters more or less alike; `fault` is written under `- `, in one line. */
+/** Resolves `fault`, a one-line YAML list item, in a scenario with five similar clusters. */
 function loadFive(fault: string): ResolvedFault[] {
   const nodes = 'nodes: { front: 1, helper: 2 }';
   const clusters = [
@@ -34,8 +34,8 @@ const timesOf = (fields: string): object[] =>
     return times;
   });
 
-describe('shapes of harm to links', () => {
-  it('isolate a cluster, or a node: against all others', () => {
+describe('link selectors', () => {
+  it('isolate separates a cluster or node from all others', () => {
     const others = ['paris', 'lyon', 'boston', 'miami'];
     expect(linksOf('{ isolate: nice }')).to.deep.equal({ from: ['nice'], to: others, bothWays: true });
     expect(linksOf('{ isolate: nice/helper-1 }')).to.deep.equal({
@@ -45,7 +45,7 @@ describe('shapes of harm to links', () => {
     });
   });
 
-  it('halves, and with a bridge that is on neither side', () => {
+  it('halves splits the clusters in two, leaving a bridge on neither side', () => {
     const halves = { from: ['paris', 'lyon', 'nice'], to: ['boston', 'miami'], bothWays: true };
     expect(linksOf('{ halves: all }')).to.deep.equal(halves);
     expect(linksOf('{ between: [eu, others] }')).to.deep.equal(halves);
@@ -60,7 +60,7 @@ describe('shapes of harm to links', () => {
     });
   });
 
-  it('a ring of majorities: each hears one, and no two the same', () => {
+  it('ring lets each cluster receive from a different majority', () => {
     const neighbours = new Map<string, string[]>();
     for (const [names, all] of [
       ['all', ['paris', 'lyon', 'nice', 'boston', 'miami']],
@@ -73,7 +73,7 @@ describe('shapes of harm to links', () => {
         const { from, to } = pair as { from: string[]; to: string[] };
         expect(to).to.have.length(1);
         const rest = all.filter((name) => !from.includes(name));
-        expect(rest, 'each hears itself').to.include(to[0]);
+        expect(rest, 'each cluster reaches itself').to.include(to[0]);
         expect(rest.length, 'a majority').to.equal(Math.floor(all.length / 2) + 1);
         if (all.length === 5) neighbours.set(to[0], rest);
         return rest.join(' ');
@@ -87,7 +87,7 @@ describe('shapes of harm to links', () => {
     ]);
   });
 
-  it('regions apart, or sides one names', () => {
+  it('apart separates regions or listed sides', () => {
     expect(linksOf('{ apart: regions }')).to.deep.equal(linksOf('{ between: [eu, americas] }'));
     expect(linksOf('{ apart: [paris, [lyon, nice], miami] }')).to.deep.equal({
       from: ['paris'],
@@ -100,7 +100,7 @@ describe('shapes of harm to links', () => {
     });
   });
 
-  it('nodes and groups on a side, beside clusters', () => {
+  it('a side may mix nodes, groups and clusters', () => {
     expect(linksOf('{ from: [boston/helper, paris], to: nice/front-1 }')).to.deep.equal({
       from: ['paris', 'boston/helper-1', 'boston/helper-2'],
       to: ['nice/front-1'],
@@ -108,13 +108,13 @@ describe('shapes of harm to links', () => {
     });
   });
 
-  it('of types and operations only', () => {
+  it('only accepts message types and operations', () => {
     expect(linksOf('{ isolate: nice, only: [REQUEST, ANNOUNCE/manifest] }')).to.include.keys('only');
   });
 });
 
-describe('kinds of harm to links', () => {
-  it('resolve to what the world carries out', () => {
+describe('link fault kinds', () => {
+  it('resolve with their parameters and defaults', () => {
     const on = { from: ['france'], to: ['us-east'], bothWays: true, atUs: 60e6, untilUs: 80e6 };
     const kindOf = (text: string): object =>
       load(changed('cut: { between: [france, us-east] }', text)).faults[0];
@@ -138,8 +138,8 @@ describe('kinds of harm to links', () => {
   });
 });
 
-describe('times of faults', () => {
-  it('every so often: so many times, until then, or to the end', () => {
+describe('fault timing in a scenario', () => {
+  it('every repeats a fault a given number of times, until a time or until the end', () => {
     const at = (...starts: number[]): object[] =>
       starts.map((s) => ({ atUs: s * 1e6, untilUs: (s + 5) * 1e6 }));
     expect(timesOf('every: 30s\n    for: 5s')).to.deep.equal(at(30, 60, 90));
@@ -148,13 +148,13 @@ describe('times of faults', () => {
     expect(timesOf('every: 20s\n    until: 1min\n    for: 5s')).to.deep.equal(at(20, 40));
   });
 
-  it('flapping, with turns that are fixed or drawn', () => {
+  it('flap accepts fixed or sampled durations', () => {
     expect(timesOf('at: 10s\n    flap: { down: 2s, up: [1s, 3s, 10s] }')).to.deep.equal([
       { atUs: 10e6, untilUs: null, flap: { onUs: [2e6, 2e6], offUs: [1e6, 3e6, 10e6] } },
     ]);
   });
 
-  it('after an event, with whom it happens to', () => {
+  it('after resolves a trigger event and its subjects', () => {
     const anchor = { nth: 1, delayUs: 0, forUs: null };
     const helpers = ['france/helper-1', 'france/helper-2'];
     expect(timesOf('after: node.down(france/helper)')).to.deep.equal([
@@ -187,30 +187,30 @@ describe('times of faults', () => {
 
 type Mistake = [what: string, fault: string, found: string, expected?: string | undefined, hint?: string];
 
-/** Each is written in place of the cut of SMALL, which stands at 33:5. */
+/** Each fault replaces the partition in SMALL, at line 33, column 5. */
 const MISTAKES: readonly Mistake[] = [
   ['no time', 'crash: france', '33:5: at is missing', 'a time such, e.g. 30s, or else "every" or "after"'],
   [
-    'silence by type',
+    'dropping only heartbeats',
     'at: 1s\n    cut: { isolate: france, only: [HEARTBEAT] }',
     '34:36: only has "HEARTBEAT"',
     'another type: dropping only heartbeats would make live nodes look dead. A cut without "only" drops them too',
   ],
   [
-    'an operation that there is not',
+    'an unknown operation',
     'at: 1s\n    cut: { isolate: france, only: [ANNOUNCE/manifests] }',
     '34:36: only has "ANNOUNCE/manifests"',
     undefined,
     'did you mean "ANNOUNCE/manifest"?',
   ],
   [
-    'two ways to say which links',
+    'two link selectors',
     'at: 1s\n    cut: { isolate: france, halves: all }',
     '34:10: this fault needs exactly one link selector',
     '"between" two sides, "from" one "to" another, "within" clusters, or one of isolate, apart, halves, ring',
   ],
   [
-    'a node that does not exist on a side',
+    'an unknown node on one side',
     'at: 1s\n    cut: { between: [france/helpr-1, us-east] }',
     '34:22: there is no node "france/helpr-1"',
     undefined,
@@ -218,7 +218,7 @@ const MISTAKES: readonly Mistake[] = [
   ],
   ['a ring of two', 'at: 1s\n    cut: { ring: all }', '34:18: these are 2 clusters', 'at least 3'],
   [
-    'halves of one',
+    'halves of a single cluster',
     'at: 1s\n    cut: { halves: all, bridge: france }',
     '34:20: this is 1 cluster',
     'at least 2',
@@ -230,7 +230,7 @@ const MISTAKES: readonly Mistake[] = [
     'none',
   ],
   [
-    'everybody isolated',
+    'all clusters isolated',
     'at: 1s\n    cut: { isolate: [france, us-east] }',
     '34:21: there are no other clusters',
     'at least one cluster on each side',
@@ -242,31 +242,31 @@ const MISTAKES: readonly Mistake[] = [
     'each cluster on one side',
   ],
   [
-    'turns that are too short',
+    'a flap period that is too short',
     'at: 1s\n    flap: { down: 50ms, up: 1s }\n    crash: france',
     '34:19: down is "50ms"',
     'a time of at least 100ms, e.g. 3s, or a list of them at evenly spaced quantiles, from 0 to 1',
   ],
   [
-    'a moment that flaps',
+    'flap on an instantaneous fault',
     'at: 1s\n    flap: { down: 1s, up: 1s }\n    heal: all',
     '34:5: heal is instantaneous',
     'no "flap" here',
   ],
   [
-    'a fault that comes again before it has ended',
+    'overlapping repetitions',
     'every: 10s\n    for: 10s\n    crash: france',
     '34:10: the fault repeats before it has ended',
     'less than 10s',
   ],
   [
-    'too many of a fault',
+    'too many repetitions',
     'every: 1ms\n    crash: france',
     '33:12: the fault would repeat 119999 times',
     'at most 1000 times',
   ],
   [
-    'more of them than there is time for',
+    'more repetitions than fit in the run',
     'every: 50s\n    times: 3\n    crash: france',
     '34:12: only 2 occurrences fit into the time available',
     'a smaller "times" or a shorter "every"',
@@ -278,45 +278,45 @@ const MISTAKES: readonly Mistake[] = [
     '"every" as well',
   ],
   [
-    'an event that there is not',
+    'an unknown event',
     'after: node.dwon\n    crash: france',
     '33:12: there is no event "node.dwon"',
     undefined,
     'did you mean "node.down"?',
   ],
-  ['an event that is none', 'after: soon\n    crash: france', '33:12: after is "soon"', undefined],
+  ['a malformed event', 'after: soon\n    crash: france', '33:12: after is "soon"', undefined],
   [
-    'an outcome that there is not',
+    'an unknown outcome',
     'after: request.outcome(OVERLODED)\n    crash: france',
     '33:12: there is no outcome "OVERLODED"',
     undefined,
     'did you mean "OVERLOADED"?',
   ],
   [
-    'a fault of another name',
+    'an unknown fault name',
     'after: fault.ended(atlantic)\n    crash: france',
     '33:12: there is no fault named "atlantic"',
   ],
   [
-    'two faults of one name',
+    'a duplicate fault name',
     'at: 1s\n    name: a\n    crash: france\n  - at: 1s\n    name: a\n    crash: france',
     '37:11: the fault name a is used twice',
     'each name once',
   ],
   [
-    'a queue on a link that is none',
+    'a bandwidth limit that is too low',
     'at: 1s\n    bandwidth: { isolate: france, limit: 10b/s }',
     '34:42: limit is "10b/s"',
   ],
   [
-    'a link that is faster than usual',
+    'a slowdown factor below 1',
     'at: 1s\n    slow: { isolate: france, factor: 0.5 }',
     '34:38: factor is 0.5',
     'a number from 1 to 1000',
   ],
 ];
 
-describe('mistakes in faults', () => {
+describe('fault validation rejects', () => {
   for (const [what, fault, found, expected, hint] of MISTAKES) {
     it(`${what}: ${found}`, () => {
       const problems = problemsOf(changed(CUT, fault));

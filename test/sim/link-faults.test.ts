@@ -40,13 +40,13 @@ interface Passed {
   readonly from: number;
   readonly to: number;
   readonly atUs: number;
-  /** When a session's beat was sent, µs; of other kinds 0. */
+  /** Send time in µs for a session heartbeat, otherwise 0. */
   readonly sentUs: number;
   readonly sizeBytes: number;
   readonly attempt: string;
 }
 
-/** What a run comes to: what was handled and dropped between nodes, in order. */
+/** Records the messages between nodes that were handled or dropped, in order. */
 class Log {
   readonly handled: Passed[] = [];
   readonly dropped: (Passed & { fate: Fate })[] = [];
@@ -60,7 +60,7 @@ class Log {
     if (envelope.from >= 0) this.dropped.push({ ...passedOf(world, envelope), fate });
   }
 
-  /** Session beats from one bridge to the other. */
+  /** Returns the session heartbeats from one bridge to the other. */
   beats(from: number, to: number): Passed[] {
     return this.handled.filter(
       (one) => one.kind === 'HEARTBEAT/session' && one.from === from && one.to === to,
@@ -91,8 +91,8 @@ const isWhile = (fromUs: number, untilUs: number) => (one: Passed) =>
   one.sentUs >= fromUs && one.sentUs < untilUs;
 const plain = run();
 
-describe('faults of links', () => {
-  it('cut: nothing gets through, and what was dropped is what it touched', () => {
+describe('link faults', () => {
+  it('cut: drops all messages and counts them as affected', () => {
     const { world, log } = run(KINDS[0]);
     expect(log.beats(FRONT, US_FRONT).filter(isWhile(15 * S, 25 * S))).to.deep.equal([]);
     expect(log.beats(FRONT, US_FRONT).some(isWhile(25 * S, 27 * S))).to.equal(true);
@@ -101,7 +101,7 @@ describe('faults of links', () => {
     expect(log.dropped.every((one) => one.fate === 'cut' && isAbroad(one))).to.equal(true);
   });
 
-  it('hold: nothing is lost; all that was held comes in one burst after the end', () => {
+  it('hold: delivers all held messages in a burst when it ends', () => {
     const { world, log } = run(KINDS[1]);
     const held = log.beats(FRONT, US_FRONT).filter(isWhile(15 * S, 25 * S));
     expect(held).to.have.length(10);
@@ -111,7 +111,7 @@ describe('faults of links', () => {
     expect(Object.values(world.tally.dropped).every((count) => count === 0)).to.equal(true);
   });
 
-  it('loss: as often as it says, of the kinds that it says', () => {
+  it('loss: drops messages at about the given rate', () => {
     const { world, log } = run({ ...KINDS[2], atUs: 0, untilUs: null });
     const [{ affected }] = world.faults.counts;
     const abroad = log.handled.filter(isAbroad).length;
@@ -119,7 +119,7 @@ describe('faults of links', () => {
     expect(world.tally.dropped.lost).to.equal(affected);
   });
 
-  it('duplicate: the same envelope twice, and both are counted', () => {
+  it('duplicate: delivers some messages twice and counts the duplicates', () => {
     const { world, log } = run({ ...KINDS[3], atUs: 0, untilUs: null });
     const times = new Map<number, number>();
     for (const { sentUs } of log.beats(FRONT, US_FRONT)) times.set(sentUs, (times.get(sentUs) ?? 0) + 1);
@@ -127,7 +127,7 @@ describe('faults of links', () => {
     expect(world.tally.duplicated).to.equal(world.faults.counts[0].affected);
   });
 
-  it('delay: to the microsecond where it is fixed; within its quantiles where it is drawn', () => {
+  it('delay: adds an exact fixed delay, or a sampled one within its quantiles', () => {
     const before = delaysOf(plain.log.beats(FRONT, US_FRONT).filter(isWhile(15 * S, 25 * S)));
     const fixed = delaysOf(
       run(KINDS[4])
@@ -145,12 +145,12 @@ describe('faults of links', () => {
       });
     for (const us of added) expect(us).to.be.within(0, 3 * S);
     const small = added.filter((us) => us <= 20 * MS).length;
-    expect(small / added.length, 'half of them lie below the median').to.be.within(0.25, 0.75);
+    expect(small / added.length, 'about half are below the median').to.be.within(0.25, 0.75);
     expect(Math.max(...added)).to.be.greaterThan(S);
     expect(world.faults.counts[0].affected).to.be.at.least(added.length);
   });
 
-  it('slow: a multiple of the usual way', () => {
+  it('slow: multiplies the link latency', () => {
     const before = delaysOf(plain.log.beats(FRONT, US_FRONT).filter(isWhile(15 * S, 25 * S)));
     const slowed = delaysOf(
       run(KINDS[6])
@@ -158,7 +158,7 @@ describe('faults of links', () => {
         .filter(isWhile(15 * S, 25 * S)),
     );
     expect(slowed).to.have.length(before.length);
-    // What it takes to leave the node and to be read there is not slowed.
+    // Sending and processing times are not slowed.
     slowed.forEach((us, i) => expect(us / before[i]).to.be.within(3.4, 3.5));
   });
 
@@ -170,7 +170,7 @@ describe('faults of links', () => {
     for (const us of delays) expect(us).to.be.greaterThan(10 * 0.9 * 45 * MS);
   });
 
-  it('reorder: what was sent later comes earlier, as often as it says', () => {
+  it('reorder: delivers messages out of order at about the given rate', () => {
     const isInOrder = (beats: readonly Passed[]): boolean =>
       beats.every(({ sentUs }, i) => i === 0 || beats[i - 1].sentUs <= sentUs);
     expect(isInOrder(plain.log.beats(FRONT, US_FRONT))).to.equal(true);
@@ -181,7 +181,7 @@ describe('faults of links', () => {
     expect(log.dropped).to.deep.equal([]);
   });
 
-  it('bandwidth: no more than its rate gets through; the queue delays, and what does not fit is dropped', () => {
+  it('bandwidth: limits throughput, queues the excess and drops on overflow', () => {
     const limit: ResolvedFault = {
       ...onAtlantic,
       kind: 'bandwidth',
@@ -200,7 +200,7 @@ describe('faults of links', () => {
     expect(world.faults.counts[0].affected).to.be.greaterThan(world.tally.dropped['queue full']);
   });
 
-  it('by type or operation: others get through', () => {
+  it('affect only the selected message types or operations', () => {
     const all = { ...onAtlantic, atUs: 0, untilUs: null };
     const { log } = run({ kind: 'cut', ...all, only: ['REQUEST'] });
     expect(new Set(log.dropped.map(({ kind }) => kind))).to.deep.equal(new Set(['REQUEST/cross']));
@@ -211,7 +211,7 @@ describe('faults of links', () => {
     );
   });
 
-  it('between named nodes: their neighbours do not notice', () => {
+  it('affect only the links between the named nodes', () => {
     const { world, log } = run({
       ...onAtlantic,
       kind: 'cut',
@@ -225,7 +225,7 @@ describe('faults of links', () => {
     expect(log.beats(FRONT, US_FRONT)).to.have.length(plain.log.beats(FRONT, US_FRONT).length);
   });
 
-  it('several pairs of sides are one fault', () => {
+  it('count as one fault if they have several pairs of sides', () => {
     const more = [{ from: ['us-east'], to: ['us-east'] }];
     const { world, log } = run({ ...onAtlantic, kind: 'cut', to: FRANCE, bothWays: false, more });
     expect(log.dropped.length).to.be.greaterThan(10);
@@ -234,7 +234,7 @@ describe('faults of links', () => {
     expect(world.faults.counts[0].label).to.equal('cut within france; within us-east');
   });
 
-  it('heal ends them all, and lets go what was held', () => {
+  it('heal: ends all link faults and releases held messages', () => {
     const lasting = { ...onAtlantic, untilUs: null };
     const { world, log } = run(
       { kind: 'hold', ...lasting },
@@ -252,8 +252,8 @@ describe('faults of links', () => {
   });
 });
 
-describe('when faults come', () => {
-  it('flap: on and off by turns of a fixed length, beginning with on', () => {
+describe('fault timing', () => {
+  it('flap: alternates between fixed on and off periods, starting with on', () => {
     const flap = { onUs: [2 * S, 2 * S], offUs: [3 * S, 3 * S] };
     const { world, log } = run({ kind: 'cut', ...onAtlantic, flap });
     const sent = log.beats(FRONT, US_FRONT).map(({ sentUs }) => Math.floor(sentUs / S));
@@ -261,7 +261,7 @@ describe('when faults come', () => {
     expect(world.faults.counts[0]).to.include({ armed: 1, fired: 2 });
   });
 
-  it('flap: turns that are drawn keep within their quantiles, and end with the fault', () => {
+  it('flap: sampled periods stay within their quantiles and end with the fault', () => {
     const flap = { onUs: [100 * MS, 900 * MS], offUs: [100 * MS, 400 * MS] };
     const world = new World(under({ kind: 'cut', ...onAtlantic, flap }));
     world.start();
@@ -282,7 +282,7 @@ describe('when faults come', () => {
   const waiting = { from: FRANCE, to: US, bothWays: true, atUs: 0, untilUs: null } as const;
   const crash = { kind: 'crash', nodes: ['france/compute'], atUs: 20 * S, untilUs: 22 * S } as const;
 
-  it('after an event: a node that is down, so long after it, for so long', () => {
+  it('after: fires on node.down with the given delay and duration', () => {
     const cut = {
       kind: 'cut',
       ...waiting,
@@ -295,14 +295,14 @@ describe('when faults come', () => {
     expect(Math.max(...times)).to.be.within(22 * S, 23 * S);
   });
 
-  it('after an event that never comes: armed, and never fired', () => {
+  it('after: stays armed if the event never occurs', () => {
     const cut = { kind: 'cut', ...waiting, mustFire: true, ...after('node.down', ['france/front']) } as const;
     const { world } = run(cut, crash);
     expect(world.faults.counts[0]).to.include({ armed: 1, fired: 0, affected: 0, mustFire: true });
     expect(world.faults.counts[1].mustFire).to.equal(false);
   });
 
-  it('after the n-th, and not before they wait', () => {
+  it('after: fires on the nth event and ignores events before it is armed', () => {
     const ready = {
       kind: 'cut',
       ...waiting,
@@ -318,7 +318,7 @@ describe('when faults come', () => {
     );
   });
 
-  it('after an outcome, and one after the other', () => {
+  it('after: fires on a request outcome or the end of another fault', () => {
     const first: ResolvedFault = { kind: 'cut', ...onAtlantic, name: 'first' };
     const second = {
       kind: 'hold',
@@ -343,7 +343,7 @@ describe('when faults come', () => {
     expect(slowed).to.have.length(2);
   });
 
-  it('any fault may flap: a node that starts again and again', () => {
+  it('flap: restarts a node repeatedly when applied to a crash', () => {
     const flap = { onUs: [S, S], offUs: [3 * S, 3 * S] };
     const { world } = run({ ...crash, untilUs: 40 * S, flap });
     expect(world.faults.counts[0]).to.include({ fired: 5, affected: 5 });
@@ -351,7 +351,7 @@ describe('when faults come', () => {
   });
 });
 
-describe('chance and order under faults of links', () => {
+describe('determinism under link faults', () => {
   const digestOf = (scenario: ResolvedScenario, isChecking = false): string => {
     const world = new World(scenario, null, isChecking);
     world.start();
@@ -360,10 +360,10 @@ describe('chance and order under faults of links', () => {
   };
 
   for (const fault of KINDS) {
-    it(`${fault.kind}: one digest, again, checked, in parts, and from a checkpoint`, () => {
+    it(`${fault.kind}: keeps the digest when repeated, checked, partitioned or restored from a checkpoint`, () => {
       const scenario = under(fault);
       const digest = digestOf(scenario);
-      expect(digest, 'the fault leaves a mark').not.to.equal(digestOf(under()));
+      expect(digest, 'the fault changes the digest').not.to.equal(digestOf(under()));
       expect(digestOf(scenario)).to.equal(digest);
       expect(digestOf(scenario, true)).to.equal(digest);
       const parts = new PartitionedWorld(scenario, [0, 1]);
@@ -379,7 +379,7 @@ describe('chance and order under faults of links', () => {
     });
   }
 
-  it('another fault does not change what a loss loses, nor a longer one what it loses at first', () => {
+  it('a loss fault drops the same messages when it is extended or other faults are added', () => {
     const loss: ResolvedFault = { kind: 'loss', ppm: 300_000, ...onAtlantic };
     const lost = (...faults: ResolvedFault[]): number[] =>
       run(...faults)
@@ -399,13 +399,13 @@ describe('chance and order under faults of links', () => {
     expect(lost({ ...loss, untilUs: null })).to.deep.equal(alone);
   });
 
-  it('two faults that are alike lose twice as much, not the same', () => {
+  it('two identical loss faults drop more messages than one', () => {
     const loss: ResolvedFault = { kind: 'loss', ppm: 300_000, ...onAtlantic, atUs: 0, untilUs: null };
     const once = run(loss).world.tally.dropped.lost;
     expect(run(loss, loss).world.tally.dropped.lost).to.be.greaterThan(1.3 * once);
   });
 
-  it('two delays that are alike draw each for itself', () => {
+  it('two identical delay faults sample independently', () => {
     const delay: ResolvedFault = { kind: 'delay', addUs: [0, S], ...onAtlantic };
     const arrivals = (...faults: ResolvedFault[]): number[] =>
       run(...faults)
@@ -422,7 +422,7 @@ describe('chance and order under faults of links', () => {
   });
 });
 
-describe('every envelope comes to an end', () => {
+describe('message conservation', () => {
   const span = fc
     .tuple(fc.integer({ min: 0, max: 40 }), fc.option(fc.integer({ min: 1, max: 20 })))
     .map(([at, length]) => ({ atUs: at * S, untilUs: length === null ? null : (at + length) * S }));
@@ -442,7 +442,7 @@ describe('every envelope comes to an end', () => {
   const heal = span.map(({ atUs }): ResolvedFault => ({ kind: 'heal', atUs }));
   const storm = fc.array(fc.oneof({ weight: 5, arbitrary: ofLinks }, ofNodes, heal), { maxLength: 6 });
 
-  it('sent and doubled are handled, dropped, or somewhere, at any moment, in any storm', () => {
+  it('every sent or duplicated message is handled, dropped or pending under random faults', () => {
     let held = 0;
     let waiting = 0;
     fc.assert(
@@ -462,7 +462,7 @@ describe('every envelope comes to an end', () => {
     expect(Math.min(held, waiting), 'some were held, some waited').to.be.greaterThan(0);
   });
 
-  it('one that is lost without a count is missing', () => {
+  it('an unaccounted message is reported as missing', () => {
     const { world } = run();
     expect(countMissing(world.tally, world.census())).to.equal(0);
     world.tally.sent[0]++;

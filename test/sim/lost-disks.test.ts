@@ -15,7 +15,7 @@ const wiped = (seconds: number, node: string): ResolvedFault => ({
   nodes: [node],
 });
 
-/** Pods that lie on three hosts at home, and on no other. */
+/** Runs a scenario whose pods are stored only on the three hosts in their home region. */
 function runWith(...faults: ResolvedFault[]): Simulation {
   return simulate(
     podScenario({ people: 4, untilUs: 30 * SECOND_US }, { durationUs: 200 * SECOND_US, faults }),
@@ -23,7 +23,7 @@ function runWith(...faults: ResolvedFault[]): Simulation {
 }
 
 describe('hosts that lose their disks', () => {
-  it('R6.1-6: in their first boot, one after the other, and get back what the others have', () => {
+  it('R6.1-6: recover their replicas when wiped one after another during their first boot', () => {
     const { world } = runWith(
       wiped(50, 'france/host-1'),
       wiped(100, 'france/host-2'),
@@ -41,7 +41,7 @@ describe('hosts that lose their disks', () => {
     }
   });
 
-  it('R6.2-2: take no write that was held on its way, of a pod whose deletion they have forgotten', () => {
+  it('R6.2-2: reject a delayed write to a pod whose deletion they have forgotten', () => {
     const scenario = loadScenario('scenarios/pods-at-home.yaml', { seed: 208 });
     const held: ResolvedFault = {
       kind: 'hold',
@@ -58,7 +58,7 @@ describe('hosts that lose their disks', () => {
     expect(judge.breaches.map(({ what }) => what)).to.deep.equal([]);
   });
 
-  it('R6.1-6: are not the last to have a pod because one that has left, and come back, is thought to have it still', () => {
+  it('R6.1-6: lose no writes after another host has left and rejoined', () => {
     const scenario = loadScenario('scenarios/pods-at-home.yaml', { seed: 6 });
     const nodes = ['europe/lyon-1'];
     const faults: ResolvedFault[] = [

@@ -33,7 +33,10 @@ function malicious(node: string, as: MaliciousRole, changes: Partial<ResolvedMal
   return { node, as, fromUs: 0, untilUs: null, sharePpm: 500_000, region: '', ...changes };
 }
 
-/** France with a gateway and two compute nodes of its own besides; the second is of the lowest trust, in America. */
+/**
+ * The tiny federation plus a French gateway, a French compute node of the lowest trust level located in
+ * America, and a third node in us-east.
+ */
 const NODES: readonly ResolvedNode[] = [
   tinyNode('france/front', 'france', 'eu/fr', FRONT),
   tinyNode('france/compute', 'france', 'eu/fr', ['compute'], ['a']),
@@ -75,16 +78,16 @@ function finish(scenario: ResolvedScenario, watch?: (world: World, envelope: Env
   return world;
 }
 
-/** Who answered the requests that ended well. */
+/** Returns the name of the node that served each successful request. */
 function servers({ users, machines }: World): string[] {
   return users.requests.flatMap(({ answer }) =>
     answer === null ? [] : [machines[answer.servedBy].spec.name],
   );
 }
 
-describe('malice', () => {
-  it('has one test scenario with every role, and each is counted', () => {
-    // Those that lie about pods, that forge what crosses borders, who tampers with agents, who lies about models or ballots and who spreads rumours have tests of their own.
+describe('a run with adversaries', () => {
+  it('covers every role that is not tested elsewhere, and counts each one’s actions', () => {
+    // These roles have their own tests.
     const elsewhere = [
       'record-forger',
       'peering-forger',
@@ -110,7 +113,7 @@ describe('malice', () => {
     }
   });
 
-  it('keeps the digest: again, from JSON, and in runs that check', () => {
+  it('keeps the digest after a JSON round trip and in checking mode', () => {
     const scenario = withMalice(ALL);
     const copied = JSON.parse(JSON.stringify(scenario)) as ResolvedScenario;
     const worlds = [finish(scenario), finish(copied), simulate(scenario, { isChecking: true }).world];
@@ -120,7 +123,7 @@ describe('malice', () => {
     expect(finish(withMalice([])).digest()).not.to.equal(worlds[0].digest());
   });
 
-  it('goes on from a checkpoint as if there had been none', () => {
+  it('continues identically from a checkpoint', () => {
     const world = new World(withMalice(ALL));
     world.start();
     world.run(20 * SECOND_US);
@@ -133,19 +136,19 @@ describe('malice', () => {
     );
   });
 
-  it('acts in its time only', () => {
+  it('is unaffected by an adversary whose start time is never reached', () => {
     const late = finish(withMalice([malicious('us-east/compute', 'forger', { fromUs: 81e6 })]));
     expect(late.adversaries[0]).to.include({ fired: 0, affected: 0 });
     expect(late.digest()).to.equal(finish(withMalice([])).digest());
   });
 
-  it('does not change what a request meets that it has nothing to do with: draws are keyed', () => {
+  it('generates the same requests as an honest run', () => {
     const asked = ({ users }: World) =>
       users.requests.map(({ askedUs, want }) => [askedUs, want.model, want.prompt.hash]);
     expect(asked(finish(withMalice(ALL)))).to.deep.equal(asked(finish(withMalice([]))));
   });
 
-  it('ends every request once, whatever all of them do together', () => {
+  it('completes every request while all adversaries are active', () => {
     const { users, tally } = finish(withMalice(ALL));
     expect(users.open).to.equal(0);
     expect(users.requests.filter(({ code }) => code === OK).length).to.be.greaterThan(10);
@@ -154,7 +157,7 @@ describe('malice', () => {
 });
 
 describe('an equivocating index node', () => {
-  it('tells different askers different things at the same time', () => {
+  it('returns different candidates to different callers', () => {
     const told = new Map<number, Set<string>>();
     const world = finish(
       withMalice([malicious('france/front', 'equivocating-index')]),
@@ -170,8 +173,8 @@ describe('an equivocating index node', () => {
     expect(world.adversaries[0].affected).to.be.greaterThan(5);
   });
 
-  it('cannot be told from an honest one by a gateway: a prompt goes too low, where an honest node does not touch it', () => {
-    // What prevents it is for gateways to see the attestations themselves, or to ask two index nodes.
+  it('misleads a gateway into sending prompts to low-trust nodes, which refuse them', () => {
+    // To prevent this, gateways would have to verify attestations or query two index nodes.
     const low = NODES.map((node) => (node.types.includes('compute') ? { ...node, attestedTrust: 1 } : node));
     const base = { ...withMalice([malicious('france/front', 'equivocating-index')], 3), nodes: low };
     for (const [malice, isMisled] of [
@@ -191,8 +194,8 @@ describe('an equivocating index node', () => {
   });
 });
 
-describe('an index node that lies to index nodes', () => {
-  it('poisons none: what is not signed is refused, and nobody is robbed of trust for long', () => {
+describe('an index node that sends false entries to other index nodes', () => {
+  it('cannot alter their manifests or get an honest node quarantined', () => {
     const second = tinyNode('france/index', 'france', 'eu/fr', ['index']);
     const nodes = [...NODES, second];
     const honest = { ...withMalice([], 3), nodes };
@@ -212,7 +215,7 @@ describe('an index node that lies to index nodes', () => {
 });
 
 describe('an equivocator', () => {
-  it('is quarantined everywhere, though no index node was told two things by it, and asked no more (R4-3)', () => {
+  it('is quarantined by all index nodes, though each got only one manifest from it, and serves nothing (R4-3)', () => {
     const nodes = [...NODES, tinyNode('france/index', 'france', 'eu/fr', ['index'])];
     const base = { ...withMalice([malicious('france/compute', 'equivocator')]), nodes };
     const always = ['manifests-authentic', 'quarantine-holds'] as const;
@@ -227,8 +230,8 @@ describe('an equivocator', () => {
   });
 });
 
-describe('a liar about capabilities', () => {
-  /** Requests for what only the other cluster has, one in so many µs. */
+describe('a node that claims false capabilities', () => {
+  /** Requests a model that only the other cluster has, on average once every `meanGapUs`. */
   function outcomesWithLiar(meanGapUs: number): { world: World; isHeard: boolean } {
     const asks = tinyScenario().workloads[0].asks.filter(({ allowedRegions }) => allowedRegions.length === 2);
     const base = withMalice([malicious('france/compute', 'capability-liar')]);
@@ -240,7 +243,7 @@ describe('a liar about capabilities', () => {
     return { world, isHeard };
   }
 
-  it('gets requests for what it has not, refuses them, and others answer in its place', () => {
+  it('rejects requests for models that it lacks, which other nodes then serve', () => {
     const { world, isHeard } = outcomesWithLiar(4 * SECOND_US);
     expect(isHeard).to.equal(true);
     expect(new Set(servers(world))).to.deep.equal(new Set(['us-east/compute']));
@@ -248,15 +251,15 @@ describe('a liar about capabilities', () => {
     expect(world.users.requests.every(({ code }) => code === OK)).to.equal(true);
   });
 
-  it('makes requests fail when they are many: each detour by it is a retry, and retries have a budget (R5.3-3)', () => {
-    // What prevents it is a breaker that ejects whoever refuses what it offers.
+  it('causes failures under load by exhausting the retry budget (R5.3-3)', () => {
+    // A circuit breaker that ejects nodes for rejecting their advertised models would prevent this.
     const { requests } = outcomesWithLiar(400_000).world.users;
     const codes = new Set(requests.map(({ code }) => ERROR_CODES[code]));
     expect(codes).to.deep.equal(new Set(['OK', 'NO_CAPABLE_NODE']));
     expect(requests.filter(({ code }) => code === OK).length).to.be.greaterThan(requests.length / 2);
   });
 
-  it('gets no trust by claiming it: what counts is attested (R4-4)', () => {
+  it('gains no trust beyond its attested level (R4-4)', () => {
     const world = finish(withMalice([malicious('france/stray', 'capability-liar')], 2));
     const entry = [...world.machines[0].node.index!.directory.members()].find(
       ({ manifest }) => manifest.id === 2,
@@ -267,26 +270,26 @@ describe('a liar about capabilities', () => {
   });
 });
 
-describe('a liar about its region', () => {
+describe('a node that claims a false region', () => {
   const liar = malicious('france/stray', 'region-liar', { region: 'eu/fr' });
 
-  it('gets prompts that must not leave eu: no region is attested today, and only the world knows', () => {
+  it('receives eu-only prompts because regions are not attested, which the checker reports', () => {
     const world = finish(withMalice([liar]));
     const betrayed = world.users.requests.filter(
       ({ answer, want }) => answer?.servedBy === 2 && !want.allowedRegions.includes('americas'),
     );
     expect(betrayed.length).to.be.greaterThan(0);
-    for (const { answer } of betrayed) expect(answer!.region, 'as it says').to.equal('eu/fr');
+    for (const { answer } of betrayed) expect(answer!.region, 'the claimed region').to.equal('eu/fr');
     const { verdict, reasons } = simulate(withMalice([liar])).verdict();
     expect(verdict).to.equal('violated');
     expect(reasons.join('\n')).to.match(/americas\/us-east/);
   });
 
-  it('gets none that asks for a trust which it has not earned, wherever it says it is', () => {
+  it('serves no request that needs a higher trust level', () => {
     expect(servers(finish(withMalice([liar], 2)))).not.to.include('france/stray');
   });
 
-  it('and without the lie none that must not leave eu', () => {
+  it('serves no eu-only request when it reports its true region', () => {
     const world = finish(withMalice([]));
     for (const { answer, want } of world.users.requests)
       if (answer?.servedBy === 2) expect(want.allowedRegions).to.include('americas');
@@ -296,7 +299,7 @@ describe('a liar about its region', () => {
 describe('a replaying bridge', () => {
   const scenario = withMalice([malicious('france/front', 'replaying-bridge')]);
 
-  it('sends true duplicates, old and new, and what was meant for it, which nobody takes', () => {
+  it('replays recent and old messages, and its replays of other senders’ messages are dropped', () => {
     const first = new Map<string, number>();
     let again = 0;
     let old = 0;
@@ -316,7 +319,7 @@ describe('a replaying bridge', () => {
     expect(world.adversaries[0].affected).to.be.greaterThan(world.tally.dropped.forged);
   });
 
-  it('brings no second outcome and no second answer (R5.3-2), and all is answered as without it', () => {
+  it('causes no duplicate outcome or answer (R5.3-2), and changes no outcome', () => {
     const simulation = simulate(scenario);
     expect(simulation.verdict().verdict).to.equal('pass');
     const codes = ({ users }: World) => users.requests.map(({ code }) => ERROR_CODES[code]);
@@ -328,7 +331,7 @@ describe('a selective gateway', () => {
   const only = (sharePpm: number): World =>
     finish(withMalice([malicious('france/door', 'selective-gateway', { sharePpm })]));
 
-  it('harms its share of the requests that go by it, and asking again is of no use', () => {
+  it('fails every request at a share of 100%, despite client retries', () => {
     const { users, adversaries, tally } = only(1_000_000);
     const byDoor = users.requests.filter((request) => users.gatewayOf(request).spec.name === 'france/door');
     expect(byDoor.length).to.be.greaterThan(3);
@@ -338,7 +341,7 @@ describe('a selective gateway', () => {
     expect(users.open).to.equal(0);
   });
 
-  it('with a share of nothing it is honest', () => {
+  it('behaves honestly at a share of 0%', () => {
     const world = only(0);
     expect(world.adversaries[0]).to.include({ fired: 1, affected: 0 });
     expect(world.digest()).to.equal(finish(withMalice([])).digest());
@@ -346,7 +349,7 @@ describe('a selective gateway', () => {
 });
 
 describe('a forger', () => {
-  it('is heard in its own name only; a manifest that it signs for another is refused', () => {
+  it('cannot impersonate another node or get a forged manifest accepted', () => {
     const scenario = withMalice([malicious('france/stray', 'forger', { fromUs: 0 })]);
     let forgedHeard = 0;
     const world = finish(scenario, (_world, { kind, from, origin, body }) => {
@@ -368,7 +371,7 @@ describe('a forger', () => {
 });
 
 describe('a rumour-monger', () => {
-  it('has all suspected again and again, and kills nobody', () => {
+  it('causes repeated suspicions, but no node is declared dead', () => {
     const scenario = withMalice([
       malicious('france/stray', 'rumour-monger', { fromUs: 10e6, sharePpm: 1e6 }),
     ]);
@@ -406,7 +409,7 @@ malice:
   - ${malice}
 `;
 
-  it('resolves to plain data, nothing if there is none', () => {
+  it('resolves to plain data, and is absent if omitted', () => {
     const resolved = loadScenarioText(
       text('{ node: france/index-1, as: equivocating-index, from: 30s, share: 20% }'),
       'x.yaml',
@@ -419,14 +422,14 @@ malice:
   });
 
   const mistakes: readonly [what: string, written: string, found: RegExp][] = [
-    ['a role that there is not', '{ node: france/index-1, as: forgery }', /did you mean "forger"/],
+    ['an unknown role', '{ node: france/index-1, as: forgery }', /did you mean "forger"/],
     [
-      'a node that cannot be it',
+      'a role on the wrong node type',
       '{ node: france/index-1, as: replaying-bridge }',
       /france\/index-1 is not of type bridge/,
     ],
     [
-      'a region-liar that does not say where',
+      'a region-liar without a region',
       '{ node: france/helper-1, as: region-liar }',
       /a region-liar without a region/,
     ],
@@ -442,6 +445,6 @@ malice:
     ],
   ];
   for (const [what, written, found] of mistakes) {
-    it(`tells of ${what}`, () => expect(() => loadScenarioText(text(written), 'x.yaml')).to.throw(found));
+    it(`rejects ${what}`, () => expect(() => loadScenarioText(text(written), 'x.yaml')).to.throw(found));
   }
 });

@@ -4,7 +4,7 @@ import type { ResolvedFault } from '../../sim/scenario/resolved.ts';
 import { World } from '../../sim/world/world.ts';
 import { at, COMPUTE, withFaults } from './harmed-world.ts';
 
-/** What is thought, second by second, for so long. */
+/** Samples the membership views once a second for `seconds`. */
 function watch(seconds: number, isChecking: boolean, ...faults: ResolvedFault[]) {
   const world = new World(withFaults(...faults), null, isChecking);
   const views = new MembershipViews();
@@ -22,9 +22,9 @@ function watch(seconds: number, isChecking: boolean, ...faults: ResolvedFault[])
   return seen;
 }
 
-describe('what clusters think of their members', () => {
+describe('a cluster’s view of its members', () => {
   for (const isChecking of [false, true])
-    it(`is told by majority, and when it changes${isChecking ? ', with own numbers in each node' : ''}`, () => {
+    it(`reports the majority state and its changes${isChecking ? ', in checking mode' : ''}`, () => {
       const seen = watch(40, isChecking, { kind: 'crash', ...at(12, 28) });
       const told = seen.map(({ regard }) => regard);
       const suspectAt = told.indexOf('suspect');
@@ -36,17 +36,17 @@ describe('what clusters think of their members', () => {
       expect(seen.flatMap(({ changes }) => changes)).to.deep.equal([`${COMPUTE} dead`, `${COMPUTE} back`]);
     });
 
-  it('does not count who is there from the start as one who joins', () => {
+  it('does not report initial members as joining', () => {
     expect(watch(20, false).flatMap(({ changes }) => changes)).to.deep.equal([]);
   });
 });
 
-describe('peered clusters that do not hear one another', () => {
-  it('are told by direction, while no session between them is up', () => {
+describe('lost sessions between peered clusters', () => {
+  it('are reported per direction while no session is up', () => {
     const cut = { kind: 'cut', from: ['france'], to: ['us-east'], bothWays: false } as const;
     const silent = watch(35, false, { ...cut, atUs: 12e6, untilUs: 22e6 }).map((second) => second.silent);
     expect(silent[11]).to.deep.equal([]);
-    expect(silent[18], 'us-east hears nobody of france').to.deep.equal([[1, 0]]);
+    expect(silent[18], 'us-east receives nothing from france').to.deep.equal([[1, 0]]);
     expect(silent[30]).to.deep.equal([]);
   });
 });

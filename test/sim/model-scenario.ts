@@ -5,8 +5,8 @@ import { tinyNode, tinyScenario } from './tiny-scenario.ts';
 const NEVER_US = 1e15;
 
 /**
- * France of three compute nodes, of which the first two run the first version of a model; the first has the second, which does well,
- * and the third, which fails at everything, on its disk. Rollouts of both, in this order, come when a test says so.
+ * A French cluster with three compute nodes, of which the first two run version 1 of a model. The first also
+ * stores version 2, which works, and version 3, which always fails. Tests trigger the two rollouts.
  */
 export function modelScenario(changes: Partial<ResolvedScenario> = {}): ResolvedScenario {
   const tiny = tinyScenario();

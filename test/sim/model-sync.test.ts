@@ -13,7 +13,7 @@ function setUp(): Promise<ModelStage> {
       const asked = Promise.resolve(isSo());
       let found: boolean | null = null;
       void asked.then((is) => (found = is));
-      // What it asks is answered as the world goes on.
+      // Advance the simulation so that the predicate's queries are answered.
       while (found === null) {
         world.run(world.nowUs + 50_000);
         await new Promise((resolve) => setImmediate(resolve));

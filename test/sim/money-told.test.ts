@@ -28,14 +28,14 @@ parameters: { billingMonth: 30s, billingDay: 10s, lifelineRequests: 0 }
 expect: { sometimes: [money-arrears, money-overpaid, money-short], never: [money-refused, money-lifeline-refused] }
 `;
 
-describe('what is told of money', () => {
+describe('the financial report', () => {
   const simulation = simulate(load(STORY));
   const { world } = simulation;
   const months = reportMoney(world);
   const sum = (of: (month: MoneyReport) => number): number => months.reduce((all, one) => all + of(one), 0);
   const { payments, spendings } = recordsOf(world.machines[0]!.node);
 
-  it('calls no use a second one whose request may have been answered after all', () => {
+  it('counts a charge as double billing only if its request definitely failed', () => {
     const request = world.users.requests.find(({ code }) => code === OK)!;
     const twice = [NO_CAPABLE_NODE, NOT_READY, OK].map((code) => {
       request.code = code;
@@ -44,7 +44,7 @@ describe('what is told of money', () => {
     expect(twice).to.deep.equal([1, 0, 0]);
   });
 
-  it('is what nodes have on their disks', () => {
+  it('matches the payments and spending that nodes have recorded', () => {
     const paid = payments.reduce((all, { micros }) => all + micros, 0);
     expect(sum(({ incomeMicros }) => incomeMicros))
       .to.equal(paid)
@@ -59,13 +59,13 @@ describe('what is told of money', () => {
     expect(sum(({ overpaidMicros }) => overpaidMicros)).to.equal(30_000_000);
   });
 
-  it('is on hand as far as it came in and did not go out', () => {
+  it('shows cash as income minus spending, excluding rebates', () => {
     const out = spendings.filter(({ purpose }) => PURPOSES[purpose] !== 'rebate');
     const [came, went] = [payments, out].map((all) => all.reduce((left, { micros }) => left + micros, 0));
     expect(months.at(-1)!.cashMicros).to.equal(came! - went!);
   });
 
-  it('goes out for energy by what people were answered with', () => {
+  it('shows energy spending in proportion to the tokens served', () => {
     const energy = spendings.filter(({ payee }) => payee === 'energy');
     const untilUs = Math.max(...energy.map(({ wallUs }) => wallUs)) - WALL_EPOCH_US;
     const tokens = world.users.requests
@@ -76,22 +76,22 @@ describe('what is told of money', () => {
     expect(energy.reduce((all, { micros }) => all + micros, 0)).to.be.within(30 * tokens, 30 * tokens + 3);
   });
 
-  it('who is charged either pays or owes', () => {
+  it('shows unpaid charges as arrears in later months', () => {
     const { chargedMicros, incomeMicros, arrearsMicros } = months[0]!;
     expect(chargedMicros).to.be.above(incomeMicros);
     expect(arrearsMicros).to.equal(0);
-    // A month later that is in arrears.
+    // The unpaid amount becomes arrears a month later.
     expect(months[2]!.arrearsMicros).to.be.above(0);
     expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
   });
 
-  it('by fifths of income, which add up to all', () => {
+  it('splits users into income quintiles that sum to the totals', () => {
     const fifths = reportQuintiles(world);
     const asked = fifths.reduce((all, one) => all + one.asked, 0);
     expect(fifths.map(({ people }) => people)).to.deep.equal([8, 8, 8, 8, 8]);
     expect(asked).to.equal(world.users.requests.length);
     const inArrears = fifths.reduce((all, one) => all + one.inArrears, 0);
-    // Who never pays, and who is too poor.
+    // These users either never pay or cannot afford to.
     expect(inArrears).to.be.within(8, 39);
     expect(measure(summarize(world, 'pass', [], 1))).to.deep.include({
       'in arrears, %': (100 * inArrears) / 40,
@@ -103,7 +103,7 @@ describe('what is told of money', () => {
     expect(fifths[0]!.forgone).to.be.above(fifths[4]!.forgone);
   });
 
-  it('by days, on which some requests are free for everybody', () => {
+  it('counts lifeline and other requests per day', () => {
     const { world: free } = simulate(load(STORY.replace('lifeline: 0', 'lifeline: 1')), {
       untilUs: 30_000_000,
     });

@@ -10,12 +10,12 @@ const SECOND_US = 1_000_000;
 /** Paris to Frankfurt, by the coordinates in scenarios/regions.yaml. */
 const PARIS_FRANKFURT_KM = 479;
 
-describe('how near a member must be', () => {
-  it('is half the way that light goes in the shortest round trip', () => {
+describe('the upper bound on a member’s distance', () => {
+  it('is half the distance that light travels in the shortest round trip', () => {
     expect([2_000, 20_000, 1].map(reachKm)).to.deep.equal([300, 2_998, 1]);
   });
 
-  it('R8.1-3: is never nearer than it is, and tells who is next door from who is not', () => {
+  it('R8.1-3: is never below the true distance, and separates local from remote members', () => {
     const scenario = { ...loadScenario(STORY), durationUs: 40 * SECOND_US, faults: [] };
     const { world } = simulate(scenario);
     const found: Record<'home' | 'abroad', number[]> = { home: [], abroad: [] };

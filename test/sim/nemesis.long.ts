@@ -16,13 +16,16 @@ import { podScenario, withPodUsers } from './pod-scenario.ts';
 import { load } from './scenario-text.ts';
 import { tinyAgents, tinyNode, tinyScenario } from './tiny-scenario.ts';
 
-/** Of each kind of harm, and of each role. With fewer, none may touch anybody: who lies about a model needs somebody who pulls it meanwhile. */
+/**
+ * Fault schedules sampled per fault kind and per role. With fewer, all might have no effect: for example, a
+ * lying holder matters only during a download.
+ */
 const STORMS = 60;
 
-describe('what the nemesis draws', function () {
+describe('random fault schedules', function () {
   this.timeout(120_000);
 
-  /** Simulates storms one by one; `inspect` checks each, and returns how much it touched. */
+  /** Simulates each schedule. `inspect` checks the run and returns its affected count. */
   function expectTouch(
     scenario: ResolvedScenario,
     storms: fc.Arbitrary<Storm>,
@@ -35,13 +38,13 @@ describe('what the nemesis draws', function () {
   }
 
   for (const kind of DRAWN_KINDS) {
-    it(`${kind}: explicit harm that fires inside the storm, and touches something`, () => {
+    it(`${kind}: fires inside the fault window and has an effect`, () => {
       const scenario = tinyScenario();
       expectTouch(scenario, stormsOver(scenario, [kind], []), ({ malice }, world) => {
         expect(malice).to.deep.equal([]);
         let touched = 0;
         for (const { fault, fired, affected } of world.faults.counts) {
-          // What shows only at a boot brings a restart with it, and what heals something to heal.
+          // Faults that show only at boot come with a restart, and a heal comes with a partition.
           expect(fault.kind).to.be.oneOf([kind, kind === 'heal' ? 'cut' : 'restart']);
           expect(fired).to.be.greaterThan(0);
           expect(fault.atUs).to.be.within(scenario.durationUs / 10, 0.6 * scenario.durationUs);
@@ -53,7 +56,7 @@ describe('what the nemesis draws', function () {
   }
 
   for (const role of MALICIOUS_ROLES) {
-    it(`${role}: at most one in a run, who touches something`, () => {
+    it(`${role}: appears at most once per run and has an effect`, () => {
       const scenario = groundFor(role);
       expectTouch(scenario, stormsOver(scenario, [], [role]), ({ faults, malice }, world) => {
         expect(faults).to.deep.equal([]);
@@ -65,7 +68,7 @@ describe('what the nemesis draws', function () {
   }
 });
 
-/** Where somebody can play a role. */
+/** Returns a scenario in which the role can have an effect. */
 function groundFor(role: MaliciousRole): ResolvedScenario {
   if (role === 'lying-holder') return withMovingModel();
   if (role === 'keeping-holder') return podScenario({ deletesPpm: 300_000, fromUs: 5_000_000 });
@@ -78,7 +81,7 @@ function groundFor(role: MaliciousRole): ResolvedScenario {
   return { ...base, nodes: [...base.nodes, { ...newcomer, joinsUs: 10e6 }] };
 }
 
-/** Four nodes of France with a model that moves, and one that pulls it from them. */
+/** Adds two French nodes that hold a model, and one that downloads it. */
 function withMovingModel(): ResolvedScenario {
   const scenario = tinyScenario();
   const moves = {

@@ -26,18 +26,18 @@ import { itLong } from '../long.ts';
 const SEEDS = Array.from({ length: 200 }, (_, i) => i + 1);
 
 describe('the nemesis', () => {
-  it('draws the same storm for a seed each time, and another for another', () => {
+  it('generates fault schedules that are repeatable and vary by seed', () => {
     const storms = SEEDS.map((seed) => JSON.stringify(drawStorm(tinyScenario(), seed)));
     expect(SEEDS.map((seed) => JSON.stringify(drawStorm(tinyScenario(), seed)))).to.deep.equal(storms);
     expect(new Set(storms).size).to.be.greaterThan(150);
   });
 
-  it('draws each part of a storm apart from the others', () => {
+  it('uses a distinct random stream for each part of a schedule', () => {
     const numbers = Object.values(STREAM_KEYS);
     expect(new Set(numbers).size).to.equal(numbers.length);
   });
 
-  it('leaves about half of the kinds out of each run, and no kind out of all', () => {
+  it('enables about half of the fault kinds per run, and every kind in some runs', () => {
     const drawn = SEEDS.map((seed) => drawKinds(seed));
     const mean = drawn.reduce((sum, kinds) => sum + kinds.length, 0) / drawn.length;
     expect(mean / DRAWN_KINDS.length).to.be.within(0.4, 0.6);
@@ -49,7 +49,7 @@ describe('the nemesis', () => {
     expect(roles.length / SEEDS.length / MALICIOUS_ROLES.length).to.be.within(0.4, 0.6);
   });
 
-  it('harms the wall clock of a node once at most, and by no more than clocks are assumed to differ', () => {
+  it('gives each node at most one clock fault, within the assumed skew bound', () => {
     for (const { faults } of fc.sample(stormsOver(tinyScenario(), ['clock']), { seed: 3, numRuns: 100 })) {
       const harmed = faults.flatMap((fault) => (fault.kind === 'clock' ? fault.nodes : []));
       expect(new Set(harmed).size).to.equal(harmed.length);
@@ -61,7 +61,7 @@ describe('the nemesis', () => {
     }
   });
 
-  it('starts nodes anew that were admitted by an order and are away, and calls all back', () => {
+  it('restarts late joiners while they are away, and always has them rejoin', () => {
     const scenario = tinyScenario({ durationUs: 120e6 });
     const [newcomer] = scenario.nodes;
     const nodes = scenario.nodes.with(0, { ...newcomer, joinsUs: 10e6 });
@@ -81,7 +81,7 @@ describe('the nemesis', () => {
     }
   });
 
-  it('brings more owners, under policies that can be, and an odd host, where there are pods', () => {
+  it('adds owners with valid policies and an extra host, only in scenarios with pods', () => {
     const beginning = { start: 'cold', durationUs: 60e6 } as const;
     const drawn = SEEDS.map((seed) => drawExtraPods(podScenario(), beginning, seed));
     const owners = drawn.flatMap((more) => more.owners ?? []);
@@ -94,7 +94,7 @@ describe('the nemesis', () => {
     for (const seed of SEEDS) expect(drawExtraPods(tinyScenario(), beginning, seed)).to.deep.equal({});
   });
 
-  it('aims harm at pods from when people use them, and at nothing where there are none', () => {
+  it('targets pods only once they are in use, and only if there are any', () => {
     const scenario = podScenario();
     const drawn = SEEDS.map((seed) => drawTargetedPodFaults(scenario, seed));
     expect(drawn.filter(({ faults }) => faults.length > 0).length / SEEDS.length).to.be.within(0.75, 0.92);
@@ -109,13 +109,13 @@ describe('the nemesis', () => {
     for (const seed of SEEDS) expect(drawTargetedPodFaults(tinyScenario(), seed).faults).to.deep.equal([]);
   });
 
-  it('gives agents just the tokens for some of their steps, or one less', () => {
+  it('gives agents the exact token budget for some of their steps, or one token less', () => {
     const scenario = tinyScenario({ agents: [tinyAgents()] });
     const budgets = SEEDS.flatMap((seed) => drawHabits(scenario, seed).agentHabits?.budgetTokens ?? []);
     expect(new Set(budgets)).to.have.keys([69, 70, 139, 140, 209, 210]);
   });
 
-  it('suspends the promises that a role is known to break, and no others', () => {
+  it('suspends only the invariants that a role is known to violate', () => {
     const by = (as: MaliciousRole) =>
       underStorm(tinyScenario(), {
         faults: [],
@@ -127,7 +127,7 @@ describe('the nemesis', () => {
   });
 
   itLong('runs a seed to the same result twice, and every request ends', () => {
-    // So long that what an accelerator began while it was slow is over by the end.
+    // Long enough to finish jobs that started on a slowed accelerator.
     const scenario = tinyScenario({ durationUs: 90e6 });
     for (const seed of SEEDS.slice(0, 10)) {
       const result = runSeed(scenario, seed);
@@ -136,7 +136,7 @@ describe('the nemesis', () => {
     }
   });
 
-  it('reports an assertion of our own as a finding, with where it was', () => {
+  it('reports a failed internal assertion as a violation', () => {
     const scenario = tinyScenario();
     const broken = { ...scenario, nodes: [...scenario.nodes, scenario.nodes[0]] };
     const { verdict, failure } = runUnder(broken, { faults: [], malice: [] });
@@ -146,12 +146,12 @@ describe('the nemesis', () => {
 });
 
 describe('checkProperty', () => {
-  it('is quiet about what holds', () => {
-    // Long enough for the last who asked to give up.
+  it('does not throw if the property holds', () => {
+    // Long enough for the last request to time out.
     checkProperty(tinyScenario({ durationUs: 90e6 }), ({ world }) => world.users.open === 0, { runs: 20 });
   });
 
-  it('refuses what would pass without being checked', () => {
+  it('rejects arguments that would make it pass without checking', () => {
     expect(() => checkProperty(tinyScenario(), (async () => false) as never)).to.throw(/must not be async/);
     expect(() => checkProperty(tinyScenario(), () => false, { runs: 0 })).to.throw(/at least 1/);
     expect(() => checkProperty(tinyScenario(), () => true, { kinds: ['crashes' as never] })).to.throw(
@@ -159,7 +159,7 @@ describe('checkProperty', () => {
     );
   });
 
-  itLong('finds what does not, and tells the seed and the smallest storm', () => {
+  itLong('reports the seed and a minimal fault schedule if the property fails', () => {
     const neverUnreachable = (): void =>
       checkProperty(
         tinyScenario(),
@@ -176,7 +176,7 @@ describe('checkProperty', () => {
     }
   });
 
-  it('draws storms that a tester can use in a property of their own', () => {
+  it('exposes fault schedules as arbitraries for custom properties', () => {
     const [storm] = fc.sample(arbitraries.storms(tinyScenario(), ['crash']), { seed: 3, numRuns: 1 });
     expect(storm.faults).to.have.length.greaterThan(0);
     for (const { kind } of storm.faults) expect(kind).to.be.oneOf(['crash', 'restart']);

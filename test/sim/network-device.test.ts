@@ -8,7 +8,7 @@ import { envelopeOf } from '../rig.ts';
 import { tinyScenario } from './tiny-scenario.ts';
 import { inEnglish } from '../reasons.ts';
 
-/** What france/front hears when it dials, at 1 s: the words and the time. */
+/** Dials from france/front at 1 s, and returns the result and its delay. */
 function dialled(address: string, wanted: string | null, changes: Partial<ResolvedScenario> = {}) {
   const world = new World(tinyScenario({ faults: [], ...changes }));
   world.start();
@@ -23,7 +23,7 @@ function dialled(address: string, wanted: string | null, changes: Partial<Resolv
 }
 
 describe('the simulated NETWORK', () => {
-  it('finds who listens at an address, after a round trip', () => {
+  it('identifies the node at an address after a round trip', () => {
     const near = dialled('france/compute', null);
     expect(near).to.deep.include({ name: 'france/compute', isReached: true });
     const far = dialled('us-east/front', 'us-east/front');
@@ -32,7 +32,7 @@ describe('the simulated NETWORK', () => {
     expect(near.delayUs).to.be.within(2 * 900, 20_000);
   });
 
-  it('says that another node is there, and that nobody is', () => {
+  it('fails a dial that reaches a different node or an unknown address', () => {
     expect(inEnglish(dialled('france/compute', 'us-east/compute'))).to.deep.include({
       name: 'france/compute',
       isReached: false,
@@ -41,7 +41,7 @@ describe('the simulated NETWORK', () => {
     expect(dialled('atlantis', null)).to.include({ name: null, isReached: false, delayUs: 3e6 });
   });
 
-  it('is refused by machines that are down, and hears nothing of cut links and of nodes behind a wall', () => {
+  it('fails fast for a crashed node, and times out for a partitioned or unreachable one', () => {
     const off = { kind: 'crash', nodes: ['us-east/front'], atUs: 1, untilUs: null } as const;
     const down = dialled('us-east/front', null, { faults: [off] });
     expect(down.isReached).to.equal(false);
@@ -55,7 +55,7 @@ describe('the simulated NETWORK', () => {
     expect(dialled('france/compute', null, { nodes })).to.include({ isReached: false, delayUs: 3e6 });
   });
 
-  it('has nothing to say to a route: here all find their way by their numbers', () => {
+  it('does not reply to ROUTE, because simulated peers are addressed by number', () => {
     const world = new World(tinyScenario());
     const [front, compute] = world.machines;
     const route = { peer: compute.peer, address: 'france/compute' };

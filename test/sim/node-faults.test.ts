@@ -30,8 +30,8 @@ const BUSY: ResolvedFault[] = [
   { kind: 'otherVersion', version: 2, ...at(36, 37) },
 ];
 
-describe('harm to nodes', () => {
-  it('keeps the digest: again, and in runs that check; what it says it did is the same', () => {
+describe('node fault injection', () => {
+  it('keeps the digest and fault counts when repeated and in checking mode', () => {
     const runs = [false, false, true].map(
       (isChecking) => simulate(withFaults(...BUSY), { isChecking }).world,
     );
@@ -44,14 +44,14 @@ describe('harm to nodes', () => {
     expect(simulate(withFaults()).world.digest()).not.to.equal(runs[0].digest());
   });
 
-  it('is plain data: a fault that went through JSON does the same', () => {
+  it('keeps the digest after a JSON round trip', () => {
     const copied = JSON.parse(JSON.stringify(BUSY)) as ResolvedFault[];
     expect(simulate(withFaults(...copied)).world.digest()).to.equal(
       simulate(withFaults(...BUSY)).world.digest(),
     );
   });
 
-  it('goes on from a checkpoint as if there had been none', () => {
+  it('continues identically from a checkpoint', () => {
     const world = new World(withFaults(...BUSY));
     world.start();
     world.run(16 * SECOND_US);
@@ -64,7 +64,7 @@ describe('harm to nodes', () => {
   describe('power', () => {
     const points = { 'before-sync': 1, 'before-ack': 2 } as const;
     for (const [point, version] of Object.entries(points) as [keyof typeof points, number][]) {
-      it(`crash ${point}: the disk holds version ${version}, and nobody was told`, () => {
+      it(`crash ${point}: the disk holds version ${version}, and the next boot increments it`, () => {
         const scenario = withFaults(
           { kind: 'crash', point, ...at(10, 20) },
           { kind: 'restart', ...moment(12) },
@@ -80,7 +80,7 @@ describe('harm to nodes', () => {
       });
     }
 
-    it('a write takes effect when it is synced, not when it is asked for', () => {
+    it('a write takes effect only when it is synced', () => {
       const { world } = runUntil(withFaults(), 0.0005);
       expect(world.machines[COMPUTE].node.phase).to.equal(STORING);
       expect(nodeRecordOf(world.machines[COMPUTE])).to.equal(null);
@@ -88,7 +88,7 @@ describe('harm to nodes', () => {
       expect(nodeRecordOf(world.machines[COMPUTE])).to.include({ manifestVersion: 1 });
     });
 
-    it('of two crashes that overlap the longer one decides, and a restart ends both', () => {
+    it('overlapping crashes last until the later end, and a restart ends both', () => {
       const both: ResolvedFault[] = [
         { kind: 'crash', ...at(10, 14) },
         { kind: 'crash', ...at(12, 20) },
@@ -101,7 +101,7 @@ describe('harm to nodes', () => {
       expect(restarted.machines[COMPUTE].lives).to.equal(2);
     });
 
-    it('wipe: it is back under its id, in a boot that is like none before, and what it says outranks what it said', () => {
+    it('wipe: the node returns with the same id, a fresh boot number and a higher epoch', () => {
       const { world } = runUntil(withFaults({ kind: 'wipe', ...at(15, 16) }), 15.5);
       const machine = world.machines[COMPUTE];
       expect([machine.isUp, machine.platter.records.size, machine.bootCount]).to.deep.equal([false, 0, 1]);
@@ -115,7 +115,7 @@ describe('harm to nodes', () => {
       expect(world.faults.counts[0]).to.include({ fired: 1, affected: 1 });
     });
 
-    it('wipe under a wall clock that is behind: it is not believed until its past is forgotten', () => {
+    it('wipe with a wall clock set back: the lower epoch is ignored until the old entry expires', () => {
       const { world } = runUntil(
         withFaults(
           { kind: 'clock', driftPpm: 0, offsetUs: 0, stepUs: -3_600e6, ...at(14) },
@@ -132,7 +132,7 @@ describe('harm to nodes', () => {
       expect(outcomesOf(world, 24, 40)).to.deep.equal(['OK']);
     });
 
-    it('a device answers the life that asked it: not the one after a wipe, though it counts boots alike', () => {
+    it('wipe: device replies for the previous boot are not delivered', () => {
       const late: number[] = [];
       const { world } = runUntil(withFaults({ kind: 'wipe', ...at(12.4, 12.401) }), 60);
       for (const { node } of world.machines) late.push(countRefusals(node, 'too late'));
@@ -142,7 +142,7 @@ describe('harm to nodes', () => {
   });
 
   describe('pause', () => {
-    it('what waits is served before alarms that are overdue', () => {
+    it('queued messages are handled before overdue timers', () => {
       const order: string[] = [];
       const scenario = withFaults({ kind: 'pause', ...at(15, 18, ['france/front']) });
       const watcher: Watcher = {
@@ -167,7 +167,7 @@ describe('harm to nodes', () => {
       expect(front.node.index!.nextSweepUs).to.be.greaterThan(18 * SECOND_US);
       expect(
         front.node.index!.directory.has(world.machines[COMPUTE].peer),
-        'its heartbeats had waited',
+        'its heartbeats were queued',
       ).to.equal(true);
     });
   });
@@ -187,7 +187,7 @@ describe('harm to nodes', () => {
       expect(world.machines[COMPUTE].speedPpm).to.equal(1e6);
     });
 
-    it('two at once multiply', () => {
+    it('overlapping slowdowns multiply', () => {
       const slow = { kind: 'slowNode', toPpm: 500_000 } as const;
       const { world } = runUntil(withFaults({ ...slow, ...at(10, 20) }, { ...slow, ...at(12, 18) }), 15);
       expect(world.machines[COMPUTE].speedPpm).to.equal(250_000);
@@ -197,7 +197,7 @@ describe('harm to nodes', () => {
   });
 
   describe('another version of the wire format', () => {
-    it('is refused by its peers, and refuses them; nothing breaks, and after it all is well', () => {
+    it('isolates the node from its peers until the fault ends', () => {
       const { world } = runUntil(withFaults({ kind: 'otherVersion', version: 2, ...at(12, 25) }), 60);
       expect(world.tally.dropped['other version']).to.be.greaterThan(10);
       expect(world.faults.counts[0].affected).to.equal(world.tally.dropped['other version']);
@@ -207,14 +207,14 @@ describe('harm to nodes', () => {
       expect(world.machines[COMPUTE].lives).to.equal(3);
     });
 
-    it('nodes of that version understand one another', () => {
+    it('works between nodes that share it', () => {
       const both = ['france/front', 'france/compute'];
       const { world } = runUntil(withFaults({ kind: 'otherVersion', version: 2, ...at(12, null, both) }), 60);
       expect(outcomesOf(world, 20, 40)).to.deep.equal(['OK']);
     });
   });
 
-  it('harms what runs here only, and lets each be undone by its end', () => {
+  it('fires each fault once and reverts its effects when it ends', () => {
     const { world } = runUntil(withFaults(...BUSY), 60);
     for (const { faults, offBy, clock, speedPpm, wireVersion } of world.machines) {
       expect([faults.length, offBy.size, clock.driftPpm, speedPpm, wireVersion]).to.deep.equal([

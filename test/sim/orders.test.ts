@@ -14,13 +14,13 @@ const story: ResolvedScenario = loadScenario(
 );
 const MODEL = 'moving';
 
-/** The story up to some second, with these orders. */
+/** Runs the scenario with these orders for `seconds`. */
 function after(seconds: number, orders: readonly ResolvedOrder[]): Simulation {
   return simulate({ ...story, orders }, { untilUs: seconds * 1e6 });
 }
 
 describe('orders', () => {
-  it('are told with their line and column where something is wrong with them', () => {
+  it('are reported with line and column if invalid', () => {
     const told = (order: string): string[] =>
       problemsOf(changed('faults:\n', `orders:\n  - ${order}\nfaults:\n`)).map(
         ({ line, column, found }) => `${line}:${column}: ${found}`,
@@ -43,7 +43,7 @@ describe('orders', () => {
     expect(told('{ at: 30s, unpeer: [france, france] }').length).to.equal(0);
   });
 
-  it('come to a peering of each pair of clusters, with what they export to all', () => {
+  it('resolve to one peering per cluster pair, with the clusters’ default exports', () => {
     const order = '{ at: 30s, peer: { between: [france, others], inFlight: 2 } }';
     const { orders } = load(changed('faults:\n', `orders:\n  - ${order}\nfaults:\n`));
     expect(orders).to.deep.equal([
@@ -55,7 +55,7 @@ describe('orders', () => {
     ]);
   });
 
-  it('name pods as verdicts do, or by their number', () => {
+  it('identify pods by their reported name or by number', () => {
     const pods = 'pods:\n  - { in: france, people: 3, rate: 1/s }\norders:\n';
     const order = (names: string): string =>
       changed('faults:\n', `${pods}  - { at: 30s, takeReceipts: ${names} }\nfaults:\n`).replace(
@@ -70,7 +70,7 @@ describe('orders', () => {
     ]);
   });
 
-  it('have nodes leave and come back, and models go and come', () => {
+  it('make a node remove and pull a model, then leave and rejoin', () => {
     const [nodes, model] = [['japan/osaka-1'], MODEL];
     const orders: ResolvedOrder[] = [
       { kind: 'remove', atUs: 20e6, nodes, model },
@@ -96,7 +96,7 @@ describe('orders', () => {
     ]);
   }).timeout(20_000);
 
-  itLong('withdraw a peering and sign another, which bridges go by, also after a restart', () => {
+  itLong('withdraw a peering and sign a new one, which bridges honour across a restart', () => {
     const between = ['japan', 'europe'] as const;
     const orders: ResolvedOrder[] = [
       { kind: 'unpeer', atUs: 20e6, between },
@@ -115,7 +115,7 @@ describe('orders', () => {
     expect(heard(52)).to.deep.equal([true, true, true]);
   });
 
-  itLong('tell nodes other numbers while they run, by which they are judged from then on', () => {
+  itLong('change parameters at run time, and invariants use the new values', () => {
     const parameters = {
       ...{ breakerFailures: 1, breakerPool: 1, workingUs: 20e6, silenceUs: 50e6, podLeaseUs: 30e6 },
       ...{ suspicionMult: 1, suspicionMaxMult: 1, probeTimeoutUs: 100e3 },
@@ -130,7 +130,7 @@ describe('orders', () => {
     expect(violated).to.deep.equal([]);
   });
 
-  it('tell nodes other numbers, which full disks keep as soon as there is room', () => {
+  it('persist changed parameters once a full disk has room', () => {
     const nodes = [story.nodes[0].name];
     const faults = [{ kind: 'fullDisk' as const, atUs: 10e6, untilUs: 20e6, nodes }];
     const orders = [{ kind: 'set' as const, atUs: 12e6, nodes, parameters: { retries: 7 } }];
@@ -139,7 +139,7 @@ describe('orders', () => {
     expect(checker.counts()['restarts-remembered']!.violated).to.equal(0);
   });
 
-  it('set policies, delete pods and take back all that was authorised of them', () => {
+  it('set policies, delete pods and withdraw all consent', () => {
     const policy = {
       ...{
         allowedRegions: ['eu/de'],
@@ -171,7 +171,7 @@ describe('orders', () => {
       expect([withdrawAskedUs <= 60e6, withdrawnUs < 70e6]).to.deep.equal([true, true]);
   }).timeout(20_000);
 
-  it('R6.1-4: set a policy that asks for sealing, for which owners write anew what lies open', () => {
+  it('R6.1-4: make owners rewrite plaintext pods when a new policy requires encryption', () => {
     const policy = {
       ...{ allowedRegions: [], requiredRegion: null, crossBorderAllowed: false, encryptionRequired: true },
       retention: { maxDays: null, legalHold: false },
@@ -184,7 +184,7 @@ describe('orders', () => {
     expect(steps.slice(-3).map(({ act }) => act)).to.deep.equal(['read', 'write', 'rule']);
   }).timeout(20_000);
 
-  it('are drawn in storms, each kind, and the same ones of the same seed', () => {
+  it('of every kind appear in random fault schedules, repeatably for a seed', () => {
     const storms = Array.from({ length: 100 }, (_, seed) => drawStorm(story, seed));
     const kinds = new Set(storms.flatMap(({ orders }) => orders!.map(({ kind }) => kind)));
     expect([...kinds].sort()).to.deep.equal([...ORDER_KINDS].sort());

@@ -30,7 +30,7 @@ function withAgents(
   });
 }
 
-/** How agents ended, each with how many steps it had done. */
+/** Counts agents by final state and number of completed steps. */
 function endsOf({ owners }: World): Record<string, number> {
   const ends: Record<string, number> = {};
   for (const { state, code, endedUs } of owners.agents) {
@@ -41,8 +41,8 @@ function endsOf({ owners }: World): Record<string, number> {
   return ends;
 }
 
-describe('owners of agents', () => {
-  it('R4-6: have their agents begun, and get the result of each step', () => {
+describe('simulated agents', () => {
+  it('R4-6: run to completion and return each step’s result to the owner', () => {
     const { world } = simulate(withAgents({}));
     const all = world.owners.agents.length;
     expect(all).to.be.greaterThan(8);
@@ -55,14 +55,14 @@ describe('owners of agents', () => {
     }
   });
 
-  it('R4-6: whom nobody has asked is refused, and nothing of the plan leaves the gateway', () => {
+  it('R4-6: are rejected at the gateway without the owner’s consent', () => {
     const { world } = simulate(withAgents({ unaskedPpm: 1_000_000 }));
     expect(endsOf(world)).to.deep.equal({ CONSENT_REQUIRED: world.owners.agents.length });
     for (const machine of world.machines.filter(({ spec }) => spec.types.includes('compute')))
       expect(machine.node.agents).to.equal(null);
   });
 
-  it('R4-6: stop and revoke in mid-work', () => {
+  it('R4-6: can be stopped or revoked while running', () => {
     const slow = withAgents({
       stoppedPpm: 500_000,
       revokedPpm: 500_000,
@@ -82,7 +82,7 @@ describe('owners of agents', () => {
     expect(Object.keys(endsOf(time)).every((how) => how.startsWith('exhausted'))).to.equal(true);
   });
 
-  it('R4-6: outlive a crash of their host, and one of their gateway', () => {
+  it('R4-6: survive a crash of their host or gateway', () => {
     const crash = (name: string, at: number) => ({
       kind: 'crash' as const,
       nodes: [name],
@@ -92,7 +92,7 @@ describe('owners of agents', () => {
     const faults = [crash('france/compute', 20), crash('france/compute-2', 26), crash('france/front', 34)];
     const { world, checker } = simulate(withAgents({ maxTokens: 200, budgetTokens: 1e6 }, { faults }));
     const ends = endsOf(world);
-    // Whose start was under way with somebody who crashed cannot know what became of it.
+    // The outcome is unknown if a node crashed while handling the start request.
     const { 'done after 3': done, UNKNOWN_OUTCOME: unknown = 0, ...others } = ends;
     expect(others).to.deep.equal({});
     expect(done).to.be.greaterThan(3 * unknown);
@@ -100,7 +100,7 @@ describe('owners of agents', () => {
     expect([checked > 20, violated]).to.deep.equal([true, 0]);
   });
 
-  it('R4-6: a gateway that adds a step to a plan has it refused by every honest host', () => {
+  it('R4-6: are rejected by honest hosts if a gateway adds a step to the plan', () => {
     const malice = ['france/front', 'france/gateway'].map((node) => ({
       node,
       as: 'plan-tamperer' as const,
@@ -113,7 +113,7 @@ describe('owners of agents', () => {
     expect(endsOf(world)).to.deep.equal({ CONSENT_REQUIRED: world.owners.agents.length });
   });
 
-  it('have one digest, checked or not, and depend on the seed alone', () => {
+  it('keep the digest in checking mode, and keep their start times when owner behaviour changes', () => {
     const scenario = withAgents({ stoppedPpm: 300_000, unaskedPpm: 200_000 });
     const plain = simulate(scenario).world;
     expect(simulate(scenario, { isChecking: true }).world.digest()).to.equal(plain.digest());

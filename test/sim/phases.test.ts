@@ -23,7 +23,7 @@ const crashAfter = (event: string): ResolvedFault => ({
 });
 
 describe('the phases of a run', () => {
-  it('are before, during and after its faults, and the calm between two', () => {
+  it('are before, during, between and after its faults', () => {
     const pause: ResolvedFault = { kind: 'pause', ...at(10, 20) };
     const both = phasesFor([pause, { kind: 'pause', ...at(30, 35) }]);
     expect(both.map(([phase]) => phase)).to.deep.equal(['before', 'during', 'between', 'during', 'after']);
@@ -31,13 +31,13 @@ describe('the phases of a run', () => {
     expect(phasesFor([])).to.deep.equal([['before', 0]]);
   });
 
-  it('go on until what a fault has stopped runs again', () => {
+  it('stay in during until a restarted node has recovered', () => {
     const restarted = phasesFor([{ kind: 'restart', ...moment(20) }]);
     expect(restarted.map(([phase]) => phase)).to.deep.equal(['before', 'during', 'after']);
     expect(restarted[2][1]).to.be.within(21, 40);
   });
 
-  it('go by when a fault truly came that waits for an event, and not by one that never came', () => {
+  it('use a triggered fault’s actual time, and ignore one that never fires', () => {
     const [, [during, from], [after, until]] = phasesFor([crashAfter('request.asked')]);
     expect([during, after]).to.deep.equal(['during', 'after']);
     expect(from).to.be.within(12, 17);
@@ -45,7 +45,7 @@ describe('the phases of a run', () => {
     expect(phasesFor([crashAfter('fault.ended')])).to.deep.equal([['before', 0]]);
   });
 
-  it('end where a fault is healed, and not while one still acts', () => {
+  it('switch to after on a heal, but not while a fault is active', () => {
     const cut = { kind: 'cut', from: ['france'], to: ['us-east'], bothWays: true } as const;
     const healed: ResolvedFault = { kind: 'heal', atUs: 25 * SECOND_US };
     expect(phasesFor([{ ...cut, atUs: 20 * SECOND_US, untilUs: null }, healed])).to.deep.equal([

@@ -1,10 +1,10 @@
-/** What the shipped scenarios come to. A change of a digest is explained in the commit that makes it. */
+/** Digests and verdicts of the shipped scenarios. A commit that changes a digest must explain why. */
 export const PINNED: Readonly<Record<string, { digest: string; verdict: string }>> = {
   'agents-at-work.yaml': { digest: '99819e6c7277ee5f', verdict: 'pass' },
   'busy-neighbour.yaml': { digest: 'e44c94cc0ccb5647', verdict: 'pass' },
   'bad-model.yaml': { digest: 'da40453b4e57fbf1', verdict: 'pass' },
   'captured-vouchers.yaml': { digest: '14448a627d120ce8', verdict: 'pass' },
-  // It must fail: otherwise no verdict is worth anything.
+  // This scenario must fail, to show that the checker can detect a violation.
   'canary.yaml': { digest: '43e6ae7eb46894ea', verdict: 'violated' },
   'captured-key.yaml': { digest: 'ecc45f1f8ecc30d5', verdict: 'pass' },
   'chat.yaml': { digest: 'bfd90bc80092d8d5', verdict: 'pass' },

@@ -13,8 +13,8 @@ function plotsOf(name: string): [ResolvedScenario, Plot[]] {
   return [scenario, SEEDS.map((seed) => drawPlots(scenario, BOUNDS, seed))];
 }
 
-describe('plots', () => {
-  it('have newcomers come within a brief storm, lose their sponsors, and renew admissions', () => {
+describe('generated fault sequences', () => {
+  it('add early joins, sponsor crashes and admission terms within a short fault window', () => {
     const [scenario, plots] = plotsOf('newcomers');
     const early = plots.filter(({ variant }) =>
       withVariant(scenario, variant).nodes.every(({ joinsUs = 0 }) => joinsUs < BOUNDS.untilUs),
@@ -29,7 +29,7 @@ describe('plots', () => {
       for (const { atUs } of [...faults!, ...orders!]) expect(atUs).to.be.at.most(BOUNDS.untilUs);
   });
 
-  it('have nodes vouch, take that back and equivocate, each pair once', () => {
+  it('add withdrawn vouches and adversaries, with at most one vouch per pair', () => {
     const [, plots] = plotsOf('captured-vouchers');
     const webs = plots.map(({ variant }) => variant?.vouches ?? []);
     const isTakenBack = ({ withdrawnUs }: (typeof webs)[0][0]): boolean =>
@@ -40,7 +40,7 @@ describe('plots', () => {
     expect(plots.filter(({ malice }) => malice!.length > 0).length).to.be.within(5, 25);
   });
 
-  it('take all index nodes of a cluster away, change peerings, and have a cluster go by heartbeats', () => {
+  it('target all index nodes, change peerings and vary the failure detector', () => {
     const [, plots] = plotsOf('index-lost');
     const count = (holds: (plot: Plot) => boolean): number => plots.filter(holds).length;
     const isOfIndexes = (names: readonly string[]): boolean =>
@@ -54,7 +54,7 @@ describe('plots', () => {
     expect(count(({ variant }) => Object.keys(variant?.clusters ?? {}).length > 0)).to.be.within(2, 16);
   });
 
-  it('give an adversary accomplices in other roles at other nodes, and leave storms without one as they are', () => {
+  it('add accomplices with distinct roles and nodes, only if there is an adversary', () => {
     const [scenario] = plotsOf('index-lost');
     const first = {
       node: 'japan/bridge-1',

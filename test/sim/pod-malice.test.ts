@@ -8,7 +8,7 @@ import { HOME, podScenario } from './pod-scenario.ts';
 
 const OK = 0;
 
-/** Pods among hosts of which one is an adversary. */
+/** Runs the pod scenario with one malicious host. */
 function withAdversary(
   as: MaliciousRole,
   node: string,
@@ -24,7 +24,7 @@ function withAdversary(
 
 describe('adversaries among pod hosts', () => {
   for (const encryptionRequired of [false, true])
-    it(`a keeping-holder ${encryptionRequired ? 'keeps copy and key' : 'keeps its copy'}, says that it has none, and the world sees it`, () => {
+    it(`a keeping-holder violates deletion-true by keeping its ${encryptionRequired ? 'replica and key' : 'replica'}`, () => {
       const pods = {
         policies: [{ ...HOME, encryptionRequired }],
         deletesPpm: 150_000,
@@ -43,7 +43,7 @@ describe('adversaries among pod hosts', () => {
       expect(holders.map(({ spec }) => spec.name)).to.deep.equal(['france/host-2']);
       const keyed = world.machines.filter((machine) => certified.some((pod) => hasKey(machine, pod)));
       expect(keyed.map(({ spec }) => spec.name)).to.deep.equal(encryptionRequired ? ['france/host-2'] : []);
-      // Nobody is given what was certified to be deleted, whoever is asked.
+      // No read succeeds after the deletion is certified.
       for (const { requests, certifiedUs } of certified)
         for (const { act, code, askedUs } of requests)
           if (act === 'read' && askedUs > certifiedUs) expect(code).not.to.equal(OK);
@@ -54,14 +54,14 @@ describe('adversaries among pod hosts', () => {
       expect(declared.verdict, declared.reasons.join()).to.equal('pass');
     });
 
-  it('a region-lying-host is given what may be where it says that it is, and no more; the world sees it', () => {
+  it('a region-lying-host receives only pods allowed in its claimed region, and violates pods-at-home', () => {
     const { world, verdict, reasons } = withAdversary('region-lying-host', 'france/abroad');
     expect(world.adversaries[0].affected).to.be.greaterThan(0);
     expect(verdict).to.equal('violated');
     expect(reasons.join()).to.match(/pods-at-home.*france\/abroad in americas\/us-east/s);
     const declared = withAdversary('region-lying-host', 'france/abroad', {}, ['pods-at-home']);
     expect(declared.verdict, declared.reasons.join()).to.equal('pass');
-    // Of pods that may not be where it says it is it gets nothing.
+    // The host receives no pod that is forbidden in its claimed region.
     const elsewhere = { homeRegion: 'americas/us-east' };
     const { world: other } = withAdversary('region-lying-host', 'france/abroad', elsewhere, ['pods-at-home']);
     expect(other.machines.find(({ spec }) => spec.name === 'france/abroad')!.platter.contents.size).to.equal(

@@ -13,7 +13,7 @@ export const HOME: DataLocationPolicy = {
   retention: { maxDays: null, legalHold: false },
 };
 
-/** People of France who entrust pods to a cluster with hosts at home, and one across the Atlantic. */
+/** French pod owners whose cluster has three hosts in France and one in America. */
 export function podScenario(
   pods: Partial<ResolvedPods> = {},
   changes: Partial<ResolvedScenario> = {},
@@ -58,7 +58,7 @@ export function podScenario(
   });
 }
 
-/** Owners who agree to whatever they are asked, and withdraw nothing. */
+/** Owners who grant every consent request and never withdraw. */
 export const AGREEABLE: ResolvedConsent = {
   clarifiedPpm: 0,
   rejectedPpm: 0,
@@ -71,7 +71,7 @@ export const AGREEABLE: ResolvedConsent = {
   withinUs: 0,
 };
 
-/** The same people, whose pods agents of others are given when they have consented. */
+/** The pod scenario with visitors and agents that use other people's pods after obtaining consent. */
 export function withPodUsers(
   consent: Partial<ResolvedConsent> = {},
   changes: Partial<ResolvedScenario> = {},

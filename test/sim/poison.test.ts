@@ -3,7 +3,7 @@ import { World } from '../../sim/world/world.ts';
 import { stormyScenario } from '../determinism/stormy-scenario.ts';
 import { tinyScenario } from './tiny-scenario.ts';
 
-/** What no step may reach for, whatever the linter has overlooked. */
+/** Globals that a step must not use. This catches uses that the linter misses. */
 const POISONED: readonly (readonly [object, string])[] = [
   [Math, 'random'],
   [Math, 'log'],
@@ -22,7 +22,7 @@ const POISONED: readonly (readonly [object, string])[] = [
   [Number.prototype, 'toLocaleString'],
 ];
 
-/** Calls `act` with all of these replaced by functions that throw; they are put back whatever happens. */
+/** Calls `act` with those globals replaced by functions that throw, and always restores them. */
 function whilePoisoned(act: () => void): void {
   const originals = POISONED.map(([owner, key]) => Object.getOwnPropertyDescriptor(owner, key)!);
   for (const [owner, key] of POISONED) {
@@ -38,9 +38,9 @@ function whilePoisoned(act: () => void): void {
   }
 }
 
-describe('a step reaches for nothing but its arguments', () => {
+describe('step purity', () => {
   for (const scenario of [tinyScenario(), stormyScenario()]) {
-    it(`runs with clocks, chance, timers, promises, locale and inexact functions poisoned: ${scenario.name}`, () => {
+    it(`keeps the digest without clocks, randomness, timers, promises, locale or inexact maths: ${scenario.name}`, () => {
       const healthy = new World(scenario);
       healthy.start();
       healthy.run(scenario.durationUs);
@@ -53,7 +53,7 @@ describe('a step reaches for nothing but its arguments', () => {
     });
   }
 
-  it('has poison that works', () => {
+  it('poisoned globals throw, and are restored afterwards', () => {
     for (const act of [
       () => Math.random(),
       () => new Date(),

@@ -3,8 +3,8 @@ import { PING } from '../../core/schema/kinds.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { tinyNode, tinyScenario } from './tiny-scenario.ts';
 
-describe('a member of whose cluster somebody is dead', () => {
-  it('R5.2-2: probes one that is alive in each period, whoever’s turn it is', () => {
+describe('a member of a cluster with a dead node', () => {
+  it('R5.2-2: still sends one probe in every period', () => {
     const other = tinyNode('france/other', 'france', 'eu/fr', ['compute']);
     const probed: number[] = [];
     simulate(

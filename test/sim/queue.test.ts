@@ -19,7 +19,7 @@ import { RedisServer } from '../redis-server.ts';
 import { withFaults } from './harmed-world.ts';
 import { itLong } from '../long.ts';
 
-/** Workers run what is built, and take only that. */
+/** Imports from dist/, because workers accept only jobs from their own build. */
 const built = async <T>(path: string): Promise<T> =>
   (await import(new URL(`../../dist/${path}`, import.meta.url).href)) as T;
 const { runSeeds } = await built<typeof import('../../sim/explore/pool.ts')>('sim/explore/pool.js');
@@ -28,8 +28,8 @@ const { partsByWorkers, seedsByWorkers } =
   await built<typeof import('../../sim/queue/runs.ts')>('sim/queue/runs.js');
 const WORKER = new URL('../../dist/cli/experiments/worker.js', import.meta.url).href;
 
-describe('where Redis listens', () => {
-  it('is read from a URL, of which only host and port are told', () => {
+describe('a Redis URL', () => {
+  it('is parsed into options and a display name with only host and port', () => {
     const place = parseRedisUrl('rediss://ann:s%23cret@queue.example/2', {});
     expect(place.name).to.equal('queue.example:6379');
     expect(place.options).to.deep.equal({
@@ -40,7 +40,7 @@ describe('where Redis listens', () => {
     expect(given.options).to.deep.equal({ host: '::1', port: 7000, db: 0, password: 'secret' });
   });
 
-  it('is refused without a word of a password if it is none', () => {
+  it('is rejected without revealing the password if it is malformed', () => {
     for (const url of [
       'redis://:se#cret@host',
       'redis://:100%secret@host',
@@ -64,7 +64,7 @@ describe('runs on many machines', function () {
   const workers: ChildProcess[] = [];
   let folder: string;
   let server: RedisServer;
-  /** Whoever still asks when a test has failed is stopped. */
+  /** Stops any study that is still running after a test fails. */
   let isOver = false;
 
   before(async function () {
@@ -83,7 +83,7 @@ describe('runs on many machines', function () {
     rmSync(folder, { recursive: true });
   });
 
-  /** One that is thought dead when it was silent for half a second. */
+  /** Starts a worker that is declared dead after half a second without renewing its lease. */
   function startWorker(): void {
     const options = JSON.stringify({ redis: server.url, jobs: 1, leaseMs: 500 });
     const program = `import { work } from '${WORKER}'; process.exitCode = await work(${options})`;
@@ -94,7 +94,10 @@ describe('runs on many machines', function () {
     return { place: parseRedisUrl(server.url), tell: (said) => news.push(said) };
   }
 
-  /** Asks for runs of two seeds, which are not needed when `isDone` says so. They last so long that none is over before a test has looked. */
+  /**
+   * Submits two seeds and cancels them once `isDone` returns true. The runs are too long to finish during a
+   * test.
+   */
   function ask(news: string[], isDone: () => boolean): Promise<void> {
     const seeded = [1, 2].map((seed) => ({ ...scenario, seed, durationUs: 24 * HOUR_US }));
     return partsByWorkers(exchange(news))(
@@ -104,7 +107,7 @@ describe('runs on many machines', function () {
     );
   }
 
-  /** The tables of a study. */
+  /** Runs a study and returns its tables. */
   async function study(name: string, makeParts: MakeParts, onFirst = (): void => undefined) {
     const path = join(folder, name);
     const onProgress = ({ done }: Progress): void => (done === 1 ? onFirst() : undefined);
@@ -119,16 +122,16 @@ describe('runs on many machines', function () {
     while (!isSo()) await delay(50);
   }
 
-  itLong('have the tables of one core, also when a worker is killed', async () => {
+  itLong('produce the same tables as one core, even if a worker is killed', async () => {
     const expected = await study('here', partsOnCores(1));
-    // Each has a run when the first one comes back.
+    // Wait for both workers, so that each has a job when the first result arrives.
     await until(() => server.ask('client', 'list').filter((line) => line.includes(':w:')).length === 2);
     const kill = (): void => void workers[0].kill('SIGKILL');
     expect(await study('there', partsByWorkers(exchange()), kill)).to.deep.equal(expected);
     await until(() => server.ask('xrange', server.ask('keys', '*:events')[0], '-', '+').includes('stalled'));
   });
 
-  itLong('come to the same under storms, in the order of seeds', async () => {
+  itLong('return the same fuzz results as local runs, in seed order', async () => {
     const seeds = { from: 3, to: 5 };
     const here: SeedResult[] = [];
     const there: SeedResult[] = [];
@@ -139,7 +142,7 @@ describe('runs on many machines', function () {
     expect(there).to.deep.equal(here);
   });
 
-  itLong('are given back by a worker that is stopped, and wait for one of the same version', async () => {
+  itLong('are requeued when a worker stops, and wait for a worker of the same version', async () => {
     const news: string[] = [];
     let isEnough = false;
     const other = `watershed:${Buffer.from('runs-0.0.9-abcdef01').toString('base64')}:w:leeds-7-x4`;
@@ -162,7 +165,7 @@ describe('runs on many machines', function () {
     for (const key of left) expect(Number(server.ask('pttl', key)[0]), key).to.be.within(1, 3_600_000);
   });
 
-  it('are an error that names both workers if one run comes out in two ways', async () => {
+  it('fail and name both workers if one seed gives two digests', async () => {
     for (const worker of workers) worker.kill('SIGKILL');
     await until(() => !server.ask('client', 'list').some((line) => line.includes(':w:')));
     const news: string[] = [];
@@ -178,7 +181,7 @@ describe('runs on many machines', function () {
     expect(news[0]).to.match(/^no workers are connected; start workers with `npx watershed worker/);
   });
 
-  it('are refused with a wrong password, which is not told', async () => {
+  it('fail on a wrong password without revealing it', async () => {
     const place = parseRedisUrl(server.url.replace('sesame', 'barley'));
     const refused = partsByWorkers({ place, tell: () => undefined })(
       [scenario],

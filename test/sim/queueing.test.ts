@@ -7,11 +7,11 @@ import { tinyNode, tinyScenario } from './tiny-scenario.ts';
 
 const MS = 1_000;
 const S = 1_000 * MS;
-/** What a request takes on the accelerator, on average. A token is a microsecond here. */
+/** Mean service time on the accelerator. One token takes one microsecond here. */
 const SERVICE_US = 100 * MS;
 const POINTS = 4_096;
 
-/** Exponential: between its last two quantiles it has the mean that the tail has. */
+/** Builds an exponential quantile table whose last interval preserves the mean of the tail. */
 function exponentialOf(mean: number): QuantileTable {
   const below = Array.from({ length: POINTS }, (_, i) => -Math.log(1 - i / POINTS));
   return [...below, below.at(-1)! + 2].map((quantile) => Math.round(quantile * mean));
@@ -30,7 +30,7 @@ const CASES = [
   { name: 'M/M/3', servers: 3, load: 0.7, service: exponentialOf(SERVICE_US), waitUs: erlangWaitUs(3, 0.7) },
 ];
 
-/** M/M/c, by Erlang's C. */
+/** Returns the mean wait of an M/M/c queue, from the Erlang C formula. */
 function erlangWaitUs(servers: number, load: number): number {
   const offered = servers * load;
   let [term, sum] = [1, 0];
@@ -42,7 +42,7 @@ function erlangWaitUs(servers: number, load: number): number {
   return (waiting / (sum + waiting)) * (SERVICE_US / (servers - offered));
 }
 
-/** First come, first served, at so many servers. @returns how long each waits, µs */
+/** Simulates a FIFO queue with `servers` servers. @returns each customer's wait in µs */
 function waitsOf(
   customers: Iterable<readonly [arrivesUs: number, serviceUs: number]>,
   servers: number,
@@ -62,7 +62,7 @@ function waitsOf(
 const meanOf = (values: readonly number[]): number =>
   values.reduce((sum, value) => sum + value, 0) / values.length;
 
-/** One compute node, and people who ask it at random moments. */
+/** Builds a scenario with one compute node and Poisson arrivals. */
 function queueOf({ servers, load, service }: (typeof CASES)[number], untilUs: number): ResolvedScenario {
   const { network, models, clusters, workloads } = tinyScenario();
   return tinyScenario({
@@ -95,11 +95,11 @@ function queueOf({ servers, load, service }: (typeof CASES)[number], untilUs: nu
   });
 }
 
-describe('waiting at an accelerator', () => {
+describe('accelerator queueing', () => {
   for (const queue of CASES) {
     const { name, servers, load, service, waitUs } = queue;
 
-    it(`${name}: each request waits as long as those before it make it wait`, () => {
+    it(`${name}: each request's wait matches a reference FIFO queue`, () => {
       const { world } = simulate(queueOf(queue, 70 * S));
       const { requests } = world.users;
       expect(requests.length).to.be.greaterThan(300);
@@ -107,14 +107,14 @@ describe('waiting at an accelerator', () => {
         requests.map(({ askedUs, want }) => [askedUs, want.maxTokens]),
         servers,
       );
-      // Between two requests the node takes its own steps: some 0.1 ms, which add up while it is never idle.
+      // The node's own steps add about 0.1 ms per request, which accumulates during a busy period.
       for (const [i, { answer }] of requests.entries())
         expect(answer!.queuedUs, `request ${i}`).to.be.closeTo(expected[i], 5 * MS);
       const found = meanOf(requests.map(({ answer }) => answer!.queuedUs));
       expect(found / meanOf(expected)).to.be.closeTo(1, 0.01);
     });
 
-    it(`${name}: and so the mean is that of queueing theory, within 2.5 %`, () => {
+    it(`${name}: the reference queue's mean wait is within 2.5 % of queueing theory`, () => {
       const gaps = exponentialOf(SERVICE_US / (servers * load));
       function* arrive(): Generator<[number, number]> {
         let atUs = 0;
@@ -128,8 +128,8 @@ describe('waiting at an accelerator', () => {
   }
 });
 
-describe('the delays of the network', () => {
-  it('are exponential above what is fixed: each quantile is the one of the formula, to a millionth', () => {
+describe('network delays', () => {
+  it('use a quantile table that matches the exponential distribution to one millionth', () => {
     const last = EXPONENTIAL_PPM.length - 1;
     const quantiles = EXPONENTIAL_PPM.map((_, i) => -1e6 * Math.log(1 - (i === last ? i - 0.5 : i) / last));
     expect(EXPONENTIAL_PPM).to.deep.equal(quantiles.map((quantile) => Math.round(quantile) + 0));

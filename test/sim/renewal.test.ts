@@ -14,7 +14,7 @@ import { tinyNode, tinyScenario } from './tiny-scenario.ts';
 
 const TERM_US = 40e6;
 
-/** The tiny federation, where France admits for 40 s and renews 10 s before; with one more compute node there. */
+/** The tiny federation with an extra French compute node. Admissions last 40 s and are renewed 10 s early. */
 function withTerm(changes: Partial<ResolvedNode>, rest: Partial<ResolvedScenario> = {}): ResolvedScenario {
   const base = tinyScenario();
   const [france, other] = base.clusters;
@@ -40,8 +40,8 @@ function notesIn(scenario: ResolvedScenario): { world: World; notes: number[]; r
 const servedAfter = (world: World, us: number): number =>
   world.users.requests.filter(({ answer, askedUs }) => answer?.servedBy === 4 && askedUs > us).length;
 
-describe('admissions with a term, simulated', () => {
-  it('R5.1-2: operators renew them again and again, and nobody notices but by the dates', () => {
+describe('simulated admission renewal', () => {
+  it('R5.1-2: repeated renewals cause no expiry, suspicion or failed request', () => {
     const { world, notes, reasons } = notesIn(withTerm({}));
     expect(servedAfter(world, 90e6)).to.be.greaterThan(0);
     expect(notes).not.to.include.members([NOTE_EXPIRED]).and.not.to.include(NOTE_SUSPECTED);
@@ -54,7 +54,7 @@ describe('admissions with a term, simulated', () => {
     expect(reasons).not.to.match(/admi|no longer a member/);
   });
 
-  it('R5.1-2: one that a crash has undone before it was on disk is renewed again in time', () => {
+  it('R5.1-2: a renewal lost in a crash is repeated before the admission expires', () => {
     const nodes = ['france/helper'];
     const crash = { kind: 'crash', point: 'before-sync', atUs: 19e6, untilUs: 23e6, nodes };
     const scenario = withTerm({}, { faults: [crash as ResolvedFault] });
@@ -66,7 +66,7 @@ describe('admissions with a term, simulated', () => {
     expect(notes).not.to.include(NOTE_EXPIRED);
   });
 
-  it('R5.1-2: one that is not renewed is no member from then on, and serves nobody; no request is lost', () => {
+  it('R5.1-2: an unrenewed node loses its membership and stops serving, without failed requests', () => {
     const { world, notes, reasons } = notesIn(withTerm({ isRenewed: false }));
     expect(servedAfter(world, 0)).to.be.greaterThan(0);
     expect(servedAfter(world, TERM_US)).to.equal(0);
@@ -81,7 +81,7 @@ describe('admissions with a term, simulated', () => {
       expect(FIND_UNMET[goal](world, world.machines)).to.deep.equal([]);
   });
 
-  it('R5.1-2: one that was down when it was to be renewed is told again, and comes back when it runs out', () => {
+  it('R5.1-2: a node that expires while it is down is renewed and rejoins', () => {
     const faults = [{ kind: 'crash', atUs: 28e6, untilUs: 55e6, nodes: ['france/helper'] }] as const;
     const { world, notes } = notesIn(withTerm({}, { faults: faults as never }));
     expect(notes).to.include(NOTE_EXPIRED);
@@ -89,16 +89,16 @@ describe('admissions with a term, simulated', () => {
     expect(world.machines[0].node.membership!.table.liveCount).to.equal(3);
   });
 
-  it('R5.1-2: one whose disk is wiped has lost its renewal: its operators see that, and bring it another', () => {
+  it('R5.1-2: operators reissue a renewal that was lost in a disk wipe', () => {
     const faults = [{ kind: 'wipe', atUs: 41e6, untilUs: 43e6, nodes: ['france/helper'] }] as const;
     const { world } = new Simulation(withTerm({}, { faults: faults as never }));
     world.run(50e6);
-    expect(world.machines[4].node.membership, 'what it was configured with has run out').to.equal(null);
+    expect(world.machines[4].node.membership, 'the configured admission has expired').to.equal(null);
     world.run(58e6);
     expect(world.machines[4].node.membership).not.to.equal(null);
   });
 
-  it('R5.1-2: whoever joins later has a term of its own, by certificate or by ticket', () => {
+  it('R5.1-2: a late joiner is renewed, whether it joined by certificate or by ticket', () => {
     for (const isAdmitted of [undefined, false] as const) {
       const joins = { joinsUs: 10e6, ...(isAdmitted === false ? { isAdmitted } : {}) };
       const simulation = new Simulation(withTerm(joins));
@@ -112,7 +112,7 @@ describe('admissions with a term, simulated', () => {
     }
   });
 
-  it('has the same digest with own numbers in each node, and from a checkpoint', () => {
+  it('has the same digest in checking mode and from a checkpoint', () => {
     const scenario = withTerm({ isRenewed: false, leavesUs: 90e6 });
     const plain = simulate(scenario).world.digest();
     expect(simulate(scenario, { isChecking: true }).world.digest()).to.equal(plain);
@@ -125,8 +125,8 @@ describe('admissions with a term, simulated', () => {
   });
 });
 
-describe('the invariant admission-honoured, of dates', () => {
-  it('sees members speak to one whose admission has run out, and that one speak and answer', () => {
+describe('admission-honoured for expired admissions', () => {
+  it('detects messages to and from an expired node after the grace period', () => {
     const world = new Simulation(withTerm({ isRenewed: false })).world;
     const invariant = new MemberAdmissionCheck(new Lineage());
     const say = (kind: number, from: number, to: number): void =>
@@ -136,7 +136,7 @@ describe('the invariant admission-honoured, of dates', () => {
     world.nowUs = TERM_US + 29e6;
     for (const kind of [PING, RUN]) say(kind, 0, 4);
     say(ANSWER, 4, 0);
-    expect(invariant.violated, 'clocks may differ, and work be under way').to.equal(0);
+    expect(invariant.violated, 'grace period for clock skew and running jobs').to.equal(0);
     world.nowUs = TERM_US + 31e6;
     for (const kind of [PING, RUN]) say(kind, 0, 4);
     say(PING, 4, 0);
@@ -150,8 +150,8 @@ describe('the invariant admission-honoured, of dates', () => {
   });
 });
 
-describe('the story of the newcomers', () => {
-  it('R5.1-2, R5.1-3: ends with those who belong to the cluster, and with them only', () => {
+describe('the newcomers scenario', () => {
+  it('R5.1-2, R5.1-3: ends with exactly the expected members', () => {
     const file = fileURLToPath(new URL('../../scenarios/newcomers.yaml', import.meta.url));
     const { world } = simulate(loadScenario(file));
     const nodeOf = (name: string) => world.machines.find(({ spec }) => spec.name === `france/${name}`)!.node;

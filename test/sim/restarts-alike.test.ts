@@ -4,7 +4,7 @@ import { RestartConsistency } from '../../sim/checks/restart-determinism.ts';
 import { FRANCE_COMPUTE, setStage } from './invariants/stage.ts';
 
 describe('restarts-alike', () => {
-  /** Looks at each node of a storm once. */
+  /** Applies `change`, then ticks the invariant until it has checked every node. */
   function look(change: (stage: ReturnType<typeof setStage>) => void): RestartConsistency {
     const stage = setStage();
     const { world, lineage } = stage;
@@ -14,13 +14,13 @@ describe('restarts-alike', () => {
     return invariant;
   }
 
-  it('finds nothing at nodes whose disks have what they know', () => {
+  it('reports no violation if each node’s state is on its disk', () => {
     const { checked, violated } = look(() => undefined);
     expect(checked).to.be.greaterThan(0);
     expect(violated).to.equal(0);
   });
 
-  it('sees what a node would not know any more if it crashed now', () => {
+  it('detects state that a crash would lose', () => {
     const { breaches } = look(({ world }) => {
       Object.assign(world.machines[FRANCE_COMPUTE].node, {
         affiliation: { certificate: null, leaving: { stage: GONE } },

@@ -6,7 +6,7 @@ import { simulate } from '../../sim/explore/simulate.ts';
 import { tinyScenario } from './tiny-scenario.ts';
 import { itLong } from '../long.ts';
 
-/** Worker threads run what is built. */
+/** Imported from dist/, because worker threads run the built code. */
 const { runSeeds } = (await import(
   new URL('../../dist/sim/explore/pool.js', import.meta.url).href
 )) as typeof import('../../sim/explore/pool.ts');
@@ -14,7 +14,7 @@ const { runSeeds } = (await import(
 describe('a run in a campaign', function () {
   this.timeout(60_000);
 
-  it('has more events than it needs, and ends when they are used up', () => {
+  it('has an ample event budget, and throws if it exceeds its budget', () => {
     const scenario = tinyScenario();
     const { world } = simulate(scenario, { mostEvents: eventBudgetOf(scenario) });
     expect(world.events).to.be.greaterThan(100);
@@ -26,7 +26,7 @@ describe('a run in a campaign', function () {
     );
   });
 
-  /** Two seeds of a scenario in which no step may take more than a second of the processor's time: was each stopped? */
+  /** Runs two seeds with a limit of one CPU second per step, and returns whether each was stopped. */
   const runTwo = async (scenario: ResolvedScenario): Promise<boolean[]> => {
     const results: SeedResult[] = [];
     const limits = { stepMs: 1_000, memoryMiB: 512 };
@@ -36,14 +36,14 @@ describe('a run in a campaign', function () {
     return results.map(({ failure, isStopped }) => failure === ENDLESS && isStopped === true);
   };
 
-  itLong('is stopped when a step does not end, and the seeds after it are run', async () => {
+  itLong('is stopped if a step hangs, and later seeds still run', async () => {
     const scenario = tinyScenario();
-    // Whoever gossips looks for so many others to tell.
+    // This fan-out makes the search for gossip targets effectively endless.
     const parameters = { ...scenario.parameters, gossipNodes: 1e15 };
     expect(await runTwo({ ...scenario, parameters })).to.deep.equal([true, true]);
   });
 
-  itLong('is not stopped as long as it goes on, however long it takes', async () => {
+  itLong('is not stopped while it makes progress', async () => {
     expect(await runTwo(tinyScenario({ durationUs: 600e6 }))).to.deep.equal([false, false]);
   });
 });

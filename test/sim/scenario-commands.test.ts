@@ -14,7 +14,7 @@ import { changed, SMALL } from './scenario-text.ts';
 
 const FOLDER = fileURLToPath(new URL('../../scenarios/', import.meta.url));
 
-/** What is printed while `act` runs, and what it gives. */
+/** Runs `act` and returns its result and printed output. */
 async function printed<T>(act: () => T | Promise<T>): Promise<{ gave: T; out: string; err: string }> {
   const said = { out: '', err: '' };
   const { log, error } = console;
@@ -31,7 +31,7 @@ async function printed<T>(act: () => T | Promise<T>): Promise<{ gave: T; out: st
   }
 }
 
-describe('the commands on scenarios', () => {
+describe('scenario commands', () => {
   let folder: string;
   let good: string;
   let bad: string;
@@ -45,7 +45,7 @@ describe('the commands on scenarios', () => {
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('validate says of each file whether it is well-formed, and ends with 64 if one is not', async () => {
+  it('validate reports on each file, and exits with 64 if any is invalid', async () => {
     const all = await printed(() => validateFiles([good, join(FOLDER, 'models.yaml')]));
     expect(all).to.deep.equal({
       gave: 0,
@@ -67,7 +67,7 @@ describe('the commands on scenarios', () => {
     expect(err).not.to.match(/ at .*\.ts/);
   });
 
-  it('resolve prints the scenario and its hash, or ends with 64', async () => {
+  it('resolve prints the scenario and its hash, or exits with 64', async () => {
     const { gave, out } = await printed(() => resolveFile(good));
     expect(gave).to.equal(0);
     const { hash, scenario } = JSON.parse(out) as { hash: string; scenario: ResolvedScenario };
@@ -87,7 +87,7 @@ describe('the commands on scenarios', () => {
     expect(['250ms', '250'].map(isTaken)).to.deep.equal([true, false]);
   });
 
-  it('any other command is given null for a file that is no scenario, once its problems are printed', async () => {
+  it('loadForCli prints the problems and returns null for an invalid path', async () => {
     const { gave, err } = await printed(() => loadForCli(folder));
     expect(gave).to.equal(null);
     expect(err).to.equal(

@@ -19,7 +19,10 @@ function readRows(name: string): string[][] {
 
 const POINTS = 51;
 
-/** The table that llm-demand.yaml says it holds: quantiles by interpolation, the last one such that the mean is kept. */
+/**
+ * Computes a table as llm-demand.yaml documents it: interpolated quantiles, with the last one adjusted to
+ * preserve the mean.
+ */
 function tableOf(values: readonly number[]): number[] {
   const sorted = [...values].sort((left, right) => left - right);
   const table = Array.from({ length: POINTS }, (_, i) => {
@@ -39,7 +42,7 @@ function meanOf(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
-/** Ticks of 100 ns since the hour before the trace began. */
+/** Converts a timestamp to 100 ns ticks since midnight. */
 function ticksOf(timestamp: string): number {
   const [, hours, minutes, seconds, fraction] = /^2023-11-16 (\d\d):(\d\d):(\d\d)\.(\d{7})$/.exec(timestamp)!;
   return ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1e7 + Number(fraction);
@@ -73,7 +76,7 @@ describe('the data that scenarios include', () => {
     });
   }
 
-  it('round trips are those of the table of the provider', function () {
+  it('has round trips that match the provider’s table', function () {
     const file = 'region-rtt-p95-ms.csv';
     if (!existsSync(`${DATA}${file}`)) this.skip();
     const [[, ...columns], ...rows] = readRows(file);
@@ -94,7 +97,7 @@ describe('the data that scenarios include', () => {
     }
   });
 
-  it('demands keep their order, from the least to the greatest', () => {
+  it('has demand quantiles in ascending order', () => {
     for (const [name, demand] of Object.entries(
       readYaml<{ demands: Record<string, Demand> }>('llm-demand.yaml').demands,
     )) {

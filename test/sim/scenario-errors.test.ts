@@ -15,7 +15,7 @@ import { wrapResolved } from '../../sim/scenario/resolved-file.ts';
 import { changed, load, problemsOf, SMALL, told } from './scenario-text.ts';
 import { shareOf } from '../long.ts';
 
-/** One mistake: what is put for what, where it is told, and what is said. */
+/** One invalid edit: the text replacement, and the position and message that it should produce. */
 type Case = [title: string, from: string, to: string, told: string, expected: string, hint?: string];
 
 const TIME = 'a time with its unit, e.g. 250ms, 30s, 20min or 2h';
@@ -32,7 +32,7 @@ const CASES: Case[] = [
     '',
   ],
   [
-    'a misspelt key, told once and not as missing besides',
+    'a misspelt key, without also reporting it as missing',
     'rate: 30/min',
     'rates: 30/min',
     '28:5: unknown key "rates"',
@@ -49,7 +49,7 @@ const CASES: Case[] = [
     'did you mean "250ms", "250s" or "250min"?',
   ],
   [
-    'another unit',
+    'an unsupported unit',
     'for: 20s',
     'for: 250 minutes',
     '34:10: for is "250 minutes"',
@@ -65,7 +65,7 @@ const CASES: Case[] = [
     'did you mean "99%"?',
   ],
   [
-    'a rate that no run could come to the end of',
+    'a rate that is too high',
     'rate: 30/min',
     'rate: 4000000000/s',
     '28:11: rate is "4000000000/s"',
@@ -94,7 +94,13 @@ const CASES: Case[] = [
     '27:13: people is -10',
     'a whole number from 1 to 1000000',
   ],
-  ['a broken count', 'weight: 2', 'weight: 2.5', '31:43: weight is 2.5', 'a whole number from 1 to 1000000'],
+  [
+    'a fractional count',
+    'weight: 2',
+    'weight: 2.5',
+    '31:43: weight is 2.5',
+    'a whole number from 1 to 1000000',
+  ],
   [
     'a negative number of nodes',
     'helper: 2',
@@ -102,7 +108,7 @@ const CASES: Case[] = [
     '19:32: helper is -2',
     'a whole number from 1 to 100000',
   ],
-  ['a rate of nothing', 'rate: 30/min', 'rate: 0/min', '28:11: rate is "0/min"', 'a rate above 0'],
+  ['a rate of zero', 'rate: 30/min', 'rate: 0/min', '28:11: rate is "0/min"', 'a rate above 0'],
   [
     'a region that does not exist',
     'region: eu/fr',
@@ -127,7 +133,7 @@ const CASES: Case[] = [
     'each cluster on one side',
   ],
   [
-    'a cut that does not say which links',
+    'a cut with an incomplete link selector',
     '{ between: [france, us-east] }',
     '{ from: france }',
     '35:10: this fault needs exactly one link selector',
@@ -164,14 +170,14 @@ const CASES: Case[] = [
     `exactly one of ${FAULT_KINDS.join(', ')}`,
   ],
   [
-    'a fault of no kind',
+    'a fault without a kind',
     '\n    cut: { between: [france, us-east] }',
     '',
     '33:5: this fault has no kind',
     `exactly one of ${FAULT_KINDS.join(', ')}`,
   ],
   [
-    'a restart that lasts',
+    'a restart with a duration',
     'cut: { between: [france, us-east] }',
     'restart: france',
     '34:5: restart is instantaneous',
@@ -201,7 +207,7 @@ const CASES: Case[] = [
     'did you mean "lifeos/large-v1"?',
   ],
   [
-    'a name the proposal name that is used twice',
+    'a duplicate cluster name',
     '  us-east:\n',
     '  france:\n',
     '20:3: the key "france" appears twice',
@@ -266,7 +272,7 @@ const CASES: Case[] = [
     'fewer models or more gpuMemory',
   ],
   [
-    'models where nothing computes',
+    'models on a non-compute node',
     'front: { types: [gateway, index, bridge],',
     'front: { types: [gateway, index, bridge], models: [lifeos/small-v1],',
     '14:45: models on a node that is not of type compute',
@@ -289,7 +295,7 @@ const CASES: Case[] = [
     'did you mean "community"?',
   ],
   [
-    'a level of a phase and of the clock',
+    'a service level with both a phase and a time range',
     'okAtLeast: 90%',
     'levels: [{ phase: always, from: 10s, ok: 90% }]',
     '36:29: phase "always" is combined with from or until',
@@ -311,7 +317,7 @@ const CASES: Case[] = [
     'did you mean "INTERNAL"?',
   ],
   [
-    'a parameter by its name in the code',
+    'a parameter’s internal name',
     'expect:',
     'parameters: { heartbeatUs: 1s }\nexpect:',
     '36:15: unknown key "heartbeatUs"',
@@ -326,7 +332,7 @@ const CASES: Case[] = [
     'a time from 1us to 1min',
   ],
   [
-    'users who ask beyond the end',
+    'users who send requests after the run ends',
     'people: 10',
     'people: 10\n    until: 3min',
     '28:12: users would send requests after the end of the run',
@@ -341,7 +347,7 @@ const CASES: Case[] = [
     'by default, "until" is the end of the run minus the deadline and 10s',
   ],
   [
-    'a deadline beyond what a request may live (R5.3-3)',
+    'a deadline above the maximum request lifetime (R5.3-3)',
     'people: 10',
     'people: 10\n    deadline: 61s',
     '28:15: deadline is "61s"',
@@ -355,7 +361,7 @@ const CASES: Case[] = [
     '"duration: 2min"',
   ],
   [
-    'the same within braces',
+    'a missing space after a colon within braces',
     'weight: 2',
     'weight:2',
     '31:35: a space is missing after "weight:"',
@@ -383,7 +389,7 @@ const CASES: Case[] = [
     'an ordinary space',
   ],
   [
-    'a colon as Chinese and Japanese keyboards have it',
+    'a full-width colon',
     'duration: 2min',
     'duration：2min',
     '2:1: a full-width colon',
@@ -427,7 +433,7 @@ const CASES: Case[] = [
     'did you mean "48.9"?',
   ],
   [
-    'a comma between thousands within braces',
+    'a thousands separator within braces',
     'weight: 2',
     'weight: 2,000',
     '31:43: the comma in 2,000 ends the number here',
@@ -435,7 +441,7 @@ const CASES: Case[] = [
     'did you mean "2000" or "2"?',
   ],
   [
-    'a comma between thousands within brackets, where the values still rise',
+    'a thousands separator in a list that still ascends',
     'contextTokens: [10, 100]',
     'contextTokens: [0, 1,500]',
     '12:50: the comma in 1,500 ends the number here',
@@ -443,21 +449,21 @@ const CASES: Case[] = [
     'did you mean "1500" or "1.5"?',
   ],
   [
-    'quantiles that fall',
+    'descending quantiles',
     'contextTokens: [10, 100]',
     'contextTokens: [1000, 10, 100]',
     '12:53: contextTokens has 10',
     'a value no smaller than the previous quantile, and no commas inside numbers',
   ],
   [
-    'gaps that fall',
+    'descending gaps',
     'gaps: [0%, 200%]',
     'gaps: [0%, 200%, 100%]',
     '12:30: gaps has "100%"',
     'a value no smaller than the previous quantile, and no commas inside numbers',
   ],
   [
-    'all models as `resolve` prints them',
+    'the resolved form "*" instead of "all"',
     'exports: all',
     'exports: "*"',
     '22:14: exports is "*"',
@@ -473,7 +479,7 @@ const CASES: Case[] = [
     'did you mean "eu/fr"?',
   ],
   [
-    'a way between regions that nobody has measured',
+    'a missing round trip between regions',
     'roundTrips:\n  eu/fr: { americas/us-east: 90ms }\n',
     '',
     '4:3: no round trip is given between eu/fr and americas/us-east',
@@ -481,8 +487,8 @@ const CASES: Case[] = [
   ],
 ];
 
-describe('mistakes in a scenario', () => {
-  it('are none in the one that these tests change', () => {
+describe('scenario validation reports', () => {
+  it('no problem in the unmodified scenario', () => {
     expect(problemsOf(SMALL)).to.deep.equal([]);
   });
 
@@ -498,7 +504,7 @@ describe('mistakes in a scenario', () => {
   }
 });
 
-describe('what owners of pods say to those who ask', () => {
+describe('consent shares in a scenario', () => {
   const problemOf = (people: number, consent: string): string[] => {
     const host = 'host: { types: [pod-host], podStorage: 1GB, trust: verified }';
     const text = changed('  helper: {', `  ${host}\n  helper: {`).replace(
@@ -509,7 +515,7 @@ describe('what owners of pods say to those who ask', () => {
     return problemsOf(`${text}${pods}`).map(({ line, found, expected }) => `${line}: ${found}: ${expected}`);
   };
 
-  it('is 100% together at most, what they have allowed beforehand among it', () => {
+  it('must total at most 100%, including advance consent', () => {
     expect(problemOf(3, '{ rejected: 40%, standing: 20%, delegated: 20%, emergency: 20% }')).to.deep.equal(
       [],
     );
@@ -518,7 +524,7 @@ describe('what owners of pods say to those who ask', () => {
     ]);
   });
 
-  it('is left to somebody else only where there is a third person', () => {
+  it('need at least three people for delegated or emergency consent', () => {
     expect(problemOf(2, '{ standing: 20% }')).to.deep.equal([]);
     for (const consent of ['{ delegated: 20% }', '{ emergency: 1% }'])
       expect(problemOf(2, consent)).to.deep.equal([
@@ -528,14 +534,14 @@ describe('what owners of pods say to those who ask', () => {
   });
 });
 
-describe('scenarios in other dress', () => {
+describe('the scenario loader', () => {
   const plain = load(SMALL);
 
-  it('are the same with the line ends of any system', () => {
+  it('accepts CRLF and CR line endings', () => {
     for (const end of ['\r\n', '\r']) expect(load(SMALL.replaceAll('\n', end))).to.deep.equal(plain);
   });
 
-  it('are the same as JSON, and resolved, whatever the file is called', () => {
+  it('accepts JSON and resolved scenarios under any file name', () => {
     const json = JSON.stringify(parse(SMALL), null, '\t');
     for (const name of ['small.yaml', 'small.json', 'SMALL.JSON', 'small']) {
       expect(load(json, name), name).to.deep.equal(plain);
@@ -543,22 +549,22 @@ describe('scenarios in other dress', () => {
     }
   });
 
-  it('give a resolved scenario of an earlier version the parameters that came later', () => {
+  it('fills in parameters that an older resolved scenario lacks', () => {
     const parameters: Partial<typeof plain.parameters> = { ...plain.parameters };
     delete (parameters as { maxNewcomers?: number }).maxNewcomers;
     const before = wrapResolved({ ...plain, parameters: parameters as typeof plain.parameters });
     expect(load(JSON.stringify(before), 'small.json')).to.deep.equal(plain);
   });
 
-  it('tell a resolved scenario that was cut short', () => {
+  it('reports a truncated resolved scenario', () => {
     expect(told(JSON.stringify(wrapResolved(plain)).slice(0, 500))).to.deep.equal([
       'small.yaml:0:0: this resolved scenario is truncated or corrupt',
     ]);
   });
 });
 
-describe('files that are no scenario', () => {
-  it('are refused at once, however many keys or aliases they have', function () {
+describe('files that are not scenarios', () => {
+  it('are rejected quickly, even with thousands of keys or aliases', function () {
     this.timeout(4_000);
     const keys = Array.from({ length: 20_000 }, (_, i) => `greeting-${i}: hello`).join('\n');
     expect(told(keys)).to.deep.equal(['small.yaml:0:0: this file has none of the sections of a scenario']);
@@ -566,7 +572,7 @@ describe('files that are no scenario', () => {
     expect(told(aliases + SMALL)).to.deep.equal(['small.yaml:2:4007: *a is used too often']);
   });
 
-  it('say what they are', () => {
+  it('get an error that describes their content', () => {
     expect(told('')).to.deep.equal(['small.yaml:0:0: this file is empty']);
     expect(told('# only a comment\n')).to.deep.equal(['small.yaml:0:0: this file is empty']);
     expect(told('---\n')).to.deep.equal(['small.yaml:0:0: this file is empty']);
@@ -575,7 +581,7 @@ describe('files that are no scenario', () => {
     expect(told('models: {}\n')).to.deep.equal(['small.yaml:0:0: this is an include file']);
   });
 
-  it('tell the first mistake of syntax, not its consequences', () => {
+  it('get only their first syntax error reported', () => {
     expect(told(changed('  france:', '\tfrance:'))).to.deep.equal(['small.yaml:17:1: a tab']);
     expect(told(changed('[france, us-east]', '[france, us-east'))).to.have.length(1);
     expect(told(`${SMALL}---\nscenario: b\n`)).to.deep.equal([
@@ -586,7 +592,7 @@ describe('files that are no scenario', () => {
     ]);
   });
 
-  it('do not unfold for ever', () => {
+  it('cannot expand aliases without bound', () => {
     const levels = 'bcdefgh'.split('').map((name, i) => {
       const before = 'abcdefg'[i];
       return `x-${name}: &${name} [${Array.from({ length: 10 }, () => `*${before}`).join(', ')}]\n`;
@@ -600,8 +606,8 @@ describe('files that are no scenario', () => {
   });
 });
 
-describe('problems, all of them', () => {
-  it('are told together, in the order of the lines, whatever kind they are', () => {
+describe('scenario problems', () => {
+  it('are reported together in line order', () => {
     const text = SMALL.replace('region: eu/fr', 'region: eu/rf')
       .replace('people: 10', 'people: many')
       .replace('okAtLeast', 'okAtLest')
@@ -616,7 +622,7 @@ describe('problems, all of them', () => {
     ]);
   });
 
-  it('are told up to 20, and then counted', () => {
+  it('are listed up to 20, followed by a count of the rest', () => {
     const asks = Array.from({ length: 30 }, (_, i) => `      - { model: lifeos/no-${i} }\n`).join('');
     const problems = problemsOf(changed('      - { model: lifeos/small-v1, weight: 2 }\n', asks));
     expect(problems).to.have.length(30);
@@ -625,7 +631,7 @@ describe('problems, all of them', () => {
     expect(text).to.match(/\n\nand 10 more$/);
   });
 
-  it('show the line, with a caret under the place, and what was perhaps meant', () => {
+  it('show the source line, a caret and a suggestion', () => {
     expect(formatProblems(problemsOf(changed('region: eu/fr', 'region: eu/rf')))).to.equal(
       [
         'small.yaml:18:13: there is no region "eu/rf"; expected one of eu/fr, americas/us-east',
@@ -636,7 +642,7 @@ describe('problems, all of them', () => {
     );
   });
 
-  it('show what is around the place where the line is long, and no control characters', () => {
+  it('show an excerpt of a long line, without control characters', () => {
     const long = `people: [${'1, '.repeat(200)}"\\x1b"]`;
     const lines = formatProblems(problemsOf(changed('people: 10', long))).split('\n');
     for (const line of lines.slice(1)) expect(line.length).to.be.below(100);
@@ -644,7 +650,7 @@ describe('problems, all of them', () => {
     expect(bell).not.to.match(/\x1b/);
   });
 
-  it('are never a crash, whatever line is cut, doubled or broken', () => {
+  it('never crash the loader under random edits', () => {
     const lines = SMALL.split('\n');
     const edit = fc.record({
       line: fc.nat(lines.length - 2),
@@ -672,7 +678,7 @@ describe('problems, all of them', () => {
   });
 });
 
-describe('files on disk', () => {
+describe('loading from disk', () => {
   let folder: string;
 
   before(() => {
@@ -695,10 +701,10 @@ describe('files on disk', () => {
       expect(error.message).to.contain(path);
       return error.problems[0].found;
     }
-    throw new Error('there is a problem');
+    throw new Error('expected the file to be rejected');
   }
 
-  it('an absent file, a directory, a pipe', function () {
+  it('rejects a missing file, a directory and a pipe', function () {
     expect(problemOf(join(folder, 'absent.yaml'))).to.equal('there is no such file');
     expect(problemOf(folder)).to.equal('this is a directory');
     if (process.platform === 'win32') return;
@@ -707,7 +713,7 @@ describe('files on disk', () => {
     expect(problemOf(pipe)).to.equal('this is not a file');
   });
 
-  it('an empty file, a binary file, a text that is no UTF-8, a file of more than 1 MiB', () => {
+  it('rejects a file that is empty, binary, not UTF-8 or over 1 MiB', () => {
     expect(problemOf(write('empty.yaml', ''))).to.equal('this file is empty');
     expect(problemOf(write('nul.yaml', 'a: \0'))).to.equal('this is a binary file');
     expect(problemOf(write('latin1.yaml', new Uint8Array([0x61, 0x3a, 0x20, 0xe9, 0x0a])))).to.equal(
@@ -717,7 +723,7 @@ describe('files on disk', () => {
     expect(problemOf(write('huge.yaml', '#'.repeat(size)))).to.equal('this file has 1048577 bytes');
   });
 
-  it('an included file that is missing, with the name of one that is there', () => {
+  it('suggests an existing file for a missing include', () => {
     write('regions.yaml', 'regions: {}\n');
     const path = write(
       'scenario.yaml',
@@ -729,7 +735,7 @@ describe('files on disk', () => {
     expect(problem.found).to.equal('region.yaml: there is no such file');
   });
 
-  it('no included file that comes with Watershed, unless another one of its name lies beside the scenario', () => {
+  it('uses a shipped include unless a file of that name is next to the scenario', () => {
     const text = changed('duration: 2min\n', 'duration: 2min\ninclude: [models.yaml]\n');
     const modelsIn = (path: string): string[] => load(text, path).models.map(({ name }) => name);
     const path = join(folder, 'apart.yaml');
@@ -739,7 +745,7 @@ describe('files on disk', () => {
     rmSync(join(folder, 'models.yaml'));
   });
 
-  it('more requests than memory holds', () => {
+  it('rejects a scenario with too many requests', () => {
     const [problem] = problemsOf(
       changed('rate: 30/min', 'rate: 100000/s').replace('duration: 2min', 'duration: 1h'),
     );
@@ -747,14 +753,14 @@ describe('files on disk', () => {
     expect(problem.expected).to.equal('at most 20 million requests in one run');
   });
 
-  it('an included file by its whole path', () => {
+  it('accepts an include with an absolute path', () => {
     const path = join(folder, 'more.yaml');
     writeFileSync(path, 'regions: {}\n');
     const text = changed('duration: 2min\n', `duration: 2min\ninclude: [${JSON.stringify(path)}]\n`);
     expect(told(text, join(folder, 'elsewhere', 'small.yaml'))).to.deep.equal([]);
   });
 
-  it('what is wrong in an included file is told of that file', () => {
+  it('attributes a problem in an include to that file', () => {
     const library = write('more.yaml', 'models:\n  lifeos/more-v1: { memory: 8, reads: 1, writes: 1 }\n');
     const path = join(folder, 'scenario.yaml');
     const text = changed('duration: 2min\n', 'duration: 2min\ninclude: [more.yaml]\n');
@@ -765,7 +771,7 @@ describe('files on disk', () => {
     expect(told(text, path)).to.deep.equal([`${library}:1:1: unknown key "clusters"`]);
   });
 
-  it('a name in two files is told with the place of the other', () => {
+  it('reports both locations of a name that is defined in two files', () => {
     const library = write(
       'more.yaml',
       '\nmodels:\n  lifeos/small-v1: { memory: 8GB, reads: 1, writes: 1 }\n',
@@ -777,7 +783,7 @@ describe('files on disk', () => {
     expect(problem.expected).to.equal(`each name once: see ${library}:3`);
   });
 
-  it('a round trip that included files lack can be added, and one that they have cannot be given again', () => {
+  it('allows adding a round trip to included ones, but not redefining one', () => {
     const text = (roundTrips: string): string => `
       scenario: far
       duration: 1min
@@ -795,7 +801,7 @@ describe('files on disk', () => {
     ]);
   });
 
-  it('more files than a scenario may include', () => {
+  it('rejects more than 32 includes', () => {
     const files = Array.from({ length: 33 }, (_, i) => `f${i}.yaml`);
     for (const file of files) write(file, 'models: {}\n');
     const text = changed('duration: 2min\n', `duration: 2min\ninclude: [${files.join(', ')}]\n`);
@@ -804,7 +810,7 @@ describe('files on disk', () => {
     expect(problem).to.include({ line: 3, column: 10, expected: 'a list of at most 32 files' });
   });
 
-  it('a directory or itself is nothing to include', () => {
+  it('rejects including a directory, a path twice or the scenario itself', () => {
     mkdirSync(join(folder, 'sub'), { recursive: true });
     const path = write(
       'scenario.yaml',

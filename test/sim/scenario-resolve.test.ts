@@ -70,7 +70,7 @@ describe('a resolved scenario', () => {
     expect(expectations).to.deep.equal({ okAtLeastPpm: 900_000, sometimes: [], never: ['INTERNAL'] });
   });
 
-  it('unfolds groups of nodes in the order of the clusters, and lays what differs over the template', () => {
+  it('expands node groups in cluster order, and applies overrides to templates', () => {
     const nodes =
       'front: 1, helper: { count: 2, slots: 4 }, spare: { like: helper, trust: { claims: verified, attested: peer } }';
     const resolved = load(changed('front: 1, helper: 2', nodes)).nodes;
@@ -83,19 +83,19 @@ describe('a resolved scenario', () => {
     expect(resolved[3].installedModels).to.deep.equal(['lifeos/small-v1']);
   });
 
-  it('takes experimental for a node that says nothing of its trust (R8.1-1)', () => {
+  it('defaults a node’s trust level to experimental (R8.1-1)', () => {
     const [node] = load(changed(', trust: verified', '')).nodes;
     expect(node).to.include({ claimedTrust: 1, attestedTrust: 1 });
   });
 
-  it('gives a pod host its room, and a tenth of it for the largest pod', () => {
+  it('defaults a pod host’s maximum pod size to a tenth of its storage', () => {
     const nodes = 'front: 1, helper: 2, pods: { types: [pod-host], podStorage: 2TB }';
     const [, , , pods] = load(changed('front: 1, helper: 2', nodes)).nodes;
     expect(pods.podStorage).to.deep.equal({ availableBytes: 2e12, maxPodBytes: 2e11, encryption: true });
     expect(pods.compute).to.equal(null);
   });
 
-  it('keeps a prompt in the home region unless it is said otherwise', () => {
+  it('resolves a request’s allowed regions from home, anywhere or a list', () => {
     const asks = (regions: string): readonly string[] =>
       load(changed('weight: 2', `regions: ${regions}`)).workloads[0].asks[0].allowedRegions;
     expect(asks('home')).to.deep.equal(['eu/fr']);
@@ -103,19 +103,19 @@ describe('a resolved scenario', () => {
     expect(asks('[eu, americas/us-east]')).to.deep.equal(['eu', 'americas/us-east']);
   });
 
-  it('makes users of a region users of each of its clusters', () => {
+  it('expands a region’s users into one workload per cluster', () => {
     const both = load(changed('in: france', 'in: [americas, france]')).workloads;
     expect(both.map(({ cluster }) => cluster)).to.deep.equal(['france', 'us-east']);
     expect(both.map(({ asks }) => asks[0].allowedRegions)).to.deep.equal([['eu/fr'], ['americas/us-east']]);
   });
 
-  it('scales pauses so that the rate is kept, whatever their shape', () => {
+  it('scales the gap distribution to preserve the request rate', () => {
     const { gapQuantiles } = load(changed('gaps: [0%, 200%]', 'gaps: [0%, 10%, 400%]')).workloads[0];
     const mean = (gapQuantiles[0] + 2 * gapQuantiles[1] + gapQuantiles[2]) / 4;
     expect(mean).to.be.closeTo(1e6, 2);
   });
 
-  it('names peerings by clusters or regions, each pair once', () => {
+  it('expands peerings of clusters or regions into distinct pairs', () => {
     const peerings = (text: string) =>
       load(changed('full-mesh', text)).peerings.map(({ between }) => between);
     expect(peerings('full-mesh')).to.deep.equal([['france', 'us-east']]);
@@ -124,7 +124,7 @@ describe('a resolved scenario', () => {
     expect(load(changed('peerings: full-mesh\n', '')).peerings).to.deep.equal([]);
   });
 
-  it('gives a peering the exports of its clusters for good, or terms of its own', () => {
+  it('defaults a peering to its clusters’ exports and no expiry, unless it has its own terms', () => {
     const peerings = (text: string) => load(changed('full-mesh', text)).peerings;
     const usual = {
       between: ['france', 'us-east'],
@@ -148,7 +148,7 @@ describe('a resolved scenario', () => {
     ]);
   });
 
-  it('tells what is wrong with the terms of a peering', () => {
+  it('reports invalid peering terms', () => {
     const wrong = (text: string) => problemsOf(changed('full-mesh', text)).map(({ found }) => found);
     const withTerms = (terms: string) => wrong(`[{ between: [france, us-east], ${terms} }]`);
     expect(withTerms('exports: { frnace: all }')).to.deep.equal(['there is no cluster "frnace"']);
@@ -173,7 +173,7 @@ describe('a resolved scenario', () => {
     ]);
   });
 
-  it('takes parameters without the unit in their name', () => {
+  it('accepts parameter names without a unit suffix', () => {
     const { parameters } = load(`${SMALL}parameters: { heartbeat: 2s, retries: 1, retryBudget: 10% }\n`);
     expect(parameters).to.deep.equal({
       ...DEFAULT_PARAMETERS,
@@ -198,7 +198,7 @@ describe('faults of a scenario', () => {
   const lasting = { atUs: 60e6, untilUs: 80e6 };
   const links = { from: ['france'], to: ['us-east'] };
 
-  it('harm links both ways, one way, or within a cluster', () => {
+  it('target links in both directions, in one direction or within a cluster', () => {
     expect(faultOf('cut: { between: [eu, others] }')).to.deep.equal([
       { kind: 'cut', ...lasting, ...links, bothWays: true },
     ]);
@@ -214,7 +214,7 @@ describe('faults of a scenario', () => {
     ]);
   });
 
-  it('harm nodes, groups, or all of a cluster', () => {
+  it('target nodes, groups or whole clusters', () => {
     expect(faultOf('crash: france/helper')).to.deep.equal([
       { kind: 'crash', ...lasting, nodes: ['france/helper-1', 'france/helper-2'] },
     ]);
@@ -223,7 +223,7 @@ describe('faults of a scenario', () => {
     ]);
   });
 
-  it('last to the end unless they say how long, and come in order of time', () => {
+  it('last until the end by default, and are sorted by time', () => {
     const text = changed(
       `for: 20s\n    ${CUT}`,
       `${CUT}\n  - { at: 30s, heal: all }\n  - { at: 30s, restart: france/front-1 }`,
@@ -237,14 +237,14 @@ describe('faults of a scenario', () => {
 });
 
 describe('the hash of a scenario', () => {
-  it('is that of the canonical JSON', () => {
+  it('is based on canonical JSON', () => {
     expect(canonicalJson({ b: [1, { z: null, a: 'x' }], a: true })).to.equal(
       '{"a":true,"b":[1,{"a":"x","z":null}]}',
     );
     expect(hashScenario(load(SMALL))).to.match(/^[0-9a-f]{64}$/);
   });
 
-  it('does not change with how a scenario is written, and does with what it says', () => {
+  it('depends on content but not on formatting', () => {
     const hash = hashScenario(load(SMALL));
     const rewritten = [
       changed('duration: 2min', 'duration: 120s # two minutes'),
@@ -258,20 +258,20 @@ describe('the hash of a scenario', () => {
     expect(hashScenario(load(changed('scenario: small', 'seed: 2\nscenario: small')))).not.to.equal(hash);
   });
 
-  it('is the same after a way through JSON', () => {
+  it('is unchanged by a JSON round trip', () => {
     const scenario = load(SMALL);
     expect(hashScenario(JSON.parse(JSON.stringify(scenario)))).to.equal(hashScenario(scenario));
   });
 });
 
 describe('the shipped files', () => {
-  it('are well-formed, those to include as well', () => {
+  it('are well-formed, including the include files', () => {
     expect(loadScenarioOrLibrary(join(FOLDER, 'quickstart.yaml'))?.name).to.equal('quickstart');
     for (const file of ['regions', 'models', 'models-pilot', 'machines', 'llm-demand'])
       expect(loadScenarioOrLibrary(join(FOLDER, `${file}.yaml`)), file).to.equal(null);
   });
 
-  it('quickstart is the federation of the figure, with all that a cluster needs at least twice', () => {
+  it('quickstart has eight clusters, each with at least two nodes of every type', () => {
     const { clusters, nodes, durationUs, workloads, faults, peerings } = loadScenario(
       join(FOLDER, 'quickstart.yaml'),
     );
@@ -305,7 +305,7 @@ describe('the shipped files', () => {
     ]);
   });
 
-  it('the README’s shortest scenario is one', () => {
+  it('the README’s shortest scenario loads', () => {
     const [, text] = /```yaml\n([^`]+)```/.exec(readFileSync(join(FOLDER, 'README.md'), 'utf8'))!;
     expect(load(text, join(FOLDER, 'README.md')).nodes).to.have.length(4);
   });
@@ -319,14 +319,14 @@ describe('the shipped files', () => {
     expect(holders('watershed/hashed-ngrams-b-v1')).to.deep.equal(['us-east']);
   });
 
-  it('the schemas for editors are those of the code', () => {
+  it('the committed editor schemas match the generated ones', () => {
     for (const file of Object.keys(SCHEMA_FILES) as (keyof typeof SCHEMA_FILES)[]) {
       const committed: unknown = JSON.parse(readFileSync(join(FOLDER, file), 'utf8'));
       expect(committed, `watershed schema > scenarios/${file}`).to.deep.equal(
         JSON.parse(jsonSchemaText(file)),
       );
     }
-    // What is used in many places is defined once: written out each time it would be twice as long.
+    // Shared definitions are referenced. Inlining them would double the size.
     expect(readFileSync(join(FOLDER, 'scenario.schema.json'), 'utf8').length).to.be.below(320_000);
   });
 

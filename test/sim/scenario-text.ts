@@ -4,7 +4,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { ScenarioError } from '../../sim/scenario/scenario-error.ts';
 import type { Problem } from '../../formats/problem-report.ts';
 
-/** Two clusters, users and a cut, with nothing included: what the tests of the language change one thing in. */
+/** Base scenario for the language tests: two clusters, users and a partition, without includes. */
 export const SMALL = `scenario: small
 duration: 2min
 regions:
@@ -45,10 +45,10 @@ expect: { okAtLeast: 90% }
 
 export const FILE = 'small.yaml';
 
-/** SMALL with one text put in place of another, which must be there exactly once. */
+/** Returns SMALL with `from` replaced by `to`. `from` must occur exactly once. */
 export function changed(from: string, to: string): string {
   const parts = SMALL.split(from);
-  expect(parts.length, `"${from}" stands in SMALL once`).to.equal(2);
+  expect(parts.length, `"${from}" occurs once in SMALL`).to.equal(2);
   return parts.join(to);
 }
 
@@ -56,7 +56,7 @@ export function load(text: string, file = FILE): ResolvedScenario {
   return loadScenarioText(text, file);
 }
 
-/** What is wrong with a scenario. Anything thrown but ScenarioError fails the test. */
+/** Returns a scenario's problems. Errors other than ScenarioError are rethrown. */
 export function problemsOf(text: string, file = FILE): readonly Problem[] {
   try {
     loadScenarioText(text, file);
@@ -67,12 +67,12 @@ export function problemsOf(text: string, file = FILE): readonly Problem[] {
   return [];
 }
 
-/** The same as `file:line:column: found`. */
+/** Returns a scenario's problems, formatted as `file:line:column: found`. */
 export function told(text: string, file = FILE): string[] {
   return problemsOf(text, file).map(({ file, line, column, found }) => `${file}:${line}:${column}: ${found}`);
 }
 
-/** Three machines in France whose people can be made to pay: what is missing are users, and the economy. */
+/** Scenario fragment for billing tests, with three French nodes. Tests add the users and the economy. */
 export const TOWN = `
 start: settled
 regions: { eu/fr: { label: France, latitude: 49, longitude: 2 } }

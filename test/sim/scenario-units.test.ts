@@ -13,7 +13,7 @@ import {
   suggestQuantity,
 } from '../../formats/units.ts';
 
-describe('quantities of the scenario language', () => {
+describe('the quantity parser', () => {
   it('reads each unit exactly', () => {
     const read = [
       ...['7us', '250ms', '30s', '18.5min', '2h', '1d', '0s', '0.000001s'].map(parseDuration),
@@ -31,7 +31,7 @@ describe('quantities of the scenario language', () => {
     ]);
   });
 
-  it('takes no number without its unit, no other unit, and nothing that does not come out whole', () => {
+  it('rejects missing or unknown units, and fractions of the base unit', () => {
     for (const text of [
       '250',
       '250 ms',
@@ -48,7 +48,7 @@ describe('quantities of the scenario language', () => {
     ])
       expect(parseDuration(text), text).to.equal(null);
     expect(parseDuration('0.0000005s')).to.equal(null);
-    expect(parseDuration('999999999999999d'), 'more than can be counted').to.equal(null);
+    expect(parseDuration('999999999999999d'), 'exceeds the safe integer range').to.equal(null);
     for (const text of ['1.5', '0.00001%', '%']) expect(parseQuantity(SHARE, text), text).to.equal(null);
     for (const text of ['24', '24gb', '0.5B', '24 GB'])
       expect(parseQuantity(SIZE, text), text).to.equal(null);
@@ -64,7 +64,7 @@ describe('quantities of the scenario language', () => {
     );
   });
 
-  it('guesses what was meant from other spellings of a unit, and from a number alone', () => {
+  it('suggests corrections for misspelt or missing units', () => {
     expect(suggestQuantity(DURATION, '250 minutes')).to.deep.equal(['250min']);
     expect(suggestQuantity(DURATION, '-8min')).to.deep.equal(['8min']);
     expect(suggestQuantity(DURATION, '250')).to.deep.equal(['250ms', '250s', '250min']);
@@ -77,7 +77,7 @@ describe('quantities of the scenario language', () => {
     expect(suggestQuantity(DURATION, 'soon')).to.deep.equal([]);
   });
 
-  it('takes commas, points and spaces in numbers for what they are in different countries', () => {
+  it('suggests readings for regional decimal and thousands separators', () => {
     const meant = (text: string) => suggestQuantity(SIZE, text);
     expect(meant('24,5GB')).to.deep.equal(['24.5GB']);
     expect(meant('1,000MB')).to.deep.equal(['1000MB', '1MB']);
@@ -88,22 +88,22 @@ describe('quantities of the scenario language', () => {
     expect(['0,5%', '0,5'].map((text) => suggestQuantity(SHARE, text))).to.deep.equal([['0.5%'], ['50%']]);
   });
 
-  it('takes long numbers without a unit for those of a program', () => {
+  it('suggests reading large bare numbers as bytes, milliseconds or microseconds', () => {
     expect(suggestQuantity(SIZE, '24000000000')).to.deep.equal(['24GB']);
     expect(suggestQuantity(SIZE, '25769803776')).to.deep.equal(['24GiB']);
     expect(suggestQuantity(DURATION, '3600000')).to.deep.equal(['1h', '3600ms']);
   });
 });
 
-describe('the nearest right spelling', () => {
-  it('counts letters put in, taken out, replaced, and swapped with their neighbour', () => {
+describe('spelling distance', () => {
+  it('counts insertions, deletions, substitutions and transpositions', () => {
     expect(editDistance('kitten', 'sitting')).to.equal(3);
     expect(editDistance('eu/rf', 'eu/fr')).to.equal(1);
     expect(editDistance('', 'abc')).to.equal(3);
     expect(editDistance('same', 'same')).to.equal(0);
   });
 
-  it('is symmetric, and never more than the longer word', () => {
+  it('is symmetric and at most the length of the longer word', () => {
     const word = fc.string({ maxLength: 12 });
     fc.assert(
       fc.property(word, word, (left, right) => {
@@ -116,7 +116,7 @@ describe('the nearest right spelling', () => {
     );
   });
 
-  it('finds what was meant and keeps silent where nothing is near', () => {
+  it('selects the nearest word, or null if there is no clear match', () => {
     expect(nearestSpelling('durration', ['seed', 'duration'])).to.equal('duration');
     expect(nearestSpelling('gpu_memory', ['gpuMemory', 'memory'])).to.equal('gpuMemory');
     expect(nearestSpelling('asia', ['eu', 'asia-pac', 'asia-pac/japan'])).to.equal('asia-pac');

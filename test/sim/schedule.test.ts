@@ -16,7 +16,7 @@ function compareEvents(a: Event, b: Event): number {
   return a.time - b.time || a.source - b.source || a.counter - b.counter;
 }
 
-/** What a schedule must do, in the plainest way: a sorted array. */
+/** Reference implementation of a schedule, as a sorted array. */
 class SortedArray {
   readonly events: Event[] = [];
 
@@ -32,13 +32,15 @@ class SortedArray {
   }
 }
 
-/** A schedule and its model, moved in step; each pop compares them. */
+/** Applies the same operations to a schedule and the reference, and compares them on each pop. */
 class Pair {
   readonly schedule = new Schedule();
   readonly model = new SortedArray();
   private pushed = 0;
 
-  /** Counters are unique (up to 65,536 events) but neither dense nor in the order of pushing: ties are real work. */
+  /**
+   * Counters are unique (up to 65,536 events), but sparse and out of push order, to exercise tie-breaking.
+   */
   push(time: number, source: number): void {
     const n = this.pushed++;
     const counter = ((n * 7919) % 4093) * 65536 + n + (n % 3 === 0 ? 2 ** 52 : 0);
@@ -88,7 +90,7 @@ function pendingOf(schedule: Schedule): Event[] {
   return events.sort(compareEvents);
 }
 
-/** How far behind the present a program pushes. Each draws from 32 random bits and a small number. */
+/** Delay distributions for pushed events. Each maps 32 random bits and a small number to a delay. */
 const DELAYS: Record<string, (bits: number, small: number) => number> = {
   zero: () => 0,
   equal: (_, small) => 1000 * small,
@@ -111,7 +113,7 @@ const step = fc.record({
 });
 
 describe('Schedule', () => {
-  it('gives events back in the order of (time, source, counter), whatever is pushed when', () => {
+  it('pops events in (time, source, counter) order for any sequence of operations', () => {
     const program = fc.array(step, { maxLength: 60 });
     fc.assert(
       fc.property(program, (steps) => {
@@ -171,7 +173,7 @@ describe('Schedule', () => {
     }
   });
 
-  it('does not narrow its buckets in vain when thousands of events share each time', () => {
+  it('keeps a bucket width of at least 1 when thousands of events share each time', () => {
     const schedule = new Schedule();
     for (let n = 0; n < 3000; n++) schedule.push(0, n, 0, 0, 0);
     for (let n = 0; n < 60_000; n++) {
@@ -198,9 +200,9 @@ describe('Schedule', () => {
     pair.drain();
   });
 
-  it('crosses the span of the wheel many times with a narrow bucket', () => {
+  it('keeps the order across many wraps of the wheel with narrow buckets', () => {
     const pair = new Pair();
-    // A dense crowd at the start makes the buckets one unit wide; the rest lies far behind 2^30 of them.
+    // Dense early events shrink the buckets to one unit. Later events are far beyond 2^30 buckets.
     for (let i = 0; i < 20_000; i++) pair.push(i >> 3, i & 7);
     for (let i = 0; i < 200; i++) pair.push(1e6 + i * 2 ** 29 + (i % 5), i % 3);
     for (let i = 0; i < 50; i++) pair.push((i + 1) * 2 ** 46 + i, 0);
@@ -209,7 +211,7 @@ describe('Schedule', () => {
     pair.drain();
   });
 
-  it('orders what is pushed at the present time among the rest of that time', () => {
+  it('orders events pushed at the current time among those already pending', () => {
     const schedule = new Schedule();
     schedule.push(5, 1, 0, 0, 0);
     schedule.push(5, 4, 0, 0, 0);
@@ -229,7 +231,7 @@ describe('Schedule', () => {
     ]);
   });
 
-  it('takes events before a time that was peeked at', () => {
+  it('accepts events earlier than a peeked time', () => {
     const pair = new Pair();
     pair.push(1e15, 0);
     expect(pair.schedule.peekTime()).to.equal(1e15);
@@ -238,7 +240,7 @@ describe('Schedule', () => {
     pair.drain();
   });
 
-  it('is indifferent to the order of pushing', () => {
+  it('pops in the same order regardless of push order', () => {
     const events = fc.array(
       fc.record({ time: fc.integer({ min: 0, max: 300 }), source: fc.integer({ min: -1, max: 3 }) }),
       { maxLength: 400 },
@@ -263,7 +265,7 @@ describe('Schedule', () => {
     );
   });
 
-  it('tells the slots of the events that come next when it opens a bucket', () => {
+  it('reports the upcoming slots when it opens a bucket', () => {
     const schedule = new Schedule();
     let upcoming: number[] = [];
     schedule.onUpcoming = (slots, count) => {
@@ -280,11 +282,11 @@ describe('Schedule', () => {
     expect(told).to.be.above(2_900);
   });
 
-  it('clones: two futures that do not disturb each other', () => {
+  it('creates independent clones', () => {
     const pair = new Pair();
     for (let i = 0; i < 3000; i++) pair.push((i * 104729) % 50_000, i % 4);
     for (let i = 0; i < 1000; i++) pair.pop();
-    pair.push(pair.schedule.time, 0); // one late
+    pair.push(pair.schedule.time, 0); // added to the bucket that is already open
     const copy = pair.schedule.clone();
     expect(copy.size).to.equal(pair.schedule.size);
     expect(currentOf(copy)).to.deep.equal(currentOf(pair.schedule));
@@ -302,7 +304,7 @@ describe('Schedule', () => {
     expect(() => copy.push(0, 0, 0, 0, 0)).to.throw(/in the past/);
   });
 
-  it('refuses the past and whatever is no time', () => {
+  it('rejects past times and invalid arguments', () => {
     const schedule = new Schedule();
     schedule.push(10, 0, 0, 0, 0);
     schedule.pop();
@@ -331,7 +333,7 @@ describe('Schedule', () => {
     expect(schedule.time).to.equal(10);
   });
 
-  it('gives up a bucket that does not end: thousands of events without a delay', () => {
+  it('keeps memory bounded during thousands of zero-delay events', () => {
     const pair = new Pair();
     for (let i = 0; i < 50; i++) pair.push(1e6, i);
     for (let i = 0; i < 50; i++) pair.push(1e6 + 1000 * i, i);
@@ -339,13 +341,13 @@ describe('Schedule', () => {
       pair.pop();
       pair.push(pair.schedule.time, i % 60);
     }
-    // Nothing left the present time, so the memory must not have grown with the number of events.
+    // Time has not advanced, and memory must not grow with the number of processed events.
     expect(pair.schedule.time).to.equal(1e6);
     expect(pair.schedule.capacity).to.be.at.most(8192);
     pair.drain();
   });
 
-  it('uses its memory again: a long run at a steady size does not grow the pool', () => {
+  it('reuses its pool during a long run at a steady size', () => {
     const schedule = new Schedule();
     for (let n = 0; n < 1000; n++) schedule.push(n, 0, n, 0, 0);
     const turn = (events: number): void => {

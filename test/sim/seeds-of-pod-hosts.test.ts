@@ -2,13 +2,13 @@ import { expect } from 'chai';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { podScenario } from './pod-scenario.ts';
 
-describe('whom nodes are told to ask first', () => {
+describe('seed nodes', () => {
   function seedsOf(scenario: ReturnType<typeof podScenario>): string[] {
     const { world } = simulate(scenario, { untilUs: 1 });
     return world.machines[0].node.config.seeds.map(({ address }) => address);
   }
 
-  it('a pod host that is the only seed gets a second, so that it is not alone when it has lost its disk', () => {
+  it('include a second node if the only seed is a pod host, which needs one after a disk loss', () => {
     const scenario = podScenario();
     expect(seedsOf(scenario)).to.deep.equal(['france/front']);
     const [front, host] = scenario.nodes;

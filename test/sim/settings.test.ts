@@ -19,11 +19,11 @@ function problemOf(...set: string[]): string {
     if (error instanceof ScenarioError) return error.message;
     throw error;
   }
-  throw new Error('it was taken');
+  throw new Error('expected the override to be rejected');
 }
 
-describe('values that are set by their place', () => {
-  it('stand instead of those in the file: in maps, lists, and keys with dots and slashes', () => {
+describe('--set overrides', () => {
+  it('replace values in maps, in lists and under keys with slashes', () => {
     const scenario = loadWith(
       'clusters.france.nodes.helper=4',
       'users.0.people=3',
@@ -36,12 +36,12 @@ describe('values that are set by their place', () => {
     expect(scenario.durationUs).to.equal(180_000_000);
   });
 
-  it('may stand where the file has nothing yet: in a map, and in a section of their own', () => {
+  it('can add a missing key or section', () => {
     expect(loadWith('parameters.podCopies=5').parameters.podCopies).to.equal(5);
     expect(loadWith('clusters.france.label=Nord').clusters[0].label).to.equal('Nord');
   });
 
-  it('may say more of a group of nodes of which the file says only how many', () => {
+  it('can set fields of a node group that is written as a count', () => {
     const helper = 'clusters.france.nodes.helper';
     expect(loadWith(`${helper}.count=4`)).to.deep.equal(loadWith(`${helper}=4`));
     expect(loadWith(`${helper}.slots=7`))
@@ -70,23 +70,23 @@ describe('values that are set by their place', () => {
       expect(loadWith(first, 'parameters.podCopies=5').parameters).to.include({ retries: 1, podCopies: 5 });
   });
 
-  it('may have their place in a list in brackets', () => {
+  it('accept list indices in brackets', () => {
     expect(loadWith('users[0].people=3')).to.deep.equal(loadWith('users.0.people=3'));
   });
 
-  it('leave what they are not about as it is, and are judged like what is in the file', () => {
+  it('leave other values unchanged, and are validated like the file', () => {
     expect(loadWith('seed=1')).to.deep.equal(loadWith());
     expect(problemOf('users.0.people=-3')).to.match(/^--set users\.0\.people: people is -3/);
     expect(problemOf('clusters.frnace.nodes.helper=1')).to.match(
       /no "frnace" here.*\n[^]*did you mean "france"/,
     );
     expect(problemOf('users.7.people=1')).to.contain('there is no "7" here');
-    // What stands nowhere in the file is not looked for in its first line.
+    // An error in a key that is not in the file points to the option, not to line 1.
     expect(problemOf('parameters.retris=1')).to.match(/^--set parameters\.retris: unknown key "retris"/);
     expect(problemOf('paramters.retries=1')).to.match(/^--set paramters\.retries: .*"paramters"/);
   });
 
-  it('are several where commas divide them, and not within brackets and quotes', () => {
+  it('are split at commas outside brackets and quotes', () => {
     const texts = (written: string) => parseChoice(written).values.map(({ text }) => text);
     expect(texts('a.b=1,2,30s')).to.deep.equal(['1', '2', '30s']);
     expect(texts('a=[1, 2],"x,y",{ b: 1, c: 2 }')).to.deep.equal(['[1, 2]', '"x,y"', '{ b: 1, c: 2 }']);

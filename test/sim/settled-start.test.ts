@@ -10,7 +10,7 @@ import { tinyScenario } from './tiny-scenario.ts';
 
 const PILOT = loadScenario(new URL('../../scenarios/pilot-three-clusters.yaml', import.meta.url).pathname);
 
-/** Whom a node knows, and as what. */
+/** Returns a node's phase and its known members, sessions and clusters. */
 function known({ node: { phase, membership, index, bridge } }: Machine) {
   const table = membership?.table;
   const rows = Array.from({ length: table?.count ?? 0 }, (_, row) => row);
@@ -30,8 +30,8 @@ function worldAt(scenario: ResolvedScenario, start: StartKind, untilUs: number):
   return world;
 }
 
-describe('nodes that begin settled', () => {
-  it('know at time 0 what nodes come to know after a cold start', () => {
+describe('a settled start', () => {
+  it('gives nodes at time 0 the view that they reach after a cold start', () => {
     const settled = worldAt(PILOT, 'settled', 0);
     const cold = worldAt({ ...PILOT, workloads: [] }, 'cold', SETTLING_US);
     expect(settled.machines.map(known)).to.deep.equal(cold.machines.map(known));
@@ -39,7 +39,7 @@ describe('nodes that begin settled', () => {
     expect(worldAt(PILOT, 'cold', 0).machines.map(known)).not.to.deep.equal(cold.machines.map(known));
   });
 
-  it('meet people and harm at time 0 and not before', () => {
+  it('has no requests or faults before time 0', () => {
     const restart: ResolvedFault = { kind: 'restart', nodes: ['france/compute'], atUs: 0 };
     const facts: Fact[] = [];
     const reel = { frame: () => {}, story: () => {}, fact: (fact: Fact) => facts.push(fact) };
@@ -51,7 +51,7 @@ describe('nodes that begin settled', () => {
     expect(Math.min(...facts.map(({ timeUs }) => timeUs))).to.equal(0);
   });
 
-  it('are as deterministic as others', () => {
+  it('keeps the digest in checking mode, and differs from a cold start', () => {
     const scenario = { ...tinyScenario(), start: 'settled' } as const;
     const digest = simulate(scenario).world.digest();
     expect(simulate(scenario, { isChecking: true }).world.digest()).to.equal(digest);
@@ -60,14 +60,14 @@ describe('nodes that begin settled', () => {
 
   const seeds = Array.from({ length: 200 }, (_, i) => i + 1);
 
-  it('are drawn by half of the seeds, and by none where the scenario says how they begin', () => {
+  it('is sampled for about half of the seeds, unless the scenario sets start', () => {
     const settled = seeds.filter((seed) => drawRunSetup(PILOT, seed).start === 'settled');
     expect(settled.length).to.be.within(70, 130);
     const cold: ResolvedScenario = { ...PILOT, start: 'cold' };
     expect(seeds.every((seed) => drawRunSetup(cold, seed).start === 'cold')).to.equal(true);
   });
 
-  it('are run for a part of a large story only', () => {
+  it('run setup shortens large scenarios but not short ones', () => {
     const nodes = Array.from({ length: 100 }, () => PILOT.nodes[0]);
     const large: ResolvedScenario = { ...PILOT, start: 'cold', nodes, durationUs: 1_200_000_000 };
     const lengths = seeds.map((seed) => drawRunSetup(large, seed).durationUs);

@@ -13,8 +13,8 @@ function settledBy({ machines }: World): number[] {
   });
 }
 
-describe('clusters that serve one another at a price', () => {
-  it('R2-9: all their bridges hold the same statements, and what crossed is in them', () => {
+describe('settlement between clusters', () => {
+  it('R2-9: all bridges agree on the amount settled for cross-cluster work', () => {
     const simulation = simulate(pricedRow());
     expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
     const settled = settledBy(simulation.world);
@@ -24,7 +24,7 @@ describe('clusters that serve one another at a price', () => {
     expect(simulation.checker.counts()['settlements-true']!.checked).to.be.greaterThan(3);
   });
 
-  it('R2-9: a month is settled soon after its end, also where nothing crosses any more', () => {
+  it('R2-9: a month is settled soon after it ends, even if traffic has stopped', () => {
     const row = pricedRow({ durationUs: 58e6 });
     const workloads = row.workloads.map((group) => ({ ...group, untilUs: 35e6 }));
     const { machines } = simulate({ ...row, workloads }).world;
@@ -35,7 +35,7 @@ describe('clusters that serve one another at a price', () => {
     expect(counts).to.deep.equal([2, 2, 2, 2]);
   });
 
-  it('R2-9: who does not pay is told, then served less, and all again when the money has come', () => {
+  it('R2-9: a debtor is reminded, then limited, and fully served again after paying', () => {
     const at = { afterUs: 0, fromUs: 60e6, sharePpm: 1e6 };
     const row = pricedRow({ durationUs: 90e6 });
     const { world, checker } = simulate({

@@ -7,7 +7,7 @@ describe('the configuration of a simulated node', () => {
   const { machines } = new World(tinyScenario());
   const [one, other] = machines.filter(({ spec }) => spec.cluster === machines[0].spec.cluster);
 
-  it('shares with its cluster what is the same there, and has papers of its own, written once', () => {
+  it('shares cluster-wide values, and caches its own manifest and certificate', () => {
     const [left, right] = [one.node.config, other.node.config];
     expect(left.parameters).to.equal(right.parameters);
     expect(left.genesis).to.equal(right.genesis);
@@ -17,7 +17,7 @@ describe('the configuration of a simulated node', () => {
     expect(left.manifest).to.equal(left.manifest);
   });
 
-  it('is the same as a plain record', () => {
+  it('has the same fields and values as its plain copy', () => {
     const { config } = one.node;
     const plain = plainConfig(config);
     for (const [name, value] of Object.entries(plain)) expect(config).to.have.property(name, value);

@@ -5,7 +5,7 @@ import { simulate } from '../../sim/explore/simulate.ts';
 import { PINNED } from './pinned-scenarios.ts';
 
 for (const file of Object.keys(PINNED))
-  it(`${file} has its digest with own numbers in each node, bytes in between and maps turned around`, () => {
+  it(`${file} has its pinned digest and verdict, also in checking mode`, () => {
     const scenario = loadScenario(fileURLToPath(new URL(`../../scenarios/${file}`, import.meta.url)));
     const plain = simulate(scenario);
     const checked = simulate(scenario, { isChecking: true });

@@ -9,7 +9,7 @@ import { PINNED } from './pinned-scenarios.ts';
 const FOLDER = fileURLToPath(new URL('../../scenarios/', import.meta.url));
 
 describe('the shipped scenarios', () => {
-  it('are all pinned here, but for the files that they include', () => {
+  it('are all pinned, except for include files', () => {
     const stories = readdirSync(FOLDER).filter((name) => name.endsWith('.yaml') && isStory(name));
     expect(stories.sort()).to.deep.equal(Object.keys(PINNED).sort());
   });
@@ -17,8 +17,8 @@ describe('the shipped scenarios', () => {
   for (const [file, { digest, verdict }] of Object.entries(PINNED)) {
     if (LARGEST.includes(file)) continue;
     const isChecking = !LARGE.includes(file);
-    const how = isChecking ? 'with own numbers in each node, bytes in between and maps turned around ' : '';
-    it(`${file} ${how}has its digest, and ends ${verdict}`, () => {
+    const how = isChecking ? 'in checking mode ' : '';
+    it(`${file} ${how}has its pinned digest and the verdict ${verdict}`, () => {
       const simulation = simulate(loadScenario(`${FOLDER}${file}`), { isChecking });
       const { verdict: found, reasons } = simulation.verdict();
       expect([found, reasons.length > 0], reasons.join('\n')).to.deep.equal([verdict, verdict !== 'pass']);

@@ -17,12 +17,12 @@ import { shareOf } from '../long.ts';
 
 const SEEDS = Array.from({ length: shareOf(25) }, (_, i) => i + 1);
 
-/** What a run depends on, in one order. People who would ask after the end may as well stop then. */
+/** Normalises the parts of a scenario that affect a run. Workloads are clipped to its duration. */
 function essence(scenario: ResolvedScenario): object {
   const { durationUs, start, parameters, nodes, faults, malice = [], orders = [], expectations } = scenario;
   const { startsWithinUs, computers, peerings } = scenario;
   const people = [...scenario.workloads, ...(scenario.agents ?? []), ...(scenario.pods ?? [])];
-  // Pairs of sides that are harmed alike are written as a fault each.
+  // A fault with several pairs of sides is written as one fault per pair.
   const harm = faults.flatMap((fault): object[] => {
     if (!('from' in fault)) return [fault];
     const { more = [], ...first } = fault;
@@ -63,7 +63,7 @@ function essence(scenario: ResolvedScenario): object {
   };
 }
 
-/** As a text, with lists of names sorted: whoever is first in them makes no difference. */
+/** Serialises a value with its name lists sorted, because their order has no effect. */
 function inOrder(value: object): string {
   return canonicalJson(
     Object.fromEntries(
@@ -76,7 +76,7 @@ function inOrder(value: object): string {
   );
 }
 
-describe('a story under a storm', () => {
+describe('a scenario with a random fault schedule', () => {
   for (const name of [
     'pilot-three-clusters',
     'small-world',
@@ -93,7 +93,7 @@ describe('a story under a storm', () => {
     'model-rollout',
     'gpu-batching',
   ])
-    it(`is written as it is: ${name}`, () => {
+    it(`is equivalent after being written and reloaded: ${name}`, () => {
       const file = `scenarios/${name}.yaml`;
       const scenario = loadScenario(file);
       const written = readRawScenario(file)!;
@@ -109,7 +109,7 @@ describe('a story under a storm', () => {
     }).timeout(30_000);
 });
 
-describe('shrinking a story', () => {
+describe('shrinking a scenario', () => {
   const story = parseSource(FILE, SMALL).source!.data;
   const failing: RawScenario = {
     ...story,
@@ -121,7 +121,7 @@ describe('shrinking a story', () => {
     expect: { never: ['noted-suspected'] },
   };
 
-  it('leaves what the failure takes, and reads as if a person had written it', () => {
+  it('keeps only the parts that the failure needs, and writes short YAML', () => {
     const smallest = shrinkScenario(failing, FILE)!;
     const { scenario, written, failure } = smallest;
     expect(failure.failure).to.equal(findFailure(resolveWritten(failing, FILE)!)!.failure);
@@ -137,7 +137,7 @@ describe('shrinking a story', () => {
     expect(loadScenarioText(text, FILE)).to.deep.equal(scenario);
   }).timeout(60_000);
 
-  it('finds what it includes from where it is written, beside it or among what comes with Watershed', () => {
+  it('rebases local include paths to the output file, and leaves shipped includes unchanged', () => {
     const written = { include: ['small-world.yaml', 'regions.yaml'] };
     const from = fileURLToPath(new URL('../../scenarios/story.yaml', import.meta.url));
     expect(rebaseIncludes(written, from, join(dirname(from), 'runs/found.yaml'))).to.deep.equal({
@@ -146,7 +146,7 @@ describe('shrinking a story', () => {
     expect(rebaseIncludes(written, '/nowhere/story.yaml', '/nowhere/runs/found.yaml')).to.deep.equal(written);
   });
 
-  it('is null for a story that does not fail', () => {
+  it('returns null for a scenario that does not fail', () => {
     expect(shrinkScenario(story, FILE)).to.equal(null);
   });
 });

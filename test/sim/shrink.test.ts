@@ -9,7 +9,7 @@ const SEEDS = Array.from({ length: 100 }, (_, i) => i + 1);
 const HARMFUL = SEEDS.map((seed) => drawStorm(tinyScenario(), seed));
 
 describe('shrinking', () => {
-  it('comes to nothing where everything fails', () => {
+  it('returns an empty schedule if every schedule fails', () => {
     for (const storm of HARMFUL)
       expect(shrinkWhile(storm, () => true).storm).to.deep.equal({
         ...{ faults: [], malice: [], orders: [], parameters: {} },
@@ -17,14 +17,14 @@ describe('shrinking', () => {
       });
   });
 
-  it('comes to the one fault, or the one adversary, that it takes', () => {
+  it('keeps only the fault or adversary that causes the failure', () => {
     const crashes = (storm: Storm): boolean => storm.faults.some(({ kind }) => kind === 'crash');
     const isBetrayed = (storm: Storm): boolean => storm.malice.length > 0;
     for (const storm of HARMFUL.filter(crashes)) {
       const { faults, malice } = shrinkWhile(storm, crashes).storm;
       expect([faults.length, malice.length]).to.deep.equal([1, 0]);
       const [fault] = faults;
-      if (fault.kind !== 'crash') throw new Error('only a crash is a crash');
+      if (fault.kind !== 'crash') throw new Error('expected a crash fault');
       expect(fault.nodes).to.have.length(1);
       expect(fault.untilUs! - fault.atUs).to.be.at.most(1_000);
       expect(fault.flap).to.equal(undefined);
@@ -38,7 +38,7 @@ describe('shrinking', () => {
     ).to.equal(true);
   });
 
-  itLong('offers storms that are smaller only, and never a fault on nothing', () => {
+  itLong('proposes no larger schedule and no fault without a target', () => {
     for (const storm of HARMFUL) {
       const size = JSON.stringify(storm).length;
       for (const smaller of smallerStorms(storm)) {
@@ -52,7 +52,7 @@ describe('shrinking', () => {
     }
   });
 
-  it('is null for a seed that does not fail', () => {
+  it('returns null for a seed that does not fail', () => {
     expect(shrinkStorm(tinyScenario(), 1)).to.equal(null);
   });
 });

@@ -15,7 +15,7 @@ describe('the baselines of a sweep', () => {
     expect(findBaselines(variants)).to.deep.equal([0, 1, 0, 1]);
   });
 
-  it('pass over a setting that has only one value', () => {
+  it('skip a setting that has only one value', () => {
     const variants = variantsOf({ fidelity: 'aggregate', b: '1' }, { fidelity: 'aggregate', b: '2' });
     expect(findBaselines(variants)).to.deep.equal([0, 0]);
   });

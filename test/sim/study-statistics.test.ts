@@ -31,7 +31,7 @@ describe("Student's t", () => {
     expect(estimate([])).to.equal(null);
   });
 
-  it('has no interval if all runs are alike, and none beyond the possible values', () => {
+  it('has no interval if all runs are equal, and clamps intervals to the possible range', () => {
     expect(estimate([0.1, 0.1, 0.1])).to.include({ isAlike: true, margin: 0, interval: null });
     const [low, high] = estimate([100, 100, 200 / 3], PERCENT, 't')!.interval!;
     expect([low.toFixed(2), high]).to.deep.equal(['41.08', 100]);

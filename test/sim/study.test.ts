@@ -14,7 +14,7 @@ import { withFaults } from './harmed-world.ts';
 import { load } from './scenario-text.ts';
 import { itLong } from '../long.ts';
 
-/** Worker threads run what is built. */
+/** Imported from dist/, because worker threads run the built code. */
 const { partsOnCores } = (await import(
   new URL('../../dist/sim/study/pool.js', import.meta.url).href
 )) as typeof import('../../sim/study/pool.ts');
@@ -22,8 +22,8 @@ const { nameBuild } = (await import(
   new URL('../../dist/sim/study/build.js', import.meta.url).href
 )) as typeof import('../../sim/study/build.ts');
 
-describe('what is measured of decisions', () => {
-  it('is whether operators get what most of them want, whoever votes', () => {
+describe('decision metrics', () => {
+  it('compare outcomes with the majority’s preference, including absent operators', () => {
     const proposals = [
       '{ at: 10s, by: 2, name: for-one, parameters: { retries: 5 }, for: 2, against: [1, 3, 4] }',
       '{ at: 10s, by: 2, name: for-three, parameters: { retries: 1 }, against: 2 }',
@@ -39,8 +39,8 @@ describe('what is measured of decisions', () => {
   }).timeout(30_000);
 });
 
-describe('the code that makes runs', () => {
-  it('has another name when a rule is changed, and the same whatever else lies there', () => {
+describe('the build name', () => {
+  it('changes when simulation code changes, and ignores unused files', () => {
     const folder = mkdtempSync(join(tmpdir(), 'watershed-build-'));
     for (const name of ['core', 'formats', 'sim'])
       cpSync(new URL(`../../dist/${name}`, import.meta.url), join(folder, name), { recursive: true });
@@ -67,7 +67,7 @@ describe('a study', () => {
   }));
   const folders: string[] = [];
 
-  /** The folder of a study, and how many runs it took up to there. */
+  /** Runs a study into `folder` and returns the number of new runs. */
   async function run(folder: string, jobs: number, most = Infinity): Promise<number> {
     let made = 0;
     let known = -1;
@@ -91,7 +91,7 @@ describe('a study', () => {
 
   after(() => folders.forEach((folder) => rmSync(folder, { recursive: true })));
 
-  itLong('comes to the same tables on one core and on two, and when it is stopped and goes on', async () => {
+  itLong('writes the same tables on one or two cores, and after being stopped and resumed', async () => {
     for (let i = 0; i < 2; i++) folders.push(mkdtempSync(join(tmpdir(), 'watershed-study-')));
     const [stopped, whole] = folders;
     expect(await run(stopped, 1, 2)).to.equal(2);

@@ -8,13 +8,13 @@ import { changed, load, problemsOf, SMALL } from './scenario-text.ts';
 
 const PLANNED = 'faults:\n  - at: 1min\n    for: 20s\n    cut: { between: [france, us-east] }\n';
 
-/** SMALL under a swarm, with nothing planned unless `planned` says so. */
+/** Returns SMALL with a swarm section, and with `planned` in place of its faults. */
 const withSwarm = (swarm: string, planned = ''): string => changed(PLANNED, `${planned}swarm: ${swarm}\n`);
 const told = (swarm: string): string[] =>
   problemsOf(withSwarm(swarm)).map(({ found, expected, hint }) => `${found}: ${expected} ${hint}`.trim());
 
 describe('a swarm', () => {
-  it('draws the orders, the adversaries and some of the faults of the storm of its seed, in order of time', () => {
+  it('samples its adversaries, orders and time-ordered faults from the seed’s fuzz schedule', () => {
     let compared = 0;
     for (let seed = 1; seed <= 20; seed++) {
       const {
@@ -25,10 +25,10 @@ describe('a swarm', () => {
       } = loadScenarioText(withSwarm('{}'), 's.yaml', { seed });
       const calm = loadScenarioText(changed(PLANNED, ''), 's.yaml', { seed });
       const storm = drawStorm({ ...calm, start: 'cold' }, seed);
-      // A briefer run has its harm sooner.
+      // A shortened run has earlier faults, so it cannot be compared.
       if (storm.durationUs !== calm.durationUs) continue;
       compared++;
-      // A storm draws more than that.
+      // The fuzz schedule is a superset of the swarm's.
       expect(storm.malice.filter(({ as }) => !DOCUMENT_ROLES.includes(as))).to.deep.equal(malice);
       expect(storm.orders).to.include.deep.members([...orders]);
       expect(storm.faults).to.include.deep.members([...faults]);
@@ -56,7 +56,7 @@ describe('a swarm', () => {
     expect([...kinds].toSorted((a, b) => (a < b ? -1 : 1))).to.deep.equal(['cut', 'pause']);
   });
 
-  it('comes besides what is planned, and another seed draws another', () => {
+  it('adds to the planned faults, and varies by seed', () => {
     const text = withSwarm('{ most: 100 }', PLANNED);
     const hashes = [1, 2, 3].map((seed) => {
       const scenario = loadScenarioText(text, 's.yaml', { seed });
@@ -69,19 +69,19 @@ describe('a swarm', () => {
     expect(new Set(hashes).size).to.equal(3);
   });
 
-  it('runs as the same harm does when it is planned', () => {
+  it('gives the same digest as the equivalent planned faults', () => {
     const drawn = load(withSwarm('{ malice: 0 }'));
     const explicit = { ...load(changed(PLANNED, '')), faults: drawn.faults, orders: drawn.orders! };
     expect(simulate(drawn).world.digest()).to.equal(simulate(explicit).world.digest());
   });
 
-  it('draws of all kinds where it does not say of which', () => {
+  it('accepts kinds: all, and has default limits and times', () => {
     expect(load(withSwarm('{ kinds: all }')).swarm!.kinds).to.deep.equal(DRAWN_KINDS);
     expect(load(withSwarm('{}')).swarm).to.include({ most: 10, fromUs: 12e6, untilUs: 72e6, malice: 1 });
     expect(load(withSwarm('{ from: 100s }')).swarm).to.include({ fromUs: 100e6, untilUs: 120e6 });
   });
 
-  it('says what is wrong with it', () => {
+  it('reports invalid settings', () => {
     expect(told('{ kinds: [cut, crsh] }')[0]).to.match(/^kinds has "crsh": one of .*did you mean "crash"\?$/);
     expect(told('{ kind: all }')[0]).to.match(/^unknown key "kind": .*did you mean "kinds"\?$/);
     expect(told('{ until: 1h }')).to.deep.equal([

@@ -8,18 +8,18 @@ import { tinyNode, tinyScenario } from './tiny-scenario.ts';
 const S = 1_000_000;
 const MEMBERS = 20;
 const CRASHES = 60;
-/** A member is down for 13 s, and all are well again for 12 s. */
+/** Each cycle has 13 s with one member down and 12 s with all members up. */
 const EVERY_US = 25 * S;
 const DOWN_US = 13 * S;
 
-/** What others do about one that has crashed: seconds from then on. */
+/** Seconds from a crash until the node is first probed, suspected and declared dead. */
 interface Noticed {
   pinged: number;
   suspected: number;
   dead: number;
 }
 
-/** One member after another crashes, each at another moment within a second. */
+/** Crashes members one at a time, each at a different offset within the probe period. */
 function crashMany(): Noticed[] {
   const base = tinyScenario();
   const nodes = Array.from({ length: MEMBERS }, (_, i) =>
@@ -56,7 +56,7 @@ function crashMany(): Noticed[] {
   return all;
 }
 
-describe('members that crash are noticed as the papers say', () => {
+describe('failure detection matches the published analyses', () => {
   const { probeUs, suspicionMult } = DEFAULT_PARAMETERS;
   let noticed: Noticed[] = [];
   before(() => {
@@ -65,13 +65,13 @@ describe('members that crash are noticed as the papers say', () => {
   const meanOf = (of: (one: Noticed) => number): number =>
     noticed.reduce((sum, one) => sum + of(one), 0) / noticed.length;
 
-  it('SWIM: somebody probes them within e / (e − 1) = 1.58 periods on average', () => {
+  it('SWIM: a crashed member is first probed after e / (e − 1) = 1.58 periods on average', () => {
     expect(probeUs).to.equal(S);
-    // Sixty draws of a geometric distribution: their mean is 0.12 off, typically.
+    // The mean of 60 samples from this geometric distribution has a standard error of 0.12.
     expect(meanOf(({ pinged }) => Math.ceil(pinged))).to.be.closeTo(Math.E / (Math.E - 1), 0.35);
   });
 
-  it('Lifeguard: with enough others who agree a suspicion lasts α · log10 n periods, and no less', () => {
+  it('Lifeguard: a suspicion with enough confirmations lasts about α · log10 n periods', () => {
     const leastS = (suspicionMult * Math.log10(MEMBERS) * probeUs) / S;
     expect(Math.min(...noticed.map(({ dead, suspected }) => dead - suspected))).to.be.closeTo(leastS, 0.3);
     expect(meanOf(({ dead, suspected }) => dead - suspected)).to.be.within(leastS - 0.1, leastS + 1);

@@ -82,7 +82,7 @@ describe('writing tables', () => {
     expect(read('months.csv')).to.equal('mine');
   });
 
-  it("does not take somebody else's columns.csv for a list of its own tables", () => {
+  it('does not mistake an unrelated columns.csv for its own codebook', () => {
     writeFileSync(join(folder, 'columns.csv'), 'file,column\nsurvey,age\n');
     writeFileSync(join(folder, 'survey.csv'), 'mine');
     expect(() => write([])).to.throw('columns.csv: a table would replace this file');

@@ -19,7 +19,7 @@ const HOST = 'france/host-2';
 
 type Row = Readonly<Record<string, string>>;
 
-/** Reads CSV as its standard has it: fields with commas, quotes and line breaks stand in quotes. */
+/** Parses standard CSV, in which fields with commas, quotes or line breaks are quoted. */
 function read(csv: string): Row[] {
   const lines = csv.match(/(?:"(?:[^"]|"")*"|[^"\n])*\n/g) ?? [];
   const cells = lines.map((line) =>
@@ -49,7 +49,7 @@ describe('the tables of a run', () => {
   };
   const { record, of } = tablesOf(withFaults(flapping, late), 40 * SECOND_US);
 
-  it('have a row for each question, also for those that are still open', () => {
+  it('have a row for each request, including open ones', () => {
     const [run] = of('runs');
     const requests = of('requests');
     expect(requests).to.have.length(Number(run.asked)).and.length.above(5);
@@ -62,7 +62,7 @@ describe('the tables of a run', () => {
     expect(Math.abs(half - Number(run.latency_p50_us))).to.be.below(100);
   });
 
-  it('count the wishes of operators who were admitted later', () => {
+  it('count the preferences of operators who were admitted later', () => {
     const joined = loadScenarioText(
       `
 scenario: joined
@@ -86,7 +86,7 @@ governance:
     ]);
   });
 
-  it('have a row for each decision: one that a split delays is made when it is over', () => {
+  it('have a row for a decision that is delayed until a partition ends', () => {
     const split = tablesOf(loadScenario('scenarios/split-decision.yaml'), 200 * SECOND_US);
     const [decision, ...others] = split.of('decisions');
     expect(others).to.deep.equal([]);
@@ -99,7 +99,7 @@ governance:
     expect([votes_needed, yes_needed]).to.deep.equal(['2', '3']);
   });
 
-  it('say in a word what has raised a node, and what holds it back', () => {
+  it('name the evidence that raised a node’s trust level and the factor that limits it', () => {
     const vouch = {
       ...{ voucher: 1, subject: 9, version: 1, level: 3 },
       ...{ fromWallUs: 0, untilWallUs: 9, signature: '' },
@@ -129,7 +129,7 @@ governance:
     expect(wordsFor({ vouches: three })).to.deep.equal(['vouches', 'organisations']);
   });
 
-  it('come with a timeline, in which all that begins ends, in its turn', () => {
+  it('include a timeline whose spans are all closed and properly nested', () => {
     interface Event {
       readonly ph: string;
       readonly name: string;
@@ -161,7 +161,7 @@ governance:
     );
   });
 
-  it('come with a graph of clusters, nodes and peerings, whatever these are called', () => {
+  it('include a graph of clusters, nodes and peerings, with escaped labels', () => {
     const { scenario } = record.world;
     const [first, ...others] = scenario.clusters;
     const text = graphmlOf({ ...scenario, clusters: [{ ...first, label: 'R&D <"Süd">\u0007' }, ...others] });
@@ -177,7 +177,7 @@ governance:
     expect(ids).to.include.members(ends);
   });
 
-  it('tell when faults truly acted, each time of one that flaps', () => {
+  it('list the actual periods of triggered and flapping faults', () => {
     const cuts = of('faults').filter(({ kind }) => kind === 'cut');
     expect(cuts.map(({ began_us }) => Number(began_us) / SECOND_US)).to.deep.equal([20, 23, 26, 29]);
     expect(cuts.map(({ ended_us }) => Number(ended_us) / SECOND_US)).to.deep.equal([22, 25, 28, 30]);
@@ -193,11 +193,11 @@ governance:
     expect(busy).to.be.at.least(computed).and.above(0);
     const sent = of('traffic').reduce((sum, row) => sum + Number(row.count), 0);
     const { traffic } = record.world.tally;
-    // What is still on its way has not come to its end.
+    // Messages that are still in flight are not in the table.
     expect(traffic.reduce((sum, count) => sum + count, 0) - sent).to.be.within(0, 20);
   });
 
-  it('hold in each column what the codebook says', () => {
+  it('match the column types in the codebook', () => {
     for (const { name, columns } of TABLES) {
       for (const { name: column, type, empty, meaning } of columns) {
         expect(meaning, `${name}.${column}`).not.to.equal('');
@@ -211,11 +211,11 @@ governance:
     }
   });
 
-  it('have texts that a spreadsheet neither reckons with nor breaks', () => {
+  it('escape spreadsheet formulas, commas and quotes', () => {
     expect(lineOf(['=1+2', 'a, "b"', -3, null, true])).to.equal(`'=1+2,"a, ""b""",-3,,true\n`);
   });
 
-  it('tell how long pods lacked copies', () => {
+  it('list the periods in which pods lacked replicas', () => {
     const crash: ResolvedFault = { kind: 'crash', ...at(30, 45), nodes: [HOST] };
     const pods = tablesOf({ ...podScenario(), faults: [crash] });
     const away = pods

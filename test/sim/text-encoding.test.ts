@@ -8,8 +8,8 @@ function utf16(text: string, isBig: boolean): Buffer {
   return isBig ? bytes.swap16() : bytes;
 }
 
-describe('text of files', () => {
-  it('is read in UTF-8 with and without a mark, and in UTF-16 by its mark', () => {
+describe('decodeText', () => {
+  it('reads UTF-8 with or without a byte-order mark, and UTF-16 with one', () => {
     for (const bytes of [
       Buffer.from(TEXT),
       Buffer.from(`\ufeff${TEXT}`),
@@ -19,7 +19,7 @@ describe('text of files', () => {
       expect(decodeText(bytes)).to.deep.equal({ text: TEXT });
   });
 
-  it('is refused in any other encoding, by its name, with the line', () => {
+  it('rejects other encodings, naming the encoding or the invalid line', () => {
     const faultOf = (bytes: Buffer) => decodeText(bytes);
     expect(faultOf(Buffer.from('a: 1\r\nb: 2\rabout: O\xf9 ?', 'latin1'))).to.deep.equal({
       fault: 'this is not UTF-8: line 3 has the byte F9, “ù” in Windows-1252',

@@ -26,7 +26,7 @@ export function tinyNode(
   };
 }
 
-/** For good, and of everything. */
+/** Builds a permanent peering that exports all models in both directions. */
 export function peeringOf(left: string, right: string): ResolvedPeering {
   return {
     between: [left, right],
@@ -44,7 +44,7 @@ const model = (name: string) => ({
   writeTokensPerSecond: 60,
 });
 
-/** Two clusters of two nodes; model `a` in France, `b` over the Atlantic, which is cut from 20 s to 28 s. */
+/** Two clusters of two nodes, partitioned from 20 s to 28 s. France has model `a` and us-east has `b`. */
 export function tinyScenario(changes: Partial<ResolvedScenario> = {}): ResolvedScenario {
   return {
     format: 1,
@@ -103,7 +103,7 @@ export function tinyScenario(changes: Partial<ResolvedScenario> = {}): ResolvedS
   };
 }
 
-/** People in France who have agents of three steps act for them. */
+/** French users who run three-step agents. */
 export function tinyAgents(changes: Partial<ResolvedAgents> = {}): ResolvedAgents {
   return {
     cluster: 'france',

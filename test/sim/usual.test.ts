@@ -8,14 +8,14 @@ function campaignOf(runs: number, factor: number): MetricsRecorder {
   return book;
 }
 
-describe('what is usual', () => {
+describe('comparing a campaign with its baseline', () => {
   const usual = campaignOf(100, 1).keep('print');
   const found = (runs: number, factor: number): unknown[] =>
     campaignOf(runs, factor)
       .compare(usual)
       .map(({ name, isMore }) => [name, isMore]);
 
-  it('leaves room for a tenth more, and none for twice or half as much', () => {
+  it('tolerates a 10% increase, but reports a doubled or halved metric', () => {
     expect([1.1, 2, 0.5].map((factor) => found(60, factor))).to.deep.equal([
       [],
       [['ms', true]],
@@ -23,7 +23,7 @@ describe('what is usual', () => {
     ]);
   });
 
-  it('is compared with fifty runs at least', () => {
+  it('needs at least 50 runs', () => {
     expect([found(49, 2), found(50, 2)]).to.deep.equal([[], [['ms', true]]]);
   });
 });

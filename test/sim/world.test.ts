@@ -30,7 +30,7 @@ function withFaults(...faults: ResolvedFault[]): ResolvedScenario {
 }
 
 describe('the simulated world', () => {
-  it('answers at home, across the Atlantic, and says why not', () => {
+  it('serves local and cross-cluster requests, and gives reasons for rejections', () => {
     const { world } = simulate(tinyScenario());
     const { requests } = world.users;
     for (const { want, code, answer, refused } of requests) {
@@ -56,11 +56,11 @@ describe('the simulated world', () => {
     expect(local + cluster + federation).to.equal(requests.ok);
   });
 
-  it('has the digest that is pinned here: a change of it is explained in its commit', () => {
+  it('has the pinned digest (explain any change in the commit message)', () => {
     expect(simulate(tinyScenario()).world.digest()).to.equal(TINY_DIGEST);
   });
 
-  it('has one digest: again, watched, recorded, checked by the codec, in other slices of time', () => {
+  it('keeps the digest when watched, recorded, checked or run in one time slice', () => {
     const reel: Reel = { frame: () => undefined, story: () => undefined, fact: () => undefined };
     const watcher = { onHandled: () => undefined, onDropped: () => undefined };
     const inOneGo = new World(tinyScenario());
@@ -75,7 +75,7 @@ describe('the simulated world', () => {
     expect(new Set(digests)).to.deep.equal(new Set([TINY_DIGEST]));
   });
 
-  itLong('has that digest in a fresh process', () => {
+  itLong('has the pinned digest in a fresh process', () => {
     const script = fileURLToPath(new URL('./print-digest.ts', import.meta.url));
     const { stdout, stderr } = spawnSync(process.execPath, ['--import', 'tsx/esm', script], {
       encoding: 'utf8',
@@ -83,12 +83,12 @@ describe('the simulated world', () => {
     expect(stdout.trim(), stderr).to.equal(TINY_DIGEST);
   });
 
-  it('has another digest under another seed', () => {
+  it('has a different digest for each seed', () => {
     const digests = [1, 2, 3].map((seed) => simulate(tinyScenario({ seed })).world.digest());
     expect(new Set(digests).size).to.equal(3);
   });
 
-  it('leaves the demands as they are when a fault or a node is added', () => {
+  it('generates the same requests when a fault or node is added', () => {
     const asked = (scenario: ResolvedScenario) =>
       simulate(scenario).world.users.requests.map(({ askedUs, want }) => [
         askedUs,
@@ -104,7 +104,7 @@ describe('the simulated world', () => {
 });
 
 describe('faults', () => {
-  it('crash: the compute node loses its jobs; the gateway notices and says so; after the restart it serves', () => {
+  it('compute node crash: requests fail with NO_CAPABLE_NODE until it restarts', () => {
     const { world } = simulate(
       withFaults({ kind: 'crash', atUs: 15 * SECOND_US, untilUs: 22 * SECOND_US, nodes: ['france/compute'] }),
     );
@@ -123,7 +123,7 @@ describe('faults', () => {
     expect(nodeRecordOf(world.machines[1])).to.deep.equal({ epoch: node.epoch, manifestVersion: 2 });
   });
 
-  it('crash of the gateway: what it held is UNKNOWN_OUTCOME, and nobody else answers it', () => {
+  it('gateway crash: pending requests end with UNKNOWN_OUTCOME', () => {
     const outcomes = outcomesOf(
       withFaults({ kind: 'crash', atUs: 15 * SECOND_US, untilUs: null, nodes: ['france/front'] }),
     );
@@ -131,7 +131,7 @@ describe('faults', () => {
     expect(outcomes).not.to.include('open');
   });
 
-  it('pause: what arrived meanwhile is handled after it, and nothing is lost that came back in time', () => {
+  it('pause: requests that arrive during a short pause succeed after it', () => {
     const { world } = simulate(
       withFaults({ kind: 'pause', atUs: 15 * SECOND_US, untilUs: 17 * SECOND_US, nodes: ['france/front'] }),
     );
@@ -141,7 +141,7 @@ describe('faults', () => {
     for (const { endedUs } of during) expect(endedUs).to.be.greaterThan(17 * SECOND_US);
   });
 
-  it('overload: an alarm that is due has its turn, however much waits', () => {
+  it('overload: timers still fire despite a long inbox', () => {
     const { nodes, workloads } = tinyScenario();
     const [front, ...others] = nodes;
     const scenario = tinyScenario({
@@ -162,7 +162,7 @@ describe('faults', () => {
     expect(latestUs).to.be.lessThan(SECOND_US);
   });
 
-  it('cut one way only: heartbeats pass in the other direction', () => {
+  it('one-way partition: heartbeats pass in the other direction', () => {
     const passed = new Map<string, number>();
     const scenario = withFaults({
       kind: 'cut',
@@ -198,7 +198,7 @@ describe('faults', () => {
     expect(late.every(({ code }) => code === OK)).to.equal(true);
   });
 
-  it('loss, duplicates and delay touch what they should, and every request still ends once', () => {
+  it('loss, duplication and delay are counted, and every request still completes', () => {
     const between = { from: ['france', 'us-east'], to: ['france', 'us-east'], bothWays: false } as const;
     const all = { ...between, atUs: 0, untilUs: null };
     const { world } = simulate(
@@ -214,21 +214,21 @@ describe('faults', () => {
     expect(world.users.open).to.equal(0);
   });
 
-  it('says vacuous when what the scenario is to show never came', () => {
+  it('the verdict is vacuous if a required outcome never occurs', () => {
     const scenario = tinyScenario({ faults: [] });
     const { verdict, reasons } = simulate(scenario).verdict();
     expect(verdict).to.equal('vacuous');
     expect(reasons).to.deep.equal(['no request ended in CLUSTER_UNREACHABLE, which the scenario requires']);
   });
 
-  it('says stalled when requests are still open, and unknown when it was stopped', () => {
+  it('the verdict is stalled if requests remain open, and unknown if the run stops early', () => {
     const base = tinyScenario();
     const short = tinyScenario({ durationUs: 20_500_000, faults: base.faults });
     expect(simulate(short).verdict().verdict).to.equal('stalled');
     expect(simulate(base, { untilUs: 10 * SECOND_US }).verdict().verdict).to.equal('unknown');
   });
 
-  it('says violated when fewer requests end well than expected', () => {
+  it('the verdict is violated if the success rate is below the target', () => {
     const scenario = tinyScenario({ expectations: { okAtLeastPpm: 990_000, sometimes: [], never: [] } });
     const { verdict, reasons } = simulate(scenario).verdict();
     expect(verdict).to.equal('violated');
@@ -237,7 +237,7 @@ describe('faults', () => {
 });
 
 describe('comparing two runs', () => {
-  it('finds them equal', () => {
+  it('reports identical runs as equal', () => {
     expect(compareRuns(tinyScenario())).to.include({ isEqual: true, parting: null });
   });
 

@@ -121,7 +121,7 @@ describe('aggregate mode', function () {
     expect(town(...poor, 'economy.levy=0%').months.at(-1)!.cash).to.equal(-500);
   });
 
-  it('refuses what a fidelity cannot do, and notes what it ignores', () => {
+  it('rejects features that a fidelity does not support, and notes ignored settings', () => {
     const falling = 'economy.blocks=[{ upTo: 1000, price: 2EUR }, { price: 1EUR }]';
     expect(refusal(falling)).to.equal('accepted');
     expect(refusal('fidelity=message')).to.contain('365d').and.contain('from 1 to 16');

@@ -92,7 +92,7 @@ describe('latency tables', () => {
     [15000, 20000, 1000],
   ];
 
-  it('reads a matrix and a list of pairs alike', () => {
+  it('gives the same latencies for a matrix and a list of pairs', () => {
     expect(
       oneWay('Latency\n;Paris;Berlin;LIS\nParis;0;10,5;30\nBerlin;12;-;40\nLIS;;;\n', {
         regions: { 'eu/lisbon': 'LIS' },

@@ -44,7 +44,7 @@ describe('GraphML', () => {
     expect(linksOf(weighted, { latency: 'weight' })[0]).to.equal('a b 4000');
   });
 
-  it('derives latency from coordinates, and tells equal labels apart', () => {
+  it('derives latency from coordinates, and disambiguates equal labels', () => {
     const node = (id: number, longitude: number) =>
       `<node id="${id}"><data key="l">X</data><data key="y">0</data><data key="x">${longitude}</data></node>`;
     const keys = key('l', 'node', 'label') + key('y', 'node', 'Latitude') + key('x', 'node', 'Longitude');

@@ -10,8 +10,8 @@ import { SECOND_US } from '../../rig.ts';
 import { load } from '../scenario-text.ts';
 
 /**
- * Each model takes 0.85 s on the only node that has it, and people in France ask for it 3.5 times a second. Half of them have an account
- * there, and with one lifeline in 20 s they need half of what the nodes can do.
+ * Each model takes 0.85 s on its only node and receives 3.5 requests per second from France. Half of the
+ * users have an account. Their lifeline requests, one per 20 s each, need half of the capacity.
  */
 const BUSY = `
 scenario: busy
@@ -49,7 +49,7 @@ const at = (times: readonly number[], share: number): number =>
   times.toSorted((left, right) => left - right)[Math.floor(share * times.length)]! / SECOND_US;
 
 describe('lifelines under load', () => {
-  it('R2-5: begin within 5 s at three times the load, at home and across a border, and others are refused early', () => {
+  it('R2-5: start within 5 s at triple load, locally and across clusters, while excess requests fail fast', () => {
     const lifelines = new Set<UserRequest>();
     const watcher: Watcher = {
       onSent({ users }, envelope) {

@@ -25,7 +25,7 @@ governance:
 `;
 
 describe('operators of several clusters', () => {
-  it('R8.2-9: elect who sits in the council, and recall it', () => {
+  it('R8.2-9: elect and recall a council member', () => {
     const { world } = simulate(load(SCENARIO));
     const japan = world.machines.at(-1)!;
     const [eu, council] = ['region eu', 'council'].map(

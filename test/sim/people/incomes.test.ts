@@ -1,7 +1,9 @@
 import { expect } from 'chai';
 import { giniOf, incomesOf } from '../../../sim/people/incomes.ts';
 
-/** By the definition: half of the mean difference between two people, by their mean income. */
+/**
+ * Computes the Gini coefficient by its definition: half the mean absolute difference, divided by the mean.
+ */
 function giniByPairs(incomes: readonly number[]): number {
   const mean = incomes.reduce((sum, income) => sum + income, 0) / incomes.length;
   const differences = incomes.flatMap((one) => incomes.map((other) => Math.abs(one - other)));
@@ -25,7 +27,7 @@ describe('incomes', () => {
       expect(giniOf(incomes)).to.be.closeTo(giniByPairs(incomes), 1e-9);
     });
 
-  it('are as unequal as so few can be', () => {
+  it('approach the highest possible inequality for one or two people', () => {
     expect(incomesOf(1, 5_000, 500_000)).to.deep.equal([5_000]);
     expect(incomesOf(2, 5_000, 1_000_000)[1]).to.be.above(9_990);
   });

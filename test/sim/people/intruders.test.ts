@@ -9,16 +9,16 @@ import { podScenario } from '../pod-scenario.ts';
 
 const WAYS = 24;
 
-describe('people who read what they may not', () => {
+describe('simulated readers without consent', () => {
   const { world } = simulate(podScenario({ people: 3, intrusionsPpm: 550_000, meanGapUs: 200_000 }));
 
-  it('R6.2-4: try it in many ways, and are let in by none', () => {
+  it('R6.2-4: are rejected with CONSENT_REQUIRED on every attempt', () => {
     const intrusions = world.podOwners.requests.filter(({ isConsented }) => !isConsented);
     expect(intrusions.length).to.be.above(2 * WAYS);
     expect(new Set(intrusions.map(({ code }) => code))).to.deep.equal(new Set([CONSENT_REQUIRED]));
   });
 
-  it('bring papers in which one thing is wrong, each another', () => {
+  it('cycle through forged permissions that fail for different reasons', () => {
     const [pod, other] = world.podOwners.pods;
     const use = { pod: pod.id, owner: pod.owner, reader: other.owner, use: 0, plan: '', region: 'eu/fr' };
     const today = { wallUs: WALL_EPOCH_US + world.nowUs, emergencyUs: world.scenario.parameters.emergencyUs };
@@ -29,6 +29,6 @@ describe('people who read what they may not', () => {
     });
     expect(reasons).not.to.include('open');
     expect(new Set(reasons).size).to.equal(16);
-    expect(forge(world, pod, other.owner, WAYS, 'eu/fr'), 'then they begin again').to.equal(null);
+    expect(forge(world, pod, other.owner, WAYS, 'eu/fr'), 'the cycle restarts').to.equal(null);
   });
 });

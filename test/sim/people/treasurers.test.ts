@@ -18,8 +18,8 @@ const run = (text: string): World => simulate(load(text)).world;
 const accountsIn = ({ machines }: World): number[] =>
   machines.map(({ node }) => recordsOf(node).subscriptions.size);
 
-describe('operators who keep money', () => {
-  it('bring the first tariff and who has an account, and answers are counted from then on', () => {
+describe('simulated treasurers', () => {
+  it('submit the first tariff and subscriptions, after which answers are metered', () => {
     const world = run(story('fixed: 5EUR, people: { accounts: 50% }'));
     const { node } = world.machines[0]!;
     const { tariffs, subscriptions } = recordsOf(node);
@@ -34,7 +34,7 @@ describe('operators who keep money', () => {
     expect(new Set(used).size).to.equal(answers.length);
   });
 
-  it('go to another node while one is down, and are the same from any checkpoint', () => {
+  it('use another node while one is down, and continue identically from a checkpoint', () => {
     const text = story('', 'faults: [{ at: 0s, for: 1min, crash: france/node-1 }]');
     const world = run(text.replace('start: settled', 'start: cold'));
     expect(accountsIn(world)).to.deep.equal([40, 40, 40]);
@@ -47,13 +47,13 @@ describe('operators who keep money', () => {
     expect(restored.digest()).to.equal(begun.digest());
   });
 
-  it('bring it to any node, where nobody can ask', () => {
+  it('submit the tariff to another node type if there is no gateway', () => {
     const text = story('').replace('types: [gateway, index, compute]', 'types: [index, compute]');
     const world = run(text.replace('2min', '5s').replace(/^users: .*$/m, ''));
     expect(world.machines.map(({ node }) => recordsOf(node).tariffs.length)).to.deep.equal([1, 1, 1]);
   });
 
-  it('bill each month, and enter what people pay: at once, late or never, and no more than they have for it', () => {
+  it('bill monthly and record payments according to each user’s habit and budget', () => {
     const people = 'people: { income: 1000EUR, inequality: 0%, spends: 0.4%, late: 30%, never: 20% }';
     const months = 'parameters: { billingMonth: 40s, billingDay: 10s }';
     const world = run(story(`fixed: 6EUR, ${people}`, months));
@@ -64,14 +64,14 @@ describe('operators who keep money', () => {
       const own = payments.filter(({ subscriber }) => subscriber === payer.user);
       expect(own.every(({ micros }) => micros === 4_000_000)).to.equal(true);
       if (payer.habit === 'never') expect(own).to.have.length(0);
-      // The last is on its way.
+      // The last payment may still be in flight.
       else expect(own.length).to.be.within(3, atUs.length);
     }
     expect(new Set(accounts.map(({ payer }) => payer.habit))).to.have.property('size', 3);
     const firstMonth = payments.filter(({ wallUs }) => wallUs <= spendings[0]!.wallUs).length * 4_000_000;
-    // What the first tariff has for the levy, jobs and operations.
+    // The first tariff's shares for the levy, jobs and operations.
     expect(spendings.slice(0, 3).map(({ micros }) => micros / firstMonth)).to.have.members([0.05, 0.3, 0.45]);
-    // Out of the levy they pay themselves for what they do for others, as long as there is any of it.
+    // The levy pays for work done for others until it is used up.
     const levies = spendings.filter(({ purpose }) => PURPOSES[purpose] === 'levy');
     const levyMicros = levies.reduce((sum, { micros }) => sum + micros, 0);
     const isPaid = [levyMicros + 1, levyMicros - 1, 2, 1].map((micros) =>
@@ -80,7 +80,7 @@ describe('operators who keep money', () => {
     expect(isPaid).to.deep.equal([false, true, false, true]);
   });
 
-  it('write no bill before a gateway has shown them a tariff', () => {
+  it('issue no bill until a gateway has returned a tariff', () => {
     const down = 'faults: [{ at: 0s, for: 30s, crash: [france/node-1, france/node-2, france/node-3] }]';
     const world = new World(load(story('fixed: 6EUR', down)));
     world.start();
@@ -92,7 +92,7 @@ describe('operators who keep money', () => {
     expect(billedBy(45e6)).to.deep.equal([6_000_000]);
   });
 
-  it('have customers who do not ask for what is not worth its price, or beyond their means', () => {
+  it('have customers who skip requests that are overpriced or unaffordable', () => {
     const cheap = 'lifeline: 0, prepaid: 0, blocks: [{ price: 0.0001EUR }]';
     const whysOf = (economy: string): string[] => {
       const { payers } = run(story(economy, 'parameters: { lifelineRequests: 0 }'));
@@ -104,7 +104,7 @@ describe('operators who keep money', () => {
     expect(whysOf(`${cheap}, fixed: 40EUR, people: { inequality: 0% }`)).to.deep.equal(['no money']);
   });
 
-  it('put a later tariff to the vote, where they decide together', () => {
+  it('put a later tariff to a vote if the cluster has governance', () => {
     const months = 'parameters: { billingMonth: 30s, billingDay: 10s }';
     const later = 'fixed: 9EUR, tariffs: { fair: { from: 40s, fixed: 1EUR } }';
     const chargesOf = (governance: string): number[] => {

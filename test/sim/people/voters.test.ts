@@ -24,7 +24,7 @@ const run = (text: string): World => simulate(load(text)).world;
 const archivesOf = ({ machines }: World) =>
   machines.map(({ node }) => (node.features['governance'] as Scopes).scopes.get('cluster')!.archive);
 
-/** What has come of each proposal that was counted, as every node has it. */
+/** Returns the outcome of each counted proposal, and asserts that all nodes agree. */
 function outcomesOf(world: World): string[] {
   const all = archivesOf(world).map(({ chain }) => [...chain.outcomes.values()].map((at) => OUTCOMES[at]));
   for (const one of all) expect(one).to.deep.equal(all[0]);
@@ -40,8 +40,8 @@ const numbersOf = (world: World): number[] =>
     Number(/operator (\d+)/.exec(world.identities.names[operator]!)![1]),
   );
 
-describe('operators who decide', () => {
-  it('change a parameter of their cluster, in any order of maps and from any checkpoint', () => {
+describe('simulated voters', () => {
+  it('change a cluster parameter, with the same digest in checking mode and from a checkpoint', () => {
     const world = run(story(RETRIES));
     expect(outcomesOf(world)).to.deep.equal(['passed']);
     expect(retriesOf(world)).to.deep.equal([5]);
@@ -55,13 +55,13 @@ describe('operators who decide', () => {
     expect(restored.digest()).to.equal(world.digest());
   });
 
-  it('change nothing that most do not want', () => {
+  it('reject a proposal that the majority opposes', () => {
     const world = run(story(RETRIES.replace('by: 2,', 'by: 2, against: [1, 3],')));
     expect(outcomesOf(world)).to.deep.equal(['rejected']);
     expect(retriesOf(world)).to.deep.equal([2]);
   });
 
-  it('admit another, who votes from then on, and remove one', () => {
+  it('admit an operator, who then takes part in removing another', () => {
     const world = run(
       story(
         `probation: 0s, proposals: [
@@ -84,7 +84,7 @@ describe('operators who decide', () => {
       ),
     );
 
-  it('may be absent, and then there is no quorum', () => {
+  it('miss the quorum if they are absent', () => {
     expect(people('{ operators: [1, 2, 3], are: absent }', 'for: 1')).to.deep.equal(['no quorum']);
   });
 
@@ -93,11 +93,11 @@ describe('operators who decide', () => {
     expect(people(delegating, 'for: 2, against: 1')).to.deep.equal(['passed']);
   });
 
-  it('may lose a key: what it signs twice counts for nobody', () => {
+  it('lose their vote if a captured key signs conflicting ballots', () => {
     expect(people('{ operators: 3, are: captured }', 'against: 1')).to.deep.equal(['rejected']);
   });
 
-  itLong('may collude, be bribed, or be one person', () => {
+  itLong('change the outcome through collusion, bribes or Sybil identities', () => {
     const against = 'for: 1, against: 2';
     expect(people('{ operators: [2, 3], are: colluding }', against)).to.deep.equal(['rejected']);
     expect(people('{ operators: 3, are: bribed, by: 2, pays: 3 }', against)).to.deep.equal(['rejected']);
@@ -105,20 +105,20 @@ describe('operators who decide', () => {
     expect(people('{ operators: 3, are: sybils, by: 2 }', against)).to.deep.equal(['rejected']);
   });
 
-  it('get more time where the outcome changes at the last moment', () => {
+  it('get an extension if the outcome flips just before the deadline', () => {
     const late = '{ operators: [3, 4], are: late }, { operators: 5, votes: 0% }';
     expect(people(late, 'against: [2, 3, 4]', 5)).to.deep.equal(['rejected']);
     expect(people(late, 'against: [3, 4], for: [1, 2, 5]', 5)).to.deep.equal(['passed']);
   });
 
-  itLong('tire of whoever proposes too much', () => {
+  itLong('stop voting when an operator floods them with proposals', () => {
     const spamming = 'tires: 60%, people: [{ operators: 3, are: spamming, every: 8s }]';
     const outcomes = outcomesOf(run(story(`${spamming}, ${RETRIES.replace('20s', '90s')}`)));
     expect(outcomes.length).to.be.above(5);
     expect(outcomes).to.include('no quorum');
   });
 
-  it('confirm what was to end by itself, and change how they decide', () => {
+  it('make an emergency measure permanent, and change the voting rules', () => {
     const world = run(
       story(
         `tracks: { emergency: { lasts: 100s } }, proposals: [
@@ -133,14 +133,14 @@ describe('operators who decide', () => {
     expect([rules.threshold, rules.tracks[1]!.ballotUs]).to.deep.equal([2, 30e6]);
   });
 
-  it('let another node count for them where their own is gone, and go on', () => {
+  it('appoint another validator after theirs crashes, and still decide', () => {
     const crash = 'faults: [{ at: 15s, crash: france/node-2 }]';
     const world = run(story(RETRIES, crash));
     expect(archivesOf(world)[0]!.chain.rules.seats.map(({ teller }) => teller)).to.include(3);
     expect(world.machines[0]!.node.config.parameters.retries).to.equal(5);
   });
 
-  it('let one node after the other count for them, if they like', () => {
+  it('rotate their validator periodically if configured to', () => {
     const world = run(story(`people: [{ operators: 2, moves: 1min }], ${RETRIES}`));
     const tellers = archivesOf(world)[0]!.decisions.flatMap(({ entry }) =>
       entry.appointments.map(({ teller }) => world.identities.names[teller]),
