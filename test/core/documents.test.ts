@@ -72,7 +72,7 @@ describe('documents that an owner supplies at run time', () => {
     expect(isServedAbroad(rig)).to.equal(false);
   });
 
-  it('takes no peering from gossip afterwards, also after a restart', () => {
+  it('make the node ignore gossiped peerings, even after a restart', () => {
     const rig = new Rig().start();
     expect(isServedAbroad(rig)).to.equal(true);
     supply(rig, 'front');
@@ -87,7 +87,7 @@ describe('documents that an owner supplies at run time', () => {
     expect(rig.node('front').config.hasSuppliedDocuments).to.equal(true);
   });
 
-  it('ignores documents from anybody but the owner', () => {
+  it('are ignored unless the sender is the owner', () => {
     const rig = new Rig().start();
     supply(rig, 'front', {}, {}, 'brazil-front');
     expect(isServedAbroad(rig)).to.equal(true);

@@ -19,17 +19,17 @@ describe('settings', () => {
   const retries = (): number => rig.node('front').config.parameters.retries;
   const told = (): unknown => rig.mail.findLast(({ kind }) => kind === SETTINGS)?.body;
 
-  it('R8.2-3: a parameter that its operator sets holds at once, and after a crash', () => {
+  it('R8.2-3: a parameter set by the node’s operator applies immediately and survives a crash', () => {
     set('retries', 7);
     expect([retries(), told()]).to.deep.equal([7, { changed: [{ name: 'retries', value: 7 }] }]);
     rig.crash('front');
     rig.boot('front');
-    expect(retries(), 'before its disk has answered').to.equal(rig.node('front').given.parameters.retries);
+    expect(retries(), 'before the disk is loaded').to.equal(rig.node('front').given.parameters.retries);
     rig.pump();
     expect(retries()).to.equal(7);
   });
 
-  it('R8.2-3: the configured value is taken again, and leaves nothing behind', () => {
+  it('R8.2-3: resetting a parameter restores the configured value and deletes the override', () => {
     const usual = retries();
     set('retries', 7);
     set('retries', null);
@@ -40,7 +40,7 @@ describe('settings', () => {
     );
   });
 
-  it('R8.2-3: nobody else may, and no value that the protocol does not bear', () => {
+  it('R8.2-3: other senders, out-of-range values and unknown names are refused', () => {
     const refusals = [...rig.node('front').refusals];
     const counted = (why: number): number => rig.node('front').refusals[why]! - refusals[why]!;
     set('retries', 7, 'ann');

@@ -20,7 +20,7 @@ const pool: Pool = {
 };
 const HEADER = ['kind', 'from', 'to', 'origin', 'originBoot', 'n', 'attempt'] as const;
 
-/** A fault applied to bytes: a byte replaced, put in or taken out, the end cut off or doubled. */
+/** Corrupts bytes: replaces, inserts or deletes a byte, flips a bit, or truncates or doubles the input. */
 type Mutation = (bytes: Uint8Array) => Uint8Array;
 
 const mutations: fc.Arbitrary<Mutation> = fc.oneof(
@@ -45,24 +45,26 @@ const mutations: fc.Arbitrary<Mutation> = fc.oneof(
   fc.constant((bytes: Uint8Array) => new Uint8Array(Buffer.concat([bytes, bytes]))),
 );
 
-/** Refused with a reason, or understood as something that is written as exactly these bytes. */
+/**
+ * Asserts that the bytes are refused with a reason, or re-encode identically. Returns true if they decode.
+ */
 function expectRefusedOrCanonical(bytes: Uint8Array): boolean {
   const envelope = new Envelope();
   const strangers = new Cast(namesOf(FEDERATION));
   const refusal = decodeEnvelope(bytes, strangers, envelope);
   if (refusal !== null) {
     expect(refusal).to.match(/^[a-z-]+$/);
-    expect(strangers.names.length, 'a refused message gives nobody a number').to.equal(cast.names.length);
+    expect(strangers.names.length, 'a refused message registers no peer').to.equal(cast.names.length);
     return false;
   }
   expect(Buffer.from(new Encoder(strangers).envelope(envelope)).equals(bytes)).to.equal(true);
   return true;
 }
 
-describe('laws of the codec', () => {
+describe('properties of the codec', () => {
   for (const entry of ALL_KINDS) {
     law(
-      `${entry.name} comes back as it was, under any numbering, in the size that was foretold`,
+      `${entry.name} round-trips under any peer numbering, within the predicted size`,
       envelopesOfKind(entry, pool),
       (envelope) => {
         const bytes = encoder.envelope(envelope);
@@ -72,7 +74,7 @@ describe('laws of the codec', () => {
         expect(diffValues(entry.body, envelope.body, back.body)).to.deep.equal([]);
         expect(back.sizeBytes).to.equal(sizeOfEnvelope(envelope));
         expect(measureEnvelope(envelope), 'as the simulator measures it').to.equal(back.sizeBytes);
-        expect(bytes.length, 'names that repeat make it shorter').to.be.at.most(back.sizeBytes);
+        expect(bytes.length, 'repeated peers shorten the encoding').to.be.at.most(back.sizeBytes);
 
         const other = new Cast([...cast.names].reverse());
         expect(decodeEnvelope(bytes, other, back)).to.equal(null);
@@ -84,7 +86,7 @@ describe('laws of the codec', () => {
   }
 
   law(
-    'bytes with a fault in them are refused, or mean what they say',
+    'corrupted bytes are refused or re-encode identically',
     fc.tuple(anyEnvelopes(pool), fc.array(mutations, { minLength: 1, maxLength: 3 })),
     ([envelope, faults]) => {
       const good = encoder.envelope(envelope);
@@ -96,7 +98,7 @@ describe('laws of the codec', () => {
   );
 
   law(
-    'bytes of chance are refused, or mean what they say',
+    'random bytes are refused or re-encode identically',
     fc.oneof(
       fc.uint8Array({ maxLength: 200 }),
       fc
@@ -124,7 +126,7 @@ describe('laws of the codec', () => {
     { seed: 4, runs: 2_000 },
   );
 
-  it('what is too large is refused unread', () => {
+  it('an oversized envelope is refused before parsing', () => {
     const bytes = new Uint8Array(MAX_ENVELOPE_BYTES + 1);
     expect(decodeEnvelope(bytes, cast, new Envelope())).to.equal('too-large');
   });

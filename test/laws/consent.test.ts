@@ -52,7 +52,7 @@ const word = (lock: 1 | 2, of: number): fc.Arbitrary<Word | null> =>
       }),
     { freq: 4 },
   );
-/** A log that holds one document, or a request with its words. */
+/** A log with one document, or one consent request and its answers. */
 const saying: fc.Arbitrary<ConsentLog> = fc.oneof(
   fc.nat(PROPOSALS.length - 1).chain((of) =>
     fc.record({ understood: word(FIRST_LOCK, of), decided: word(SECOND_LOCK, of) }).map((words) => ({
@@ -82,9 +82,9 @@ const use = { pod, owner: ann, reader: ben, use: 0, plan: '', region: 'eu/fr' };
 const isGranted = (i: number, book: ConsentLog): boolean =>
   decideUse(cast, { wallUs: NOW + 10, emergencyUs: 1 }, use, permissions[i]!, book).shut === 0;
 
-describe('laws of consent', () => {
+describe('properties of consent', () => {
   law(
-    'R6.2-4: what was said of consent is joined alike in whatever order it is heard, and however often',
+    'R6.2-4: merging consent logs is commutative, associative and idempotent',
     fc.tuple(sayings, sayings, sayings),
     ([one, two, three]) => {
       const [a, b, c] = [all(one), all(two), all(three)];
@@ -98,7 +98,7 @@ describe('laws of consent', () => {
   );
 
   law(
-    'R6.2-4: no decision changes by replaying, reordering or doubling what was said',
+    'R6.2-4: replaying, reordering or duplicating documents changes no decision',
     fc.tuple(sayings, fc.infiniteStream(fc.nat(1_000)), fc.nat(permissions.length - 1)),
     ([said, order, i]) => {
       const shuffled = said
@@ -113,7 +113,7 @@ describe('laws of consent', () => {
   );
 
   law(
-    'R6.2-4: what was refused is allowed by nothing but a later word of the owner’s or of the delegate’s',
+    'R6.2-4: only a later approval by the owner or delegate turns a refusal into a grant',
     fc.tuple(sayings, saying, fc.nat(permissions.length - 1)),
     ([said, more, i]) => {
       const before = isGranted(i, all(said));
@@ -126,7 +126,7 @@ describe('laws of consent', () => {
   );
 
   law(
-    'R6.2-4: whoever wants it changed never authorises what was proposed before, whatever was said earlier',
+    'R6.2-4: a request for changes overrides all earlier authorisations of the proposal',
     fc.tuple(sayings, fc.integer({ min: 1, max: 3 }), fc.nat(PROPOSALS.length - 1)),
     ([said, version, of]) => {
       const proposal = PROPOSALS[of]!;
@@ -147,7 +147,7 @@ describe('laws of consent', () => {
   );
 
   law(
-    'R6.2-4: what is withdrawn stays withdrawn, and what is forgotten has run out',
+    'R6.2-4: withdrawn consent stays withdrawn after the log is pruned',
     fc.tuple(sayings, fc.nat(PROPOSALS.length - 1), fc.nat(400)),
     ([said, of, days]) => {
       const withdrawal = signWithdrawal(cast, ann, pod, TARGETS[of]!, NOW + 5);
@@ -170,7 +170,7 @@ describe('laws of consent', () => {
   });
 
   law(
-    'R6.2-1: no receipt is lost that its owner has not taken over, whichever holders meet in whatever order',
+    'R6.2-1: a receipt survives merges in any order until the owner acknowledges it',
     moves,
     (script) => {
       const held = [NOTHING, NOTHING, NOTHING];
@@ -193,7 +193,7 @@ describe('laws of consent', () => {
           held[host] = { ...held[host]!, ...mergeReceipts(cast, held[host]!, one) };
         }
       }
-      expect(new Set(written).size, 'each has a name of its own').to.equal(written.length);
+      expect(new Set(written).size, 'receipt ids are unique').to.equal(written.length);
       const left = new Set(held.flatMap(({ receipts }) => receipts.map(nameOf)));
       for (const name of written) expect(seen.has(name) || left.has(name), name).to.equal(true);
       const joined = mergeReceipts(cast, mergeReceipts(cast, held[0]!, held[1]!), held[2]!);

@@ -7,7 +7,7 @@ import { law } from './law.ts';
 
 const CANDIDATES = 7;
 const PLACES = Array.from({ length: CANDIDATES }, (_, i) => i);
-/** The candidates that some voters all prefer to the others, each in its own order. */
+/** Candidates that a bloc of voters ranks above all others, in varying order. */
 const TEAM = PLACES.slice(0, 4);
 
 const seats = fc.integer({ min: 1, max: 5 });
@@ -21,9 +21,9 @@ const candidatesOf = (controllers: readonly number[]): Candidate[] =>
 const apart = candidatesOf(PLACES);
 const sum = (some: readonly WeightedBallot[]): number => some.reduce((all, one) => all + one.votes, 0);
 
-describe('laws of elections', () => {
+describe('properties of elections', () => {
   law(
-    'R8.2-9: voters who prefer the same candidates get a seat for each quota that they are',
+    'R8.2-9: a voting bloc wins one seat for each full quota of its votes',
     fc.tuple(seats, papers, fc.array(ofTeam, { minLength: 3, maxLength: 12 })),
     ([vacant, others, team]) => {
       const election = { method: TRANSFERABLE, seats: vacant, seatsOfController: vacant };
@@ -37,7 +37,7 @@ describe('laws of elections', () => {
   );
 
   law(
-    'R8.2-9: who is elected depends on what was voted, not on the order of the papers, nor on how they are bundled',
+    'R8.2-9: the result does not depend on the order or grouping of ballots',
     fc.tuple(seats, papers, fc.nat(METHODS.length - 1)),
     ([vacant, some, method]) => {
       const election = { method, seats: vacant, seatsOfController: vacant };
@@ -52,7 +52,7 @@ describe('laws of elections', () => {
   );
 
   law(
-    'R8.2-9: no seat stays empty that somebody may have, and no controller gets more than its share',
+    'R8.2-9: as many seats as possible are filled without exceeding any controller’s limit',
     fc.record({
       vacant: seats,
       most: fc.integer({ min: 1, max: 3 }),

@@ -21,7 +21,7 @@ function foldOf<E extends RequestEntry>(table: RequestTable<E>, rank: (peer: Pee
   return digest.hex();
 }
 
-/** The table as if it had been filled just now, last things first, with what is in it. */
+/** Rebuilds a table by inserting its entries in reverse order. */
 function rebuild<E extends RequestEntry>(
   table: RequestTable<E>,
   shape: Shape<E>,
@@ -34,7 +34,7 @@ function rebuild<E extends RequestEntry>(
   return rebuilt;
 }
 
-/** What a searcher counts as it goes is what its searches say. */
+/** Asserts that a searcher's running counters match a recount of its searches. */
 function expectCounted({ searches, inFlight, retriesInFlight }: Searcher): void {
   const counted = new Map<Peer, number>();
   let retries = 0;
@@ -49,7 +49,7 @@ function expectCounted({ searches, inFlight, retriesInFlight }: Searcher): void 
   expect(retriesInFlight).to.equal(retries);
 }
 
-/** Judges every node after each action, and tells of how much work. */
+/** Checks every running node after each action. Returns the total number of items checked. */
 function judgeAfterEach(script: readonly Action[], judge: (rig: Rig, node: Node) => number): number {
   const rig = startMixed();
   let judged = 0;
@@ -60,9 +60,9 @@ function judgeAfterEach(script: readonly Action[], judge: (rig: Rig, node: Node)
   return judged;
 }
 
-describe('laws of indexes: what is kept up to date equals what is made anew', () => {
+describe('incrementally maintained indexes', () => {
   law(
-    'a table of searches and its deadlines',
+    'the search table and its deadlines equal a rebuilt table',
     scripts(),
     (script) =>
       judgeAfterEach(script, (rig, node) => {
@@ -72,7 +72,9 @@ describe('laws of indexes: what is kept up to date equals what is made anew', ()
             asked === NOBODY ? deadlineUs : Math.min(silentAtUs, deadlineUs);
           const rank = (peer: Peer): number => rig.cast.rank(peer);
           expect(foldOf(rebuild(searches, searchShape, dueOf), rank)).to.equal(foldOf(searches, rank));
-          expect(node.wakeAtUs, 'the alarm is no later').to.be.at.most(searches.deadlines.nextUs);
+          expect(node.wakeAtUs, 'the node wakes by the earliest deadline').to.be.at.most(
+            searches.deadlines.nextUs,
+          );
           entries += searches.size;
         }
         return entries;
@@ -82,7 +84,7 @@ describe('laws of indexes: what is kept up to date equals what is made anew', ()
   );
 
   law(
-    'what is under way, by peer, and how much of it is retries',
+    'the per-peer in-flight counts and the retry count equal a recount',
     scripts(),
     (script) =>
       judgeAfterEach(script, (_rig, node) => {
@@ -95,7 +97,7 @@ describe('laws of indexes: what is kept up to date equals what is made anew', ()
   );
 
   law(
-    'the jobs at work',
+    'the running job count equals a recount and never exceeds the slots',
     scripts(),
     (script) =>
       judgeAfterEach(script, (_rig, { compute, config }) => {

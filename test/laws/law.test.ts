@@ -2,10 +2,10 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { checkLaw } from './law.ts';
 
-describe('the measure of a law', () => {
+describe('checkLaw', () => {
   const cases = fc.integer({ min: 0, max: 9 });
 
-  it('passes when the law holds and its premise mostly does', () => {
+  it('passes when the property holds and most cases meet its premise', () => {
     checkLaw(cases, (value) => value < 8, { seed: 1, runs: 200 });
   });
 
@@ -15,7 +15,7 @@ describe('the measure of a law', () => {
     );
   });
 
-  it('fails when the law does not hold, and names the smallest case', () => {
+  it('fails with the smallest counterexample when the property does not hold', () => {
     const check = (value: number): boolean => {
       if (value >= 5) throw new Error('too large');
       return true;

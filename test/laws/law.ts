@@ -2,17 +2,17 @@ import fc from 'fast-check';
 import { shareOf } from '../long.ts';
 
 export interface LawOptions {
-  /** Fixed, so that a failure today is the same failure tomorrow. */
+  /** A fixed seed, which makes failures reproducible. */
   readonly seed: number;
   readonly runs: number;
 }
 
-/** Fewer cases say too little of how often a premise holds. */
+/** Minimum number of cases needed to estimate how often a premise holds. */
 const FEWEST = 20;
 
 /**
- * Runs a property over many cases. `check` returns false where the law says nothing because its premise does not hold;
- * a law that says nothing in more than half of its cases has not been tested, and fails.
+ * Checks a property on random cases. `check` returns false for a case that does not meet the property's
+ * premise. The test fails if more than half of the cases are vacuous in this way.
  */
 export function checkLaw<T>(
   cases: fc.Arbitrary<T>,
@@ -32,7 +32,7 @@ export function checkLaw<T>(
     throw new Error(`the premise held in ${said} of ${ran} cases: this law has hardly been tested`);
 }
 
-/** A mocha test of one law. */
+/** Declares a mocha test for one property. */
 export function law<T>(
   title: string,
   cases: fc.Arbitrary<T>,

@@ -4,7 +4,7 @@ import { sortFew } from '../../core/kernel/lists.ts';
 import { flatMap, flatten } from '../../sim/invariants/support/lists.ts';
 import { law } from './law.ts';
 
-describe('quicker ways with lists', () => {
+describe('optimised list functions', () => {
   law(
     'sortFew orders as the built-in sort does, equal items included',
     fc.array(fc.nat(4), { maxLength: 12, size: 'max' }),
@@ -18,7 +18,7 @@ describe('quicker ways with lists', () => {
   );
 
   law(
-    'flatMap and flatten give what the built-in ones do',
+    'flatMap and flatten match the built-in methods',
     fc.array(fc.array(fc.string())),
     (lists) => {
       const map = (list: string[], i: number) => (i % 3 === 0 ? list.join() : list);

@@ -9,7 +9,7 @@ import { certifyFor, Rig, type NodeSpec } from '../rig.ts';
 import { WALL_START_US } from '../genesis.ts';
 import { law } from './law.ts';
 
-/** When the certificates that all begin with run out. */
+/** Expiry time of the nodes' initial certificates. */
 const FIRST_US = WALL_START_US + 1e15;
 
 const NAMES = ['a', 'b', 'c', 'd', 'e'];
@@ -20,7 +20,7 @@ const FIVE: readonly NodeSpec[] = NAMES.map((name, i) => ({
   types: i === 0 ? ['index'] : ['pod-host'],
 }));
 
-/** Certificates that come with an update: none, the known one, later ones, and those that do not hold. */
+/** Certificate variants that an update can carry, both valid and invalid. */
 const SHOWN = [
   'nothing',
   'the same',
@@ -43,7 +43,7 @@ const saying = fc.record({
 const sayingsOfSome = fc.array(saying, { maxLength: 12 });
 type Saying = { about: string; raisedBy: number; state: number; from: string; shows: Shown };
 
-describe('laws of membership', () => {
+describe('properties of membership', () => {
   const rig = new Rig(FIVE).start();
   const node = rig.node('a');
 
@@ -110,7 +110,7 @@ describe('laws of membership', () => {
   }
 
   law(
-    'R5.2-2: what is heard comes to the same in any order, and however often',
+    'R5.2-2: updates merge to the same state regardless of order and duplicates',
     sayingsOfSome,
     (updates) => {
       const thought = thoughtBy(hearAll(updates));
@@ -124,7 +124,7 @@ describe('laws of membership', () => {
   );
 
   law(
-    'R5.1-2: two tables that have heard the same of admissions have the same sums, in whatever order',
+    'R5.1-2: tables with the same certificates have the same checksums, regardless of arrival order',
     sayingsOfSome,
     (updates) => {
       const [one, other] = [hearAll(updates), hearAll(updates.toReversed())].map(
@@ -141,7 +141,7 @@ describe('laws of membership', () => {
   );
 
   law(
-    'R5.2-2: of one member the highest incarnation holds, of one incarnation the gravest word, death being a suspicion, and the latest true certificate',
+    'R5.2-2: the highest incarnation, its worst state and the latest valid certificate win, and gossiped death is only suspicion',
     sayingsOfSome,
     (updates) => {
       const { table } = node.membership!;

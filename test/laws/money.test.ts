@@ -26,11 +26,11 @@ import {
 } from '../core/economy/money.ts';
 import { law } from './law.ts';
 
-/** Two subscribers use something in the first ninety days of a year. */
+/** The generated usage covers two subscribers and the first ninety days of 2026. */
 const START_US = at('2026-01-01');
 const END_US = at('2026-04-01') - 1;
 const wallUs = fc.integer({ min: 0, max: 90 * 24 - 1 }).map((hours) => START_US + hours * HOUR_US);
-/** Some days with several uses each, or all would be lifelines. */
+/** Usage is concentrated on a few days, so that it exceeds the daily lifeline quota. */
 const useWallUs = fc
   .tuple(fc.constantFrom(0, 1, 31, 58, 59, 89), fc.integer({ min: 0, max: 23 }))
   .map(([day, hour]) => START_US + (24 * day + hour) * HOUR_US);
@@ -105,9 +105,9 @@ function shuffle<T>(items: readonly T[], order: readonly number[]): T[] {
   return placed.sort((left, right) => left.at - right.at).map(({ item }) => item);
 }
 
-describe('laws of money', () => {
+describe('properties of billing', () => {
   law(
-    'R2-1: books depend on what is known, not on the order in which it came, nor on how often',
+    'R2-1: the books do not depend on the order or duplication of records',
     cases,
     (one) => {
       const again = {
@@ -124,7 +124,7 @@ describe('laws of money', () => {
   );
 
   law(
-    'R2-1: what is known is the same whether it came one by one or all together',
+    'R2-1: adding documents incrementally gives the same records as adding them at once',
     cases,
     ({ documents, order }) => {
       const named = new Map(documents.map((document) => [nameOfDocument(cast, document), document]));
@@ -141,7 +141,7 @@ describe('laws of money', () => {
   );
 
   law(
-    'R2-1, R2-3: each transaction sums to zero, and no account is one of owners',
+    'R2-1, R2-3: each transaction sums to zero, and no account pays out to owners',
     cases,
     (one) => {
       const { transactions, balances } = deriveBooks(cast, recordsOf(one), DEFAULT_PARAMETERS, END_US)!;
@@ -155,7 +155,7 @@ describe('laws of money', () => {
   );
 
   law(
-    'R2-2: a subscriber’s uses are billed exactly once over all months, and the lines of a bill are its sum',
+    'R2-2: each usage record is billed exactly once, and a bill equals its fixed fee plus its lines',
     cases,
     (one) => {
       const records = recordsOf(one);
@@ -176,7 +176,7 @@ describe('laws of money', () => {
   );
 
   law(
-    'R2-6: what rounding leaves over is less than a micro a bill and one for each share, and on its account',
+    'R2-6: the rounding account holds the whole remainder, at most four micros per bill',
     cases,
     (one) => {
       const records = recordsOf(one);
@@ -200,7 +200,7 @@ describe('laws of money', () => {
   );
 
   law(
-    'R2-2: a higher use never costs less, and neither does one more',
+    'R2-2: more tokens or an extra request never lower the total charge',
     cases.map((one) => {
       const documents = [...one.documents, documentOf({ tariff: dear }), ...[0, 1].map(accountOf)];
       return { ...one, documents, more: one.uses[0] };

@@ -5,10 +5,10 @@ import { SECOND_US, type Rig } from '../rig.ts';
 import { law } from './law.ts';
 import { play, scripts, startMixed, type Action } from './play.ts';
 
-/** Those that remember every outcome; the node of all roles remembers two. */
+/** Gateways that cache every outcome. The all-in-one node caches only two. */
 const REMEMBERING = ['front', 'brazil-front'];
 
-/** What each user was told of each request, each text once, by whom it was asked of. */
+/** Returns the distinct outcomes received, keyed by user, gateway and request number. */
 function outcomesOf(rig: Rig): Map<string, Set<string>> {
   const told = new Map<string, Set<string>>();
   for (const { kind, from, to, n, body } of rig.mail) {
@@ -26,9 +26,9 @@ function settle(rig: Rig): void {
   rig.advance(65 * SECOND_US);
 }
 
-describe('laws of outcomes', () => {
+describe('properties of request outcomes', () => {
   law(
-    'R5.3-2: nothing that was ever said, said again later, changes what a user was told',
+    'R5.3-2: replaying all earlier messages changes no outcome',
     scripts({ withStrays: false, withCrashes: false, maxLength: 40 }),
     (script) => {
       const rig = startMixed();
@@ -53,7 +53,7 @@ describe('laws of outcomes', () => {
   );
 
   law(
-    'R5.3-2: every request that reaches a gateway ends, though compute nodes crash and messages are lost',
+    'R5.3-2: every request that reaches a gateway ends, despite compute node crashes and message loss',
     scripts({ withStrays: false, maxLength: 50 }),
     (script) => {
       const rig = startMixed();
@@ -76,7 +76,7 @@ describe('laws of outcomes', () => {
   );
 });
 
-/** The second and the fifth node only compute. */
+/** Redirects crashes and reboots to the second and fifth nodes, which are compute-only. */
 function sparingGateways(action: Action): Action {
   if (action.do !== 'crash' && action.do !== 'reboot') return action;
   return { ...action, node: action.node % 2 === 0 ? 1 : 4 };

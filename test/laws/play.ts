@@ -4,7 +4,7 @@ import { anyEnvelopes, type Pool } from '../arbitraries.ts';
 import { FEDERATION, namesOf, Rig, SECOND_US, type NodeSpec } from '../rig.ts';
 import { WALL_START_US } from '../genesis.ts';
 
-/** A federation in which one node plays every role, beside nodes that play one. */
+/** A federation that includes one node with every role. */
 export const MIXED: readonly NodeSpec[] = [
   ...FEDERATION.slice(0, 2),
   {
@@ -21,7 +21,7 @@ export const MIXED: readonly NodeSpec[] = [
   FEDERATION[4],
 ];
 
-/** What may happen to a federation. Numbers are taken modulo what there is. */
+/** An action on the federation. Node indexes wrap around. */
 export type Action =
   | {
       readonly do: 'ask';
@@ -66,7 +66,7 @@ export interface ScriptOptions {
   readonly withCrashes?: boolean;
 }
 
-/** Sequences of things that may happen. */
+/** Generates random action sequences. */
 export function scripts({
   maxLength = 40,
   withStrays = true,
@@ -106,7 +106,7 @@ export function scripts({
   );
 }
 
-/** What means something to the nodes of `rig`. */
+/** Returns peers, strings and integers that are meaningful to the nodes of `rig`. */
 export function poolOf(rig: Rig): Pool {
   return {
     peers: rig.cast.names.map((_, number) => number),
@@ -115,14 +115,14 @@ export function poolOf(rig: Rig): Pool {
   };
 }
 
-/** A federation that knows itself, with accelerators that wait to be told. */
+/** Starts the mixed federation. Inference jobs finish only when the test completes them. */
 export function startMixed(order: readonly string[] = namesOf(MIXED)): Rig {
   const rig = new Rig(MIXED, order).start();
   rig.isInferring = false;
   return rig;
 }
 
-/** Lets something happen. */
+/** Applies one action to the rig. */
 export function play(rig: Rig, action: Action): void {
   const stationAt = (number: number) => [...rig.stations.values()][number % rig.stations.size];
   switch (action.do) {

@@ -29,9 +29,9 @@ const nameOf = (versions: readonly Version[]): string[] => versions.map(({ conte
 
 interface Move {
   readonly host: number;
-  /** Whom it merges with, or itself: it takes a write. */
+  /** The host to merge from. If it equals `host`, the move is a write. */
   readonly other: number;
-  /** Of a write: what its writer had seen. */
+  /** The versions that the writer had read before a write. */
   readonly seen: 'nothing' | 'all' | 'own';
 }
 
@@ -40,7 +40,7 @@ const moves: fc.Arbitrary<Move[]> = fc.array(
   { minLength: 4, maxLength: 24 },
 );
 
-/** What three hosts hold after writes that their owner made here and there, and after meetings. */
+/** Returns the versions on three hosts after a sequence of writes and merges. */
 function play(script: readonly Move[]): Version[][] {
   const held: Version[][] = [[], [], []];
   const own = [[], [], []] as ReturnType<typeof vectorOf>[];
@@ -59,9 +59,9 @@ function play(script: readonly Move[]): Version[][] {
   return held;
 }
 
-describe('laws of pods', () => {
+describe('properties of pods', () => {
   law(
-    'what two hosts hold is joined alike in whatever order and however often they meet',
+    'merging versions is commutative, associative and idempotent',
     moves,
     (script) => {
       const [a, b, c] = play(script);
@@ -75,7 +75,7 @@ describe('laws of pods', () => {
     { seed: 61, runs: 400 },
   );
 
-  it('a write that two hosts have taken counts once, unless it brought each other bytes', () => {
+  it('a write accepted by two hosts counts once, unless its id or content differs', () => {
     const [first] = play([{ host: 0, other: 0, seen: 'nothing' }])[0];
     const twin = { ...first, dot: { ...first.dot, host: HOSTS[1] } };
     expect(onePerWrite([first, twin])).to.deep.equal([first]);
@@ -90,14 +90,14 @@ describe('laws of pods', () => {
     expect(onePerWrite([first, next, twin]), 'under a legal hold').to.deep.equal([next, twin]);
   });
 
-  it('a write that a host has taken twice under one number is joined alike in either order', () => {
+  it('a write stored twice under one number merges to the same result in either order', () => {
     const [first] = play([{ host: 0, other: 0, seen: 'nothing' }])[0];
     const again = { ...first, wallUs: first.wallUs + 1 };
     expect(mergeVersions(rig.cast, [first], [again])).to.deep.equal([first]);
     expect(mergeVersions(rig.cast, [again], [first])).to.deep.equal([first]);
   });
 
-  it('so is a receipt that it has written twice', () => {
+  it('a receipt stored twice under one number merges to the same result in either order', () => {
     const first = { dot: { host: HOSTS[0], epoch: 1, n: 1 }, asker: HOSTS[1], askerBoot: 1, n: 1, wallUs: 1 };
     const [early, late] = [first, { ...first, wallUs: 2 }].map((receipt) => ({
       receipts: [receipt],
@@ -109,11 +109,11 @@ describe('laws of pods', () => {
   });
 
   law(
-    'a write that nobody has seen is replaced by none',
+    'writes without a causal context never replace each other',
     moves,
     (script) => {
       const all = play(script).reduce((left, right) => mergeVersions(rig.cast, left, right));
-      // Whoever wrote without having seen anything has replaced nothing: only a context drops a version.
+      // A version is dropped only if another write's context covers it.
       const blind = script.every(({ host, other, seen }) => host !== other || seen === 'nothing');
       if (!blind) return true;
       expect(all.length).to.equal(script.filter(({ host, other }) => host === other).length);
@@ -137,7 +137,7 @@ describe('laws of pods', () => {
     }));
 
   law(
-    'what an owner has said of a pod is joined alike in whatever order it is heard, and a deletion beats all',
+    'merging metadata is commutative, associative and idempotent, and a deletion always wins',
     fc.tuple(laws, laws, laws),
     ([a, b, c]) => {
       expect(mergeMetadata(rig.cast, a, b)).to.deep.equal(mergeMetadata(rig.cast, b, a));
@@ -153,7 +153,7 @@ describe('laws of pods', () => {
   );
 
   law(
-    'whatever the policy, the places and levels of hosts, and which of them are there: holders are where and whom data may be with',
+    'replicas are placed only in allowed regions and on sufficiently trusted hosts',
     fc
       .record({
         home: fc.constantFrom(...REGIONS),
@@ -199,7 +199,7 @@ describe('laws of pods', () => {
         expect(allowsStorage(rule, region)).to.equal(true);
         expect(level).to.be.at.least(said.encryptionRequired ? PEER : COMMUNITY);
       }
-      // Who is not chosen changes nothing by going.
+      // Removing the unselected hosts does not change the placement.
       const chosen = new Set(holders.map(({ peer }) => peer));
       const fewer = new Map([...peerHosts].filter(([peer]) => chosen.has(peer)));
       const again = desiredHolders(rankless, fewer, now, pod.toString(16).padStart(16, 'a'), rule);
@@ -210,7 +210,7 @@ describe('laws of pods', () => {
   );
 
   law(
-    'whatever fails and comes back, a certificate is true of every disk, and nothing comes back',
+    'no disk holds a pod after its deletion is certified, despite crashes and partitions',
     fc.array(
       fc.record({ what: fc.constantFrom('crash', 'boot', 'cut', 'heal', 'delete', 'wait'), host: fc.nat(3) }),
       { minLength: 3, maxLength: 12 },

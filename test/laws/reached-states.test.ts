@@ -36,9 +36,9 @@ function hasOpenWork({ node }: Station): boolean {
 
 const isInteresting = (rig: Rig): boolean => [...rig.stations.values()].some(hasOpenWork);
 
-describe('laws of a node in whatever state it comes to', () => {
+describe('properties of reachable node states', () => {
   law(
-    'waking early changes nothing and says nothing',
+    'an early wake changes no state and sends nothing',
     scripts(),
     (script) => {
       const rig = reach(script);
@@ -59,7 +59,7 @@ describe('laws of a node in whatever state it comes to', () => {
   );
 
   law(
-    'waking at any time leaves an alarm that lies ahead',
+    'every wake sets the next alarm in the future',
     scripts(),
     (script) => {
       const rig = reach(script);
@@ -75,7 +75,7 @@ describe('laws of a node in whatever state it comes to', () => {
   );
 
   law(
-    'a clone is equal, shares nothing that changes, and goes the same way under the same input',
+    'a clone is equal, shares no mutable state, and behaves identically on the same input',
     scripts(),
     (script) => {
       const rig = reach(script);
@@ -86,7 +86,7 @@ describe('laws of a node in whatever state it comes to', () => {
         expect(diffNodes(node, inAlarm)).to.deep.equal([]);
         expect(foldOf(inAlarm)).to.equal(original);
 
-        // The clones live on; the original must not notice.
+        // Running the clones must not affect the original.
         const [now, out] = [rig.nowOf(station), new Outbox()];
         wake(inAlarm, { ...now, monoUs: now.monoUs + 4 * SECOND_US }, out);
         const later = { ...now, monoUs: now.monoUs + 70 * SECOND_US };
@@ -97,7 +97,7 @@ describe('laws of a node in whatever state it comes to', () => {
         out.clear();
         expect(foldOf(node)).to.equal(original);
 
-        // Twins: each input of one is an input of the other.
+        // Give the original and a new clone the same input.
         const twin = cloneNode(node);
         const [outHere, outThere] = [new Outbox(), new Outbox()];
         wake(node, later, outHere);
@@ -112,7 +112,7 @@ describe('laws of a node in whatever state it comes to', () => {
   );
 
   law(
-    'fold and everything that is sent depend on nobody’s number',
+    'digests and sent bytes do not depend on peer numbering',
     scripts({ withStrays: false }),
     (script) => {
       const rig = startMixed();
@@ -139,7 +139,7 @@ describe('laws of a node in whatever state it comes to', () => {
   );
 
   law(
-    'R5.3-2: a request has one terminal outcome, whatever is lost, repeated or overtaken',
+    'R5.3-2: a request has one terminal outcome despite message loss, duplication and reordering',
     scripts({ withStrays: false, withCrashes: false, maxLength: 60 }),
     (script) => {
       const rig = startMixed();
@@ -163,7 +163,7 @@ describe('laws of a node in whatever state it comes to', () => {
       for (const { node } of rig.stations.values()) {
         for (const searcher of [node.gateway?.searcher, node.bridge?.outward, node.bridge?.inward]) {
           expect(searcher?.searches.size ?? 0, 'no search outlives its deadline').to.equal(0);
-          expect(searcher?.inFlight.size ?? 0, 'nothing is counted as under way').to.equal(0);
+          expect(searcher?.inFlight.size ?? 0, 'no request is counted as in flight').to.equal(0);
           expect(searcher?.retriesInFlight ?? 0).to.equal(0);
         }
       }
@@ -173,7 +173,7 @@ describe('laws of a node in whatever state it comes to', () => {
   );
 
   law(
-    'what a node sends can be written, read and refused by nobody, and codes agree with kinds',
+    'every sent message decodes, and refusals carry valid error codes',
     scripts(),
     (script) => {
       const rig = reach(script);
@@ -193,7 +193,7 @@ describe('laws of a node in whatever state it comes to', () => {
     { seed: 16, runs: 60 },
   );
 
-  it('knows the nodes that it speaks of', () => {
+  it('all nodes of the test federation start and become ready', () => {
     const rig = startMixed();
     expect([...rig.stations.values()].every(({ node }) => node.phase === READY)).to.equal(true);
     expect(MIXED.length).to.equal(rig.stations.size);

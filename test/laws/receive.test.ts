@@ -12,7 +12,7 @@ import { poolOf } from './play.ts';
 const ROLES = ['compute', 'gateway', 'index', 'bridge'];
 const MIXES = Array.from({ length: 16 }, (_, mix) => ROLES.filter((_, i) => (mix >> i) & 1));
 
-/** France with one more node in it, of the roles given, and small tables so that their bounds are met. */
+/** Starts the federation with an extra node that has the given roles, and tables small enough to fill. */
 function startWith(roles: readonly string[]): Rig {
   const subject: NodeSpec = {
     name: 'subject',
@@ -30,7 +30,7 @@ function startWith(roles: readonly string[]): Rig {
   return new Rig([subject, ...FEDERATION.slice(0, 3), brazil, FEDERATION[4]]).start();
 }
 
-describe('laws of receive', () => {
+describe('message handling under random input', () => {
   let received = 0;
 
   for (const roles of MIXES) {
@@ -46,7 +46,7 @@ describe('laws of receive', () => {
       { minLength: 30, maxLength: 60 },
     );
     law(
-      `no envelope that is well formed harms a node that is ${roles.join(' and ') || 'a pod host only'}`,
+      `well-formed envelopes preserve the invariants of a node that is ${roles.join(' and ') || 'a pod host only'}`,
       cases,
       (inputs) => {
         const node = cloneNode(station.node);
@@ -66,7 +66,7 @@ describe('laws of receive', () => {
           expect(node.wakeAtUs).to.be.greaterThan(now.monoUs - 1);
           for (let i = 0; i < out.count; i++) {
             const refusal = decodeEnvelope(encoder.envelope(out.at(i)), rig.cast, read);
-            expect(refusal, 'what it sends is well formed too').to.equal(null);
+            expect(refusal, 'sent messages are well formed').to.equal(null);
           }
         }
         expect(foldNode(cloneNode(node)).hex()).to.equal(foldNode(node).hex());
@@ -83,7 +83,7 @@ describe('laws of receive', () => {
     );
   }
 
-  it('has been tried on at least 10,000 envelopes', () => {
+  it('the cases above delivered at least 10,000 envelopes', () => {
     expect(received).to.be.at.least(10_000);
   });
 });

@@ -34,7 +34,7 @@ function foldOf(shape: Shape, value: unknown, rank = (who: number): number => ca
   return digest.hex();
 }
 
-/** A shape that has everything in it that state may have. */
+/** A shape that nests the constructs used in node state. */
 const everything = record({
   entries: table(peer, record({ count: integer, names: list(text(8), 4), of: optional(ref) })),
   order: list(peer, 8),
@@ -58,7 +58,7 @@ function changeLeaf(value: unknown): unknown {
   return null;
 }
 
-describe('laws of clone, fold and diff', () => {
+describe('properties of clone, fold (digest) and diff', () => {
   law(
     'a fold does not depend on the order in which maps were filled',
     fc.tuple(valuesOf(everything, pool), fc.infiniteStream(fc.nat())),
@@ -116,7 +116,7 @@ describe('laws of clone, fold and diff', () => {
         expect(foldOf(entry.body, copy)).to.equal(foldOf(entry.body, value));
         const changed = changeLeaf(value);
         if (changed === null) return entry.body.tag === 'record' && entry.body.names.length <= 1;
-        // Numbers are also peers, and a peer that nobody knows has no rank: the identity will do.
+        // The changed number may be an unknown peer without a rank, so rank peers by their number.
         const byNumber = (who: number): number => who;
         expect(diffValues(entry.body, value, changed)).to.have.length(1);
         expect(foldOf(entry.body, changed, byNumber)).not.to.equal(foldOf(entry.body, value, byNumber));
@@ -127,7 +127,7 @@ describe('laws of clone, fold and diff', () => {
   }
 
   law(
-    'an index node that heard the same manifests in another order is the same',
+    'an index node has the same digest regardless of the order of manifests',
     fc.shuffledSubarray([0, 1, 2, 3, 4, 5, 6, 7], { minLength: 8, maxLength: 8 }),
     (order) => {
       const specs = Array.from({ length: 8 }, (_, i) => ({
@@ -156,7 +156,7 @@ describe('laws of clone, fold and diff', () => {
     { seed: 23, runs: 20 },
   );
 
-  it('a rank that remembers what is shared folds alike, also where one object is read as two things', () => {
+  it('the digest cache does not change a fold, even if one object is shared under two shapes', () => {
     const body = { count: 3, of: 1 };
     const asCount = shared(record({ count: integer }));
     const asBoth = shared(record({ count: integer, of: peer }));
@@ -169,7 +169,7 @@ describe('laws of clone, fold and diff', () => {
   });
 
   law(
-    'a map that grows folds as any other with its entries, whatever was folded before',
+    'a GrowingMap folds like a plain Map with the same entries, regardless of earlier folds',
     fc.array(fc.tuple(fc.constantFrom('add', 'drop', 'fold'), fc.nat(9), fc.nat(3)), {
       minLength: 12,
       maxLength: 40,
@@ -206,13 +206,13 @@ describe('laws of clone, fold and diff', () => {
     expect(names).to.include.members(['phase', 'random', 'gateway', 'index', 'compute', 'bridge']);
   });
 
-  it('a document that is embedded in another is read as it was written, however long it is', () => {
+  it('a long embedded document round-trips', () => {
     const shape = list(integer, 20_000);
     const long = Array.from({ length: 20_000 }, (_, i) => i);
     expect(readDocument(cast, shape, writeDocument(cast, shape, long))).to.deep.equal(long);
   });
 
-  it('a document has one writing, whatever the numbers of those it names', () => {
+  it('a document’s encoding does not depend on peer numbering', () => {
     const shape = record({ of: peer, others: list(peer, 4) }) as Shape;
     const other = new Cast([...cast.names].reverse());
     const [front, ann] = ['front', 'ann'];

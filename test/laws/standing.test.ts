@@ -24,7 +24,7 @@ const SUBJECTS = ['newcomer-1', 'newcomer-2', 'newcomer-3', 'newcomer-4', 'newco
 const cast = new Cast(['attestor', ...VOUCHERS, ...SUBJECTS]);
 const WALL_US = 1_000;
 
-/** What a steward once said of somebody; what an attestor says of the steward comes along. */
+/** Random vouches by stewards. `testimonyOf` adds the steward's own attestation. */
 const sayings = fc.record({
   voucher: fc.constantFrom(...VOUCHERS),
   subject: fc.constantFrom(...SUBJECTS),
@@ -57,7 +57,7 @@ function hashOf(log: StandingLog): string {
   return digest.hex();
 }
 
-/** What each newcomer has earned, if it was there all the time. */
+/** Returns each newcomer's earned trust level, assuming full uptime. */
 function levelsOf(log: StandingLog): number[] {
   const innocent = (): boolean => false;
   const backing = backingIn(log, innocent, WALL_US);
@@ -75,9 +75,9 @@ const shuffled = many.chain((said) =>
   fc.tuple(fc.constant(said), fc.shuffledSubarray([...said, ...said], { minLength: said.length })),
 );
 
-describe('laws of earned trust', () => {
+describe('properties of earned trust', () => {
   law(
-    'what is held depends on what was heard, not on the order, nor on how often (R8.1-3)',
+    'the log and trust levels do not depend on testimony order or duplicates (R8.1-3)',
     shuffled,
     ([said, again]) => {
       const log = listen(createStandingLog(0), said);
@@ -90,7 +90,7 @@ describe('laws of earned trust', () => {
   );
 
   law(
-    'nothing that was said before raises anybody when it is said again (R8.1-3)',
+    'replayed testimony changes no trust level (R8.1-3)',
     shuffled,
     ([said, again]) => {
       const log = listen(createStandingLog(0), said);

@@ -56,9 +56,9 @@ function shuffle<T>(items: readonly T[], order: readonly number[]): T[] {
     .map(({ item }) => item);
 }
 
-describe('laws of counting', () => {
+describe('properties of vote counting', () => {
   law(
-    'R8.2-2: a count depends on what was said, not on the order, nor on how often',
+    'R8.2-2: the tally does not depend on the order or duplication of ballots and delegations',
     cases,
     (one) => {
       const { ballots, delegations, order } = one;
@@ -74,7 +74,7 @@ describe('laws of counting', () => {
   );
 
   law(
-    'R8.2-2: nobody counts twice, and an electorate of any size is never exceeded',
+    'R8.2-2: the total of votes never exceeds the electorate',
     cases,
     (one) => {
       const { yes, no, abstained, electorate } = count(one);
@@ -86,12 +86,12 @@ describe('laws of counting', () => {
   );
 
   law(
-    'R8.2-1: one more yes never fails what has passed',
+    'R8.2-1: an extra yes vote never makes a passing proposal fail',
     cases.filter((one) => count(one).outcome === PASSED),
     (one) => {
       const { track, electorate, ballots } = one;
       const silent = electorate.find((voter) => !ballots.some(({ operator }) => operator === voter));
-      // Beyond this a share that rises with the turnout rises faster than one yes can.
+      // Skip tracks on which one more vote can raise the threshold faster than the yes share.
       const isSteep = 2 * track.passPpm > MILLION + track.passUnheardPpm;
       if (silent === undefined || isSteep) return false;
       expect(count({ ...one, ballots: [...ballots, ...yes(silent)] }).outcome).to.equal(PASSED);
@@ -101,7 +101,7 @@ describe('laws of counting', () => {
   );
 
   law(
-    'R8.2-8: operators who delegate in a circle are counted as if they had said nothing',
+    'R8.2-8: a delegation cycle counts as if its operators had not voted',
     fc.tuple(cases, fc.uniqueArray(anybody, { minLength: 1, maxLength: 5 })),
     ([one, circle]) => {
       const others = one.delegations.filter(({ operator }) => !circle.includes(operator));
@@ -115,7 +115,7 @@ describe('laws of counting', () => {
   );
 
   law(
-    'R8.2-1: what is settled early passes, whatever others say and to whom they delegate',
+    'R8.2-1: a proposal that is certain to pass does so regardless of later ballots and delegations',
     cases,
     (one) => {
       const { track, electorate, ballots } = one;
@@ -132,7 +132,7 @@ describe('laws of counting', () => {
   );
 
   law(
-    'R8.2-5: fewer than a third of the tellers can neither add a ballot nor take one away that all others have',
+    'R8.2-5: fewer than a third of the validators can neither add nor suppress a ballot',
     fc.tuple(fc.integer({ min: 4, max: 16 }), someBallots, someBallots),
     ([size, honest, invented]) => {
       const electorate = operators(size);

@@ -4,7 +4,7 @@ import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import { WALL_START_US } from '../genesis.ts';
 import { inEnglish } from '../reasons.ts';
 
-/** What is said when nodes come and go, as people would tell it; null: this is something else. */
+/** Describes a join or leave message for a transcript. Returns null for other messages. */
 export function affiliationLine(
   kind: number,
   body: unknown,

@@ -23,7 +23,7 @@ function settle(): { rig: Rig; play: Play } {
   return { rig, play };
 }
 
-/** Somebody at a console says something to a node. */
+/** Sends an operator's command to a node. */
 function tell(rig: Rig, to: string, kind: number, body: unknown, from = OPERATORS[0]): void {
   const envelope = envelopeOf(kind, rig.peer(from), rig.peer(to), body, { n: rig.sent.length + 1 });
   rig.sent.push(envelope);
@@ -37,8 +37,8 @@ function order(rig: Rig, isCertified = false): void {
   tell(rig, 'cy', kinds.JOIN, { application: null, certificate, seeds: [] });
 }
 
-describe('plays of coming and going', () => {
-  it('a newcomer is admitted', () => {
+describe('golden transcripts of joining and leaving', () => {
+  it('a new node is admitted once it is reachable and two operators sign', () => {
     const { rig, play } = settle();
     rig.unreachable.add('cy');
     order(rig);
@@ -66,14 +66,14 @@ describe('plays of coming and going', () => {
     play.compare('a-newcomer-is-admitted');
   });
 
-  it('a newcomer that brings its certificate', () => {
+  it('a new node with a certificate joins without further approval', () => {
     const { rig, play } = settle();
     order(rig, true);
     play.act('Operators have signed before: it is called back, and is a member', [...COMING, ...MEETING]);
     play.compare('a-newcomer-brings-its-certificate');
   });
 
-  it('a node is told to leave', () => {
+  it('a node drains and leaves on command, and rejoins only on command', () => {
     const { rig, play } = settle();
     rig.isInferring = false;
     rig.ask('ann', 'ada', 1);

@@ -20,8 +20,8 @@ const TOLD = [
   kinds.REFUSED,
 ];
 
-describe('plays of agents', () => {
-  it('R4-6: an agent stopped in mid-work', () => {
+describe('golden transcripts of agents', () => {
+  it('R4-6: an agent that is stopped during a step discards the output', () => {
     const rig = new Rig().start();
     rig.isInferring = false;
     const play = new Play(rig);

@@ -14,8 +14,8 @@ function ask(rig: Rig, play: Play, title: string, n: number, model: string): voi
   play.act(title, REQUEST);
 }
 
-describe('plays at the border', () => {
-  it('a peering made and used', () => {
+describe('golden transcripts of cross-cluster requests', () => {
+  it('requests cross a border only between the signing and revocation of a peering', () => {
     const none = FEDERATION.map((spec) => ({ ...spec, agreements: () => ({ peerings: [] }) }));
     const rig = new Rig(none).start();
     const play = new Play(rig);
@@ -45,7 +45,7 @@ describe('plays at the border', () => {
     play.compare('a-peering-made-and-used');
   });
 
-  it('a request through all three stages', () => {
+  it('requests are served locally, in the cluster or in the federation, depending on the model', () => {
     const front: NodeSpec = {
       ...FEDERATION[0],
       types: ['gateway', 'index', 'bridge', 'compute'],

@@ -25,8 +25,8 @@ const DONE = [
   ...[kinds.POD_READ, kinds.POD_FOUND],
 ];
 
-describe('plays of consent', () => {
-  it('R6.2-4: consent is proposed, understood, authorised, used, and withdrawn in mid-work', () => {
+describe('golden transcripts of consent', () => {
+  it('R6.2-4: consent is proposed, understood, authorised, used, and withdrawn during a step', () => {
     const worker = { name: 'worker', cluster: 'europe', region: 'eu/fr', types: ['compute'], models: ['a'] };
     const rig = new Rig([...podCluster(['eu/fr', 'eu/fr', 'eu/fr']), worker]).start();
     rig.isInferring = false;

@@ -19,7 +19,7 @@ function settle(): { rig: Rig; play: Play } {
   return { rig, play };
 }
 
-describe('plays of membership', () => {
+describe('golden transcripts of membership', () => {
   it('a node joins', () => {
     const rig = new Rig(THREE);
     const play = new Play(rig);
@@ -40,7 +40,7 @@ describe('plays of membership', () => {
     play.compare('a-node-joins');
   });
 
-  it('a suspicion, denied and confirmed', () => {
+  it('a live node refutes a suspicion, and a crashed node is declared dead', () => {
     const { rig, play } = settle();
     const { table } = rig.node('ada').membership!;
     const cy = table.find(rig.peer('cy'));
@@ -64,7 +64,7 @@ describe('plays of membership', () => {
     play.compare('a-suspicion-denied-and-confirmed');
   });
 
-  it('a node leaves', () => {
+  it('a node leaves without being suspected', () => {
     const { rig, play } = settle();
     rig.step(rig.station('cy'), (now) => announceLeave(rig.node('cy'), rig.node('cy').membership!, now));
     rig.advance(3 * SECOND_US);

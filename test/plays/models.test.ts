@@ -18,7 +18,7 @@ const PULL = [
 ];
 const ROLLOUT = [kinds.LOAD_MODEL, kinds.MODEL_LOADED, kinds.UNLOAD_MODEL, kinds.MODEL_UNLOADED, kinds.NOTED];
 
-/** A node is asked so many requests; its accelerator answers them with an error, or not. */
+/** Runs `count` requests on a node. Each fails with `error` unless it is empty. */
 function serve(rig: Rig, node: string, count: number, error: string): void {
   for (let i = 0; i < count; i++) {
     const body = rig.want({ model: 'm', notAfterWallUs: rig.nowUs + rig.wallOffsetUs + 30 * SECOND_US });
@@ -30,8 +30,8 @@ function serve(rig: Rig, node: string, count: number, error: string): void {
   }
 }
 
-describe('plays of models', () => {
-  it('a model pulled from three, one of which lies', () => {
+describe('golden transcripts of models', () => {
+  it('a node pulls a model from three holders, one of which sends a corrupt chunk', () => {
     const rig = createCluster(4);
     const first = release(rig, 1, 6);
     for (const name of ['c1', 'c2', 'c3']) putOnDisk(rig, name, first, true);
@@ -53,7 +53,7 @@ describe('plays of models', () => {
     play.compare('a-model-pulled-from-three');
   });
 
-  it('a version tried, rolled back, and the next one taken over', () => {
+  it('a failing version is rolled back, and the next version is rolled out', () => {
     const rig = createCluster(3);
     const [first, second, third] = [1, 2, 3].map((version) => release(rig, version, 2));
     for (const name of ['c1', 'c2', 'c3']) putOnDisk(rig, name, first!, true);

@@ -43,7 +43,7 @@ import type { Rig } from '../rig.ts';
 import { affiliationLine } from './affiliation-lines.ts';
 import { inEnglish } from '../reasons.ts';
 
-/** What a rig has said since the last act, a line an envelope, as people would tell it. */
+/** A readable transcript of a rig's messages, one line per envelope, for comparison with a golden file. */
 export class Play {
   private readonly rig: Rig;
   private readonly lines: string[] = [];
@@ -53,7 +53,10 @@ export class Play {
     this.rig = rig;
   }
 
-  /** Writes down what was said of some kinds since the last act; what is said over and over is told once an act. */
+  /**
+   * Appends a section with the messages of the given kinds since the last section. Repeated heartbeats appear
+   * once.
+   */
   act(title: string, told: readonly number[]): void {
     this.lines.push(`# ${title}`);
     const seen = new Set<string>();
@@ -67,15 +70,17 @@ export class Play {
     this.from = this.rig.sent.length;
   }
 
-  /** Compares with the file beside the tests; it is written where there is none. */
+  /** Compares the transcript with its golden file. If the file is missing, writes it and fails. */
   compare(name: string): void {
     const path = fileURLToPath(new URL(`./${name}.txt`, import.meta.url));
     const text = `${this.lines.join('\n')}\n`;
     if (!existsSync(path)) {
       writeFileSync(path, text);
-      throw new Error(`${path} was not there and has been written: read it, and run this again`);
+      throw new Error(`created the missing golden file ${path}; review it and run the test again`);
     }
-    expect(text, `${path}: remove it, and it is written anew`).to.equal(readFileSync(path, 'utf8'));
+    expect(text, `${path} differs; delete it and run the test again to regenerate it`).to.equal(
+      readFileSync(path, 'utf8'),
+    );
   }
 
   private lineOf({ kind, from, to, body }: Envelope): string {
@@ -231,7 +236,7 @@ export class Play {
   }
 }
 
-/** What was said of consent, in words. */
+/** Summarises a consent log in one line. */
 function bookOf({ matters, withdrawals, all }: ConsentLog): string {
   const said = matters.map(({ proposal: { terms }, understood, decided }) => {
     const answer = understood === null ? '' : `, ${ANSWERS[understood.said]}`;

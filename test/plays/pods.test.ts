@@ -20,8 +20,8 @@ const OF_PODS = [
   kinds.REFUSED,
 ];
 
-describe('plays of pods', () => {
-  it('a pod written, copied, read, and deleted with one holder away', () => {
+describe('golden transcripts of pods', () => {
+  it('a pod is written, replicated and read, then deleted while one host is down', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'])).start();
     const play = new Play(rig);
     const ann = new PodOwner(rig);
@@ -39,7 +39,7 @@ describe('plays of pods', () => {
     rig.pump();
     rig.advance(3 * SECOND_US);
     play.act('She deletes it: not certified, and she is told who is missing', OF_PODS);
-    if (ann.answerTo(n) === null) throw new Error('she was told nothing');
+    if (ann.answerTo(n) === null) throw new Error('the deletion got no reply');
     rig.boot('host-2');
     rig.pump();
     rig.advance(5 * SECOND_US);
@@ -53,7 +53,7 @@ describe('plays of pods', () => {
     play.compare('a-pod-and-its-end');
   });
 
-  it('what a policy refuses', () => {
+  it('contradictory policies, unsatisfiable policies and reads without consent are refused', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/de', 'eu/de'])).start();
     const play = new Play(rig);
     const ann = new PodOwner(rig);

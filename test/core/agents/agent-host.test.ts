@@ -16,7 +16,7 @@ import { inEnglish } from '../../reasons.ts';
 
 const HOST = 'compute-1';
 
-/** A rig whose host is asked directly, with its gateway as the gateway; what the gateway would pass on is kept. */
+/** Sends messages to an agent host as its gateway would, and records the replies. */
 class Gateway {
   readonly rig = new Rig().start();
   readonly heard: Envelope[] = [];
@@ -45,7 +45,7 @@ class Gateway {
     return plan;
   }
 
-  /** Lets the accelerator finish the step that is at work. */
+  /** Completes the running step. */
   infer(error = ''): boolean {
     const isThere = this.rig.infer(HOST, error);
     this.rig.pump();
@@ -56,7 +56,7 @@ class Gateway {
     return this.rig.station(HOST).inferring;
   }
 
-  /** What the gateway has heard since it was last asked, a line each. */
+  /** Returns one line for each message received since the last call. */
   lines(): string[] {
     return this.heard.splice(0).map(({ kind, body }) => {
       if (kind === kinds.STEP_RESULT) {
@@ -89,8 +89,8 @@ function lineOf({ state, code, step, steps, spentTokens }: AgentState): string {
   return `${AGENT_STATES[state]}${why}, ${step} of ${steps} steps, ${spentTokens} tokens`;
 }
 
-describe('the host of agents', () => {
-  it('R4-6: begins what is on its disk, runs it step by step, and keeps a checkpoint after each', () => {
+describe('an agent host', () => {
+  it('R4-6: stores an agent, runs its steps in order, and checkpoints after each', () => {
     const gateway = new Gateway();
     gateway.begin();
     expect(gateway.lines()).to.deep.equal(['begun, 0 of 3 steps, 0 tokens']);
@@ -98,7 +98,7 @@ describe('the host of agents', () => {
     gateway.infer();
     expect(gateway.lines()).to.deep.equal(['step 0: a(first)']);
     const [next] = gateway.inferring;
-    expect((next.body as kinds.Infer).prompt.hash, 'given what the step before has made').to.equal(
+    expect((next.body as kinds.Infer).prompt.hash, 'the prompt is the previous step’s output').to.equal(
       'a(first)',
     );
     gateway.infer();
@@ -111,7 +111,7 @@ describe('the host of agents', () => {
     expect(gateway.infer()).to.equal(false);
   });
 
-  it('R4-6: needs both locks of its owner, on just this plan, today', () => {
+  it('R4-6: requires both consent locks from the owner, unexpired and for this exact plan', () => {
     const gateway = new Gateway();
     const { rig } = gateway;
     const refused = (plan: Plan): string => {
@@ -139,7 +139,7 @@ describe('the host of agents', () => {
     expect(refused(good)).to.equal('begun, 0 of 3 steps, 0 tokens');
   });
 
-  it('R4-6: refuses what it could not carry through', () => {
+  it('R4-6: refuses a plan with a wrong region, no prompt, no steps, a missing model or a past deadline', () => {
     const gateway = new Gateway();
     const refused = (changes: Partial<Plan['plan']>): string => {
       gateway.begin(changes, 9);
@@ -157,7 +157,7 @@ describe('the host of agents', () => {
     expect(gateway.kept).to.equal(0);
   });
 
-  it('R4-6: ends when its tokens or its time are spent, before the step that would be too much', () => {
+  it('R4-6: ends an agent when its time runs out or the next step would exceed its token budget', () => {
     const tokens = new Gateway();
     tokens.begin({ budgetTokens: 44 });
     tokens.infer();
@@ -170,10 +170,10 @@ describe('the host of agents', () => {
     time.rig.advance(5 * SECOND_US);
     expect(time.lines().at(-1)).to.equal('exhausted, 1 of 3 steps, 15 tokens');
     time.infer();
-    expect(time.lines(), 'what came too late is not released').to.deep.equal([]);
+    expect(time.lines(), 'a late result is not released').to.deep.equal([]);
   });
 
-  it('R4-6: a stop acts at once: what is at work is not used, and no further step begins', () => {
+  it('R4-6: discards the running step and starts no other after a stop or revocation', () => {
     for (const [isRevoked, state] of [
       [false, 'stopped'],
       [true, 'revoked'],
@@ -186,14 +186,16 @@ describe('the host of agents', () => {
       gateway.rig.advance(SECOND_US);
       gateway.say(kinds.AGENT_STOP, { host, isRevoked });
       const { leftUs } = gateway.heard.at(-1)!.body as AgentState;
-      expect(plan.plan.budgetUs - leftUs, 'the time until then is used').to.be.at.least(SECOND_US);
+      expect(plan.plan.budgetUs - leftUs, 'time before the stop counts against the budget').to.be.at.least(
+        SECOND_US,
+      );
       expect(gateway.lines()).to.deep.equal([`${state}, 1 of 3 steps, 15 tokens`]);
       expect(gateway.infer()).to.equal(true);
       gateway.rig.advance(10 * SECOND_US);
       expect([gateway.lines(), gateway.inferring.length]).to.deep.equal([[], 0]);
       gateway.crash();
       gateway.rig.advance(10 * SECOND_US);
-      expect(gateway.lines(), 'nor after a crash').to.deep.equal([
+      expect(gateway.lines(), 'the agent stays stopped after a crash').to.deep.equal([
         'step 0: a(first)',
         `${state}, 1 of 3 steps, 15 tokens`,
       ]);
@@ -201,7 +203,7 @@ describe('the host of agents', () => {
     }
   });
 
-  it('R4-6: a node that has slept runs no step twice, and none that waited once its agent has ended', () => {
+  it('R4-6: repeats no step after a pause, and drops the queued step of a stopped agent', () => {
     const gateway = new Gateway();
     for (const n of [7, 8, 9]) gateway.begin({}, n);
     expect(gateway.inferring.length, 'two slots').to.equal(2);
@@ -212,14 +214,14 @@ describe('the host of agents', () => {
     gateway.lines();
     gateway.infer();
     gateway.infer();
-    expect(gateway.lines(), 'what was at work is used').to.have.length(2);
+    expect(gateway.lines(), 'the running steps deliver their results').to.have.length(2);
     expect(gateway.inferring.map(({ body }) => (body as kinds.Infer).prompt.hash)).to.deep.equal([
       'a(first)',
       'a(first)',
     ]);
   });
 
-  it('R4-6: a crash resumes at the checkpoint; what was released comes again the same, and no step is done twice', () => {
+  it('R4-6: resumes from the checkpoint after a crash, and resends released results without rerunning them', () => {
     const gateway = new Gateway();
     gateway.begin();
     gateway.infer();
@@ -234,7 +236,7 @@ describe('the host of agents', () => {
     expect(gateway.lines().at(-1)).to.equal('done, 3 of 3 steps, 45 tokens');
   });
 
-  it('R4-6: an agent is begun once, however often it is asked for, and also when it has ended', () => {
+  it('R4-6: starts an agent only once, even if the request is repeated after the agent ends', () => {
     const gateway = new Gateway();
     const plan = gateway.begin();
     gateway.say(kinds.AGENT, plan, 7, 'ann', 2);
@@ -248,12 +250,12 @@ describe('the host of agents', () => {
     expect(gateway.lines()).to.deep.equal(['done, 3 of 3 steps, 45 tokens']);
     expect(gateway.inferring).to.deep.equal([]);
     gateway.rig.advance(200 * SECOND_US);
-    expect(gateway.kept, 'forgotten when it can be asked for no more').to.equal(0);
+    expect(gateway.kept, 'the agent is deleted once its request has expired').to.equal(0);
     gateway.say(kinds.AGENT, plan, 7, 'ann', 4);
     expect(gateway.lines().join()).to.match(/^DEADLINE_EXCEEDED/);
   });
 
-  it('says nothing that its disk has not kept', () => {
+  it('reports no state or result before it is on disk', () => {
     const gateway = new Gateway();
     const { rig } = gateway;
     const host = rig.peer(HOST);
@@ -283,17 +285,17 @@ describe('the host of agents', () => {
     gateway.infer();
     expect(gateway.lines(), 'a result that is not on disk is not released').to.deep.equal([]);
     gateway.say(kinds.STEP, { host, step: 0 }, 8);
-    expect(gateway.lines(), 'how the agent does, as far as that is on disk').to.deep.equal([
+    expect(gateway.lines(), 'only the stored state is reported').to.deep.equal([
       'agents: begun, 0 of 3 steps, 0 tokens',
     ]);
     rig.drops = isOwn;
     answerFull();
     rig.pump();
     rig.advance(SECOND_US);
-    expect(gateway.lines(), 'tried again').to.deep.equal(['step 0: a(first)']);
+    expect(gateway.lines(), 'the write is retried').to.deep.equal(['step 0: a(first)']);
   });
 
-  it('R4-6: lists every agent that acts for an owner, and of nobody else', () => {
+  it('R4-6: lists all agents of the requesting owner and no others', () => {
     const gateway = new Gateway();
     gateway.begin({}, 1);
     gateway.begin({}, 2);
@@ -309,7 +311,7 @@ describe('the host of agents', () => {
     expect(gateway.lines()).to.deep.equal(['step 0: a(first)']);
   });
 
-  it('tries a step again that the accelerator failed, and gives up when it goes on failing', () => {
+  it('retries a step after an accelerator error, and fails the agent after three in a row', () => {
     const gateway = new Gateway();
     gateway.begin();
     gateway.infer('device lost');
@@ -323,7 +325,7 @@ describe('the host of agents', () => {
     expect(gateway.lines()).to.deep.equal(['failed (NO_CAPABLE_NODE), 1 of 3 steps, 15 tokens']);
   });
 
-  it('holds no more agents than it may', () => {
+  it('refuses new agents at its agent limit', () => {
     const gateway = new Gateway();
     for (let n = 1; n <= 65; n++) gateway.begin({}, n);
     expect(gateway.lines().at(-1)).to.equal('OVERLOADED: this node has reached its agent limit');

@@ -31,8 +31,8 @@ function begin() {
   return { rig, say, finish, state, host: infersOf(rig)[0].from };
 }
 
-describe('the tokens of an agent', () => {
-  it('R4-6, R7.1-2: are those that the model counted, in the budget and in uses, also after a restart', () => {
+describe('an agent’s token accounting', () => {
+  it('R4-6, R7.1-2: uses the model’s counts for the budget and usage records, even after a restart', () => {
     const { rig, finish, state, host } = begin();
     finish({ promptTokens: 100 });
     rig.advance(2 * SECOND_US);
@@ -52,14 +52,14 @@ describe('the tokens of an agent', () => {
     expect([...new Set(brought.map(({ contextTokens }) => contextTokens))]).to.have.members([100, 200, 300]);
   });
 
-  it('R4-6: end it as exhausted when a prompt does not fit', () => {
+  it('R4-6: ends the agent as exhausted when a prompt exceeds the budget', () => {
     const { rig, finish, state } = begin();
     finish({ answer: null, failure: FAILURE_OVER_BUDGET, error: 'too long' });
     expect([state().state, infersOf(rig).length]).to.deep.equal([AGENT_EXHAUSTED, 1]);
   });
 
   for (const isRevoked of [false, true])
-    it(`R4-6: are not spent on a running step after ${isRevoked ? 'a revocation' : 'a stop'}`, () => {
+    it(`R4-6: charges nothing for a running step after ${isRevoked ? 'a revocation' : 'a stop'}`, () => {
       const { rig, say, finish, state, host } = begin();
       say(kinds.AGENT_STOP, { host, isRevoked });
       expect(stopsOf(rig).map(({ n }) => n)).to.deep.equal([infersOf(rig)[0].n]);

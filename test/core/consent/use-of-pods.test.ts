@@ -32,7 +32,7 @@ const proposal = propose(cast, ben, [pod]);
 const hash = proposedHash(cast, proposal.terms);
 const plain = permit(cast, ann, pod, proposal, NOW);
 
-/** What the decision says, in a word, a second after all was signed unless said otherwise. */
+/** Returns 'granted', or the closed lock and the reason. By default, decides one second after signing. */
 function decide(
   permission: Permission | null,
   use: Partial<PodUse> = {},
@@ -53,8 +53,8 @@ const known = (changes: Partial<ConsentRequest>): Partial<ConsentLog> => ({
   matters: [{ proposal, understood: null, decided: null, ...changes } as ConsentLog['matters'][number]],
 });
 
-describe('the decision on a use of a pod', () => {
-  it('R6.2-4: both locks open it, and either that is shut is named', () => {
+describe('the consent check for pod access', () => {
+  it('R6.2-4: grants access if both locks are open, and otherwise names the closed lock', () => {
     expect(decide(plain)).to.equal('granted');
     expect(decide(null)).to.equal('1: the owner was not asked for consent');
     expect(decide({ ...plain, understood: null })).to.match(/^1: the owner has not confirmed understanding/);
@@ -66,7 +66,7 @@ describe('the decision on a use of a pod', () => {
     expect(decide({ ...plain, decided: second(3) })).to.equal('2: the owner has rejected it');
   });
 
-  it('R6.2-4: it is for just what was proposed: who, what, which pod, where, and until when', () => {
+  it('R6.2-4: limits consent to the proposed reader, operation, pod, region and period', () => {
     expect(decide(plain, { reader: mallory })).to.equal('1: the consent is for another user');
     expect(decide(plain, { pod: other })).to.equal('1: the consent covers a different pod');
     expect(decide(plain, { use: AGENT_USE })).to.equal('1: the consent covers a different operation');
@@ -79,25 +79,26 @@ describe('the decision on a use of a pod', () => {
     expect(decide(forLong, {}, {}, { afterUs: MAX_CONSENT_US })).to.equal('2: the consent has expired');
   });
 
-  it('R6.2-4: nobody else signs for the owner or the proposer, and words on one thing are none on another', () => {
+  it('R6.2-4: rejects forged signatures, and answers signed for another proposal or pod', () => {
     const forged = { ...plain, understood: { ...first(0, 1, mallory), by: ann } };
     expect(decide(forged)).to.match(/^1: the owner has not/);
     expect(decide({ ...plain, decided: second(0, 1, mallory) })).to.match(/^2: the owner has not/);
     const own = { ...proposal, signature: cast.sign(mallory, hash) };
     expect(decide({ ...plain, proposal: own })).to.equal('1: the proposer has not signed the proposal');
     const wider = propose(cast, ben, [pod, other]);
-    expect(decide({ ...plain, proposal: wider }), 'the words are on another').to.match(
+    expect(decide({ ...plain, proposal: wider }), 'signed for another proposal').to.match(
       /^1: the owner has not/,
     );
     const elsewhere = permit(cast, ann, other, wider, NOW);
-    expect(decide(elsewhere), 'the words are on another pod').to.match(/^1: the owner has not/);
+    expect(decide(elsewhere), 'signed for another pod').to.match(/^1: the owner has not/);
   });
 
-  it('R6.2-4: what the owner has said since goes before, however often what was said earlier comes again', () => {
+  it('R6.2-4: applies the owner’s latest answer when an earlier one is replayed', () => {
     expect(decide(plain, {}, known({ decided: second(2, 2) }))).to.equal('2: the owner wants it changed');
-    expect(decide(plain, {}, known({ decided: second(2, 1) })), 'under one version the stricter').to.match(
-      /^2/,
-    );
+    expect(
+      decide(plain, {}, known({ decided: second(2, 1) })),
+      'the stricter answer wins at equal versions',
+    ).to.match(/^2/);
     expect(decide(plain, {}, known({ understood: first(2, 2) }))).to.equal('1: the owner has rejected it');
     const again = { ...plain, decided: second(0, 3) };
     expect(decide(again, {}, known({ decided: second(1, 2) })), 'deferred, and then authorised').to.equal(
@@ -111,7 +112,7 @@ describe('the decision on a use of a pod', () => {
     expect(decide(permit(cast, ann, pod, changed, NOW), {}, since)).to.equal('granted');
   });
 
-  it('R6.2-4: what is withdrawn altogether is over though it was signed at a device whose clock is ahead', () => {
+  it('R6.2-4: applies a full withdrawal to consent signed on a device whose clock is ahead', () => {
     const aheadUs = NOW + HOUR_US;
     const withdrawals = [signWithdrawal(cast, ann, pod, EVERYTHING, NOW)];
     const grant = (number: number): Permission =>
@@ -123,7 +124,7 @@ describe('the decision on a use of a pod', () => {
       expect(decide(before)).to.equal('granted');
       expect(decide(before, {}, { withdrawals })).to.equal('2: the owner has withdrawn all consent');
     }
-    // Whoever knows of the withdrawal can grant anew, even where the clock is behind.
+    // A grant that acknowledges the withdrawal is valid, whatever the signer's clock shows.
     for (const after of [grant(NOW), explicit(NOW)])
       expect(decide(after, {}, { withdrawals })).to.equal('granted');
     const later = mergeLogs(
@@ -133,23 +134,24 @@ describe('the decision on a use of a pod', () => {
       { ...EMPTY_CONSENT_LOG, withdrawals: [signWithdrawal(cast, ann, pod, EVERYTHING, NOW + 1)] },
     );
     expect(decide(grant(NOW), {}, later)).to.match(/withdrawn all/);
-    expect(pruneLog(later, NOW + 3 * MAX_CONSENT_US).withdrawals, 'a grant may say any date').to.have.length(
-      1,
-    );
+    expect(
+      pruneLog(later, NOW + 3 * MAX_CONSENT_US).withdrawals,
+      'never pruned, because a grant can carry any date',
+    ).to.have.length(1);
   });
 
-  it('R6.2-4: what is withdrawn is over, one by one or all at once', () => {
+  it('R6.2-4: refuses access after a single or full withdrawal', () => {
     const one = signWithdrawal(cast, ann, pod, hash, NOW + 5);
     expect(decide(plain, {}, { withdrawals: [one] })).to.equal('2: the owner has withdrawn consent');
     const all = signWithdrawal(cast, ann, pod, '', NOW + 5);
     expect(decide(plain, {}, { all })).to.equal('2: the owner has withdrawn all consent');
     const anew = permit(cast, ann, pod, propose(cast, ben, [pod], { number: 2 }), NOW + 6);
-    expect(decide(anew, {}, { all, withdrawals: [one] }), 'and what was authorised later is not').to.equal(
+    expect(decide(anew, {}, { all, withdrawals: [one] }), 'a later authorisation is valid').to.equal(
       'granted',
     );
   });
 
-  it('R6.2-4: a standing authorisation holds for who, what for, which pods, until when, and how many uses', () => {
+  it('R6.2-4: limits a standing authorisation by proposer, purpose, pods, expiry and use count', () => {
     const terms = patternOf(ann, ben, [pod], { untilWallUs: NOW + HOUR_US, uses: 2 });
     const pattern = signPattern(cast, terms);
     const standing = asking(proposal, { pattern });
@@ -183,15 +185,16 @@ describe('the decision on a use of a pod', () => {
         },
       ),
     ).to.match(/use limit/);
-    expect(decide(standing, {}, known({ understood: first(1) })), 'the owner asks all the same').to.match(
-      /^1/,
-    );
+    expect(
+      decide(standing, {}, known({ understood: first(1) })),
+      'the owner’s question overrides the authorisation',
+    ).to.match(/^1/);
     expect(decide(standing, {}, known({ decided: second(3) }))).to.equal('2: the owner has rejected it');
     const withdrawn = signWithdrawal(cast, ann, pod, under, NOW + 5);
     expect(decide(standing, {}, { withdrawals: [withdrawn] })).to.equal('2: the owner has withdrawn consent');
   });
 
-  it('R6.2-4: a delegated key authorises what fits its pattern, and delegates nothing', () => {
+  it('R6.2-4: lets a delegate authorise only uses that match its pattern, and not delegate further', () => {
     const terms = patternOf(ann, null, [pod], { authorisation: DELEGATED, delegate: doctor });
     const pattern = signPattern(cast, terms);
     const decided = second(0, 1, doctor, { authorisation: DELEGATED });
@@ -220,7 +223,7 @@ describe('the decision on a use of a pod', () => {
     );
   });
 
-  it('R6.2-4: in an emergency whoever was named opens both locks, for a short time', () => {
+  it('R6.2-4: lets an emergency delegate open both locks for a limited time', () => {
     const terms = patternOf(ann, null, [pod], { authorisation: EMERGENCY, delegate: doctor });
     const pattern = signPattern(cast, terms);
     const brief = { authorisation: EMERGENCY, untilWallUs: NOW + HOUR_US };

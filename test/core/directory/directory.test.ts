@@ -13,7 +13,7 @@ const NAMES = Array.from({ length: 40 }, (_, i) => `member ${i}`);
 const MODELS = ['a', 'b', 'c'];
 const cast = new Cast(NAMES);
 
-/** What may happen to a directory. */
+/** An operation on a directory. */
 type Change =
   | {
       readonly do: 'put';
@@ -75,7 +75,7 @@ function announcementOf({ who, version, types, supported }: Extract<Change, { do
 
 const hashOf = ({ manifest, version }: Announcement): string => JSON.stringify([manifest, version]);
 
-/** A member as a plain object: what the columns are checked against. */
+/** Reference model of a member, to compare with the directory's columns. */
 interface Plain {
   announced: Announcement;
   load: Load | null;
@@ -96,7 +96,7 @@ function rebuilt(members: Iterable<Plain>): Directory {
 const peersOf = (directory: Directory, slots: RankedSlots): number[] =>
   Array.from({ length: slots.size }, (_, i) => directory.peerAt(slots.at(i)));
 
-/** Everything that can be asked of a directory. */
+/** Returns the results of all directory queries. */
 function viewOf(directory: Directory): unknown {
   const digest = new Digest();
   directory.fold(digest, (peer) => cast.rank(peer));
@@ -111,7 +111,7 @@ function viewOf(directory: Directory): unknown {
   };
 }
 
-/** A directory that went through all of it, and the plain members that are left. */
+/** Applies the changes to a directory and to the reference model, and returns both. */
 function goThrough(script: readonly Change[]): { directory: Directory; members: Map<number, Plain> } {
   let directory = new Directory();
   const members = new Map<number, Plain>();
@@ -148,12 +148,12 @@ function goThrough(script: readonly Change[]): { directory: Directory; members: 
 
 describe('a directory', () => {
   law(
-    'kept as members come, change and go, is what it would be if it were built anew',
+    'equals a rebuilt directory after any sequence of joins, updates and removals',
     changes,
     (script) => {
       const { directory, members } = goThrough(script);
       expect(viewOf(directory)).to.deep.equal(viewOf(rebuilt(members.values())));
-      expect(viewOf(directory), 'however it was filled').to.deep.equal(
+      expect(viewOf(directory), 'insertion order does not matter').to.deep.equal(
         viewOf(rebuilt([...members.values()].reverse())),
       );
       return members.size > 5;
@@ -162,7 +162,7 @@ describe('a directory', () => {
   );
 
   law(
-    'answers what going through all members would: who has a model, for whom it would fit, who is a bridge',
+    'finds the same model hosts, capable nodes and bridges as a full scan',
     changes,
     (script) => {
       const { directory, members } = goThrough(script);
@@ -192,7 +192,7 @@ describe('a directory', () => {
   );
 
   law(
-    'a clone is equal and goes its own way',
+    'has clones that start equal and change independently',
     fc.tuple(changes, changes),
     ([first, then]) => {
       const { directory } = goThrough(first);
@@ -210,7 +210,7 @@ describe('a directory', () => {
     { seed: 33, runs: 100 },
   );
 
-  it('folds again only what has changed, and tells every change', () => {
+  it('changes its digest on every update, without rehashing unchanged members', () => {
     const put = { do: 'put' as const, who: 1, version: 1, types: ['compute'], supported: ['a'] };
     const { directory } = goThrough([
       put,
@@ -225,7 +225,7 @@ describe('a directory', () => {
     const before = foldOf(directory);
     let ranked = 0;
     directory.fold(new Digest(), () => ranked++);
-    expect(ranked, 'nothing has changed, so nobody is looked at').to.equal(0);
+    expect(ranked, 'unchanged members are not visited').to.equal(0);
     const slot = directory.slotOf(cast.peer(NAMES[1]));
     const differs = (change: (copy: Directory) => void): void => {
       const copy = directory.clone();
@@ -241,7 +241,7 @@ describe('a directory', () => {
     differs((copy) => copy.put(cast, announcementOf(put), hashOf(announcementOf(put)), 1, 5));
     const again = directory.clone();
     again.hear(cast, slot, loadWith([]), 5);
-    expect(foldOf(again), 'what is the same folds the same').to.equal(before);
+    expect(foldOf(again), 'equal contents have equal digests').to.equal(before);
   });
 
   it('divides the ranks into parts without a gap', () => {
@@ -253,7 +253,7 @@ describe('a directory', () => {
     }
   });
 
-  it('prints an announcement: who, which version, which body, which attestations', () => {
+  it('fingerprints an announcement by node, version, manifest and attestations', () => {
     const put = { do: 'put' as const, who: 1, version: 1, types: ['compute'], supported: ['a'] };
     const plain = announcementOf(put);
     const prints = [

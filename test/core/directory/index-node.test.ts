@@ -19,7 +19,7 @@ import {
 
 const [front, compute] = FEDERATION;
 
-/** An index node that is alone in its cluster, and names of others who may announce themselves. */
+/** Starts a cluster of one index node, with spare identities for announcements. */
 function startIndex(parameters = {}): Rig {
   const names = [...namesOf(FEDERATION), ...Array.from({ length: 60 }, (_, i) => `extra ${i}`)];
   const rig = new Rig([{ ...front, parameters }], names);
@@ -70,12 +70,15 @@ function find(rig: Rig, model: string, withBridges = false, changes: Partial<kin
 const entryOf = (rig: Rig, name: string) => rig.node('front').index!.directory.get(rig.peer(name));
 
 describe('an index node', () => {
-  it('lists who announces itself, tells the observer, and offers it when its load is known', () => {
+  it('lists an announced node, notifies the observer, and offers the node once its load is known', () => {
     const rig = startIndex();
     const [joined] = announce(rig, compute);
     expect([joined.kind, (joined.body as kinds.Noted).note]).to.deep.equal([kinds.NOTED, kinds.NOTE_JOINED]);
     const silent = find(rig, 'a').candidates[0];
-    expect([silent.isOffered, silent.load.room], 'supported is not installed').to.deep.equal([false, 0]);
+    expect([silent.isOffered, silent.load.room], 'the model is supported but not installed').to.deep.equal([
+      false,
+      0,
+    ]);
     expect(beat(rig, 'compute-1')).to.deep.equal([]);
     rig.nowUs += 300_000;
     const { candidates, isModelKnown } = find(rig, 'a');
@@ -92,7 +95,7 @@ describe('an index node', () => {
     });
   });
 
-  it('answers at once, if only that it knows of nobody', () => {
+  it('replies immediately when it has no candidates', () => {
     expect(find(startIndex(), 'nothing', true)).to.deep.equal({
       candidates: [],
       bridges: [startIndex().peer('front')],
@@ -100,7 +103,7 @@ describe('an index node', () => {
     });
   });
 
-  it('asks for the manifest of whoever beats without one, or under a newer version', () => {
+  it('requests the manifest after a heartbeat from an unknown node or with a newer version', () => {
     const rig = startIndex();
     const wanted = (sent: Envelope[]) => sent.map(({ kind, to }) => [kind, to]);
     const expected = [[kinds.MANIFEST_WANTED, rig.peer('compute-1')]];
@@ -109,7 +112,7 @@ describe('an index node', () => {
     expect(wanted(beat(rig, 'compute-1', 3))).to.deep.equal(expected);
     const heardUs = entryOf(rig, 'compute-1')!.lastHeardUs;
     rig.nowUs += 1_000;
-    expect(beat(rig, 'compute-1', 1), 'a beat of the past says nothing of the present').to.deep.equal([]);
+    expect(beat(rig, 'compute-1', 1), 'a heartbeat with an old version is ignored').to.deep.equal([]);
     expect([entryOf(rig, 'compute-1')!.lastHeardUs, entryOf(rig, 'compute-1')!.load]).to.deep.equal([
       heardUs,
       null,
@@ -117,9 +120,9 @@ describe('an index node', () => {
   });
 
   const refused: [string, Refusal, Change][] = [
-    ['of another cluster', 'not for this node', { manifest: { cluster: 'brazil' } }],
-    ['signed by nobody', 'forged', { signature: 'forged' }],
-    ['signed as something else', 'forged', { signature: '' }],
+    ['from another cluster', 'not for this node', { manifest: { cluster: 'brazil' } }],
+    ['with a forged signature', 'forged', { signature: 'forged' }],
+    ['with an empty signature', 'forged', { signature: '' }],
     ['that is not valid', 'malformed', { manifest: { compute: null } }],
   ];
   for (const [what, why, change] of refused) {
@@ -140,7 +143,7 @@ describe('an index node', () => {
     expect(countRefusals(rig.node('front'), 'forged')).to.equal(1);
   });
 
-  it('lists no more nodes than it may, and goes on to update those it has', () => {
+  it('refuses new nodes when its directory is full, but still updates listed ones', () => {
     const rig = startIndex({ maxDirectory: 2 });
     announce(rig, compute);
     announce(rig, FEDERATION[2]);
@@ -154,7 +157,7 @@ describe('an index node', () => {
     expect(entryOf(rig, 'compute-1')!.manifest.claimedTrust).to.equal(2);
   });
 
-  it('keeps the highest version, whatever the order in which they come', () => {
+  it('keeps the highest manifest version regardless of arrival order', () => {
     const rig = startIndex();
     for (const [epoch, version, level] of [
       [1, 2, 2],
@@ -168,29 +171,35 @@ describe('an index node', () => {
     expect(entryOf(rig, 'compute-1')!.version).to.deep.equal({ epoch: 2, version: 1 });
   });
 
-  it('quarantines who signs two bodies under one version, keeps the evidence, and offers it no more', () => {
+  it('quarantines a node that signs two manifests with one version, and keeps the evidence', () => {
     const rig = startIndex();
     announce(rig, compute);
     announce(rig, compute);
-    expect(entryOf(rig, 'compute-1')!.isQuarantined, 'the same again is no fault').to.equal(false);
+    expect(entryOf(rig, 'compute-1')!.isQuarantined, 'a duplicate is not equivocation').to.equal(false);
     announce(rig, compute, { manifest: { claimedTrust: 3 }, signature: 'forged' });
-    expect(entryOf(rig, 'compute-1')!.isQuarantined, 'nobody can be framed').to.equal(false);
+    expect(entryOf(rig, 'compute-1')!.isQuarantined, 'a forged manifest is not evidence').to.equal(false);
     announce(rig, compute, { manifest: { claimedTrust: 3 } });
     beat(rig, 'compute-1');
     expect(entryOf(rig, 'compute-1')!.isQuarantined).to.equal(true);
-    expect(rig.node('front').index!.keepsakes.unsaved, 'the disk is asked at once').to.deep.equal([]);
+    expect(rig.node('front').index!.keepsakes.unsaved, 'the evidence is written immediately').to.deep.equal(
+      [],
+    );
     expect(find(rig, 'a').candidates).to.deep.equal([]);
     announce(rig, compute, { version: 2 });
-    expect(entryOf(rig, 'compute-1')!.isQuarantined, 'a new version does not absolve').to.equal(true);
+    expect(entryOf(rig, 'compute-1')!.isQuarantined, 'a new version does not end the quarantine').to.equal(
+      true,
+    );
     rig.advance(20 * SECOND_US);
     expect(entryOf(rig, 'compute-1')).to.equal(undefined);
     const { evidence } = rig.node('front').index!;
     expect([...evidence.keys()], 'the evidence stays').to.deep.equal([rig.peer('compute-1')]);
     announce(rig, compute, { version: 3 });
-    expect(entryOf(rig, 'compute-1')!.isQuarantined, 'and holds when it comes back').to.equal(true);
+    expect(entryOf(rig, 'compute-1')!.isQuarantined, 'the quarantine applies when the node returns').to.equal(
+      true,
+    );
   });
 
-  it('removes who has been silent for five seconds, and tells the observer', () => {
+  it('removes a node after five seconds without a heartbeat, and notifies the observer', () => {
     const rig = startIndex();
     announce(rig, compute);
     rig.notes.length = 0;
@@ -202,10 +211,10 @@ describe('an index node', () => {
       .map(({ body }) => body as kinds.Noted)
       .filter(({ note }) => note === kinds.NOTE_REMOVED);
     expect(removed.map(({ chosen }) => chosen)).to.deep.equal([rig.peer('compute-1')]);
-    expect(entryOf(rig, 'front'), 'itself it hears').not.to.equal(undefined);
+    expect(entryOf(rig, 'front'), 'the index node still lists itself').not.to.equal(undefined);
   });
 
-  it('tells bridges what is installed, sorted and each once, quarantined nodes left out', () => {
+  it('reports each installed model once to bridges, excluding quarantined nodes', () => {
     const rig = startIndex();
     announce(rig, compute);
     announce(rig, FEDERATION[2]);
@@ -220,7 +229,7 @@ describe('an index node', () => {
     expect(offered()).to.deep.equal([]);
   });
 
-  it('names at most 32 candidates, and in time all of them', () => {
+  it('returns at most 32 candidates per query, and covers all nodes over many queries', () => {
     const rig = startIndex();
     for (let i = 0; i < 60; i++) announce(rig, { ...compute, name: `extra ${i}` });
     const named = new Set<number>();

@@ -11,18 +11,22 @@ const good = manifestOf(cast, { ...FEDERATION[1], types: ['compute', 'pod-host']
 
 describe('a manifest', () => {
   const cases: [string, Partial<Manifest>, RegExp | null][] = [
-    ['as it should be', {}, null],
-    ['a pod host without storage', { podStorage: null }, /pod host must declare/],
-    ['a compute node without compute', { compute: null }, /compute node must declare/],
-    ['a gateway needs neither', { types: ['gateway'], podStorage: null, compute: null }, null],
-    ['storage without the type is no fault', { types: ['compute'] }, null],
-    ['no region', { region: '' }, /region/],
-    ['no cluster', { cluster: '' }, /cluster/],
-    ['no type at all', { types: [] }, /at least one type/],
-    ['a type that nobody knows', { types: ['orrery'], compute: null, podStorage: null }, null],
+    ['with all required fields', {}, null],
+    ['of a pod host without storage', { podStorage: null }, /pod host must declare/],
+    ['of a compute node without compute resources', { compute: null }, /compute node must declare/],
+    [
+      'of a gateway without storage or compute resources',
+      { types: ['gateway'], podStorage: null, compute: null },
+      null,
+    ],
+    ['with storage but without the pod-host type', { types: ['compute'] }, null],
+    ['without a region', { region: '' }, /region/],
+    ['without a cluster', { cluster: '' }, /cluster/],
+    ['without a node type', { types: [] }, /at least one type/],
+    ['with an unknown node type', { types: ['orrery'], compute: null, podStorage: null }, null],
   ];
   for (const [what, changes, fault] of cases) {
-    it(`${what}: ${fault === null ? 'valid' : 'refused, with the reason'}`, () => {
+    it(`${what} is ${fault === null ? 'valid' : 'refused with a reason'}`, () => {
       const found = findFault({ ...good, ...changes });
       if (fault === null) expect(found).to.equal(null);
       else expect(inEnglish(found)).to.match(fault);
@@ -44,12 +48,12 @@ describe('a manifest', () => {
     );
   });
 
-  it('has the types it names', () => {
+  it('has only the node types that it lists', () => {
     expect(hasType(good, 'compute')).to.equal(true);
     expect(hasType(good, 'bridge')).to.equal(false);
   });
 
-  it('is signed with everything in it: any change is another hash', () => {
+  it('has a different hash after any field or its version changes', () => {
     const { pure, self, config } = new Rig().node('compute-1');
     const node = { pure, self, config } as never;
     const hash = hashManifest(node, good, { epoch: 1, version: 1 });

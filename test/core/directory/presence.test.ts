@@ -4,8 +4,8 @@ import { FEDERATION, Rig, SECOND_US } from '../../rig.ts';
 
 const second = { ...FEDERATION[0], name: 'front-2' };
 
-describe('presence', () => {
-  it('beats once a second to every index node, with its version and load', () => {
+describe('a node’s presence reporting', () => {
+  it('sends its version and load to every index node once a second', () => {
     const rig = new Rig([FEDERATION[0], second, FEDERATION[1]]).start();
     const from = rig.peer('compute-1');
     rig.sent.length = 0;
@@ -14,7 +14,7 @@ describe('presence', () => {
     expect(beats.map(({ to }) => to)).to.deep.equal(
       Array.from({ length: 10 }, () => [rig.peer('front'), rig.peer('front-2')]).flat(),
     );
-    expect(new Set(beats.map(({ n }) => n)).size, 'each beat has a number').to.equal(10);
+    expect(new Set(beats.map(({ n }) => n)).size, 'each heartbeat has its own number').to.equal(10);
     const { version, load } = beats[0].body as Beat;
     const { epoch, manifestVersion } = rig.node('compute-1');
     expect(version).to.deep.equal({ epoch, version: manifestVersion });
@@ -31,7 +31,7 @@ describe('presence', () => {
     });
   });
 
-  it('says the same body again until its load or its version is another', () => {
+  it('reuses the heartbeat body until the load or version changes', () => {
     const rig = new Rig(FEDERATION.slice(0, 2)).start();
     const node = rig.node('compute-1');
     const bodyAfter = (change: () => void): Beat => {
@@ -47,7 +47,7 @@ describe('presence', () => {
     expect(bodyAfter(() => node.manifestVersion++).version.version).to.equal(node.manifestVersion);
   });
 
-  it('tells an index node that missed the announcement, when that asks for it', () => {
+  it('resends the manifest when an index node that missed it asks', () => {
     const rig = new Rig(FEDERATION.slice(0, 2));
     rig.boot('front');
     rig.pump();
@@ -63,7 +63,7 @@ describe('presence', () => {
     expect(rig.node('front').index!.directory.has(rig.peer('compute-1'))).to.equal(true);
   });
 
-  it('announces the manifest as it is, its attestations with it', () => {
+  it('announces the configured manifest with its attestations', () => {
     const rig = new Rig(FEDERATION.slice(0, 2)).start();
     const sent = rig.sent.find(({ kind, from }) => kind === MANIFEST && from === rig.peer('compute-1'))!;
     const { manifest, attestations } = sent.body as Announcement;

@@ -76,7 +76,7 @@ function bringRows(rig: Rig, from: Peer, to: string, rows: Row[]): Envelope[] {
 const indexOf = (rig: Rig, name: string) => rig.node(name).index!;
 const entryOf = (rig: Rig, at: string, name: string) => indexOf(rig, at).directory.get(rig.peer(name));
 
-/** What an index node holds, whatever the numbers and times. */
+/** Returns an index node's entries, without peer numbers or timestamps. */
 function heldBy(rig: Rig, at: string): string[] {
   const members = indexOf(rig, at).directory.members();
   return members
@@ -97,7 +97,7 @@ describe('the registry of a cluster', () => {
   });
 
   law(
-    'what is held is a join: the order, the grouping and the repetition of what is heard do not matter',
+    'merges announcements to the same state regardless of order and duplicates',
     fc.tuple(fc.array(says, { minLength: 3, maxLength: 14 }), fc.array(fc.nat(1_000), { maxLength: 30 })),
     ([script, shuffle]) => {
       const rig = startAlone([here, there], { exchangeUs: 60 * SECOND_US });
@@ -152,7 +152,7 @@ describe('the registry of a cluster', () => {
   });
 
   law(
-    'a guilty node whose highest version is double is quarantined, and no innocent one is',
+    'quarantines every node that equivocates at its highest version, and no honest node',
     fc.array(says, { minLength: 3, maxLength: 14 }),
     (script) => {
       const rig = startAlone([here]);
@@ -173,9 +173,9 @@ describe('the registry of a cluster', () => {
     { seed: 42, runs: 100 },
   );
 
-  it('takes the announcement with more valid attestations, so nobody is robbed of them by who passes it on', () => {
+  it('prefers the announcement with more valid attestations, so a relay cannot strip them', () => {
     const rig = startAlone([here, there]);
-    // Until then it would wait to hear what that node has installed.
+    // A newly started index node would delay its reply until it knew the node's installed models.
     rig.advance(SECOND_US);
     const [bare, full] = [say(rig, 'compute-1', { attested: false }), say(rig, 'compute-1')];
     const trustAt = (): number => {
@@ -191,7 +191,7 @@ describe('the registry of a cluster', () => {
     expect(trustAt()).to.equal(4);
   });
 
-  it('hearsay brings nobody back who was silent too long, and makes nobody seem heard', () => {
+  it('does not revive a timed-out node or extend its timeout because of a relayed entry', () => {
     const rig = startAlone([here, there]);
     const told = say(rig, 'compute-1');
     bringRows(rig, rig.peer('index-2'), 'index-1', [row(told, { ageUs: 5 * SECOND_US })]);
@@ -200,10 +200,13 @@ describe('the registry of a cluster', () => {
     expect(entryOf(rig, 'index-1', 'compute-1')!.lastHeardUs).to.be.lessThan(0);
     bringRows(rig, rig.peer('index-2'), 'index-1', [row(told)]);
     rig.advance(2_600_000);
-    expect(entryOf(rig, 'index-1', 'compute-1'), 'three seconds and these').to.equal(undefined);
+    expect(
+      entryOf(rig, 'index-1', 'compute-1'),
+      'the initial age of three seconds counts towards the timeout',
+    ).to.equal(undefined);
   });
 
-  it('believes rows of index nodes of its cluster only, and of these what is signed', () => {
+  it('accepts relayed entries only from its own index nodes and with a valid signature', () => {
     const rig = startAlone([here, there]);
     const index = rig.node('index-1');
     const before = countRefusals(index, 'forged');
@@ -217,12 +220,12 @@ describe('the registry of a cluster', () => {
     expect(countRefusals(index, 'forged')).to.equal(before + 1);
   });
 
-  it('passes on what is new, once each time, in its last version, and only so far (R5.2-3)', () => {
+  it('forwards only the latest version of a new entry, once per node, up to the hop limit (R5.2-3)', () => {
     const rig = startAlone([here, there, third], { passFanout: 1, maxHops: 2 });
     rig.sent.length = 0;
     for (let version = 1; version <= 9; version++) bring(rig, 'index-1', say(rig, 'compute-1', { version }));
     const passed = () => rig.sent.filter(({ kind }) => kind === kinds.ROWS);
-    expect(passed(), 'it waits for more').to.have.length(0);
+    expect(passed(), 'updates are batched').to.have.length(0);
     rig.advance(250_000);
     const versions = (): number[] =>
       passed().flatMap(({ body }) =>
@@ -232,11 +235,11 @@ describe('the registry of a cluster', () => {
     rig.advance(SECOND_US);
     expect(versions()).to.deep.equal([9, 9]);
     rig.advance(SECOND_US);
-    expect(versions(), 'nobody passes on what is known').to.deep.equal([9, 9]);
+    expect(versions(), 'known entries are not forwarded').to.deep.equal([9, 9]);
   });
 });
 
-describe('evidence', () => {
+describe('evidence of equivocation', () => {
   const guilty = (rig: Rig): Evidence => ({
     first: say(rig, 'compute-1', { trust: 4 }),
     second: say(rig, 'compute-1', { trust: 3 }),
@@ -244,7 +247,7 @@ describe('evidence', () => {
   const accuse = (rig: Rig, evidence: Evidence, from = 'index-2') =>
     rig.deliver(envelopeOf(kinds.EVIDENCE, rig.peer(from), rig.peer('index-1'), { evidence, hopsLeft: 3 }));
 
-  it('spreads: who sees two bodies tells the others, and each sees for itself', () => {
+  it('spreads to all index nodes, which each quarantine the offender', () => {
     const rig = startAlone([here, there, third]);
     for (const at of ['index-1', 'index-2', 'index-3']) bring(rig, at, guilty(rig).first);
     bring(rig, 'index-2', guilty(rig).second);
@@ -258,18 +261,21 @@ describe('evidence', () => {
 
   const forgeries: [string, (rig: Rig) => Evidence][] = [
     [
-      'of two versions',
+      'with two different versions',
       (rig) => ({ ...guilty(rig), second: say(rig, 'compute-1', { version: 2, trust: 3 }) }),
     ],
-    ['of one body', (rig) => ({ ...guilty(rig), second: say(rig, 'compute-1') })],
-    ['of two nodes', (rig) => ({ ...guilty(rig), second: say(rig, 'compute-2', { trust: 3 }) })],
+    ['with the same manifest twice', (rig) => ({ ...guilty(rig), second: say(rig, 'compute-1') })],
     [
-      'that another signed',
+      'with manifests of two nodes',
+      (rig) => ({ ...guilty(rig), second: say(rig, 'compute-2', { trust: 3 }) }),
+    ],
+    [
+      'with another node’s signature',
       (rig) => ({ ...guilty(rig), second: say(rig, 'compute-1', { trust: 3, signer: 'mallory' }) }),
     ],
   ];
   for (const [what, forge] of forgeries) {
-    it(`${what} proves nothing`, () => {
+    it(`${what} is rejected`, () => {
       const rig = startAlone([here, there]);
       bring(rig, 'index-1', say(rig, 'compute-1'));
       accuse(rig, forge(rig));
@@ -280,7 +286,7 @@ describe('evidence', () => {
     });
   }
 
-  it('is kept for so many; against members rather than against strangers', () => {
+  it('is limited to maxEvidence entries, with priority for evidence against members', () => {
     const rig = startAlone([here, there], { maxEvidence: 2 });
     const of = (name: string): Evidence => ({
       first: say(rig, name, { trust: 4 }),
@@ -295,8 +301,8 @@ describe('evidence', () => {
   });
 });
 
-describe('the exchange of directories', () => {
-  it('sends nothing but its sums when both hold the same', () => {
+describe('directory anti-entropy', () => {
+  it('sends only checksums when the directories are equal', () => {
     const rig = startAlone([here, there]);
     rig.advance(20 * SECOND_US);
     rig.sent.length = 0;
@@ -306,7 +312,7 @@ describe('the exchange of directories', () => {
     for (const { body } of sent) expect((body as { held: unknown[] }).held).to.deep.equal([]);
   });
 
-  it('brings both to the join of what they hold, in pieces of a bounded size', () => {
+  it('merges both directories, in messages of bounded size', () => {
     const parameters = { silentAfterUs: 60 * SECOND_US };
     const rig = startAlone([here, there], parameters);
     rig.drops = ({ kind }) => [kinds.ROWS, kinds.DIRECTORY, kinds.EVIDENCE].includes(kind);
@@ -323,13 +329,16 @@ describe('the exchange of directories', () => {
     rig.advance(11 * SECOND_US);
     expect(heldBy(rig, 'index-1')).to.deep.equal(heldBy(rig, 'index-2'));
     expect(heldBy(rig, 'index-1')).to.have.length(301);
-    expect(entryOf(rig, 'index-1', 'compute-1')!.isQuarantined, 'two bodies have met').to.equal(true);
+    expect(
+      entryOf(rig, 'index-1', 'compute-1')!.isQuarantined,
+      'the merge reveals the equivocation',
+    ).to.equal(true);
     for (const { kind, body } of rig.sent) {
       if (kind === kinds.ROWS) expect((body as { rows: Row[] }).rows.length).to.be.at.most(8);
     }
   });
 
-  it('fills an index node that comes back, at once', () => {
+  it('refills an index node immediately after a restart', () => {
     const rig = startAlone([here, there], { silentAfterUs: 60 * SECOND_US });
     for (const name of EXTRAS) bring(rig, 'index-1', say(rig, name));
     rig.crash('index-2');
@@ -340,7 +349,7 @@ describe('the exchange of directories', () => {
     expect(heldBy(rig, 'index-2')).to.deep.equal(heldBy(rig, 'index-1'));
   });
 
-  it('spreads quarantine to whoever missed the evidence', () => {
+  it('spreads a quarantine to an index node that missed the evidence', () => {
     const rig = startAlone([here, there], { silentAfterUs: 60 * SECOND_US });
     rig.drops = ({ kind }) => kind === kinds.EVIDENCE;
     for (const at of ['index-1', 'index-2']) bring(rig, at, say(rig, 'compute-1'));

@@ -40,7 +40,7 @@ const balanceAt = (date: string, all: readonly LedgerDocument[]): number | null 
   balanceOf(collectRecords(cast, all, uses), DEFAULT_PARAMETERS, ANN, at(date));
 
 describe('bills and books', () => {
-  it('R2-2: a bill has lifelines by day first, then what is prepaid, then blocks whose price rises', () => {
+  it('R2-2: a bill applies daily lifeline requests first, then prepaid tokens, then rising price blocks', () => {
     const { lines, fixedMicros, micros, roundingMicros } = billFor(uses);
     expect(
       lines.map((line) => [line.freeTokens, line.prepaidTokens, line.meteredTokens, line.micros]),
@@ -59,7 +59,7 @@ describe('bills and books', () => {
     expect([fixedMicros, micros, roundingMicros]).to.deep.equal([5_000_000, 5_011_263, 1]);
   });
 
-  it('R2-1, R2-8: what was stored costs by MiB-hours, and is no lifeline', () => {
+  it('R2-1, R2-8: storage is billed by MiB-hour and is not covered by the lifeline', () => {
     const priced = documentOf({ tariff: { ...tariff, storageMicros: 1_500 } });
     const stored = (day: number, mibHours: number): Use =>
       useOf(ANN, `2026-01-0${day}T23:59`, 0, { id: `pod ${day}`, mibHours });
@@ -72,10 +72,10 @@ describe('bills and books', () => {
       [0, 3_000],
     ]);
     expect(roundingMicros).to.equal(1);
-    expect(billFor(all).micros, 'where pods cost nothing').to.equal(5_000_000);
+    expect(billFor(all).micros, 'storage is free if the tariff has no price for it').to.equal(5_000_000);
   });
 
-  it('R2-2: what was used in a month is billed with it, and blocks begin anew', () => {
+  it('R2-2: usage is billed in its own month, and price blocks reset monthly', () => {
     const later = useOf(ANN, '2026-02-01T00:00', 20_000);
     const all = [...uses, later, ...[1, 2].map((n) => useOf(ANN, '2026-02-01T00:00', 7, { id: `${n}` }))];
     expect(billFor(all)).to.deep.equal(billFor(uses));
@@ -85,14 +85,14 @@ describe('bills and books', () => {
     expect(micros).to.equal(5_000_000 + 10_010 + 22_500);
   });
 
-  it('R2-8: the tariff at the date of a use counts', () => {
+  it('R2-8: usage is priced by the tariff in force on its date', () => {
     const next = tariffOf({ ...tariff, fromWallUs: at('2026-01-02T02:30'), blocks: blocksOf([0, 7_000]) });
     const { lines, fixedMicros } = billFor(uses, JANUARY, [...documents, documentOf({ tariff: next })]);
     expect(lines.slice(-2).map(({ micros }) => micros)).to.deep.equal([10_759, 7]);
     expect(fixedMicros).to.equal(5_000_000);
   });
 
-  it('charges nothing to whoever has no account, and to nobody where there is no tariff', () => {
+  it('nothing is charged without an account or without a tariff', () => {
     expect(billFor(uses, JANUARY, [documentOf({ tariff })]).micros).to.equal(0);
     expect(billFor(uses, JANUARY, [documentOf({ subscription })]).micros).to.equal(0);
     const brief = subscriptionOf(ANN, { untilWallUs: at('2026-01-02') });
@@ -106,7 +106,7 @@ describe('bills and books', () => {
     ).to.equal(0);
   });
 
-  it('charges nothing more once a subscription has taken the place of another, and has ended', () => {
+  it('charges stop when a replacement subscription ends', () => {
     const end = subscriptionOf(ANN, { fromWallUs: at('2026-01-02'), untilWallUs: at('2026-01-02T01:00') });
     const all = [...documents, documentOf({ subscription: end })];
     expect(
@@ -119,7 +119,7 @@ describe('bills and books', () => {
     expect(billFor([], JANUARY + 1, all).micros).to.equal(0);
   });
 
-  it('R2-1, R2-6: books are kept by double entry, to the last micro', () => {
+  it('R2-1, R2-6: double-entry books balance exactly', () => {
     const all = [
       ...documents,
       documentOf({ payment: paymentOf(ANN, 6_000_000) }),
@@ -137,7 +137,7 @@ describe('bills and books', () => {
     expect(Object.fromEntries(balances)).to.deep.equal({
       cash: 4_700_050,
       imports: 900_000,
-      // Of 5,011,262: what is left of 100 %, 20 %, 10 % and 1 %, without their fractions.
+      // Income is 5,011,262 minus shares of 20 %, 10 % and 1 %. Each amount is rounded down.
       income: -3_457_770,
       renewal: -1_002_252,
       jobs: 400_000 - 501_126,
@@ -152,7 +152,7 @@ describe('bills and books', () => {
     ).to.deep.equal(transactions.map(() => 0));
   });
 
-  it('R2-3: what comes in is set aside for renewal, jobs and others as the tariff says', () => {
+  it('R2-3: income is split into renewal, jobs and levy at the tariff’s rates', () => {
     const fixed = tariffOf({ fixedMicros: 1_000, renewalPpm: 300_000, jobsPpm: 200_000, levyPpm: 100_000 });
     const all = [documentOf({ tariff: fixed }), documentOf({ subscription })];
     const { transactions } = deriveBooks(
@@ -186,7 +186,7 @@ describe('bills and books', () => {
     expect(leaves.sort()).to.deep.equal([-10, -10, -10, -10, 0, 0, 0, 0, 0, 0]);
   });
 
-  it('R2-8: a balance is what was paid and given back, less what was charged', () => {
+  it('R2-8: a balance equals payments plus rebates minus charges', () => {
     const payments = [6_000_000, 1].map((micros) => documentOf({ payment: paymentOf(ANN, micros) }));
     const rebate = documentOf({ spending: spendingOf('rebate', 30_000, { subscriber: ANN }) });
     const all = [...documents, ...payments, rebate, payments[0]];
@@ -195,7 +195,7 @@ describe('bills and books', () => {
     expect(balanceAt('2026-03-31', all)).to.equal(6_030_001 - 15_011_263);
   });
 
-  it('R2-1: sums that cannot be counted exactly are refused, not rounded', () => {
+  it('R2-1: sums beyond the safe integer range are refused, not rounded', () => {
     const most = Number.MAX_SAFE_INTEGER;
     const paid = (...amounts: number[]): LedgerDocument[] => [
       documentOf({ subscription }),

@@ -20,16 +20,13 @@ import { peeringFor, recordsFor, signByOperators } from '../../agreements.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
 import { inEnglish } from '../../reasons.ts';
 
-/** A month of these tests. */
+/** Length of a billing month in these tests. */
 export const MONTH_US = 60 * SECOND_US;
-/** What a thousand tokens cost: a request of these tests has 110. */
+/** Price of 1,000 tokens. Each test request uses 110 tokens. */
 export const PRICE_MICROS = 1_000_000;
 export const REQUEST_MICROS = 110_000;
 
-/**
- * Clusters that each have a model that no other has, called as they are, and two bridges. All have peerings with one another, and ask the
- * same price.
- */
+/** Clusters that each have two bridges and one exclusive model. All pairs are peered at the same price. */
 export class BorderTrade {
   readonly rig: Rig;
   readonly clusters: readonly string[];
@@ -71,7 +68,7 @@ export class BorderTrade {
     this.rig = new Rig(priced).start();
   }
 
-  /** Somebody in one cluster has a question answered by another. */
+  /** Sends requests from a user in cluster `to` that cluster `by` must serve. */
   serve(to: string, by: string, count = 1, gateway = `${to}-1`): void {
     for (let i = 0; i < count; i++)
       this.rig.ask('ann', gateway, ++this.n, { model: modelOf(this.clusters, by), allowedRegions: ['eu'] });
@@ -103,7 +100,7 @@ export class BorderTrade {
     return held === undefined ? 0 : unsettledOf(held).ids.length;
   }
 
-  /** The bridges of a cluster: the one that signs first. */
+  /** Returns a cluster's bridges, with the signing bridge first. */
   bridgesOf(cluster: string, other: string): string[] {
     const { node } = this.rig.station(`${cluster}-1`);
     const { account } = this.held(`${cluster}-1`, other)!;
@@ -111,7 +108,7 @@ export class BorderTrade {
     return ranked.map((peer) => this.rig.cast.nameOf(peer));
   }
 
-  /** A node loses its disk, and is there again after a while. */
+  /** Restarts a node with an empty disk. */
   wipe(node: string): void {
     this.rig.crash(node);
     this.rig.station(node).disk.clear();
@@ -119,7 +116,7 @@ export class BorderTrade {
     this.rig.pump();
   }
 
-  /** The two agree on something else, or withdraw what they have agreed on; all their bridges hear of it. */
+  /** Delivers a repriced peering, revoked if `isOver`, to all bridges of both clusters. */
   agree(one: string, other: string, microsPerThousand: number, isOver = false): void {
     const { rig, specs } = this;
     const { cast } = rig;
@@ -137,7 +134,7 @@ export class BorderTrade {
     rig.pump();
   }
 
-  /** What `other` owes the cluster of a node by all statements that the node has. */
+  /** Returns the debt of `other` to the node's cluster, summed over the node's statements. */
   owedTo(node: string, other: string): number {
     const held = this.held(node, other);
     if (held === undefined) return 0;
@@ -146,7 +143,10 @@ export class BorderTrade {
     return isLeft ? sum : -sum;
   }
 
-  /** An operator of a cluster says to a bridge that so many requests of a statement have been paid. Returns what is wrong with that. */
+  /**
+   * Records at a bridge, as an operator of `by`, that `requests` requests of a statement are paid. Returns
+   * the error, or ''.
+   */
   remit(
     by: string,
     node: string,

@@ -3,8 +3,8 @@ import { dayOf, monthOf, startOfMonth } from '../../../core/economy/billing/cale
 import { MINUTE_US, SECOND_US } from '../../../core/kernel/time.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 
-describe('R2-8: days and months of bills', () => {
-  it('R2-8: are those of the calendar, in UTC', () => {
+describe('R2-8: billing days and months', () => {
+  it('R2-8: follow the UTC calendar by default', () => {
     // All months up to 2255, when microseconds no longer fit.
     for (let month = 0; month < 12 * 285; month++) {
       const startUs = Date.UTC(1970 + Math.floor(month / 12), month % 12) * 1_000;
@@ -18,7 +18,7 @@ describe('R2-8: days and months of bills', () => {
     ]);
   });
 
-  it('last as long as parameters say', () => {
+  it('have the lengths set by the parameters', () => {
     const short = { billingDayUs: MINUTE_US, billingMonthUs: 5 * MINUTE_US };
     expect(dayOf(short, 12 * MINUTE_US)).to.equal(12);
     expect(monthOf(short, 12 * MINUTE_US)).to.equal(2);

@@ -16,7 +16,7 @@ import { Treasury } from './treasury.ts';
 const MONTH_US = 30 * 24 * HOUR_US;
 const NODES = ['n1', 'n2', 'n3', 'n4'];
 
-/** Four nodes, and as many operators, all of whom must sign what takes more than one. */
+/** Starts four nodes. Documents that need several signatures need those of all operators. */
 function open(operators = 2, parameters: NodeSpec['parameters'] = {}): Treasury {
   const specs = NODES.map((name, i): NodeSpec => ({
     ...{ name, cluster: 'home', region: 'eu/fr', operators, parameters },
@@ -31,7 +31,7 @@ const payments = (treasury: Treasury, count: number, changes: Partial<Payment> =
   );
 
 describe('the ledger of a cluster', () => {
-  it('R2-10: what an operator brings to one node lies on the disks of all, and outlives them', () => {
+  it('R2-10: replicates a submitted document to every disk, and restores it after a full restart', () => {
     const treasury = open();
     const { rig } = treasury;
     const ann = rig.peer('ann');
@@ -58,7 +58,7 @@ describe('the ledger of a cluster', () => {
     }
   });
 
-  it('R2-10: is whole for whoever has asked while the disk was still being read', () => {
+  it('R2-10: is complete after loading, even if it was queried during the load', () => {
     const treasury = open();
     const { rig } = treasury;
     const documents = payments(treasury, 3 * MAX_DISK_PAGE);
@@ -72,7 +72,7 @@ describe('the ledger of a cluster', () => {
     expect(recordsOf(rig.node('n1'))).to.deep.equal(collectRecords(rig.cast, documents));
   });
 
-  it('R2-10: who was away gets what it lacks, however much, and two that were apart have all', () => {
+  it('R2-10: converges after a partition, even if the backlog spans many messages', () => {
     const treasury = open();
     const { rig } = treasury;
     rig.drops = ({ kind }) => kind === LEDGER_GOSSIP || kind === LEDGER_SYNC;
@@ -88,16 +88,16 @@ describe('the ledger of a cluster', () => {
     rig.sent.length = 0;
     rig.advance(10 * SECOND_US);
     const said = rig.sent.filter(({ kind }) => kind === LEDGER_GOSSIP || kind === LEDGER_SYNC);
-    expect(said.length, 'where all have the same one sum a round is said').to.equal(NODES.length);
+    expect(said.length, 'converged nodes send one checksum per round').to.equal(NODES.length);
   });
 
-  it('says what is taken once it is on the disk, also to who says it again', () => {
+  it('acknowledges a document only once it is on disk, even if it is resubmitted', () => {
     const treasury = open();
     const { rig } = treasury;
     const [payment] = payments(treasury, 1);
     rig.failsToStore = () => DISK_FULL;
     expect(treasury.bring([payment, payment])).to.deep.equal(new Array(2).fill('the disk write failed'));
-    expect(treasury.bring([payment]), 'it waits').to.equal(null);
+    expect(treasury.bring([payment]), 'the reply waits for the write').to.equal(null);
     rig.failsToStore = () => null;
     rig.advance(10 * SECOND_US);
     const answers = rig.mail.filter(({ kind }) => kind === LEDGER_SUBMITTED).map(({ body }) => body);
@@ -105,7 +105,7 @@ describe('the ledger of a cluster', () => {
     expect(treasury.bring([payment])).to.deep.equal(['']);
   });
 
-  it('takes what as many operators have signed as it needs, and nothing that is not possible', () => {
+  it('rejects documents with too few signatures or invalid contents', () => {
     const treasury = open();
     const { rig, wallUs } = treasury;
     const [ann, tariff] = [rig.peer('ann'), tariffOf({ fromWallUs: wallUs })];
@@ -133,14 +133,14 @@ describe('the ledger of a cluster', () => {
     ];
     const faults = cases.map(([document]) => treasury.bring([document])![0]);
     for (const [i, [, expected]] of cases.entries()) expect(faults[i], String(i)).to.match(expected);
-    // No member passes on what is wrong, and none takes it from one that does.
+    // Invalid documents are also rejected when another member gossips them.
     const told = cases.slice(0, -2).map(([document]) => document);
     const before = treasury.heldBy('n2');
     treasury.tell('n1', 'n2', told);
     expect(treasury.heldBy('n2')).to.deep.equal(before);
   });
 
-  it('R2-8: a tariff that is not announced in time, or is too dear, is not taken', () => {
+  it('R2-8: rejects a tariff with too little notice or too large a price rise', () => {
     const treasury = open(1);
     const { rig } = treasury;
     const bring = (changes: Partial<Tariff>): string =>
@@ -148,7 +148,7 @@ describe('the ledger of a cluster', () => {
     const fromWallUs = treasury.wallUs;
     expect(bring({ fromWallUs: fromWallUs - 2 * HOUR_US })).to.include('notice period');
     expect(bring({ fromWallUs })).to.equal('');
-    expect(bring({ fromWallUs }), 'it is there').to.equal('');
+    expect(bring({ fromWallUs }), 'resubmitting a stored tariff succeeds').to.equal('');
     const next = { fromWallUs: treasury.wallUs + MONTH_US + SECOND_US, noticeUs: MONTH_US };
     expect(bring({ ...next, noticeUs: 0 })).to.include('720 h');
     expect(bring({ ...next, fixedMicros: 5_750_001 })).to.include('5750000');
@@ -162,7 +162,7 @@ describe('the ledger of a cluster', () => {
     expect(tariffs.map(({ tariff }) => tariff.fixedMicros)).to.deep.equal([5_000_000, 5_750_000]);
   });
 
-  it('is read page by page: all by operators, by others the tariffs and what is about them', () => {
+  it('serves all documents to operators, and only tariffs and their own documents to users', () => {
     const treasury = open();
     const { cast } = treasury.rig;
     expect(treasury.page('')).to.deep.equal({ documents: [], next: null });
@@ -184,7 +184,7 @@ describe('the ledger of a cluster', () => {
     expect(readBy('mallory')).to.deep.equal([nameOfDocument(cast, tariff)]);
   });
 
-  it('R2-1: keeps no more than it can, and no sum that cannot be counted exactly', () => {
+  it('R2-1: rejects documents when it is full or a total would overflow', () => {
     const treasury = open(1, { maxLedger: 3 });
     const { rig } = treasury;
     const most = paymentOf(rig.peer('ann'), Number.MAX_SAFE_INTEGER);
@@ -199,7 +199,7 @@ describe('the ledger of a cluster', () => {
     expect(treasury.heldBy('n2')).to.deep.equal(treasury.heldBy('n1'));
   });
 
-  it('R2-8: where operators decide together a tariff is in force by their decision, and after notice', () => {
+  it('R2-8: applies a tariff under a charter only after a vote and the notice period', () => {
     const assembly = new Assembly(3).found();
     const treasury = new Treasury(assembly.rig);
     const { rig } = treasury;
@@ -214,7 +214,7 @@ describe('the ledger of a cluster', () => {
     const tariff = treasury.sign({ tariff: tariffOf({ fromWallUs: treasury.wallUs }) }, 2);
     expect(treasury.bring([tariff])).to.deep.equal(['']);
     assembly.advance(10);
-    expect(priceAt(treasury.wallUs), 'nobody has decided').to.deep.equal([undefined, undefined, undefined]);
+    expect(priceAt(treasury.wallUs), 'before the vote').to.deep.equal([undefined, undefined, undefined]);
     decide(tariff);
     expect(priceAt(treasury.wallUs)).to.deep.equal([5_000_000, 5_000_000, 5_000_000]);
     const fromWallUs = treasury.wallUs + MONTH_US;

@@ -4,7 +4,7 @@ import { Treasury } from './treasury.ts';
 
 export const GATEWAYS = ['front', 'gate-2', 'gate-3', 'gate-4'];
 
-/** France has four gateways, and three lifelines a day. Ann has an account, ben has none. */
+/** Starts France with four gateways and three lifeline requests a day. Ann has an account; Ben has none. */
 export function startMetered(changes: Partial<NodeSpec> = {}): Rig {
   const more = GATEWAYS.slice(1).map((name) => ({ ...FEDERATION[0], name, types: ['gateway'] }));
   const parameters = { lifelineRequests: 3, ...changes.parameters };

@@ -13,7 +13,7 @@ import { planOf } from '../../agent-plans.ts';
 import { envelopeOf, SECOND_US, type Rig } from '../../rig.ts';
 import { GATEWAYS, startMetered } from './metered-rig.ts';
 
-/** The uses that lie on disks, by gateway. */
+/** Returns the keys of the stored usage records, per gateway. */
 function usesOnDisks(rig: Rig): string[][] {
   return GATEWAYS.map((name) => [...rig.station(name).disk.keys()].filter((key) => key.startsWith('usage/')));
 }
@@ -30,7 +30,7 @@ function ask(rig: Rig, gateway: string, n = 1, user = 'ann'): void {
 const receiptsOf = (rig: Rig): Use[] =>
   rig.mail.filter(({ kind }) => kind === RECEIPT).map(({ body }) => body as Use);
 
-describe('the use of an answer', () => {
+describe('the usage record of a request', () => {
   it('R2-7: is signed and on a disk before the answer leaves, and the subscriber gets it', () => {
     const rig = startMetered();
     const stored: boolean[] = [];
@@ -60,7 +60,7 @@ describe('the use of an answer', () => {
     expect(receiptsOf(rig).map(({ wallUs }) => wallUs)).to.deep.equal([acceptedWallUs]);
   });
 
-  it('R2-7: is held once if retries are accepted in different months', () => {
+  it('R2-7: is stored once if retries are accepted in different months', () => {
     const rig = startMetered({ parameters: { billingDayUs: 5 * SECOND_US, billingMonthUs: 5 * SECOND_US } });
     for (const gateway of GATEWAYS) {
       ask(rig, gateway);
@@ -73,14 +73,14 @@ describe('the use of an answer', () => {
     expect(held, 'one at each keeper').to.deep.equal([counted, counted]);
   });
 
-  it('R2-7: is not made for people without an account, nor where no tariff is in force', () => {
+  it('R2-7: is not created for a user without an account', () => {
     const rig = startMetered();
     ask(rig, 'front', 1, 'ben');
     expect(rig.outcomes('ben', 1)).to.have.length(1);
     expect([...holdersOf(rig), ...receiptsOf(rig)]).to.deep.equal([]);
   });
 
-  it('R2-7: is made for each step of an agent, once, however often its host starts', () => {
+  it('R2-7: is created once per agent step, even if the host restarts', () => {
     const rig = startMetered();
     const begin = (owner: string): void => {
       const asked = { origin: rig.peer(owner), n: 1 };
@@ -90,7 +90,7 @@ describe('the use of an answer', () => {
     begin('ann');
     begin('ben');
     const uses = usesOnDisks(rig).flat();
-    expect([uses.length, new Set(uses).size], 'two keepers of three steps').to.deep.equal([6, 3]);
+    expect([uses.length, new Set(uses).size], 'three steps at each of two keepers').to.deep.equal([6, 3]);
     rig.crash('compute-1');
     rig.boot('compute-1');
     rig.advance(10 * SECOND_US);
@@ -100,7 +100,7 @@ describe('the use of an answer', () => {
     );
   });
 
-  it('R2-10: is brought to two keepers until both have it, and lies nowhere else', () => {
+  it('R2-10: is resent until both keepers store it, and remains on no other node', () => {
     const rig = startMetered();
     const lost = new Set<string>();
     rig.drops = ({ kind, to }) => {
@@ -111,11 +111,11 @@ describe('the use of an answer', () => {
     for (const gateway of GATEWAYS) ask(rig, gateway);
     rig.advance(20 * SECOND_US);
     expect(lost.size).to.be.above(0);
-    expect(holdersOf(rig), 'four gateways were asked for the same').to.have.length(2);
+    expect(holdersOf(rig), 'four gateways received the same request').to.have.length(2);
     expect(new Set(usesOnDisks(rig).flat()).size).to.equal(1);
   });
 
-  it('R2-7: leaves with the help of a keeper where the disk of the gateway is full', () => {
+  it('R2-7: is stored by a keeper if the gateway’s disk is full, so the answer is still sent', () => {
     const rig = startMetered();
     const keepers = keepersOf(rig);
     const gateway = GATEWAYS.find((name) => !keepers.includes(name))!;
@@ -127,7 +127,7 @@ describe('the use of an answer', () => {
     expect(holdersOf(rig)).to.have.members(keepers);
   });
 
-  it('R2-2: is not billed where the answer has come too late for it', () => {
+  it('R2-2: is not billed if the request times out while waiting for the write', () => {
     const rig = startMetered();
     rig.failsToStore = () => DISK_FULL;
     ask(rig, 'front');
@@ -141,7 +141,7 @@ describe('the use of an answer', () => {
     expect(receiptsOf(rig)).to.deep.equal([]);
   });
 
-  it('R2-10: comes back to a keeper whose disk was lost', () => {
+  it('R2-10: is restored to a keeper that lost its disk', () => {
     const rig = startMetered();
     ask(rig, 'front');
     rig.advance(10 * SECOND_US);

@@ -19,7 +19,7 @@ export const cast = new Cast(['ann', 'ben', 'cid', 'gateway', 'other gateway']);
 export const [ANN, BEN] = cast.names.map((_, peer) => peer);
 const GATEWAY = 3;
 
-/** As `2026-01-31T10:00`, in UTC. */
+/** Converts a UTC date, e.g. `2026-01-31T10:00`, to microseconds. */
 export const at = (date: string): number => Date.parse(`${date}${date.includes('T') ? ':00Z' : ''}`) * 1_000;
 /** January 2026. */
 export const JANUARY = 12 * 56;
@@ -35,7 +35,7 @@ export function tariffOf(changes: Partial<Tariff> = {}): Tariff {
   };
 }
 
-/** Blocks up to so many tokens, and what a thousand of them cost. */
+/** Builds price blocks from pairs of token limit and price per 1,000 tokens. */
 export function blocksOf(...blocks: [upToTokens: number, microsPerThousand: number][]): Tariff['blocks'] {
   return blocks
     .slice(0, MAX_BLOCKS)

@@ -15,7 +15,7 @@ import { Treasury } from './treasury.ts';
 
 const DAY_US = 24 * HOUR_US;
 
-/** How well a request was protected on its way to a compute node. */
+/** Sends a request and returns the priority with which it reaches a compute node. */
 function priorityOf(
   rig: Rig,
   user: string,
@@ -31,7 +31,7 @@ function priorityOf(
 }
 
 describe('the priority of a request', () => {
-  it('R2-5: is that of a lifeline so many times a day, whichever gateways are asked', () => {
+  it('R2-5: is lifeline for a daily quota that all gateways share', () => {
     const rig = startMetered();
     const askAll = (from: number): string[] =>
       GATEWAYS.map((gateway, i) => {
@@ -41,21 +41,26 @@ describe('the priority of a request', () => {
       });
     expect(askAll(1).slice(0, 3)).to.deep.equal(['lifeline', 'lifeline', 'lifeline']);
     askAll(11);
-    expect(askAll(21), 'each has heard of the others by now').to.deep.equal(['paid', 'paid', 'paid', 'paid']);
+    expect(askAll(21), 'the gateways have synchronised their counts').to.deep.equal([
+      'paid',
+      'paid',
+      'paid',
+      'paid',
+    ]);
     rig.wallOffsetUs += DAY_US;
     expect(priorityOf(rig, 'ann', 'front', 31), 'on the next day').to.equal('lifeline');
   });
 
-  it('R2-5: counts what is under way, too', () => {
+  it('R2-5: counts requests in flight against the lifeline quota', () => {
     const rig = startMetered();
     rig.isInferring = false;
     const found = [1, 2, 3, 4].map((n) => priorityOf(rig, 'ann', 'front', n));
     expect(found).to.deep.equal(['lifeline', 'lifeline', 'lifeline', 'paid']);
     rig.wallOffsetUs += DAY_US;
-    expect(priorityOf(rig, 'ann', 'front', 5), 'but not that of yesterday').to.equal('lifeline');
+    expect(priorityOf(rig, 'ann', 'front', 5), 'yesterday’s requests do not count').to.equal('lifeline');
   });
 
-  it('R2-5: stays that of a lifeline for who asks again after a crash', () => {
+  it('R2-5: stays lifeline when the request is retried after a gateway crash', () => {
     const rig = startMetered();
     const [keeper] = findKeepers(rig.node('front'), rig.peer('ann'));
     const gateway = GATEWAYS.find((name) => rig.peer(name) === keeper)!;
@@ -70,14 +75,14 @@ describe('the priority of a request', () => {
     expect(found).to.deep.equal(['lifeline', 'lifeline', 'lifeline', 'lifeline', 'paid']);
   });
 
-  it('R2-5: counts once what waits for a disk', () => {
+  it('R2-5: counts a request once while its usage record waits for the disk', () => {
     const rig = startMetered();
     rig.failsToStore = () => DISK_FULL;
     const found = [1, 2, 3, 4].map((n) => priorityOf(rig, 'ann', 'front', n));
     expect(found).to.deep.equal(['lifeline', 'lifeline', 'lifeline', 'paid']);
   });
 
-  it('R2-5: counts once what is asked again after a crash, while something else is', () => {
+  it('R2-5: counts concurrent retries once each after a gateway crash', () => {
     const rig = startMetered();
     const [keeper] = findKeepers(rig.node('front'), rig.peer('ann'));
     const gateway = GATEWAYS.find((name) => rig.peer(name) === keeper)!;
@@ -91,7 +96,7 @@ describe('the priority of a request', () => {
     expect(found).to.deep.equal(['lifeline', 'lifeline', 'paid']);
   });
 
-  it('R2-5: is that of the day on which the gateway accepts a request, as its use is', () => {
+  it('R2-5: uses the quota of the day on which the gateway accepts the request', () => {
     const rig = startMetered();
     const untilMidnightUs = DAY_US - ((rig.wallOffsetUs + rig.nowUs) % DAY_US);
     rig.wallOffsetUs += untilMidnightUs - 20 * SECOND_US;
@@ -102,12 +107,13 @@ describe('the priority of a request', () => {
     const nextWeek = { notAfterWallUs: rig.wallOffsetUs + 7 * DAY_US };
     rig.ask('ann', 'front', 5, nextWeek);
     rig.pump();
-    expect((rig.outcomes('ann', 5)[0].body as kinds.Refused).code, 'none holds for a week').to.equal(
-      DEADLINE_EXCEEDED,
-    );
+    expect(
+      (rig.outcomes('ann', 5)[0].body as kinds.Refused).code,
+      'a request that is valid for a week is refused',
+    ).to.equal(DEADLINE_EXCEEDED);
   });
 
-  it('R2-5: is no worse for who was refused before', () => {
+  it('R2-5: does not count refused requests against the lifeline quota', () => {
     const rig = startMetered();
     rig.failsToStore = () => DISK_FULL;
     priorityOf(rig, 'ann', 'front', 1);
@@ -119,7 +125,7 @@ describe('the priority of a request', () => {
     expect(found).to.deep.equal(['lifeline', 'lifeline', 'lifeline', 'paid']);
   });
 
-  it('R2-5: is that of a lifeline as often where one keeper does not hear that the other has a use', () => {
+  it('R2-5: keeps the full lifeline quota if a keeper’s acknowledgement is lost', () => {
     for (const gateway of GATEWAYS) {
       const rig = startMetered();
       let lost = 1;
@@ -133,11 +139,11 @@ describe('the priority of a request', () => {
     }
   });
 
-  it('R2-5: is that of a lifeline no more often because a keeper has lost what it knew', () => {
+  it('R2-5: grants no extra lifeline requests after a keeper loses its disk', () => {
     const rig = startMetered();
     const keepers = findKeepers(rig.node('front'), rig.peer('ann'));
     const gateway = GATEWAYS.find((name) => !keepers.includes(rig.peer(name)))!;
-    // Only one of them says that it has the uses, so they stay here, too.
+    // Only one keeper acknowledges the usage records, so the gateway retains them too.
     rig.drops = ({ kind, from }) => kind === USES_ACK && from === keepers[1];
     const ask = (n: number): string => {
       const priority = priorityOf(rig, 'ann', gateway, n);
@@ -153,7 +159,7 @@ describe('the priority of a request', () => {
     expect([...found, ...[3, 4].map(ask)]).to.deep.equal(['lifeline', 'lifeline', 'lifeline', 'paid']);
   });
 
-  it('R2-5: falls behind others for who has not paid for long, but not that of a lifeline', () => {
+  it('R2-5: drops to arrears while a bill is overdue, except for lifeline requests', () => {
     const rig = startMetered();
     const use = (from: number): string[] =>
       [0, 1, 2, 3].map((i) => {
@@ -171,7 +177,7 @@ describe('the priority of a request', () => {
     expect(use(21)).to.deep.equal(['lifeline', 'lifeline', 'lifeline', 'paid']);
   });
 
-  it('R2-5: falls behind others for a debt of one cent, and not for less', () => {
+  it('R2-5: drops to arrears for a debt of one cent, but not for less', () => {
     for (const [owedMicros, expected] of [
       [9_999, 'paid'],
       [10_000, 'arrears'],
@@ -189,7 +195,7 @@ describe('the priority of a request', () => {
     expect(['JPY', 'KWD'].map(minorUnitOf)).to.deep.equal([1_000_000, 1_000]);
   });
 
-  it('R2-5: is the least for people without an account, who share some requests a day', () => {
+  it('R2-5: is lowest for users without an account, who share a daily quota', () => {
     const rig = startMetered({ parameters: { strangerRequests: 2 } });
     expect(priorityOf(rig, 'ben', 'front', 1)).to.equal('no account');
     expect(priorityOf(rig, 'mallory', 'front', 1)).to.equal('no account');
@@ -198,7 +204,7 @@ describe('the priority of a request', () => {
     const refused = rig.outcomes('ben', 2)[0].body as kinds.Refused;
     expect(refused.code).to.equal(OVERLOADED);
     const startsUs = rig.wallOffsetUs + rig.nowUs + refused.retryAfterUs;
-    expect(startsUs % DAY_US, 'it may come back the next day').to.equal(0);
-    expect(priorityOf(rig, 'ben', 'gate-2', 3), 'of another gateway').to.equal('no account');
+    expect(startsUs % DAY_US, 'the retry delay ends at midnight').to.equal(0);
+    expect(priorityOf(rig, 'ben', 'gate-2', 3), 'each gateway has its own quota').to.equal('no account');
   });
 });

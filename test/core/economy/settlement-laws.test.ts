@@ -28,10 +28,10 @@ const moves: fc.Arbitrary<Move[]> = fc.array(
   { minLength: 4, maxLength: 14 },
 );
 
-/** Two clusters whose nodes and network are harmed; what was said by whom is kept for good. */
+/** Two trading clusters under node and network faults, with a permanent record of the settled items. */
 class HarmedTrade {
   readonly trade = new BorderTrade(['france', 'spain']);
-  /** By the name of a statement: the ids that it settles. */
+  /** Settled item ids, keyed by statement hash. */
   readonly settled = new Map<string, readonly string[]>();
   served = 0;
   private readonly backups = new Map<string, Map<string, DiskRecord>>();
@@ -55,7 +55,7 @@ class HarmedTrade {
     this.advance(6);
   }
 
-  /** Month by month: bridges forget what old statements were made of. */
+  /** Advances one month at a time, because bridges delete the items of old statements. */
   advance(months: number): void {
     for (let left = months; left > 0; left -= 1) {
       this.trade.months(Math.min(left, 1));
@@ -70,7 +70,7 @@ class HarmedTrade {
       for (const [number, pages] of held?.settled ?? []) {
         const statement = held!.statements[number - 1];
         const ids = pages.flat().map(({ id }) => id);
-        // Whoever hears of an old statement is not told what it was made of.
+        // A bridge that catches up on an old statement does not receive its items.
         if (statement?.count === ids.length) this.settled.set(nameOf(rig.cast, 'statement', statement), ids);
       }
     }
@@ -128,9 +128,9 @@ class HarmedTrade {
   }
 }
 
-describe('laws of settlement', () => {
+describe('settlement under random faults', () => {
   law(
-    'R2-9: whatever is lost, doubled, late, wiped or brought back: both sides owe one another the same, and nothing twice',
+    'R2-9: gives all bridges the same statements, and settles no request twice',
     moves,
     (script) => {
       const harmed = new HarmedTrade();
@@ -149,10 +149,10 @@ describe('laws of settlement', () => {
         .statements('france-1', 'spain')
         .reduce((sum, one) => sum + one.leftMicros + one.rightMicros, 0);
       expect(count / REQUEST_MICROS).to.equal(ids.length);
-      // And it goes on.
+      // Settlement still works after the faults.
       trade.serve('france', 'spain');
       trade.months(2);
-      expect(trade.statements('france-2', 'spain').at(-1)!.count, 'what came last').to.equal(1);
+      expect(trade.statements('france-2', 'spain').at(-1)!.count, 'the last request is settled').to.equal(1);
       return ids.length > 0;
     },
     { seed: 9, runs: 8 },

@@ -3,7 +3,7 @@ import { sendPage, type SettlementPage } from '../../../core/economy/settlement/
 
 const STATEMENTS = [{ number: 1 }, { number: 2 }];
 
-/** What a reader is told of a statement, while the last is being written or after that. */
+/** Returns the statement that a reader receives. `writing` is nonzero while the last one is being stored. */
 function read(number: number, writing: number): unknown {
   const held = { statements: STATEMENTS, settled: new Map(), remittances: new Map(), offer: null, writing };
   const pages: SettlementPage[] = [];

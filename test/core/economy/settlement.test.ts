@@ -27,26 +27,26 @@ describe('settlement between clusters', () => {
     trade = new BorderTrade(['france', 'spain']);
   });
 
-  /** What Spain is owed by each node's account, in requests: all must say the same. */
+  /** Returns the debt to Spain, in requests, and asserts that all bridges agree on it. */
   const owedToSpain = (): number => {
     const owed = ALL.map((node) => trade.owedTo(node, otherOf(node)) * (node.startsWith('spain') ? 1 : -1));
     expect(new Set(owed), `${owed}`).to.have.lengthOf(1);
     return owed[0]! / REQUEST_MICROS;
   };
   const openAt = (): number[] => ALL.map((node) => trade.openCount(node, otherOf(node)));
-  /** Answers of Spain to France do not arrive while this runs. */
+  /** Runs `act` while dropping answers from Spain to France. */
   const losingAnswers = (act: () => void): void => {
     trade.rig.drops = ({ kind, from, to }) =>
       kind === ANSWER &&
       trade.rig.cast.nameOf(from).startsWith('spain') &&
       trade.rig.cast.nameOf(to).startsWith('france');
     act();
-    // Until whoever asked has given up.
+    // Wait for the requester to time out.
     trade.months(0.6);
     trade.rig.drops = () => false;
   };
 
-  it('R2-9: what both sides have entered is settled once, and both have signed the same', () => {
+  it('R2-9: settles requests that both sides recorded once, in an identical statement', () => {
     trade.serve('france', 'spain', 5);
     trade.serve('spain', 'france', 2, 'spain-2');
     trade.months(2);
@@ -63,7 +63,7 @@ describe('settlement between clusters', () => {
     expect(trade.statements('spain-1', 'france'), 'nothing is settled again').to.have.length(1);
   });
 
-  it('R2-9: what only one side has goes on for three periods, and is no debt then', () => {
+  it('R2-9: carries a request that only one side recorded for three periods, then drops it', () => {
     losingAnswers(() => trade.serve('france', 'spain'));
     trade.serve('france', 'spain');
     for (let month = 1; month <= PERIODS; month++) {
@@ -71,12 +71,12 @@ describe('settlement between clusters', () => {
       expect(owedToSpain()).to.equal(1);
       const [spain] = trade.bridgesOf('spain', 'france');
       expect(trade.openCount(spain!, 'france'), `month ${month}`).to.equal(month < PERIODS ? 1 : 0);
-      expect(trade.statements(spain!, 'france'), 'one a period').to.have.length(month);
+      expect(trade.statements(spain!, 'france'), 'one statement per period').to.have.length(month);
       for (const node of ALL) expect(trade.held(node, otherOf(node))!.offer, node).to.equal(null);
     }
   });
 
-  it('R2-10: while a signer is away settlement waits, and service does not', () => {
+  it('R2-10: pauses while a signing bridge is down, without interrupting service', () => {
     trade.serve('france', 'spain', 2);
     trade.months(0.2);
     const [signer, other] = trade.bridgesOf('spain', 'france');
@@ -90,7 +90,7 @@ describe('settlement between clusters', () => {
     expect(owedToSpain()).to.equal(4);
   });
 
-  it('R2-10: a cut that lasts for several periods delays what is owed, and changes nothing of it', () => {
+  it('R2-10: arrives at the same debt after a partition of several periods', () => {
     trade.serve('france', 'spain', 3);
     const { cast } = trade.rig;
     trade.rig.drops = ({ from, to }) =>
@@ -101,7 +101,7 @@ describe('settlement between clusters', () => {
     expect(owedToSpain()).to.equal(3);
   });
 
-  it('R2-9: a word that nothing was served comes late, and is not taken for the next period', () => {
+  it('R2-9: does not apply a delayed empty page to the next period', () => {
     const monthUs = 20 * SECOND_US;
     trade = new BorderTrade(['france', 'spain'], { billingMonthUs: monthUs });
     const { rig } = trade;
@@ -125,7 +125,7 @@ describe('settlement between clusters', () => {
 
   for (const place of [0, 1])
     for (const cluster of ['france', 'spain'])
-      it(`R2-10: a bridge that loses its disk hears from others what there is (${cluster}, ${place})`, () => {
+      it(`R2-10: recovers from other bridges after a disk loss (${cluster}, bridge ${place})`, () => {
         trade.serve('france', 'spain', 3);
         trade.months(0.2);
         const name = trade.bridgesOf(cluster, otherOf(cluster))[place]!;
@@ -135,14 +135,14 @@ describe('settlement between clusters', () => {
         trade.serve('france', 'spain');
         trade.wipe(name);
         trade.months(0.5);
-        expect(trade.statements(name, otherOf(name)), 'what both have signed').to.have.length(1);
+        expect(trade.statements(name, otherOf(name)), 'the signed statement is recovered').to.have.length(1);
         trade.months(1);
         expect(owedToSpain()).to.be.within(3, 4);
         expect(openAt().every((count) => count <= 1)).to.equal(true);
       });
 
   for (const hasBackup of [false, true])
-    it(`R2-10: months whose items others have forgotten are known again ${hasBackup ? 'to who puts back an old backup' : 'after a wipe'}`, () => {
+    it(`R2-10: recovers old statements whose items were deleted, ${hasBackup ? 'after an old backup is restored' : 'after a wipe'}`, () => {
       trade.serve('france', 'spain', 2);
       trade.months(0.2);
       const { disk } = trade.rig.station('spain-1');
@@ -160,7 +160,7 @@ describe('settlement between clusters', () => {
       expect(owedToSpain()).to.equal(PERIODS + 4);
     });
 
-  it('a bridge that has crashed between the items of a statement and the statement erases the items', () => {
+  it('deletes orphaned items after a crash between writing the items and their statement', () => {
     trade.serve('france', 'spain', 3);
     trade.months(1.5);
     const { disk } = trade.rig.station('spain-1');
@@ -173,7 +173,7 @@ describe('settlement between clusters', () => {
     expect(keysWith('/items/')).to.deep.equal([]);
   });
 
-  it('R2-9: a backup that brings back what has been settled has nothing settled again', () => {
+  it('R2-9: settles nothing twice after backups with settled items are restored', () => {
     trade.serve('france', 'spain', 3);
     trade.months(0.2);
     const backups = ALL.map((name) => new Map(trade.rig.station(name).disk));
@@ -191,7 +191,7 @@ describe('settlement between clusters', () => {
     expect(owedToSpain()).to.equal(3);
   });
 
-  it('R2-9: what was served before a peering was withdrawn is settled all the same', () => {
+  it('R2-9: settles requests served before the peering was revoked', () => {
     trade.serve('france', 'spain', 3);
     trade.agree('france', 'spain', 1, true);
     trade.rig.advance(5 * SECOND_US);
@@ -204,7 +204,7 @@ describe('settlement between clusters', () => {
     expect(owedToSpain()).to.equal(3);
   });
 
-  it('R2-9: each answer costs what was agreed on when it crossed', () => {
+  it('R2-9: charges each answer at the price in force when it crossed the border', () => {
     trade.serve('france', 'spain', 3);
     trade.agree('france', 'spain', PRICE_MICROS / 2);
     trade.serve('france', 'spain', 4);
@@ -212,13 +212,13 @@ describe('settlement between clusters', () => {
     expect(owedToSpain()).to.equal(5);
   });
 
-  describe('with a false side', () => {
+  describe('with a dishonest side', () => {
     const entriesOf = (name: string): Entry[] => {
       const held = trade.held(name, otherOf(name))!;
       held.unsettled = null;
       return [...held.batches.values()][0] as Entry[];
     };
-    /** Who offers, and who is to agree. */
+    /** Returns the bridge that offers a statement and the bridge that countersigns it. */
     const signers = (): [left: string, right: string] => {
       const { account } = trade.held('france-1', 'spain')!;
       const isLeft = account.left === trade.rig.node('france-1').bridge!.agreements.own;
@@ -233,7 +233,7 @@ describe('settlement between clusters', () => {
       trade.months(0.2);
     });
 
-    it('R2-4: nobody owes more than it has entered itself', () => {
+    it('R2-4: never charges a cluster more than it recorded itself', () => {
       for (const name of ['spain-1', 'spain-2'])
         trade.held(name, 'france')!.batches.forEach((batch, key, batches) => {
           batches.set(
@@ -246,7 +246,7 @@ describe('settlement between clusters', () => {
       expect(owedToSpain()).to.equal(0);
     });
 
-    it('R2-9: nobody has a bridge hold an account by asking for it', () => {
+    it('R2-9: does not create an account in response to a query', () => {
       const { rig } = trade;
       const account = { ...trade.held('spain-1', 'france')!.account, currency: 'XYZ' };
       const asked = { account, number: 0, untilWallUs: 0, after: '' };
@@ -255,7 +255,7 @@ describe('settlement between clusters', () => {
       expect(accounts.size).to.equal(1);
     });
 
-    it('R2-4: nobody signs an offer with something that it does not know', () => {
+    it('R2-4: does not countersign an offer that contains an unknown item', () => {
       const [left, right] = signers();
       const held = trade.held(left, otherOf(left))!;
       const invented = {
@@ -275,14 +275,17 @@ describe('settlement between clusters', () => {
         return false;
       };
       trade.months(2);
-      expect(trade.held(left, otherOf(left))!.offer!.statement.count, 'is offered').to.equal(4);
+      expect(
+        trade.held(left, otherOf(left))!.offer!.statement.count,
+        'the invented item is offered',
+      ).to.equal(4);
       expect(trade.statements(right, otherOf(right))).to.deep.equal([]);
       trade.rig.drops = () => false;
       trade.months(2);
-      expect(owedToSpain(), 'and what is true is settled later').to.equal(3);
+      expect(owedToSpain(), 'the real items are settled later').to.equal(3);
     });
 
-    it('R2-9: an offer that nobody signs lapses, also while operators look at it', () => {
+    it('R2-9: expires an unsigned offer, even while operators query it', () => {
       const [left, right] = signers();
       const { rig } = trade;
       rig.drops = ({ kind, to }) => kind === SETTLEMENT_STATUS && to === rig.peer(right);
@@ -302,7 +305,7 @@ describe('settlement between clusters', () => {
       expect(trade.held(left, otherOf(left))!.offer?.statement.wallUs).not.to.equal(offered.wallUs);
     });
 
-    it('R2-9: of two statements about one period that both have signed all come to hold the same', () => {
+    it('R2-9: converges on one of two signed statements for the same period', () => {
       trade.months(1);
       const { cast } = trade.rig;
       const [statement] = trade.statements('france-1', 'spain');
@@ -337,11 +340,11 @@ describe('settlement between clusters', () => {
           names.sort()[0],
         );
       trade.months(1);
-      expect(owedToSpain(), 'and what the other settled besides comes next').to.equal(3);
+      expect(owedToSpain(), 'items of the discarded statement are settled next').to.equal(3);
     });
   });
 
-  it('R2-4: a ring of three clusters owes nobody anything that somebody else is not owed', () => {
+  it('R2-4: matches every debt with an equal credit in a ring of three clusters', () => {
     const ring = new BorderTrade(['france', 'spain', 'italy']);
     ring.serve('france', 'spain', 3);
     ring.serve('spain', 'italy', 3);
@@ -376,20 +379,22 @@ describe('settlement between clusters', () => {
       trade.months(1.5);
     });
 
-    /** What is to be paid, in requests, as both sides know it, and whether the debtor has been told. */
+    /**
+     * Returns the overdue amount in requests: the creditor's own figure, or the notice held by the debtor.
+     */
     const dueAt = (node: string): number | null => {
       const { arrears, notice } = trade.held(node, otherOf(node))!;
       const due = node.startsWith('spain') ? arrears : notice;
       return due === null ? null : due.micros / REQUEST_MICROS;
     };
 
-    it('limit exports once there was notice, but no lifeline, until they are paid', () => {
+    it('block all but lifeline exports from the end of the notice period until payment', () => {
       expect(serves(), 'not due yet').to.equal(true);
       trade.months(1);
-      expect(ALL.map(dueAt), 'due, and told').to.deep.equal([3, 3, 3, 3]);
-      expect(serves(), 'in the time of notice').to.equal(true);
+      expect(ALL.map(dueAt), 'the debt is due and the debtor is notified').to.deep.equal([3, 3, 3, 3]);
+      expect(serves(), 'during the notice period').to.equal(true);
       trade.months(1);
-      expect(serves(), 'long due').to.equal(false);
+      expect(serves(), 'after the notice period').to.equal(false);
       expect(serves(0), 'a lifeline').to.equal(true);
       expect(trade.remit('spain', 'spain-1', 'france', 1, 3)).to.equal('');
       expect(serves(), 'paid').to.equal(true);
@@ -398,7 +403,7 @@ describe('settlement between clusters', () => {
         expect([...trade.held(node, otherOf(node))!.remittances.keys()], node).to.deep.equal([1]);
     });
 
-    it('are owed again when a payment is taken back, at every bridge', () => {
+    it('are owed again at every bridge after a payment is reversed', () => {
       trade.months(2);
       expect(trade.remit('spain', 'spain-1', 'france', 1, 3)).to.equal('');
       trade.months(0.5);
@@ -415,7 +420,7 @@ describe('settlement between clusters', () => {
       );
     });
 
-    it('limit nothing while less than a cent is left', () => {
+    it('do not block exports if less than a cent remains', () => {
       trade.months(2);
       expect(trade.remit('spain', 'spain-1', 'france', 1, 2.5)).to.equal('');
       expect(serves()).to.equal(false);
@@ -423,7 +428,7 @@ describe('settlement between clusters', () => {
       expect(serves()).to.equal(true);
     });
 
-    it('may be paid in parts: what has come in counts, once', () => {
+    it('can be paid in instalments, each counted once', () => {
       trade.months(2);
       expect(trade.remit('spain', 'spain-1', 'france', 1, 2)).to.equal('');
       expect(trade.remit('spain', 'spain-2', 'france', 1, 2), 'again').to.equal('');
@@ -449,13 +454,15 @@ describe('settlement between clusters', () => {
       expect(serves()).to.equal(true);
     });
 
-    it('are paid when an operator of the creditor says so, and nobody else', () => {
+    it('can be marked paid only by an operator of the creditor', () => {
       expect(trade.remit('france', 'spain-1', 'france', 1, 3)).to.contain('operator of the creditor');
       expect(trade.remit('spain', 'spain-1', 'france', 2, 3)).to.contain('no such statement');
       expect(trade.remit('spain', 'spain-1', 'france', 1, 4), 'more than is owed').to.contain(
         'that statement is for',
       );
-      expect(trade.remit('spain', 'france-1', 'spain', 1, 3), 'to the other side').to.equal('');
+      expect(trade.remit('spain', 'france-1', 'spain', 1, 3), 'submitted to the debtor’s bridge').to.equal(
+        '',
+      );
     });
   });
 });

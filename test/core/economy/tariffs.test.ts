@@ -27,8 +27,8 @@ const faultOf = (tariff: Tariff, ...before: Tariff[]): string | null =>
     ),
   );
 
-describe('tariffs', () => {
-  it('R2-8: one holds from its date until another does', () => {
+describe('a tariff', () => {
+  it('R2-8: applies from its start date until the next tariff starts', () => {
     const next = changed('2026-06-01');
     const { tariffs } = collectRecords(
       cast,
@@ -40,7 +40,7 @@ describe('tariffs', () => {
     expect(held).to.deep.equal([null, first, first, next]);
   });
 
-  it('R2-8: one that follows another is announced 30 days before', () => {
+  it('R2-8: needs 30 days of notice if it replaces another', () => {
     expect(faultOf(changed('2026-06-01'), first)).to.equal(null);
     expect(faultOf(changed('2026-06-01', { noticeUs: MONTH_US - 1 }), first)).to.include(
       'announced 720 h before',
@@ -56,7 +56,7 @@ describe('tariffs', () => {
       changed(from, { blocks: blocksOf(...blocks) });
     expect(faultOf(dearer('2026-06-01', [1_000, 115], [0, 230]), first)).to.equal(null);
     expect(faultOf(dearer('2026-06-01', [1_000, 116], [0, 230]), first)).to.include('after 0 tokens');
-    // The dearer block begins earlier, which raises a price, too.
+    // Starting the more expensive block earlier also counts as a price rise.
     expect(faultOf(dearer('2026-06-01', [900, 115], [0, 230]), first)).to.include('after 900 tokens');
     const next = dearer('2026-06-01', [1_000, 115], [0, 230]);
     expect(faultOf(dearer('2027-05-31', [1_000, 116], [0, 230]), first, next)).to.not.equal(null);
@@ -75,7 +75,7 @@ describe('tariffs', () => {
     );
   });
 
-  it('R2-8: a year is twelve months, however long these are', () => {
+  it('R2-8: measures the yearly price cap over twelve billing months of any length', () => {
     const limits = { ...DEFAULT_PARAMETERS, billingMonthUs: MINUTE_US, tariffNoticeUs: 0 };
     const known = [first, tariffOf({ fromWallUs: first.fromWallUs + 1, fixedMicros: 5_750_000 })];
     const { tariffs } = collectRecords(
@@ -94,7 +94,7 @@ describe('tariffs', () => {
     expect(after(12 * MINUTE_US + 1)).to.equal(null);
   });
 
-  it('R2-8: of those that one decision brings into force at once the one holds that was to come last', () => {
+  it('R2-8: with the latest start date wins if one decision enacts several at once', () => {
     for (const fixedMicros of [1, 2, 3, 4]) {
       const [early, late] = [changed('2026-02-01', { fixedMicros }), changed('2026-02-02')];
       const decidedFrom = at('2026-03-01');
@@ -105,7 +105,7 @@ describe('tariffs', () => {
     }
   });
 
-  it('R2-8: one that was announced before operators began to decide together holds without a decision', () => {
+  it('R2-8: needs no vote if it was announced before the charter', () => {
     const [announced, later] = [changed('2026-06-01'), changed('2026-07-01', { fixedMicros: 1 })];
     const documents = [first, announced, later].map((tariff) => documentOf({ tariff }));
     const { tariffs } = collectRecords(cast, documents, [], {
@@ -115,7 +115,7 @@ describe('tariffs', () => {
     expect(tariffs.map(({ tariff }) => tariff)).to.deep.equal([first, announced]);
   });
 
-  it('refuses what is not possible', () => {
+  it('is rejected if its lifeline, price blocks or income shares are invalid', () => {
     const faults = [
       { lifelineRequests: 19 },
       { blocks: blocksOf([1_000, 2], [0, 1]) },

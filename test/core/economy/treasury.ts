@@ -15,10 +15,10 @@ import { envelopeOf, type Rig } from '../../rig.ts';
 import { documentOf } from './money.ts';
 import { inEnglish } from '../../reasons.ts';
 
-/** What has been said so far: no two requests of a person have one number. */
+/** Last request number. It is shared so that no sender reuses a number. */
 let said = 1_000;
 
-/** Operators of a cluster in a rig, who enter what is to be known of its money: most of it at one node. */
+/** Signs and submits ledger documents as a cluster's operators, by default at one node. */
 export class Treasury {
   readonly rig: Rig;
   private readonly node: string;
@@ -32,7 +32,7 @@ export class Treasury {
     return this.rig.nowUs + this.rig.wallOffsetUs;
   }
 
-  /** As operators of these numbers sign it. */
+  /** Signs a document as the operators with the given numbers. */
   sign(one: Partial<LedgerDocument>, ...by: number[]): LedgerDocument {
     const { cast } = this.rig;
     const [sort, terms] = Object.entries(one)[0] as ['payment', NonNullable<LedgerDocument['payment']>];
@@ -47,7 +47,7 @@ export class Treasury {
     return documentOf({ [sort]: { ...document[sort]!, signatures } });
   }
 
-  /** Says documents to a node, and returns its answer, if there is one by now: a fault for each, or ''. */
+  /** Submits documents. Returns an error or '' for each, or null if the node has not replied yet. */
   bring(documents: readonly LedgerDocument[], node = this.node): readonly string[] | null {
     const answer = this.say(LEDGER_SUBMIT, { documents }, node, LEDGER_SUBMITTED) as LedgerSubmitted | null;
     return inEnglish(answer?.faults ?? null);
@@ -57,7 +57,7 @@ export class Treasury {
     return this.say(LEDGER_QUERY, { after }, node, LEDGER_PAGE, reader) as Page;
   }
 
-  /** A member passes on what it would not have taken itself. */
+  /** Gossips documents from one member to another, bypassing the sender's validation. */
   tell(from: string, to: string, documents: readonly LedgerDocument[]): void {
     const { rig } = this;
     rig.deliver(envelopeOf(LEDGER_GOSSIP, rig.peer(from), rig.peer(to), { documents, isNews: true }));

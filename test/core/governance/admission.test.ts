@@ -10,7 +10,7 @@ const APPLICANT: NodeSpec = {
 };
 
 describe('admission while operators change', () => {
-  it('R8.2-3: whoever waits to be admitted is admitted by those who are left', () => {
+  it('R8.2-3: lets the remaining operators approve a pending node after one operator is removed', () => {
     const assembly = new Assembly(3, [APPLICANT]).found();
     const { rig } = assembly;
     let n = 1_000;

@@ -6,8 +6,10 @@ import { electorateOf, rulesAt } from '../../../core/governance/rules/rules.ts';
 import { outlivesBackup } from '../../../core/schema/disk-records.ts';
 import { Assembly, change } from './assembly.ts';
 
-describe('a node that is appointed while it is away', () => {
-  /** Its operator and another decide on something, while the third has lost its node for good. */
+describe('a validator appointed while offline', () => {
+  /**
+   * Two operators vote while the third's node is permanently down. Returns the outcome at the new validator.
+   */
   function decide(isRestored = false): number | undefined {
     const assembly = new Assembly(3, [
       { name: 'n4', cluster: 'home', region: 'eu/fr', operators: 3, types: ['compute'] },
@@ -28,11 +30,11 @@ describe('a node that is appointed while it is away', () => {
     return assembly.stateOf('n4').archive.chain.outcomes.get(proposal);
   }
 
-  it('R8.2-5: knows by its disk that it has never counted, and waits for nobody that is gone', () => {
+  it('R8.2-5: votes without waiting for dead validators if its disk shows that it never voted', () => {
     expect(decide()).to.equal(PASSED);
   });
 
-  it('R8.2-5: may have forgotten that it has where a backup was put back, and waits for all', () => {
+  it('R8.2-5: waits for all validators after a restore from backup, because it may have voted', () => {
     expect(decide(true)).to.equal(undefined);
   });
 });

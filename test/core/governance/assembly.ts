@@ -20,7 +20,7 @@ import { genesisHash } from '../../../core/trust/genesis.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
 import { inEnglish } from '../../reasons.ts';
 
-/** Ballots of a minute, and nothing to wait for besides. */
+/** Tracks with one-minute ballots, no extensions and no probation. */
 export const QUICK: readonly Track[] = CLUSTER_TRACKS.map((track) => ({
   ...track,
   ballotUs: 60 * SECOND_US,
@@ -28,7 +28,7 @@ export const QUICK: readonly Track[] = CLUSTER_TRACKS.map((track) => ({
   probationUs: 0,
 }));
 
-/** A cluster whose operators have a node each that counts for them: `n1` for `operator 1 of home`, and so on. */
+/** A cluster with one validator per operator: `n1` for `operator 1 of home`, and so on. */
 export class Assembly {
   readonly rig: Rig;
   readonly nodes: readonly string[];
@@ -36,7 +36,7 @@ export class Assembly {
   private n = 0;
   private versions = 0;
 
-  /** @param first what the first node is besides */
+  /** @param first overrides for the first node */
   constructor(
     operators: number,
     more: readonly NodeSpec[] = [],
@@ -61,7 +61,7 @@ export class Assembly {
     return this.rig.cast.sign(signer, hash);
   }
 
-  /** All operators sign a charter, and one brings it to its node. */
+  /** Submits a charter signed by all operators. */
   found(): this {
     const { rig } = this;
     const { genesis } = rig.node('n1').given;
@@ -94,7 +94,7 @@ export class Assembly {
     return (this.rig.node(node).features['governance'] as Scopes).scopes.get(CLUSTER)!;
   }
 
-  /** Brings a document to a node; returns why it was not taken, or ''. */
+  /** Submits a document to a node. Returns the reason for rejection, or ''. */
   bring(one: Partial<GovernanceDocument>, node = 'n1'): string {
     const { rig } = this;
     const body = { documents: [{ ...NO_DOCUMENT, ...one }] };
@@ -104,7 +104,7 @@ export class Assembly {
     return inEnglish((answer!.body as GovernanceSubmitted).faults[0]!);
   }
 
-  /** Returns the name of the proposal. */
+  /** Submits a proposal and returns its hash. */
   propose(by: number, track: string, changes: readonly Change[], more: Partial<Proposal> = {}): string {
     const node = 'n1';
     const terms = {

@@ -14,7 +14,7 @@ import type { Vote } from '../../../core/governance/documents/documents.ts';
 import { findEquivocations, NONE, type OfferTerms } from '../../../core/governance/consensus/vote-groups.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
 
-/** Tellers agree on two entries. */
+/** Number of log entries that the validators must decide. */
 const HEIGHTS = 2;
 const CHAIN = 'chain';
 
@@ -25,7 +25,7 @@ interface Said {
 
 interface Disk {
   closing: ConsensusState;
-  /** What was decided, by height. */
+  /** Decided entries, by height. */
   readonly chain: string[];
   readonly known: Set<Said>;
 }
@@ -37,7 +37,7 @@ interface Teller {
   nowUs: number;
   boot: number;
   last: Progress | null;
-  /** The height at which it has forgotten something, until it has recovered there. */
+  /** Height at which the validator lost state. It counts as faulty until it recovers there. */
   forgotAt: number;
 }
 
@@ -51,18 +51,18 @@ interface Answer {
 }
 
 const ACTIONS = ['hear', 'catch up', 'wait', 'ask', 'answer', 'crash', 'wipe', 'save', 'restore'] as const;
-/** What happens, to whom, and a number that says how: see `isIn`. */
+/** An action, a mask of the affected validators (see `isIn`), and a random parameter. */
 type Action = readonly [(typeof ACTIONS)[number], number, number];
 
 export interface Play {
   readonly operators: number;
   readonly liars: number;
-  /** Nobody hears the vote that would show it a decision, before the calm. */
+  /** If true, votes that would complete a validator's quorum are withheld until the recovery phase. */
   readonly isSecret: boolean;
   readonly actions: readonly Action[];
 }
 
-/** Of up to three operators nobody may lie, else fewer than a third. */
+/** Returns the tolerated number of Byzantine operators: none of up to three, otherwise under a third. */
 function mostLiars(operators: number): number {
   return operators <= 3 ? 0 : Math.floor((operators - 1) / 3);
 }
@@ -96,7 +96,7 @@ export function playsOf(sizes: readonly number[], length: number): fc.Arbitrary<
     .map((play) => ({ ...play, liars: Math.min(play.liars, mostLiars(play.operators)) }));
 }
 
-/** Operators 0, 1, … Each has a teller that keeps the rules, but the last few, who say whatever they like to whom they like. */
+/** Consensus model with one validator per operator. The last `liars` are Byzantine and may equivocate. */
 class Model {
   readonly tellers: Teller[];
   private readonly operators: number[];
@@ -120,9 +120,9 @@ class Model {
   act([kind, whose, how]: Action): void {
     for (const teller of this.tellers) {
       if (!isIn(whose, teller.operator)) continue;
-      // Each hears others.
+      // Vary the mask so that each validator receives from different peers.
       this.do(kind, teller, Math.imul(how + 1, teller.operator + 1) & 0xffff);
-      // Now and then what is on disk is not said yet.
+      // Occasionally leave stored votes unsent.
       if (how % 16 !== 0) this.sign(teller);
     }
   }
@@ -159,7 +159,7 @@ class Model {
     }
   }
 
-  /** From now on all is heard at once. Every teller has to decide. */
+  /** Runs the recovery phase: all messages arrive immediately, and every validator must decide. */
   calm(): void {
     for (let i = 0; i < 400; i++) {
       if (this.tellers.every(({ disk }) => disk.closing.height > HEIGHTS)) return;
@@ -178,10 +178,10 @@ class Model {
     const where = this.tellers.map(
       ({ disk: { closing } }) => `${closing.height}/${closing.round}/${closing.step}`,
     );
-    throw new Error(`no decision in calm: ${where.join(' ')}`);
+    throw new Error(`no decision in the recovery phase: ${where.join(' ')}`);
   }
 
-  /** Nobody can ever prove two entries of one height, nor that a teller has broken the rules that has not. */
+  /** Checks that no height has two provable entries, and that no honest validator equivocated. */
   check(): void {
     for (let height = 1; height <= HEIGHTS; height++) {
       const votes = this.said.flatMap(({ vote }) => (vote?.height === height ? [vote] : []));
@@ -190,21 +190,21 @@ class Model {
       for (const { round, isPrecommit, entry, operator } of votes) {
         if (!isPrecommit || entry === NONE) continue;
         const key = `${round} ${entry}`;
-        // Liars may sign it at any time.
+        // Byzantine validators can add their signatures at any time.
         signers.set(key, (signers.get(key) ?? new Set(this.liars)).add(operator));
         if (isQuorum(signers.get(key)!.size, this.operators.length)) proven.add(entry);
       }
       if (proven.size > 1) throw new Error(`provable at height ${height}: ${[...proven].join(' and ')}`);
       const accused = findEquivocations(votes).find(([{ operator }]) => !this.liars.includes(operator));
       if (accused !== undefined)
-        throw new Error(`a true teller contradicts itself: ${JSON.stringify(accused)}`);
+        throw new Error(`an honest validator equivocated: ${JSON.stringify(accused)}`);
     }
   }
 
   private mayForget(teller: Teller): boolean {
     const others = this.tellers.filter((other) => other !== teller && hasForgotten(other)).length;
     const bearable = this.operators.length <= 3 ? 1 : mostLiars(this.operators.length);
-    // What an only operator has said and forgotten nobody else knows.
+    // A sole operator has no peer from which to recover lost votes.
     return this.operators.length > 1 && this.liars.length + others < bearable;
   }
 
@@ -270,7 +270,7 @@ class Model {
     this.advance(teller);
   }
 
-  /** Whether a teller would see a decision if it heard this, too, and had voted for the same. */
+  /** Returns true if this vote and the validator's own would complete a precommit quorum. */
   private wouldShow({ disk, operator }: Teller, { vote }: Said): boolean {
     if (vote === undefined || !vote.isPrecommit || vote.entry === NONE) return false;
     const voters = new Set([operator, vote.operator]);
@@ -281,7 +281,7 @@ class Model {
     return isQuorum(voters.size, this.operators.length);
   }
 
-  /** What some operators have said in the round of a teller. */
+  /** Delivers the selected operators' messages for the validator's current round. */
   private hearRound(teller: Teller, who: number): void {
     const { height, round, step } = teller.disk.closing;
     for (const liar of this.liars) if (isIn(who, liar)) this.lie(liar, { height, round, step }, who >> 8);
@@ -324,7 +324,7 @@ class Model {
     this.advance(to);
   }
 
-  /** A liar says what its listener waits for. */
+  /** Creates Byzantine messages for the step at which the recipient is waiting. */
   private lie(
     operator: number,
     { height, round, step }: Pick<ConsensusState, 'height' | 'round' | 'step'>,
@@ -357,7 +357,7 @@ function termsOf({ offer, vote }: Said): Terms {
   return (vote ?? offer)!;
 }
 
-/** Three of four are, in a mask that is drawn. */
+/** Returns true if the mask selects the operator. A random mask does so with probability 3/4. */
 function isIn(mask: number, operator: number): boolean {
   return ((mask | (mask >> 7)) & (1 << operator)) !== 0;
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { playsOf, runPlay } from './closing-model.ts';
 
-describe('tellers agree on one entry, in very many plays (R8.2-5)', function () {
+describe('validators agree on one entry over 5,000 random schedules (R8.2-5)', function () {
   this.timeout(10 * 60_000);
 
   for (const [operators, length] of [
@@ -11,7 +11,7 @@ describe('tellers agree on one entry, in very many plays (R8.2-5)', function () 
     [5, 150],
     [7, 150],
   ]) {
-    it(`of ${operators} operators`, () => {
+    it(`with ${operators} operators`, () => {
       fc.assert(fc.property(playsOf([operators], length), runPlay), { seed: 1, numRuns: 5_000 });
     });
   }

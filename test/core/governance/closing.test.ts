@@ -30,15 +30,15 @@ function hearAll(before: ConsensusState, round: number): ConsensusState {
   return advanceHeight(closing, QUIET, 0).closing;
 }
 
-describe('tellers agree on one entry (R8.2-5)', () => {
-  it('whatever is late, lost or forgotten, and whoever lies', () => {
+describe('validator consensus (R8.2-5)', () => {
+  it('decides one entry despite delays, message loss, disk loss and Byzantine validators', () => {
     fc.assert(fc.property(playsOf([1, 2, 3, 4, 4, 5, 6, 7], 100), runPlay), {
       seed: 1,
       numRuns: shareOf(600),
     });
   });
 
-  it('and do nothing while there is nothing to decide', () => {
+  it('is idle while there is nothing to decide', () => {
     const { closing, ask, wakeAtUs } = advanceHeight(beginHeight(1, 0), QUIET, 0);
     expect({ closing, ask, wakeAtUs }).to.deep.equal({
       closing: beginHeight(1, 0),
@@ -47,18 +47,18 @@ describe('tellers agree on one entry (R8.2-5)', () => {
     });
   });
 
-  it('nor wait for others in a round that has become needless', () => {
+  it('sets no timer in a round that is no longer needed', () => {
     const begun = { ...beginHeight(1, 0), stepEndsUs: 10, roundEndsUs: 20 };
     expect(advanceHeight(begun, QUIET, 100).wakeAtUs).to.equal(Number.MAX_SAFE_INTEGER);
   });
 });
 
-describe('a teller that has lost its memory (R8.2-5)', () => {
-  it('votes for entries when the others have left the rounds in which it may have done so', () => {
+describe('a validator that has lost its state (R8.2-5)', () => {
+  it('votes for entries only after its peers leave the rounds in which it may have voted', () => {
     const asked = advanceHeight(beginHeight(1, null), QUIET, 0);
     expect(asked.ask).to.deep.equal([1, 2]);
     const half = advanceHeight(addRecoveryAnswer(asked.closing, 1, 0), QUIET, 0);
-    expect(half.ask, 'of three it needs both others').to.deep.equal([2]);
+    expect(half.ask, 'with three validators, both peers must reply').to.deep.equal([2]);
     expect(half.closing.entriesFrom).to.equal(null);
     const heard = hearAll(asked.closing, 0);
     expect(heard).to.include({ isWhole: false, entriesFrom: 2 });
@@ -66,7 +66,7 @@ describe('a teller that has lost its memory (R8.2-5)', () => {
     expect(hearAll(heard, 2)).to.include({ isWhole: true, entriesFrom: 2 });
   });
 
-  it('keeps to what a quorum has prevoted for: it may have precommitted that itself', () => {
+  it('locks on an entry with a prevote quorum, because it may have precommitted it', () => {
     const vote = { chain: 'chain', height: 1, round: 0, isPrecommit: false, entry: 'one', signature: '' };
     const votes = [1, 2].map((operator) => ({ ...vote, operator }));
     const heard = hearAll(beginHeight(1, null), 0);
@@ -75,35 +75,35 @@ describe('a teller that has lost its memory (R8.2-5)', () => {
     expect(recovered.locked).to.deep.equal({ entry: 'one', round: 0 });
   });
 
-  it('until then votes for none, and at once', () => {
+  it('votes nil immediately while it is recovering', () => {
     const sight = { ...QUIET, entry: 'one', isValid: () => true };
     const { votes, offers } = advanceHeight(beginHeight(1, null), sight, 0).closing;
     expect(offers).to.deep.equal([]);
     expect(votes.map(({ entry }) => entry)).to.deep.equal([NONE]);
   });
 
-  it('recovers at the next height, too: it may have been one ahead of those who answered', () => {
+  it('also recovers at the next height, because it may have been ahead of its peers', () => {
     const { wholeFrom } = hearAll(beginHeight(1, null), 0);
     expect(beginHeight(2, wholeFrom).isWhole).to.equal(false);
     expect(beginHeight(3, wholeFrom).isWhole).to.equal(true);
   });
 
-  it('asks anew when it starts again, as all do where there are more than three', () => {
+  it('repeats recovery after a restart, as every validator does in a group of more than three', () => {
     expect(resumeHeight(hearAll(beginHeight(1, null), 0), 3)).to.deep.equal(beginHeight(1, null));
     expect(resumeHeight(beginHeight(1, 0), 3).isWhole).to.equal(true);
     expect(resumeHeight(beginHeight(1, 0), 4).isWhole).to.equal(false);
   });
 });
 
-describe('votes that contradict each other', () => {
+describe('equivocation detection', () => {
   const vote = { chain: 'chain', height: 1, round: 0, operator: 0, isPrecommit: false, entry: 'one' };
 
-  it('are proof where one operator votes for two entries in one step', () => {
+  it('reports an operator that votes for two entries in one step', () => {
     const other = { ...vote, entry: 'other' };
     expect(findEquivocations([vote, vote, other])).to.deep.equal([[vote, other]]);
   });
 
-  it('are none for other rounds, steps and operators, and for no entry', () => {
+  it('ignores nil votes, and votes from different rounds, steps or operators', () => {
     const others = [{ round: 1 }, { isPrecommit: true }, { operator: 1 }, { entry: NONE }];
     expect(
       findEquivocations([vote, ...others.map((change) => ({ ...vote, entry: 'other', ...change }))]),

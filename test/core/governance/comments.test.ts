@@ -7,7 +7,7 @@ describe('comments on a proposal', () => {
   const textsAt = (assembly: Assembly, node: string): string[] =>
     openOf(assembly.stateOf(node).archive, 'comment').map(({ text }) => text);
 
-  it('R8.2-1: reach all nodes, outlive crashes, and are still there once it is decided', () => {
+  it('R8.2-1: reach all nodes, survive crashes, and remain after the decision', () => {
     const assembly = new Assembly(3).found();
     const proposal = assembly.propose(1, 'policy', retries(5));
     expect(assembly.comment(2, proposal, 'Why five?')).to.equal('');
@@ -30,7 +30,7 @@ describe('comments on a proposal', () => {
     expect(textsAt(assembly, 'n2')).to.have.members(['Why five?', 'Three were too few.']);
   });
 
-  it('R8.2-1: of one operator the latest 32 are kept, the same at all nodes', () => {
+  it('R8.2-1: are limited to the latest 32 per operator on every node', () => {
     const assembly = new Assembly(2).found();
     const proposal = assembly.propose(1, 'policy', retries(5));
     const from = assembly.wallUs - 100;

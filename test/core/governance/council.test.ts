@@ -18,7 +18,10 @@ import { inEnglish } from '../../reasons.ts';
 const REGIONS = ['eu', 'americas', 'asia'];
 const SCOPE = `council ${REGIONS.join(' ')}`;
 const CLUSTERS = ['france', 'brazil', 'japan'];
-/** Ballots of a minute, a timelock of half a minute, emergencies of four minutes. Who has been elected does not wait, whatever the track says. */
+/**
+ * Tracks with 60 s ballots, 30 s timelocks and 240 s emergencies. Elected seats must ignore their track's
+ * timelock.
+ */
 const QUICK_COUNCIL = COUNCIL_TRACKS.map((track) => ({
   ...track,
   ...{
@@ -71,18 +74,18 @@ describe('a council', () => {
       ]);
     });
 
-    it('R8.2-1: most seats of one region stop what touches sovereignty, and nothing else', () => {
+    it('R8.2-1: lets a majority of one region’s seats veto only sovereignty changes', () => {
       const against = ['japan-1', 'japan-2'];
       const proposals = [decide('policy', [eviction], against), decide('policy', [limit(1)], against)];
       federation.advance(180);
       expect(proposals.map(outcomeOf)).to.deep.equal([REJECTED, PASSED]);
     });
 
-    it('R8.2-7: an emergency takes two thirds of the seats, holds at once, and ends by itself', () => {
+    it('R8.2-7: passes an emergency with two thirds of the seats, applies it immediately, and lets it expire', () => {
       const voters = federation.everybody.slice(0, 6);
       federation.decide(council, voters, 'emergency', [eviction], ['brazil-3']);
       federation.advance(30);
-      expect(avoided(), 'five of nine want it').to.deep.equal([]);
+      expect(avoided(), 'only five of nine voted yes').to.deep.equal([]);
       federation.decide(council, voters, 'emergency', [eviction]);
       federation.advance(30);
       expect(avoided()).to.deep.equal(CLUSTERS);
@@ -90,7 +93,7 @@ describe('a council', () => {
       expect(avoided()).to.deep.equal([]);
     });
 
-    it('R8.2-1: four of five who are drawn approve a version of a model, and one region tries it first', () => {
+    it('R8.2-1: releases a model version to one region first, once four of five random reviewers approve', () => {
       const version = 'a@sha256:1';
       const release = change('release', { name: `eu ${version}`, value: 1 });
       const mayRun = (): unknown[] =>
@@ -117,7 +120,7 @@ describe('a council', () => {
       expect(mayRun()).to.deep.equal([true, true, true]);
     });
 
-    it('R8.2-4: a cluster refuses an eviction, and that they differ is recorded', () => {
+    it('R8.2-4: lets a cluster override an eviction, and records the divergence', () => {
       decide('policy', [eviction]);
       federation.decide(CLUSTER, federation.operatorsOf('brazil'), 'policy', [{ ...eviction, value: 1 }]);
       federation.advance(180);
@@ -135,7 +138,7 @@ describe('a council', () => {
     });
   });
 
-  it('R8.2-10: with all its tellers gone what it has decided holds, and clusters go on', () => {
+  it('R8.2-10: leaves its decisions in force and clusters able to vote when all its validators are down', () => {
     begin(3);
     decide('policy', [limit(1)]);
     federation.advance(150);
@@ -147,7 +150,7 @@ describe('a council', () => {
     expect(retries()).to.deep.equal([4, 1, 1]);
   });
 
-  it('R8.2-9: no controller has more than two of its seats, whatever regions have elected', () => {
+  it('R8.2-9: gives no controller more than two seats, regardless of regional elections', () => {
     const taken = (name: string): Change => change('seat', { name, subject: 1, teller: 2 });
     const inForce = ['asia.1@1 acme', 'americas.3@9 acme'].map((name) => {
       const effect: Effect = {
@@ -178,7 +181,7 @@ describe('a council', () => {
     expect(faultOf('asia.1@1 other')).to.contain('has decided on that seat since');
   });
 
-  it('R8.2-9: whoever its region has elected takes the seat, and nobody else can', () => {
+  it('R8.2-9: seats a candidate only after its region has elected it', () => {
     const clusters = CLUSTERS.map((name, i) => ({
       ...{ name, region: `${REGIONS[i]}/x`, operators: name === 'france' ? 4 : 3 },
     }));
@@ -198,7 +201,7 @@ describe('a council', () => {
     const seat = change('seat', { ...place, name: 'eu.1@1' });
     const claim = federation.propose(council, 'france-4', 'seats', [seat]);
     federation.advance(60);
-    expect(outcomeOf(claim), 'nobody has elected it').to.equal(undefined);
+    expect(outcomeOf(claim), 'the candidate is not elected yet').to.equal(undefined);
     const election = federation.propose(region, 'france-1', 'seats', [change('stand', place)]);
     for (const name of voters) federation.vote(name, election, [0]);
     federation.advance(150);

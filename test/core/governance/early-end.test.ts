@@ -4,14 +4,15 @@ import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../core/governance/gos
 import { Assembly, change } from './assembly.ts';
 
 describe('a ballot that may end early', () => {
-  it('R8.2-7: ends at its time at the latest, where tellers were sure of it by different ballots', () => {
+  it('R8.2-7: ends at its deadline if validators saw an early result from different votes', () => {
     const assembly = new Assembly(7).found();
     const { rig } = assembly;
     const proposal = assembly.propose(1, 'emergency', [change('parameter', { name: 'retries', value: 5 })]);
     assembly.advance(10);
     for (const node of ['n6', 'n7']) rig.crash(node);
     rig.drops = ({ kind }) => kind === GOVERNANCE_GOSSIP || kind === GOVERNANCE_SYNC;
-    // Five of seven say yes, as each sees it. Of the fifth ones none stands in the lists of more than a third.
+    // Each validator sees five of seven yes votes, but no fifth vote is listed by more than a third of the
+    // validators.
     for (const [i, fifth] of [5, 5, 6, 6, 7].entries())
       for (const by of [1, 2, 3, 4, fifth]) assembly.vote(by, proposal, true, `n${i + 1}`);
     assembly.advance(5);

@@ -19,7 +19,7 @@ const electionOf = (seats: number, changes: Partial<Election> = {}): Election =>
   seatsOfController: seats,
   ...changes,
 });
-/** Each with a controller of its own, but those that are named together. */
+/** Creates candidates with separate controllers, except that those in `together` share one. */
 const candidatesOf = (count: number, ...together: number[]): Candidate[] =>
   Array.from({ length: count }, (_, i) => ({
     standing: STANDS,
@@ -32,7 +32,7 @@ const withStanding = (
   ...places: number[]
 ): Candidate[] => candidates.map((one, i) => (places.includes(i) ? { ...one, standing } : one));
 
-/** Who is elected, by the papers as `ORDER:VOTES`. */
+/** Returns the winners for ballots written as `ORDER:VOTES`. */
 const electedOf = (
   election: Election,
   candidates: readonly Candidate[],
@@ -42,7 +42,7 @@ const electedOf = (
 
 describe('elections', () => {
   for (const { name, seats, quota, candidates, papers, counts, elected } of PUBLISHED_ELECTIONS) {
-    it(`R8.2-9: seats are filled by single transferable vote, as they were in ${name}`, () => {
+    it(`R8.2-9: single transferable vote reproduces the published count of ${name}`, () => {
       const result = elect(electionOf(seats), candidatesOf(candidates.length), readPapers(papers), 1);
       const counted = counts.map((published, place) =>
         published.map((votes, stage) => {
@@ -63,7 +63,7 @@ describe('elections', () => {
     expect(electedOf(electionOf(2), candidatesOf(4), papers)).to.deep.equal([3, 1]);
   });
 
-  it('R8.2-9: a given number settles who is drawn by lot, and everybody is as likely', () => {
+  it('R8.2-9: selection by lot gives all candidates an equal chance across seeds', () => {
     const won = [0, 0, 0, 0, 0];
     for (let lot = 0; lot < 5_000; lot++) {
       const [first, second, ...more] = electedOf(electionOf(2, { method: LOT }), candidatesOf(5), '0:1', lot);
@@ -74,7 +74,7 @@ describe('elections', () => {
     for (const times of won) expect(times).to.be.within(1_850, 2_150);
   });
 
-  it('R8.2-9: a tie goes to who had more before, and else to the lot', () => {
+  it('R8.2-9: a tie is broken by earlier counts, then by lot', () => {
     const winners = new Set(
       Array.from({ length: 20 }, (_, lot) => electedOf(electionOf(1), candidatesOf(2), '0:3 1:3', lot)[0]),
     );
@@ -83,18 +83,18 @@ describe('elections', () => {
       expect(electedOf(electionOf(1), candidatesOf(3), '0:4 1:3 21:1', lot)).to.deep.equal([0]);
   });
 
-  it('R8.2-9: who has withdrawn is passed over', () => {
+  it('R8.2-9: a withdrawn candidate is skipped', () => {
     const candidates = withStanding(candidatesOf(3), WITHDRAWN, 0);
     expect(electedOf(electionOf(1), candidates, '02:5 1:4')).to.deep.equal([2]);
     expect(electedOf(electionOf(1, { method: PLURALITY }), candidates, '02:5 1:4')).to.deep.equal([2]);
   });
 
   for (const [method, name] of [
-    [TRANSFERABLE, 'transferred votes'],
+    [TRANSFERABLE, 'single transferable vote'],
     [PLURALITY, 'plurality'],
     [LOT, 'lot'],
   ] as const) {
-    it(`R8.2-9: candidates of one controller have so many seats at most: by ${name}`, () => {
+    it(`R8.2-9: the seat limit per controller holds in an election by ${name}`, () => {
       const election = electionOf(3, { method, seatsOfController: 2 });
       const candidates = candidatesOf(5, 0, 1, 2);
       for (let lot = 0; lot < 20; lot++) {
@@ -106,17 +106,17 @@ describe('elections', () => {
     });
   }
 
-  it('R8.2-9: nobody is excluded without whom a seat would stay empty', () => {
+  it('R8.2-9: a candidate is not eliminated if that would leave a seat empty', () => {
     const election = electionOf(3, { seatsOfController: 2 });
     expect(electedOf(election, candidatesOf(4, 0, 1, 2), '0:9 1:9 2:9 3:1')).to.include(3);
   });
 
-  it('R8.2-9: a vacant seat is filled from the same papers, and nobody else loses one', () => {
+  it('R8.2-9: a vacancy is filled from the original ballots without unseating other members', () => {
     const { papers, candidates: names } = PUBLISHED_ELECTIONS[0];
     const [moar, page, peace, rickards, skuse] = names.keys();
     const sitting = withStanding(candidatesOf(names.length), SITS, moar, skuse);
     const left = withStanding(sitting, WITHDRAWN, peace);
-    // Without Peace 240 prefer Page and 218 Rickards, to whom more of Skuse's surplus goes.
+    // Without Peace, Page leads Rickards by 240 to 218, but Rickards gets more of Skuse's surplus.
     expect(electedOf(electionOf(3), left, papers)).to.deep.equal([rickards]);
     const drawn = Array.from({ length: 20 }, (_, lot) =>
       electedOf(electionOf(3, { method: LOT }), left, papers, lot),

@@ -5,10 +5,10 @@ import { isValidDecision } from '../../../core/governance/log/entries.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import { Assembly, change } from './assembly.ts';
 
-/** To be changed at will. */
+/** A deeply mutable version of T. */
 type Draft<T> = T extends object ? { -readonly [K in keyof T]: Draft<T[K]> } : T;
 
-describe('an entry of a chain of decisions', () => {
+describe('a decision log entry', () => {
   const assembly = new Assembly(3).found();
   const { rig } = assembly;
   const { pure, given } = rig.node('n1');
@@ -18,7 +18,7 @@ describe('an entry of a chain of decisions', () => {
   const { charter, decisions } = assembly.stateOf('n3').archive;
   const before = beginChain(pure, given.genesis, charter);
 
-  /** Whether it holds with a change, which so many tellers have signed for. */
+  /** Returns true if the altered entry is valid when `signers` validators sign it. */
   function holds(alter: (entry: Draft<Entry>) => void, signers = 3): boolean {
     const { entry, votes } = structuredClone(decisions[0]!);
     alter(entry as Draft<Entry>);
@@ -30,13 +30,13 @@ describe('an entry of a chain of decisions', () => {
     return isValidDecision(pure, before, { entry, votes: signed });
   }
 
-  it('R8.2-2: holds only as it follows from what operators have signed, whatever tellers sign', () => {
+  it('R8.2-2: is invalid if it contradicts the operators’ signed documents, even if all validators sign it', () => {
     expect(holds(() => {})).to.equal(true);
     expect(holds(({ count }) => count!.yes++)).to.equal(false);
     expect(holds(({ ballots }) => ballots.pop())).to.equal(false);
     expect(holds((entry) => (entry.wallUs += 1))).to.equal(false);
     expect(holds(({ proposal }) => (proposal!.changes[0].value = 6))).to.equal(false);
-    // All tellers say that the second operator has said no.
+    // All validators falsely report that the second operator voted no.
     const forge = ({ ballots, polls, count }: Draft<Entry>): void => {
       const { operator } = ballots[1];
       ballots[1].choice = [NO];
@@ -50,7 +50,7 @@ describe('an entry of a chain of decisions', () => {
     expect(holds(forge)).to.equal(false);
   });
 
-  it('R8.2-5: takes more than half of the tellers of three', () => {
+  it('R8.2-5: needs the signatures of two of three validators', () => {
     expect([1, 2].map((signers) => holds(() => {}, signers))).to.deep.equal([false, true]);
   });
 });

@@ -10,7 +10,10 @@ import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../core/governance/gossip.ts';
 import { Assembly, change } from './assembly.ts';
 
-/** Three operators vote. The third signs `first` in time, and `more` once all tellers have said what they have, before they hear one another. */
+/**
+ * Returns each node's outcome of a vote among three operators. The third submits `first` in time, and `more`
+ * after the validators have signed their ballot lists but before they exchange them.
+ */
 function decide(
   votes: readonly boolean[],
   sign: (assembly: Assembly, proposal: string) => readonly Partial<GovernanceDocument>[],
@@ -29,8 +32,8 @@ function decide(
   return assembly.nodes.map((node) => assembly.stateOf(node).archive.chain.outcomes.get(proposal));
 }
 
-describe('whoever goes on signing while tellers count', () => {
-  it('R8.2-8: takes back only its own vote, where it has delegated it', () => {
+describe('vote counting with late or missing documents', () => {
+  it('R8.2-8: drops only the delegator’s vote when a delegation is withdrawn during the count', () => {
     const delegate = (...to: (number | null)[]) =>
       decide([true, false], (assembly) => {
         const { id } = assembly.stateOf('n1').archive.chain;
@@ -45,7 +48,7 @@ describe('whoever goes on signing while tellers count', () => {
     expect(delegate(1, null)).to.deep.equal([REJECTED, REJECTED, REJECTED]);
   });
 
-  it('R8.2-2: counts for nobody, whatever nodes keep of its ballots', () => {
+  it('R8.2-2: ignores an operator with conflicting ballots, whichever of them the nodes retain', () => {
     const outcomes = decide([true, false], (assembly, proposal) => {
       const { cast } = assembly.rig;
       const ballots = [[YES], [NO], []].map((choice) => ({
@@ -54,7 +57,7 @@ describe('whoever goes on signing while tellers count', () => {
         choice,
       }));
       const named = ballots.map((ballot) => ({ ballot, name: nameOf(cast, 'ballot', ballot) }));
-      // Of three nodes keep those two whose names come first.
+      // Nodes retain the two ballots with the lowest hashes.
       named.sort((left, right) => (left.name > right.name ? -1 : 1));
       return named.map(({ ballot, name }) => ({
         ballot: { ...ballot, signature: assembly.sign(ballot.operator, name) },
@@ -63,7 +66,7 @@ describe('whoever goes on signing while tellers count', () => {
     expect(outcomes).to.deep.equal([REJECTED, REJECTED, REJECTED]);
   });
 
-  it('R8.2-5: names a ballot that nobody has, and is not waited for for ever', () => {
+  it('R8.2-5: stops waiting for a listed ballot that no node has', () => {
     const assembly = new Assembly(3).found();
     const { rig } = assembly;
     const proposal = assembly.propose(1, 'policy', [change('parameter', { name: 'retries', value: 5 })]);
@@ -81,12 +84,12 @@ describe('whoever goes on signing while tellers count', () => {
     const outcomes = () =>
       assembly.nodes.map((node) => assembly.stateOf(node).archive.chain.outcomes.get(proposal));
     assembly.advance(10);
-    expect(outcomes(), 'it may be on its way').to.deep.equal([undefined, undefined, undefined]);
+    expect(outcomes(), 'the ballot may still arrive').to.deep.equal([undefined, undefined, undefined]);
     assembly.advance(20);
     expect(outcomes()).to.deep.equal([PASSED, PASSED, PASSED]);
   });
 
-  it('R8.2-5: has lost a ballot that it has named, and says again what it has where it is needed', () => {
+  it('R8.2-5: finishes when a required validator has lost a ballot that it listed', () => {
     const assembly = new Assembly(2).found();
     const { rig } = assembly;
     const proposal = assembly.propose(1, 'policy', [change('parameter', { name: 'retries', value: 5 })]);
@@ -104,12 +107,12 @@ describe('whoever goes on signing while tellers count', () => {
     const isCounted = () =>
       assembly.nodes.map((node) => assembly.stateOf(node).archive.chain.outcomes.has(proposal));
     assembly.advance(15);
-    expect(isCounted(), 'it may be on its way').to.deep.equal([false, false]);
+    expect(isCounted(), 'the ballot may still arrive').to.deep.equal([false, false]);
     assembly.advance(20);
     expect(isCounted()).to.deep.equal([true, true]);
   });
 
-  it('R8.2-5: keeps nobody from counting once it is removed, whoever had not heard of that', () => {
+  it('R8.2-5: finishes after a partitioned node accepts a ballot from a removed operator', () => {
     // Either of them may be the first to offer an entry.
     for (const away of ['n1', 'n2']) {
       const assembly = new Assembly(3).found();

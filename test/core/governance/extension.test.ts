@@ -8,20 +8,20 @@ const TRACKS = QUICK.map((track) => ({ ...track, swingUs: 20 * SECOND_US, extens
 
 describe('a ballot that is extended after the extension would have ended', () => {
   const delays: Readonly<Record<string, (assembly: Assembly) => void>> = {
-    'tellers were down': (assembly) => {
+    'validators were down': (assembly) => {
       for (const node of assembly.nodes) assembly.rig.crash(node);
       assembly.advance(60);
       for (const node of assembly.nodes) assembly.rig.boot(node);
       assembly.rig.pump();
     },
-    'tellers did not hear one another': (assembly) => {
+    'validators were partitioned': (assembly) => {
       assembly.rig.drops = ({ kind }) => kind === GOVERNANCE_GOSSIP || kind === GOVERNANCE_SYNC;
       assembly.advance(60);
       assembly.rig.drops = () => false;
     },
   };
   for (const [why, delay] of Object.entries(delays))
-    it(`R8.2-9: leaves operators time to answer, where ${why}`, () => {
+    it(`R8.2-9: still gives operators time to vote if ${why}`, () => {
       const assembly = new Assembly(5, [], TRACKS).found();
       const proposal = assembly.propose(1, 'policy', [change('parameter', { name: 'retries', value: 5 })]);
       const outcome = (): number | undefined => assembly.stateOf('n1').archive.chain.outcomes.get(proposal);

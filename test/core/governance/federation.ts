@@ -24,7 +24,7 @@ export interface ClusterSpec {
   readonly name: string;
   readonly region: string;
   readonly operators: number;
-  /** Nodes that count for nobody in the cluster. */
+  /** Number of additional nodes that are not validators of the cluster. */
   readonly others?: number;
 }
 
@@ -33,8 +33,8 @@ function numbered(cluster: string, count: number): string[] {
 }
 
 /**
- * Clusters that all have peerings with one another. Operator 1 of `france` has the node `france-1`, which is the bridge, and so on: that is
- * how both are called here. Documents are brought to the node of whoever has signed them.
+ * Fully peered clusters. A name such as `france-1` denotes both operator 1 of `france` and that operator's
+ * node. The first node of each cluster is its bridge. Documents are submitted to the signer's node.
  */
 export class Federation {
   readonly rig: Rig;
@@ -66,13 +66,13 @@ export class Federation {
     return this.rig.nowUs + this.rig.wallOffsetUs;
   }
 
-  /** By the name of its node. */
+  /** Returns the operator of the named node. */
   operator(name: string): number {
     const [cluster, number] = name.split('-');
     return this.rig.peer(`operator ${number} of ${cluster}`);
   }
 
-  /** Each cluster begins to decide for itself. */
+  /** Gives each cluster its own charter. */
   foundClusters(): this {
     for (const { name } of this.clusters) {
       const [first] = this.operatorsOf(name);
@@ -111,7 +111,7 @@ export class Federation {
     return nameOf(this.rig.cast, 'charter', charter);
   }
 
-  /** All these clusters decide to follow a chain, and the charter is brought to one node. */
+  /** Has the clusters vote to follow a chain, then submits its charter to one node. */
   join(charter: Charter, clusters = this.clusters.map(({ name }) => name)): string {
     const chain = this.nameOf(charter);
     const joining = change('join', { name: `${charter.scope}@${chain}`, value: 1 });
@@ -122,12 +122,12 @@ export class Federation {
     return chain;
   }
 
-  /** What a node knows of a chain. */
+  /** Returns a node's state for a chain. */
   stateOf(node: string, chain = CLUSTER): Governance | undefined {
     return (this.rig.node(node).features['governance'] as Scopes).scopes.get(chain);
   }
 
-  /** The first proposes, and all say yes but those who say no. Returns the name of the proposal. */
+  /** The first voter proposes, and all vote yes except those in `against`. Returns the proposal's hash. */
   decide(
     chain: string,
     voters: readonly string[],
@@ -140,7 +140,7 @@ export class Federation {
     return proposal;
   }
 
-  /** Others have heard of it when this returns. */
+  /** Submits a proposal and waits for it to spread. */
   propose(chain: string, author: string, track: string, changes: readonly Change[]): string {
     const terms = {
       ...{ chain: this.stateOf(author, chain)!.archive.chain.id, author: this.operator(author), track },
@@ -161,7 +161,7 @@ export class Federation {
     if (fault !== '') throw new Error(`${by}: ${fault}`);
   }
 
-  /** Returns why it was not taken, or ''. */
+  /** Submits a document. Returns the reason for rejection, or ''. */
   bring(one: Partial<GovernanceDocument>, node: string): string {
     const { rig } = this;
     const body = { documents: [documentOf(one)] };

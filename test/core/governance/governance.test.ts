@@ -15,7 +15,7 @@ import { tariffOf } from '../economy/money.ts';
 import { Treasury } from '../economy/treasury.ts';
 import { Assembly, change, QUICK } from './assembly.ts';
 
-/** Another first entry, on which as many tellers have agreed in that round. */
+/** Returns a conflicting first entry, precommitted by `count` validators in `round`. */
 function makeRival(
   assembly: Assembly,
   count: number,
@@ -42,7 +42,7 @@ function makeRival(
   return { entry, votes };
 }
 
-/** An operator says which of two first entries is to stand. */
+/** Submits an operator's choice between two conflicting first entries. */
 function choose(assembly: Assembly, operator: number, entry: string): string {
   const terms = { chain: assembly.stateOf('n1').archive.chain.id, height: 1, entry, operator };
   const name = nameOf(assembly.rig.cast, 'resolution', terms);
@@ -66,21 +66,21 @@ describe('governance of a cluster', () => {
   });
 
   for (const operators of [1, 2, 4, 7])
-    it(`R8.2-5: ${operators} operators find the same`, () => {
+    it(`R8.2-5: all nodes reach the same decision with ${operators} operators`, () => {
       const assembly = new Assembly(operators).found();
       const changes = [change('parameter', { name: 'retries', value: 5 })];
       const first = assembly.propose(1, 'policy', changes);
-      // The others hear of it first.
+      // Let the proposal reach the other nodes.
       assembly.advance(1);
       for (let by = 1; by <= operators; by++) assembly.vote(by, first, by <= (operators + 2) / 2, `n${by}`);
       assembly.advance(80);
       expect(retries(assembly)).to.deep.equal(assembly.nodes.map(() => 5));
       const heads = assembly.nodes.map((name) => assembly.stateOf(name).archive.chain.head);
       expect(new Set(heads).size).to.equal(1);
-      expect(assembly.stateOf('n1').archive.open.size, 'what has been counted is gone').to.equal(0);
+      expect(assembly.stateOf('n1').archive.open.size, 'counted documents are deleted').to.equal(0);
     });
 
-  it('R8.2-2: what another decision has made impossible waits nowhere', () => {
+  it('R8.2-2: every node drops a proposal that another decision has made impossible', () => {
     const assembly = new Assembly(4).found();
     const remove = [change('remove-operator', { subject: assembly.operator(4) })];
     const first = assembly.propose(1, 'membership', remove);
@@ -94,7 +94,7 @@ describe('governance of a cluster', () => {
     }
   });
 
-  it('R8.2-3: operators admit another, who has a ballot from then on, and remove one', () => {
+  it('R8.2-3: operators admit a new operator, who then votes to remove another', () => {
     const assembly = new Assembly(3, [
       { name: 'n4', cluster: 'home', region: 'eu/fr', types: ['compute'], operators: 3 },
     ]).found();
@@ -116,7 +116,7 @@ describe('governance of a cluster', () => {
     expect(operators).to.deep.equal([assembly.operator(2), assembly.operator(3), fourth]);
   });
 
-  it('R8.2-3: what a removed operator has signed in its time stays good, and nothing later; nodes are removed by name', () => {
+  it('R8.2-3: a removed operator’s earlier signatures stay valid, later ones do not, and nodes need their own removal', () => {
     const assembly = new Assembly(3).found();
     const { rig } = assembly;
     const decide = (...changes: Change[]): void => {
@@ -148,7 +148,7 @@ describe('governance of a cluster', () => {
     expect(knows()).to.equal(2);
   });
 
-  it('R8.2-3: a node that is removed, and the first to know it, tells the others', () => {
+  it('R8.2-3: a node that learns of its own removal first still spreads the decision', () => {
     const assembly = new Assembly(1, [
       { name: 'n2', cluster: 'home', region: 'eu/fr', types: ['compute'], operators: 1 },
     ]).found();
@@ -161,7 +161,7 @@ describe('governance of a cluster', () => {
     expect(assembly.stateOf('n2').archive.chain.height).to.equal(1);
   });
 
-  it('R8.2-3: a tariff that operators have signed is in force once they decide on it, and not before', () => {
+  it('R8.2-3: a signed tariff takes effect only after a vote', () => {
     const assembly = new Assembly(3).found();
     const { rig } = assembly;
     const treasury = new Treasury(rig);
@@ -178,7 +178,7 @@ describe('governance of a cluster', () => {
     expect(costs()).to.deep.equal([true, true, true]);
   });
 
-  it('R8.2-6: what is decided outlives crashes, and reaches whoever was away', () => {
+  it('R8.2-6: a decision survives crashes and reaches nodes that were offline', () => {
     const assembly = new Assembly(3).found();
     const { rig } = assembly;
     rig.crash('n3');
@@ -194,7 +194,7 @@ describe('governance of a cluster', () => {
     expect(retries(assembly)).to.deep.equal([5, 5, 5]);
   });
 
-  it('a teller with a backup for its disk waits for others, also after a second start', () => {
+  it('a validator restored from backup waits for its peers, even after further restarts', () => {
     const assembly = new Assembly(3).found();
     const { rig } = assembly;
     assembly.advance(5);
@@ -211,12 +211,12 @@ describe('governance of a cluster', () => {
       rig.pump();
       expect(assembly.stateOf('n1').closing!.isWhole, `start ${start}`).to.equal(false);
       rig.crash('n1');
-      // As if it had crashed before that was written.
+      // Simulate a crash before the recovery state was written.
       if (start === 2) for (const [key, record] of backup) disk.set(key, record);
     }
   });
 
-  it('R8.2-1: a proposal with an old date is open as long as any other', () => {
+  it('R8.2-1: a backdated proposal stays open for the full voting period', () => {
     const assembly = new Assembly(3).found();
     const changes = [change('parameter', { name: 'retries', value: 5 })];
     const proposal = assembly.propose(1, 'policy', changes, { wallUs: assembly.wallUs - 3_600 * SECOND_US });
@@ -227,7 +227,7 @@ describe('governance of a cluster', () => {
     expect(assembly.stateOf('n2').archive.chain.outcomes.get(proposal)).to.equal(REJECTED);
   });
 
-  it('R8.2-5: what a removed operator has proposed keeps nobody from going on', () => {
+  it('R8.2-5: a removed operator’s open proposal does not block later decisions', () => {
     const assembly = new Assembly(4).found();
     const removal = assembly.propose(1, 'membership', [
       change('remove-operator', { subject: assembly.operator(4) }),
@@ -242,7 +242,7 @@ describe('governance of a cluster', () => {
     expect(retries(assembly)).to.deep.equal([5, 5, 5, 5]);
   });
 
-  it('R8.2-7: what an emergency has changed ends by itself, unless it is confirmed', () => {
+  it('R8.2-7: an emergency change expires unless it is confirmed', () => {
     const tracks = QUICK.map((track) =>
       track.name === 'emergency' ? { ...track, lastsUs: 200 * SECOND_US } : track,
     );
@@ -262,7 +262,7 @@ describe('governance of a cluster', () => {
     }
   });
 
-  it('R8.2-1: a track is changed by itself, and nobody lowers what another asks for', () => {
+  it('R8.2-1: a track’s rules can be changed only by a proposal on that track', () => {
     const assembly = new Assembly(3).found();
     const lower = [change('track', { name: 'membership.passPpm', value: 100_000 })];
     expect(() => assembly.propose(1, 'policy', lower)).to.throw(
@@ -279,7 +279,7 @@ describe('governance of a cluster', () => {
     expect(tracks.find(({ name }) => name === 'policy')!.quorumPpm).to.equal(600_000);
   });
 
-  it('R8.2-5: of two entries after one neither stands until all operators have chosen, and nobody else has a say', () => {
+  it('R8.2-5: a fork suspends both entries until all operators choose one, and outsiders cannot choose', () => {
     const assembly = new Assembly(3).found();
     const rival = makeRival(assembly, 3, 50);
     const proposal = assembly.propose(1, 'policy', [change('parameter', { name: 'retries', value: 5 })]);
@@ -322,7 +322,7 @@ describe('governance of a cluster', () => {
     expect(retries(assembly)).to.deep.equal([3, 3, 3]);
   });
 
-  it('R8.2-5: comments on what was decided outlast a contest, also at a node that starts again meanwhile', () => {
+  it('R8.2-5: comments survive a fork, even on a node that restarts during it', () => {
     const assembly = new Assembly(3).found();
     const rival = makeRival(assembly, 3, 50);
     for (const value of [4, 5]) {
@@ -346,7 +346,7 @@ describe('governance of a cluster', () => {
     expect(commentsAt('n1')).to.have.members(['Why 4?', 'Why 5?']);
   });
 
-  it('R8.2-5: a proposal that rests on a contested entry is dropped at once, as it would be at a restart', () => {
+  it('R8.2-5: a proposal that depends on a forked entry is dropped without a restart', () => {
     const assembly = new Assembly(3).found();
     const rival = makeRival(assembly, 3, 50);
     const urgent = assembly.propose(1, 'emergency', [change('parameter', { name: 'retries', value: 5 })]);
@@ -359,7 +359,7 @@ describe('governance of a cluster', () => {
     expect([archive.chain.height, archive.open.has(confirming)]).to.deep.equal([0, false]);
   });
 
-  it('R8.2-5: an operator who is alone chooses also between entries that its node has signed both', () => {
+  it('R8.2-5: a sole operator can resolve a fork in which its node signed both entries', () => {
     const assembly = new Assembly(1).found();
     const proposal = assembly.propose(1, 'policy', [change('parameter', { name: 'retries', value: 5 })]);
     const first = assembly.stateOf('n1').archive.chain;
@@ -403,7 +403,7 @@ describe('governance of a cluster', () => {
       return rig.outcomes('ann', n)[0]!.kind === ANSWER;
     }
 
-    it('R8.2-3: a peering is suspended, and in force again', () => {
+    it('R8.2-3: a vote suspends a peering, and another restores it', () => {
       expect([isAnswered('a', 'n1'), isAnswered('b', 'far')]).to.deep.equal([true, true]);
       decide('peering', 'abroad', 0);
       expect([isAnswered('a', 'n1'), isAnswered('b', 'far')]).to.deep.equal([false, false]);
@@ -411,7 +411,7 @@ describe('governance of a cluster', () => {
       expect([isAnswered('a', 'n1'), isAnswered('b', 'far')]).to.deep.equal([true, true]);
     });
 
-    it('R8.2-3: a model is exported to nobody', () => {
+    it('R8.2-3: a vote stops the export of a model', () => {
       decide('export', 'b', 0);
       expect([isAnswered('a', 'n1'), isAnswered('b', 'far')]).to.deep.equal([true, false]);
     });

@@ -1,14 +1,14 @@
 import type { WeightedBallot } from '../../../core/governance/voting/delegation.ts';
 
-/** An election by single transferable vote whose papers and counts are public. */
+/** A single transferable vote election with published ballots and counts. */
 export interface PublishedElection {
   readonly name: string;
   readonly seats: number;
   readonly quota: number;
   readonly candidates: readonly string[];
-  /** Places of candidates in the order of preference, and how many voters had it. */
+  /** Ballots as `ORDER:VOTES`: candidate indexes in order of preference, and the number of voters. */
   readonly papers: string;
-  /** What each candidate had after each stage, as published: nothing once it was elected or excluded. */
+  /** Each candidate's published total after each stage, up to election or elimination. */
   readonly counts: readonly (readonly string[])[];
   readonly elected: readonly string[];
 }

@@ -6,7 +6,7 @@ import { SECOND_US } from '../../rig.ts';
 import { change, QUICK } from './assembly.ts';
 import { Federation } from './federation.ts';
 
-describe('decisions of a region', () => {
+describe('governance of a region', () => {
   let federation: Federation;
   const voters = ['france-1', 'france-2', 'spain-1', 'spain-2'];
 
@@ -20,17 +20,17 @@ describe('decisions of a region', () => {
 
   const lengthen = [change('track', { name: 'policy.quorumPpm', value: 600_000 })];
 
-  it('R8.2-5: operators of several clusters find the same', () => {
+  it('R8.2-5: validators in several clusters reach the same decision', () => {
     const region = federation.join(federation.charter('region eu', voters, QUICK), ['france', 'spain']);
     const proposal = federation.decide(region, voters, 'policy', lengthen);
     federation.advance(120);
     const chains = voters.map((name) => federation.stateOf(name, region)!.archive.chain);
     for (const { outcomes, head } of chains)
       expect([outcomes.get(proposal), head]).to.deep.equal([PASSED, chains[0]!.head]);
-    expect(federation.stateOf('brazil-1', region), 'nobody there follows it').to.equal(undefined);
+    expect(federation.stateOf('brazil-1', region), 'Brazil does not follow this chain').to.equal(undefined);
   });
 
-  it('R8.2-5: tellers that have all been restarted ask one another across borders', () => {
+  it('R8.2-5: validators recover across clusters after all of them restart', () => {
     const region = federation.join(federation.charter('region eu', voters, QUICK), ['france', 'spain']);
     const proposal = federation.decide(region, voters, 'policy', lengthen);
     // One message in four is lost between nodes.
@@ -45,7 +45,7 @@ describe('decisions of a region', () => {
       expect(federation.stateOf(name, region)!.archive.chain.outcomes.get(proposal)).to.equal(PASSED);
   });
 
-  it('R8.2-6: a node that has lost the charter of its cluster, and no other, hears of it again', () => {
+  it('R8.2-6: a node that loses only its cluster’s charter fetches it again', () => {
     const region = federation.join(federation.charter('region eu', voters, QUICK), ['france', 'spain']);
     const { rig } = federation;
     rig.crash('france-2');
@@ -59,7 +59,7 @@ describe('decisions of a region', () => {
     expect(heights).to.deep.equal([1, 0]);
   });
 
-  it('R8.2-5: tellers ask no more of one that is gone than they need to know', () => {
+  it('R8.2-5: recovered validators stop querying a validator that is down', () => {
     const region = federation.join(federation.charter('region eu', voters, QUICK), ['france', 'spain']);
     for (const name of voters) federation.rig.crash(name);
     for (const name of voters.slice(0, 3)) federation.rig.boot(name);
@@ -75,7 +75,7 @@ describe('decisions of a region', () => {
     expect(questions()).to.deep.equal(asked);
   });
 
-  it('R8.2-10: nobody can make a cluster follow a chain but its operators', () => {
+  it('R8.2-10: a cluster follows a chain only while its operators choose to', () => {
     const charter = federation.charter('region eu', voters, QUICK);
     expect(federation.bring({ charter }, 'france-1')).to.contain('not decided to follow it');
     const region = federation.join(charter, ['france', 'spain']);
@@ -88,7 +88,7 @@ describe('decisions of a region', () => {
     expect([knows('france-2'), knows('spain-1')]).to.deep.equal([true, false]);
   });
 
-  it('R8.2-9: it elects three to a council, whose times end one after the other, and fills a seat from the count', () => {
+  it('R8.2-9: an election fills three council seats with staggered terms, and a recount fills a vacancy', () => {
     const tracks = REGION_TRACKS.map((track) => ({ ...track, ballotUs: 60 * SECOND_US, swingUs: 0 }));
     const region = federation.join(federation.charter('region eu', voters, tracks), ['france', 'spain']);
     const candidates = voters.map((name) =>

@@ -21,7 +21,7 @@ import { Federation } from './federation.ts';
 const REGIONS = ['eu', 'americas', 'asia'];
 const SCOPE = `council ${REGIONS.join(' ')}`;
 const CLUSTERS = ['france', 'brazil', 'japan'];
-/** Ballots of a minute, and as long for a final comment. */
+/** Tracks whose ballots and final comment periods last one minute. */
 const QUICK_COUNCIL = COUNCIL_TRACKS.map((track) => ({
   ...track,
   ...{ discussionUs: 0, ballotUs: 60 * SECOND_US, swingUs: 0 },
@@ -29,8 +29,8 @@ const QUICK_COUNCIL = COUNCIL_TRACKS.map((track) => ({
 }));
 const overflow = change('protocol', { name: 'overflow', value: 1 });
 
-describe('a change of the protocol', () => {
-  it('R8.2-1: waits for whoever objects, for a second implementation and for the last cluster', () => {
+describe('a protocol change', () => {
+  it('R8.2-1: waits for objections to be withdrawn, a second implementation and enough ready clusters', () => {
     const clusters = CLUSTERS.map((name, i) => ({ name, region: `${REGIONS[i]}/x`, operators: 3 }));
     const federation = new Federation(clusters).foundClusters();
     const { rig, everybody } = federation;
@@ -70,7 +70,7 @@ describe('a change of the protocol', () => {
     declareBy('japan-1', change('objection', { name: 'overflow', value: 0 }));
     federation.advance(120);
     expect(rfc().ready).to.have.members(['france', 'brazil']);
-    expect(leavesAfterUs(), 'two of three are no 80 %').to.deep.equal(usualUs);
+    expect(leavesAfterUs(), 'two of three is below 80 %').to.deep.equal(usualUs);
     beReady('japan');
     federation.advance(120);
     expect(leavesAfterUs()).to.deep.equal([500_000, 500_000, 500_000]);
@@ -102,7 +102,7 @@ describe('a change of the protocol', () => {
       chain = { ...chain, rfcs: signOff(chain, 'p', [overflow], at, 0, 10) };
     });
 
-    /** Returns whether that counts. */
+    /** Applies a declaration and returns true if it was accepted. */
     function say(author: number, wallUs: number, fields: Change): boolean {
       const terms = { chain: 'c', author, track: 'protocol', title: '', changes: [fields], wallUs };
       const proposal: Proposal = { ...terms, signature: '' };
@@ -134,21 +134,21 @@ describe('a change of the protocol', () => {
     const beReady = (i: number, wallUs: number, author = speakers[i]!, value = 1): boolean =>
       say(author, wallUs, change('ready', { name: `overflow ${names[i]}`, value }));
 
-    it('R8.2-1: an objection stops the final comment, which begins anew once nobody objects', () => {
+    it('R8.2-1: suspends its final comment period on an objection, and restarts it when all are withdrawn', () => {
       expect([object(one, 4), object(two, 5), endsAt()]).to.deep.equal([true, true, NEVER_US]);
       expect([object(one, 6, 0), endsAt()]).to.deep.equal([true, NEVER_US]);
       expect([object(two, 7, 0), endsAt()]).to.deep.equal([true, 17]);
-      expect(object(three, 17), 'it comes too late').to.equal(false);
+      expect(object(three, 17), 'the comment period has ended').to.equal(false);
     });
 
-    it('R8.2-1: a vote answers whoever has objected, and nobody objects twice', () => {
+    it('R8.2-1: has its objections cleared by a new vote, and accepts only one per operator', () => {
       expect([object(one, 4), object(one, 5, 0), object(one, 6)]).to.deep.equal([true, true, false]);
       object(two, 7);
       chain = { ...chain, rfcs: signOff(chain, 'p', [overflow], at, 20, 10) };
       expect([endsAt(), object(two, 21), object(three, 21)]).to.deep.equal([30, false, true]);
     });
 
-    it('R8.2-1: it takes two programs, of two makers, whom two operators name', () => {
+    it('R8.2-1: needs two implementations by different makers, declared by different operators', () => {
       for (let i = 0; i < names.length; i++) beReady(i, 10);
       const tries = [
         implement(one, 11, 'ann', 'a-1'),
@@ -162,18 +162,21 @@ describe('a change of the protocol', () => {
       expect([implement(two, 12, 'ben', 'b-1'), isInForce()]).to.deep.equal([true, true]);
     });
 
-    it('R8.2-1: four of five clusters must be ready, each by the word of its own node', () => {
+    it('R8.2-1: needs four of five clusters to declare readiness, each through its own node', () => {
       implement(one, 1, 'ann', 'a-1');
       implement(two, 1, 'ben', 'b-1');
       expect(beReady(0, 10, one)).to.equal(false);
       expect(beReady(0, 10, speakers[1])).to.equal(false);
       for (const i of [0, 1, 2]) beReady(i, 10);
-      expect([beReady(2, 10), isInForce()], 'it says nothing new').to.deep.equal([false, false]);
+      expect([beReady(2, 10), isInForce()], 'a repeated declaration is rejected').to.deep.equal([
+        false,
+        false,
+      ]);
       expect([beReady(3, 10), isInForce()]).to.deep.equal([true, true]);
       expect([beReady(0, 11, speakers[0], 0), isInForce()]).to.deep.equal([true, false]);
     });
 
-    it('R8.2-1: nothing is in force before the final comment is over', () => {
+    it('R8.2-1: does not take effect before the final comment period ends', () => {
       implement(one, 1, 'ann', 'a-1');
       implement(two, 1, 'ben', 'b-1');
       for (let i = 0; i < names.length; i++) beReady(i, 9);

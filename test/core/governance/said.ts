@@ -8,7 +8,7 @@ import {
 } from '../../../core/governance/documents/documents.ts';
 import { CLUSTER_TRACKS, type Track } from '../../../core/governance/documents/tracks.ts';
 
-/** What is counted is signed before: nobody looks at signatures here. */
+/** Placeholder signature. Signatures are verified before the tally, which ignores them. */
 const SIGNED = { signature: '' };
 
 export const operators = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
@@ -45,7 +45,7 @@ export const poll = (
   delegations: delegations.map(({ operator: by, to, version }) => ({ operator: by, to, version })),
 });
 
-/** By majority, with nothing else that a test does not ask for. */
+/** Returns a simple-majority track, by default without a quorum or extensions. */
 export const trackOf = (changes: Partial<Track> = {}): Track => ({
   ...CLUSTER_TRACKS[1],
   quorumPpm: 0,

@@ -5,7 +5,7 @@ import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import { isValidEntry, makeRoster } from '../../../core/governance/log/entries.ts';
 import { Assembly, change, QUICK } from './assembly.ts';
 
-/** What an emergency does ends after two minutes. */
+/** Tracks on which emergency changes expire after two minutes. */
 const TRACKS = QUICK.map((track) => (track.name === 'emergency' ? { ...track, lastsUs: 120e6 } : track));
 
 const SPARE = ['s1', 's2'];

@@ -20,15 +20,15 @@ import { abstain, ballot, delegate, no, operators, poll, sumsOf, trackOf, yes } 
 
 const [MEMBERSHIP, POLICY, EMERGENCY] = CLUSTER_TRACKS;
 
-/** Yes, no and abstentions of ten operators. */
+/** Returns the yes, no and abstention counts. The default electorate has ten operators. */
 const sums = (ballots: readonly Ballot[], delegations: readonly Delegation[] = [], of = 10): number[] =>
   sumsOf(countBallots(trackOf(), operators(of), ballots, delegations));
 const outcome = (track: Track, of: number, ...ballots: Ballot[][]): string =>
   OUTCOMES[countBallots(track, operators(of), ballots.flat(), []).outcome];
 
 describe('counting ballots', () => {
-  describe('R8.2-1: how much it takes, as data', () => {
-    it('R8.2-1: a majority of those who say yes or no passes a policy, a tie does not', () => {
+  describe('R8.2-1: configurable thresholds', () => {
+    it('R8.2-1: a policy passes with a majority of yes and no votes, and fails on a tie', () => {
       expect(outcome(POLICY, 5, yes(1, 2), no(3))).to.equal('passed');
       expect(outcome(POLICY, 5, yes(1, 2), no(3, 4))).to.equal('rejected');
       expect(outcome(POLICY, 9_999, yes(...operators(5_000)), no(...operators(9_999).slice(5_000)))).to.equal(
@@ -47,7 +47,7 @@ describe('counting ballots', () => {
       expect(outcome(POLICY, 6, yes(1, 2))).to.equal('passed');
     });
 
-    it('R8.2-1: it can be said beforehand how many it takes', () => {
+    it('R8.2-1: findNeeded predicts the quorum and the required yes votes', () => {
       const sloping = trackOf({
         quorumPpm: 400_000,
         passPpm: 500_001,
@@ -67,14 +67,14 @@ describe('counting ballots', () => {
             }
     });
 
-    it('R8.2-1: what nobody wants does not pass, however little it takes', () => {
+    it('R8.2-1: a proposal without yes votes fails even at a threshold of zero', () => {
       const easy = trackOf({ passPpm: 0, passUnheardPpm: 0 });
       expect(outcome(easy, 3)).to.equal('rejected');
       expect(outcome(easy, 3, abstain(1, 2, 3))).to.equal('rejected');
       expect(outcome(POLICY, 0)).to.equal('rejected');
     });
 
-    it('R8.2-1: the share that passes goes from one value to the other with the turnout', () => {
+    it('R8.2-1: the pass threshold is interpolated by turnout', () => {
       const track = trackOf({ passPpm: 500_000, passUnheardPpm: 900_000 });
       const atHalf = (for_: number): string =>
         outcome(track, 200, yes(...operators(for_)), no(...operators(100).slice(for_)));
@@ -86,13 +86,13 @@ describe('counting ballots', () => {
       );
     });
 
-    it('R8.2-1: a track may ask for the yes of a share of all, whoever else has voted', () => {
+    it('R8.2-1: a track can require yes votes from a share of the whole electorate', () => {
       const signOff = trackOf({ yesPpm: 750_000 });
       expect(outcome(signOff, 8, yes(1, 2, 3, 4, 5), abstain(6, 7, 8))).to.equal('rejected');
       expect(outcome(signOff, 8, yes(1, 2, 3, 4, 5, 6))).to.equal('passed');
     });
 
-    it('R8.2-1: a ballot may end as soon as nothing that others say can change it', () => {
+    it('R8.2-1: a vote can end early once the remaining ballots cannot change the result', () => {
       const isOver = (track: Track, ...by: number[]): boolean =>
         isCertainToPass(track, operators(6), yes(...by));
       expect(isOver(EMERGENCY, 1, 2, 3)).to.equal(false);
@@ -108,50 +108,50 @@ describe('counting ballots', () => {
     });
   });
 
-  describe('R8.2-2: one ballot an operator', () => {
-    it('R8.2-2: saying it again changes nothing, and saying something else counts for nobody', () => {
+  describe('R8.2-2: one ballot per operator', () => {
+    it('R8.2-2: a duplicate ballot counts once, and conflicting ballots are discarded', () => {
       expect(sums([...yes(1, 2), ...yes(1), ...no(3)])).to.deep.equal([2, 1, 0]);
       expect(sums([...yes(1, 2), ...no(1), ...yes(1)])).to.deep.equal([1, 0, 0]);
       expect(sums([...abstain(1), ...no(1)])).to.deep.equal([0, 0, 0]);
     });
 
-    it('R8.2-2: who contradicts itself is not helped by whom it delegates to, nor are those who rely on it', () => {
+    it('R8.2-2: conflicting ballots also void the delegations from and to that operator', () => {
       const delegations = [delegate(1, 2), delegate(3, 1)];
       expect(sums([...yes(1, 2), ...no(1)], delegations)).to.deep.equal([1, 0, 0]);
     });
 
-    it('R8.2-2: ballots and delegations of others than the electorate count for nothing', () => {
+    it('R8.2-2: ballots and delegations from outside the electorate are ignored', () => {
       expect(sums([...yes(1), ...no(11, 12)], [delegate(11, 1), delegate(2, 11)])).to.deep.equal([1, 0, 0]);
     });
 
-    it('R8.2-2: what is neither yes nor no is an abstention', () => {
+    it('R8.2-2: any choice other than yes or no is an abstention', () => {
       expect(sums([ballot(1, 1, 0), ballot(2, 7), ballot(3)])).to.deep.equal([0, 0, 3]);
     });
   });
 
-  describe('R8.2-5: what was heard', () => {
+  describe('R8.2-5: validators’ ballot lists', () => {
     const heard = (of: number, by: number, ...more: number[]): number => {
       const [said] = yes(1);
       const polls = [...operators(by), ...more].map((operator) => poll(operator, [said, said]));
       return listedIn(polls, operators(of)).ballots.length;
     };
 
-    it('R8.2-5: a ballot counts that stands in the polls of more than a third of the operators', () => {
+    it('R8.2-5: a ballot counts if more than a third of the validators list it', () => {
       expect([heard(4, 1), heard(4, 2), heard(6, 2), heard(6, 3), heard(16, 5), heard(16, 6)]).to.deep.equal([
         0, 1, 0, 1, 0, 1,
       ]);
     });
 
-    it('R8.2-5: of up to three operators one suffices', () => {
+    it('R8.2-5: one list is enough with up to three operators', () => {
       expect([heard(1, 1), heard(2, 1), heard(3, 1)]).to.deep.equal([1, 1, 1]);
     });
 
-    it('R8.2-5: no teller counts twice, and none that counts for nobody', () => {
+    it('R8.2-5: duplicate lists and lists from outside the electorate are ignored', () => {
       expect(heard(6, 2, 1, 2, 1)).to.equal(0);
       expect(heard(6, 2, 7, 8)).to.equal(0);
     });
 
-    it('R8.2-5: ballots and delegations are counted that enough tellers have', () => {
+    it('R8.2-5: the tally includes only ballots and delegations that enough validators list', () => {
       const [first, second, late] = yes(1, 2, 3);
       const to = [delegate(4, 1), delegate(5, 2)];
       const polls = [
@@ -166,12 +166,12 @@ describe('counting ballots', () => {
   });
 
   describe('R8.2-8: delegation', () => {
-    it('R8.2-8: a ballot of one’s own goes before a delegate’s', () => {
+    it('R8.2-8: an operator’s own ballot overrides its delegation', () => {
       expect(sums([...yes(1), ...no(2)], [delegate(2, 1), delegate(3, 1)])).to.deep.equal([2, 1, 0]);
       expect(sums([...yes(1), ...abstain(2)], [delegate(2, 1)])).to.deep.equal([1, 0, 1]);
     });
 
-    it('R8.2-8: it may be withdrawn and changed: the highest version holds, and two of one version do not', () => {
+    it('R8.2-8: the highest version applies, and conflicting delegations of one version are void', () => {
       const ballots = [...yes(1), ...no(2)];
       const moved = [delegate(3, 1, 1), delegate(3, 2, 2)];
       expect(sums(ballots, moved)).to.deep.equal([1, 2, 0]);
@@ -181,7 +181,7 @@ describe('counting ballots', () => {
       expect(sums(ballots, [delegate(3, 1), delegate(3, 2), delegate(3, 1, 2)])).to.deep.equal([2, 1, 0]);
     });
 
-    it('R8.2-8: delegates of delegates speak, and cycles count for nobody', () => {
+    it('R8.2-8: delegation is transitive, and a cycle without a voter casts no votes', () => {
       const chain = [delegate(5, 4), delegate(4, 3), delegate(3, 1)];
       expect(sums(yes(1), chain, 30)).to.deep.equal([4, 0, 0]);
       const cycle = [delegate(2, 3), delegate(3, 4), delegate(4, 2), delegate(5, 4), delegate(6, 6)];
@@ -189,7 +189,7 @@ describe('counting ballots', () => {
       expect(sums([...yes(1), ...no(3)], cycle, 30)).to.deep.equal([1, 4, 0]);
     });
 
-    it('R8.2-8: a delegate carries a tenth of the electorate besides itself, and at least one', () => {
+    it('R8.2-8: a delegate’s extra votes are capped at a tenth of the electorate, or one if that is more', () => {
       const carried = (of: number): number => {
         const delegations = operators(of).map((operator) => delegate(operator, 1));
         return sums(yes(1), delegations, of)[0] - 1;
@@ -199,7 +199,7 @@ describe('counting ballots', () => {
       ]);
     });
 
-    it('R8.2-8: what is delegated ends no ballot early: whoever delegates may still vote', () => {
+    it('R8.2-8: delegated votes cannot end a vote early, because the delegators may still vote', () => {
       const track = trackOf({ endsEarly: true });
       const delegations = [delegate(3, 1), delegate(4, 2)];
       expect(countBallots(track, operators(5), yes(1, 2), delegations).yes).to.equal(4);
@@ -224,7 +224,7 @@ describe('counting ballots', () => {
       return countPolls(of, operators(5), polls, wasExtended).outcome;
     };
 
-    it('R8.2-9: who leads a day before the end must lead at the end, or the ballot is extended, once', () => {
+    it('R8.2-9: a vote is extended once if the lead changes in its final period', () => {
       const turned = [...no(1), ...yes(2, 3)];
       expect(count(no(1), turned)).to.equal(EXTENDED);
       expect(count(no(1), turned, true)).to.equal(PASSED);
@@ -232,24 +232,24 @@ describe('counting ballots', () => {
       expect(count(yes(2), [...yes(2), ...no(1, 3)])).to.equal(EXTENDED);
     });
 
-    it('R8.2-9: what tellers have heard early counts, also if their last polls are older', () => {
+    it('R8.2-9: ballots in early lists count even if the final lists omit them', () => {
       expect(count(yes(1, 2, 3), yes(1))).to.equal(PASSED);
       expect(count([...yes(1, 2), ...no(1)], yes(1, 2))).to.equal(NO_QUORUM);
     });
 
-    it('R8.2-9: where nobody led nothing has turned', () => {
+    it('R8.2-9: a vote is not extended if no side led earlier or the lead is unchanged', () => {
       expect(count([], yes(2, 3))).to.equal(PASSED);
       expect(count(abstain(1), [...abstain(1), ...no(2)])).to.equal(REJECTED);
       expect(count(no(1), no(1))).to.equal(NO_QUORUM);
     });
 
-    it('R8.2-9: more of the same is no swing, though it takes more where fewer have voted', () => {
+    it('R8.2-9: a growing lead is not a swing, even if it was below the threshold earlier', () => {
       const strict = { ...track, yesPpm: 600_000, passUnheardPpm: 900_000 };
       const before = [...no(1), ...yes(2, 3)];
       expect(count(before, [...before, ...yes(4, 5)], false, [1, 2, 3], strict)).to.equal(PASSED);
     });
 
-    it('R8.2-9: early polls count of the tellers whose last ones are there, and a missing one is empty', () => {
+    it('R8.2-9: an early list counts only with the same validator’s final list, and a missing one is empty', () => {
       const turned = [...no(1), ...yes(2, 3)];
       expect(count(no(1), turned, false, [1, 2])).to.equal(EXTENDED);
       expect(count(no(1), turned, false, [1])).to.equal(PASSED);

@@ -8,7 +8,7 @@ import { WALL_SKEW_BOUND_US, type Run } from '../../../core/schema/request-spec.
 import { envelopeOf, FEDERATION, OpenRig as Rig, SECOND_US, countRefusals } from '../../rig.ts';
 import { inEnglish } from '../../reasons.ts';
 
-/** A compute node of one slot that lets one job wait. */
+/** Starts a compute node with one slot and a queue of one job. */
 function startSmall(): Rig {
   const small = { ...FEDERATION[1], slots: 1, queueLimit: 1 };
   const rig = new Rig([FEDERATION[0], small]).start();
@@ -23,7 +23,7 @@ function run(rig: Rig, n: number, changes: Partial<Run> = {}): Envelope[] {
     n,
     attempt: 2,
   });
-  // The gateway in whose name the test asks knows nothing of the request, and would have the job dropped.
+  // The test impersonates the gateway, which would cancel a request that it does not know.
   rig.drops = ({ kind }) => kind === kinds.CANCEL;
   return rig.deliver(envelope);
 }
@@ -31,7 +31,7 @@ function run(rig: Rig, n: number, changes: Partial<Run> = {}): Envelope[] {
 const codeOf = ({ body }: Envelope): string => outcomes.ERROR_CODES[(body as kinds.Refused).code];
 
 describe('a compute node', () => {
-  it('starts what it has a slot for, lets wait what fits, and refuses the rest', () => {
+  it('runs a job if a slot is free, queues it if the queue has room, and otherwise refuses it', () => {
     const rig = startSmall();
     const [working, infer] = run(rig, 1);
     expect([working.kind, working.body]).to.deep.equal([
@@ -79,7 +79,7 @@ describe('a compute node', () => {
     expect([sent[0].to, sent[0].attempt]).to.deep.equal([rig.peer('front'), 2]);
   });
 
-  it('serves the most protected first, and gives them the place of those that are less so', () => {
+  it('serves higher priorities first, and evicts lower ones from a full queue', () => {
     const rig = new Rig([FEDERATION[0], { ...FEDERATION[1], slots: 1, queueLimit: 3 }]).start();
     rig.isInferring = false;
     const aheadOf = (n: number, priority: number | null): unknown =>
@@ -88,7 +88,7 @@ describe('a compute node', () => {
       );
     run(rig, 1, { priority: NO_ACCOUNT });
     expect(aheadOf(2, NO_ACCOUNT)).to.deep.equal([1]);
-    expect(aheadOf(3, null), 'as if paid').to.deep.equal([1]);
+    expect(aheadOf(3, null), 'no priority is treated as paid').to.deep.equal([1]);
     expect(aheadOf(4, ARREARS)).to.deep.equal([2]);
     expect(aheadOf(5, NO_ACCOUNT)).to.deep.equal(['refused 5']);
     expect(aheadOf(6, LIFELINE)).to.deep.equal(['refused 2', 1]);
@@ -98,10 +98,10 @@ describe('a compute node', () => {
       rig.infer('compute-1');
       served.push(rig.deliver(rig.wire.at(-1)!)[0].n);
     }
-    expect(served, 'what is at work is not stopped').to.deep.equal([1, 6, 3, 7]);
+    expect(served, 'the running job is not preempted').to.deep.equal([1, 6, 3, 7]);
   });
 
-  it('lets nobody wait beyond the deadline while its slot is taken: the place is for others', () => {
+  it('frees the queue place of an expired job while its slot is busy', () => {
     const rig = startSmall();
     run(rig, 1);
     run(rig, 2, { timeLeftUs: 2 * SECOND_US });
@@ -109,7 +109,7 @@ describe('a compute node', () => {
     expect(run(rig, 3).map(({ kind }) => kind)).to.deep.equal([kinds.WORKING]);
   });
 
-  it('tells a duplicate of what it has answered the same again and runs nothing; another asker has its own run', () => {
+  it('replays the cached answer to a duplicate, but runs the request again for another caller', () => {
     const rig = startSmall();
     run(rig, 1);
     rig.infer('compute-1');
@@ -130,7 +130,7 @@ describe('a compute node', () => {
     expect(run(rig, 1).map(({ kind }) => kind)).to.deep.equal([kinds.ANSWER]);
   });
 
-  it('remembers what it has answered for two minutes, and at most as much as it may', () => {
+  it('caches at most maxRemembered answers, for two minutes', () => {
     const rig = startSmall();
     const answerOne = (n: number): void => {
       run(rig, n);
@@ -152,29 +152,29 @@ describe('a compute node', () => {
     expect([2, 1].map((n) => run(forgetful, n)[0].kind)).to.deep.equal([kinds.ANSWER, kinds.WORKING]);
   });
 
-  it('advises who is refused because it is full to come back when a job can be expected to have ended', () => {
+  it('suggests a retry delay of one expected service time when it is full', () => {
     const rig = startSmall();
     for (const n of [1, 2]) run(rig, n);
     const adviceOf = () => (run(rig, 3)[0].body as kinds.Refused).retryAfterUs;
-    expect(adviceOf(), 'it has not served yet').to.equal(100_000);
+    expect(adviceOf(), 'default before the first job completes').to.equal(100_000);
     rig.node('compute-1').compute!.serviceUs = 4_000_000;
     expect(adviceOf()).to.equal(4_000_000);
   });
 
   const refusals: [string, Partial<Run>, string][] = [
     ['no time left', { timeLeftUs: 0 }, 'DEADLINE_EXCEEDED'],
-    ['a prompt that may not be computed on here', { allowedRegions: ['americas'] }, 'NO_ELIGIBLE_NODE'],
-    ['a prompt that may be computed on nowhere', { allowedRegions: [] }, 'NO_ELIGIBLE_NODE'],
-    ['a model it does not have', { model: 'b' }, 'NO_CAPABLE_NODE'],
+    ['a region list that excludes the node', { allowedRegions: ['americas'] }, 'NO_ELIGIBLE_NODE'],
+    ['an empty region list', { allowedRegions: [] }, 'NO_ELIGIBLE_NODE'],
+    ['a model that is not installed', { model: 'b' }, 'NO_CAPABLE_NODE'],
   ];
   for (const [what, changes, code] of refusals) {
-    it(`checks for itself: ${what}: ${code}`, () => {
+    it(`returns ${code} for a request with ${what}`, () => {
       const [refused, ...none] = run(startSmall(), 1, changes);
       expect([refused.kind, codeOf(refused), none]).to.deep.equal([kinds.REFUSED, code, []]);
     });
   }
 
-  it('starts work until the wall time of the deadline and the bound of skew, and not after (R5.3-3)', () => {
+  it('accepts a job only until its wall-clock deadline plus the skew bound (R5.3-3)', () => {
     const rig = startSmall();
     const wallUs = rig.nowUs + rig.wallOffsetUs;
     const before = run(rig, 1, { notAfterWallUs: wallUs - WALL_SKEW_BOUND_US + 1 });
@@ -183,7 +183,7 @@ describe('a compute node', () => {
     expect([after[0].kind, codeOf(after[0])]).to.deep.equal([kinds.REFUSED, 'DEADLINE_EXCEEDED']);
   });
 
-  it('does not start what has waited beyond its deadline', () => {
+  it('does not start a queued job after its deadline', () => {
     const rig = startSmall();
     run(rig, 1);
     run(rig, 2, { timeLeftUs: 2 * SECOND_US });
@@ -196,14 +196,14 @@ describe('a compute node', () => {
     expect(rig.node('compute-1').compute!.jobs).to.deep.equal([]);
   });
 
-  it('takes a job once: a duplicate hears that it is at work', () => {
+  it('replies to a duplicate of a running job with a keep-alive only', () => {
     const rig = startSmall();
     run(rig, 1);
     expect(run(rig, 1).map(({ kind }) => kind)).to.deep.equal([kinds.WORKING]);
     expect(rig.node('compute-1').compute!.jobs).to.have.length(1);
   });
 
-  it('says each second how many are ahead, while it has anything', () => {
+  it('sends each job’s queue position once a second until the job ends', () => {
     const rig = startSmall();
     run(rig, 1);
     run(rig, 2);
@@ -229,7 +229,7 @@ describe('a compute node', () => {
     ).to.deep.equal([]);
   });
 
-  it('passes the accelerator’s failure on, and goes on with the next', () => {
+  it('reports an accelerator error and starts the next job', () => {
     const rig = startSmall();
     run(rig, 1);
     run(rig, 2);
@@ -240,10 +240,12 @@ describe('a compute node', () => {
       'accelerator: out of memory',
     ]);
     expect([next.kind, next.n]).to.deep.equal([kinds.INFER, 2]);
-    expect(rig.node('compute-1').compute!.serviceUs, 'a failure measures nothing').to.equal(0);
+    expect(rig.node('compute-1').compute!.serviceUs, 'failed jobs do not affect the service time').to.equal(
+      0,
+    );
   });
 
-  it('hears its accelerator once a job, of this boot, and nobody who speaks in its name', () => {
+  it('ignores accelerator results that are forged, duplicated or from an earlier boot', () => {
     const rig = startSmall();
     run(rig, 1);
     const { node } = rig.station('compute-1');
@@ -269,11 +271,11 @@ describe('a compute node', () => {
     });
     expect(rig.deliver(ofBefore)).to.deep.equal([]);
     expect(rig.deliver(inferred).map(({ kind }) => kind)).to.deep.equal([kinds.ANSWER]);
-    expect(rig.deliver(inferred), 'the same again').to.deep.equal([]);
+    expect(rig.deliver(inferred), 'duplicate result').to.deep.equal([]);
     expect(countRefusals(node, 'too late')).to.equal(late + 2);
   });
 
-  it('learns how long a job takes', () => {
+  it('keeps a moving average of its service time', () => {
     const rig = startSmall();
     const serve = (n: number, tookUs: number): number => {
       run(rig, n);

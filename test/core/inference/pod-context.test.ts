@@ -29,7 +29,7 @@ import { envelopeOf, Rig, SECOND_US } from '../../rig.ts';
 import { Call, stopsOf } from '../../streaming-rig.ts';
 import { inEnglish } from '../../reasons.ts';
 
-/** Ann has two pods in France, where a node runs models; Ben has an agent, or asks for himself. */
+/** Starts a cluster with a compute node and two pods of Ann's. Ben uses them directly or through an agent. */
 function stage(slots = 1, region = 'eu/fr', hosts = podCluster(['eu/fr', 'eu/fr', 'eu/fr'])) {
   const worker = {
     name: 'worker',
@@ -51,7 +51,7 @@ function stage(slots = 1, region = 'eu/fr', hosts = podCluster(['eu/fr', 'eu/fr'
     permit(rig.cast, ann.peer, ann.podId(number), propose(rig.cast, ben.peer, pods, changes), wallUs());
   const rest = (): void => {
     rig.pump();
-    // A client of pods that has just been set up waits to hear of the pod hosts.
+    // A new pod client waits until it has discovered the pod hosts.
     rig.advance(SECOND_US / 10);
   };
   const inferred = (): readonly Envelope[] => rig.sent.filter(({ kind }) => kind === kinds.INFER);
@@ -65,7 +65,10 @@ function stage(slots = 1, region = 'eu/fr', hosts = podCluster(['eu/fr', 'eu/fr'
 
 type Stage = ReturnType<typeof stage>;
 
-/** Ben's agent does three steps, each of which is given both pods. @param allows what Ann has said of one of them */
+/**
+ * Starts Ben's three-step agent, which reads both pods in each step. `allows` returns Ann's permission for a
+ * pod.
+ */
 function beginAgent(
   { rig, ann, ben, pods, allow, rest }: Stage,
   n: number,
@@ -92,8 +95,8 @@ function stateOf({ rig, ben }: Stage, n: number): AgentState | undefined {
   return said?.body as AgentState | undefined;
 }
 
-describe('what a model is given of pods', () => {
-  it('R4-6, R6.2-4: each step of an agent asks for what it is given, and leaves a receipt', () => {
+describe('pod data as model context', () => {
+  it('R4-6, R6.2-4: each agent step fetches its pods and leaves a receipt', () => {
     const play = stage();
     const { rig, ann, ben, inferred, contextsOf, infer } = play;
     const { plan, hash } = beginAgent(play, 1);
@@ -121,12 +124,12 @@ describe('what a model is given of pods', () => {
     const told = rig.mail.filter(({ kind, to }) => kind === kinds.STEP_RESULT && to === ben.peer);
     expect(
       told.map(({ body }) => (body as StepResult).used),
-      'as its owner is told',
+      'step results list the pods used',
     ).to.deep.equal(Array(3).fill(used));
     for (const receipt of receipts) expect(receipt.proposal).to.equal(used[0]!.proposal);
   });
 
-  it('R6.2-4: without the consent of the owner of each pod nothing begins, and the gateway shows it to nobody', () => {
+  it('R6.2-4: the gateway refuses an agent without forwarding it if any pod lacks consent', () => {
     const play = stage();
     beginAgent(play, 1, (number, use) => (number === 2 ? null : play.allow(number, use)));
     const refused = play.rig.mail.find(({ kind, n }) => kind === kinds.REFUSED && n === 1)!;
@@ -136,7 +139,7 @@ describe('what a model is given of pods', () => {
     ).to.deep.equal([]);
   });
 
-  it('R4-6, R6.2-4: an agent does not begin where the locks of a pod are shut, whichever step it is for', () => {
+  it('R4-6, R6.2-4: an agent does not start if the consent for any of its pods is invalid', () => {
     const play = stage();
     const { rig, allow } = play;
     const refusals: kinds.Refused[] = [];
@@ -145,7 +148,7 @@ describe('what a model is given of pods', () => {
       const refused = rig.mail.find((envelope) => envelope.kind === kinds.REFUSED && envelope.n === n);
       refusals.push(refused!.body as kinds.Refused);
     };
-    // Ben says in Ann's name what she has not said; she has said one thing only; she was asked about other places.
+    // Three cases: a forged authorisation, no confirmation of understanding, and consent for another region.
     begin(1, (own) => ({ ...own, decided: { ...own.decided!, signature: own.understood!.signature } }));
     begin(2, (own) => ({ ...own, understood: null }));
     beginAgent(play, 3, (number, use) => allow(number, { ...use, regions: ['eu/de'] }));
@@ -166,7 +169,7 @@ describe('what a model is given of pods', () => {
     expect(play.inferred()).to.deep.equal([]);
     expect(stateOf(play, 1) ?? stateOf(play, 2) ?? stateOf(play, 3)).to.equal(undefined);
     const asked = rig.sent.filter(({ kind }) => kind === kinds.POD_READ);
-    expect(asked, 'nothing is asked for').to.deep.equal([]);
+    expect(asked, 'no pod is read').to.deep.equal([]);
   });
 
   it('R6.2-4: when the owner of a pod withdraws, a running step is stopped within a second', () => {
@@ -243,12 +246,12 @@ describe('what a model is given of pods', () => {
     expect([call.outcomes, stopsOf(play.rig).length]).to.deep.equal([['UNKNOWN_OUTCOME'], 1]);
   });
 
-  it('R6.2-4: what waits for its turn is asked for again if a lease has passed, and is not run if it was withdrawn', () => {
+  it('R6.2-4: a queued job rechecks consent after the lease expires, and is refused after a withdrawal', () => {
     const play = stage();
     const { rig, ann, ben, allow, wallUs, inferred, contextsOf, infer, rest } = play;
     const permission = allow(1, { use: COMPUTE_USE, plan: 'a' });
     const pod = { owner: ann.peer, number: 1, plan: 'a', permission } as RequestSpec['pods'][number];
-    // One is given it at once and stays at work; the pod host is slow to answer for the other.
+    // The first job gets the pod and occupies the slot, so the second must wait.
     rig.ask('ben', 'front', 1, { pods: [pod] });
     rest();
     expect(inferred().map(contextsOf)).to.deep.equal([['diary 1']]);
@@ -264,19 +267,19 @@ describe('what a model is given of pods', () => {
     expect(ben.peer).to.equal(refused.to);
   });
 
-  it('R6.2-4: the owner is told that it is withdrawn when what was given out before can be used no more', () => {
+  it('R6.2-4: a withdrawal is confirmed only once previously fetched data can no longer be used', () => {
     const play = stage();
     const { rig, ann, allow, wallUs, inferred, infer, rest } = play;
     const permission = allow(1, { use: COMPUTE_USE, plan: 'a' });
     const pod = { owner: ann.peer, number: 1, plan: 'a', permission } as RequestSpec['pods'][number];
-    // Both are given it, and there is one at work at a time.
+    // Both jobs fetch the pod, but only one runs at a time.
     for (const n of [1, 2]) rig.ask('ben', 'front', n, { pods: [pod] });
     rest();
     const told = { ...EMPTY_CONSENT_LOG, all: signWithdrawal(rig.cast, ann.peer, ann.podId(), '', wallUs()) };
     const n = ann.send(kinds.POD_CONSENT, { owner: ann.peer, number: 1, told, taken: [] });
     rig.pump();
     rig.advance(SECOND_US);
-    expect(ann.answerTo(n), 'the second might still begin').to.equal(null);
+    expect(ann.answerTo(n), 'the second job could still start').to.equal(null);
     rig.advance(5 * SECOND_US);
     expect(ann.answerTo(n)?.kind).to.equal(kinds.POD_CONSENTED);
     infer();
@@ -285,14 +288,14 @@ describe('what a model is given of pods', () => {
     expect((rig.outcomes('ben', 2)[0]!.body as kinds.Refused).code).to.equal(CONSENT_REQUIRED);
   });
 
-  it('R6.2-4: what was fetched is used within the lease of who gave it, or fetched anew', () => {
+  it('R6.2-4: a pod is fetched again if the host’s lease expires before the job starts', () => {
     const play = stage(2);
     const { rig, ann, allow, inferred } = play;
     const pods = [1, 2].map((number) => {
       const permission = allow(number, { use: COMPUTE_USE, plan: 'a' });
       return { owner: ann.peer, number, plan: 'a', permission } as RequestSpec['pods'][number];
     });
-    // The answer on the second pod does not come for a while.
+    // Delay the read of the second pod.
     const isSecond = ({ kind, body }: Envelope): boolean =>
       kind === kinds.POD_READ && (body as { number: number }).number === 2;
     const worker = rig.peer('worker');
@@ -309,7 +312,7 @@ describe('what a model is given of pods', () => {
     expect(firsts.length, 'the first was fetched again').to.be.above(1);
   });
 
-  it('R5.3-1, R5.3-3: that no pod host answers is no deadline that has passed: while there is time others may be asked', () => {
+  it('R5.3-1, R5.3-3: a pod host timeout returns NOT_READY, so the gateway can retry before the deadline', () => {
     const { rig, ann, allow } = stage();
     const permission = allow(1, { use: COMPUTE_USE, plan: 'a' });
     const pod = { owner: ann.peer, number: 1, plan: 'a', permission } as RequestSpec['pods'][number];
@@ -324,7 +327,7 @@ describe('what a model is given of pods', () => {
     expect((refused!.body as kinds.Refused).code).to.equal(NOT_READY);
   });
 
-  describe('where one node plays several roles (R4-1)', () => {
+  describe('when one node has several roles (R4-1)', () => {
     const askFor = ({ rig, ann, ben, wallUs, infer }: Stage, number = 1): void => {
       const id = ann.podId(number);
       const proposal = propose(rig.cast, ben.peer, [id], { use: COMPUTE_USE, plan: 'a' });
@@ -340,8 +343,8 @@ describe('what a model is given of pods', () => {
       ['eu/fr', true],
       ['eu/de', false],
     ] as const)
-      it(`R6.1-2: pod hosts that are gateways, too, go by where a computer in ${region} lies, not by where they do`, () => {
-        // Each pod has an order of hosts of its own: of some the first lies elsewhere than the computer.
+      it(`R6.1-2: pod hosts that are also gateways check the compute node’s region (${region}), not their own`, () => {
+        // Each pod ranks the hosts differently, so some first hosts are outside the compute node's region.
         const hosts = podCluster(['eu/fr', 'eu/de', 'eu/fr', 'eu/de'], { types: ['gateway', 'pod-host'] });
         const play = stage(1, region, hosts);
         const numbers = [1, 2, 3, 4, 5, 6];
@@ -353,10 +356,10 @@ describe('what a model is given of pods', () => {
         );
         const worker = play.rig.peer('worker');
         const given = play.rig.sent.filter(({ kind, to }) => kind === kinds.POD_FOUND && to === worker);
-        expect(given.length > 0, 'it is given the pod').to.equal(isAllowed);
+        expect(given.length > 0, 'the compute node receives the pod').to.equal(isAllowed);
       });
 
-    it('R6.2-4: a gateway that runs models, too, uses a pod for whom it was asked, and not as an agent', () => {
+    it('R6.2-4: a gateway that also runs the model records the access as compute use, not agent use', () => {
       const [front, ...hosts] = podCluster(['eu/fr', 'eu/fr']);
       const all = { ...front!, types: ['gateway', 'index', 'pod-host', 'compute'], models: ['a'] };
       const play = stage(1, 'eu/de', [all, ...hosts]);
@@ -372,7 +375,7 @@ describe('what a model is given of pods', () => {
     });
   });
 
-  it('R5.3-1: a node whose admission has run out says to itself that it cannot be sure, and not that nobody has consented', () => {
+  it('R5.3-1: a node with an expired admission refuses its own read with NOT_READY, not a consent error', () => {
     const [front, ...hosts] = podCluster(['eu/fr', 'eu/fr']);
     const types = ['gateway', 'index', 'pod-host', 'compute'];
     const admittedForUs = 60 * SECOND_US;
@@ -395,8 +398,8 @@ describe('what a model is given of pods', () => {
     expect(read()).to.equal(NOT_READY);
   });
 
-  describe('that is sealed (R6.1-4)', () => {
-    /** Ann's third pod is sealed. */
+  describe('when the pod is encrypted (R6.1-4)', () => {
+    /** Adds a third, encrypted pod for Ann. */
     function sealedStage() {
       const play = stage();
       const { rig, ann } = play;
@@ -417,13 +420,13 @@ describe('what a model is given of pods', () => {
       return { ...play, ask, letModel, opened };
     }
 
-    it('R6.1-4, R6.2-4: is opened by the node that runs the model, on both locks, and is on no link as it is', () => {
+    it('R6.1-4, R6.2-4: only the compute node decrypts it, with consent, and no plaintext crosses the network', () => {
       const { rig, ann, ben, ask, letModel, opened, inferred, contextsOf } = sealedStage();
       const worker = rig.peer('worker');
       const from = rig.sent.length;
       ask(1, letModel());
       expect(inferred().map(contextsOf)).to.deep.equal([['secret']]);
-      // Nobody below community is looked for, though the request is called a test (R8.1-2).
+      // The search requires community trust, although the request is classed as a test (R8.1-2).
       const find = rig.sent.slice(from).find(({ kind }) => kind === kinds.FIND)!;
       expect((find.body as kinds.Find).minTrust).to.equal(3);
       expect(opened()).to.deep.equal(['worker']);
@@ -439,7 +442,7 @@ describe('what a model is given of pods', () => {
       ]);
     });
 
-    it('R6.1-4, R6.2-4: no key is given where a lock is shut: unasked, for another model, elsewhere, or withdrawn', () => {
+    it('R6.1-4, R6.2-4: no key is released if consent is missing, withdrawn, or for another model, region or use', () => {
       const { rig, ann, ask, letModel, opened, inferred, wallUs } = sealedStage();
       const from = rig.sent.length;
       const others = [
@@ -461,7 +464,7 @@ describe('what a model is given of pods', () => {
       expect(wraps).to.deep.equal([]);
     });
 
-    it('R6.1-4: what does not open with its key is given to no model', () => {
+    it('R6.1-4: content that fails to decrypt never reaches the model', () => {
       const { rig, ask, letModel, inferred } = sealedStage();
       rig.drops = (envelope) => {
         if (envelope.kind !== kinds.POD_FOUND || envelope.to !== rig.peer('worker')) return false;
@@ -476,7 +479,7 @@ describe('what a model is given of pods', () => {
       expect((rig.outcomes('ben', 1)[0]!.body as kinds.Refused).code).to.equal(NO_ELIGIBLE_NODE);
     });
 
-    it('R6.1-4, R4-6: is given to no agent, whose steps lie on a disk, and that is told', () => {
+    it('R6.1-4, R4-6: an agent without a result key is refused, because its steps are stored on disk', () => {
       const play = sealedStage();
       const { rig, ann, ben, wallUs, opened, rest } = play;
       const asked = planOf(rig, 'ben');
@@ -495,7 +498,7 @@ describe('what a model is given of pods', () => {
     });
   });
 
-  it('R6.2-4, R6.1-2: another model, and another cluster, are other uses', () => {
+  it('R6.2-4, R6.1-2: a request is refused for a model without consent, and never crosses to another cluster', () => {
     const play = stage();
     const { rig, ann, allow } = play;
     const permission = allow(1, { use: COMPUTE_USE, plan: 'b' });

@@ -10,8 +10,8 @@ const TWO: readonly NodeSpec[] = [
   { ...FRANCE, name: 'cy', types: ['compute'], models: ['a'], isAdmitted: false },
 ];
 
-describe('a newcomer that waits for its operators', () => {
-  it('tells them the ticket that its sponsor gives after a restart, and is let in by that', () => {
+describe('a node awaiting admission', () => {
+  it('reports a new ticket after its sponsor restarts, and is admitted with it', () => {
     const rig = new Rig(TWO).start();
     const tickets = (): string[] =>
       rig.mail
@@ -25,7 +25,7 @@ describe('a newcomer that waits for its operators', () => {
     rig.advance(30 * SECOND_US);
     tell(OPERATORS[0], 'cy', JOIN, { application: null, certificate: null, seeds: [] });
     rig.advance(120 * SECOND_US);
-    expect(tickets(), 'each is told once').to.have.length(1);
+    expect(tickets(), 'each ticket is reported once').to.have.length(1);
     rig.crash('ada');
     rig.advance(SECOND_US);
     rig.boot('ada');

@@ -23,7 +23,7 @@ const varint = (reader: ByteReader): number => reader.varint();
 const text = (reader: ByteReader): string => reader.text(16);
 
 describe('varints', () => {
-  it('are LEB128, in the length that is foretold', () => {
+  it('are encoded as LEB128 with the predicted length', () => {
     const cases: [number, number[]][] = [
       [0, [0]],
       [127, [0x7f]],
@@ -40,7 +40,7 @@ describe('varints', () => {
     }
   });
 
-  it('are refused when cut off, too large, or longer than need be', () => {
+  it('are refused when truncated, out of range or overlong', () => {
     expect(refusalOf([], varint)).to.equal('truncated');
     expect(refusalOf([0x80], varint)).to.equal('truncated');
     expect(refusalOf([0x80, 0], varint)).to.equal('not-canonical');
@@ -49,8 +49,8 @@ describe('varints', () => {
   });
 });
 
-describe('texts', () => {
-  it('are UTF-8 as others write it', () => {
+describe('encoded strings', () => {
+  it('are standard UTF-8', () => {
     for (const sample of [
       '',
       'eu/fr',
@@ -66,7 +66,7 @@ describe('texts', () => {
     }
   });
 
-  it('keep a half of a pair that stands alone', () => {
+  it('preserve lone surrogates', () => {
     for (const sample of ['\ud83c', 'a\udf0ab', '\udf0a\ud83c', '\ud83c\ud83c\udf0a']) {
       const bytes = write((writer) => writer.text(sample));
       expect(new ByteReader(bytes).text(64)).to.equal(sample);
@@ -74,37 +74,37 @@ describe('texts', () => {
     }
   });
 
-  it('have one writing: the two halves of a pair, each written alone, are refused', () => {
+  it('are refused if the halves of a surrogate pair are encoded separately', () => {
     expect(refusalOf([6, 0xed, 0xa0, 0xbc, 0xed, 0xbc, 0x8a], text)).to.equal('bad-text');
     expect(
       refusalOf([6, 0xed, 0xbc, 0x8a, 0xed, 0xa0, 0xbc], text),
-      'in the other order they are no pair',
+      'reversed surrogates are not a pair',
     ).to.equal(null);
   });
 
   it('are refused when they are not UTF-8', () => {
     const bad: Record<string, number[]> = {
-      'a byte that begins nothing': [1, 0x80],
-      'a longer writing than need be': [2, 0xc0, 0x80],
-      'a longer writing of three': [3, 0xe0, 0x9f, 0xbf],
-      'a longer writing of four': [4, 0xf0, 0x8f, 0xbf, 0xbf],
+      'a stray continuation byte': [1, 0x80],
+      'an overlong two-byte sequence': [2, 0xc0, 0x80],
+      'an overlong three-byte sequence': [3, 0xe0, 0x9f, 0xbf],
+      'an overlong four-byte sequence': [4, 0xf0, 0x8f, 0xbf, 0xbf],
       'beyond the last code point': [4, 0xf4, 0x90, 0x80, 0x80],
-      'a byte that is none': [1, 0xff],
+      'an invalid byte': [1, 0xff],
       'a character cut off by the end of the text': [1, 0xc3],
-      'a character that is not continued': [2, 0xc3, 0x41],
+      'a missing continuation byte': [2, 0xc3, 0x41],
     };
     for (const [what, bytes] of Object.entries(bad))
       expect(refusalOf(bytes, text), what).to.equal('bad-text');
   });
 
-  it('are refused when too long, or cut off', () => {
+  it('are refused when too long or truncated', () => {
     expect(refusalOf([17, ...new Array<number>(17).fill(65)], text)).to.equal('too-large');
     expect(refusalOf([3, 65, 65], text)).to.equal('truncated');
   });
 });
 
-describe('a writer', () => {
-  it('grows, and keeps nothing of what came before', () => {
+describe('a byte writer', () => {
+  it('grows as needed and is empty after clear', () => {
     const writer = new ByteWriter();
     writer.text('x'.repeat(10_000));
     expect(writer.take().length).to.equal(10_002);
@@ -122,8 +122,8 @@ describe('a writer', () => {
   });
 });
 
-describe('a reader', () => {
-  it('keeps the first reason, and gives nothing after it', () => {
+describe('a byte reader', () => {
+  it('keeps its first error and returns empty values afterwards', () => {
     const reader = new ByteReader(Uint8Array.of(0x80, 0, 5));
     reader.varint();
     expect(reader.varint()).to.equal(0);

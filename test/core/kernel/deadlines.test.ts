@@ -5,7 +5,7 @@ import { Deadlines } from '../../../core/kernel/deadlines.ts';
 import { Digest } from '../../../core/kernel/digest.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
 
-/** The same by the plainest means. */
+/** Naive reference implementation of `Deadlines`. */
 class Model {
   readonly dues = new Map<number, number>();
 
@@ -79,7 +79,7 @@ describe('deadlines', () => {
     );
   });
 
-  it('fold to the same whatever the history of the heap', () => {
+  it('have the same digest for equal contents, regardless of history', () => {
     const [left, right] = [new Deadlines(), new Deadlines()];
     for (const key of [5, 1, 4, 2, 3]) left.set(key, 100 - key);
     for (const key of [1, 2, 3, 4, 5, 6]) right.set(key, 7);
@@ -89,7 +89,7 @@ describe('deadlines', () => {
     expect(foldOf(left)).to.equal(foldOf(right));
   });
 
-  it('have no first one when there are none', () => {
+  it('report NEVER_US and throw on firstKey when empty', () => {
     const deadlines = new Deadlines();
     expect(deadlines.nextUs).to.equal(NEVER_US);
     expect(() => deadlines.firstKey).to.throw(AssertionFailure, 'non-empty deadline heap');

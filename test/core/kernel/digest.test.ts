@@ -8,7 +8,7 @@ const of = (absorb: (digest: Digest) => void): string => {
 };
 
 describe('a digest', () => {
-  it('never changes: these are pinned', () => {
+  it('matches the pinned values', () => {
     expect(of(() => undefined)).to.equal('6a09e6673c6ef372');
     expect(of((digest) => digest.word(1))).to.equal('206b4b907650164d');
     expect(of((digest) => digest.integer(2 ** 40 + 5).text('wasser'))).to.equal('c63ca869ded565da');
@@ -22,19 +22,19 @@ describe('a digest', () => {
     expect(of((digest) => digest.text(''))).not.to.equal(of(() => undefined));
   });
 
-  it('tells integers apart that share their lower 32 bits', () => {
+  it('distinguishes integers with the same lower 32 bits', () => {
     const folds = [5, 2 ** 32 + 5, -(2 ** 32) + 5, 2 ** 52 + 5].map((value) =>
       of((digest) => digest.integer(value)),
     );
     expect(new Set(folds).size).to.equal(4);
   });
 
-  it('does not take an integer of two words for two integers', () => {
+  it('distinguishes one two-word integer from two integers', () => {
     const large = 2 ** 32 * 7 + 5;
     expect(of((digest) => digest.integer(large))).not.to.equal(of((digest) => digest.integer(5).integer(7)));
   });
 
-  it('tells texts apart, those with the same letters in another order too', () => {
+  it('has no collisions among 32,768 short strings, including anagrams', () => {
     const letters = ['a', 'b', 'c', 'd', 'e', '/', '1', 'é'];
     let texts = [''];
     for (let length = 0; length < 5; length++)
@@ -43,7 +43,7 @@ describe('a digest', () => {
     expect(folds.size).to.equal(8 ** 5);
   });
 
-  it('adds chains as numbers of 64 bits, in any order, with the carry', () => {
+  it('adds other digests as 64-bit numbers with carry, in any order', () => {
     const terms = [
       [0x7fffffff, 0xffffffff],
       [1, 0xffffffff],
@@ -57,12 +57,12 @@ describe('a digest', () => {
     expect(sum([0, 1, 2])).to.equal(BigInt.asUintN(64, expected).toString(16).padStart(16, '0'));
   });
 
-  it('starts anew when cleared', () => {
+  it('returns to its initial state when cleared', () => {
     const digest = new Digest().text('before');
     expect(digest.clear().text('x').hex()).to.equal(of((fresh) => fresh.text('x')));
   });
 
-  it('writes words with all their digits', () => {
+  it('formats a word as eight hex digits', () => {
     expect(hexWord(-1)).to.equal('ffffffff');
     expect(hexWord(10)).to.equal('0000000a');
   });

@@ -8,7 +8,7 @@ import {
 } from '../../../core/kernel/logarithm.ts';
 
 describe('logarithms as integers', () => {
-  it('⌈log2 n⌉ and ⌈log10 n⌉ are exact at powers and beside them', () => {
+  it('⌈log2 n⌉ and ⌈log10 n⌉ are exact at and just above each power', () => {
     for (let exponent = 1; exponent <= 20; exponent++) {
       const power = 2 ** exponent;
       expect(log2Ceiling(power), `log2 ${power}`).to.equal(exponent);
@@ -22,7 +22,7 @@ describe('logarithms as integers', () => {
     expect([log2Ceiling(1), log10Ceiling(1)]).to.deep.equal([0, 0]);
   });
 
-  it('⌊1,000 · log10 n⌋ is what the engine’s own logarithm gives, wherever that is clear', () => {
+  it('⌊1,000 · log10 n⌋ matches Math.log10 wherever rounding is unambiguous', () => {
     for (const n of [1, 10, 100, 1_000, 10_000, 1_000_000])
       expect(log10Milli(n)).to.equal(1_000 * Math.log10(n));
     for (let n = 2; n < 5_000; n++) {
@@ -32,7 +32,7 @@ describe('logarithms as integers', () => {
     }
   });
 
-  it('10^9 · ln n is what the engine’s own logarithm rounds to', () => {
+  it('10^9 · ln n matches the rounded result of Math.log', () => {
     for (let n = 1; n <= MAX_LN_ARGUMENT; n++)
       expect(lnBillionths(n)).to.equal(Math.round(1e9 * Math.log(n)));
   });

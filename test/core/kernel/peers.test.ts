@@ -9,13 +9,13 @@ describe('peers', () => {
     expect(rankOfId(`8${'0'.repeat(63)}`)).to.equal(2 ** 51);
   });
 
-  it('have devices at the fixed numbers of the contract', () => {
+  it('reserve fixed negative numbers for devices', () => {
     expect([DISK, ACCELERATOR, OBSERVER, KEYS, NETWORK, NOBODY]).to.deep.equal([-1, -2, -3, -4, -5, -9]);
   });
 });
 
 describe('assert', () => {
-  it('throws a failure of its own kind, with what was promised', () => {
+  it('throws an AssertionFailure with the given message', () => {
     expect(() => assert(false, 'water flows down')).to.throw(AssertionFailure, 'water flows down');
     expect(() => assert(1, 'anything true')).not.to.throw();
   });

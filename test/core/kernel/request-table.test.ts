@@ -33,7 +33,7 @@ function foldOf(table: RequestTable<Entry>, rank = (who: number): number => who)
 }
 
 describe('a table of requests', () => {
-  it('finds by the whole id: another boot of the origin is another request', () => {
+  it('treats requests from different boots of one origin as distinct', () => {
     const table = new RequestTable<Entry>(entryShape);
     const first = open(table, 3, 1, 7, 100);
     expect(table.get(3, 1, 7)).to.equal(first);
@@ -46,7 +46,7 @@ describe('a table of requests', () => {
     expect(table.get(3, 2, 7)).to.equal(second);
   });
 
-  it('opens a request once and closes only what is open', () => {
+  it('throws when adding a duplicate or deleting an absent request', () => {
     const table = new RequestTable<Entry>(entryShape);
     const entry = open(table, 1, 1, 1, 10);
     expect(() => open(table, 1, 1, 1, 20)).to.throw(AssertionFailure, 'already in the table');
@@ -55,7 +55,7 @@ describe('a table of requests', () => {
     expect([table.size, table.deadlines.size, table.first()]).to.deep.equal([0, 0, undefined]);
   });
 
-  it('tells what is due first, and only when it is due', () => {
+  it('returns the request with the earliest deadline once it is due', () => {
     const table = new RequestTable<Entry>(entryShape);
     const [late, early] = [open(table, 1, 1, 1, 30), open(table, 1, 1, 2, 20)];
     expect(table.firstDue(19)).to.equal(undefined);
@@ -77,10 +77,10 @@ describe('a table of requests', () => {
     copy.deadlines.set(entry.key, 6);
     expect(foldOf(table)).to.equal(before);
     expect(foldOf(copy)).not.to.equal(before);
-    expect(copy.takeKey(), 'a clone goes on counting').to.equal(3);
+    expect(copy.takeKey(), 'a clone continues the key sequence').to.equal(3);
   });
 
-  it('folds deadlines, entries, counters, and peers by rank', () => {
+  it('includes deadlines, entries, counters and peer ranks in its digest', () => {
     const build = (origin: number, dueUs: number): RequestTable<Entry> => {
       const table = new RequestTable<Entry>(entryShape);
       open(table, origin, 1, 1, dueUs);

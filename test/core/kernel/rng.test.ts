@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { createRandom, drawBelow, drawWord, mixInteger, mixWord } from '../../../core/kernel/rng.ts';
 
-/** sfc32 as it is published (PractRand), in arithmetic of arbitrary precision. */
+/** Reference sfc32 from PractRand, in BigInt arithmetic. */
 function* sfc32(words: readonly [number, number, number, number]): Generator<number> {
   const wrap = (value: bigint): bigint => BigInt.asUintN(32, value);
   let [a, b, c, counter] = words.map((word) => wrap(BigInt(word)));
@@ -16,7 +16,7 @@ function* sfc32(words: readonly [number, number, number, number]): Generator<num
 }
 
 describe('random words', () => {
-  it('are those of sfc32 after twelve rounds of warming up', () => {
+  it('match the reference sfc32 after twelve warm-up rounds', () => {
     const words = [0xdeadbeef, 0x12345678, 7, 1] as const;
     const published = sfc32([...words]);
     for (let i = 0; i < 12; i++) published.next();
@@ -24,14 +24,14 @@ describe('random words', () => {
     for (let i = 0; i < 1_000; i++) expect(drawWord(random)).to.equal(published.next().value);
   });
 
-  it('never change: these are pinned', () => {
+  it('match the pinned values', () => {
     const random = createRandom([1, 2, 3, 4]);
     expect(Array.from({ length: 4 }, () => drawWord(random))).to.deep.equal([
       3443787395, 93395353, 1271634353, 2485495983,
     ]);
   });
 
-  it('below a bound lie in it and reach all of it', () => {
+  it('are uniform and in range when sampled below a bound', () => {
     const random = createRandom([5, 6, 7, 8]);
     const counts = new Array<number>(6).fill(0);
     for (let i = 0; i < 6_000; i++) counts[drawBelow(random, 6)]++;
@@ -47,7 +47,7 @@ describe('mixing', () => {
     expect(mixWord(0x9e3779b9 | 0, 0)).to.equal(0);
   });
 
-  it('turns over about half of the bits when one bit changes', () => {
+  it('flips about half of the output bits when one input bit changes', () => {
     let flips = 0;
     for (let bit = 0; bit < 32; bit++) {
       for (let state = 1; state <= 32; state++) {
@@ -58,7 +58,7 @@ describe('mixing', () => {
     expect(flips / (32 * 32)).to.be.within(15, 17);
   });
 
-  it('tells integers beyond 32 bits apart, and negative ones', () => {
+  it('distinguishes negative integers and integers beyond 32 bits', () => {
     const mixed = [0, 1, -1, 2 ** 32, 2 ** 32 + 1, 2 ** 53 - 1, -(2 ** 53) + 1].map((value) =>
       mixInteger(9, value),
     );

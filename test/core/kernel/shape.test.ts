@@ -23,7 +23,7 @@ import { Cast } from '../../cast.ts';
 const refOf = (hash: string) => ({ hash, sizeBytes: 1, keyId: 0 });
 
 describe('shapes', () => {
-  it('find every reference, wherever it lies, and call for each once', () => {
+  it('visit every nested reference exactly once', () => {
     const shape = record({
       one: ref,
       maybe: optional(ref),
@@ -75,7 +75,7 @@ describe('shapes', () => {
     for (const shape of without) expect(mayHoldRefs(shape as Shape), shape.tag).to.equal(false);
   });
 
-  it('have bytes as before while what was added to a record is not there, and each has its place', () => {
+  it('keep a record’s old encoding while added fields are null, and round-trip each added field', () => {
     const ids = new Cast([]);
     const old = { one: optional(integer), two: integer };
     const shape = record({ ...old, three: added(integer), four: added(text(8)) });
@@ -84,7 +84,7 @@ describe('shapes', () => {
     ];
     const plain = { one: 1, two: 2, three: null, four: null };
     expect(bytesOf(shape, plain)).to.deep.equal(bytesOf(record(old), plain));
-    // As it was when a record could have one.
+    // The encoding is unchanged from when a record could have only one added field.
     expect(bytesOf(shape, { ...plain, three: 3 })).to.deep.equal([2, 1, 1, 2, 3]);
     for (const value of [
       plain,

@@ -47,7 +47,7 @@ const foldOf = (value: ReturnType<typeof sample>): string => {
 };
 
 describe('a snapshot', () => {
-  it('copies what can change and shares what cannot', () => {
+  it('copies mutable values and shares immutable ones', () => {
     const value = sample();
     const copy = cloneValue(shape, value);
     copy.items[0].at = 2;
@@ -89,13 +89,13 @@ describe('a snapshot', () => {
     ]);
   });
 
-  it('tells nothing from nothing-much: absent, empty and zero fold differently', () => {
+  it('has different digests for populated, absent and empty fields', () => {
     const absent = { ...sample(), content: null } as never;
     const empty = { ...sample(), items: [] };
     expect(new Set([foldOf(sample()), foldOf(absent), foldOf(empty)]).size).to.equal(3);
   });
 
-  it('gives devices and nobody their own numbers, and everyone else a rank', () => {
+  it('keeps the numbers of devices and NOBODY, and maps other peers to ranks', () => {
     const rank = (who: number): number => who + 1_000;
     expect([DISK, NOBODY, 0, 7].map((who) => rankOrDevice(who, rank))).to.deep.equal([-1, -9, 1_000, 1_007]);
   });

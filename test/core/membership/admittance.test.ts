@@ -12,7 +12,9 @@ import { ALL_KINDS, envelopesOfKind } from '../../arbitraries.ts';
 import { poolOf } from '../../laws/play.ts';
 import { countRefusals, FEDERATION, Rig, type NodeSpec } from '../../rig.ts';
 
-/** Said by members of the cluster, and by nobody else; the starred by users, too, each for itself and to a gateway. */
+/**
+ * Kinds that only members may send. Users may also send the starred ones to a gateway, on their own behalf.
+ */
 const MEMBERS_ONLY = [
   'DISCOVER/find',
   'DISCOVER/offers',
@@ -59,50 +61,50 @@ const MEMBERS_ONLY = [
   'REPLICATE/pod-key',
   'HEARTBEAT/beat',
 ];
-/** What a stranger may say, and who judges it. */
+/** Kinds that non-members may send, each with the check that protects it. */
 const OPEN: Readonly<Record<string, string>> = {
-  'DISCOVER/members': 'it introduces: the certificate that it brings decides',
-  'DISCOVER/clusters': 'records of clusters are for everybody',
-  'ANNOUNCE/exports': 'bridges, by their sessions',
-  'ANNOUNCE/cluster': 'the signatures of the operators of that cluster decide',
-  'ANNOUNCE/peering': 'the signatures of the operators of both sides decide',
-  'ANNOUNCE/models': 'the signatures of publishers decide',
-  'REQUEST/model': 'whoever runs the node gives it',
-  'REQUEST/cross': 'bridges, by their peerings; of others it is for members',
-  'REQUEST/join': 'a sponsor, by the application; of orders whoever runs the node',
-  'REQUEST/leave': 'whoever runs the node gives it',
-  'REQUEST/drain': 'whoever runs the node gives it',
+  'DISCOVER/members': 'the sender’s certificate is verified',
+  'DISCOVER/clusters': 'cluster records are public',
+  'ANNOUNCE/exports': 'the sender needs a bridge session',
+  'ANNOUNCE/cluster': 'that cluster’s operators must have signed it',
+  'ANNOUNCE/peering': 'operators of both sides must have signed it',
+  'ANNOUNCE/models': 'a publisher must have signed it',
+  'REQUEST/model': 'only the operator of the node may send it',
+  'REQUEST/cross': 'the sender must be a peered bridge or a member',
+  'REQUEST/join': 'the sponsor checks applications; only the operator of the node may order a join',
+  'REQUEST/leave': 'only the operator of the node may send it',
+  'REQUEST/drain': 'only the operator of the node may send it',
   'REQUEST/pod-override': 'only the operator of the node may send it',
   'ANNOUNCE/pod-override': 'only operators receive it',
-  'REQUEST/approve': 'operators alone sign',
-  'RESPONSE/found': 'it answers a question that the receiver remembers',
-  'RESPONSE/working': 'it answers a question that the receiver remembers',
+  'REQUEST/approve': 'an operator must have signed it',
+  'RESPONSE/found': 'it must match a pending request',
+  'RESPONSE/working': 'it must match a pending request',
   'REQUEST/cancel': 'the receiver obeys only the peer that made the request',
   'REQUEST/resend': 'the receiver obeys only the peer that made the request',
-  'RESPONSE/piece': 'it answers a question that the receiver remembers',
-  'RESPONSE/answer': 'it answers a question that the receiver remembers',
-  'RESPONSE/refused': 'it answers a question that the receiver remembers',
-  'RESPONSE/clusters': 'gateways hear it of their bridges',
-  'RESPONSE/joined': 'it answers a question that the receiver remembers, and brings what decides',
-  'RESPONSE/pending': 'it answers a question that the receiver remembers',
-  'RESPONSE/pod-written': 'it answers an errand that the receiver remembers',
-  'RESPONSE/pod': 'it answers an errand that the receiver remembers',
-  'RESPONSE/pod-deleted': 'it answers an errand that the receiver remembers',
-  'RESPONSE/pod-policy': 'it answers an errand that the receiver remembers',
-  'RESPONSE/pod-consent': 'it answers an errand that the receiver remembers',
-  'RESPONSE/holder': 'it answers a question that the receiver remembers',
-  'RESPONSE/model': 'operators hear it, and no node',
-  'REPLICATE/model-page': 'it answers a question that the receiver remembers, and its hash decides',
-  'REPLICATE/chunk': 'it answers a question that the receiver remembers, and its hash decides',
-  'REPLICATE/model-stock': 'publishers alone put it on a disk, and their signature decides',
-  'RESPONSE/left': 'operators hear it, and no node',
-  'REPLICATE/members': 'it introduces: the certificate of whoever sends it decides',
-  'HEARTBEAT/session': 'bridges, by their peerings',
-  'HEARTBEAT/ping': 'it is answered; of what it tells only newcomers with certificates are heard',
-  'HEARTBEAT/ping-req': 'it costs a probe, within a bound',
-  'HEARTBEAT/ack': 'it answers a probe that the receiver remembers',
-  'HEARTBEAT/nack': 'it answers a probe that the receiver remembers',
-  'HEARTBEAT/gossip': 'of what it tells only newcomers with certificates are heard',
+  'RESPONSE/piece': 'it must match a pending request',
+  'RESPONSE/answer': 'it must match a pending request',
+  'RESPONSE/refused': 'it must match a pending request',
+  'RESPONSE/clusters': 'gateways accept it only from their bridges',
+  'RESPONSE/joined': 'it must match a pending request and carry a certificate',
+  'RESPONSE/pending': 'it must match a pending request',
+  'RESPONSE/pod-written': 'it must match a pending pod request',
+  'RESPONSE/pod': 'it must match a pending pod request',
+  'RESPONSE/pod-deleted': 'it must match a pending pod request',
+  'RESPONSE/pod-policy': 'it must match a pending pod request',
+  'RESPONSE/pod-consent': 'it must match a pending pod request',
+  'RESPONSE/holder': 'it must match a pending request',
+  'RESPONSE/model': 'only operators receive it',
+  'REPLICATE/model-page': 'it must match a pending request and the expected hash',
+  'REPLICATE/chunk': 'it must match a pending request and the expected hash',
+  'REPLICATE/model-stock': 'only publishers may send it, and the signature is verified',
+  'RESPONSE/left': 'only operators receive it',
+  'REPLICATE/members': 'the sender’s certificate is verified',
+  'HEARTBEAT/session': 'the sender must be a peered bridge',
+  'HEARTBEAT/ping': 'it is answered, but only updates on certified new members are accepted',
+  'HEARTBEAT/ping-req': 'it triggers a bounded number of probes',
+  'HEARTBEAT/ack': 'it must match a pending probe',
+  'HEARTBEAT/nack': 'it must match a pending probe',
+  'HEARTBEAT/gossip': 'only updates on certified new members are accepted',
 };
 
 const SUBJECT: NodeSpec = {
@@ -114,13 +116,13 @@ const SUBJECT: NodeSpec = {
 const MESSAGES = FEATURES.flatMap(({ messages = [] }) => messages);
 const bare = (name: string): string => name.replace(' *', '');
 
-describe('who may say what to a node', () => {
+describe('sender authorisation', () => {
   const rig = new Rig([...FEDERATION, SUBJECT]).start();
   const { node } = rig.station('all');
   const stranger = rig.peer('mallory');
 
-  it('is settled for every kind of the table', () => {
-    // Features settle it where they declare a message; what they tell people is no node's.
+  it('is defined for every kind in the protocol table', () => {
+    // Features declare the allowed senders with each message. Nodes never accept messages meant for users.
     const declared = new Map(MESSAGES.map(({ kind, saidBy = 'nobody' }) => [nameOfKind(kind), saidBy]));
     const settled = [...MEMBERS_ONLY.map(bare), ...Object.keys(OPEN), ...declared.keys()];
     const named = ALL_KINDS.filter(({ kind }) => kind < STORE).map(({ name }) => name);
@@ -138,13 +140,13 @@ describe('who may say what to a node', () => {
   });
 
   for (const entry of ALL_KINDS.filter(({ kind, isForMembers }) => kind < STORE && isForMembers)) {
-    it(`${entry.name} of a stranger in another’s name is refused, counted once, and changes nothing`, () => {
+    it(`refuses and counts ${entry.name} from a non-member acting for another user, without changing state`, () => {
       const told = fc.sample(envelopesOfKind(entry, poolOf(rig)), { seed: entry.kind, numRuns: 10 });
       for (const envelope of told) {
         Object.assign(envelope, { from: stranger, to: node.self, origin: rig.peer('ann') });
         if (entry.kind === kinds.CROSS)
           Object.assign(envelope, { body: { ...(envelope.body as object), path: [], waitUs: null } });
-        // It is asked who it is, now and then.
+        // Suppress the occasional identity query to unknown senders.
         node.membership!.nextStrangerUs = Number.MAX_SAFE_INTEGER;
         const before = countRefusals(node);
         const strangers = countRefusals(node, 'of no member');
@@ -162,7 +164,7 @@ describe('who may say what to a node', () => {
     });
   }
 
-  it('hears what operators order of those who run the node, and what people are told of nobody', () => {
+  it('refuses operator commands from other senders, and user-bound messages from all senders', () => {
     for (const { kind, saidBy = 'nobody' } of MESSAGES) {
       if (saidBy !== 'operators' && saidBy !== 'nobody') continue;
       const why = saidBy === 'nobody' ? 'not for this node' : 'not admitted';
@@ -178,12 +180,12 @@ describe('who may say what to a node', () => {
     }
   });
 
-  it('tells whoever asks a node that knows nobody yet to ask another, for as long as that takes', () => {
+  it('returns NOT_READY instead of NOT_ADMITTED until a restarted node knows the members', () => {
     const young = new Rig([...FEDERATION, SUBJECT]).start();
     young.crash('all');
     young.advance(1_000_000);
     young.boot('all');
-    // What others say of themselves is lost for a while: it knows nobody.
+    // Drop all traffic between nodes, so that the node learns of no members.
     young.drops = ({ from, to }) => from >= 0 && to >= 0 && from !== to;
     young.pump();
     const codeAfter = (us: number, asker: string): number => {
@@ -205,7 +207,7 @@ describe('who may say what to a node', () => {
     expect(codeAfter(10_000_000, 'mallory')).to.equal(NOT_ADMITTED);
   });
 
-  it('lets users ask for themselves, of a gateway, and of no other node', () => {
+  it('accepts users’ own requests only at a gateway', () => {
     const compute = rig.node('compute-1');
     for (const { kind, isOfUsers, name } of ALL_KINDS) {
       if (!isOfUsers) continue;
@@ -220,7 +222,7 @@ describe('who may say what to a node', () => {
     }
   });
 
-  it('lets nobody but a member read a pod for a model, at a gateway either', () => {
+  it('lets only members read a pod for a model or agent, even at a gateway', () => {
     const [read] = fc.sample(envelopesOfKind(KINDS[kinds.POD_READ]!, poolOf(rig)), { seed: 1, numRuns: 1 });
     const ann = rig.peer('ann');
     for (const use of [AGENT_USE, COMPUTE_USE]) {
@@ -230,7 +232,7 @@ describe('who may say what to a node', () => {
     }
   });
 
-  it('hears its devices from its devices: of another node it is refused, counted once, in any phase', () => {
+  it('refuses and counts device messages that come from another node', () => {
     for (const entry of ALL_KINDS.filter(({ kind }) => typeOfKind(kind) === typeOfKind(STORE))) {
       const [told] = fc.sample(envelopesOfKind(entry, poolOf(rig)), { seed: 1, numRuns: 1 });
       Object.assign(told, { from: rig.peer('front'), to: node.self, origin: node.self });

@@ -4,7 +4,7 @@ import { pushPullScale } from '../../../core/membership/push-pull.ts';
 import { GossipQueue, retransmitLimit } from '../../../core/membership/gossip.ts';
 
 describe('gossip', () => {
-  it('R5.2-2: passes each item on 4 · ⌈log10(N + 1)⌉ times', () => {
+  it('R5.2-2: retransmits each item 4 · ⌈log10(N + 1)⌉ times', () => {
     const golden = [
       [0, 0],
       [1, 4],
@@ -40,7 +40,7 @@ describe('gossip', () => {
     return taken;
   }
 
-  it('says first what was said least often, and drops what was said often enough', () => {
+  it('sends the least transmitted items first, and drops items at the retransmit limit', () => {
     const queue = new GossipQueue();
     queue.add(1, 1, false);
     queue.add(2, 2, false);
@@ -53,17 +53,17 @@ describe('gossip', () => {
     expect(queue.size).to.equal(0);
   });
 
-  it('says nothing more of a peer once that is dropped', () => {
+  it('removes all items about a dropped peer', () => {
     const queue = new GossipQueue();
     for (const peer of [1, 2, 2, 3]) queue.add(peer, peer, false);
     queue.drop(2);
     expect([take(queue, 1, 4), queue.size]).to.deep.equal([[3], 2]);
   });
 
-  it('keeps that order whatever comes, goes and is said meanwhile', () => {
+  it('matches a reference queue under random additions, drops and sends', () => {
     const random = createRandom([1, 2, 3, 4]);
     const queue = new GossipQueue();
-    // The same by its definition: items are sorted by how often they were said, and news come in front.
+    // Reference model: items sorted by transmit count, with new items first.
     let items: { peer: number; sent: number }[] = [];
     let longest = 0;
     for (let step = 0; step < 3_000; step++) {

@@ -34,7 +34,7 @@ describe('the health of a node', () => {
     expect(changeScore(0, 1, 0)).to.equal(0);
   });
 
-  it('R5.2-2: a failed probe counts by the nacks that are missing, or as one where none were to come', () => {
+  it('R5.2-2: a failed probe adds one point per missing nack, or one if none was expected', () => {
     expect([0, 1, 2, 3].map((nacks) => scoreOfFailure(3, nacks))).to.deep.equal([3, 2, 1, 0]);
     expect(scoreOfFailure(0, 0)).to.equal(1);
   });
@@ -45,19 +45,19 @@ describe('the health of a node', () => {
     ]);
   });
 
-  it('R3-5: uptime is the share of 30 days, or of the time that is known, without outages', () => {
+  it('R3-5: uptime is the outage-free share of the last 30 days, or of the known period if shorter', () => {
     const outages: Outage[] = [];
     expect(uptimePpm(outages, 1, 0, 0)).to.equal(1_000_000);
     beginOutage(outages, 1, 2 * DAY_US, 1);
-    expect(uptimePpm(outages, 1, 0, 4 * DAY_US), 'still away').to.equal(500_000);
+    expect(uptimePpm(outages, 1, 0, 4 * DAY_US), 'the outage is ongoing').to.equal(500_000);
     endOutage(outages, 1, 3 * DAY_US);
     expect(uptimePpm(outages, 1, 0, 4 * DAY_US)).to.equal(750_000);
     expect(uptimePpm(outages, 1, 0, 30 * DAY_US)).to.equal(Math.floor((29 / 30) * 1_000_000));
-    expect(uptimePpm(outages, 1, 0, 32.5 * DAY_US), 'half of it').to.equal(
+    expect(uptimePpm(outages, 1, 0, 32.5 * DAY_US), 'half of the outage is in the window').to.equal(
       Math.floor((29.5 / 30) * 1_000_000),
     );
-    expect(uptimePpm(outages, 1, 0, 40 * DAY_US), 'longer ago').to.equal(1_000_000);
-    expect(uptimePpm(outages, 2, 0, 4 * DAY_US), 'of another').to.equal(1_000_000);
+    expect(uptimePpm(outages, 1, 0, 40 * DAY_US), 'the outage is outside the window').to.equal(1_000_000);
+    expect(uptimePpm(outages, 2, 0, 4 * DAY_US), 'another node is unaffected').to.equal(1_000_000);
   });
 
   it('R3-5: outages are bounded, and the oldest are forgotten', () => {

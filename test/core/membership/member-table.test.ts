@@ -25,7 +25,7 @@ function digestOf(table: MemberTable): string {
 }
 
 describe('a table of members', () => {
-  it('finds each of many by peer, whatever its number', () => {
+  it('finds each of 2,000 members with sparse peer numbers', () => {
     const peers = Array.from({ length: 2_000 }, (_, i) => i * 7_919);
     const table = tableOf(peers);
     peers.forEach((peer, row) => {
@@ -47,7 +47,7 @@ describe('a table of members', () => {
     }
   });
 
-  it('has sums that tell what is thought, and not in what order it was learnt', () => {
+  it('has checksums that depend on member states but not on insertion order', () => {
     const left = tableOf([1, 2, 3]);
     const right = tableOf([3, 1, 2]);
     expect(digestOf(left)).to.equal(digestOf(right));
@@ -61,7 +61,7 @@ describe('a table of members', () => {
     expect(digestOf(left)).to.equal(digestOf(right));
   });
 
-  it('has sums that tell until when members are admitted, and knows which admission ends first', () => {
+  it('includes admission expiry in its checksums, and tracks the earliest expiry', () => {
     const table = tableOf([1, 2, 3]);
     expect([table.nextExpiryWallUs, table.untilWallUsAt(1)]).to.deep.equal([NEVER_US, NEVER_US]);
     const sums = [[table.liveHigh, table.liveLow].join()];
@@ -82,7 +82,7 @@ describe('a table of members', () => {
     expect(table.clone().nextExpiryWallUs).to.equal(600);
   });
 
-  it('holds what a member has said as it was heard, and knows it again', () => {
+  it('stores a member’s update by reference, and recognises the same object again', () => {
     const table = tableOf([0, 1]);
     const said = memberOf(2);
     expect([table.findHeard(said), table.add(rankOf(2), said), table.findHeard(said)]).to.deep.equal([
@@ -92,7 +92,7 @@ describe('a table of members', () => {
     expect([table.skipHeard([...others, said], 0), table.skipHeard([said, { ...said }], 0)]).to.deep.equal([
       3, 1,
     ]);
-    expect(table.findHeard({ ...said }), 'it may be another value').to.equal(-1);
+    expect(table.findHeard({ ...said }), 'a copy is not recognised').to.equal(-1);
     table.setState(2, rankOf(2), 25, SUSPECT);
     expect([table.findHeard(said), table.incarnationAt(2), table.stateAt(2)]).to.deep.equal([2, 25, SUSPECT]);
     const denial = { ...said, incarnation: 26, types: 3, address: 'elsewhere' };
@@ -103,7 +103,7 @@ describe('a table of members', () => {
     expect(table.saidAt(2)).to.equal(denial);
   });
 
-  it('forgets a member as if it had never been there', () => {
+  it('leaves no trace of a removed member in lookups or its digest', () => {
     const table = tableOf([1, 2, 3, 4]);
     table.setState(table.find(2), rankOf(2), 20, LEFT);
     table.remove(table.find(2), rankOf(2));
@@ -127,7 +127,7 @@ describe('a table of members', () => {
     expect(rest.toSorted((left, right) => left - right)).to.deep.equal([1, 2, 3, 4]);
   });
 
-  it('smooths round trips, and a copy goes its own way', () => {
+  it('smooths round-trip times, and is unaffected by changes to its clone', () => {
     const table = tableOf([0, 1]);
     table.noteRoundTrip(1, 800);
     table.noteRoundTrip(1, 1_600);

@@ -9,7 +9,7 @@ const SECOND_US = 1_000_000;
 
 describe('suspicion', () => {
   it('R5.2-2: lasts at least mult × max(1, log10 N) × the interval of probes', () => {
-    // As memberlist's TestSuspicionTimeout has it, a third of each.
+    // Values from memberlist's TestSuspicionTimeout, divided by the multiplier.
     const golden: readonly (readonly [number, number])[] = [
       [1, 1_000_000],
       [5, 1_000_000],
@@ -25,7 +25,7 @@ describe('suspicion', () => {
     }
   });
 
-  it('R5.2-2: needs mult − 2 independent confirmations, and none where there are not so many others', () => {
+  it('R5.2-2: needs mult − 2 independent confirmations, or none if the cluster is too small', () => {
     expect([2, 3, 4, 5, 100].map((members) => confirmationsNeeded(4, members))).to.deep.equal([
       0, 0, 2, 2, 2,
     ]);
@@ -33,7 +33,8 @@ describe('suspicion', () => {
   });
 
   it('R5.2-2: shrinks logarithmically with confirmations', () => {
-    // memberlist's suspicion_test.go: confirmations, elapsed, what is left; 3 needed, from 2 s to 30 s.
+    // From memberlist's suspicion_test.go: confirmations, elapsed ms, remaining ms. Three are needed, and the
+    // timeout ranges from 2 s to 30 s.
     const golden: readonly (readonly [number, number, number])[] = [
       [0, 0, 30_000],
       [1, 2_000, 14_000],
@@ -48,7 +49,7 @@ describe('suspicion', () => {
     }
   });
 
-  it('R5.2-2: lasts the shortest time where no confirmation can come', () => {
+  it('R5.2-2: uses the minimum timeout when no confirmation is expected', () => {
     expect(suspicionLastsUs(0, 0, 4 * SECOND_US, 24 * SECOND_US)).to.equal(4 * SECOND_US);
   });
 });

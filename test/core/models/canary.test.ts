@@ -6,13 +6,16 @@ import { SECOND_US, type NodeSpec, type Rig } from '../../rig.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 
 const { cast } = createCluster(4);
-/** In the order in which they would try a version. */
+/** Node names in canary order. */
 const NODES = ['c1', 'c2', 'c3', 'c4'].sort(
   (one, other) => cast.rank(cast.peer(one)) - cast.rank(cast.peer(other)),
 );
 const [FIRST, SECOND, THIRD, LAST] = NODES;
 
-/** Four nodes have the first version, and the last of them the second, which takes more memory and is released now. */
+/**
+ * Starts four nodes with version 1, then releases version 2, which needs more memory and is stored only on
+ * the last node.
+ */
 function releaseSecond(ofFirst: Partial<NodeSpec>, ofAll: Partial<NodeSpec> = {}): Rig {
   const rig = createCluster(4, (name) => ({ ...ofAll, ...(name === FIRST ? ofFirst : {}) }));
   const [first, second] = [release(rig, 1, 2), release(rig, 2, 2, { requiredMemoryBytes: 16e9 })];
@@ -26,25 +29,25 @@ function releaseSecond(ofFirst: Partial<NodeSpec>, ofAll: Partial<NodeSpec> = {}
 const trials = (rig: Rig): string[] =>
   NODES.filter((name) => rig.node(name).models!.currents.get('m')?.isTrial);
 
-describe('who tries a version first', () => {
+describe('canary selection', () => {
   for (const [who, ofFirst] of [
-    ['has a copy and does not run it', { wants: [] }],
-    ['has too little memory for it', { gpuMemoryBytes: 12e9 }],
-    ['has no room for it on its disk', { modelDiskBytes: 3_000 }],
+    ['stores the model but does not run it', { wants: [] }],
+    ['has too little memory for the version', { gpuMemoryBytes: 12e9 }],
+    ['has too little disk space for the version', { modelDiskBytes: 3_000 }],
   ] as const)
-    it(`R7.2-1: nobody waits for one that ${who}`, () => {
+    it(`R7.2-1: skips a node that ${who}`, () => {
       const rig = releaseSecond(ofFirst);
       rig.advance(15 * SECOND_US);
       expect(trials(rig)).to.deep.equal([SECOND]);
     });
 
-  it('R7.2-1: all wait for one that runs the model and may not hand it out', () => {
+  it('R7.2-1: includes a node that runs the model but is not trusted to distribute it', () => {
     const rig = releaseSecond({ claimedTrust: EXPERIMENTAL, attestedTrust: EXPERIMENTAL });
     rig.advance(15 * SECOND_US);
     expect(trials(rig)).to.deep.equal([FIRST]);
   });
 
-  it('R7.2-1: when one is passed over the next tries, and not all', () => {
+  it('R7.2-1: adds one canary at a time when the first is stuck', () => {
     const rig = releaseSecond({}, { parameters: { canaryWaitUs: 20 * SECOND_US } });
     const stuck = [FIRST];
     rig.drops = ({ kind, to }) => kind === kinds.CHUNK && stuck.some((name) => rig.peer(name) === to);
@@ -56,7 +59,7 @@ describe('who tries a version first', () => {
 });
 
 describe('a node with too little memory for the version on its disk', () => {
-  it('R7.2-3: does not offer the model, refuses it at once, and says why once', () => {
+  it('R7.2-3: refuses requests immediately, and reports the reason once', () => {
     const rig = createCluster(1, { gpuMemoryBytes: 8e9 });
     putOnDisk(rig, 'c1', release(rig, 1, 2), true);
     rig.start();

@@ -29,7 +29,7 @@ const nodesOf = (cluster: string, region: string, peered: string[], computes: nu
   })),
 ];
 
-/** France has the model and Brazil has not; Chile is peered with Brazil alone. */
+/** Starts three clusters, of which only France has the model. Chile is peered only with Brazil. */
 function start(
   terms: Partial<EntryTerms> = { regions: ['eu', 'americas'] },
   changes: Partial<NodeSpec> = {},
@@ -52,8 +52,8 @@ const chunks = (rig: Rig, from: string, to: string): number =>
     (sent) => sent.kind === kinds.CHUNK && sent.from === rig.peer(from) && sent.to === rig.peer(to),
   ).length;
 
-describe('a model that comes over a border', () => {
-  it('R7.2-1, R5.2-4: bridges fetch it and hand it on, each chunk over the border once, and nobody else crosses', () => {
+describe('model transfer between clusters', () => {
+  it('R7.2-1, R5.2-4: only bridges transfer across a border, and each chunk crosses once', () => {
     const { rig } = start();
     rig.advance(180 * SECOND_US);
     for (const name of ['brazil-1', 'brazil-2']) expect(versionAt(rig, name), name).to.equal(1);
@@ -68,7 +68,7 @@ describe('a model that comes over a border', () => {
     }
   });
 
-  it('R5.2-4: crosses one border: what Brazil has fetched Chile has from Brazil, and never from France', () => {
+  it('R5.2-4: a cluster fetches only from its direct peers', () => {
     const { rig } = start();
     rig.advance(400 * SECOND_US);
     expect(versionAt(rig, 'chile-1')).to.equal(1);
@@ -76,7 +76,7 @@ describe('a model that comes over a border', () => {
     expect(chunks(rig, 'brazil-front', 'chile-front')).to.equal(20);
   });
 
-  it('R7.2-1: stays with a bridge for as long as chunks of it are fetched', () => {
+  it('R7.2-1: a chunk request extends the time for which a bridge caches a model', () => {
     const { rig, first } = start();
     rig.advance(180 * SECOND_US);
     const passing = rig.node('france-front').models!.passing.get(first.id)!;
@@ -87,7 +87,7 @@ describe('a model that comes over a border', () => {
     expect(passing.untilUs).to.be.greaterThan(beforeUs);
   });
 
-  it('R5.2-4: a bridge has from another of its cluster what that one has fetched', () => {
+  it('R5.2-4: a bridge fetches from another bridge in its own cluster', () => {
     const gate = { ...SHARED, name: 'brazil-gate', cluster: 'brazil', region: 'americas/br' };
     const specs: NodeSpec[] = [
       ...nodesOf('brazil', 'americas/br', [], 0),
@@ -104,7 +104,7 @@ describe('a model that comes over a border', () => {
     expect(chunks(rig, 'brazil-front', 'brazil-gate')).to.equal(20);
   });
 
-  it('R7.2-2: a bridge that runs the model fetches it over a border, though a neighbour has asked it first', () => {
+  it('R7.2-2: a bridge fetches a model abroad for its own use, even if a peer requested it first', () => {
     const [front] = nodesOf('brazil', 'americas/br', ['france-front', 'chile-front'], 0);
     const specs = [
       ...nodesOf('france', 'eu/fr', ['brazil-front'], 1),
@@ -126,7 +126,7 @@ describe('a model that comes over a border', () => {
     expect(versionAt(rig, 'brazil-front')).to.equal(1);
   });
 
-  it('R7.2-1: does not go where a copy may not be, nor over a peering that does not export it', () => {
+  it('R7.2-1: a model is not sent to a disallowed region or over a peering that does not export it', () => {
     const kept = start({ regions: ['eu'] });
     kept.rig.advance(180 * SECOND_US);
     const other = start({ regions: ['eu', 'americas'] }, { exports: ['another'] });
@@ -137,7 +137,7 @@ describe('a model that comes over a border', () => {
     }
   });
 
-  it('R7.2-1: a bridge that is asked for what it does not export says that it has nothing, and fetches nothing', () => {
+  it('R7.2-1: a bridge neither offers nor fetches a model that it does not export', () => {
     const { rig, first } = start({ regions: ['eu', 'americas'] }, { exports: ['another'] });
     const body = { id: first.id, isToKeep: false, isToPass: true };
     const [from, to] = [rig.peer('brazil-front'), rig.peer('france-front')];
@@ -148,7 +148,7 @@ describe('a model that comes over a border', () => {
     expect(rig.node('france-front').models!.passing.size).to.equal(0);
   });
 
-  it('R5.2-4: a bridge does not offer what it has fetched to one with which it has no session any more', () => {
+  it('R5.2-4: a bridge does not offer a fetched model to a peer whose session has ended', () => {
     const { rig, first } = start();
     const front = rig.node('france-front');
     const offered = (asker: string): number => {
@@ -169,7 +169,7 @@ describe('a model that comes over a border', () => {
     expect([offered('france-1'), offered('brazil-front')]).to.deep.equal([1, 0]);
   });
 
-  it('what a bridge has only to hand it on goes when nobody has asked for a while', () => {
+  it('a bridge deletes a relayed model after an idle period', () => {
     const { rig, first } = start();
     rig.advance(300 * SECOND_US);
     expect(rig.node('brazil-front').models!.held.has(first.id)).to.equal(true);
@@ -181,7 +181,7 @@ describe('a model that comes over a border', () => {
     expect(versionAt(rig, 'brazil-1')).to.equal(1);
   });
 
-  itLong('a bridge that crashes while it has a version goes on with it, and erases it later', () => {
+  itLong('a bridge resumes relaying after a crash, and deletes the model later', () => {
     const { rig, first } = start();
     rig.advance(60 * SECOND_US);
     rig.crash('brazil-front');

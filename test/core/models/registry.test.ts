@@ -24,7 +24,7 @@ describe('the registry of models', () => {
   };
   const create = () => createModelHost().registry;
 
-  it('R7.1-1: takes what a publisher of the cluster has signed, and nothing else', () => {
+  it('R7.1-1: accepts only entries signed by a publisher of the cluster', () => {
     const registry = create();
     const { entry, id } = releases[0];
     const forged = { ...entry, signature: rig.cast.sign(rig.peer('mallory'), id) };
@@ -36,7 +36,7 @@ describe('the registry of models', () => {
     expect(mergeEntry(node, registry, entry), 'a second time').to.equal(null);
   });
 
-  it('R7.1-1: is bounded: what is beyond is refused and counted, what is known may still change', () => {
+  it('R7.1-1: refuses and counts entries beyond its capacity', () => {
     const registry = create();
     const many = Array.from({ length: MAX_MODEL_DOCUMENTS + 1 }, (_, i) => release(rig, 100 + i));
     const before = node.refusals[REFUSAL_FULL];
@@ -54,7 +54,7 @@ describe('the registry of models', () => {
     expect(mergeChannel(node, registry, forged)).to.equal(false);
   });
 
-  it('keeps the earliest bound of a withdrawal, and a bad verdict before a good one', () => {
+  it('keeps the earliest withdrawal deadline, and prefers a bad verdict to a good one', () => {
     const registry = create();
     for (const untilWallUs of [50, 20, 30])
       mergeWithdrawal(node, registry, withdraw(rig, releases[0], untilWallUs));
@@ -65,13 +65,13 @@ describe('the registry of models', () => {
     expect(registry.verdicts.get(releases[0].id)!.isGood).to.equal(false);
   });
 
-  it('hears verdicts of nodes of its cluster only', () => {
+  it('rejects verdicts from outside its cluster', () => {
     const terms = { id: releases[0].id, judge: rig.peer('mallory'), isGood: false };
     const verdict = { ...terms, signature: rig.cast.sign(terms.judge, verdictHash(rig.cast, terms)) };
     expect(mergeVerdict(node, create(), verdict)).to.equal(false);
   });
 
-  it('takes no signature under one sort of document for one under another', () => {
+  it('rejects an entry’s signature when it is reused on a withdrawal', () => {
     const { id } = releases[0];
     const signature = rig.cast.sign(rig.peer('publisher'), id);
     const terms = { id, publisher: rig.peer('publisher'), untilWallUs: 1 };
@@ -95,7 +95,7 @@ describe('the registry of models', () => {
     }),
   ];
   law(
-    'R7.2-2: whoever has heard the same documents holds the same, in whatever order and however often',
+    'R7.2-2: reaches the same state regardless of document order and duplicates',
     fc.tuple(
       fc.shuffledSubarray(said, { minLength: said.length }),
       fc.array(fc.nat(said.length - 1), { maxLength: 5 }),

@@ -12,12 +12,12 @@ const reservation = (id: string, memoryBytes: number, changes: Partial<Reservati
   ...changes,
 });
 
-describe('reservations of memory', () => {
-  it('R7.2-3: keeps a share of the memory for what models need besides', () => {
+describe('memory reservation', () => {
+  it('R7.2-3: leaves a share of the memory for overhead', () => {
     expect(reservableBytes(24e9, 50_000)).to.equal(22.8e9);
   });
 
-  it('unloads the least recently used first, no more of them than it takes, and none that is at work', () => {
+  it('unloads only as many idle models as needed, least recently used first', () => {
     const loaded = [
       reservation('old', 8, { lastUsedUs: 1 }),
       reservation('older, at work', 8, { isHeld: true }),
@@ -28,7 +28,7 @@ describe('reservations of memory', () => {
     expect(planLoad(loaded, 32, 8)).to.deep.equal({ unload: [], isRoom: true });
   });
 
-  it('waits for what is on its way out instead of unloading more', () => {
+  it('waits for a pending unload instead of unloading more models', () => {
     const loaded = [reservation('leaving', 8, { isLeaving: true }), reservation('idle', 8)];
     expect(planLoad(loaded, 16, 8)).to.deep.equal({ unload: [], isRoom: false });
   });
@@ -40,7 +40,7 @@ describe('reservations of memory', () => {
     isHeld: fc.boolean(),
   });
   law(
-    'R7.2-3: the sum of what is reserved never exceeds what may be, whatever comes in whatever order',
+    'R7.2-3: never exceeds the memory limit under any sequence of loads',
     fc.tuple(fc.integer({ min: 50, max: 300 }), fc.array(step, { minLength: 5, maxLength: 40 })),
     ([mostBytes, steps]) => {
       let held: Reservation[] = [];

@@ -29,7 +29,7 @@ interface Cluster {
   readonly second: Release;
 }
 
-/** Three nodes run the first version; the first of them has the second on its disk, too. */
+/** Starts three nodes that run version 1. The first also stores version 2. */
 function start(changes: Partial<NodeSpec> = {}, terms = {}): Cluster {
   const rig = createCluster(3, changes);
   const [first, second] = [release(rig, 1, 5, terms), release(rig, 2, 5, terms)];
@@ -49,7 +49,7 @@ const trials = (rig: Rig): string[] =>
 const codeOf = (answer: { body: unknown } | undefined): string =>
   ERROR_CODES[(answer!.body as kinds.Refused).code];
 
-/** Whoever tries the new version is asked so many requests; its accelerator answers them with an error, or not. */
+/** Runs `count` requests on a node. Each fails with `error` unless it is empty. */
 function serve(rig: Rig, node: string, count: number, error: string): void {
   for (let i = 0; i < count; i++) {
     const body = rig.want({ model: 'm', notAfterWallUs: rig.nowUs + rig.wallOffsetUs + 30 * SECOND_US });
@@ -69,7 +69,7 @@ function serve(rig: Rig, node: string, count: number, error: string): void {
 }
 
 describe('rolling out a version', () => {
-  it('R7.2-1: lets one node try it, and the others follow when it has done well', () => {
+  it('R7.2-1: upgrades one canary first, and the other nodes after its trial succeeds', () => {
     const cluster = start();
     const { rig } = cluster;
     releaseSecond(cluster);
@@ -154,7 +154,7 @@ describe('rolling out a version', () => {
     expect(codeOf(order(rig, 'c3', ORDER_REMOVE, 15))).to.equal('NO_ELIGIBLE_NODE');
   });
 
-  it('R8.2-3: where operators have approved a version, the next one waits until they approve it, too', () => {
+  it('R8.2-3: waits for approval of a new version if operators approved the previous one', () => {
     const cluster = start();
     const { rig, first, second } = cluster;
     const approve = (...ids: string[]): void => {
@@ -174,7 +174,7 @@ describe('rolling out a version', () => {
     expect(versions(rig)).to.deep.equal([2, 2, 2]);
   });
 
-  it('R7.2-1: a node that was alone asks when others are there again whether one of them goes first', () => {
+  it('R7.2-1: repeats canary selection on an isolated node when the partition heals', () => {
     const cluster = start();
     const { rig } = cluster;
     const [, last] = ['c2', 'c3'].sort(
@@ -193,7 +193,7 @@ describe('rolling out a version', () => {
     expect(trials(rig)).to.have.length(1).and.not.to.include(last);
   });
 
-  it('R7.2-1: another tries it within a minute when the one that was first has the model no more', () => {
+  it('R7.2-1: picks another canary within a minute if the first removes the model', () => {
     const cluster = start();
     const { rig } = cluster;
     releaseSecond(cluster);
@@ -205,7 +205,7 @@ describe('rolling out a version', () => {
     expect(trials(rig)).to.have.length(1).and.not.to.include(canary);
   });
 
-  it('R7.2-1: who had it removed and installs it again asks anew who goes first', () => {
+  it('R7.2-1: repeats canary selection on a node that removes and reinstalls the model', () => {
     const cluster = start();
     const { rig } = cluster;
     const [first] = NODES.map((name) => rig.peer(name)).sort(
@@ -223,7 +223,7 @@ describe('rolling out a version', () => {
     expect(versionAt(rig, canary)).to.equal(1);
   });
 
-  it('R7.2-1: one node tries a version, not all, that its publisher has left and points at again', () => {
+  it('R7.2-1: uses one canary when the publisher reverts a version and releases it again', () => {
     const { rig, first, second } = start();
     const point = (to: Release, sequence: number, before: Release): void =>
       tellNode(rig, 'c2', { entries: [second.entry], channels: [pointTo(rig, to, sequence, before.id)] });
@@ -236,7 +236,7 @@ describe('rolling out a version', () => {
     expect(trials(rig)).to.have.length(1);
   });
 
-  it('R7.2-1: a version is tried, too, when its publisher has pointed at it twice', () => {
+  it('R7.2-1: still runs a trial when the publisher releases the same version twice', () => {
     const cluster = start();
     const { rig, second } = cluster;
     releaseSecond(cluster);
@@ -249,7 +249,7 @@ describe('rolling out a version', () => {
     expect(previousOf(id, { id, previous: other })).to.equal(other);
   });
 
-  it('R7.2-1: goes back to what ran before, when its publisher does, without trying that anew', () => {
+  it('R7.2-1: returns to the previous version without a trial when the publisher reverts', () => {
     const cluster = start();
     const { rig, first, second } = cluster;
     releaseSecond(cluster);
@@ -263,7 +263,7 @@ describe('rolling out a version', () => {
     expect(trials(rig)).to.deep.equal([]);
   });
 
-  it('goes on with a trial after a crash of the node that tries', () => {
+  it('resumes a trial after the canary crashes', () => {
     const cluster = start();
     const { rig } = cluster;
     releaseSecond(cluster);
@@ -279,7 +279,7 @@ describe('rolling out a version', () => {
     expect(versions(rig)).to.deep.equal([2, 2, 2]);
   });
 
-  it('R7.2-2: a node that was away comes to the same version', () => {
+  it('R7.2-2: upgrades a node that was offline during the rollout', () => {
     const cluster = start();
     const { rig } = cluster;
     rig.crash('c3');
@@ -291,7 +291,7 @@ describe('rolling out a version', () => {
     expect(versions(rig)).to.deep.equal([2, 2, 2]);
   });
 
-  it('R7.2-2: whoever missed a good version comes to it, though the one after it was bad', () => {
+  it('R7.2-2: upgrades a returning node to the last good version if the latest is bad', () => {
     const cluster = start();
     const { rig, second } = cluster;
     rig.crash('c3');
@@ -313,7 +313,7 @@ describe('rolling out a version', () => {
     expect(versions(rig)).to.deep.equal([2, 2, 2]);
   });
 
-  it('R7.2-1: a long answer or two condemn no version: its speed is judged by many', () => {
+  it('R7.2-1: does not reject a version as slow after only a few jobs', () => {
     const cluster = start();
     const { rig, first, second } = cluster;
     releaseSecond(cluster);
@@ -327,7 +327,7 @@ describe('rolling out a version', () => {
     expect(versions(rig)).to.deep.equal([2, 2, 2]);
   });
 
-  it('R7.2-1: long prompts condemn no version, whatever share of the time reading takes; a slow one is found', () => {
+  it('R7.2-1: rejects a slower version, but not one that only received longer prompts', () => {
     for (const [slowness, version] of [
       [1, 2],
       [2, 1],
@@ -349,7 +349,7 @@ describe('rolling out a version', () => {
     }
   });
 
-  it('gives up a version that nobody has when its publisher points at another', () => {
+  it('abandons an unavailable version when the publisher releases another', () => {
     const rig = createCluster(2);
     const [first, second] = [release(rig, 1), release(rig, 2)];
     putOnDisk(rig, 'c1', second, false);
@@ -362,7 +362,7 @@ describe('rolling out a version', () => {
     expect(versionAt(rig, 'c2')).to.equal(2);
   });
 
-  it('begins with what is new where nobody has what was there before it any more', () => {
+  it('installs the new version directly if no node has the previous one', () => {
     const rig = createCluster(2);
     const [first, second] = [release(rig, 1), release(rig, 2)];
     putOnDisk(rig, 'c1', second, false);
@@ -373,13 +373,13 @@ describe('rolling out a version', () => {
     expect([versionAt(rig, 'c1'), versionAt(rig, 'c2')]).to.deep.equal([2, 2]);
   });
 
-  it('makes room on a full disk for what is new, of what was left behind', () => {
+  it('deletes a superseded version to make room on a full disk', () => {
     const rig = createCluster(2, { modelDiskBytes: 20_000 });
     const releases = [1, 2, 3].map((version) => release(rig, version));
     const [first, second, third] = releases;
     for (const one of releases) putOnDisk(rig, 'c1', one, false);
     putOnDisk(rig, 'c2', first, true);
-    // It was fetched, and its publisher had pointed at another by then.
+    // The publisher released another version while this one was being fetched.
     putOnDisk(rig, 'c2', second, false);
     rig.start();
     const channels = [pointTo(rig, third, 3, first.id)];
@@ -388,7 +388,7 @@ describe('rolling out a version', () => {
     expect(versionAt(rig, 'c2')).to.equal(3);
   });
 
-  it('makes room on a full disk of a part of a later version, when its publisher has gone back', () => {
+  it('deletes a partly fetched later version to make room after the publisher reverts', () => {
     const rig = createCluster(2, { modelDiskBytes: 20_000 });
     const releases = [1, 2, 3].map((version) => release(rig, version));
     const [first, second, third] = releases;
@@ -408,7 +408,7 @@ describe('rolling out a version', () => {
     expect(versionAt(rig, 'c2')).to.equal(2);
   });
 
-  it('R7.2-3: two models that do not fit together, and that nobody asks for, do not unload one another', () => {
+  it('R7.2-3: does not swap between two idle models that do not fit in memory together', () => {
     const rig = createCluster(1, { gpuMemoryBytes: 10e9, wants: ['m', 'other'] });
     for (const name of ['m', 'other']) putOnDisk(rig, 'c1', release(rig, 1, 5, { name }), true);
     rig.start();
@@ -416,7 +416,7 @@ describe('rolling out a version', () => {
     expect(rig.sent.filter(({ kind }) => kind === kinds.LOAD_MODEL)).to.have.length(1);
   });
 
-  it('R7.2-1: what this disk has lost says nothing of the version: it is fetched anew', () => {
+  it('R7.2-1: refetches a version after a lost chunk, without marking it bad', () => {
     const { rig, first } = start();
     const body = { id: first.id, error: 'a chunk is gone', isUnread: true };
     const station = rig.station('c1');
@@ -431,7 +431,7 @@ describe('rolling out a version', () => {
     expect(station.node.models!.registry.verdicts.size).to.equal(0);
   });
 
-  it('R7.2-3: what cannot be loaded is tried ever more rarely, and is loaded when it can be', () => {
+  it('R7.2-3: retries a failed load with backoff until it succeeds', () => {
     const rig = createCluster(1);
     putOnDisk(rig, 'c1', release(rig, 1, 5), true);
     rig.loaded.error = 'out of memory';
@@ -451,7 +451,7 @@ describe('rolling out a version', () => {
     expect(rig.node('c1').models!.setbacks.size).to.equal(0);
   });
 
-  it('the version before serves the request at which the next one begins to be loaded', () => {
+  it('serves a request with the old version while the new one starts loading', () => {
     const { rig, first, second } = start();
     rig.loaded.error = 'out of memory';
     tellNode(rig, 'c1', { entries: [second.entry], channels: [pointTo(rig, second, 2)] });
@@ -462,7 +462,7 @@ describe('rolling out a version', () => {
     expect(run.map(({ body }) => (body as kinds.Infer).version)).to.deep.equal([first.id]);
   });
 
-  it('R7.2-2: serves a withdrawn version up to its bound, and not after it', () => {
+  it('R7.2-2: serves a withdrawn version only until the withdrawal deadline', () => {
     const { rig, first } = start();
     const boundUs = rig.nowUs + rig.wallOffsetUs + 20 * SECOND_US;
     tellNode(rig, 'c1', { withdrawals: [withdraw(rig, first, boundUs)] });
@@ -475,7 +475,7 @@ describe('rolling out a version', () => {
     expect(rig.sent.slice(before).some(({ kind }) => kind === kinds.INFER)).to.equal(false);
   });
 
-  it('R7.2-3: where two versions do not fit together, the one leaves before the other is loaded', () => {
+  it('R7.2-3: unloads the old version first if both do not fit in memory', () => {
     const cluster = start({ gpuMemoryBytes: 10e9 });
     const { rig, first, second } = cluster;
     releaseSecond(cluster);
@@ -497,8 +497,8 @@ describe('rolling out a version', () => {
   });
 });
 
-describe('orders about models', () => {
-  it('R7.2-1: checkVersion tells what is installed and what is newest', () => {
+describe('model commands', () => {
+  it('R7.2-1: checkVersion returns the installed and latest versions', () => {
     const cluster = start();
     const { rig, first, second } = cluster;
     releaseSecond(cluster);
@@ -511,7 +511,7 @@ describe('orders about models', () => {
     });
   });
 
-  it('takes orders of whoever runs the node only', () => {
+  it('a command is refused unless it comes from the node’s operator', () => {
     const { rig } = start();
     Object.assign(rig.ask('ann', 'c1', 9), { kind: kinds.MODEL, body: { order: ORDER_REMOVE, model: 'm' } });
     rig.pump();
@@ -519,7 +519,7 @@ describe('orders about models', () => {
     expect(versionAt(rig, 'c1')).to.equal(1);
   });
 
-  it('pullModel is answered when the model is whole, and refused where there is none of the name', () => {
+  it('pullModel replies once the model is complete, and refuses an unknown model', () => {
     const { rig } = start();
     expect(order(rig, 'c1', ORDER_REMOVE, 5, 1)!.kind).to.equal(kinds.MODEL_STATE);
     expect(versionAt(rig, 'c1')).to.equal(0);
@@ -530,7 +530,7 @@ describe('orders about models', () => {
     expect(codeOf(order(bare, 'c1', ORDER_PULL, 1))).to.equal('UNKNOWN_MODEL');
   });
 
-  it('refuses to pull, or gives up pulling, what has been withdrawn', () => {
+  it('pullModel is aborted or refused for a withdrawn version', () => {
     const rig = createCluster(1);
     const first = release(rig, 1);
     rig.start();
@@ -567,7 +567,7 @@ describe('orders about models', () => {
     expect(versions(rig)).to.deep.equal([0, 0, 1]);
   });
 
-  it('R7.2-1: a removal that waits for others gives way to a later pull', () => {
+  it('R7.2-1: a later pull cancels a pending removal', () => {
     const { rig } = start({}, { keptIn: ['eu'] });
     const operator = rig.peer('operator 1 of france');
     const told = { kind: kinds.MODEL, from: operator, origin: operator, to: rig.peer('c1') };
@@ -583,7 +583,7 @@ describe('orders about models', () => {
     expect(versions(rig)).to.deep.equal([1, 1, 1]);
   });
 
-  it('R7.2-1: of two that ask each other at once neither drops the last copy', () => {
+  it('R7.2-1: concurrent removals on two nodes leave at least one copy', () => {
     const { rig } = start({}, { keptIn: ['eu'] });
     order(rig, 'c1', ORDER_REMOVE, 15, 1);
     const operator = rig.peer('operator 1 of france');

@@ -15,7 +15,7 @@ import {
 } from '../../publisher.ts';
 import { envelopeOf, SECOND_US, type Rig } from '../../rig.ts';
 
-/** A publisher puts one list of a version on a node; what that answers. */
+/** Uploads one page of chunks to a node. Returns 'taken', 'whole' or the error code. */
 function stock(
   rig: Rig,
   node: string,
@@ -37,8 +37,8 @@ function stock(
   return (answer.body as { isWhole: boolean }).isWhole ? 'whole' : 'taken';
 }
 
-describe('a publisher puts a version on a node', () => {
-  it('R7.1-1: list by list, each kept before it is answered; then others pull it from there', () => {
+describe('uploading a model version', () => {
+  it('R7.1-1: stores it page by page, after which other nodes can pull it', () => {
     const rig = createCluster(3).start();
     const first = release(rig, 1, 300);
     expect(stock(rig, 'c1', first, 1)).to.equal('taken');
@@ -50,7 +50,7 @@ describe('a publisher puts a version on a node', () => {
     for (const name of ['c1', 'c2', 'c3']) expect(versionAt(rig, name), name).to.equal(1);
   });
 
-  it('R7.1-1: refuses whoever is not its publisher, and chunks that the publisher has not signed', () => {
+  it('R7.1-1: is refused for another sender, or for chunks that the publisher did not sign', () => {
     const rig = createCluster(2).start();
     const first = release(rig, 1, 4);
     const second = release(rig, 2, 4);
@@ -67,7 +67,7 @@ describe('a publisher puts a version on a node', () => {
     expect([...rig.node('c1').models!.held.values()].filter(({ isWhole }) => isWhole)).to.have.length(before);
   });
 
-  it('R7.2-1: puts nothing where a copy may not be, or where there is no room', () => {
+  it('R7.2-1: is refused in a disallowed region or without enough disk space', () => {
     const rig = createCluster(2).start();
     expect(stock(rig, 'c1', release(rig, 1, 4, { regions: ['americas'] }), 0)).to.equal('NO_ELIGIBLE_NODE');
     const small = createCluster(2, { modelDiskBytes: 3_000 }).start();

@@ -14,7 +14,7 @@ import {
 } from '../../publisher.ts';
 import { countRefusals, envelopeOf, SECOND_US, type Rig } from '../../rig.ts';
 
-/** Some nodes have a version from the start; the last has none. */
+/** Creates a cluster in which every compute node but the last has the model. */
 function start(computes: number, chunks: number): Rig {
   const rig = createCluster(computes);
   const first = release(rig, 1, chunks);
@@ -26,7 +26,7 @@ const offered = (rig: Rig, name: string): boolean =>
   rig.node('front').index!.directory.offeringOf('m') !== undefined && versionAt(rig, name) > 0;
 
 describe('pulling a model', () => {
-  it('R7.2-1: fetches each chunk once, in turn from all that have it, and offers the model when all are there', () => {
+  it('R7.2-1: fetches each chunk once, evenly from all holders, and then offers the model', () => {
     const rig = start(4, 300);
     rig.start();
     rig.advance(10 * SECOND_US);
@@ -38,7 +38,7 @@ describe('pulling a model', () => {
     expect(offered(rig, 'c4')).to.equal(true);
   });
 
-  it('R7.2-1: shows nothing of a model of which one chunk is missing', () => {
+  it('R7.2-1: does not install the model while a chunk is missing', () => {
     const rig = start(2, 20);
     rig.drops = ({ kind, body }) =>
       kind === kinds.CHUNK && (body as kinds.Infer & { place: number }).place === 19;
@@ -52,7 +52,7 @@ describe('pulling a model', () => {
     expect(versionAt(rig, 'c2')).to.equal(1);
   });
 
-  it('R7.2-1: goes on where it was after a crash at any moment, and loses one chunk at most', () => {
+  it('R7.2-1: resumes after a crash at any point, and refetches at most one chunk per crash', () => {
     checkLaw(
       fc.array(fc.integer({ min: 40, max: 260 }), { minLength: 2, maxLength: 6 }),
       (moments) => {
@@ -63,7 +63,7 @@ describe('pulling a model', () => {
         let crashes = 0;
         for (const moment of moments) {
           rig.boot('c3');
-          // So many messages on; then whatever is in memory is gone, and what is on the wire is for nobody.
+          // Crash after `moment` steps, which loses the node's memory and the messages in flight to it.
           for (let i = 0; i < moment; i++) {
             if (rig.pumpOne()) continue;
             rig.nowUs += SECOND_US / 10;
@@ -85,7 +85,7 @@ describe('pulling a model', () => {
     );
   });
 
-  it('R7.2-1: throws away a chunk that is not the publisher’s, says who handed it out, and asks it no more', () => {
+  it('R7.2-1: discards a chunk with a wrong hash, reports its sender, and stops using that sender', () => {
     const rig = start(4, 60);
     let lies = 0;
     rig.drops = (envelope) => {
@@ -105,7 +105,7 @@ describe('pulling a model', () => {
     expect(told.map(({ chosen }) => chosen)).to.deep.equal([rig.peer('c2')]);
   });
 
-  it('R7.2-1: asks no more whoever handed out bytes that are not the content that it named', () => {
+  it('R7.2-1: stops using a holder whose bytes do not match the declared hash', () => {
     const rig = start(4, 60);
     const others = new Set<number>();
     let falsified = 0;
@@ -117,7 +117,7 @@ describe('pulling a model', () => {
         return false;
       }
       falsified++;
-      // As the driver says it, which has fetched them and dropped the envelope.
+      // Act as the driver, which drops the envelope and reports the mismatch.
       const told = { origin: to, originBoot, n };
       rig.wire.push(envelopeOf(kinds.CONTENT_FALSE, NETWORK, to, { peer: from }, told));
       return true;
@@ -133,7 +133,7 @@ describe('pulling a model', () => {
     expect(told.map(({ chosen }) => chosen)).to.deep.equal([rig.peer('c2')]);
   });
 
-  it('R7.2-1: a liar is left out of the next pull, too, and nobody is for a lie that was not told', () => {
+  it('R7.2-1: blames no holder for a corruption report that is unmatched or forged', () => {
     const rig = start(3, 8);
     rig.start();
     const told = { origin: rig.peer('c3'), originBoot: rig.node('c3').bootCount, n: 77 };
@@ -146,7 +146,7 @@ describe('pulling a model', () => {
     expect(countRefusals(rig.node('c3'), 'of no device')).to.equal(1);
   });
 
-  it('R8.1-2: who is experimental hands out no chunk, and R7.2-1: whoever is no node of the cluster is not believed', () => {
+  it('R8.1-2: requests no chunks from experimental nodes or from non-members (R7.2-1)', () => {
     const rig = createCluster(3, { attestedTrust: 1 });
     const first = release(rig, 1);
     for (const name of ['c1', 'c2']) putOnDisk(rig, name, first, true);
@@ -160,7 +160,7 @@ describe('pulling a model', () => {
     expect(rig.sent.some(({ kind }) => kind === kinds.CHUNK_WANTED)).to.equal(false);
   });
 
-  it('takes no list of chunks that does not hash to what is signed', () => {
+  it('rejects a chunk list that does not match the signed hash', () => {
     const rig = start(3, 30);
     rig.drops = (envelope) => {
       if (envelope.kind !== kinds.MODEL_PAGE || envelope.from !== rig.peer('c1')) return false;
@@ -173,7 +173,7 @@ describe('pulling a model', () => {
     expect(versionAt(rig, 'c3')).to.equal(1);
   });
 
-  it('fetches nothing to a region where it may not be, and nothing that does not fit', () => {
+  it('does not start in a disallowed region, or without enough memory or disk space', () => {
     for (const changes of [
       { regions: ['americas'] },
       { requiredMemoryBytes: 23.5e9 },
@@ -188,7 +188,7 @@ describe('pulling a model', () => {
     }
   });
 
-  it('looks for holders ever more rarely while there are none', () => {
+  it('backs off its search while no node holds the model', () => {
     const rig = createCluster(2);
     const first = release(rig, 1);
     rig.start();

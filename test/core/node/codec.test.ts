@@ -20,11 +20,11 @@ function refusalOf(...bytes: (number | Uint8Array)[]): Refusal | null {
 }
 
 const HEAD = [0x57, 1];
-/** From `front` to itself, its own first request. */
+/** Encoded routing header of the first request from `front` to itself. */
 const WAY = [0, ID, 8, 8, 0, 1, 0];
 
 describe('the codec', () => {
-  it('writes these very bytes for an announcement that is wanted', () => {
+  it('encodes ANNOUNCE/wanted as the pinned bytes', () => {
     const envelope = envelopeOf(
       kinds.MANIFEST_WANTED,
       0,
@@ -40,17 +40,17 @@ describe('the codec', () => {
       Buffer.from([9, 2, 0xac, 2, 1]),
     ]);
     expect(Buffer.from(encoder.envelope(envelope)).equals(expected)).to.equal(true);
-    expect(sizeOfEnvelope(envelope), 'each peer as if named for the first time').to.equal(
+    expect(sizeOfEnvelope(envelope), 'the estimate counts a repeated peer at full size').to.equal(
       expected.length + 32,
     );
   });
 
-  it('foretells exactly the bytes written when each peer is named once', () => {
+  it('predicts the exact size when each peer appears once', () => {
     const envelope = envelopeOf(kinds.RUN, 0, 1, new Rig().want(), { origin: 2 });
     expect(encoder.envelope(envelope).length).to.equal(sizeOfEnvelope(envelope));
   });
 
-  it('foretells the size of a reference whose hash is as long as it may be', () => {
+  it('predicts the size of a reference with a maximum-length hash', () => {
     const prompt = { hash: 'h'.repeat(128), sizeBytes: 2 ** 40, keyId: 200 };
     const body = { model: 'a', version: '', prompt, contexts: [], contextTokens: 0, maxTokens: 0 };
     const envelope = envelopeOf(kinds.INFER, 0, 1, body, { origin: 2 });
@@ -66,7 +66,7 @@ describe('the codec', () => {
     expect(bytes.length).to.equal(3 + 1 + 33 + 1 + 1 + 3 + 1);
   });
 
-  it('keeps signed integers and words of chance', () => {
+  it('gives distinct encodings to extreme signed integers and 32-bit words', () => {
     for (const [shape, values] of [
       [signed, [0, -1, 1, -(2 ** 51), 2 ** 51]],
       [word, [0, -1, -2147483648, 2147483647]],
@@ -79,7 +79,7 @@ describe('the codec', () => {
     }
   });
 
-  it('writes nobody nowhere: that is a fault of ours', () => {
+  it('fails an assertion when asked to encode NOBODY', () => {
     expect(() => encoder.envelope(envelopeOf(kinds.LOAD, NOBODY, DISK, {}))).to.throw(
       AssertionFailure,
       'cannot encode NOBODY',
@@ -87,36 +87,32 @@ describe('the codec', () => {
   });
 });
 
-describe('the codec refuses', () => {
+describe('the decoder', () => {
   const cases: [Refusal, string, (number | Uint8Array)[]][] = [
-    ['truncated', 'nothing at all', []],
+    ['truncated', 'empty input', []],
     ['truncated', 'a magic byte alone', [0x57]],
     ['truncated', 'a message without its body', [...HEAD, kinds.FIND, ...WAY]],
     ['bad-magic', 'another protocol', [0x47, 0x45, 0x54]],
     ['bad-version', 'another version', [0x57, 2, 0]],
-    ['unknown-type', 'a type that is none', [...HEAD, 224, 1, ...WAY]],
-    ['unknown-type', 'a type far beyond', [...HEAD, 0x80, 0x80, 0x80, 0x80, 0x10, ...WAY]],
-    ['unknown-operation', 'an operation of a known type', [...HEAD, 31, ...WAY]],
-    ['bad-peer', 'a device that is none', [...HEAD, kinds.MANIFEST_WANTED, 5, 8, 8, 0, 1, 0]],
-    ['bad-peer', 'a peer that was not named before', [...HEAD, kinds.MANIFEST_WANTED, 0, ID, 9, 8, 0, 1, 0]],
-    ['not-canonical', 'a peer named twice', [...HEAD, kinds.MANIFEST_WANTED, 0, ID, 0, ID, 8, 0, 1, 0]],
-    [
-      'not-canonical',
-      'a number longer than need be',
-      [...HEAD, kinds.MANIFEST_WANTED, 0, ID, 8, 8, 0x80, 0, 1, 0],
-    ],
-    ['trailing-bytes', 'more than the message', [...HEAD, kinds.MANIFEST_WANTED, ...WAY, 0]],
-    ['out-of-range', 'a flag that is neither', [...HEAD, kinds.FIND, ...WAY, 1, 97, 2]],
-    ['bad-text', 'a name that is no text', [...HEAD, kinds.FIND, ...WAY, 1, 0xff, 0]],
-    ['too-large', 'a name longer than a name may be', [...HEAD, kinds.FIND, ...WAY, 0x81, 1]],
-    ['too-many-items', 'a longer list than there may be', [...HEAD, kinds.OFFERED, ...WAY, 65]],
-    ['out-of-range', 'a presence that is neither', [...HEAD, 0xc0, 1, ...WAY, 1, 1, 97, 2]],
+    ['unknown-type', 'an unknown type', [...HEAD, 224, 1, ...WAY]],
+    ['unknown-type', 'a very large type number', [...HEAD, 0x80, 0x80, 0x80, 0x80, 0x10, ...WAY]],
+    ['unknown-operation', 'an unknown operation of a known type', [...HEAD, 31, ...WAY]],
+    ['bad-peer', 'an unknown device', [...HEAD, kinds.MANIFEST_WANTED, 5, 8, 8, 0, 1, 0]],
+    ['bad-peer', 'a reference to an undeclared peer', [...HEAD, kinds.MANIFEST_WANTED, 0, ID, 9, 8, 0, 1, 0]],
+    ['not-canonical', 'a peer declared twice', [...HEAD, kinds.MANIFEST_WANTED, 0, ID, 0, ID, 8, 0, 1, 0]],
+    ['not-canonical', 'an overlong varint', [...HEAD, kinds.MANIFEST_WANTED, 0, ID, 8, 8, 0x80, 0, 1, 0]],
+    ['trailing-bytes', 'bytes after the message', [...HEAD, kinds.MANIFEST_WANTED, ...WAY, 0]],
+    ['out-of-range', 'a flag other than 0 or 1', [...HEAD, kinds.FIND, ...WAY, 1, 97, 2]],
+    ['bad-text', 'a name with invalid UTF-8', [...HEAD, kinds.FIND, ...WAY, 1, 0xff, 0]],
+    ['too-large', 'a name over the length limit', [...HEAD, kinds.FIND, ...WAY, 0x81, 1]],
+    ['too-many-items', 'a list over the length limit', [...HEAD, kinds.OFFERED, ...WAY, 65]],
+    ['out-of-range', 'a presence marker other than 0 or 1', [...HEAD, 0xc0, 1, ...WAY, 1, 1, 97, 2]],
   ];
   for (const [reason, what, bytes] of cases) {
-    it(`${what}: ${reason}`, () => expect(refusalOf(...bytes)).to.equal(reason));
+    it(`refuses ${what}: ${reason}`, () => expect(refusalOf(...bytes)).to.equal(reason));
   }
 
-  it('and accepts what those cases are made of', () => {
+  it('accepts the valid messages from which the refused cases derive', () => {
     expect(refusalOf(...HEAD, kinds.MANIFEST_WANTED, ...WAY)).to.equal(null);
     expect(refusalOf(...HEAD, kinds.FIND, ...WAY, 1, 97, 1, 1, 0)).to.equal(null);
     expect(refusalOf(...HEAD, kinds.OFFERED, ...WAY, 1, 1, 97)).to.equal(null);
@@ -124,13 +120,13 @@ describe('the codec refuses', () => {
     expect(refusalOf(...HEAD, 0xc0, 1, ...WAY, 1, 1, 97, 0)).to.equal(null);
   });
 
-  it('an integer out of its range', () => {
+  it('refuses an integer outside its range', () => {
     const spec = { ...new Rig().want(), minTrust: 5 };
     const bytes = encoder.envelope(envelopeOf(kinds.ASK, 1, 0, spec));
     expect(decodeEnvelope(bytes, cast, new Envelope())).to.equal('out-of-range');
   });
 
-  it('a late field that says it is not there: it leaves no bytes', () => {
+  it('refuses an explicit null for an added field, which must be omitted', () => {
     const cross = { want: new Rig().want(), path: ['france'] };
     const plain = encoder.envelope(envelopeOf(kinds.CROSS, 1, 0, { ...cross, waitUs: null }));
     const timed = encoder.envelope(envelopeOf(kinds.CROSS, 1, 0, { ...cross, waitUs: 5 }));
@@ -138,7 +134,7 @@ describe('the codec refuses', () => {
     expect(decodeEnvelope(Uint8Array.of(...plain, 0), cast, new Envelope())).to.equal('not-canonical');
   });
 
-  it('without giving strangers numbers: only a good message does', () => {
+  it('assigns numbers to unknown peers only for a valid message', () => {
     const strangers = new Cast([]);
     const good = encoder.envelope(envelopeOf(kinds.MANIFEST_WANTED, 0, 1, {}));
     expect(decodeEnvelope(good.slice(0, -1), strangers, new Envelope())).to.equal('truncated');

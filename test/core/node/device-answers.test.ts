@@ -6,20 +6,20 @@ import { loadScenario } from '../../../sim/explore/load.ts';
 import type { Watcher } from '../../../sim/world/world.ts';
 import { itLong } from '../../long.ts';
 
-describe('who waits for what a device answers', () => {
+describe('the caller of each pending device request', () => {
   const stories: [string, DeviceCaller[]][] = [
     ['small-world', ['affiliation', 'agents', 'directory', 'known-hosts', 'membership', 'models', 'pods']],
     ['split-decision', ['features']],
   ];
   for (const [story, askers] of stories) {
-    itLong(`can be told from the state of a node at each moment of ${story}`, () => {
+    itLong(`can be derived from the node’s state throughout ${story}`, () => {
       const seen = new Set<DeviceCaller>();
       const onHandled: Watcher['onHandled'] = ({ machines }, { to }) => {
         const node = machines[to]?.node;
         if (node === undefined) return;
         for (const [n, asker] of findDeviceCallers(node)) {
           seen.add(asker);
-          if (node.askers?.get(n) !== asker) expect.fail(`question ${n} is of ${asker}`);
+          if (node.askers?.get(n) !== asker) expect.fail(`device request ${n} should belong to ${asker}`);
         }
       };
       simulate(loadScenario(`scenarios/${story}.yaml`), { watchers: [{ onHandled }] });

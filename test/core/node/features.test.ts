@@ -9,19 +9,19 @@ import { settings, SET } from '../../../core/settings/settings.ts';
 import { envelopeOf, FEDERATION, OpenRig, Rig, SECOND_US } from '../../rig.ts';
 
 describe('features', () => {
-  it('have names of their own, which nothing else on a disk begins with', () => {
+  it('need unique, well-formed names that do not collide with other disk key prefixes', () => {
     checkNames(['meter', 'notice-board']);
     for (const names of [['meter', 'meter'], ['asked'], ['pod'], ['Meter'], ['a/b'], ['']])
       expect(() => checkNames(names), names.join()).to.throw(`feature "${names.at(-1)}": `);
   });
 
-  it('take what they can do out of a step, and tell live members', () => {
+  it('can use destructured step methods to sample live members and send to them', () => {
     for (const rig of [new Rig().start(), new OpenRig().start()]) {
       const out = new Outbox();
       const station = rig.station('compute-1');
       const { send, drawMembers } = new Step(settings, station.node, rig.nowOf(station), out);
       const drawn = drawMembers(9);
-      // Who only hears heartbeats knows nobody but index nodes.
+      // A node that uses only heartbeats for membership knows only the index nodes.
       const others = rig instanceof OpenRig ? ['front'] : ['front', 'compute-2'];
       expect(drawn).to.have.members(others.map((name) => rig.peer(name)));
       for (const peer of drawn) send(FIND_MEMBERS, peer, {});
@@ -29,7 +29,7 @@ describe('features', () => {
     }
   });
 
-  describe('that a disk refuses', () => {
+  describe('whose disk writes fail', () => {
     let rig: Rig;
     let n = 0;
     beforeEach(() => {
@@ -53,7 +53,7 @@ describe('features', () => {
       return rig.node('front').config.parameters.retries;
     };
 
-    it('ask it again, until it has what they hold', () => {
+    it('retry until the write succeeds', () => {
       set(7);
       rig.advance(20 * SECOND_US);
       heal();
@@ -62,7 +62,7 @@ describe('features', () => {
       expect([writes, writeAgainUs]).to.deep.equal([null, null]);
     });
 
-    it('end with the newest on it, in whatever order it answers', () => {
+    it('retry only the newest value, regardless of the order of disk replies', () => {
       const now = { monoUs: SECOND_US, wallUs: SECOND_US };
       for (const first of [0, 1])
         for (const refused of [0, 1]) {
@@ -78,7 +78,7 @@ describe('features', () => {
         }
     });
 
-    it('never bring back what is out of date', () => {
+    it('never overwrite a newer value with a retried write', () => {
       set(7);
       set(8);
       rig.failsToStore = () => null;

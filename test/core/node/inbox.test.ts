@@ -38,7 +38,7 @@ describe('an inbox', () => {
     expect(inbox.size).to.equal(0);
   });
 
-  it('keeps every answer of a device: there are no more than were asked for', () => {
+  it('never drops device replies, which are bounded by the node’s own requests', () => {
     const inbox = new Inbox<number>();
     for (let i = 0; i < 100_000; i++) inbox.offer(0, i);
     expect([inbox.size, inbox.dropped[0]]).to.deep.equal([100_000, 0]);
@@ -59,7 +59,7 @@ describe('an inbox', () => {
     });
   });
 
-  it('keeps its order and its bound over many more than it holds at once', () => {
+  it('stays in order while 10,000 items pass through a smaller queue', () => {
     const inbox = new Inbox<number>();
     let taken = 0;
     for (let i = 0; i < 10_000; i++) {
@@ -71,12 +71,12 @@ describe('an inbox', () => {
 
   it('takes the class and the cost of a kind from the protocol table', () => {
     expect([BEAT, MANIFEST, ASK, NOTED].map(classOfKind)).to.deep.equal([1, 2, 3, 5]);
-    expect(classOfKind(31), 'what nobody knows comes last').to.equal(5);
+    expect(classOfKind(31), 'an unknown kind has the lowest priority').to.equal(5);
     const { costUs } = KINDS[ASK]!;
     expect(costUs).to.be.greaterThan(0);
     expect(stepCostUs(ASK, 1_000_000)).to.equal(costUs);
     expect(stepCostUs(ASK, 500_000), 'half the speed, twice the time').to.equal(2 * costUs);
-    expect(stepCostUs(ASK, 3_000_000), 'never rounded down to less').to.equal(Math.ceil(costUs / 3));
+    expect(stepCostUs(ASK, 3_000_000), 'the cost is rounded up').to.equal(Math.ceil(costUs / 3));
     expect(stepCostUs(31, 1_000_000)).to.equal(0);
   });
 });

@@ -27,13 +27,13 @@ function tagsOf(shape: Shape): string[] {
 }
 
 describe('the protocol table', () => {
-  it('has the six message types of §5.2 and the devices, under these numbers for good', () => {
+  it('keeps the numbers of the six message types of §5.2 and of the device type', () => {
     const types = ['DISCOVER', 'ANNOUNCE', 'REQUEST', 'RESPONSE', 'REPLICATE', 'HEARTBEAT', 'DEVICE'];
     expect([...TYPES]).to.deep.equal(types);
     expect(KINDS).to.have.length(7 * 32);
   });
 
-  it('has these kinds under these numbers for good', () => {
+  it('keeps the pinned kind numbers', () => {
     expect(Object.fromEntries(ALL_KINDS.map(({ name, kind }) => [name, kind]))).to.deep.include({
       'DISCOVER/find': 0,
       'DISCOVER/offers': 1,
@@ -62,7 +62,7 @@ describe('the protocol table', () => {
     });
   });
 
-  it('takes no second kind under one number, and names both', () => {
+  it('rejects two kinds with the same number, and names both in the error', () => {
     const entries: (KindEntry | undefined)[] = [];
     const row = (number: number, operation: string): KindRow => [
       number,
@@ -81,7 +81,7 @@ describe('the protocol table', () => {
     expect(entries[kinds.BEAT]!.name).to.equal('HEARTBEAT/beat');
   });
 
-  it('gives each kind its place, a name of its own, a direction, a section, a class and a cost', () => {
+  it('gives each kind an index, a unique name, a direction, a section, a class and a cost', () => {
     expect(new Set(ALL_KINDS.map(({ name }) => name)).size).to.equal(ALL_KINDS.length);
     KINDS.forEach((entry, kind) => {
       if (entry === undefined) return;
@@ -120,14 +120,14 @@ describe('the protocol table', () => {
     expect(flagged).not.to.include('RESPONSE/refused');
   });
 
-  it('has bodies that can be written: records, without tables or structures of state', () => {
+  it('has only encodable bodies: records without tables or custom state structures', () => {
     for (const { name, body } of ALL_KINDS) {
       expect(body.tag, name).to.equal('record');
       for (const tag of tagsOf(body)) expect(tag, name).not.to.be.oneOf(['table', 'own']);
     }
   });
 
-  it('names what it does not know by number', () => {
+  it('names an unknown kind by its number', () => {
     expect(nameOfKind(kinds.ASK)).to.equal('REQUEST/ask');
     expect(nameOfKind(31)).to.equal('unknown/31');
     expect(NOTES[kinds.NOTE_READY]).to.equal('ready');
@@ -136,7 +136,7 @@ describe('the protocol table', () => {
 
 describe('the parameters of the protocol', () => {
   for (const [name, entry] of Object.entries(PARAMETERS)) {
-    it(`${name} has a default in its range, a unit, a source and a sentence`, () => {
+    it(`${name} has a default in its range, a unit, a source and a description`, () => {
       expect(entry.default).to.be.within(entry.least, entry.most);
       expect(DEFAULT_PARAMETERS[name as keyof typeof PARAMETERS]).to.equal(entry.default);
       expect(entry.unit).to.be.oneOf(['us', 'count', 'ppm']);

@@ -17,14 +17,14 @@ import { because } from '../../../core/wording/reason.ts';
 
 const names = (sent: readonly Envelope[]): string[] => sent.map(({ kind }) => nameOfKind(kind));
 
-/** What a node that knows nobody yet has its disk remember of its cluster. */
+/** The membership record that a node stores before it knows any other member. */
 const first = {
   key: MEMBERSHIP_KEY,
   record: recordOf({ membership: { incarnation: INCARNATIONS, known: [] } }),
 };
 
-describe('a node that is booted', () => {
-  it('loads, stores, signs, and only then speaks', () => {
+describe('a booted node', () => {
+  it('loads its disk, stores its version and signs its manifest before it announces itself', () => {
     const rig = new Rig();
     const node = rig.node('front');
     expect(node.phase).to.equal(DOWN);
@@ -66,7 +66,7 @@ describe('a node that is booted', () => {
     expect(node.wakeAtUs).to.be.lessThan(NEVER_US);
   });
 
-  it('announces, acknowledges and beats nothing before it is ready; requests are refused, with when to retry', () => {
+  it('sends only refusals with a retry delay until it is ready', () => {
     const rig = new Rig();
     const front = rig.peer('front');
     const ann = rig.peer('ann');
@@ -90,14 +90,14 @@ describe('a node that is booted', () => {
         load: loadOf(rig.node('compute-1'), rig.nowOf(rig.station('compute-1'))),
       };
       expect(rig.deliver(envelopeOf(kinds.BEAT, rig.peer('compute-1'), front, beat))).to.deep.equal([]);
-      expect(rig.wake('front'), 'waking early says nothing').to.deep.equal([]);
+      expect(rig.wake('front'), 'an early wake sends nothing').to.deep.equal([]);
       rig.wire.splice(0, rig.wire.length, ...rig.wire.filter(({ from }) => from < 0));
     }
     expect(rig.node('front').phase).to.equal(SIGNING);
     expect(countRefusals(rig.node('front'), 'starting')).to.equal(9);
   });
 
-  it('raises the version of its manifest with each boot, by what its disk kept', () => {
+  it('increments its stored manifest version on each boot', () => {
     const rig = new Rig();
     for (const version of [1, 2, 3]) {
       rig.boot('front');
@@ -112,11 +112,13 @@ describe('a node that is booted', () => {
     rig.station('front').disk.clear();
     rig.boot('front');
     rig.pump();
-    expect(rig.node('front').epoch, 'a wiped disk: the calendar outranks the past').to.be.greaterThan(epoch);
+    expect(rig.node('front').epoch, 'after a wipe, the wall clock gives a higher epoch').to.be.greaterThan(
+      epoch,
+    );
     expect(rig.node('front').manifestVersion).to.equal(1);
   });
 
-  it('says nothing that its disk has not kept: a disk that fails or is full is asked again each second (R4-3)', () => {
+  it('retries a failed or full disk every second, and announces nothing meanwhile (R4-3)', () => {
     const rig = new Rig();
     const { node } = rig.station('front');
     rig.boot('front');
@@ -148,7 +150,7 @@ describe('a node that is booted', () => {
     ]);
   });
 
-  it('starts as one without a past when what its disk kept is damaged, and says so', () => {
+  it('reports a corrupt node record and starts with a new epoch', () => {
     const rig = new Rig();
     const { node } = rig.station('front');
     rig.boot('front');
@@ -163,7 +165,7 @@ describe('a node that is booted', () => {
     });
   });
 
-  it('hears no device that answers an earlier boot, or out of turn', () => {
+  it('ignores device replies that are for an earlier boot or out of sequence', () => {
     const rig = new Rig();
     rig.boot('front');
     const node = rig.node('front');
@@ -183,7 +185,7 @@ describe('a node that is booted', () => {
     expect(node.phase).to.equal(READY);
   });
 
-  it('forgets all that was in memory', () => {
+  it('loses all in-memory state from its previous boot', () => {
     const rig = new Rig().start();
     rig.isInferring = false;
     rig.ask('ann', 'front', 1);
@@ -194,7 +196,7 @@ describe('a node that is booted', () => {
     expect(rig.node('front').index!.directory.size).to.equal(0);
   });
 
-  it('plays the roles of its manifest and ignores, counted, what is for others', () => {
+  it('ignores and counts messages for roles that it does not have', () => {
     const rig = new Rig().start();
     const node = rig.node('compute-1');
     expect([node.gateway, node.index, node.bridge]).to.deep.equal([null, null, null]);
@@ -205,17 +207,17 @@ describe('a node that is booted', () => {
     expect(countRefusals(node, 'not for this node')).to.equal(before + 6);
   });
 
-  it('believes only its index nodes about what is wanted or offered', () => {
+  it('accepts manifest requests and model offers only from its index nodes', () => {
     const rig = new Rig().start();
     const [front, mallory, compute] = ['front', 'mallory', 'compute-1'].map((name) => rig.peer(name));
     const wanted = (from: number) => rig.deliver(envelopeOf(kinds.MANIFEST_WANTED, from, compute, {}));
     expect(names(wanted(front))).to.deep.equal(['ANNOUNCE/manifest']);
-    expect(names(wanted(mallory)), 'it asks who that is').to.deep.equal(['DISCOVER/members']);
+    expect(names(wanted(mallory)), 'it queries the unknown sender').to.deep.equal(['DISCOVER/members']);
     rig.deliver(envelopeOf(kinds.OFFERED, mallory, front, { models: ['forged'] }));
     expect(rig.node('front').bridge!.sessions.ownModels).to.deep.equal(['a']);
   });
 
-  it('counts answers to what it never asked, and changes nothing else', () => {
+  it('ignores and counts unsolicited replies', () => {
     const rig = new Rig().start();
     const front = rig.node('front');
     const body: kinds.Refused = { code: 3, retryAfterUs: 0, detail: '', struck: [] };

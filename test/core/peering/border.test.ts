@@ -14,7 +14,7 @@ import { genesisOf, WALL_START_US } from '../../genesis.ts';
 
 type Terms = Parameters<typeof peeringFor>[4];
 
-/** The federation with one peering as it is given, known to both sides, or to those named. */
+/** Returns the federation with the given peerings configured in the `holders` clusters. */
 function peeredBy(make: (cast: Cast) => AgreedPeering[], holders = ['france', 'brazil']): NodeSpec[] {
   return FEDERATION.map((spec) =>
     holders.includes(spec.cluster)
@@ -65,7 +65,7 @@ function withdraw(cast: Cast, peering: Peering, spec: NodeSpec): Revocation {
 }
 
 describe('the border of a cluster', () => {
-  it('R5.2-4: is open to nobody without a peering, however well the clusters know each other', () => {
+  it('R5.2-4: stays closed without a peering, even to a known cluster', () => {
     const rig = new Rig(nothing(['france', 'brazil'])).start();
     expect(rig.node('front').bridge!.directory.entries.size).to.equal(2);
     expect([sessionsOf(rig, 'front'), sessionsOf(rig, 'brazil-front')]).to.deep.equal([[], []]);
@@ -73,7 +73,7 @@ describe('the border of a cluster', () => {
     expect(countRefusals(rig.node('brazil-front'), 'no peering')).to.equal(1);
   });
 
-  it('holds no peering that only one side has signed', () => {
+  it('rejects a peering that only one side has signed', () => {
     const half = (cast: Cast): AgreedPeering[] => {
       const peering = peeringFor(cast, FEDERATION, 'france', 'brazil');
       return [{ peering: { ...peering, left: { ...peering.left, signatures: [] } }, revocation: null }];
@@ -97,7 +97,7 @@ describe('the border of a cluster', () => {
     expect(refusalsOf(cross(rig))).to.deep.equal([]);
   });
 
-  it('takes the later of two peerings, and exports by it at once', () => {
+  it('applies the exports of a newer peering version immediately', () => {
     const rig = new Rig().start();
     const narrow = peeringFor(rig.cast, FEDERATION, 'france', 'brazil', {
       version: 2,
@@ -109,11 +109,11 @@ describe('the border of a cluster', () => {
     expect(refusalsOf(cross(rig))).to.deep.equal(['NO_ELIGIBLE_NODE']);
     announce(rig, 'mallory', 'brazil-front', peeringFor(rig.cast, FEDERATION, 'france', 'brazil'), null);
     rig.advance(5 * SECOND_US);
-    expect(refusalsOf(cross(rig, 2)), 'the earlier one is over').to.deep.equal(['NO_ELIGIBLE_NODE']);
+    expect(refusalsOf(cross(rig, 2)), 'the older version is ignored').to.deep.equal(['NO_ELIGIBLE_NODE']);
     expect(rig.node('front').bridge!.agreements.held.values().next().value!.peering.version).to.equal(2);
   });
 
-  it('R5.2-4: closes when a peering runs out, by the wall clock, and opens when one begins', () => {
+  it('R5.2-4: opens and closes at the peering’s wall-clock start and expiry', () => {
     const fromWallUs = WALL_START_US + 20 * SECOND_US;
     const rig = new Rig(onTerms({ fromWallUs, untilWallUs: fromWallUs + 20 * SECOND_US })).start();
     expect([sessionsOf(rig, 'front'), refusalsOf(cross(rig))]).to.deep.equal([[], ['NO_ELIGIBLE_NODE']]);
@@ -124,7 +124,7 @@ describe('the border of a cluster', () => {
       fromWallUs + 20 * SECOND_US,
       fromWallUs + 21 * SECOND_US,
     );
-    expect(refusalsOf(cross(rig, 3)), 'to the microsecond, whatever the sessions').to.deep.equal([
+    expect(refusalsOf(cross(rig, 3)), 'expiry applies even before the session closes').to.deep.equal([
       'NO_ELIGIBLE_NODE',
     ]);
     rig.advance(2 * SECOND_US);
@@ -141,17 +141,17 @@ describe('the border of a cluster', () => {
     rig.pump();
     expect([sessionsOf(rig, 'front'), sessionsOf(rig, 'brazil-front')]).to.deep.equal([[], []]);
     expect(refusalsOf(cross(rig))).to.deep.equal(['NO_ELIGIBLE_NODE']);
-    // One that starts anew knows nothing of it, and is told.
+    // A restarted bridge learns of the revocation again.
     rig.boot('front');
     rig.advance(5 * SECOND_US);
     expect([sessionsOf(rig, 'front'), sessionsOf(rig, 'brazil-front')]).to.deep.equal([[], []]);
     const again = peeringFor(rig.cast, FEDERATION, 'france', 'brazil', { version: 2 });
     announce(rig, 'mallory', 'brazil-front', again, null);
     rig.advance(5 * SECOND_US);
-    expect(sessionsOf(rig, 'front'), 'until there is a new one').to.deep.equal(['brazil-front']);
+    expect(sessionsOf(rig, 'front'), 'a new peering reopens the border').to.deep.equal(['brazil-front']);
   });
 
-  it('is not closed by whoever is on neither side', () => {
+  it('stays open after an unsigned revocation', () => {
     const rig = new Rig().start();
     const peering = peeringFor(rig.cast, FEDERATION, 'france', 'brazil');
     const forged = { peering: peeringHash(rig.cast, peering), signatures: [] };
@@ -160,27 +160,27 @@ describe('the border of a cluster', () => {
     expect(countRefusals(rig.node('brazil-front'), 'forged')).to.equal(1);
   });
 
-  it('lets in only as many requests at once as the peering says, shared by its bridges', () => {
+  it('limits concurrent requests to the peering’s maxInFlight', () => {
     const rig = new Rig(onTerms({ maxInFlight: 2 })).start();
     rig.isInferring = false;
     expect([1, 2, 3].map((n) => refusalsOf(cross(rig, n)))).to.deep.equal([[], [], ['OVERLOADED']]);
     rig.pump();
     rig.isInferring = true;
     rig.pump();
-    expect(refusalsOf(cross(rig, 4)), 'one is done').to.deep.equal([]);
+    expect(refusalsOf(cross(rig, 4)), 'a request has finished').to.deep.equal([]);
   });
 
-  it('R2-5: leaves the last of those places to lifelines', () => {
+  it('R2-5: reserves the last concurrent slot for lifeline requests', () => {
     const rig = new Rig(onTerms({ maxInFlight: 8 })).start();
     rig.isInferring = false;
     const ask = (n: number, priority: Priority): string[] => refusalsOf(cross(rig, n, 'b', priority));
     for (let n = 1; n <= 7; n++) expect(ask(n, PAID)).to.deep.equal([]);
     expect(ask(8, PAID)).to.deep.equal(['OVERLOADED']);
     expect(ask(9, LIFELINE)).to.deep.equal([]);
-    expect(ask(10, LIFELINE), 'no more than the peering says').to.deep.equal(['OVERLOADED']);
+    expect(ask(10, LIFELINE), 'the limit also applies to lifeline requests').to.deep.equal(['OVERLOADED']);
   });
 
-  it('R5.1-5: learns new bridges, and lost ones, from the next version of a record', () => {
+  it('R5.1-5: adds and removes bridge sessions when a newer cluster record arrives', () => {
     const specs = [...FEDERATION, { ...FEDERATION[3], name: 'brazil-new', peered: ['front'] }];
     const old = (cast: Cast): { record: ClusterRecord } => ({
       record: recordFor(cast, FEDERATION, 'brazil'),
@@ -203,7 +203,7 @@ describe('the border of a cluster', () => {
     expect(sessionsOf(rig, 'front')).to.deep.equal(['brazil-new']);
   });
 
-  it('believes bridges for whom they speak, and no record that names another’s', () => {
+  it('refuses a session heartbeat that names another cluster’s genesis', () => {
     const rig = new Rig().start();
     const { sessions } = rig.node('front').bridge!.sessions;
     const heardUs = sessions[0].lastHeardUs;
@@ -223,7 +223,7 @@ describe('the border of a cluster', () => {
     expect(countRefusals(rig.node('front'), 'no peering')).to.equal(before + 1);
   });
 
-  it('R5.1-5: lists what was heard, own cluster first, with age, source, and whether there is a peering', () => {
+  it('R5.1-5: lists known clusters with age, source and peering status, its own first', () => {
     const rig = new Rig().start();
     rig.advance(SECOND_US);
     const ask = (from: number): kinds.Clusters => {
@@ -251,7 +251,7 @@ describe('the border of a cluster', () => {
     expect(ask(2)).to.deep.equal({ clusters: [], total: 2 });
   });
 
-  it('R5.1-5: a gateway that is no bridge passes the question on, and the answer back', () => {
+  it('R5.1-5: answers a cluster query relayed by a gateway that is not a bridge', () => {
     const gateway: NodeSpec = { name: 'door', cluster: 'france', region: 'eu/fr', types: ['gateway'] };
     const rig = new Rig([...FEDERATION, gateway]).start();
     rig.wire.push(envelopeOf(kinds.FIND_CLUSTERS, rig.peer('ann'), rig.peer('door'), { from: 0 }, { n: 7 }));
@@ -263,6 +263,6 @@ describe('the border of a cluster', () => {
     const stray = envelopeOf(kinds.CLUSTERS, rig.peer('mallory'), rig.peer('door'), answer.body, {
       origin: rig.peer('ann'),
     });
-    expect(rig.deliver(stray), 'what no bridge of its own says is not passed on').to.deep.equal([]);
+    expect(rig.deliver(stray), 'only replies from the cluster’s own bridges are relayed').to.deep.equal([]);
   });
 });

@@ -17,7 +17,7 @@ function cross(
   const body = { want: rig.want({ model: 'b', ...changes }), path };
   const id = { origin: rig.peer('ann'), n: 1, attempt };
   const envelope = envelopeOf(kinds.CROSS, rig.peer(from), rig.peer(to), body, id);
-  // The node in whose name the test asks knows nothing of the request, and would have it dropped.
+  // The test impersonates a node, which would cancel a request that it does not know.
   const { drops } = rig;
   rig.drops = (sent) => sent.kind === kinds.CANCEL || drops(sent);
   return rig.deliver(envelope).filter(({ to }) => to !== OBSERVER);
@@ -26,7 +26,7 @@ function cross(
 const codeOf = ({ body }: Envelope): string => ERROR_CODES[(body as kinds.Refused).code];
 
 describe('a bridge', () => {
-  it('takes a request of its cluster out: to a bridge that exports the model, with its cluster in the path', () => {
+  it('forwards a local request to a bridge that exports the model, and adds its cluster to the path', () => {
     const rig = new Rig().start();
     const [working, sent] = cross(rig, 'compute-1', 'front', []);
     expect([working.kind, working.to, working.attempt]).to.deep.equal([
@@ -43,7 +43,7 @@ describe('a bridge', () => {
     expect((sent.body as kinds.Cross).path).to.deep.equal(['france']);
   });
 
-  it('takes a request of another cluster in, and searches its own', () => {
+  it('serves a request from another cluster by searching its own cluster', () => {
     const rig = new Rig().start();
     const [working, find] = cross(rig, 'front', 'brazil-front', ['france']);
     expect([working.kind, working.to]).to.deep.equal([kinds.WORKING, rig.peer('front')]);
@@ -61,11 +61,17 @@ describe('a bridge', () => {
   });
 
   const refusals: [string, string, string[], object, RegExp][] = [
-    ['one that has come in a circle', 'front', ['brazil', 'france'], {}, /already forwarded/],
-    ['one of another cluster that names no path', 'front', [], {}, /already forwarded/],
-    ['one that says it comes from elsewhere', 'front', ['japan'], {}, /already forwarded/],
-    ['one with a path from whoever no peering names', 'mallory', ['france'], {}, /no active peering/],
-    ['one for a model that is not exported', 'front', ['france'], { model: 'c' }, /does not export/],
+    ['a request that has looped', 'front', ['brazil', 'france'], {}, /already forwarded/],
+    ['a foreign request with an empty path', 'front', [], {}, /already forwarded/],
+    [
+      'a request whose path names a cluster other than the sender’s',
+      'front',
+      ['japan'],
+      {},
+      /already forwarded/,
+    ],
+    ['a forwarded request from a sender without a peering', 'mallory', ['france'], {}, /no active peering/],
+    ['a request for a model that is not exported', 'front', ['france'], { model: 'c' }, /does not export/],
   ];
   for (const [what, from, path, changes, detail] of refusals) {
     it(`refuses ${what}`, () => {
@@ -77,7 +83,7 @@ describe('a bridge', () => {
     });
   }
 
-  it('holds a request once: a duplicate hears that it works, another asker nothing', () => {
+  it('replies to a duplicate with a keep-alive, and ignores the same request from another caller', () => {
     const rig = new Rig().start();
     cross(rig, 'compute-1', 'front', []);
     const again = cross(rig, 'compute-1', 'front', []);
@@ -91,7 +97,7 @@ describe('a bridge', () => {
     ]);
   });
 
-  describe('that a request reaches twice', () => {
+  describe('that receives a request twice', () => {
     const [front, compute1, , brazilFront, brazilCompute] = FEDERATION;
     const front2 = { ...front, name: 'front-2' };
     const peered = ['front', 'front-2', 'chile-front'];
@@ -100,7 +106,7 @@ describe('a bridge', () => {
       new Rig([front, front2, chile, compute1, { ...brazilFront, peered }, brazilCompute]).start();
     const runs = (rig: Rig): number => rig.sent.filter(({ kind }) => kind === kinds.INFER).length;
 
-    it('tells who asked, and another bridge of its cluster, the same again, and runs nothing for it', () => {
+    it('replays the cached answer to any bridge of the requesting cluster', () => {
       const rig = start();
       cross(rig, 'front', 'brazil-front', ['france']);
       rig.pump();
@@ -116,7 +122,7 @@ describe('a bridge', () => {
       expect(runs(rig)).to.equal(1);
     });
 
-    it('tells a bridge of another cluster nothing of what was answered', () => {
+    it('does not reveal the answer to a bridge of another cluster', () => {
       const rig = start();
       cross(rig, 'front', 'brazil-front', ['france']);
       expect(cross(rig, 'chile-front', 'brazil-front', ['chile']), 'while it is open').to.deep.equal([]);
@@ -126,7 +132,7 @@ describe('a bridge', () => {
       expect(runs(rig)).to.equal(1);
     });
 
-    it('gives the answer to the later of two bridges of one cluster: it asks because the other was silent', () => {
+    it('sends the answer to the second bridge after a failover within the requesting cluster', () => {
       const rig = start();
       rig.isInferring = false;
       cross(rig, 'front', 'brazil-front', ['france'], {}, 3);
@@ -144,7 +150,7 @@ describe('a bridge', () => {
       expect(told.map(({ to, attempt }) => [to, attempt])).to.deep.equal([[rig.peer('front-2'), 7]]);
     });
 
-    it('searches again for what it has refused: that had no effect', () => {
+    it('searches again if it refused the first attempt', () => {
       const rig = start();
       rig.node('brazil-front').bridge!.sessions.ownModels = ['b', 'c'];
       cross(rig, 'front', 'brazil-front', ['france'], { model: 'c' });
@@ -155,7 +161,7 @@ describe('a bridge', () => {
       expect(finds()).to.equal(before + 1);
     });
 
-    it('forgets it after two minutes', () => {
+    it('discards the cached answer after two minutes', () => {
       const rig = start();
       cross(rig, 'front', 'brazil-front', ['france']);
       rig.pump();
@@ -165,7 +171,7 @@ describe('a bridge', () => {
     });
   });
 
-  it('says CLUSTER_UNREACHABLE, and of whom, when nobody over there is heard', () => {
+  it('returns CLUSTER_UNREACHABLE and names the remote bridge when no session is live', () => {
     const rig = new Rig().start();
     rig.crash('brazil-front');
     rig.advance(4 * SECOND_US);
@@ -176,7 +182,7 @@ describe('a bridge', () => {
     ]);
   });
 
-  it('passes over a bridge that falls silent with the request in its hands', () => {
+  it('gives up on a remote bridge when a forwarded request times out', () => {
     const rig = new Rig().start();
     rig.drops = ({ kind, to }) => kind === kinds.CROSS && to === rig.peer('brazil-front');
     cross(rig, 'compute-1', 'front', []);
@@ -188,7 +194,7 @@ describe('a bridge', () => {
     expect(rig.node('front').bridge!.outward.inFlight.size).to.equal(0);
   });
 
-  it('asks its index nodes every five seconds what there is to export', () => {
+  it('polls its index nodes for exportable models every five seconds', () => {
     const rig = new Rig().start();
     rig.sent.length = 0;
     rig.advance(20 * SECOND_US);

@@ -8,7 +8,7 @@ import { genesisHash } from '../../../core/trust/genesis.ts';
 import { recordFor } from '../../agreements.ts';
 import { envelopeOf, FEDERATION, namesOf, Rig, SECOND_US, type NodeSpec, countRefusals } from '../../rig.ts';
 
-/** A cluster that nobody has a peering with, founded by whoever signs for it. */
+/** Returns the record of an unpeered cluster, signed by its sole founder. */
 function foundedBy(rig: Rig, founder: string, cluster: string, version = 1): ClusterRecord {
   const operators = [rig.peer(founder)];
   const terms = {
@@ -42,12 +42,12 @@ const heardOf = (rig: Rig, name = 'front'): string[] =>
 const news = (sent: readonly Envelope[]): Envelope[] =>
   sent.filter(({ kind }) => kind === kinds.CLUSTER_NEWS);
 
-/** With a small directory. */
+/** Returns the federation with a limit on the cluster directory's size. */
 const small = (maxClusters: number): NodeSpec[] =>
   FEDERATION.map((spec) => ({ ...spec, parameters: { maxClusters } }));
 
 describe('the directory of clusters', () => {
-  it('learns a peered cluster from the bridge that it began with', () => {
+  it('learns a peered cluster from its seed bridge', () => {
     const rig = new Rig().start();
     expect(heardOf(rig)).to.deep.equal(['brazil', 'france']);
     const key = genesisHash(rig.cast, recordFor(rig.cast, FEDERATION, 'brazil').genesis);
@@ -55,10 +55,10 @@ describe('the directory of clusters', () => {
     expect([heard.source, heard.hops]).to.deep.equal([rig.peer('brazil-front'), 1]);
   });
 
-  it('passes on what is new, once, gathered, and not back for ever', () => {
+  it('forwards new records once, in a batch, without looping', () => {
     const rig = new Rig().start();
     const [japan, korea] = [foundedBy(rig, 'mallory', 'japan'), foundedBy(rig, 'mallory', 'korea')];
-    expect(news(tell(rig, 'mallory', 'front', [japan])), 'nothing at once').to.deep.equal([]);
+    expect(news(tell(rig, 'mallory', 'front', [japan])), 'forwarding is delayed').to.deep.equal([]);
     tell(rig, 'mallory', 'front', [korea]);
     tell(rig, 'mallory', 'front', [japan]);
     rig.sent.length = 0;
@@ -73,10 +73,10 @@ describe('the directory of clusters', () => {
     expect(heardOf(rig, 'brazil-front')).to.deep.equal(['brazil', 'france', 'japan', 'korea']);
     rig.sent.length = 0;
     rig.advance(10 * SECOND_US);
-    expect(news(rig.sent), 'they know it by now').to.deep.equal([]);
+    expect(news(rig.sent), 'known records are not forwarded again').to.deep.equal([]);
   });
 
-  it('tells all that it knows every thirty seconds', () => {
+  it('sends all its records every thirty seconds', () => {
     const rig = new Rig().start();
     rig.sent.length = 0;
     rig.advance(60 * SECOND_US);
@@ -89,7 +89,7 @@ describe('the directory of clusters', () => {
     ]);
   });
 
-  it('passes nothing on that has gone through three bridges', () => {
+  it('does not forward a record after three hops', () => {
     const rig = new Rig().start();
     tell(rig, 'mallory', 'front', [foundedBy(rig, 'mallory', 'near')], { hops: 2 });
     tell(rig, 'mallory', 'front', [foundedBy(rig, 'mallory', 'far')], { hops: 3 });
@@ -98,7 +98,7 @@ describe('the directory of clusters', () => {
     expect(heardOf(rig, 'brazil-front')).to.deep.equal(['brazil', 'france', 'near']);
   });
 
-  it('takes the highest version, and of one version the youngest news', () => {
+  it('keeps the highest version, and the freshest report of that version', () => {
     const rig = new Rig().start();
     const key = genesisHash(rig.cast, foundedBy(rig, 'mallory', 'japan').genesis);
     const heard = () => directoryOf(rig).entries.get(key)!;
@@ -116,7 +116,7 @@ describe('the directory of clusters', () => {
     expect(heard().record.version.version).to.equal(3);
   });
 
-  it('refuses, counted, a record that its cluster has not signed, from whomever it comes', () => {
+  it('refuses and counts a forged record from any sender', () => {
     const rig = new Rig().start();
     const brazil = recordFor(rig.cast, FEDERATION, 'brazil');
     const bridges = [{ peer: rig.peer('mallory'), region: 'americas/br', address: 'there' }];
@@ -132,7 +132,7 @@ describe('the directory of clusters', () => {
     ]);
   });
 
-  it('turns newcomers away when it is full, but not clusters with a peering', () => {
+  it('refuses new clusters when it is full, unless they are peered', () => {
     const rig = new Rig(small(3));
     rig.drops = ({ kind, from }) => kind === kinds.CLUSTER_NEWS && from === rig.peer('brazil-front');
     rig.start();
@@ -145,7 +145,7 @@ describe('the directory of clusters', () => {
     expect(heardOf(rig)).to.have.length(3).and.include.members(['brazil', 'france']);
   });
 
-  it('checks so many signatures a second for all strangers, and as many for each that it knows', () => {
+  it('limits signature checks per second, with one budget per known bridge and one for all others', () => {
     const specs = FEDERATION.map((spec) => ({ ...spec, parameters: { clusterChecks: 3 } }));
     const rig = new Rig(specs, [...namesOf(specs), 'eve']).start();
     rig.advance(10 * SECOND_US);
@@ -153,15 +153,15 @@ describe('the directory of clusters', () => {
       Array.from({ length: 4 }, (_, i) => foundedBy(rig, 'mallory', `${prefix}-${i}`));
     tell(rig, 'mallory', 'front', many('fake').slice(0, 2));
     tell(rig, 'eve', 'front', many('other'));
-    expect(heardOf(rig), 'three of strangers').to.have.length(2 + 3);
+    expect(heardOf(rig), 'unknown senders share three checks').to.have.length(2 + 3);
     tell(rig, 'brazil-front', 'front', many('true'));
-    expect(heardOf(rig), 'and three of a bridge that is known').to.have.length(2 + 3 + 3);
+    expect(heardOf(rig), 'a known bridge has three of its own').to.have.length(2 + 3 + 3);
     rig.advance(SECOND_US);
     tell(rig, 'eve', 'front', many('later'));
-    expect(heardOf(rig), 'a second later it has time again').to.have.length(2 + 3 + 3 + 3);
+    expect(heardOf(rig), 'the budget refills after a second').to.have.length(2 + 3 + 3 + 3);
   });
 
-  it('forgets whom nobody has spoken for in ten minutes, but not whom it has a peering with', () => {
+  it('expires a record after ten minutes without a refresh, unless the cluster is peered', () => {
     const rig = new Rig().start();
     tell(rig, 'mallory', 'front', [foundedBy(rig, 'mallory', 'japan')]);
     rig.crash('brazil-front');
@@ -170,6 +170,6 @@ describe('the directory of clusters', () => {
     rig.advance(2 * 60 * SECOND_US);
     expect(heardOf(rig)).to.deep.equal(['brazil', 'france']);
     tell(rig, 'mallory', 'front', [foundedBy(rig, 'mallory', 'japan')], { ageUs: 10 * 60 * SECOND_US });
-    expect(heardOf(rig), 'news as old as that are none').to.deep.equal(['brazil', 'france']);
+    expect(heardOf(rig), 'an expired report is ignored').to.deep.equal(['brazil', 'france']);
   });
 });

@@ -11,26 +11,26 @@ const cast = new Cast(namesOf(FEDERATION));
 const UNSIGNED = /not signed by the operators/;
 
 describe('the record of a cluster', () => {
-  it('is sound as its operators have signed it', () => {
+  it('is valid when signed by its operators', () => {
     expect(findRecordFault(cast, recordFor(cast, FEDERATION, 'brazil'))).to.equal(null);
   });
 
   const changes: readonly [string, (record: ClusterRecord) => Partial<ClusterRecord>][] = [
     ['its bridges', () => ({ bridges: [{ peer: cast.peer('mallory'), region: 'eu/fr', address: '' }] })],
-    ['where one of them listens', ({ bridges }) => ({ bridges: [{ ...bridges[0], address: 'elsewhere' }] })],
+    ['a bridge address', ({ bridges }) => ({ bridges: [{ ...bridges[0], address: 'elsewhere' }] })],
     ['its region', () => ({ region: 'eu/fr' })],
     ['its exports', () => ({ exports: ['*', 'c'] })],
     ['its version', () => ({ version: { epoch: 1, version: 2 } })],
     ['its genesis record', ({ genesis }) => ({ genesis: { ...genesis, cluster: 'france' } })],
   ];
   for (const [what, change] of changes) {
-    it(`is refused when somebody has changed ${what}`, () => {
+    it(`is refused after tampering with ${what}`, () => {
       const record = recordFor(cast, FEDERATION, 'brazil');
       expect(inEnglish(findRecordFault(cast, { ...record, ...change(record) }))).to.match(UNSIGNED);
     });
   }
 
-  it('is refused when another has signed it, or nobody', () => {
+  it('is refused if it is unsigned or signed by another cluster', () => {
     const record = recordFor(cast, FEDERATION, 'brazil');
     const hash = clusterRecordHash(cast, record);
     const france = genesisOf(cast, FEDERATION[0]);
@@ -40,7 +40,7 @@ describe('the record of a cluster', () => {
     expect(inEnglish(findRecordFault(cast, { ...record, signatures: [] }))).to.match(UNSIGNED);
   });
 
-  it('takes as many operators as its genesis record asks for, each once', () => {
+  it('needs signatures from the genesis threshold of distinct operators', () => {
     const specs: NodeSpec[] = FEDERATION.map((spec) => ({ ...spec, operators: 3 }));
     const many = new Cast(namesOf(specs));
     const record = recordFor(many, specs, 'brazil');
@@ -53,7 +53,7 @@ describe('the record of a cluster', () => {
       expect(inEnglish(findRecordFault(many, { ...record, signatures }))).to.match(UNSIGNED);
   });
 
-  it('names each bridge once, and lies somewhere', () => {
+  it('is refused with a duplicate bridge or without a region', () => {
     const [bridge] = recordFor(cast, FEDERATION, 'brazil').bridges;
     const twice = recordFor(cast, FEDERATION, 'brazil', { bridges: [bridge, bridge] });
     expect(inEnglish(findRecordFault(cast, twice))).to.match(/named twice/);

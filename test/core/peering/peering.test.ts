@@ -28,7 +28,7 @@ const isSigned = (peering: Peering) =>
 const termsBefore = { version: integer, fromWallUs: integer, untilWallUs: integer, maxInFlight: integer };
 
 describe('a peering', () => {
-  it('is signed by each side for itself', () => {
+  it('needs a separate signature from each side', () => {
     const peering = made();
     expect(isSigned(peering)).to.deep.equal([true, true]);
     const { left, right } = peering;
@@ -38,7 +38,7 @@ describe('a peering', () => {
     expect(isSigned({ ...peering, left: forged }), 'one side signs for both').to.deep.equal([true, false]);
   });
 
-  it('is signed as a whole: whatever is changed, nobody has signed it', () => {
+  it('loses both signatures’ validity when any term changes', () => {
     const peering = made();
     const more = { ...peering.left, exports: ['*', 'c'] };
     for (const changed of [
@@ -52,14 +52,14 @@ describe('a peering', () => {
       expect(isSigned(changed)).to.deep.equal([false, false]);
   });
 
-  it('free of charge is the same in bytes as one from before there were prices', () => {
+  it('keeps its original encoding when it has no price', () => {
     const { price, ...free } = made();
     expect(price).to.equal(null);
     const before = record({ left: sideShape, right: sideShape, ...termsBefore });
     const plain = new DocumentEncoder(cast).document(before, free);
     const encode = (peering: Peering) => new DocumentEncoder(cast).document(peeringShape, peering);
     expect(encode(made())).to.deep.equal(plain);
-    // Names of two letters begin with the number that other records with an added field begin with.
+    // The length prefix of a two-letter name equals the marker that other records use for an added field.
     for (const cluster of ['fr', 'x'.repeat(128)]) {
       const priced = { ...made(), price: { currency: 'EUR', leftMicros: 2_000, rightMicros: 0 } };
       const named = { ...priced, left: { ...priced.left, cluster } };
@@ -68,7 +68,7 @@ describe('a peering', () => {
     }
   });
 
-  it('is of its two sides, who are two', () => {
+  it('identifies its two distinct sides by genesis hash', () => {
     const peering = made();
     const [of, to] = [genesisHash(cast, france), genesisHash(cast, brazil)];
     expect([sideOf(peering, of)?.cluster, otherSideOf(peering, of)?.cluster]).to.deep.equal([
@@ -83,20 +83,20 @@ describe('a peering', () => {
     expect(otherSideOf({ ...peering, left: peering.right }, of), 'with itself').to.equal(null);
   });
 
-  it('is in force from its first moment until just before its last', () => {
+  it('is in force from its start time up to, but excluding, its end time', () => {
     const peering = peeringFor(cast, FEDERATION, 'france', 'brazil', { fromWallUs: 100, untilWallUs: 200 });
     const at = (wallUs: number) => isInForce(peering, { monoUs: 0, wallUs });
     expect([at(99), at(100), at(199), at(200)]).to.deep.equal([false, true, true, false]);
   });
 
-  it('exports what it names, or all, or nothing', () => {
+  it('exports only the listed models, or all models with a wildcard', () => {
     expect(doesExport({ exports: ['a'] }, 'a')).to.equal(true);
     expect(doesExport({ exports: ['a'] }, 'b')).to.equal(false);
     expect(doesExport({ exports: ['*'] }, 'b')).to.equal(true);
     expect(doesExport({ exports: [] }, 'b')).to.equal(false);
   });
 
-  it('is withdrawn by the operators of either side, and by nobody else', () => {
+  it('can be revoked only by the operators of one of its sides', () => {
     const peering = made();
     const hash = peeringHash(cast, peering);
     const signatures = signByOperators(cast, brazil, revocationHash(cast, hash));

@@ -23,7 +23,7 @@ const twoBridges = [
 ];
 
 describe('sessions of bridges', () => {
-  it('measure the round trip by what comes back, time held excluded', () => {
+  it('measure round-trip time from echoed timestamps, excluding the hold time', () => {
     const rig = new Rig().start();
     const { self, bridge } = rig.node('front');
     const session = bridge!.sessions.sessions[0];
@@ -44,25 +44,25 @@ describe('sessions of bridges', () => {
     echo(nowUs - 100_000, 20_000);
     expect(session.rttUs).to.equal(80_000);
     echo(nowUs - 160_000, 0);
-    expect(session.rttUs, 'smoothed: an eighth of the way').to.equal(90_000);
+    expect(session.rttUs, 'smoothed with a weight of 1/8').to.equal(90_000);
     echo(0, 0);
     echo(nowUs + 1_000, 0);
-    expect(session.rttUs, 'nothing echoed, or echoed from another boot, is no measurement').to.equal(90_000);
+    expect(session.rttUs, 'missing echoes and echoes from another boot are ignored').to.equal(90_000);
     expect([session.echoUs, session.lastHeardUs]).to.deep.equal([5, nowUs]);
   });
 
-  it('tell what was echoed and how long it was held', () => {
+  it('echo the peer’s timestamp with the time for which it was held', () => {
     const rig = new Rig().start();
     const sent = rig.sent.filter(({ kind, from }) => kind === kinds.SESSION && from === rig.peer('front'));
     const { echoUs, heldUs, sentUs } = sent.at(-1)!.body as kinds.Session;
     const heard = rig.sent.filter(({ kind, to }) => kind === kinds.SESSION && to === rig.peer('front'));
     const echoed = heard.findIndex(({ body }) => (body as kinds.Session).sentUs === echoUs);
-    expect(echoed, 'it is a time that the other side has told').to.be.at.least(0);
+    expect(echoed, 'the echo is a timestamp that the peer sent').to.be.at.least(0);
     expect(heldUs).to.be.within(1, SECOND_US);
     expect(sentUs).to.be.greaterThan(heldUs);
   });
 
-  it('learn exports anew when the other side has another version, and stop when it has this one', () => {
+  it('resend exports only while the peer has a different version', () => {
     const rig = new Rig().start();
     const far = sessionsOf(rig, 'brazil-front').sessions[0];
     const { ownVersion } = sessionsOf(rig, 'front');
@@ -79,7 +79,7 @@ describe('sessions of bridges', () => {
     expect(told).to.have.length(1);
   });
 
-  it('give exports another version with each boot, so that the past is not mistaken for the present', () => {
+  it('raise the exports version on each boot, so that stale exports are replaced', () => {
     const rig = new Rig().start();
     const { ownVersion } = sessionsOf(rig, 'front');
     rig.boot('front');
@@ -90,7 +90,7 @@ describe('sessions of bridges', () => {
     expect([far.models, far.exportsVersion]).to.deep.equal([['a'], sessionsOf(rig, 'front').ownVersion]);
   });
 
-  it('export what the peering says, and tell every peered bridge once of a change', () => {
+  it('export only the peering’s models, and notify each peered bridge once per change', () => {
     const rig = new Rig([{ ...twoBridges[0], exports: ['b'] }, ...twoBridges.slice(1)]).start();
     const node = rig.node('front');
     const { sessions } = node.bridge!;
@@ -109,7 +109,7 @@ describe('sessions of bridges', () => {
     expect([sessions.ownVersion, out.count]).to.deep.equal([version + 1, 2]);
   });
 
-  it('ignore, counted, whoever no peering names', () => {
+  it('ignore and count messages from senders without a peering', () => {
     const rig = new Rig().start();
     const { self, bridge } = rig.node('front');
     const before = countRefusals(rig.node('front'), 'no peering');
@@ -123,7 +123,7 @@ describe('sessions of bridges', () => {
     expect(bridge!.sessions.sessions.every(({ models }) => !models.includes('forged'))).to.equal(true);
   });
 
-  it('are heard until they have been silent for three seconds', () => {
+  it('time out after three seconds without a heartbeat', () => {
     const rig = new Rig().start();
     const station = rig.station('front');
     const session = sessionsOf(rig, 'front').sessions[0];
@@ -135,10 +135,10 @@ describe('sessions of bridges', () => {
       false,
     ]);
     session.lastHeardUs = 0;
-    expect(at(1), 'never heard').to.equal(false);
+    expect(at(1), 'no heartbeat received yet').to.equal(false);
   });
 
-  it('are chosen by model, region, path, what was tried and who is heard; the nearer of two', () => {
+  it('are filtered by model, region, path, earlier attempts and liveness, preferring the nearer of two', () => {
     const rig = new Rig(twoBridges).start();
     const station = rig.station('front');
     const [now, sessions] = [rig.nowOf(station), sessionsOf(rig, 'front')];
@@ -157,7 +157,7 @@ describe('sessions of bridges', () => {
 
     const chosen = Array.from({ length: 400 }, () => choose({}).session!.peer);
     const nearer = chosen.filter((peer) => peer === near.peer).length;
-    expect(nearer, 'three of four draws of two hold the nearer').to.be.within(270, 330);
+    expect(nearer, 'three in four random pairs include the nearer bridge').to.be.within(270, 330);
     expect(choose({}, ['france'], [near.peer]).session!.peer).to.equal(far.peer);
     expect(choose({}, ['brazil'])).to.deep.equal({ session: null, struck: [] });
     expect(choose({ model: 'c' })).to.deep.equal({ session: null, struck: [] });
@@ -169,7 +169,7 @@ describe('sessions of bridges', () => {
     });
     expect(
       choose({ allowedRegions: ['americas/br/bahia'] }).struck,
-      'it may know nodes there, and lies elsewhere itself',
+      'the bridge itself must be in an allowed region',
     ).to.deep.equal(struckBy(REJECTED_REGION));
     near.lastHeardUs = far.lastHeardUs = now.monoUs - 3 * SECOND_US;
     expect(choose({})).to.deep.equal({ session: null, struck: struckBy(REJECTED_UNREACHABLE) });

@@ -18,29 +18,29 @@ const policy = (changes: Partial<DataLocationPolicy> = {}): DataLocationPolicy =
   ...changes,
 });
 
-/** R6.1-1, cell by cell: what is said, a place, and whether data may be there and count as durable there. */
+/** One case of R6.1-1: policy, region, whether storage is allowed there, and whether it counts as durable. */
 type Cell = [Partial<DataLocationPolicy>, string, boolean, boolean];
 const HOME = 'eu/fr';
 const CELLS: Cell[] = [
-  // Neither required nor crossing: only at home, whatever is allowed.
+  // No required region and no border crossing: only the home region is allowed.
   [{}, 'eu/fr', true, true],
   [{}, 'eu/fr/paris', true, true],
   [{}, 'eu/de', false, false],
   [{}, 'eu', false, false],
   [{ allowedRegions: ['eu'] }, 'eu/de', false, false],
   [{ allowedRegions: ['eu'] }, 'eu/fr', true, true],
-  // Crossing: where an allowed region covers, home or not.
+  // Border crossing: exactly the allowed regions, which need not include the home region.
   [{ crossBorderAllowed: true, allowedRegions: ['eu/de'] }, 'eu/de', true, true],
   [{ crossBorderAllowed: true, allowedRegions: ['eu/de'] }, 'eu/fr', false, false],
   [{ crossBorderAllowed: true, allowedRegions: ['eu', 'asia/jp'] }, 'asia/jp', true, true],
   [{ crossBorderAllowed: true, allowedRegions: ['eu', 'asia/jp'] }, 'asia', false, false],
   [{ crossBorderAllowed: true, allowedRegions: ['eu'] }, 'europe', false, false],
-  // Required without crossing: only there.
+  // A required region without border crossing: only that region is allowed.
   [{ requiredRegion: 'eu/fr/paris' }, 'eu/fr/paris', true, true],
   [{ requiredRegion: 'eu/fr/paris' }, 'eu/fr', false, false],
   [{ requiredRegion: 'eu', allowedRegions: ['eu'] }, 'eu/de', true, true],
   [{ requiredRegion: 'eu', allowedRegions: ['eu'] }, 'asia/jp', false, false],
-  // Both: in allowed regions, and durable in the required one only.
+  // Both: storage is permitted in the allowed regions, but is durable only in the required one.
   [{ crossBorderAllowed: true, allowedRegions: ['eu'], requiredRegion: 'eu/fr' }, 'eu/fr', true, true],
   [{ crossBorderAllowed: true, allowedRegions: ['eu'], requiredRegion: 'eu/fr' }, 'eu/de', true, false],
   [{ crossBorderAllowed: true, allowedRegions: ['eu'], requiredRegion: 'eu/fr' }, 'asia/jp', false, false],
@@ -78,7 +78,7 @@ describe('a location policy', () => {
     expect(inEnglish(findPolicyFault('', policy()))).to.match(/home region/);
   });
 
-  it('says when data are due for deletion, and that a legal hold blocks it', () => {
+  it('sets an expiry date from its retention period, unless there is a legal hold', () => {
     const of = (maxDays: number | null, legalHold: boolean) =>
       expiryOf(policy({ retention: { maxDays, legalHold } }), 1_000);
     expect(of(null, false)).to.equal(null);

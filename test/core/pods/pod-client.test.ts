@@ -4,8 +4,8 @@ import { DEADLINE_EXCEEDED } from '../../../core/schema/outcomes.ts';
 import { podCluster, PodOwner, signPolicy } from '../../pods.ts';
 import { Rig, SECOND_US } from '../../rig.ts';
 
-describe('a gateway that is asked for a pod', () => {
-  it('says that nobody has answered in time, and not that no host may have it, whenever the time ends', () => {
+describe('a gateway handling a pod read', () => {
+  it('returns DEADLINE_EXCEEDED for any deadline if no host replies', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr'])).start();
     const ann = new PodOwner(rig);
     ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'first');

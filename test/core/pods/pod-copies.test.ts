@@ -7,7 +7,7 @@ import { envelopeOf, Rig, SECOND_US } from '../../rig.ts';
 
 const KEPT = 0;
 
-/** Another host brings a copy with a write of its own. */
+/** Delivers a replica with a new write from another host. */
 function bringNewer(rig: Rig, from: number, to: number, n: number): void {
   const told = rig.sent.findLast(({ kind }) => kind === kinds.POD_COPY)!;
   const { copy, ...rest } = told.body as PodCopied;
@@ -18,8 +18,8 @@ function bringNewer(rig: Rig, from: number, to: number, n: number): void {
   rig.deliver(envelopeOf(kinds.POD_COPY, from, to, body, { originBoot: 2, n }));
 }
 
-describe('a pod host that lets go of a pod', () => {
-  it('R6.1-6: keeps what another brings while its keys are being destroyed, as it says', () => {
+describe('a pod host that drops a replica', () => {
+  it('R6.1-6: does not lose a write that it acknowledges while destroying the pod’s keys', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'], { parameters: { podCopies: 2 } })).start();
     const ann = new PodOwner(rig);
     const sealed = signPolicy(rig.cast, ann.peer, 1, 1, { encryptionRequired: true });
@@ -51,13 +51,13 @@ describe('a pod host that lets go of a pod', () => {
     }
   });
 
-  it('R6.2-2: writes down nothing more of one that its owner has deleted meanwhile', () => {
+  it('R6.2-2: discards pending writes after the owner deletes the pod', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'])).start();
     const ann = new PodOwner(rig);
     ann.write(signPolicy(rig.cast, ann.peer, 1, 1, { encryptionRequired: true }), 'first', [], 5 * SECOND_US);
     const [host, other] = ['host-1', 'host-2'].map((name) => rig.peer(name));
     bringNewer(rig, other, host, 98);
-    // The disk is at work on the one when the other comes, and then the deletion.
+    // The second write and the deletion arrive while the first write is being stored.
     bringNewer(rig, other, host, 99);
     const law = { pod: ann.podId(), policy: null, deletion: ann.deletion(), book: EMPTY_CONSENT_LOG };
     rig.deliver(envelopeOf(kinds.POD_LAW, other, host, { law, seq: 1 }, { originBoot: 1, n: 100 }));

@@ -5,7 +5,7 @@ import { MAX_RECENT, type PodCopy } from '../../../core/schema/pod-records.ts';
 const node = { pure: { rank: (peer: number) => peer } } as never;
 const [HOST, WRITER] = [1, 7];
 
-/** What a host has after so many writes, one after the other. */
+/** Returns a replica after the given number of sequential writes. */
 function copyAfter(writes: number): PodCopy {
   const dot = (n: number) => ({ host: HOST, epoch: 1, n });
   const write = (n: number) => ({ writer: WRITER, writerBoot: 0, n });
@@ -17,9 +17,9 @@ function copyAfter(writes: number): PodCopy {
   };
 }
 
-describe('two copies of a pod', () => {
+describe('two replicas of a pod', () => {
   for (const behind of [1, 5, 2 * MAX_RECENT])
-    it(`name the last writes together, where one is ${behind} behind, whichever is brought`, () => {
+    it(`merge to the latest writes in either order when one is ${behind} behind`, () => {
       const [early, late] = [copyAfter(20), copyAfter(20 + behind)];
       expect(mergeReplicas(node, late, early, false).recent).to.deep.equal(late.recent);
       expect(mergeReplicas(node, early, late, false).recent).to.deep.equal(late.recent);

@@ -13,7 +13,7 @@ interface Cluster {
   readonly last: string;
 }
 
-/** Three hosts of which two are to hold a pod; and the one of them that is to hold this one last. */
+/** Starts three hosts with a pod on two of them. `last` is the host without a replica. */
 function withSubstitute(): Cluster {
   const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'], { parameters: { podCopies: 2 } })).start();
   const ann = new PodOwner(rig);
@@ -23,7 +23,7 @@ function withSubstitute(): Cluster {
   return { rig, ann, others, last };
 }
 
-/** Cuts the power of all others, and writes where the pod is not to lie once they are back. */
+/** Crashes the preferred hosts and writes to the substitute. */
 function writeAtLast({ rig, ann, others, last }: Cluster, name: string): void {
   for (const other of others) rig.crash(other);
   rig.advance(40 * SECOND_US);
@@ -53,8 +53,8 @@ function contentsOf({ ann }: Cluster): string[] {
   return copy.versions.map(({ content }) => content.hash);
 }
 
-describe('a pod host that has lost its disk while all others are given up', () => {
-  it('R6.2-2: does not take itself for the first, and takes writes once they have told it what they know', () => {
+describe('a pod host that loses its disk while all other hosts are declared dead', () => {
+  it('R6.2-2: accepts no writes until it has recovered metadata from another host', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr'], { seeds: ['front'] })).start();
     const ann = new PodOwner(rig);
     const write = () => ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'first', [], 5 * SECOND_US)?.kind;
@@ -74,22 +74,22 @@ describe('a pod host that has lost its disk while all others are given up', () =
   });
 });
 
-describe('a pod host that takes a pod again', () => {
-  it('R6.1-6: does not give a write the number of one that it had before it let go', () => {
+describe('a pod host that receives a previously dropped pod', () => {
+  it('R6.1-6: does not reuse write numbers from before the drop', () => {
     const cluster = withSubstitute();
     const { rig, ann, others, last } = cluster;
     for (const name of ['second', 'third', 'fourth']) {
       writeAtLast(cluster, name);
       bootOthers(cluster);
       expect(holdersOf(rig, ann.podId())).to.have.members(others);
-      // It knows by its disk how far it has counted.
+      // The write counter must survive a restart.
       if (name === 'third') rig.crash(last);
       if (name === 'third') rig.boot(last);
     }
     expect(contentsOf(cluster)).to.have.members(['first', 'second', 'third', 'fourth']);
   });
 
-  it('R6.1-6: nor that of one which its disk has lost', () => {
+  it('R6.1-6: does not reuse the number of a write that its disk lost', () => {
     const cluster = withSubstitute();
     const { rig, ann, last } = cluster;
     writeAtLast(cluster, 'second');
@@ -103,7 +103,7 @@ describe('a pod host that takes a pod again', () => {
     expect(contentsOf(cluster)).to.have.members(['first', 'second', 'fourth']);
   });
 
-  it('R6.2-2: remembers nothing of one that is deleted', () => {
+  it('R6.2-2: erases its write counter when the pod is deleted', () => {
     const cluster = withSubstitute();
     const { rig, ann, last } = cluster;
     const { disk } = rig.station(last);

@@ -9,7 +9,7 @@ import { envelopeOf, Rig, SECOND_US } from '../../rig.ts';
 import { inEnglish } from '../../reasons.ts';
 
 const [PEER, COMMUNITY, VERIFIED] = [2, 3, 4];
-/** Each pod has an order of hosts of its own: among so many there are all that matter. */
+/** Each pod ranks the hosts differently. Eight pods cover the relevant orders. */
 const NUMBERS = [1, 2, 3, 4, 5, 6, 7, 8];
 
 function startHosts(levels: readonly number[], regions = levels.map(() => 'eu/fr')): Rig {
@@ -25,8 +25,8 @@ function whoHas(rig: Rig, pod: string, content: string): string[] {
     .map(({ name }) => name);
 }
 
-describe('where copies of a pod go', () => {
-  it('a host that only others hear is as good as gone: a write goes to those that this one hears', () => {
+describe('replica placement', () => {
+  it('skips hosts that the primary cannot reach, even if other nodes can', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr', 'eu/fr', 'eu/fr'])).start();
     const ann = new PodOwner(rig);
     const policy = signPolicy(rig.cast, ann.peer, 1, 1);
@@ -43,7 +43,7 @@ describe('where copies of a pod go', () => {
     expect(whoHas(rig, ann.podId(), 'second')).to.have.length.greaterThan(2);
   });
 
-  it('a host that has left does not make a write safe by what it said before', () => {
+  it('does not count an earlier acknowledgement from a host that has left', () => {
     const rig = startHosts([VERIFIED, COMMUNITY]);
     const ann = new PodOwner(rig);
     const write = {
@@ -66,7 +66,7 @@ describe('where copies of a pod go', () => {
     expect(rig.mail.at(-1)!.body).to.include({ isFragile: true });
   });
 
-  it('a host that somebody speaks ill of gets its copy: a rumour at the right moment would keep pods on one disk', () => {
+  it('includes suspected hosts, so that false suspicions cannot prevent replication', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'])).start();
     const ann = new PodOwner(rig);
     const written = ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'first')!.body as PodWritten;
@@ -81,8 +81,8 @@ describe('where copies of a pod go', () => {
   });
 });
 
-describe('pod hosts that are not alike', () => {
-  it('those that may not have the key come last for a sealed pod, so that every write is safe', () => {
+describe('pod hosts with different trust levels or regions', () => {
+  it('an encrypted pod prefers hosts that may hold its key, so that writes are durable', () => {
     const rig = startHosts([VERIFIED, COMMUNITY, PEER, PEER, PEER]);
     const ann = new PodOwner(rig);
     for (const number of NUMBERS) {
@@ -97,7 +97,7 @@ describe('pod hosts that are not alike', () => {
     }
   });
 
-  it('the one host that can make a write safe is asked at once, though it has taken nothing for long', () => {
+  it('the only host that can make a write durable is tried immediately, despite earlier timeouts', () => {
     const rig = startHosts([VERIFIED, COMMUNITY, PEER, PEER]);
     const ann = new PodOwner(rig);
     const policy = signPolicy(rig.cast, ann.peer, 1, 1, { encryptionRequired: true });
@@ -109,7 +109,7 @@ describe('pod hosts that are not alike', () => {
     expect(ann.write(policy, 'third', vector, 0)?.body).to.include({ isFragile: false });
   });
 
-  it('a write is refused, and not left in doubt, where the second host of its region may not have the key', () => {
+  it('a write is refused outright if only one host in the required region may hold the key', () => {
     const rig = startHosts([VERIFIED, PEER]);
     const ann = new PodOwner(rig);
     const terms = {
@@ -125,7 +125,7 @@ describe('pod hosts that are not alike', () => {
     expect(holdersOf(rig, ann.podId())).to.deep.equal([]);
   });
 
-  it('a host that leaves keeps its copy while only peers take it in the place of one that may have the key', () => {
+  it('a leaving host keeps its replica until a host that may hold the key replaces it', () => {
     const rig = startHosts([VERIFIED, COMMUNITY, COMMUNITY, PEER, PEER]);
     const ann = new PodOwner(rig);
     rig.drops = ({ kind, to }) =>
@@ -145,7 +145,7 @@ describe('pod hosts that are not alike', () => {
     expect(holdersOf(rig, ann.podId())).to.include('host-3').and.not.include('host-2');
   });
 
-  it('an owner whose policy the cluster cannot meet may change it to one that seals', () => {
+  it('an owner can replace an unsatisfiable policy with one that requires encryption', () => {
     const rig = startHosts([VERIFIED, VERIFIED], ['eu/fr', 'eu/de']);
     const ann = new PodOwner(rig);
     const terms = { crossBorderAllowed: true, allowedRegions: ['eu'], requiredRegion: 'eu/fr' };
@@ -160,14 +160,14 @@ describe('pod hosts that are not alike', () => {
 
   const required = { crossBorderAllowed: true, allowedRegions: ['eu'], requiredRegion: 'eu/fr' };
   for (const [others, start, terms] of [
-    ['may hold nothing open', () => startHosts([VERIFIED, VERIFIED, PEER, PEER]), {}],
+    ['may not store plaintext', () => startHosts([VERIFIED, VERIFIED, PEER, PEER]), {}],
     [
-      'lie outside the required region',
+      'are outside the required region',
       () => startHosts(Array(5).fill(VERIFIED), ['eu/fr', 'eu/fr', 'eu/fr', 'eu/de', 'eu/de']),
       required,
     ],
   ] as const)
-    it(`one use that is authorised is given, once, where some hosts ${others}`, () => {
+    it(`a single-use consent allows exactly one read when some hosts ${others}`, () => {
       const rig = start();
       const [ann, bob] = [new PodOwner(rig), new PodOwner(rig, 'bob')];
       for (const number of NUMBERS) {

@@ -19,7 +19,7 @@ describe('region selectors', () => {
     });
   }
 
-  it('allow where any of them covers, and nowhere if there are none', () => {
+  it('allow a region if any selector covers it, and no region if the list is empty', () => {
     expect(isRegionAllowed(['asia', 'eu'], 'eu/de')).to.equal(true);
     expect(isRegionAllowed(['asia'], 'eu/de')).to.equal(false);
     expect(isRegionAllowed([], 'eu/de')).to.equal(false);

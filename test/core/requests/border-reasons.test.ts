@@ -23,7 +23,7 @@ describe('a bridge that refuses a request', () => {
       ]);
     });
 
-  it('tells the user of unpaid bills, and not of the region', () => {
+  it('reports unpaid bills, not the region, as the cause', () => {
     const { world } = simulate(loadScenario('scenarios/neighbour-owes.yaml'));
     const refused = world.users.requests.filter(({ code }) => ERROR_CODES[code] === 'NO_ELIGIBLE_NODE');
     expect([...new Set(refused.map((one) => one.refused!.detail))]).to.deep.equal([

@@ -16,7 +16,7 @@ const PARAMETERS = DEFAULT_PARAMETERS;
 const { breakerFailures, breakerLeastUs, breakerMostUs, silenceUs } = PARAMETERS;
 const ONE = 7;
 
-/** Asks a peer and is let down, so often. */
+/** Records `times` failed attempts on a peer. */
 function fail(targets: Targets, peer: number, times: number, monoUs: number): void {
   for (let i = 0; i < times; i++) {
     recordAttempt(targets, peer, monoUs, PARAMETERS);
@@ -24,10 +24,10 @@ function fail(targets: Targets, peer: number, times: number, monoUs: number): vo
   }
 }
 
-describe('breakers', () => {
+describe('circuit breakers', () => {
   const isOut = (targets: Targets, monoUs: number): boolean => isEjected(targets.get(ONE), monoUs);
 
-  it('eject whoever fails so often in a row, and nobody who succeeds in between', () => {
+  it('eject a peer only after breakerFailures consecutive failures', () => {
     const targets: Targets = new Map();
     fail(targets, ONE, breakerFailures - 1, 5);
     noteSuccess(targets, ONE);
@@ -41,7 +41,7 @@ describe('breakers', () => {
     ]);
   });
 
-  it('try one request when the time is over: a success lets all in, a failure ejects for twice as long', () => {
+  it('allow one trial after an ejection, then close on success or double the ejection on failure', () => {
     const targets: Targets = new Map();
     fail(targets, ONE, breakerFailures, 0);
     const backUs = breakerLeastUs;
@@ -55,10 +55,10 @@ describe('breakers', () => {
     noteSuccess(targets, ONE);
     expect(isOut(targets, againUs)).to.equal(false);
     fail(targets, ONE, breakerFailures, againUs);
-    expect(isOut(targets, againUs + breakerLeastUs), 'it begins anew').to.equal(false);
+    expect(isOut(targets, againUs + breakerLeastUs), 'a success resets the backoff').to.equal(false);
   });
 
-  it('let a trial of which nothing is heard end by itself', () => {
+  it('time out a trial that gets no reply', () => {
     const targets: Targets = new Map();
     fail(targets, ONE, breakerFailures, 0);
     recordAttempt(targets, ONE, breakerLeastUs, PARAMETERS);
@@ -66,7 +66,7 @@ describe('breakers', () => {
     expect(isOut(targets, breakerLeastUs + silenceUs)).to.equal(false);
   });
 
-  it('count what fails together once: what was asked before says nothing new', () => {
+  it('do not extend an ejection for requests that were already in flight', () => {
     const targets: Targets = new Map();
     for (let i = 0; i < 40; i++) recordAttempt(targets, ONE, 0, PARAMETERS);
     for (let i = 0; i < 40; i++) noteFailure(targets, ONE, 1, PARAMETERS);
@@ -79,7 +79,7 @@ describe('breakers', () => {
     expect(times.at(-1)).to.equal(breakerMostUs);
   });
 
-  it('measure round trips, smoothed', () => {
+  it('keep a smoothed round-trip time', () => {
     const targets: Targets = new Map();
     recordAttempt(targets, ONE, 0, PARAMETERS);
     noteRoundTrip(targets, ONE, 80_000);
@@ -87,7 +87,7 @@ describe('breakers', () => {
     expect(targets.get(ONE)!.rttUs).to.equal(90_000);
   });
 
-  it('know no more peers than they may: who was not asked for long makes room, else nobody does', () => {
+  it('track at most maxTargets peers, and evict only idle ones', () => {
     const few = { ...PARAMETERS, maxTargets: 2 };
     const targets: Targets = new Map();
     recordAttempt(targets, 1, 0, few);
@@ -100,7 +100,10 @@ describe('breakers', () => {
   });
 
   describe('of a pool', () => {
-    /** A pool of so many, of whom the first are ejected, each for a moment longer than the one before. */
+    /**
+     * Fails the first `ejected` peers of a pool, with increasing ejection end times. Returns the peers that
+     * are excluded.
+     */
     function ejectedOf(size: number, ejected: number): number[] {
       const pool = Array.from({ length: size }, (_, i) => ({ peer: i + 1 }));
       const targets: Targets = new Map();
@@ -120,13 +123,13 @@ describe('breakers', () => {
       [10, 10, 0],
       [30, 29, 29],
     ]) {
-      it(`of ${size} of whom ${failing} fail they eject ${ejected}`, () =>
+      it(`eject ${ejected} of ${size} peers when ${failing} fail`, () =>
         expect(ejectedOf(size, failing)).to.have.length(ejected));
     }
 
-    it('those stay out that come back last', () => expect(ejectedOf(5, 4)).to.deep.equal([4, 3]));
+    it('exclude the peers whose ejections end last', () => expect(ejectedOf(5, 4)).to.deep.equal([4, 3]));
 
-    it('somebody is always left, whoever fails, and of a small pool half', () => {
+    it('always leave one peer, and at least half of a small pool', () => {
       fc.assert(
         fc.property(fc.integer({ min: 1, max: 40 }), fc.integer({ min: 0, max: 40 }), (size, failing) => {
           const { length } = ejectedOf(size, Math.min(size, failing));

@@ -56,19 +56,19 @@ function asker(changes: Partial<CallerState> = {}): CallerState {
 
 const want = deepFreeze(new Rig().want({ allowedRegions: ['eu'], minTrust: 3 }));
 
-describe('the decision', () => {
+describe('compute node selection', () => {
   const filters: [string, number, Candidate][] = [
-    ['nothing is wrong', outcomes.REJECTED_NONE, candidate()],
+    ['an eligible node', outcomes.REJECTED_NONE, candidate()],
     ['another region', outcomes.REJECTED_REGION, candidate({ region: 'americas' })],
     ['too little trust', outcomes.REJECTED_TRUST, candidate({ trust: 2 })],
-    ['trust that just suffices', outcomes.REJECTED_NONE, candidate({ trust: 3 })],
+    ['exactly enough trust', outcomes.REJECTED_NONE, candidate({ trust: 3 })],
     ['too little memory', outcomes.REJECTED_MEMORY, candidate({ gpuMemoryBytes: 8e9 - 1 })],
-    ['memory that just suffices', outcomes.REJECTED_NONE, candidate({ gpuMemoryBytes: 8e9 })],
-    ['the model is not there', outcomes.REJECTED_MODEL, candidate({ isOffered: false })],
+    ['exactly enough memory', outcomes.REJECTED_NONE, candidate({ gpuMemoryBytes: 8e9 })],
+    ['a missing model', outcomes.REJECTED_MODEL, candidate({ isOffered: false })],
     ['draining', outcomes.REJECTED_DRAINING, candidate({}, { draining: true })],
     ['no room', outcomes.REJECTED_BUSY, candidate({}, { room: 0 })],
     [
-      'the law before the load',
+      'region is checked before trust and load',
       outcomes.REJECTED_REGION,
       candidate({ region: 'asia', trust: 1 }, { room: 0 }),
     ],
@@ -78,7 +78,7 @@ describe('the decision', () => {
       expect(findRejection(want, 8e9, of)).to.equal(strike));
   }
 
-  it('tells of each that was passed over why, and leaves out those that were tried', () => {
+  it('gives a reason for each rejected candidate, and skips those already tried', () => {
     const candidates = [
       candidate({ peer: 1, trust: 1 }),
       candidate({ peer: 2 }),
@@ -97,7 +97,7 @@ describe('the decision', () => {
     expect(chosen).to.equal(candidates[1]);
   });
 
-  it('takes the better of two at random: the shorter expected wait in three of four cases', () => {
+  it('picks the better of two random samples, so the less loaded of two nodes gets 75 %', () => {
     const candidates = [candidate({ peer: 1 }, { running: 2, queued: 3 }), candidate({ peer: 2 })];
     const random = createRandom([1, 2, 3, 4]);
     let better = 0;
@@ -108,7 +108,7 @@ describe('the decision', () => {
     expect(better).to.be.within(2_900, 3_100);
   });
 
-  it('takes the nearer of two that are idle, and the farther where the nearer is busy', () => {
+  it('prefers the nearer node unless it is busy', () => {
     const near = candidate({ peer: 1 });
     const far = candidate({ peer: 2 });
     const targets = new Map([
@@ -125,7 +125,7 @@ describe('the decision', () => {
     expect(shareOfNear(new Map([[1, 2]]))).to.be.within(0.2, 0.3);
   });
 
-  it('passes over whoever fails all the time, and says so', () => {
+  it('skips an ejected node and reports the reason', () => {
     const candidates = [candidate({ peer: 1 }), candidate({ peer: 2 })];
     const targets = new Map([[1, { ...target, ejectedUntilUs: 11 }]]);
     const random = createRandom([1, 2, 3, 4]);
@@ -135,16 +135,16 @@ describe('the decision', () => {
       expect(struck).to.deep.equal([{ peer: 1, cluster: 'france', reason: outcomes.REJECTED_EJECTED }]);
     }
     const { struck } = decide(want, 8e9, candidates, asker({ targets, monoUs: 11 }), random);
-    expect(struck, 'its time is over').to.deep.equal([]);
+    expect(struck, 'the ejection has ended').to.deep.equal([]);
   });
 
-  it('tells of at most as many as a body may hold', () => {
+  it('reports at most MAX_REJECTED rejections', () => {
     const many = Array.from({ length: 200 }, (_, peer) => candidate({ peer, trust: 1 }));
     const { struck } = decide(want, 8e9, many, asker(), createRandom([1, 2, 3, 4]));
     expect(struck).to.have.length(MAX_REJECTED);
   });
 
-  it('expects waits by (own in flight + reported, decayed) × service ÷ slots + round trip', () => {
+  it('estimates the wait as (own requests + decayed reported load) × service time ÷ slots + round trip', () => {
     expect(expectedWaitUs(candidate(), 0, 70_000)).to.equal(70_000);
     expect(expectedWaitUs(candidate(), 0, 0)).to.equal(0);
     expect(expectedWaitUs(candidate(), 3, 0)).to.equal(1_500_000);
@@ -152,10 +152,10 @@ describe('the decision', () => {
     expect(expectedWaitUs(busy, 0, 0)).to.equal(1_000_000);
     expect(expectedWaitUs({ ...busy, ageUs: 2_000_000 }, 0, 0), 'half after two seconds').to.equal(500_000);
     const fresh = candidate({}, { serviceUs: 0, slots: 0 });
-    expect(expectedWaitUs(fresh, 2, 0), 'a second a job until it has served').to.equal(2_000_000);
+    expect(expectedWaitUs(fresh, 2, 0), 'the default service time is one second').to.equal(2_000_000);
   });
 
-  it('names the error that came nearest to success', () => {
+  it('returns the error of the candidate that came closest to being eligible', () => {
     const {
       REJECTED_BUSY,
       REJECTED_UNREACHABLE,

@@ -7,20 +7,20 @@ import * as outcomes from '../../../core/schema/outcomes.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, countRefusals } from '../../rig.ts';
 import { inEnglish } from '../../reasons.ts';
 
-/** Kinds and receivers of what a node sent, notes left out. */
+/** Returns the kind and recipient of each sent message, excluding observer notes. */
 function saidOf(rig: Rig, sent: readonly Envelope[]): string[] {
   return sent
     .filter(({ to }) => to !== OBSERVER)
     .map(({ kind, to }) => `${nameOfKind(kind)} to ${rig.cast.nameOf(to)}`);
 }
 
-/** Hands over a user's request without the wire. */
+/** Builds a user's request for direct delivery. */
 function askOf(rig: Rig, n: number, changes: object = {}, from = 'ann'): Envelope {
   return envelopeOf(kinds.ASK, rig.peer(from), rig.peer('front'), rig.want(changes), { n });
 }
 
 describe('a gateway', () => {
-  it('opens a search: says that it works, asks an index node, then a compute node, and passes the answer on', () => {
+  it('sends a keep-alive, queries an index node, calls a compute node and relays the answer', () => {
     const rig = new Rig().start();
     const { gateway } = rig.node('front');
     expect(saidOf(rig, rig.deliver(askOf(rig, 1)))).to.deep.equal([
@@ -50,7 +50,7 @@ describe('a gateway', () => {
     const id = { origin, originBoot, n, attempt };
     const sent = rig.deliver(envelopeOf(kinds.ANSWER, run.to, run.from, answer, id));
     expect(saidOf(rig, sent)).to.deep.equal(['RESPONSE/answer to ann']);
-    expect(sent[0].body, 'at which stage, the gateway knows').to.deep.equal({
+    expect(sent[0].body, 'the gateway sets the stage').to.deep.equal({
       ...answer,
       stage: outcomes.STAGE_CLUSTER,
     });
@@ -68,7 +68,7 @@ describe('a gateway', () => {
     ]);
   });
 
-  it('heeds an answer only of the one it asked, under the attempt it asked with', () => {
+  it('accepts a reply only from the node that it called, for the current attempt', () => {
     const rig = new Rig().start();
     rig.isInferring = false;
     rig.ask('ann', 'front', 1);
@@ -94,7 +94,7 @@ describe('a gateway', () => {
     expect(node.gateway!.searcher.searches.size).to.equal(1);
   });
 
-  it('serves by itself when it can: asks itself by an envelope like any other', () => {
+  it('serves a request locally, without an index query, if it has the model', () => {
     const rig = new Rig([
       { ...FEDERATION[0], types: [...FEDERATION[0].types, 'compute'], models: ['a'] },
     ]).start();
@@ -117,7 +117,7 @@ describe('a gateway', () => {
     expect(rig.sent.filter(({ kind }) => kind === kinds.RUN)).to.have.length(runs);
   });
 
-  it('tells nobody else: whoever brings another’s request is not admitted, open or answered', () => {
+  it('refuses another user’s request id, whether the request is pending or answered', () => {
     const rig = new Rig().start();
     rig.isInferring = false;
     rig.ask('ann', 'front', 1);
@@ -137,10 +137,10 @@ describe('a gateway', () => {
       kinds.REFUSED,
       outcomes.NOT_ADMITTED,
     ]);
-    expect(steal()[0][0], 'under its own name it is a request of its own').to.equal(kinds.WORKING);
+    expect(steal()[0][0], 'the same number from another user is a separate request').to.equal(kinds.WORKING);
   });
 
-  it('takes the same number of another boot of the user for another request', () => {
+  it('treats the same request number from another boot of the client as a new request', () => {
     const rig = new Rig().start();
     const ask = (originBoot: number): Envelope =>
       Object.assign(askOf(rig, 1, { model: originBoot === 1 ? 'a' : 'b' }), { originBoot });
@@ -160,7 +160,7 @@ describe('a gateway', () => {
     }
   });
 
-  it('remembers outcomes for two minutes, and at most as many as it may', () => {
+  it('caches at most maxRemembered outcomes, for two minutes', () => {
     const parameters = { maxRemembered: 2 };
     const rig = new Rig([{ ...FEDERATION[0], parameters }, ...FEDERATION.slice(1)]).start();
     const { remembered } = rig.node('front').gateway!;
@@ -176,14 +176,14 @@ describe('a gateway', () => {
     rig.advance(119 * SECOND_US);
     expect(remembered.size).to.equal(2);
     rig.advance(2 * SECOND_US);
-    // Whoever looks forgets first: the third is a new request now, and alone in the table.
+    // A lookup first evicts expired outcomes, so request 3 runs again and becomes the only entry.
     rig.ask('ann', 'front', 3);
     rig.pump();
     expect([1, 2, 3].map((n) => remembered.holds(ann, 0, n))).to.deep.equal([false, false, true]);
     expect(rig.sent.filter(({ kind }) => kind === kinds.INFER)).to.have.length(4);
   });
 
-  it('remembers nothing when it may remember nothing', () => {
+  it('caches no outcome if maxRemembered is zero', () => {
     const rig = new Rig([
       { ...FEDERATION[0], parameters: { maxRemembered: 0 } },
       ...FEDERATION.slice(1),
@@ -194,7 +194,7 @@ describe('a gateway', () => {
     expect(rig.node('front').gateway!.remembered.size).to.equal(0);
   });
 
-  it('holds no more requests than it may, and refuses the rest as overloaded', () => {
+  it('returns OVERLOADED beyond maxSearches pending requests', () => {
     const rig = new Rig([
       { ...FEDERATION[0], parameters: { maxSearches: 1 } },
       ...FEDERATION.slice(1),
@@ -209,7 +209,7 @@ describe('a gateway', () => {
     expect((refused.body as kinds.Refused).retryAfterUs).to.be.greaterThan(0);
   });
 
-  it('says each second that it works, and to whom it was asked again', () => {
+  it('sends a keep-alive every second and in reply to a duplicate', () => {
     const rig = new Rig().start();
     rig.isInferring = false;
     rig.ask('ann', 'front', 1);
@@ -221,7 +221,7 @@ describe('a gateway', () => {
     expect(saidOf(rig, rig.deliver(askOf(rig, 1)))).to.deep.equal(['RESPONSE/working to ann']);
   });
 
-  it('goes on to the next index node when one is silent, and says when none answers', () => {
+  it('tries the next index node after a timeout, and returns NOT_READY if none replies', () => {
     const second = { ...FEDERATION[0], name: 'front-2' };
     const rig = new Rig([FEDERATION[0], second, ...FEDERATION.slice(1)]).start();
     rig.drops = ({ kind }) => kind === kinds.FIND;
@@ -237,7 +237,7 @@ describe('a gateway', () => {
     ]);
   });
 
-  it('leaves what it has said as it was said: bodies never change afterwards', () => {
+  it('never mutates a message body after sending it', () => {
     const rig = new Rig().start();
     rig.isInferring = false;
     rig.ask('ann', 'front', 1, { model: 'a' });

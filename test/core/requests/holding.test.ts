@@ -10,7 +10,7 @@ function hook(rig: Rig, changes: Partial<typeof HOOKS>): void {
   Object.assign(rig.node('front'), { hooks: { ...HOOKS, ...changes } });
 }
 
-/** Has the gateway let go of the answer to ann's request. */
+/** Releases the held answer to Ann's request. Returns false if it is no longer held. */
 function release(rig: Rig, n: number): boolean {
   let isInTime = false;
   rig.step(rig.station('front'), (now, out) => {
@@ -21,7 +21,7 @@ function release(rig: Rig, n: number): boolean {
 }
 
 describe('an answer that a feature holds back', () => {
-  it('leaves once, when it is released, also to who has asked again', () => {
+  it('is sent once on release, even if the request was repeated', () => {
     const rig = new Rig().start();
     hook(rig, { holdsAnswer: () => true });
     rig.ask('ann', 'front', 1);
@@ -30,13 +30,13 @@ describe('an answer that a feature holds back', () => {
     rig.ask('ann', 'front', 1);
     rig.pump();
     expect(rig.outcomes('ann', 1)).to.deep.equal([]);
-    expect(rig.mail.at(-1)!.kind, 'it is told that the request is held').to.equal(kinds.WORKING);
+    expect(rig.mail.at(-1)!.kind, 'the client receives a keep-alive').to.equal(kinds.WORKING);
     expect([release(rig, 1), release(rig, 1)]).to.deep.equal([true, false]);
     expect(rig.outcomes('ann', 1).map(({ kind }) => kind)).to.deep.equal([kinds.ANSWER]);
     expect(rig.sent.filter(({ kind }) => kind === kinds.RUN)).to.have.length(1);
   });
 
-  it('is refused at the deadline, for good', () => {
+  it('becomes DEADLINE_EXCEEDED at the deadline and cannot be released later', () => {
     const rig = new Rig().start();
     hook(rig, { holdsAnswer: () => true });
     rig.ask('ann', 'front', 1, { timeLeftUs: 5 * SECOND_US });
@@ -48,8 +48,8 @@ describe('an answer that a feature holds back', () => {
   });
 });
 
-describe('a gateway where requests have priorities', () => {
-  it('refuses at once what is no better protected than what has just found no room, but never a lifeline', () => {
+describe('a gateway with request priorities', () => {
+  it('briefly sheds requests at a priority that just hit overload, but never lifeline requests', () => {
     const small = { ...FEDERATION[1], slots: 1, queueLimit: 0 };
     const rig = new Rig([FEDERATION[0], small]).start();
     rig.isInferring = false;
@@ -62,7 +62,7 @@ describe('a gateway where requests have priorities', () => {
       return rig.sent.slice(before).filter(({ kind }) => [kinds.FIND, kinds.RUN].includes(kind)).length;
     };
     for (const n of [1, 2]) expect(asksOf(n)).to.be.above(0);
-    expect(asksOf(3), 'nobody need be asked').to.equal(0);
+    expect(asksOf(3), 'no other node is contacted').to.equal(0);
     const refused = rig.outcomes('ann', 3).map(({ body }) => body as kinds.Refused);
     expect(refused.map(({ code }) => code)).to.deep.equal([OVERLOADED]);
     expect(refused[0].retryAfterUs).to.be.above(0);
@@ -70,6 +70,6 @@ describe('a gateway where requests have priorities', () => {
     expect(asksOf(4)).to.be.above(0);
     priority = PAID;
     rig.advance(2 * SECOND_US);
-    expect(asksOf(5), 'there may be room again').to.be.above(0);
+    expect(asksOf(5), 'shedding has ended').to.be.above(0);
   });
 });

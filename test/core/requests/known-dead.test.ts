@@ -8,7 +8,7 @@ import { tinyNode, tinyScenario } from '../../sim/tiny-scenario.ts';
 
 const [front, ...others] = FEDERATION;
 
-/** France, with a bridge that is nothing else. */
+/** Starts the federation with a dedicated bridge node in France. */
 function start(): Rig {
   return new Rig([
     { ...front, types: ['gateway'] },
@@ -18,13 +18,13 @@ function start(): Rig {
   ]).start();
 }
 
-/** What Ann is told before any time passes, and who was asked for it. */
+/** Sends a request without advancing time. Returns the error, the rejected nodes and the contacted nodes. */
 function askAtOnce(rig: Rig, model: string): { code: string; struck: string[]; asked: string[] } {
   rig.sent.length = 0;
   rig.ask('ann', 'front', 1, { model });
   rig.pump();
   const [told] = rig.outcomes('ann', 1);
-  expect(told, 'an outcome at once').not.to.equal(undefined);
+  expect(told, 'the outcome is immediate').not.to.equal(undefined);
   const { code, struck } = told.body as kinds.Refused;
   const isAsked = ({ kind }: { kind: number }): boolean => kind === kinds.CROSS || kind === kinds.RUN;
   return {
@@ -34,8 +34,8 @@ function askAtOnce(rig: Rig, model: string): { code: string; struck: string[]; a
   };
 }
 
-describe('who is known to be dead', () => {
-  it('is not waited for: with the only bridge lost, other clusters are out of reach at once', () => {
+describe('routing around dead nodes', () => {
+  it('returns CLUSTER_UNREACHABLE immediately if the only bridge is dead', () => {
     const rig = start();
     rig.crash('door');
     rig.advance(30 * SECOND_US);
@@ -43,7 +43,7 @@ describe('who is known to be dead', () => {
     expect(askAtOnce(rig, 'b')).to.deep.equal(unreachable);
   });
 
-  it('is not asked either when the gateway has to go by what an index node said before', () => {
+  it('skips a dead bridge in a cached index reply', () => {
     const rig = start();
     rig.ask('ben', 'front', 1, { model: 'b' });
     rig.pump();
@@ -53,7 +53,7 @@ describe('who is known to be dead', () => {
     expect(askAtOnce(rig, 'b')).to.deep.equal(unreachable);
   });
 
-  it('is passed over as soon as a connection is refused', () => {
+  it('retries on another node as soon as a connection is refused', () => {
     const rig = start();
     rig.isInferring = false;
     rig.ask('ann', 'front', 1);
@@ -68,7 +68,7 @@ describe('who is known to be dead', () => {
     expect(runs()[1]).not.to.equal(first);
   });
 
-  it('is not asked next either when an index node named it before it died or left', () => {
+  it('does not retry on a candidate that died or left after the index reply', () => {
     for (const isLeaving of [false, true]) {
       const rig = start();
       rig.isInferring = false;
@@ -88,7 +88,7 @@ describe('who is known to be dead', () => {
     }
   });
 
-  it('costs a round trip and no silence: of two nodes one crashes, and nobody waits for three seconds', () => {
+  it('delays no request by a full timeout when one of two nodes crashes', () => {
     const base = tinyScenario();
     const nodes = [...base.nodes, tinyNode('france/spare', 'france', 'eu/fr', ['compute'], ['a'])];
     const crash = { kind: 'crash', atUs: 15 * SECOND_US, untilUs: null, nodes: ['france/spare'] } as const;

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { FEDERATION, Rig, SECOND_US } from '../../rig.ts';
 
-/** One place to compute at home, one abroad; whoever would wait for more than a second asks there first. */
+/** Starts two clusters with one slot each. Requests overflow if the expected wait exceeds `leaveAfterUs`. */
 function twoClusters(leaveAfterUs = SECOND_US): Rig {
   const parameters = { leaveAfterUs };
   const rig = new Rig(
@@ -12,7 +12,7 @@ function twoClusters(leaveAfterUs = SECOND_US): Rig {
   return rig;
 }
 
-/** Asks `count` times, a second apart, and returns who has been given each to compute. */
+/** Sends `count` requests two seconds apart, and returns the compute nodes that received them. */
 function askTimes(rig: Rig, count: number, gateway = 'front', from = 1, changes = {}): string[] {
   for (let n = from; n < from + count; n++) {
     rig.ask('ann', gateway, n, changes);
@@ -27,18 +27,18 @@ function runsOf(rig: Rig, n: number): string[] {
   return rig.sent.filter((one) => one.kind === kinds.RUN && one.n === n).map(({ to }) => rig.cast.nameOf(to));
 }
 
-describe('when a request leaves home', () => {
-  it('it does once it would wait for longer than it need, and is served where there is room', () => {
+describe('overflow to another cluster', () => {
+  it('starts when the expected local wait exceeds leaveAfterUs', () => {
     expect(askTimes(twoClusters(), 3)).to.deep.equal(['compute-1', 'compute-1', 'brazil-compute']);
   });
 
-  it('it does not, by default, while a queue has room', () => {
+  it('does not happen by default while a local queue has room', () => {
     const rig = new Rig(FEDERATION.filter(({ name }) => name !== 'compute-2')).start();
     rig.isInferring = false;
     expect(new Set(askTimes(rig, 6))).to.deep.equal(new Set(['compute-1']));
   });
 
-  it('it comes home again if the neighbour has it no sooner, and that costs it no try', () => {
+  it('falls back to the home cluster if the other cluster is no faster', () => {
     const rig = twoClusters();
     askTimes(rig, 4, 'brazil-front', 11, { allowedRegions: ['americas'] });
     expect(askTimes(rig, 4)).to.deep.equal(['compute-1', 'compute-1', 'compute-1', 'compute-1']);
@@ -46,17 +46,17 @@ describe('when a request leaves home', () => {
     expect(rig.mail.filter(({ kind }) => kind === kinds.REFUSED)).to.deep.equal([]);
   });
 
-  it('it stays where its regions keep it', () => {
+  it('respects the request’s allowed regions', () => {
     const asked = askTimes(twoClusters(), 4, 'front', 1, { allowedRegions: ['eu'] });
     expect(asked).to.deep.equal(['compute-1', 'compute-1', 'compute-1', 'compute-1']);
   });
 
-  it('what only a neighbour offers is taken there, however long the wait', () => {
+  it('accepts any wait if only the other cluster has the model', () => {
     const rig = twoClusters(0);
     expect(new Set(askTimes(rig, 4, 'front', 1, { model: 'b' }))).to.deep.equal(new Set(['brazil-compute']));
   });
 
-  describe('where the one machine of a cluster is its bridge as well', () => {
+  describe('when the only compute node is also the bridge', () => {
     function start(): Rig {
       const parameters = { leaveAfterUs: 0 };
       const home = { cluster: 'france', region: 'eu/fr', slots: 1, parameters };
@@ -70,11 +70,11 @@ describe('when a request leaves home', () => {
       return rig;
     }
 
-    it('it computes what it has found no place for abroad', () => {
+    it('the node runs a request that it could not forward', () => {
       expect(askTimes(start(), 2, 'front', 1, { allowedRegions: ['eu'] })).to.deep.equal(['both', 'both']);
     });
 
-    it('it takes abroad what it has failed to compute', () => {
+    it('the node forwards a request that it failed to run', () => {
       const rig = start();
       askTimes(rig, 1);
       rig.infer('both', 'broken');
@@ -83,7 +83,7 @@ describe('when a request leaves home', () => {
     });
   });
 
-  it('whoever is a bridge as well as a machine that has failed is one try, not two', () => {
+  it('counts a failed compute node that is also a bridge as one attempt', () => {
     const parameters = { leaveAfterUs: 0, retries: 1 };
     const home = { cluster: 'france', region: 'eu/fr', slots: 1, parameters };
     const computer = { ...home, types: ['compute'], models: ['a'] };
@@ -112,7 +112,7 @@ describe('when a request leaves home', () => {
     rig.pump();
     expect(rig.sent.some(({ kind, n }) => kind === kinds.CROSS && n === 9)).to.equal(true);
     const triedNext = runsOf(rig, 9)[1];
-    // What it had before, and then this.
+    // Complete the node's earlier job, then fail this one.
     for (const error of ['', 'broken']) {
       rig.infer(triedNext, error);
       rig.pump();

@@ -13,7 +13,7 @@ const cast = new Cast(['newcomer', 'other', 'mallory']);
 const newcomer = cast.peer('newcomer');
 const now = { monoUs: 0, wallUs: WALL_START_US };
 
-/** France: `threshold` of five operators admit. */
+/** Returns a genesis record in which admission needs `threshold` of five operators. */
 function france(threshold: number): Genesis {
   return { ...genesisOf(cast, { cluster: 'france', region: 'eu/fr', operators: 5 }), threshold };
 }
@@ -26,13 +26,13 @@ describe('admission', () => {
   const genesis = france(2);
   const good = certifyFor(cast, genesis, newcomer);
 
-  it('takes the certificate that its operators signed', () => {
+  it('accepts a certificate signed by enough operators', () => {
     expect(reasonOf(genesis, good)).to.equal(null);
     expect(isAdmitted(cast, genesis, good, newcomer, now)).to.equal(true);
     expect(reasonOf(genesis, { ...good, signatures: good.signatures.slice(3) })).to.equal(null);
   });
 
-  it('refuses with a reason what is missing, of another, not yet or no longer good', () => {
+  it('explains why a missing, mismatched, future or expired certificate is refused', () => {
     const signed = (changes: Partial<Certificate>): Certificate =>
       certifyFor(cast, genesis, newcomer, changes);
     const elsewhere = genesisOf(cast, { cluster: 'germany', region: 'eu/de', operators: 5 });
@@ -54,7 +54,7 @@ describe('admission', () => {
     );
   });
 
-  it('refuses signatures of others, and of operators that they did not make', () => {
+  it('refuses forged signatures and signatures of non-operators', () => {
     const mallory = cast.peer('mallory');
     const forged = good.signatures.map(({ operator }) => ({
       operator,
@@ -63,7 +63,7 @@ describe('admission', () => {
     expect(reasonOf(genesis, { ...good, signatures: forged })).to.match(/^it has 0 of the 2/);
     const stranger = { ...genesis, operators: [mallory, cast.peer('other')] };
     const own = certifyFor(cast, stranger, newcomer, { genesis: genesisHash(cast, genesis) });
-    expect(reasonOf(genesis, own), 'well signed, by strangers').to.match(/^it has 0 of the 2/);
+    expect(reasonOf(genesis, own), 'valid signatures of non-operators').to.match(/^it has 0 of the 2/);
   });
 
   law(
@@ -88,7 +88,7 @@ describe('admission', () => {
 });
 
 describe('a genesis record', () => {
-  it('has operators, each once, and a threshold that they can reach', () => {
+  it('needs a name, a region, distinct operators and a reachable threshold', () => {
     const genesis = france(2);
     const [first] = genesis.operators;
     expect(findGenesisFault(genesis)).to.equal(null);
@@ -100,7 +100,7 @@ describe('a genesis record', () => {
     expect(inEnglish(findGenesisFault({ ...genesis, region: '' }))).to.match(/region/);
   });
 
-  it('has another hash when anything in it is another', () => {
+  it('has a different hash after any field changes', () => {
     const genesis = france(2);
     const others = [
       { ...genesis, cluster: 'germany' },

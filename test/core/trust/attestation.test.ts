@@ -12,9 +12,9 @@ describe('attestations', () => {
     const good = attest(rig.cast, manifest.id, attestor);
     const bad = {
       'for another subject': attest(rig.cast, rig.peer('mallory'), attestor),
-      'by no attestor of this cluster': attest(rig.cast, manifest.id, rig.peer('attestor of brazil')),
+      'by another cluster’s attestor': attest(rig.cast, manifest.id, rig.peer('attestor of brazil')),
       'by the subject itself': attest(rig.cast, manifest.id, manifest.id),
-      'with a signature of nobody': attest(rig.cast, manifest.id, attestor, { signature: 'forged' }),
+      'with a forged signature': attest(rig.cast, manifest.id, attestor, { signature: 'forged' }),
       'raised after it was signed': { ...attest(rig.cast, manifest.id, attestor, { level: 2 }), level: 4 },
       'prolonged after it was signed': { ...good, untilWallUs: good.untilWallUs + 1 },
     };
@@ -25,7 +25,7 @@ describe('attestations', () => {
     expect(validMask(node, manifest, [...Object.values(bad), good])).to.equal(1 << Object.keys(bad).length);
   });
 
-  it('hold from their first day to before their last', () => {
+  it('are valid from their start time up to, but excluding, their end time', () => {
     const at = (wallUs: number): number =>
       effectiveTrust({ monoUs: 0, wallUs }, { ...manifest, claimedTrust: 4 }, [
         attest(rig.cast, manifest.id, attestor, { level: 3, fromWallUs: 10, untilWallUs: 20 }),
