@@ -1,4 +1,4 @@
-/** A whole number that somebody has given on the command line; else it is said what was expected. */
+/** Parses a command-line value as an integer from `least` to `most`, or throws a usage error. */
 export function wholeNumber(option: string, given: string, least: number, most: number): number {
   const number = Number(given);
   if (/^\d+$/.test(given) && number >= least && number <= most) return number;

@@ -12,16 +12,16 @@ import { cpuSecondsOf, rounded } from './cpu-time.ts';
 const OPTIONS = {
   nodes: { type: 'string', default: '100000' },
   cores: { type: 'string', default: '2' },
-  /** Simulated. */
+  /** Simulated duration. */
   seconds: { type: 'string', default: '20' },
 } as const;
 
-/** Each core has one of its own. */
+/** Each core simulates one continent. */
 const CONTINENTS = ['africa', 'americas', 'asia-pac', 'eu'];
-/** One way between two of them, and within one: 95th percentile. */
+/** The 95th percentile of the one-way delay between continents and within one. */
 const [FAR_US, NEAR_US] = [45_000, 2_000];
 
-/** The clusters of `heartbeats`, in turns on as many continents as there are cores. */
+/** Returns the `heartbeats` scenario with its clusters spread round-robin over one continent per core. */
 function scattered(nodes: number, cores: number, seconds: number): ResolvedScenario {
   const scenario = heartbeatScenario(nodes, 1, seconds);
   const paths = CONTINENTS.slice(0, cores);
@@ -40,8 +40,8 @@ function scattered(nodes: number, cores: number, seconds: number): ResolvedScena
 }
 
 /**
- * How much sooner a run ends on several cores: its processor time in one event loop, divided by the sum over all turns of that of the slowest
- * part, for which the others wait. Processor time, so that the figure holds where other programs are at work, too.
+ * Estimates the speed-up on several cores: the CPU time of an undivided run, divided by the sum of the slowest part's
+ * CPU time in each turn. Unlike wall time, CPU time is barely affected by other load on the machine.
  */
 export function measure(args: string[]): Figures {
   const { values } = parseArgs({ args, options: OPTIONS });
@@ -49,7 +49,7 @@ export function measure(args: string[]): Figures {
   const cores = wholeNumber('--cores', values.cores, 2, CONTINENTS.length);
   const seconds = wholeNumber('--seconds', values.seconds, 1, 3_600);
   const scenario = scattered(nodes, cores, seconds);
-  // The second run finds its code compiled: that advantage goes to the single core.
+  // The second run benefits from JIT warm-up, so this order favours the single core.
   const inParts = runParts(scenario, cores);
   const world = new World(scenario);
   const oneS = cpuSecondsOf(() => {
@@ -57,7 +57,7 @@ export function measure(args: string[]): Figures {
     world.run(scenario.durationUs);
   });
   const digest = world.digest();
-  if (inParts.digest !== digest) throw new Error('in parts the run has another digest');
+  if (inParts.digest !== digest) throw new Error('dividing the run into parts changed its digest');
   return {
     benchmark: 'cores',
     nodes,

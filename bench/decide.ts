@@ -26,8 +26,8 @@ const SPEC: RequestSpec = {
 };
 
 /**
- * One decision over N candidates, against sorting them by expected load, which is what a simpler rule, the least
- * loaded of all, would do; and against looking at each field once, which nothing can do without.
+ * Times one routing decision over N candidates. The baselines are sorting them by load, as a least-loaded policy
+ * would, and reading each candidate's fields once, which is a lower bound.
  */
 export function measure(args: string[]): Figures {
   const { values } = parseArgs({ args, options: { candidates: { type: 'string' } } });
@@ -49,7 +49,7 @@ export function measure(args: string[]): Figures {
   };
 }
 
-/** Of a hundred about a third is rejected, for one reason or another; one in eight is ejected. */
+/** Returns a random candidate, which may be ineligible because of its region, trust level, models or load. */
 function createCandidate(peer: number, random: ReturnType<typeof createRandom>): Candidate {
   const draw = (bound: number): number => drawBelow(random, bound);
   return {
@@ -109,7 +109,7 @@ function lookAt({ region, trust, gpuMemoryBytes, isOffered, load }: Candidate): 
   return isEligible ? 1 : 0;
 }
 
-/** The median of five turns, µs a call. The sum keeps the engine from leaving anything out. */
+/** Returns the median time per call over five rounds, in µs. Summing the results prevents dead-code elimination. */
 function timeOf(call: () => number): number {
   let sum = 0;
   for (let i = 0; i < WARM_UP; i++) sum += call();

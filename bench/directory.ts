@@ -8,13 +8,13 @@ import type { Figures } from './main.ts';
 import { rounded } from './cpu-time.ts';
 
 const MODELS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'];
-/** As many as an index node names at most. */
+/** Maximum number of candidates that an index node returns. */
 const NAMED = 32;
 
 /**
- * An index node's directory of 1,000 and of 10,000 members, of whom each has one of eight models: the bytes that a member costs
- * beside its manifest and load, against a map of plain objects; and naming 32 who have a model, against going through
- * all members and sorting those who do, as one would without lists. Ratios are taken in this run.
+ * Measures a directory of 1,000 and of 10,000 members, each with one of eight models. Compares the bytes per member,
+ * excluding its manifest and load, with a map of plain objects. Compares looking up 32 nodes that offer a model with
+ * filtering and sorting all members.
  */
 export function measure(): Figures {
   return Object.fromEntries([1_000, 10_000].map((size) => [`members ${size}`, measureAt(size)]));
@@ -99,7 +99,7 @@ function population(size: number): { announced: Announcement[]; loads: Load[] } 
   return { announced, loads };
 }
 
-/** What one of them holds: the growth of the heap and of array buffers by forty, all garbage collected. */
+/** Returns the heap and buffer bytes that one result of `build` retains, averaged over forty. */
 function bytesOf(build: () => unknown): number {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
@@ -114,7 +114,7 @@ function bytesOf(build: () => unknown): number {
   return (used() - before) / 40;
 }
 
-/** µs of one call: the median of rounds of many. */
+/** Returns the median time per call over 15 rounds, in µs. */
 function timeOf(work: () => unknown): number {
   const rounds = Array.from({ length: 15 }, () => {
     const startedNs = process.hrtime.bigint();

@@ -20,19 +20,19 @@ const REGIONS = {
   australia: 'asia-pac/australia',
 };
 const CLUSTERS = Object.keys(REGIONS).length;
-/** Gateways, index nodes and bridges of a cluster; all others compute. */
+/** Number of gateways, index nodes and bridges per cluster. All other nodes are compute nodes. */
 const SERVANTS = 7;
 
 const OPTIONS = {
   nodes: { type: 'string', default: '2000' },
-  /** Simulated, once there is no more gossip to send. */
+  /** Simulated duration to measure after the gossip queues have drained. */
   seconds: { type: 'string', default: '10' },
 } as const;
 
-/** By then members have found one another, or something is wrong. */
+/** Limit on the simulated time for membership to converge. */
 const MOST_JOINING_S = 600;
 
-/** Eight clusters in eight regions, whose members probe one another, as somebody would write them. */
+/** Returns the YAML of eight clusters in eight regions that run the membership protocol. */
 function writeFederation(nodes: number): string {
   const helpers = Math.floor(nodes / CLUSTERS) - SERVANTS;
   const clusters = Object.entries(REGIONS).map(
@@ -50,14 +50,14 @@ function writeFederation(nodes: number): string {
 }
 
 /**
- * The processor time until all members of eight clusters that start cold know one another, and how fast the federation runs once they have
- * no more gossip about that to send; both against PHOLD on the same schedule with as many events pending.
+ * Measures the CPU time until membership converges in eight clusters after a cold start, and the event rate once
+ * gossip has stopped. Compares both phases with PHOLD on the same scheduler, with equally many pending events.
  */
 export function measure(args: string[]): Figures {
   const { values } = parseArgs({ args, options: OPTIONS });
   const nodes = wholeNumber('--nodes', values.nodes, CLUSTERS * (SERVANTS + 1), 40_000);
   const seconds = wholeNumber('--seconds', values.seconds, 1, 3_600);
-  // As the command line does (cli/start.ts).
+  // Use the same V8 flag as the command line (cli/start.ts).
   setFlagsFromString('--no-allocation-site-pretenuring');
   const path = fileURLToPath(new URL('../scenarios/federation.yaml', import.meta.url));
   const world = new World(loadScenarioText(writeFederation(nodes), path));

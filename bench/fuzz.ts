@@ -10,7 +10,7 @@ import { rounded } from './cpu-time.ts';
 
 const PILOT = fileURLToPath(new URL('../scenarios/pilot-three-clusters.yaml', import.meta.url));
 
-/** The same harm and demand as under `fuzz`, and nobody who watches or judges. */
+/** Runs the same faults and workload as `fuzz`, without watchers or invariant checks. */
 function runBare(scenario: ResolvedScenario, seed: number): void {
   const stormy = underStorm({ ...scenario, seed }, drawStorm(scenario, seed));
   const world = new World(stormy);
@@ -18,7 +18,7 @@ function runBare(scenario: ResolvedScenario, seed: number): void {
   world.run(stormy.durationUs);
 }
 
-/** Seeds a second of the processor of `fuzz`, against the same runs that nobody judges. Both take turns in one process. */
+/** Compares the seeds per CPU second of `fuzz` with the same runs without checks. The two alternate in one process. */
 export function measure(args: string[]): Figures {
   const { values } = parseArgs({
     args,

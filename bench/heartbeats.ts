@@ -13,10 +13,10 @@ import { cpuSecondsOf, rounded } from './cpu-time.ts';
 
 const SECOND_US = 1_000_000;
 const NODES_PER_CLUSTER = 1_000;
-/** By then all are ready, listed, and beat. */
+/** Time by which every node is ready, listed and sending heartbeats. */
 const SETTLED_US = 3 * SECOND_US;
 
-/** Clusters of a thousand nodes that only say that they are there. */
+/** Returns a scenario with clusters of a thousand nodes that only send heartbeats. */
 export function heartbeatScenario(nodes: number, indexNodes: number, seconds: number): ResolvedScenario {
   const region = 'eu/fr';
   const clusters = Array.from({ length: Math.ceil(nodes / NODES_PER_CLUSTER) }, (_, i) => `cluster-${i}`);
@@ -52,7 +52,7 @@ function nodeOf(clusters: readonly string[], i: number, region: string, indexNod
   const place = i % NODES_PER_CLUSTER;
   const isIndex = place < indexNodes;
   return {
-    // In one piece: a text joined of two keeps both.
+    // `join` makes a flat string. A concatenated string would retain both parts.
     name: [cluster, `node-${place}`].join('/'),
     cluster,
     region,
@@ -72,7 +72,7 @@ function nodeOf(clusters: readonly string[], i: number, region: string, indexNod
 const OPTIONS = {
   nodes: { type: 'string', default: '10000' },
   index: { type: 'string', default: '1' },
-  /** Simulated; ten are one window, at whose end the state of every node is hashed. */
+  /** Simulated duration. Every node's state is hashed at the end of each ten-second window. */
   seconds: { type: 'string', default: '10' },
 } as const;
 
@@ -80,12 +80,12 @@ const MOST_NODES = 4_000_000;
 const MOST_SECONDS = 86_400;
 
 const PHOLD_EVENTS = 1_000_000;
-/** What one turn takes at least: with few nodes several seconds, so that no turn begins with all that the other has left in the caches. */
+/** Approximate minimum number of events per turn, so that refilling CPU caches after a switch does not dominate. */
 const TURN_EVENTS = 500_000;
 
 /**
- * Clusters of a thousand nodes that are there and tell their index nodes so once a second: the whole world runs, and in turns with
- * it PHOLD on the same schedule with as much pending. All by the time of the processor.
+ * Measures the events per CPU second of 1,000-node clusters in which each node sends a heartbeat every second. The
+ * run alternates with PHOLD on the same scheduler, with equally many pending events.
  */
 export function measure(args: string[]): Figures {
   const { values } = parseArgs({ args, options: OPTIONS });
@@ -134,7 +134,7 @@ export function measure(args: string[]): Figures {
   };
 }
 
-/** Events a second of PHOLD with so much pending. */
+/** Returns PHOLD's events per CPU second with the given number of pending events. */
 export function pholdRate(pending: number): number {
   const phold = new Phold({ lps: pending, perLp: 1, events: 0, warmup: 0, seed: 1 }, tabulateDelays());
   phold.run(PHOLD_EVENTS / 2);

@@ -9,7 +9,7 @@ import type { Figures } from './main.ts';
 
 const FILE = fileURLToPath(new URL('../scenarios/quickstart.yaml', import.meta.url));
 
-/** The first cluster of the quickstart alone, with so many compute nodes more. */
+/** Returns the first cluster of the quickstart scenario, with `nodes` additional compute nodes. */
 function growCluster(scenario: ResolvedScenario, nodes: number): ResolvedScenario {
   const [cluster] = scenario.clusters;
   const own = scenario.nodes.filter((node) => node.cluster === cluster.name);
@@ -27,8 +27,8 @@ function growCluster(scenario: ResolvedScenario, nodes: number): ResolvedScenari
 }
 
 /**
- * What a node weighs that is there and has not run yet: its entry in the scenario, and its machine, configuration, keys and
- * identity in the world. Bytes of heap and of buffers a node, in a process of its own that collects its garbage first.
+ * Measures the heap and buffer bytes of a node that has not booted: its scenario entry, machine, configuration, keys
+ * and identity. Runs in a separate process, so that it can force garbage collection.
  */
 export function measure(args: string[]): Figures {
   const options = { nodes: { type: 'string', default: '100000' } } as const;
@@ -46,7 +46,7 @@ export function measure(args: string[]): Figures {
 
 function weigh(nodes: number): Figures {
   const quickstart = loadScenario(FILE);
-  new World(growCluster(quickstart, 1)); // what is made once is there before
+  new World(growCluster(quickstart, 1)); // Exclude one-time allocations from the measurement.
   const atFirst = bytesInUse();
   const scenario = growCluster(quickstart, nodes);
   const withScenario = bytesInUse();

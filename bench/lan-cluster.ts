@@ -3,7 +3,7 @@ import type { ResolvedFault, ResolvedScenario } from '../sim/scenario/resolved.t
 
 export const SECOND_US = 1_000_000;
 
-/** A cluster on one network that does nothing but look after its members: heartbeats, which would only carry load, are rare. */
+/** Returns a LAN cluster that runs only the membership protocol. Heartbeats only report load, so they are rare. */
 export function lanCluster(
   members: number,
   seed: number,

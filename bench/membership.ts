@@ -8,7 +8,7 @@ const OPTIONS = {
   seconds: { type: 'string', default: '3600' },
 } as const;
 
-/** How long one core takes to simulate the membership of one cluster. */
+/** Measures the time that one core needs to simulate the membership protocol of one cluster. */
 export function measure(args: readonly string[]): Figures {
   const { values } = parseArgs({ args: [...args], options: OPTIONS });
   const members = Number(values.members);

@@ -1,4 +1,4 @@
-/** Programs in C++ that `bench phold` runs in the same turns as the schedule: how each is compiled and run. */
+/** Compiles and runs the C++ programs with which `bench phold` compares the scheduler. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 
@@ -25,7 +25,7 @@ export const WHEEL: Peer = { source: 'wheel.cpp', libraries: [] };
 /** Debian and Ubuntu have it as libns3-dev. */
 export const NS3: Peer = { source: 'ns3.cpp', libraries: ['-lns3-core'] };
 
-/** A program's path, or why there is none. */
+/** The path of the compiled program, or the reason why it is unavailable. */
 export type Compiled = { readonly program: string } | { readonly reason: string };
 
 export function compile(peer: Peer, compiler: string, folder: string): Compiled {

@@ -16,9 +16,9 @@ import { median } from '../core/kernel/quantile.ts';
 const LEAST_DELAY_NS = 1e8;
 const MEAN_DELAY_NS = 1e9;
 const QUANTILES = 1024;
-const REMAINDER_BITS = 22; // 32 random bits less those that choose the quantile
+const REMAINDER_BITS = 22; // 32 random bits minus the 10 that select the quantile
 
-/** Delays at equal steps of probability, ns; between two of them the quantile function is taken as a line. */
+/** Returns evenly spaced quantiles of the delay in ns, for linear interpolation. */
 export function tabulateDelays(): Float64Array {
   const delays = new Float64Array(QUANTILES + 1);
   for (let i = 0; i <= QUANTILES; i++) {
@@ -28,7 +28,7 @@ export function tabulateDelays(): Float64Array {
   return delays;
 }
 
-/** The load: state in fields of one object, generator (sfc32) included. */
+/** The PHOLD workload. All its state, including the sfc32 generator, is in the fields of one object. */
 export class Phold {
   readonly schedule = new Schedule();
   private readonly counters: Int32Array;
@@ -39,7 +39,7 @@ export class Phold {
   private c = 0x6a09e667;
   private d = 1;
   private hash = 0;
-  /** Of no meaning: what is read ahead must be used somehow. */
+  /** Stores the sum of prefetched values, so that the reads are not optimised away. */
   protected touched = 0;
 
   constructor({ lps, perLp, seed }: Load, delays: Float64Array) {
@@ -71,7 +71,7 @@ export class Phold {
     }
   }
 
-  /** Reads the counters that the next events will need. */
+  /** Prefetches the counters that the next events will need. */
   private touch(slots: Int32Array, count: number): void {
     const { counters } = this;
     let sum = 0;
@@ -133,7 +133,7 @@ function parseRequest(args: string[]): Request {
   const read = (name: 'lps' | 'per-lp' | 'events' | 'warmup' | 'repeats' | 'seed', least: number): number => {
     const value = Number(values[name]);
     if (Number.isInteger(value) && value >= least && value < 2 ** 31) return value;
-    const message = `--${name} is an integer of at least ${least}, not ${JSON.stringify(values[name])}`;
+    const message = `--${name} must be an integer of at least ${least}, not ${JSON.stringify(values[name])}`;
     throw Object.assign(new TypeError(message), { code: 'ERR_PARSE_ARGS_VALUE' });
   };
   const load = {
@@ -146,7 +146,7 @@ function parseRequest(args: string[]): Request {
   return { load, repeats: read('repeats', 1), compiler: values.compiler, withNs3: values.ns3 };
 }
 
-/** What a peer did in the same turns, and our share of it: the median of the turns' ratios. */
+/** Returns a peer's figures, and the median ratio of our throughput to the peer's in the same round. */
 function compare(ours: readonly Outcome[], theirs: readonly Outcome[]): { peer: Figures; ratio: number } {
   const peer = {
     eventsPerSecond: median(theirs.map((outcome) => outcome.eventsPerSecond)),
@@ -156,14 +156,14 @@ function compare(ours: readonly Outcome[], theirs: readonly Outcome[]): { peer: 
   return { peer, ratio: Math.round(median(ratios) * 1000) / 1000 };
 }
 
-/** Runs all in turn, `repeats` times; figures are medians, ratios are those of the turns. */
+/** Runs each implementation in turn for `repeats` rounds, and reports the median rates and ratios. */
 export function measure(args: string[]): Figures {
   const { load, repeats, compiler, withNs3 } = parseRequest(args);
   const delays = tabulateDelays();
   const folder = mkdtempSync(join(tmpdir(), 'phold-'));
   try {
     const wheel = compile(WHEEL, compiler, folder);
-    const ns3: Compiled = withNs3 ? compile(NS3, compiler, folder) : { reason: 'not asked for: --ns3' };
+    const ns3: Compiled = withNs3 ? compile(NS3, compiler, folder) : { reason: 'skipped; pass --ns3' };
     const ours: Outcome[] = [];
     const byWheel: Outcome[] = [];
     const byNs3: Outcome[] = [];
@@ -180,7 +180,7 @@ export function measure(args: string[]): Figures {
       ...load,
       repeats,
       eventsPerSecond: median(ours.map((outcome) => outcome.eventsPerSecond)),
-      rssMb: ours[0]!.rssMb, // of the first run: later ones see what the collector has not taken yet
+      rssMb: ours[0]!.rssMb, // Later runs would include uncollected garbage.
       digest: ours[0]!.digest,
     };
     if ('reason' in wheel) Object.assign(figures, { cpp: null, reason: wheel.reason });

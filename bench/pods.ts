@@ -25,12 +25,12 @@ import { cpuSecondsOf, rounded } from './cpu-time.ts';
 const SECOND_US = 1_000_000;
 const HOSTS = 10;
 const COPIES = DEFAULT_PARAMETERS.podCopies;
-/** Where the hosts of each cluster lie: the second region is the one that is lost. */
+/** The regions of each cluster's hosts. The second region fails. */
 const REGIONS = ['eu/fr', 'eu/de', 'eu/nl'];
 const LOST = 1;
-/** By then all have taken over what is on their disks, and every copy is where it is to be. */
+/** Time by which every host has loaded its disk and every replica is in place. */
 const SETTLED_US = 40 * SECOND_US;
-/** Whoever is gone for so long is replaced; the rest is repair. */
+/** Time limit for detecting the lost hosts and repairing their replicas. */
 const MOST_US = SETTLED_US + 300 * SECOND_US;
 
 const POLICY: DataLocationPolicy = {
@@ -46,7 +46,7 @@ const OPTIONS = {
   nodes: { type: 'string', default: '1000' },
 } as const;
 
-/** Clusters of ten pod hosts in three regions, and all hosts of one region lost for good. */
+/** Returns clusters of ten pod hosts in three regions. All hosts of one region fail permanently. */
 function podScenario(nodes: number): ResolvedScenario {
   const clusters = Array.from({ length: nodes / HOSTS }, (_, i) => `cluster-${i}`);
   const members = clusters.flatMap((cluster) => Array.from({ length: HOSTS }, (_, i) => hostOf(cluster, i)));
@@ -94,7 +94,7 @@ function hostOf(cluster: string, i: number): ResolvedNode {
   };
 }
 
-/** Puts a pod on the disks of its cluster, as its hosts would have it: its metadata on all of them, and a copy on three. */
+/** Writes a pod directly to its cluster's disks: metadata on every host, and a replica on three. */
 function placePod(world: World, hosts: readonly Machine[], number: number): string {
   const [{ node, peer: owner }] = hosts;
   const { pure } = node;
@@ -134,14 +134,14 @@ function placePod(world: World, hosts: readonly Machine[], number: number): stri
   return hash;
 }
 
-/** A region of every cluster is lost, and each pod of which a copy was there has three again. By the time of the processor. */
+/** Measures the CPU time to restore three replicas of each surviving pod after a region is lost. */
 export function measure(args: string[]): Figures {
   const { values } = parseArgs({ args, options: OPTIONS });
   if (globalThis.gc === undefined) return inProcess(args);
   const [pods, nodes] = [Number(values.pods), Number(values.nodes)];
   if (!(nodes >= HOSTS) || nodes % HOSTS !== 0)
-    throw new Error(`--nodes is ${values.nodes}: hosts come in clusters of ${HOSTS}, say 100 or 1000`);
-  if (!(pods >= 1)) throw new Error(`--pods is ${values.pods}: at least 1`);
+    throw new Error(`--nodes is ${values.nodes}, but must be a multiple of ${HOSTS}, e.g. 100 or 1000`);
+  if (!(pods >= 1)) throw new Error(`--pods is ${values.pods}, but must be at least 1`);
   compilePolicy('eu/fr', POLICY);
   const world = new World(podScenario(nodes));
   const clusters = world.scenario.clusters.map((_, i) =>
@@ -160,7 +160,7 @@ export function measure(args: string[]): Figures {
   world.start();
   const startingS = cpuSecondsOf(() => world.run(SETTLED_US));
   const before = world.events;
-  // A copy is anywhere in the Union, so of some pods all three are where the lights go out.
+  // Replicas may be anywhere in `eu`, so some pods have all three in the failed region and cannot be repaired.
   const kept = placed.filter(({ hosts, hash }) =>
     hosts.some(({ spec: { region }, platter }) => region !== REGIONS[LOST] && platter.contents.has(hash)),
   );

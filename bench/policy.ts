@@ -6,8 +6,8 @@ const ROUNDS = 5;
 const REGIONS = ['eu/fr', 'eu/de', 'americas/br', 'asia/jp', 'eu/fr/paris', 'europe', 'eu', 'africa/ke'];
 
 /**
- * What a decision costs where data may be, once the policy is compiled: µs, and as a ratio to looking a region up in a map,
- * which knows no prefixes, in the same run.
+ * Times one data location check against a compiled policy. The baseline is a map lookup of the region, which does no
+ * prefix matching.
  */
 export function measure(): Figures {
   const rule = compilePolicy('eu/fr', {

@@ -12,7 +12,7 @@ import type { Figures } from './main.ts';
 
 const FILE = fileURLToPath(new URL('../scenarios/quickstart.yaml', import.meta.url));
 
-/** A chain that absorbs nothing. */
+/** A digest that ignores its input. */
 class NoDigest extends Digest {
   override pair(): this {
     return this;
@@ -23,16 +23,16 @@ class NoDigest extends Digest {
   }
 }
 
-/** How a run is made. Each in a process of its own: what one makes slow in the engine, another must not feel. */
+/** The run modes. Each gets its own process, so that JIT deoptimisations in one do not affect another. */
 const MODES = { bare: runBare, digested: runDigested, judged: runJudged } as const;
 type Mode = keyof typeof MODES;
 
-/** Nobody watches, nothing is chained, no state is folded. */
+/** Runs without watchers, event digests or state hashing. */
 function runBare(scenario: ResolvedScenario): number {
   const world = new World(scenario);
   Object.assign(world.stepper, { chain: new NoDigest() });
   world.start();
-  // Windows go over the machines that run here.
+  // Digest windows hash the machines in `own`, so emptying it disables state hashing.
   Object.assign(world, { own: [] });
   world.run(scenario.durationUs);
   return world.events;
@@ -45,12 +45,12 @@ function runDigested(scenario: ResolvedScenario): number {
   return world.events;
 }
 
-/** Every invariant, witness and goal, and the digest. */
+/** Runs with the digest and every invariant, witness and goal. */
 function runJudged(scenario: ResolvedScenario): number {
   return simulate(scenario).world.events;
 }
 
-/** The same where everybody has an account, and can pay for whatever it asks. */
+/** Returns the scenario with billing enabled and users who can afford every request. */
 function withAccounts(scenario: ResolvedScenario): ResolvedScenario {
   const usual = defaultEconomy();
   const people = { ...usual.people, incomeMicros: 1e12, worthMicros: 1e12 };
@@ -58,7 +58,7 @@ function withAccounts(scenario: ResolvedScenario): ResolvedScenario {
   return { ...scenario, clusters };
 }
 
-/** Begins a run, and returns what simulates its next second. */
+/** Starts a run, and returns a function that simulates its next second. */
 type Begin = (scenario: ResolvedScenario) => () => void;
 
 const beginJudged: Begin = (scenario) => {
@@ -72,7 +72,10 @@ const beginUnjudged: Begin = (scenario) => {
   return () => world.run(world.nowUs + SECOND_US);
 };
 
-/** How long the scenario takes free of charge, and metered, µs of the processor. They take turns, a simulated second each: a machine that slows down slows both. */
+/**
+ * Returns the CPU time of a scenario without and with metering, in µs. The runs alternate every simulated second, so
+ * that changes in machine load affect both.
+ */
 function compareMetered(scenario: ResolvedScenario, begin: Begin): [free: number, metered: number] {
   const runs = [scenario, withAccounts(scenario)].map((one) => ({ advance: begin(one), spentUs: 0 }));
   for (let atUs = 0; atUs < scenario.durationUs; atUs += SECOND_US)
@@ -87,9 +90,8 @@ function compareMetered(scenario: ResolvedScenario, begin: Begin): [free: number
 }
 
 /**
- * The quickstart as it is run, judged by every invariant and digested, against the same events without any of it: events
- * a second of the processor, and their ratio, by the best round of each. The target is 0.7. And how fast it is where each answer is
- * metered, against the same answers free of charge, by time: the target is 0.9.
+ * Compares the quickstart's events per CPU second with and without invariants and digest, using the best round of
+ * each. The target ratio is 0.7. Also compares its speed with and without metering, where the target is 0.9.
  */
 export function measure(args: string[]): Figures {
   const { values } = parseArgs({ args, options: { rounds: { type: 'string' }, one: { type: 'string' } } });
@@ -97,7 +99,7 @@ export function measure(args: string[]): Figures {
   const rounds = Number(values.rounds ?? 5);
   const best: Record<Mode, number> = { bare: 0, digested: 0, judged: 0 };
   const events = { ...best };
-  // One after another in each round: a machine that slows down slows all of them.
+  // The modes alternate, so that changes in machine load affect all of them.
   for (let round = 0; round < rounds; round++) {
     for (const mode of Object.keys(MODES) as Mode[]) {
       const figures = timeInProcess(mode);
@@ -129,14 +131,14 @@ interface Timed extends Figures {
 function timeOne(mode: Mode): Timed {
   const scenario = loadScenario(FILE);
   MODES[mode](shortened(scenario));
-  // Time of the processor and not of the clock, so that others at work on the machine count for little.
+  // Other load on the machine affects CPU time less than wall time.
   const start = process.cpuUsage();
   const events = MODES[mode](scenario);
   const { user, system } = process.cpuUsage(start);
   return { events, eventsPerCpuSecond: Math.round((events * 1_000_000) / (user + system)) };
 }
 
-/** To be run first, so that the engine has seen the code. */
+/** Returns a short version of the scenario for JIT warm-up. */
 function shortened(scenario: ResolvedScenario): ResolvedScenario {
   return { ...scenario, durationUs: 120_000_000, faults: [] };
 }

@@ -10,13 +10,15 @@ import type { World } from '../sim/world/world.ts';
 import type { Figures } from './main.ts';
 import { quantileOfSorted } from '../core/kernel/quantile.ts';
 
-/** One step in so many is taken again on a clone of its node, and timed. */
+/** Sampling interval, in steps. A sampled step is repeated on a clone of its node and timed. */
 const EVERY = 23;
 
 /**
- * What a step costs by kind of envelope, µs: the step itself on a clone of a node in the middle of a run, and
- * with the decoding of its bytes and the check of its signature, which a live node adds. The costs in the protocol table are
- * those of the check, and the 95th percentile of step and decoding together, rounded up to 5 µs. What sockets cost is not in them.
+ * Measures the time per step by message kind, in µs, on clones of nodes in mid-run. Also times decoding and signature
+ * verification, which a live node adds.
+ *
+ * A cost in the protocol table is the verification time plus the 95th percentile of step and decoding, rounded up to
+ * 5 µs. It excludes socket overhead.
  */
 export function measure(args: readonly string[]): Figures {
   const file = args.find((arg) => arg.endsWith('.yaml')) ?? 'scenarios/quickstart.yaml';
@@ -68,7 +70,7 @@ export function measure(args: readonly string[]): Figures {
   };
 }
 
-/** What checking one Ed25519 signature of an envelope of 300 bytes costs, µs. */
+/** Returns the median time to verify an Ed25519 signature over 300 bytes, in µs. */
 function measureCheck(): number {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519');
   const bytes = Buffer.alloc(300, 7);

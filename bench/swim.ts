@@ -15,9 +15,9 @@ const OPTIONS = {
   hours: { type: 'string', default: '4' },
 } as const;
 
-/** SWIM as it was before Lifeguard: fixed timeouts, no score, no nacks, and suspects are not told. */
+/** SWIM without Lifeguard: fixed timeouts, no local health score, no NACKs and no notification of suspects. */
 const PLAIN: Partial<Parameters> = { healthMax: 0, suspicionMaxMult: 1, nacks: 0, buddy: 0 };
-/** By then all know one another: whoever has missed news of who joined has exchanged tables twice. */
+/** Time by which membership has converged. It allows two anti-entropy rounds for members that missed gossip. */
 const SETTLED_US = 70 * SECOND_US;
 
 interface Verdict {
@@ -27,8 +27,9 @@ interface Verdict {
 }
 
 /**
- * Membership on a local network. How soon a crash is suspected and declared, over many seeds; as in the paper on Lifeguard, how many
- * members that never froze are declared dead while others freeze, with Lifeguard and without; and how many are with loss and jitter alone.
+ * Measures failure detection on a LAN: the time until a crashed member is suspected and declared dead; false deaths
+ * while other members freeze, with and without Lifeguard, as in the Lifeguard paper; and false deaths under loss and
+ * jitter alone.
  */
 export function measure(args: readonly string[]): Figures {
   const { values } = parseArgs({ args: [...args], options: OPTIONS });
@@ -76,8 +77,8 @@ function first(heard: readonly Verdict[], isDead: boolean): number {
 }
 
 /**
- * 100 members, of which some freeze for a while, over and over: members that never froze and were declared dead, by all together. As in
- * the paper, a frozen member's messages wait and its timers run.
+ * Repeatedly freezes some of 100 members, and counts the death declarations of all members. As in the paper, a frozen
+ * member's messages are held while its timers keep running.
  */
 function measureFreezes(seeds: number, parameters: Partial<Parameters>): Figures {
   const members = 100;
@@ -110,7 +111,7 @@ function measureFreezes(seeds: number, parameters: Partial<Parameters>): Figures
   return { runs, ofHealthyMembers: wrong, ofFrozenMembers: right };
 }
 
-/** 2 % loss and 100 ms of jitter, and nobody ever stops. */
+/** Counts false suspicions and deaths under 2 % loss and 100 ms of jitter. */
 function measureNoise(nodeHours: number): Figures {
   const members = 20;
   const durationUs = Math.ceil((nodeHours * 3_600) / members) * SECOND_US;
@@ -122,12 +123,12 @@ function measureNoise(nodeHours: number): Figures {
   };
 }
 
-/** What members thought of one another, in order. */
+/** Runs a scenario and returns all suspicions and death declarations, in order. */
 function run(scenario: ResolvedScenario): Verdict[] {
   return runUntil(scenario, scenario.durationUs, () => false);
 }
 
-/** The same, until there is no more to be heard, which is asked each second from `fromUs` on. */
+/** Like `run`, but stops once `isAll` returns true. It is called every simulated second from `fromUs` on. */
 function runUntil(
   scenario: ResolvedScenario,
   fromUs: number,

@@ -31,19 +31,21 @@ const OPTIONS = {
 } as const;
 const FILE = 'scenarios/pilot-three-clusters.yaml';
 const S_US = 1_000_000;
-/** Between two requests of a cluster: more often than the scenario has it, for the sake of the medians. */
+/** Mean gap between a cluster's requests. It is shorter than in the scenario, to give the medians more samples. */
 const GAP_US = 0.6 * S_US;
 const VICTIM = 'france/compute-1';
 const KILLED_US = 8.3 * S_US;
-/** Until members that have just started know one another, and the code that they run most is compiled. */
+/** Warm-up time for membership convergence and JIT compilation. */
 const WARM_MS = 6_000;
 const HTTP_EVERY_MS = 250;
 const CRASHES = 40;
 
 /**
- * Live nodes against the simulator: the same people ask the same things of nine processes on this machine and of their simulated twin,
- * undisturbed, and while a compute node is killed. The twin is told what single things take here: a probe between members, a request
- * over HTTP that is refused at once, a model. How long whole requests take, who answers them and how soon a death is noticed it has to find out.
+ * Sends the same requests to nine live processes on this machine and to their simulation (the twin), first without
+ * faults and then while a compute node is killed.
+ *
+ * The twin is calibrated with the measured times of a membership probe, an immediately refused HTTP request and a
+ * model run. It must predict request latency, where requests are served, and failure detection time.
  */
 export async function measure(args: readonly string[]): Promise<Figures> {
   const { values } = parseArgs({ args: [...args], options: OPTIONS });
@@ -74,7 +76,7 @@ export async function measure(args: readonly string[]): Promise<Figures> {
       cores: availableParallelism(),
       'load before': before,
       ...describe('undisturbed', undisturbed, heard),
-      'as a scenario says it': writeTwin(calmTwin),
+      'calibration as scenario settings': writeTwin(calmTwin),
       ...compare('undisturbed', undisturbed.ended, endingsOf(simulate(calmTwin))),
       ...describe('a compute node killed', disturbed, heard),
       ...compare('a compute node killed', disturbed.ended, endingsOf(simulate(killedTwin))),
@@ -89,14 +91,14 @@ export async function measure(args: readonly string[]): Promise<Figures> {
   }
 }
 
-/** What came of people and of HTTP while they were played, and when that was. */
+/** The results and wall-clock period of one live phase. */
 interface Played {
   readonly ended: readonly Ended[];
   readonly httpMs: readonly number[];
   readonly fromWallUs: number;
   readonly untilWallUs: number;
   readonly load: number;
-  /** When something was done to the nodes, by the wall clock. */
+  /** Wall-clock time at which the fault was injected. */
   readonly disturbedUs: number;
 }
 
@@ -133,11 +135,11 @@ function describe(name: string, played: Played, heard: Heard): Figures {
     rounded(us as number),
   ]);
   return {
-    [`${name}: load after, and what was measured`]: { load: played.load, ...Object.fromEntries(measured) },
+    [`${name}: machine load and measured costs`]: { load: played.load, ...Object.fromEntries(measured) },
   };
 }
 
-/** People ask from the start on, of nodes that know one another. */
+/** Returns the scenario with converged membership, and with requests from time 0. */
 function storyOf(scenario: ResolvedScenario, untilUs: number): ResolvedScenario {
   const workloads = scenario.workloads.map((workload) => ({
     ...workload,
@@ -146,7 +148,7 @@ function storyOf(scenario: ResolvedScenario, untilUs: number): ResolvedScenario 
   return { ...scenario, start: 'settled', durationUs: untilUs + 25 * S_US, workloads, faults: [] };
 }
 
-/** Each gateway answers for each model, again and again. */
+/** Sends requests for every model to every gateway for `WARM_MS`. */
 async function warmUp({ gatewayUrls }: Federation, { models, workloads }: ResolvedScenario): Promise<void> {
   const regions = workloads[0].asks[0].allowedRegions;
   const untilMs = performance.now() + WARM_MS;
@@ -160,7 +162,7 @@ async function warmUp({ gatewayUrls }: Federation, { models, workloads }: Resolv
   }
 }
 
-/** Asks by turns what no gateway has to think about. @returns how long that took, ms */
+/** Sends the gateways, in turn, requests that they refuse immediately. Returns the latencies in ms. */
 async function probeHttp({ gatewayUrls }: Federation, forMs: number): Promise<number[]> {
   const took: number[] = [];
   for (let i = 0; i < forMs / HTTP_EVERY_MS; i++) {
@@ -175,11 +177,11 @@ function compare(name: string, live: readonly Ended[], simulated: readonly Ended
   const isAlike = (one: Ended, i: number): boolean =>
     one.outcome === simulated[i].outcome && one.stage === simulated[i].stage;
   const figures: Figures = {
-    [`${name}: requests, ended alike`]: [live.length, live.filter(isAlike).length],
+    [`${name}: requests, and those with the same outcome`]: [live.length, live.filter(isAlike).length],
   };
   for (const [stage, where] of [
     ['cluster', 'in the cluster'],
-    ['federation', 'by another'],
+    ['federation', 'by another cluster'],
   ]) {
     const timesOf = (all: readonly Ended[]): number[] =>
       all.filter((one) => one.stage === stage).map(({ tookMs }) => tookMs);

@@ -30,7 +30,7 @@ export class PodWriter {
     await this.owner.write(this.policy, Buffer.from('[]'));
   }
 
-  /** Tries one write. A refusal or a timeout promises nothing, so it is ignored. */
+  /** Tries one write. A refusal or a timeout guarantees nothing, so it is ignored. */
   async write(): Promise<void> {
     const number = this.next++;
     try {

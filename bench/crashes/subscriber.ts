@@ -1,4 +1,7 @@
-/** Sends billed requests, retries them as the billing guide says, and compares the bill with the answers received. */
+/**
+ * Sends billed requests, retries them as the billing guide recommends, and compares the bill with the answers
+ * received.
+ */
 import { randomUUID } from 'node:crypto';
 import type { Identity } from '../../live/base/identity.ts';
 import { GatewayCalls, GatewayRefused, type Call } from '../../live/client/gateway-calls.ts';

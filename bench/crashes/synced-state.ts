@@ -22,7 +22,7 @@ export class SyncedState {
     fs.mkdirSync(store, { recursive: true });
   }
 
-  /** The file that tells a process to die in one of its next syncs. */
+  /** Returns the path of the file that makes a process kill itself in one of its next syncs. */
   trapOf(pid: number): string {
     return join(this.store, `trap-${pid}`);
   }

@@ -20,7 +20,7 @@ const TOKENS = ' Rain falls on the hills and runs to the sea'.split(/(?= )/);
 const REQUESTS = 200;
 /** LiteLLM gets fewer requests, so that its rounds take about as long as ours. */
 const PEER_REQUESTS = 48;
-/** Files that LiteLLM downloads unless it is told to use its own copies. */
+/** Files that LiteLLM downloads unless it is configured to use its bundled copies. */
 const LITELLM_DOWNLOADS = [
   'MODEL_COST_MAP',
   'ANTHROPIC_BETA_HEADERS',

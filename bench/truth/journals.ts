@@ -21,19 +21,19 @@ import { LiveIds, namesOf } from '../../live/base/identity.ts';
 import type { JournalEntry, JournalHeader, JournalSeal } from '../../live/devices/journal.ts';
 import { listJournals } from '../../live/devices/journal-ring.ts';
 
-/** What the journals of live nodes tell of how long things took, each by the clock of one node. */
+/** Timings from the journals of live nodes. Each interval is measured on a single node's clock. */
 export interface Heard {
-  /** From asking a member whether it is there to hearing that it is, µs, and when. */
+  /** Round-trip times of membership probes. */
   readonly probes: { readonly wallUs: number; readonly tookUs: number }[];
-  /** From giving a model a prompt of so many bytes to having its answer, µs. */
+  /** Durations of model runs, with the size of each prompt. */
   readonly works: { readonly wallUs: number; readonly tookUs: number; readonly bytes: number }[];
-  /** The two ways between whoever has a model run elsewhere and the node that runs it, with prompt and answer, µs. */
+  /** Network round-trip times between a caller and a compute node, with the total size of prompt and answer. */
   readonly ways: { readonly wallUs: number; readonly tookUs: number; readonly bytes: number }[];
-  /** What nodes noted of one another. */
+  /** Events that nodes logged about other nodes. */
   readonly notes: { readonly wallUs: number; readonly note: number; readonly about: string }[];
 }
 
-/** A request to run a model elsewhere, at one of its two ends: from its way out to its way back. */
+/** The interval from a RUN to its ANSWER, measured at the caller or at the compute node. */
 interface Run {
   readonly wallUs: number;
   readonly tookUs: number;
@@ -59,7 +59,7 @@ class JournalReader {
   private readonly ids: LiveIds;
   private readonly names: ReadonlyMap<string, string>;
   private readonly envelope = new Envelope();
-  /** What has begun and waits for its end, by what it is and by its number. */
+  /** Open intervals, keyed by type and request id. */
   private readonly begun = new Map<string, { readonly atUs: number; readonly bytes: number }>();
   private readonly heard: Heard;
   private readonly asked: Map<string, Run>;
@@ -67,7 +67,7 @@ class JournalReader {
 
   constructor(path: string, heard: Heard, asked: Map<string, Run>, served: Map<string, Run>) {
     this.lines = readFileSync(path, 'utf8').split('\n');
-    // What follows the last line break was being written when the node was killed.
+    // The last line may be incomplete if the node was killed.
     this.lines.pop();
     const { roster } = JSON.parse(this.lines[0]) as JournalHeader;
     this.ids = new LiveIds(readRoster(roster));
@@ -128,7 +128,7 @@ class JournalReader {
     if (begun !== undefined) take(atUs - begun.atUs, begun.bytes);
   }
 
-  /** The same of a question and of its answer, at both ends. */
+  /** Returns an id that a request and its reply share, on both nodes. */
   private requestOf(): string {
     const { origin, originBoot, n, attempt } = this.envelope;
     return `${this.ids.idOf(origin)} ${originBoot} ${n} ${attempt}`;

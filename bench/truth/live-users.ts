@@ -4,16 +4,16 @@ import type { Simulation } from '../../sim/explore/simulate.ts';
 
 /** How a request ended, simulated or live. */
 export interface Ended {
-  /** After the first, µs. */
+  /** Send time, relative to the start of the script. */
   readonly askedUs: number;
   readonly outcome: string;
-  /** Who answered: the gateway, its cluster or another; '' if nobody did. */
+  /** The routing stage that served the request, or '' if it failed. */
   readonly stage: string;
   readonly server: string;
   readonly tookMs: number;
 }
 
-/** Who asks what, where and when: simulated people, whose requests are put to live gateways. */
+/** A simulated user's request, to be replayed against a live gateway. */
 export interface Script {
   readonly askedUs: number;
   readonly gateway: string;
@@ -22,7 +22,7 @@ export interface Script {
 
 const WORDS = ['river', 'harbour', 'letter', 'winter', 'garden', 'because', 'nobody', 'morning', 'quiet'];
 
-/** A text of so many bytes that no other request has. */
+/** Returns a text of the given length that differs for each seed. */
 export function writeText(bytes: number, seed: number): string {
   let text = `${seed}`;
   for (let i = seed; text.length < bytes; i = (i * 31 + 7) % 65_521) text += ` ${WORDS[i % WORDS.length]}`;
@@ -43,7 +43,7 @@ export function writeScript({ world }: Simulation): Script[] {
   });
 }
 
-/** Puts the requests to the gateways at their times, whatever becomes of earlier ones. */
+/** Sends each request at its scheduled time, without waiting for earlier ones. */
 export async function playLive(federation: Federation, script: readonly Script[]): Promise<Ended[]> {
   const urls = new Map(federation.nodes.map(({ name, url }) => [name, url]));
   const startMs = performance.now();
@@ -58,7 +58,7 @@ export async function playLive(federation: Federation, script: readonly Script[]
 interface Reply {
   readonly stage?: string;
   readonly servedBy?: string;
-  /** Of an error. */
+  /** The error code, if the request failed. */
   readonly code?: string;
 }
 

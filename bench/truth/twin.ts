@@ -9,34 +9,35 @@ import { quantile } from '../../core/kernel/quantile.ts';
 import type { Heard } from './journals.ts';
 import type { Ended } from './live-users.ts';
 
-/** What things take on this machine, µs. */
+/** Costs measured on this machine, in µs. */
 export interface Measured {
-  /** From one node's step to that of another which it tells something, when nothing comes between. */
+  /** Minimum time from a sender's step to the receiver's step. */
   readonly hopUs: number;
-  /** Whatever else the machine does comes between now and then: the mean of what that adds to a hop. */
+  /** Mean delay that other load on the machine adds to a hop. */
   readonly waitUs: number;
-  /** What a message takes longer for each byte of the contents that go with it. */
+  /** Additional time per byte of a message's content. */
   readonly hopUsPerByte: number;
-  /** A request over HTTP that the gateway refuses at once, with the waits of its two ways. */
+  /** Round-trip time of an HTTP request that the gateway refuses immediately, including both waits. */
   readonly httpUs: number;
-  /** What a model takes for any prompt, and for each byte more. */
+  /** Fixed time per model run. `modelUsPerByte` is added for each byte of the prompt. */
   readonly modelUs: number;
   readonly modelUsPerByte: number;
 }
 
-/** Assumed: one way over the loopback. It is a part of whatever is measured, and so is what is left of it for the rest. */
+/** Assumed one-way loopback delay. Measurements include it, so it is subtracted to get the other costs. */
 const LOOPBACK_US = 50;
-/** What a step costs in the table of the protocol, about. */
+/** Approximate cost of a step in the protocol table. */
 const STEP_US = 90;
-/** Of each message: its signer's key, the signature, socket.io and WebSocket frames. */
+/** Overhead per message: the signer's key, the signature, and socket.io and WebSocket framing. */
 const FRAMING_BYTES = 250;
 
-/** Two waits that are exponential, one on each way, have these quantiles, as multiples of the mean of one. */
+/** Median and 90th percentile of the sum of two exponential waits, as multiples of the mean of one. */
 const [TWO_MEDIAN, TWO_P90] = [1.678, 3.89];
 
 /**
- * A probe between members is two hops: each is a time that it always takes, and an exponential wait, which its median and its 90th
- * percentile tell apart. Models are known by the medians of the shorter and of the longer half of their prompts.
+ * Fits the costs to the measurements. A probe is two hops, each a fixed time plus an exponential wait, which are
+ * estimated from the median and the 90th percentile. Model time is a line through the medians of the shorter and the
+ * longer half of the prompts.
  */
 export function measureFrom({ probes, works, ways }: Heard, httpMs: readonly number[]): Measured {
   const roundTrips = probes.map(({ tookUs }) => tookUs);
@@ -63,7 +64,7 @@ export function measureFrom({ probes, works, ways }: Heard, httpMs: readonly num
   };
 }
 
-/** The scenario on a machine on which things take so long. */
+/** Returns the scenario calibrated with the measured costs. */
 export function twinOf(scenario: ResolvedScenario, measured: Measured): ResolvedScenario {
   const { hopUs, waitUs, hopUsPerByte, httpUs, modelUs, modelUsPerByte } = measured;
   const oneWayP95Us = Math.round(LOOPBACK_US + waitUs * Math.log(20));
@@ -92,15 +93,15 @@ export function twinOf(scenario: ResolvedScenario, measured: Measured): Resolved
     models: scenario.models.map((model) => ({
       ...model,
       readTokensPerSecond: 1e6 / Math.max(1e-6, modelUsPerByte * bytesPerToken),
-      // An embedding is read off, not written.
+      // An embedding generates no tokens.
       writeTokensPerSecond: 1e12,
-      // The node says that it works on it before it gives the prompt to the model.
+      // The measured time includes the keep-alive that the node sends before it starts the model.
       requestUs: Math.max(0, Math.round(modelUs - messageUs - STEP_US)),
     })),
   };
 }
 
-/** What a scenario has to say for nodes and models to be as those of a twin. */
+/** Returns a twin's calibration as scenario settings. */
 export function writeTwin({ network, nodes, models }: ResolvedScenario): object {
   const [{ costs, bandwidthBytesPerSecond }] = nodes;
   const [{ readTokensPerSecond, requestUs }] = models;
@@ -122,7 +123,7 @@ export function endingsOf({ world }: Simulation): Ended[] {
   }));
 }
 
-/** What others note when a node is gone, and when that was first noted, seconds after it went. */
+/** The stages of failure detection. `Noticed` has the seconds from a crash to the first report of each. */
 export const NOTICES = { suspected: NOTE_SUSPECTED, dead: NOTE_DEAD, removed: NOTE_REMOVED } as const;
 export type Noticed = Readonly<Record<keyof typeof NOTICES, number>>;
 
@@ -144,7 +145,7 @@ export function noticedIn(
   };
 }
 
-/** The same fault many times, at other moments within a second, and under other seeds: who probes whom next is chance. */
+/** Simulates a crash with different seeds and sub-second offsets, because the probe order is random. */
 export function noticedInMany(scenario: ResolvedScenario, crash: ResolvedFault, runs: number): Noticed[] {
   return Array.from({ length: runs }, (_, i) => {
     const atUs = crash.atUs + Math.floor((i * 1e6) / runs);

@@ -1,5 +1,5 @@
 scenario: crossed-twice
-about: A request crosses as a lifeline, and after a restart of its gateway by another bridge as none.
+about: A request crosses a border as a lifeline and, after its gateway restarts, through another bridge as an ordinary request.
 duration: 110s
 include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
 clusters:

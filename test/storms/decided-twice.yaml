@@ -2,7 +2,7 @@
 # This is outside the protocol's guarantees, so no random fault schedule generates it.
 
 scenario: decided-twice
-about: A lone teller forgets a decision and makes another in its place; that is found out when the split heals.
+about: A lone validator loses a decision and makes a conflicting one. The fork is detected when the partition heals.
 duration: 2min
 include: [regions.yaml]
 

@@ -1,5 +1,5 @@
 scenario: drawn-twice
-about: The one probe that counts is sent to the computer that stays slow.
+about: The only recovery probe that counts is routed to the node that stays slow.
 seed: 958
 duration: 40s
 start: settled

@@ -1,5 +1,5 @@
 scenario: rate-used-up
-about: People without an account have used up the rate of peers when subscribers ask for their lifelines.
+about: Subscribers send lifeline requests after users without an account have exhausted the rate limit of peer-level nodes.
 duration: 60s
 include: [regions.yaml, llm-demand.yaml]
 models:

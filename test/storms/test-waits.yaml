@@ -1,5 +1,5 @@
 scenario: test-waits
-about: A peer whose rate is used up refuses a subscriber, while a test waits, for which there is no rate.
+about: A peer-level node at its rate limit refuses a subscriber while a test request, which is exempt from the limit, is queued.
 seed: 63
 duration: 100s
 include: [regions.yaml, llm-demand.yaml]

@@ -7,7 +7,7 @@ export interface TestBrowser {
   close(): Promise<void>;
 }
 
-/** Chromium as systems call it. Google Chrome is found by Playwright, wherever its installer puts it. */
+/** Executable names of Chromium. Playwright locates Google Chrome by itself. */
 const NAMES = ['chromium-headless-shell', 'chromium', 'chromium-browser'];
 
 /**

@@ -22,12 +22,12 @@ function contrastOf(one: string, other: string): number {
   return (more + 0.05) / (less + 0.05);
 }
 
-describe('colours of the page', () => {
+describe('dashboard colours', () => {
   for (const [scheme, colours] of [
     ['light', light],
     ['dark', dark],
   ] as const) {
-    it(`${scheme}: texts can be read on all that they stand on`, () => {
+    it(`${scheme}: text has a contrast of at least 4.5:1 on every background`, () => {
       for (const text of ['ink', 'muted', 'faint', 'accent', 'harm', 'caution'])
         for (const ground of ['surface', 'raised', 'sea'])
           expect(
@@ -36,7 +36,7 @@ describe('colours of the page', () => {
           ).to.be.at.least(4.5);
     });
 
-    it(`${scheme}: series of the chart, and outlines of nodes, stand out`, () => {
+    it(`${scheme}: chart series and node outlines have a contrast of at least 3:1`, () => {
       const shapes = [...colours.keys()].filter((name) => name.startsWith('series-'));
       expect(shapes).to.have.length.above(10);
       for (const shape of [...shapes, 'trust-3', 'trust-4', 'link'])

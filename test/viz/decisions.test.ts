@@ -16,7 +16,7 @@ import { recordRun } from './recorded-run.ts';
 
 const at = (name: string): string => `[data-test="${name}"]`;
 
-/** France becomes more patient, and Germany does not. */
+/** Two clusters vote on `retries`. France passes its proposal, and Germany rejects its first and passes its second. */
 const TWO = `
 scenario: two-that-decide
 duration: 90s
@@ -40,7 +40,7 @@ clusters:
 faults: [{ at: 25s, for: 30s, crash: france/node-3 }]
 `;
 
-describe('the view of decisions @browser', function () {
+describe('the Decisions view @browser', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-decisions-'));
   const pageFolder = join(folder, 'page');
@@ -85,7 +85,7 @@ describe('the view of decisions @browser', function () {
     expect(await page.textContent(at('proposals'))).to.include('An account costs 3.00 EUR a month');
   });
 
-  it('shows a proposal while it is voted on, and the parameter that it changes when it does', async () => {
+  it('shows a proposal during voting, and the changed parameter once it has passed', async () => {
     const page = await openPage('#view=decisions&t=22');
     await page.waitForSelector(`${at('standing')}[data-standing="voting"]`);
     expect(await page.locator(at('settings')).count()).to.equal(0);
@@ -110,7 +110,7 @@ describe('the view of decisions @browser', function () {
     expect(await votesAt(40)).to.deep.equal(['no', 'yes', 'no']);
   });
 
-  it('names who has not heard of a decision', async () => {
+  it('lists the nodes that have not received a decision', async () => {
     const frames = (await (await fetch(`${served.url}api/frames`)).json()) as {
       timeUs: number;
       behind?: unknown[];
@@ -123,7 +123,7 @@ describe('the view of decisions @browser', function () {
     await page.waitForSelector(at('unheard'), { state: 'detached' });
   });
 
-  it('follows what is selected elsewhere to its cluster', async () => {
+  it('switches to the cluster of a node selected in another view', async () => {
     const page = await openPage('#view=map&t=80&select=node:germany/node-2');
     await page.click(at('view-decisions'));
     await page.waitForSelector(`${at('proposals')}:has-text("some-patience")`);
@@ -133,7 +133,7 @@ describe('the view of decisions @browser', function () {
     await page.waitForSelector(`${at('choice-cluster')}:has(option[value=france]:checked)`);
   });
 
-  it('says why a proposal has failed, to whoever asks by keyboard', async () => {
+  it('explains a rejected proposal that is opened by keyboard', async () => {
     const page = await openPage('#view=decisions&t=80&cluster=germany');
     await page.locator(at('open-proposal')).first().focus();
     await page.keyboard.press('ArrowDown');
@@ -149,7 +149,7 @@ describe('the view of decisions @browser', function () {
     await page.waitForSelector(`${at('open-proposal')}:focus`);
   });
 
-  it('is offered live as soon as a cluster has a charter, and shows what people write as text', async () => {
+  it('appears once a live cluster has a charter, and shows proposal titles as text', async () => {
     const told = (await (await fetch(`${served.url}api/decisions`)).json()) as Decisions;
     const frames = (await (await fetch(`${served.url}api/frames`)).json()) as Frame[];
     const source = new MemoryFrameSource({ ...headerOf(load(TWO)), source: 'live', faults: [] });

@@ -18,7 +18,7 @@ import { upgradeFact } from '../../viz/data/released-runs.ts';
 
 const SECOND_US = 1_000_000;
 
-describe('pods, models and trust, as they are shown @browser', function () {
+describe('status of pods, models and trust in the dashboard @browser', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-histories-'));
   const pageFolder = join(folder, 'page');
@@ -51,7 +51,7 @@ describe('pods, models and trust, as they are shown @browser', function () {
   const inState = ({ pods: rows }: StatusView, state: PodRow['state']): PodRow[] =>
     rows.filter((row) => row.state === state);
 
-  it('pods stand as they stood at the moment that is asked for', async () => {
+  it('server returns the state of pods at the requested time', async () => {
     const early = await fetchView(pods, 5 * SECOND_US);
     expect(inState(early, 'unwritten')).to.have.length(8);
     const late = await fetchView(pods, 80 * SECOND_US);
@@ -73,14 +73,14 @@ describe('pods, models and trust, as they are shown @browser', function () {
     expect([told.misplaced, Object.keys(told.copiesByRegion)]).to.deep.equal([0, ['eu/fr']]);
   });
 
-  it('a copy that lies elsewhere is not counted among those that there are to be', () => {
+  it('a replica on an unassigned host does not count towards the replication target', () => {
     const histories = new Histories();
     const header = headerOf(podScenario({ people: 1, policies: [HOME] }));
     const fact = { sort: 'pod', subject: header.pods![0].name, about: null, level: 0, why: '' } as const;
     const others = ['host-1', 'host-2', 'host-3'].map((node) => {
       return { node: `france/${node}`, region: 'eu/fr', reason: '', code: 'holder' };
     });
-    // As earlier runs have it.
+    // Older runs recorded a reason without a code.
     others[2] = {
       node: 'france/host-3',
       region: 'eu/fr',
@@ -93,7 +93,7 @@ describe('pods, models and trust, as they are shown @browser', function () {
     expect([row.state, row.copies]).to.deep.equal(['short', [2, 3]]);
   });
 
-  it('a pod whose last copy is gone is not one that nobody has written', () => {
+  it('a pod whose last replica is wiped is reported as lost, not as unwritten', () => {
     const histories = new Histories();
     const header = headerOf(podScenario({ people: 1, policies: [HOME] }));
     const [{ name }, node] = [header.pods![0], 'france/host-1'];
@@ -111,7 +111,7 @@ describe('pods, models and trust, as they are shown @browser', function () {
     expect(lines).to.include(`  no replica left: ${name}`);
   });
 
-  it('a model that was removed runs no more, and one whose earlier version was erased does', () => {
+  it('a model stops running when its current version is removed, but not when an older one is erased', () => {
     const histories = new Histories();
     const take = (what: string, why: string): string | null => {
       const fact = { sort: 'model', subject: 'm', node: 'france/first', about: null, level: 0 } as const;
@@ -123,14 +123,14 @@ describe('pods, models and trust, as they are shown @browser', function () {
     expect(take('model-gone', 'version 2: removed by the operator')).to.equal(null);
   });
 
-  it('models are told by cluster and version', async () => {
+  it('models are counted by cluster and version', async () => {
     const tried = finalStateOf(await fetchView(models, 60 * SECOND_US));
     expect(tried.models).to.deep.equal({ 'lifeos/memory-retriever-v1': { france: { 1: 5, 2: 1 } } });
     const back = finalStateOf(await fetchView(models, 80 * SECOND_US));
     expect(back.models).to.deep.equal({ 'lifeos/memory-retriever-v1': { france: { 1: 6 } } });
   });
 
-  it('asks that make no sense are told so', async () => {
+  it('server returns 400 for an invalid query and 404 for an unknown pod', async () => {
     const statusOf = async (path: string): Promise<number> => (await fetch(`${pods.url}${path}`)).status;
     expect(await statusOf('api/why?subject=pod&name=france/pod-1')).to.equal(200);
     expect(await statusOf('api/why?subject=pod&name=france/pod-99')).to.equal(404);
@@ -145,7 +145,7 @@ describe('pods, models and trust, as they are shown @browser', function () {
     return page;
   }
 
-  it('the chart and its figures tell what was asked of pods, as the summary does', async () => {
+  it('the chart and counters show the same pod requests as the summary', async () => {
     const page = await openPage(pods, 80);
     const summary = JSON.parse(readFileSync(join(folder, 'pods', 'summary.json'), 'utf8')) as Summary;
     const { ended } = summary.pods!;
@@ -162,9 +162,9 @@ describe('pods, models and trust, as they are shown @browser', function () {
     await page.close();
   });
 
-  it('the page lists pods, those first that are not well, and says why on a click', async () => {
+  it('dashboard lists unhealthy pods first, and explains a pod when it is clicked', async () => {
     const page = await openPage(pods, 79);
-    // Nobody asks models for anything in this run: pods are what it is about.
+    // This run has no inference requests, so the Pods tab opens by default.
     await page.waitForSelector('[data-test="entry-pod"][data-state="short"]');
     const first = page.locator('[data-test="entry-pod"]').first();
     expect(await first.getAttribute('data-state')).to.equal('short');
@@ -172,7 +172,7 @@ describe('pods, models and trust, as they are shown @browser', function () {
     expect(await first.locator('.host.forbidden').textContent()).to.equal('americas/us-east');
     await first.click();
     await page.waitForSelector('[data-test="reasons"]:has-text("It is under-replicated: 2 of 3 replicas")');
-    // Beside it stands what was asked of it, each with its own story.
+    // The explanation lists the pod's requests, each of which opens its own trace.
     const asked = page.locator('[data-test="entry-pod-request"]').first();
     const id = await asked.getAttribute('data-name');
     await asked.click();
@@ -185,7 +185,7 @@ describe('pods, models and trust, as they are shown @browser', function () {
     await page.close();
   });
 
-  it('the page lists models by cluster and version, and nodes by trust', async () => {
+  it('dashboard lists models by cluster and version, and nodes by trust level', async () => {
     const page = await openPage(models, 60);
     await page.click('[data-test="tab-models"]');
     await page.waitForSelector('[data-test="entry-model"]');

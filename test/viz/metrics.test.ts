@@ -57,7 +57,7 @@ describe('metrics over time', function () {
     expect(streams.firstTokenMs!.p50).to.be.within(Math.min(...medians) - 1, Math.max(...medians) + 1);
   });
 
-  it('records queues that are part of the load', async () => {
+  it('records queued jobs as a subset of all jobs', async () => {
     const [queue, jobs] = [total(await series('streams', 'queue')), total(await series('streams', 'jobs'))];
     expect(queue).to.be.within(1, jobs - 1);
   });

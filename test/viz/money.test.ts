@@ -21,7 +21,7 @@ import { recordRun } from './recorded-run.ts';
 
 const at = (name: string): string => `[data-test="${name}"]`;
 
-/** In its last month much is given back, and machines come from abroad. */
+/** A scenario with a large rebate and a hardware import in its last month. */
 const PAYING = `
 scenario: paying
 duration: 60s
@@ -38,7 +38,7 @@ economy:
 parameters: { billingMonth: 30s, billingDay: 15s, lifelineRequests: 2 }
 `;
 
-describe('the view of money @browser', function () {
+describe('the Money view @browser', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-money-'));
   let summary: Summary;
@@ -59,7 +59,7 @@ describe('the view of money @browser', function () {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('as much money leaves an account as comes into it', () => {
+  it('balances the inflows and outflows of each account', () => {
     const others = { fromOthersMicros: 5_000_000, toOthersMicros: 7_000_000 };
     const months = summary.money!.map((month, i) => flowsOf(i === 1 ? { ...month, ...others } : month));
     expect(months).to.have.length(3);
@@ -71,7 +71,7 @@ describe('the view of money @browser', function () {
       }
   });
 
-  it('draws savings only where there were some', () => {
+  it('shows a withdrawal from savings only if there were savings', () => {
     const [first] = summary.money!;
     const nothing = Object.fromEntries(Object.keys(first!.spentMicros).map((purpose) => [purpose, 0]));
     const cashFlows = (incomeMicros: number, operations: number, cashMicros: number): string[] =>
@@ -90,12 +90,12 @@ describe('the view of money @browser', function () {
     expect(cashFlows(100, 0, 30)).to.deep.equal(['kept 30', 'repaid 70']);
   });
 
-  it('rounds percentages to the nearest, but never to none, all, or a missed target', () => {
+  it('never rounds a percentage to 0, to 100 or up to a missed target', () => {
     expect([200 / 27, 0, 0.1, 99.9, 100].map((one) => roundPercent(one))).to.deep.equal([7, 0, 1, 99, 100]);
     expect([66.7, 98.9, 99.6].map((one) => roundPercent(one, 99))).to.deep.equal([67, 98, 99]);
   });
 
-  it('shows the month and the day of the moment, and fits on a phone', async () => {
+  it('shows the billing month and day at the playhead, and fits on a phone', async () => {
     const page = await browser.browser.newPage({ viewport: { width: 390, height: 844 } });
     await page.goto(`${served.url}#view=money&t=10`);
     await page.waitForSelector('html[data-ready]');
@@ -119,7 +119,7 @@ describe('the view of money @browser', function () {
     expect(wide).to.equal(0);
   });
 
-  /** Of a scenario that comes along, stopped at the moment shown. */
+  /** Records a shipped scenario up to `seconds`, and opens the Money view at that time. */
   async function openAt(name: string, seconds: number): Promise<Page> {
     const source = join(folder, name);
     recordRun(source, loadScenario(`scenarios/${name}.yaml`), seconds * 1_000_000);
@@ -134,23 +134,23 @@ describe('the view of money @browser', function () {
     }
   }
 
-  itLong('tells the fixed charge that is billed where the tariff changes within a month', async () => {
+  itLong('shows the fixed charge actually billed when the tariff changes within a month', async () => {
     const page = await openAt('dear-tariff', 200);
     expect(await page.textContent(at('month'))).to.include('Fixed charges1,800.00');
     expect(await page.textContent(at('prices'))).to.match(/costs 3\.00 .* pay 60\.00 EUR for this month/);
   });
 
-  itLong('says whose money it is where one cluster of two has books', async () => {
+  itLong('names the cluster when only one of two has a ledger', async () => {
     const page = await openAt('neighbour-owes', 10);
     expect(await page.textContent('.flows figcaption')).to.include('Valley');
   });
 
-  itLong('does not say that nobody asked while requests are open', async () => {
+  itLong('reports no completed requests, rather than no requests, while some are still open', async () => {
     const page = await openAt('lifelines-hold', 48.9);
     expect(await page.textContent(at('lifelines'))).to.include('No other request completed on this day.');
   });
 
-  it('is offered live as soon as people pay, follows the books, and leaves out what nobody knows', async () => {
+  it('appears once a live cluster has a tariff, follows the ledger, and hides unavailable figures', async () => {
     const [frame] = (await (await fetch(`${served.url}api/frames?every=1000`)).json()) as Frame[];
     const source = new MemoryFrameSource({
       ...headerOf(load(PAYING)),

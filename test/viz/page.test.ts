@@ -14,7 +14,7 @@ import { tinyScenario } from '../sim/tiny-scenario.ts';
 import { startBrowser, type TestBrowser } from './browser.ts';
 import { recordRun } from './recorded-run.ts';
 
-describe('the page, in a browser @browser', function () {
+describe('the dashboard @browser', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-page-'));
   const pageFolder = join(folder, 'page');
@@ -42,7 +42,7 @@ describe('the page, in a browser @browser', function () {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  afterEach(() => expect(complaints, 'what the browser complained of').to.be.empty);
+  afterEach(() => expect(complaints, 'browser errors and external requests').to.be.empty);
 
   async function openPage(url: string): Promise<Page> {
     const opened = await browser.browser.newPage({ viewport: { width: 1280, height: 720 } });
@@ -85,7 +85,7 @@ describe('the page, in a browser @browser', function () {
     return (await links.evaluateAll((all) => all.map((link) => link.getAttribute('data-pair')!))).sort();
   }
 
-  it('shows whose run it is, and each cluster, node, peering and fault', async () => {
+  it('shows the run’s name, seed, digest and verdict, and every cluster, node, peering and fault', async () => {
     expect(await page.textContent(at('name'))).to.equal(summary.scenario);
     expect(await page.textContent(at('seed'))).to.equal(String(summary.seed));
     expect(await page.textContent(at('digest'))).to.equal(summary.digest);
@@ -99,7 +99,7 @@ describe('the page, in a browser @browser', function () {
       expect(await page.locator(at(name)).count(), name).to.equal(count);
   });
 
-  it('draws clusters that are neighbours on earth apart', async () => {
+  it('draws geographically close clusters without overlap', async () => {
     const plates = await page.locator('.plate').evaluateAll((all) =>
       all.map((plate) => {
         const { x, y, width } = plate.getBoundingClientRect();
@@ -112,7 +112,7 @@ describe('the page, in a browser @browser', function () {
     });
   });
 
-  it('draws the links as cut while the cut lasts, and whole before it', async () => {
+  it('draws links as cut during a partition and intact before it', async () => {
     const cut = header.faults.find(({ kind }) => kind === 'cut')!;
     await scrubTo(cut.atUs - 20_000_000);
     expect(await cutPairs()).to.be.empty;
@@ -137,7 +137,7 @@ describe('the page, in a browser @browser', function () {
     return framesOf().findLast((frame) => frame.timeUs <= timeUs)!;
   }
 
-  it('counts up to the position, to the request', async () => {
+  it('counts requests exactly up to the playhead', async () => {
     await scrubTo(header.durationUs * 0.37);
     const clock = Number(await page.getAttribute(at('clock'), 'data-us'));
     const frames = framesOf().filter(({ timeUs }) => timeUs <= clock);
@@ -149,7 +149,7 @@ describe('the page, in a browser @browser', function () {
     expect(await figureOf('so-far-open')).to.equal(frames.at(-1)!.open);
   });
 
-  it('comes to the figures of summary.json at the end', async () => {
+  it('matches the totals of summary.json at the end of the run', async () => {
     await page.keyboard.press('End');
     await settle();
     const { requests } = JSON.parse(readFileSync(join(run, 'summary.json'), 'utf8')) as Summary;
@@ -164,7 +164,7 @@ describe('the page, in a browser @browser', function () {
     expect(Object.keys(requests.errors)).not.to.be.empty;
   });
 
-  it('tells the story of a request that was refused, and draws its way', async () => {
+  it('shows the trace of a refused request and draws its route', async () => {
     await page.selectOption(at('choice-outcome'), 'CLUSTER_UNREACHABLE');
     await page.waitForSelector(`${at('requests')} li:first-child [data-outcome="CLUSTER_UNREACHABLE"]`);
     const outcomes = await page
@@ -184,7 +184,7 @@ describe('the page, in a browser @browser', function () {
     await page.selectOption(at('choice-outcome'), '');
   });
 
-  it('obeys the keys: arrows step by a frame, space plays and pauses', async () => {
+  it('steps one frame with the arrow keys, and plays or pauses with the space bar', async () => {
     await page.locator(at('playhead')).focus();
     await page.keyboard.press('Home');
     await page.keyboard.press('ArrowRight');
@@ -202,14 +202,14 @@ describe('the page, in a browser @browser', function () {
     expect(await clock()).to.equal(paused);
   });
 
-  it('opens at the moment and the story that an address names', async () => {
+  it('opens at the time and request given in the URL', async () => {
     const other = await openPage(`${served.url}#t=60&request=r1`);
     await other.waitForSelector(at('story-outcome'));
     expect(await other.getAttribute(at('clock'), 'data-us')).to.equal('60000000');
     await other.close();
   });
 
-  it('shows who is suspected or given up, where no session is up, and when members came and went', async () => {
+  it('shows suspected and dead nodes, links without a session, and membership changes', async () => {
     const live = headerOf(tinyScenario());
     const source = new MemoryFrameSource({ ...live, source: 'live', faults: [] });
     const still = {
@@ -244,7 +244,7 @@ describe('the page, in a browser @browser', function () {
         [live.nodes[0].name, 'suspect'],
         [live.nodes[1].name, 'dead'],
       ]);
-      // What the first does not hear does not arrive there.
+      // The first cluster receives nothing from the second, so the return direction is marked.
       expect(await watched.getAttribute(at('link'), 'data-silent')).to.equal('back');
       expect(await watched.getAttribute(at('change'), 'data-what')).to.equal('dead');
       await watched.keyboard.press('ArrowLeft');
@@ -256,7 +256,7 @@ describe('the page, in a browser @browser', function () {
     }
   });
 
-  it('tells of a live federation how many pods each host keeps, what they wait for, and no pod by its name', async () => {
+  it('shows pod counts and pending work for each live host, without pod names', async () => {
     const live = headerOf(tinyScenario());
     const nodes = live.nodes.map((node, i) => (i < 2 ? { ...node, types: ['pod-host'] } : node));
     const source = new MemoryFrameSource({ ...live, nodes, source: 'live', faults: [] });
@@ -265,7 +265,7 @@ describe('the page, in a browser @browser', function () {
     try {
       await watched.click(at('tab-pods'));
       const rows = watched.locator(at('entry-node'));
-      // It may be asked before any node has said how it is.
+      // A node can be selected before the first frame arrives.
       await rows.first().click();
       await watched.waitForSelector(`${at('reasons')}:has-text("as of")`);
       source.pushFrame({
@@ -289,7 +289,7 @@ describe('the page, in a browser @browser', function () {
     }
   });
 
-  it('follows a live source until the user goes back, and again on demand', async () => {
+  it('follows a live source until the user rewinds, and resumes on demand', async () => {
     const live = headerOf(tinyScenario());
     const source = new MemoryFrameSource({ ...live, source: 'live', faults: [] });
     const push = (second: number): void =>

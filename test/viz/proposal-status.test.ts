@@ -52,22 +52,22 @@ const standings = (proposal: ProposalHistory, ...seconds: number[]): string[] =>
 const tell = (proposal: ProposalHistory, second: number): string =>
   explainStatus(decisionsOf(proposal), proposal, second * SECOND_US).join(' ');
 
-describe('how a proposal stands at a moment', () => {
-  it('follows its times, and the entry that counts it', () => {
+describe('proposal status', () => {
+  it('follows the proposal’s schedule and then its decision', () => {
     const proposal = proposalOf({ entries: [entryOf(45, 'passed')] });
     expect(standings(proposal, 5, 15, 25, 42, 45)).to.deep.equal([
       ...['later', 'discussed', 'voting', 'counting', 'passed'],
     ]);
   });
 
-  it('is voted on again where the ballot was extended, once that is known', () => {
+  it('returns to voting once an extension is decided', () => {
     const entries = [entryOf(45, 'extended'), entryOf(65, 'rejected', { height: 2 })];
     const proposal = proposalOf({ extendedUs: 60 * SECOND_US, entries });
     expect(standings(proposal, 44, 50, 62, 70)).to.deep.equal(['counting', 'voting', 'counting', 'rejected']);
     expect(tell(proposal, 50)).to.contain('so voting was extended to 1:00');
   });
 
-  it('is contested while two entries are in one place, and one of them is overruled in the end', () => {
+  it('is contested while two decisions have the same height, until one is overruled', () => {
     const times = { contestedUs: 50 * SECOND_US, settledUs: 60 * SECOND_US };
     const [chosen, other] = [true, false].map((stands) =>
       proposalOf({ entries: [entryOf(45, 'passed', { ...times, stands })] }),
@@ -77,7 +77,7 @@ describe('how a proposal stands at a moment', () => {
     expect(tell(chosen!, 61)).to.contain('the operators chose this one');
   });
 
-  it('says what it waits for', () => {
+  it('explains which votes or validators are still missing', () => {
     const polls = [{ atUs: 41 * SECOND_US, operator: 'operator 2' }];
     const proposal = proposalOf({ polls });
     expect(tell(proposal, 26)).to.contain('It needs 1 more vote to reach the quorum of 2.');
@@ -87,7 +87,7 @@ describe('how a proposal stands at a moment', () => {
     );
   });
 
-  it('says who has voted how by then; who says two things counts for nobody', () => {
+  it('lists the votes cast so far, and marks conflicting ballots as void', () => {
     const said = [
       { atUs: 25 * SECOND_US, operator: 'operator 1', choice: 'yes' as const, to: null },
       { atUs: 26 * SECOND_US, operator: 'operator 2', choice: 'delegates' as const, to: 'operator 1' },
@@ -108,7 +108,7 @@ describe('how a proposal stands at a moment', () => {
     expect(voters(30)).to.include('void (conflicting ballots): operator 3');
   });
 
-  it('says what a change of the protocol waits for, once it is voted for', () => {
+  it('lists the unmet conditions of a protocol change that has passed', () => {
     const noted = (second: number, what: string, name: string, value = 1): ProposalHistory =>
       proposalOf({
         ...{ id: `${second}`, author: 'operator 2' },
@@ -138,7 +138,7 @@ describe('how a proposal stands at a moment', () => {
     ]);
   });
 
-  it('adds what a council has decided for a cluster, unless that has decided otherwise', () => {
+  it('includes a council’s settings unless the cluster has overridden them', () => {
     const settingOf = (what: string, name: string, value: number): SettingRecord => ({
       ...{ what, name, value, before: null, operator: null },
       ...{ proposal: 'a1', fromUs: 0, untilUs: null },
@@ -165,7 +165,7 @@ describe('how a proposal stands at a moment', () => {
     expect(find(joined, settingOf('parameter', 'retries', 2))[1]).to.deep.equal([]);
   });
 
-  it('says what would change, in units', () => {
+  it('describes each proposed change with units', () => {
     const proposal = proposalOf();
     const told = (what: string, name: string, value: number | null, before: number | null): string =>
       describeChange({ what, name, value, before, operator: null }, decisionsOf(proposal));

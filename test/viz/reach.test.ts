@@ -13,7 +13,7 @@ import { startBrowser, type TestBrowser } from './browser.ts';
 import { recordRun } from './recorded-run.ts';
 
 const at = (name: string): string => `[data-test="${name}"]`;
-/** In the page: what sticks out of the screen to the right, and which names on the map cover one another. */
+/** Browser script that lists elements that overflow the viewport, and map labels that overlap. */
 const FIND_MISFITS = `(() => {
   const boxes = [...document.querySelectorAll('.cluster .name')].map((name) => [name.textContent, name.getBoundingClientRect()]);
   const wide = [...document.querySelectorAll('section, button, select, td, dd, .name')]
@@ -25,14 +25,14 @@ const FIND_MISFITS = `(() => {
   return [...wide, ...over, ...(document.documentElement.scrollWidth > innerWidth ? ['scrolls sideways'] : [])];
 })()`;
 
-/** In the page: what is to be pressed and is missed 18 pixels above or below its middle. */
+/** Browser script that lists controls that a tap misses 18 pixels above or below their centre. */
 const FIND_SMALL = `[...document.querySelectorAll('button, select')].filter((one) => one.checkVisibility()).filter((one) => {
   one.scrollIntoView({ block: 'center' });
   const { left, top, width, height } = one.getBoundingClientRect();
   return [-18, 18].some((by) => !one.contains(document.elementFromPoint(left + width / 2, top + height / 2 + by)));
 }).map((one) => one.textContent.trim() || one.className)`;
 
-describe('the page, on any screen and by keyboard @browser', function () {
+describe('dashboard layout and navigation @browser', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-reach-'));
   const pageFolder = join(folder, 'page');
@@ -71,7 +71,7 @@ describe('the page, on any screen and by keyboard @browser', function () {
 
   const focused = async (): Promise<string | null> => await page.locator(':focus').getAttribute('data-test');
 
-  it('fits screens from a phone to a desk, long names included', async () => {
+  it('fits screens from phone to desktop, even with long names', async () => {
     for (const view of ['requests', 'map']) {
       await page.click(at(`view-${view}`));
       for (const [width, height] of [
@@ -89,7 +89,7 @@ describe('the page, on any screen and by keyboard @browser', function () {
     await page.setViewportSize({ width: 1280, height: 720 });
   });
 
-  it('can be worked with a finger on a phone', async () => {
+  it('has large enough touch targets on a phone', async () => {
     await page.setViewportSize({ width: 390, height: 844 });
     for (const view of ['requests', 'map']) {
       await page.click(at(`view-${view}`));
@@ -103,13 +103,13 @@ describe('the page, on any screen and by keyboard @browser', function () {
     await page.setViewportSize({ width: 1280, height: 720 });
   });
 
-  it('opens when the cut had done most, and says that it is simulated', async () => {
+  it('opens at the partition’s greatest impact, and labels the run as simulated', async () => {
     const us = Number(await page.getAttribute(at('clock'), 'data-us'));
     expect(us).to.be.within(21_000_000, 28_000_000);
     expect(await page.textContent(at('source'))).to.equal('simulated');
   });
 
-  it('a cluster tells of its nodes, a node why it is as it is, and the way back is the same', async () => {
+  it('navigates from a cluster or link to a node’s explanation and back', async () => {
     await page.click('[data-cluster="france"] .plate');
     await page.waitForSelector(`${at('reasons')}:has-text("2 of 2 nodes up")`);
     await page.click(`${at('reasons')} [data-name="france/compute"]`);
@@ -129,7 +129,7 @@ describe('the page, on any screen and by keyboard @browser', function () {
     await page.waitForSelector(at('reasons'), { state: 'hidden' });
   });
 
-  it('is operated by keyboard: few stops, arrows within them, and the focus comes back', async () => {
+  it('supports Tab between groups and arrow keys within them, and restores focus', async () => {
     await page.locator(`${at('verdict')} button`).focus();
     for (const expected of ['overview-link', 'view-map', 'link']) {
       await page.keyboard.press('Tab');
@@ -159,7 +159,7 @@ describe('the page, on any screen and by keyboard @browser', function () {
     const before = Number(await page.getAttribute(at('clock'), 'data-us'));
     await page.keyboard.press('PageUp');
     await page.waitForSelector(`${at('clock')}[data-us="${before + 10_000_000}"]`);
-    // The statistics can scroll, so they need a stop.
+    // The statistics can scroll, so they need a tab stop.
     await page.keyboard.press('Tab');
     await page.waitForSelector('.counters:focus');
     await page.keyboard.press('Tab');
@@ -180,7 +180,7 @@ describe('the page, on any screen and by keyboard @browser', function () {
     await page.waitForSelector(`[data-id="${second}"]:focus`);
   });
 
-  it('tells of a live node how it is and what befell it, and keeps the list when the server goes', async () => {
+  it('shows a live node’s state and history, and keeps the request list when the server stops', async () => {
     const header = { ...headerOf(tinyScenario()), source: 'live' as const, faults: [] };
     const source = new MemoryFrameSource(header);
     const frame: Omit<Frame, 'timeUs'> = {
@@ -215,7 +215,7 @@ describe('the page, on any screen and by keyboard @browser', function () {
     await watched.close();
   });
 
-  it('shows a part of the run on the timeline, which goes along', async () => {
+  it('scrolls a zoomed timeline with the playhead', async () => {
     recordRun(join(folder, 'long'), tinyScenario({ durationUs: 180_000_000 }));
     const long = await serveView({ source: join(folder, 'long'), port: 0, pageFolder });
     const opened = await openPage(`${long.url}#t=20`);

@@ -13,7 +13,7 @@ const harm = (kind: string, fromS: number, untilS: number | null) =>
     nodes: HOSTS,
   }) as ResolvedFault;
 
-/** How many copies of two pods the record tells at the end. */
+/** Simulates two pods under the faults, and returns the final number of replicas according to the recording. */
 function countCopies(...faults: ResolvedFault[]): number {
   const histories = new Histories();
   const pods = { people: 2, meanGapUs: 300_000, untilUs: 20e6, policies: [HOME] };
@@ -22,18 +22,18 @@ function countCopies(...faults: ResolvedFault[]): number {
   return [...histories.pods.values()].reduce((sum, { copies }) => sum + copies.size, 0);
 }
 
-describe('the copies that a record tells', () => {
-  it('stay on disks whose hosts are down, until these are wiped', () => {
+describe('replicas in a recorded run', () => {
+  it('remain on crashed hosts until their disks are wiped', () => {
     expect(countCopies(harm('crash', 30, null))).to.equal(6);
     expect(countCopies(harm('crash', 30, null), harm('wipe', 33, 34))).to.equal(0);
   });
 
-  it('come back with a backup, and go with one that is older', () => {
+  it('reappear with a restored backup, and disappear if the backup predates them', () => {
     expect(countCopies(harm('restore', 28, 36), harm('wipe', 30, 32))).to.equal(6);
     expect(countCopies(harm('restore', 2, 36))).to.equal(0);
   });
 
-  it('go with the power where disks have lied or rotted', () => {
+  it('disappear in a crash after lost writes or bit rot', () => {
     expect(countCopies(harm('lostWrite', 2, 36), harm('crash', 30, 32))).to.equal(0);
     expect(countCopies(harm('bitRot', 29, null), harm('crash', 30, 32))).to.equal(0);
   });

@@ -55,8 +55,8 @@ const answered: RequestStory = {
   ],
 };
 
-describe('the story of a request', () => {
-  it('is told in sentences, each candidate that was passed over once', () => {
+describe('a request trace', () => {
+  it('describes each step in a sentence, and lists each rejected candidate once', () => {
     const told = describeSteps(answered, naming);
     expect(told.map(({ text }) => text)).to.deep.equal([
       'gateway-1 accepts the request.',
@@ -80,7 +80,7 @@ describe('the story of a request', () => {
     expect(describeOutcome(answered, naming)).to.equal('Answered after 2.34 s by compute-2 in Korea.');
   });
 
-  it('says when nobody at home offers the model, and why a request was refused', () => {
+  it('explains that no local node offers the model, and why the request failed', () => {
     const steps = answered.steps.map((noted) => ({ ...noted, struck: [] }));
     const refused = { ...answered, outcome: 'CLUSTER_UNREACHABLE', servedBy: null, server: null, steps };
     expect(describeSteps(refused, naming)[1].text).to.match(/^No node in France offers the model: /);
@@ -88,7 +88,7 @@ describe('the story of a request', () => {
     expect(hopsOf(refused).map(({ fate }) => fate)).to.deep.equal(['vain', 'vain', 'vain', 'vain']);
   });
 
-  it('tells a refusal from silence', () => {
+  it('distinguishes a refusal from a timeout', () => {
     const refuses = (changes: object) => {
       const steps = answered.steps.map((noted) =>
         noted.what === 'struck' ? { ...noted, ...changes } : noted,
@@ -98,11 +98,11 @@ describe('the story of a request', () => {
     expect(refuses({ refusal: 'OVERLOADED' })).to.equal(
       'bridge-1 is refused by bridge-1 in Korea: every node that could have answered was full.',
     );
-    // What an earlier version recorded says nothing of it.
+    // Older recordings have no `refusal` field.
     expect(refuses({ refusal: undefined })).to.equal('bridge-1 times out waiting for bridge-1 in Korea.');
   });
 
-  it('says what whoever is asked was then in the eyes of its cluster', () => {
+  it('notes a target node’s membership state at the time of the step', () => {
     const membershipOf = (node: string, timeUs: number): string | null =>
       node === 'korea/bridge-1' && timeUs > 5_000 ? 'suspected by its cluster' : null;
     const asides = describeSteps(answered, { ...naming, membershipOf }).map(({ aside }) => aside);
@@ -112,7 +112,7 @@ describe('the story of a request', () => {
     expect(describeSteps(answered, naming).every(({ aside }) => aside === null)).to.equal(true);
   });
 
-  it('is drawn with the way of the answer apart from what was tried in vain', () => {
+  it('distinguishes the answer’s route from failed attempts', () => {
     expect(hopsOf(answered)).to.deep.equal([
       { from: 'france/gateway-1', to: 'france/bridge-1', fate: 'answered' },
       { from: 'france/bridge-1', to: 'korea/bridge-1', fate: 'vain' },
@@ -122,8 +122,8 @@ describe('the story of a request', () => {
   });
 });
 
-describe('times on the page', () => {
-  it('are clocks and spans that people read', () => {
+describe('times in the dashboard', () => {
+  it('are formatted as clock times and readable durations', () => {
     expect([0, 83_400_000, 3_723_000_000].map((us) => formatClock(us))).to.deep.equal([
       '0:00',
       '1:23',
@@ -140,7 +140,7 @@ describe('times on the page', () => {
 });
 
 describe('a gateway that is its own bridge', () => {
-  it('turns to the federation, and is not said to answer the request', () => {
+  it('is described as trying the federation, not as serving the request', () => {
     const steps = [step(3_000, 'france/door-1', 'asked', { stage: 'federation' })];
     expect(describeSteps({ ...answered, outcome: 'NO_ELIGIBLE_NODE', steps }, naming)[0]!.text).to.equal(
       'No node in France offers the model: door-1 tries the federation, as its own bridge.',

@@ -18,7 +18,7 @@ import { recordRun } from './recorded-run.ts';
 
 const SECOND_US = 1_000_000;
 
-describe('the server of the page', () => {
+describe('the dashboard server', () => {
   const folder = mkdtempSync(join(tmpdir(), 'watershed-view-'));
   const pageFolder = join(folder, 'page');
   const run = join(folder, 'run');
@@ -61,14 +61,14 @@ describe('the server of the page', () => {
     return path;
   }
 
-  it('gives the header, every frame, and the summary as they lie in the folder', async () => {
+  it('returns the header, frames and summary as stored in the run folder', async () => {
     const [header, ...frames] = linesOf<object>(join(run, 'frames.jsonl'));
     expect((await get('api/header')).body).to.deep.equal({ ...header, frameCount: frames.length });
     expect((await get('api/frames')).body).to.deep.equal(frames);
     expect((await get('api/summary')).body).to.deep.equal(JSON.parse(JSON.stringify(summary)));
   });
 
-  it('gives the frames of a span, and merges them without losing a count', async () => {
+  it('returns the frames of a time range, and preserves counts when merging them', async () => {
     const span = (await get<Frame[]>(`api/frames?from=${10 * SECOND_US}&until=${12 * SECOND_US}`)).body;
     expect(span.map(({ timeUs }) => timeUs / SECOND_US)).to.deep.equal([10, 11, 12]);
     const all = (await get<Frame[]>('api/frames')).body;
@@ -77,7 +77,7 @@ describe('the server of the page', () => {
     expect(mergeFrames(merged)).to.deep.equal(mergeFrames(all));
   });
 
-  it('sends frames compressed to those who can read it', async () => {
+  it('compresses frames for clients that accept gzip', async () => {
     const sizeOf = async (encoding: string): Promise<number> => {
       const path = `${served.url}api/frames`;
       const response = await new Promise<IncomingMessage>((resolve) =>
@@ -90,7 +90,7 @@ describe('the server of the page', () => {
     expect(await sizeOf('gzip')).to.be.below((await sizeOf('identity')) / 5);
   });
 
-  it('tells how long answers took, up to a moment and as the summary does', async () => {
+  it('returns latency percentiles up to a given time, matching the summary for the whole run', async () => {
     const { p50Us, p95Us } = (await get<Record<string, number>>('api/latencies')).body;
     const { p50, p95 } = summary.latencyMs;
     expect([p50Us, p95Us].map((us) => Math.round(us / 100) / 10)).to.deep.equal([p50, p95]);
@@ -102,7 +102,7 @@ describe('the server of the page', () => {
     });
   });
 
-  it('filters requests by span, outcome, cluster and limit, the last that ended first', async () => {
+  it('filters requests by time range, outcome, cluster and limit, newest first', async () => {
     const newestFirst = [...stories].reverse();
     const rows = async (query: string): Promise<string[]> =>
       (await get<RequestRow[]>(`api/requests?${query}`)).body.map(({ id }) => id);
@@ -123,7 +123,7 @@ describe('the server of the page', () => {
     expect(await rows(`open=true&until=${until}`)).to.deep.equal(open);
   });
 
-  it('gives the slowest requests first where that is asked for, and those of one model', async () => {
+  it('sorts requests by latency and filters them by model', async () => {
     const spanOf = ({ askedUs, endedUs }: Pick<RequestStory, 'askedUs' | 'endedUs'>): number =>
       endedUs - askedUs;
     const slowest = (await get<RequestRow[]>('api/requests?order=slowest&limit=5')).body;
@@ -135,7 +135,7 @@ describe('the server of the page', () => {
     expect((await get('api/requests?model=none')).body).to.deep.equal([]);
   });
 
-  it('tells how long answers took in each part of a span, and which took longest', async () => {
+  it('returns the median latency and the slowest request of each time bucket', async () => {
     const [from, until, parts] = [10 * SECOND_US, 30 * SECOND_US, 4];
     const told = (
       await get<LatencyBucket[]>(`api/latencies/parts?from=${from}&until=${until}&parts=${parts}`)
@@ -160,14 +160,14 @@ describe('the server of the page', () => {
     ]);
   });
 
-  it('gives rows without steps, and the story of one with them', async () => {
+  it('omits steps from request lists and includes them for a single request', async () => {
     const { body } = await get<object[]>('api/requests?limit=1');
     expect(body[0]).not.to.have.property('steps');
     const story = stories[3];
     expect((await get(`api/requests/${story.id}`)).body).to.deep.equal(story);
   });
 
-  it('says what is wrong with a question', async () => {
+  it('rejects an invalid query with an explanation', async () => {
     expect(await get('api/requests/r0x')).to.deep.equal({
       status: 404,
       body: { error: 'there is no request r0x' },
@@ -178,7 +178,7 @@ describe('the server of the page', () => {
     expect((await get('api/nothing')).status).to.equal(404);
   });
 
-  it('answers to its own names only: that of another site may lead here, too', async () => {
+  it('rejects foreign Host headers, to prevent DNS rebinding', async () => {
     const { port } = new URL(served.url);
     const statusFor = async (host: string): Promise<number | undefined> => {
       const asked = request({ port, path: '/api/header', headers: { host } }).end();
@@ -192,12 +192,12 @@ describe('the server of the page', () => {
       expect(await statusFor(host), host).to.equal(403);
   });
 
-  it('refuses a folder that is not there, or not that of a run', async () => {
+  it('refuses a folder that is missing or contains no run', async () => {
     expect(await rejection(join(folder, 'gone'))).to.match(/gone: no such folder/);
     expect(await rejection(pageFolder)).to.match(/not a run folder: frames.jsonl is missing/);
   });
 
-  it('refuses a broken line before the last, and names it', async () => {
+  it('reports the number of a corrupt line that is not the last', async () => {
     const path = copyOf('broken');
     const lines = readFileSync(join(path, 'frames.jsonl'), 'utf8').split('\n');
     lines[4] = lines[4].slice(0, 20);
@@ -207,7 +207,7 @@ describe('the server of the page', () => {
     expect(await rejection(path)).to.match(/line 1: expected a run header in format 1/);
   });
 
-  it('shows a run that was interrupted: torn last lines, no summary', async () => {
+  it('serves an interrupted run with truncated last lines and no summary', async () => {
     const path = copyOf('torn');
     rmSync(join(path, 'summary.json'));
     for (const name of ['frames.jsonl', 'requests.jsonl']) appendFileSync(join(path, name), '{"timeUs":6');
@@ -222,7 +222,7 @@ describe('the server of the page', () => {
     }
   });
 
-  it('keeps to its run when another takes the folder', async () => {
+  it('keeps serving the original run after its folder is replaced', async () => {
     const source = copyOf('replaced');
     const view = await serveView({ source, port: 0, pageFolder });
     try {
@@ -236,14 +236,14 @@ describe('the server of the page', () => {
     }
   });
 
-  it('says which port it cannot have', async () => {
+  it('names the port if it is already in use', async () => {
     const port = Number(new URL(served.url).port);
     let message = '';
     await serveView({ source: run, port, pageFolder }).catch((error: Error) => (message = error.message));
     expect(message).to.equal(`127.0.0.1:${port}: the port is already in use`);
   });
 
-  it('turns away a socket that a page of another site opens', async () => {
+  it('rejects a cross-origin WebSocket', async () => {
     const connect = (origin: string): Promise<boolean> =>
       new Promise((resolve) => {
         const socket = io(served.url, {
@@ -258,7 +258,7 @@ describe('the server of the page', () => {
     expect(await connect(served.url.slice(0, -1))).to.equal(true);
   });
 
-  it('pushes the frames and requests of a live source, and gives those it has', async () => {
+  it('pushes new frames and requests of a live source, and serves the earlier ones', async () => {
     const source = new MemoryFrameSource({ ...headerOf(tinyScenario()), source: 'live' });
     const [, ...frames] = linesOf<Frame>(join(run, 'frames.jsonl'));
     source.pushFrame(frames[0]);
@@ -296,7 +296,7 @@ describe('a live source in memory', () => {
     open: 0,
   });
 
-  it('stays in its bounds, keeps every count, and thins only what is old', () => {
+  it('stays within its frame limit by merging old frames, and preserves all counts', () => {
     const source = new MemoryFrameSource(header, { maxFrames: 16, maxStories: 32 });
     for (let i = 1; i <= 500; i++) source.pushFrame(frameAt(i));
     expect(source.frames.length).to.be.at.most(16);
@@ -308,14 +308,14 @@ describe('a live source in memory', () => {
     expect(source.frames.slice(-4).map(({ timeUs }) => timeUs)).to.deep.equal([497, 498, 499, 500]);
   });
 
-  it('refuses a frame that is not later, or of another federation', () => {
+  it('rejects a frame that is out of order or has the wrong number of nodes', () => {
     const source = new MemoryFrameSource(header);
     source.pushFrame(frameAt(5));
     expect(() => source.pushFrame(frameAt(5))).to.throw(RangeError);
     expect(() => source.pushFrame({ ...frameAt(6), states: [] })).to.throw(RangeError);
   });
 
-  it('tells a subscriber until it leaves', () => {
+  it('notifies a subscriber until it unsubscribes', () => {
     const source = new MemoryFrameSource(header);
     const seen: number[] = [];
     const leave = source.subscribe(

@@ -27,7 +27,7 @@ ${TOWN}users: [{ in: france, people: 10, rate: 120/min, demand: steady, asks: [{
 faults: [{ at: 15s, crash: france }]
 `;
 
-describe('the page says only what is so @browser', function () {
+describe('dashboard accuracy @browser', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-truths-'));
   const pageFolder = join(folder, 'page');
@@ -64,7 +64,7 @@ describe('the page says only what is so @browser', function () {
     return page;
   }
 
-  it('why a pod is where it is is asked again when the moment changes', async () => {
+  it('a pod’s explanation is refreshed when the playhead moves', async () => {
     const own = { people: 8, deletesPpm: 30_000, meanGapUs: 300_000, policies: [HOME] };
     recordRun(join(folder, 'pods'), podScenario(own, { durationUs: 40 * SECOND_US }));
     const url = await serve('pods');
@@ -85,7 +85,7 @@ describe('the page says only what is so @browser', function () {
     await page.waitForSelector(at('reasons'), { state: 'hidden' });
   });
 
-  it('a promise that was broken stands on the timeline, in the list and behind the verdict', async () => {
+  it('an invariant violation appears on the timeline and in the verdict’s details', async () => {
     const { breaches, verdict } = recordRun(join(folder, 'canary'), loadScenario('scenarios/canary.yaml'));
     expect(verdict).to.equal('violated');
     const page = await openPage(await serve('canary'));
@@ -103,7 +103,7 @@ describe('the page says only what is so @browser', function () {
     await page.waitForSelector(`${at('story')}:has-text("${breaches[0].request}")`);
   });
 
-  it('a link opens nothing of another run, and says so', async () => {
+  it('a link to another run or an unknown request shows a notice', async () => {
     const { digest } = recordRun(join(folder, 'tiny'), tinyScenario());
     const url = await serve('tiny');
     const own = await openPage(`${url}#run=${digest}&t=30&request=r1`);
@@ -115,7 +115,7 @@ describe('the page says only what is so @browser', function () {
     expect(await none.textContent('.notice')).to.include('no request r99999');
   });
 
-  itLong('the map shows the trust that the list tells', async () => {
+  itLong('the map shows the same trust levels as the list', async () => {
     recordRun(join(folder, 'vouchers'), loadScenario('scenarios/captured-vouchers.yaml'));
     const url = await serve('vouchers');
     const { durationUs } = JSON.parse(
@@ -138,7 +138,7 @@ describe('the page says only what is so @browser', function () {
     expect(seen[0]).not.to.equal(seen[1]);
   });
 
-  it('a live federation that was started anew takes the place of the one before', async () => {
+  it('a restarted live federation replaces the previous one', async () => {
     const header = { ...headerOf(tinyScenario()), source: 'live' as const, faults: [] };
     const sourceUntil = (seconds: number): MemoryFrameSource => {
       const source = new MemoryFrameSource(header);
@@ -164,7 +164,7 @@ describe('the page says only what is so @browser', function () {
     await page.waitForSelector(`${at('verdict')}[data-value="live"]`);
   });
 
-  it('no more was asked up to a moment than in all, though a node died with what it had', async () => {
+  it('the running request count never exceeds the total, even if a node dies with open requests', async () => {
     const header = { ...headerOf(tinyScenario()), source: 'live' as const, faults: [] };
     const source = new MemoryFrameSource(header);
     const still = {
@@ -184,20 +184,20 @@ describe('the page says only what is so @browser', function () {
       expect(await page.getAttribute(at(column), 'data-value'), column).to.equal('4');
   });
 
-  itLong('a fault that does not end stands on the timeline', async () => {
+  itLong('a fault without an end time appears on the timeline', async () => {
     recordRun(join(folder, 'lasting'), load(NEVER_BACK));
     const page = await openPage(await serve('lasting'));
     expect(Number(await page.getAttribute(`${at('fault')} .band`, 'width'))).to.be.above(100);
   });
 
-  itLong('of a run that was stopped nothing is told beyond its end', async () => {
+  itLong('a run that was stopped early shows nothing after its end', async () => {
     recordRun(join(folder, 'stopped'), load(NEVER_BACK), 60 * SECOND_US);
     const page = await openPage(`${await serve('stopped')}#view=map&t=100&select=fault:1`);
     expect(await page.textContent(at('clock'))).to.equal('1:00.0 / 2:00');
     await page.waitForSelector('text=During, 0:15 – 1:00');
   });
 
-  it('a request that was open when the run ended was not refused', async () => {
+  it('a request that was open at the end of the run is not shown as failed', async () => {
     recordRun(join(folder, 'short'), tinyScenario(), 21 * SECOND_US);
     const stories = readFileSync(join(folder, 'short', 'requests.jsonl'), 'utf8')
       .trimEnd()

@@ -198,7 +198,7 @@ describe('two runs side by side', function () {
       await page.close();
     });
 
-    it('says so if it knows only the second in which the runs differ', async () => {
+    it('reports an approximate time if the exact diverging event is unknown', async () => {
       const page = await openExport('late', 'early', '9.9.9');
       expect(await page.textContent(at('divergence')))
         .to.contain('The runs first differ at or before 0:41')

@@ -33,25 +33,25 @@ describe('watershed view', function () {
     return child.exitCode;
   }
 
-  it('exits with 64 where there is no run, and says what makes one', async () => {
+  it('exits with 64 if there is no run, and explains how to create one', async () => {
     const { child, errors } = view();
     expect(await exitCode(child)).to.equal(64);
     expect(errors()).to.equal('there is no run in runs/; create one with watershed run <file>\n');
   });
 
-  it('exits with 64 for a folder that is not there', async () => {
+  it('exits with 64 if the folder does not exist', async () => {
     const { child, errors } = view('nowhere');
     expect(await exitCode(child)).to.equal(64);
     expect(errors()).to.equal('nowhere: no such folder\n');
   });
 
-  it('exits with 64 when it is asked to export a file', async () => {
+  it('exits with 64 if the run to export is a file instead of a folder', async () => {
     const { child, errors } = view(MAIN, '--export', 'run.html');
     expect(await exitCode(child)).to.equal(64);
     expect(errors().replace(/\s+/g, ' ')).to.include('this is a file; name the folder that watershed run');
   });
 
-  it('shows the newest run until it is interrupted, and a second one says how to get a port', async () => {
+  it('serves the newest run until interrupted, and suggests --port 0 if the port is in use', async () => {
     const scenario = tinyScenario({ durationUs: 10 * SECOND_US });
     mkdirSync(join(folder, 'runs'));
     for (const name of ['older', 'newer', 'oldest'])

@@ -17,7 +17,7 @@ import { recordRun } from './recorded-run.ts';
 const SECOND_US = 1_000_000;
 const at = (name: string): string => `[data-test="${name}"]`;
 
-describe('views of the page @browser', function () {
+describe('dashboard views @browser', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-views-'));
   const pageFolder = join(folder, 'page');
@@ -55,7 +55,7 @@ describe('views of the page @browser', function () {
     return ((await response.json()) as RequestRow[])[0];
   }
 
-  it('an address opens the view, the moment, the filter and the selection, and names them again', async () => {
+  it('the URL restores and records the view, time, filter and selection', async () => {
     const { id, outcome } = await slowest();
     const page = await openPage(`${served.url}#view=requests&t=30&outcome=${outcome}&select=request:${id}`);
     await page.waitForSelector(`tr[data-id="${id}"][data-selected]`);
@@ -65,7 +65,7 @@ describe('views of the page @browser', function () {
     const copied = page.url();
     await page.click(at('view-map'));
     await page.waitForSelector(at('map-text'), { state: 'attached' });
-    // What is selected is so in every view: the map shows the way that it took.
+    // The selection applies to every view, so the map shows the request's route.
     await page.waitForSelector(`${at('hop')}, .ring`, { state: 'attached' });
     expect(await page.locator(at('request-table')).count()).to.equal(0);
     await page.goBack();
@@ -75,7 +75,7 @@ describe('views of the page @browser', function () {
     expect(await other.getAttribute(at('clock'), 'data-us')).to.equal('30000000');
   });
 
-  it('addresses of earlier versions, which name no view, open what they did', async () => {
+  it('URLs from earlier releases, which name no view, still work', async () => {
     const page = await openPage(`${served.url}#t=12&tab=events&outcome=OK&node=france%2Fcompute`);
     await page.waitForSelector(`${at('reasons')} h2:has-text("france/compute")`);
     await page.keyboard.press('Escape');
@@ -83,7 +83,7 @@ describe('views of the page @browser', function () {
     expect(await page.getAttribute(at('clock'), 'data-us')).to.equal('12000000');
   });
 
-  it('a fault is opened from the timeline, and tells how requests ended while it acted', async () => {
+  it('a fault opened from the timeline shows the outcomes of requests during it', async () => {
     const page = await openPage(served.url);
     const frames = (await (await fetch(`${served.url}api/frames`)).json()) as Frame[];
     const [{ atUs, untilUs, label }] = headerOf(tinyScenario()).faults;
@@ -103,7 +103,7 @@ describe('views of the page @browser', function () {
     expect(await page.textContent(`${at('reasons')} h2`)).to.match(/^partition separates /);
   });
 
-  it('is switched by keyboard, and a row gets the focus back when its story is closed', async () => {
+  it('arrow keys switch views, and a row regains focus when its trace is closed', async () => {
     const page = await openPage(served.url);
     await page.locator(at('view-map')).focus();
     await page.keyboard.press('ArrowRight');
@@ -120,7 +120,7 @@ describe('views of the page @browser', function () {
     await page.waitForSelector(`${at('request-row')}[data-id="${second}"]:focus`);
   });
 
-  it('among the tabs the one that is open is reached by keyboard, also if an address has opened it', async () => {
+  it('the selected tab is the tab stop, even if the URL selected it', async () => {
     const page = await openPage(`${served.url}#view=requests&tab=trust`);
     await page.waitForSelector(at('request-row'));
     await page.locator(at('overview-link')).first().focus();
@@ -130,7 +130,7 @@ describe('views of the page @browser', function () {
     await page.waitForSelector(`${at('tab-trust')}[aria-selected="true"][tabindex="0"]`);
   });
 
-  it('a view that was left asks the server for nothing more', async () => {
+  it('an inactive view sends no more requests to the server', async () => {
     const page = await openPage(`${served.url}#view=requests`);
     await page.waitForSelector(at('request-row'));
     await page.click(at('view-map'));
@@ -143,7 +143,7 @@ describe('views of the page @browser', function () {
     expect(asked.filter((url) => /order=slowest|latencies.parts/.test(url))).to.deep.equal([]);
   });
 
-  it('is not offered where a run has nothing for it, and an address that names it says so', async () => {
+  it('a view without data is hidden, and a URL that names it shows a notice', async () => {
     recordRun(join(folder, 'pods'), podScenario({}, { durationUs: 10 * SECOND_US }));
     const pods = await serveView({ source: join(folder, 'pods'), port: 0, pageFolder });
     const page = await openPage(`${pods.url}#view=requests`);
@@ -153,7 +153,7 @@ describe('views of the page @browser', function () {
     await pods.close();
   });
 
-  it('is offered live as soon as there is something for it', async () => {
+  it('a view appears as soon as a live source has data for it', async () => {
     const header = { ...headerOf(tinyScenario()), source: 'live' as const, faults: [] };
     const source = new MemoryFrameSource(header);
     const push = (second: number, answered: number): void => {

@@ -8,7 +8,7 @@ import { traceBack } from '../../viz/data/trace.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import { explain, type Reasons, type Subject } from '../../viz/why/why.ts';
 
-describe('why people got what they got', function () {
+describe('explanations of requests, agents and events', function () {
   this.timeout(60_000);
   const run = join(mkdtempSync(join(tmpdir(), 'watershed-why-')), 'run');
   const linesOf = <T>(name: string): T[] =>
@@ -28,7 +28,7 @@ describe('why people got what they got', function () {
     return (reasons as { lines: string[] }).lines.join('\n');
   }
 
-  it('a request: who was asked, and how it ended', async () => {
+  it('a request’s explanation names its gateway, server and outcome', async () => {
     const stories = linesOf<RequestStory>('requests.jsonl');
     const served = stories.find(({ servedBy }) => servedBy === 'cluster')!;
     const told = await why('request', served.id);
@@ -39,7 +39,7 @@ describe('why people got what they got', function () {
     expect(await explain({ run, subject: 'request', name: 'r0', atUs: null })).to.have.property('names');
   });
 
-  it('a request about a pod: which host did it, or who refused it, and the pod names it', async () => {
+  it('a pod request’s explanation names its host or refusal, and the pod lists the request', async () => {
     const stories = linesOf<PodStory>('pod-requests.jsonl');
     const written = stories.find(({ outcome, steps }) => outcome === 'written' && steps.length > 2)!;
     const host = written.steps.findLast(({ what }) => what === 'asked')!.about ?? 'itself';
@@ -53,7 +53,7 @@ describe('why people got what they got', function () {
     expect(asked!.at(-1)!.id).to.equal(written.id);
   });
 
-  it('an agent, and who was given a pod, by the same names', async () => {
+  it('an agent’s explanation names its host, and a pod’s names the agent or request that read it', async () => {
     const facts = linesOf<Fact>('facts.jsonl');
     const agent = facts.find(({ what }) => what === 'agent-begun')!;
     expect(await why('agent', agent.subject)).to.include(`It is running on ${agent.about}: `);
@@ -65,13 +65,13 @@ describe('why people got what they got', function () {
     );
   });
 
-  it('a node: who lists it, and why others do not', async () => {
+  it('a node’s explanation states whether an index node lists it', async () => {
     const facts = linesOf<Fact>('facts.jsonl');
     const { subject, node } = facts.find(({ what }) => what === 'joined')!;
     expect(await why('node', subject)).to.match(new RegExp(`(listed by .*${node}|${node} does not list it)`));
   });
 
-  it('an event: every envelope from the beginning on, each sent when the one before was handled', async () => {
+  it('an event’s causal chain is unbroken back to its first message', async () => {
     const lines = linesOf<{ event: number | null; kind: string; account: string | null }>('trace.jsonl');
     const last = lines.findLast(({ event, account }) => event !== null && account?.startsWith('request r'))!;
     const chain = await traceBack(run, last.event!);
@@ -79,7 +79,7 @@ describe('why people got what they got', function () {
     chain.slice(1).forEach(({ cause }, i) => expect(cause).to.equal(chain[i].event));
     expect(
       lines.some(({ event }) => event === chain[0].cause),
-      'nothing was handled before',
+      'the first event has no recorded cause',
     ).to.equal(false);
     const error: unknown = await traceBack(run, 1e9).catch((caught: unknown) => caught);
     expect(error).to.be.instanceOf(ViewError);

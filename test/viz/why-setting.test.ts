@@ -24,7 +24,7 @@ governance:
 faults: [{ at: 20s, for: 40s, crash: france/node-4 }]
 `;
 
-describe('why a node goes by a number', () => {
+describe('the explanation of a node’s setting', () => {
   const run = join(mkdtempSync(join(tmpdir(), 'watershed-why-')), 'run');
   before(() => recordRun(run, load(STORY)));
   after(() => rmSync(join(run, '..'), { recursive: true }));
@@ -34,7 +34,7 @@ describe('why a node goes by a number', () => {
     return (reasons as { lines: string[] }).lines.slice(1).join('\n');
   };
 
-  it('by which decision, since when, and what it was before', async () => {
+  it('names the decision, its start time and the previous value', async () => {
     const first = await why('france/node-1', 'retries', 70);
     expect(first).to.match(
       /^retries at france\/node-1 since 0:4\d.*: 5 instead of 2, by “try-more” \(decision 1\)\.$/,
@@ -44,13 +44,13 @@ describe('why a node goes by a number', () => {
     expect(last).to.include(': 0 instead of 5, by “calm-down” (decision 2)');
   });
 
-  it('and that it has heard of it late', async () => {
+  it('reports that the node received the decision late', async () => {
     expect(await why('france/node-4', 'retries', 70)).to.match(
       /in force for \d+ s before this node received it/,
     );
   });
 
-  it('or that nothing was decided about it', async () => {
+  it('reports that no decision has changed the setting', async () => {
     expect(await why('france/node-1', 'heartbeat')).to.include('No decision has changed heartbeat');
   });
 });

@@ -12,7 +12,7 @@ import { recordRun } from './recorded-run.ts';
 
 const SECOND_US = 1_000_000;
 
-describe('why things are as they are', function () {
+describe('watershed why', function () {
   this.timeout(60_000);
   const folder = mkdtempSync(join(tmpdir(), 'watershed-why-'));
   const pods = join(folder, 'pods');
@@ -48,7 +48,7 @@ describe('why things are as they are', function () {
     return told;
   }
 
-  it('a pod: who has it since when and from whom, and why nobody else has it', async () => {
+  it('lists a pod’s replicas with their time and source, and why other hosts have none', async () => {
     const told = (await whyEachPod(29 * SECOND_US)).find((text) => text.includes('It is stored on'))!;
     expect(told).to.match(/It is stored on hosts france\/host-\d, france\/host-\d and france\/host-\d\./);
     expect(told).to.match(/france\/host-\d since 0:\d\d\.\d: written by its owner\./);
@@ -58,7 +58,7 @@ describe('why things are as they are', function () {
     expect(told).not.to.include('under-replicated');
   });
 
-  it('a pod that is under-replicated: how many it has of how many, and who is away', async () => {
+  it('gives an under-replicated pod’s replica count and its unavailable hosts', async () => {
     const told = (await whyEachPod()).filter((text) => text.includes('under-replicated'));
     expect(told).not.to.deep.equal([]);
     for (const text of told) {
@@ -68,7 +68,7 @@ describe('why things are as they are', function () {
     }
   });
 
-  it('a deletion: certified when, or for whom it waits', async () => {
+  it('gives the time at which a deletion was certified, or the hosts that have not confirmed it', async () => {
     const told = (await whyEachPod()).filter((text) => /delet(ed|ion)/.test(text));
     expect(told.some((text) => text.includes('The deletion was certified at 0:2'))).to.equal(true);
     const pending = told.filter((text) => text.includes('is not certified'));
@@ -81,7 +81,7 @@ describe('why things are as they are', function () {
     }
   });
 
-  it('a node: down, suspected and given up by whom, and its level of trust', async () => {
+  it('reports a node’s crash, the members that detected it, and its trust level', async () => {
     const told = await why(pods, 'node', 'france/host-1');
     expect(told).to.include('It has been down since 0:30.0: crash france/host-1.');
     expect(told).to.match(
@@ -94,7 +94,7 @@ describe('why things are as they are', function () {
     );
   });
 
-  it('a model: which version runs where, and why it was rolled back', async () => {
+  it('reports where each model version runs, and why one was rolled back', async () => {
     const told = await why(models, 'model', 'lifeos/memory-retriever-v1', 80 * SECOND_US);
     expect(told).to.match(/Version 1 runs on france\/compute-1,.* and france\/mirror-2\./);
     expect(told).to.match(
@@ -110,7 +110,7 @@ describe('why things are as they are', function () {
     expect(node).to.include('france/compute-3 received model data from it that no publisher signed');
   });
 
-  it('a model does not run where it does not fit', async () => {
+  it('reports that a model does not fit into a node’s memory', async () => {
     const unlike = join(folder, 'unlike');
     recordRun(unlike, { ...loadScenario('scenarios/unlike-machines.yaml'), durationUs: 2 * SECOND_US });
     const told = await why(unlike, 'model', 'town/librarian-v1');
@@ -121,14 +121,14 @@ describe('why things are as they are', function () {
     expect(told).to.match(/tiny-1:\s+0:00\.0 +Deployment refused/);
   });
 
-  it('where facts.jsonl breaks off the answer ends, too, and says so', async () => {
+  it('warns if facts.jsonl is truncated, and explains the run up to that point', async () => {
     const cut = join(folder, 'cut');
     cpSync(pods, cut, { recursive: true });
     const text = readFileSync(join(pods, 'facts.jsonl'), 'utf8');
     const lines = text.split('\n').slice(0, 60);
     const last = (JSON.parse(lines[59]) as { timeUs: number }).timeUs;
     const warning = /facts\.jsonl is truncated at that time, although the run continued to 1:20\.0/;
-    // In the middle of a line, and at the end of one.
+    // Truncate in the middle of a line, and at the end of one.
     for (const rest of [`${lines.join('\n')}\n{"ti`, `${lines.join('\n')}\n`]) {
       writeFileSync(join(cut, 'facts.jsonl'), rest);
       const told = await why(cut, 'pod', 'france/pod-8');
@@ -147,7 +147,7 @@ describe('why things are as they are', function () {
     expect(await why(pods, 'pod', 'france/pod-8')).not.to.match(warning);
   });
 
-  it('names that are not there are answered with those that are, the nearest first', async () => {
+  it('suggests the closest existing names for an unknown one', async () => {
     expect(await explain({ run: pods, subject: 'pod', name: 'france/pod-9', atUs: null })).to.deep.equal({
       names: [1, 2, 3, 4, 5, 6, 7, 8].map((i) => `france/pod-${i}`),
     });
@@ -171,11 +171,11 @@ describe('why things are as they are', function () {
     ]);
   });
 
-  it('a run that has not recorded why says so', async () => {
+  it('fails with a clear error if facts.jsonl is missing', async () => {
     rmSync(join(models, 'facts.jsonl'));
     const asked = explain({ run: models, subject: 'node', name: 'france/mirror-2', atUs: null });
     await asked.then(
-      () => expect.fail('it answered'),
+      () => expect.fail('expected an error'),
       (error: unknown) => {
         expect(error).to.be.instanceOf(ViewError);
         expect((error as Error).message).to.include('facts.jsonl is missing');
