@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { withChecks, type Checks } from '../sim/checks/suspensions.ts';
 import { loadScenario } from '../sim/explore/load.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
-import { runPart } from '../sim/study/part.ts';
+import { runPart } from '../sim/study/stored-run.ts';
 import { wholeNumber } from './arguments.ts';
 import { cpuSecondsOf, rounded } from './cpu-time.ts';
 import type { Figures } from './main.ts';

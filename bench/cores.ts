@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
-import { divideClusters } from '../sim/world/divide.ts';
+import { divideClusters } from '../sim/world/divide-clusters.ts';
 import { PartitionedWorld } from '../sim/world/partition.ts';
 import { World } from '../sim/world/world.ts';
 import { wholeNumber } from './arguments.ts';

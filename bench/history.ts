@@ -3,7 +3,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import { median } from 'd3-array';
-import { AgedGateway } from '../test/live/aged-gateway.ts';
+import { AgedGateway } from '../test/live/support/aged-gateway.ts';
 import { Hosts } from '../test/live/hosts.ts';
 import { wholeNumber } from './arguments.ts';
 import type { Figures } from './main.ts';

@@ -6,7 +6,7 @@ import { loadScenarioText } from '../sim/explore/load.ts';
 import { numberColumn } from '../sim/scenario/data/csv-numbers.ts';
 import { readCsv, requireColumn } from '../sim/scenario/data/csv.ts';
 import { readTimingTable } from '../sim/scenario/data/timing-table.ts';
-import { fitProfile, formatProfile } from '../sim/scenario/fit-profile.ts';
+import { fitProfile, formatProfile } from '../sim/scenario/models/fit-profile.ts';
 import { median } from '../core/kernel/quantile.ts';
 import type { Timings } from '../sim/scenario/base/profile-schema.ts';
 import { World } from '../sim/world/world.ts';

@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import { Digest } from '../core/kernel/digest.ts';
 import { SECOND_US } from '../core/kernel/time.ts';
 import { loadScenario } from '../sim/explore/load.ts';
-import { defaultEconomy } from '../sim/scenario/resolve-economy.ts';
+import { defaultEconomy } from '../sim/scenario/economy/resolve-economy.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { simulate, Simulation } from '../sim/explore/simulate.ts';
 import { World } from '../sim/world/world.ts';

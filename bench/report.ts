@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util';
 import { loadScenario } from '../sim/explore/load.ts';
 import { analyse } from '../sim/study/analysis.ts';
 import type { MakeParts } from '../sim/study/batches.ts';
-import { runPart } from '../sim/study/part.ts';
+import { runPart } from '../sim/study/stored-run.ts';
 import { Study } from '../sim/study/study.ts';
 import { writeStudyFolder } from '../sim/study/study-folder.ts';
 import { writeReport } from '../viz/study/report-file.ts';

@@ -5,7 +5,7 @@ export { RunFolder } from './record/files.ts';
 export type { Frame, FrameHeader, FrameNode, NodeState, RequestStory, StoryStep } from './record/frame.ts';
 export { Checker, EXIT_CODES, type InvariantCount, type Verdict } from './checks/checker.ts';
 export { runInThreads, type PartedRun } from './explore/part-threads.ts';
-export { divideClusters } from './world/divide.ts';
+export { divideClusters } from './world/divide-clusters.ts';
 export { PartitionedWorld } from './world/partition.ts';
 export { headerOf, type Reel } from './record/recorder.ts';
 export type * from './scenario/resolved.ts';

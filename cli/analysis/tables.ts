@@ -2,7 +2,7 @@ import { existsSync, statSync, writeFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { partOf, runPart } from '../../sim/study/part.ts';
+import { partOf, runPart } from '../../sim/study/stored-run.ts';
 import { graphmlOf } from '../../sim/tables/graphml.ts';
 import { nameRun, RunRecord } from '../../sim/tables/record.ts';
 import { timelineOf } from '../../sim/tables/timeline.ts';

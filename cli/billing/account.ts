@@ -35,7 +35,7 @@ import {
   printLine,
 } from '../terminal/lines.ts';
 import { checkOutput, describeFileFault, readJsonInput, writeOutput } from '../terminal/files.ts';
-import { ADDRESS_PATTERN } from '../connection/places.ts';
+import { ADDRESS_PATTERN } from '../connection/targets.ts';
 import { gatewaysAt, identityFor } from '../connection/owner.ts';
 import { createKey, listKeys, revokeKey } from './keys.ts';
 import { describePrices } from './prices.ts';

@@ -25,7 +25,7 @@ import { readDate } from '../../live/client/times.ts';
 import { currencyOf, readLedgerDocument, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { entryOf } from '../../live/client/treasurer.ts';
 import { readCount } from '../../formats/numbers.ts';
-import { PREPAID_TOKENS } from '../../sim/scenario/resolve-economy.ts';
+import { PREPAID_TOKENS } from '../../sim/scenario/economy/resolve-economy.ts';
 import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';

@@ -16,7 +16,7 @@ import {
   readNodes,
   type ListedNode,
 } from '../../live/pilot/federation-file.ts';
-import { gatewaysIn, isNamed } from './places.ts';
+import { gatewaysIn, isNamed } from './targets.ts';
 import { UsageError } from '../terminal/usage.ts';
 
 export interface ClusterOptions {

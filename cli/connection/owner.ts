@@ -12,7 +12,7 @@ import { RECORDS_FILE, type RecordedPod } from '../../live/client/pod-records.ts
 import { GatewayRefused, PodOwner, type ReplicaState } from '../../live/client/pod-owner.ts';
 import { printError } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { ADDRESS_PATTERN } from './places.ts';
+import { ADDRESS_PATTERN } from './targets.ts';
 
 const RUNS = 'runs';
 /** Subcommands that create a missing key, and subcommands that need no key. */

@@ -7,7 +7,7 @@ import { hashScenario } from '../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { analyse, type Analysis } from '../../sim/study/analysis.ts';
 import type { MakeParts } from '../../sim/study/batches.ts';
-import { PartLost } from '../../sim/study/part-store.ts';
+import { PartLost } from '../../sim/study/run-store.ts';
 import { partsOnCores } from '../../sim/study/pool.ts';
 import { DEFAULT_MAX_SEEDS, type WidthTarget } from '../../sim/study/precision.ts';
 import { reportStudy } from '../../sim/study/report.ts';

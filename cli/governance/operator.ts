@@ -24,7 +24,7 @@ import { Operator } from '../../live/client/operator.ts';
 import { listModelsAt } from '../../live/client/publisher.ts';
 import { isSameText } from '../../live/client/name-matching.ts';
 import { findShareWarnings } from '../../formats/vote-shares.ts';
-import { gatewaysIn } from '../connection/places.ts';
+import { gatewaysIn } from '../connection/targets.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { formatTime } from './format.ts';
 import { findDecision, findProposal } from './find-proposal.ts';

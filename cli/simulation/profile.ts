@@ -3,7 +3,12 @@ import { decodeCsv } from '../../sim/scenario/data/csv.ts';
 import { DataError } from '../../sim/scenario/data/data-error.ts';
 import { readTimingTable, type TimingOptions, type TimingRow } from '../../sim/scenario/data/timing-table.ts';
 import { EXACT_NAME, NAME } from '../../formats/fields.ts';
-import { errorsOf, fitProfile, formatProfile, type ProfileFit } from '../../sim/scenario/fit-profile.ts';
+import {
+  errorsOf,
+  fitProfile,
+  formatProfile,
+  type ProfileFit,
+} from '../../sim/scenario/models/fit-profile.ts';
 import { median } from '../../core/kernel/quantile.ts';
 import { checkOutput, readInput, writeOutput } from '../terminal/files.ts';
 import { counted, escapeControls, formatNumber, printError, printNote } from '../terminal/lines.ts';

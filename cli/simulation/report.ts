@@ -1,4 +1,4 @@
-import type { ResolvedExpectations } from '../../sim/scenario/resolved-expectations.ts';
+import type { ResolvedExpectations } from '../../sim/scenario/expect/resolved-expectations.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { Written } from '../../sim/record/files.ts';
 import { formatDuration } from '../../formats/units.ts';

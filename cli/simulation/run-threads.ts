@@ -1,6 +1,6 @@
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { runInThreads } from '../../sim/explore/part-threads.ts';
-import { divideClusters } from '../../sim/world/divide.ts';
+import { divideClusters } from '../../sim/world/divide-clusters.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';
 import { USAGE } from '../terminal/load-scenario.ts';

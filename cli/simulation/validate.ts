@@ -3,7 +3,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { loadScenarioOrLibrary } from '../../sim/explore/load.ts';
 import { formatDuration } from '../../formats/units.ts';
 import { findSinglePoints } from '../../sim/base/topology.ts';
-import { findScenarioShareWarnings } from '../../sim/scenario/resolve-governance.ts';
+import { findScenarioShareWarnings } from '../../sim/scenario/governance/resolve-governance.ts';
 import { describeAggregate } from '../aggregate/report.ts';
 import { counted, printLine } from '../terminal/lines.ts';
 import { reportProblems, USAGE } from '../terminal/load-scenario.ts';

@@ -8,7 +8,7 @@ import { listMembers } from '../../live/client/members.ts';
 import { detailOf } from '../../live/cluster/peer-calls.ts';
 import { AdminError, callAdmin } from '../../live/folder/admin-socket.ts';
 import type { Vouched, VouchOrder } from '../../live/host/vouching.ts';
-import { isNodeFolder } from '../connection/places.ts';
+import { isNodeFolder } from '../connection/targets.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { formatDay } from './show.ts';

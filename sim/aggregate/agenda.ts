@@ -1,6 +1,6 @@
 import type { ResolvedTrigger } from '../scenario/aggregate/resolved-aggregate.ts';
-import { isSetupProposal } from '../scenario/resolve-scope.ts';
-import type { ResolvedProposal } from '../scenario/resolved-governance.ts';
+import { isSetupProposal } from '../scenario/governance/resolve-scope.ts';
+import type { ResolvedProposal } from '../scenario/governance/resolved-governance.ts';
 import type { Cluster } from './cluster.ts';
 import { MICROS, type RunContext } from './context.ts';
 import { sumsOver, type MonthRecord } from './records.ts';

@@ -3,8 +3,8 @@ import type { Parameters } from '../../core/schema/parameters.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import { expectNumber } from '../extensions/guard.ts';
 import { MAX_BOUGHT, TARIFF_PARAMETERS } from '../scenario/aggregate/resolved-aggregate.ts';
-import { defaultEconomy } from '../scenario/resolve-economy.ts';
-import type { ResolvedEconomy } from '../scenario/resolved-economy.ts';
+import { defaultEconomy } from '../scenario/economy/resolve-economy.ts';
+import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
 import type { ResolvedCluster, ResolvedNode, ResolvedPeering } from '../scenario/resolved.ts';
 import { clamp, sumOf } from '../base/arithmetic.ts';
 import { MICROS, type RunContext } from './context.ts';
@@ -15,7 +15,7 @@ import { MonthTotals, Subscribers } from './subscribers.ts';
 import { TariffSchedule, type NamedTariff } from './tariff-schedule.ts';
 import { priceOfTokens, Treasury } from './treasury.ts';
 import { UserGroup } from './user-group.ts';
-import { without } from './without.ts';
+import { without } from './omit-fields.ts';
 
 /** A month's work, in seconds of one slot at nominal speed, and its tokens. serving.ts fills it in. */
 class Work {

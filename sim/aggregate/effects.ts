@@ -1,5 +1,5 @@
 import type { ChangeName } from '../../core/governance/documents/changes.ts';
-import type { ResolvedChange } from '../scenario/resolved-governance.ts';
+import type { ResolvedChange } from '../scenario/governance/resolved-governance.ts';
 
 interface Effect {
   readonly change: ResolvedChange;

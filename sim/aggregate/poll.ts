@@ -6,7 +6,7 @@ import { weighBallots, type WeightedBallot } from '../../core/governance/voting/
 import { hasQuorum } from '../../core/governance/voting/tally.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import type { Opinions } from '../people/opinions.ts';
-import type { ResolvedProposal } from '../scenario/resolved-governance.ts';
+import type { ResolvedProposal } from '../scenario/governance/resolved-governance.ts';
 import { sumOf } from '../base/arithmetic.ts';
 import type { Tally } from './definitions.ts';
 import type { Hook } from './hook.ts';

@@ -9,7 +9,7 @@ import type { HookContext } from '../extensions/definition.ts';
 import { expectNumber } from '../extensions/guard.ts';
 import { randomRoot } from '../extensions/random.ts';
 import { incomesOf } from '../people/incomes.ts';
-import type { ResolvedEconomy } from '../scenario/resolved-economy.ts';
+import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
 import { meanCapped, power, sumOf } from '../base/arithmetic.ts';
 import { MICROS, type RunContext } from './context.ts';
 import type { ChurnBehaviour, SubscriberView } from './definitions.ts';

@@ -1,7 +1,7 @@
 import { shareOf } from '../../core/economy/ledger/amounts.ts';
 import { findTariffFault, type TariffInForce, type TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
-import type { ResolvedEconomy } from '../scenario/resolved-economy.ts';
+import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
 import { explain } from '../../core/wording/reason.ts';
 
 export interface NamedTariff extends TariffTerms {

@@ -2,7 +2,7 @@ import { addCost, NO_COST, roundUp, shareOf } from '../../core/economy/ledger/am
 import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import type { Purpose } from '../../core/economy/ledger/documents.ts';
 import { sharePpmOf, usualPurposes } from '../people/spending.ts';
-import type { ResolvedSpending } from '../scenario/resolved-economy.ts';
+import type { ResolvedSpending } from '../scenario/economy/resolved-economy.ts';
 import type { RunContext } from './context.ts';
 
 export function priceOfTokens(tokens: number, microsPerThousand: number): number {

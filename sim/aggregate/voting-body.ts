@@ -9,7 +9,7 @@ import type {
   ResolvedAssembly,
   ResolvedGovernance,
   ResolvedProposal,
-} from '../scenario/resolved-governance.ts';
+} from '../scenario/governance/resolved-governance.ts';
 import { Agenda, type Submission } from './agenda.ts';
 import type { Cluster } from './cluster.ts';
 import { MICROS, type RunContext } from './context.ts';

@@ -2,7 +2,7 @@
 import { NO, PASSED, YES } from '../../core/governance/documents/documents.ts';
 import { countVotes } from '../../core/governance/voting/tally.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
-import { writeProposal } from '../scenario/write-governance.ts';
+import { writeProposal } from '../scenario/governance/write-governance.ts';
 import { writeDuration, writeShare } from '../../formats/write-quantities.ts';
 import type { NamedTariff } from './tariff-schedule.ts';
 import type { Decided } from './voting-body.ts';

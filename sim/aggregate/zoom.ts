@@ -7,8 +7,8 @@ import { writePeering } from '../scenario/places/write-peerings.ts';
 import type { RawScenario } from '../scenario/raw-scenario.ts';
 import type { ResolvedFault, ResolvedNode, ResolvedScenario } from '../scenario/resolved.ts';
 import { formatDuration } from '../../formats/units.ts';
-import { TRUST_LEVELS } from '../scenario/base/word-fields.ts';
-import { writeTariff } from '../scenario/write-economy.ts';
+import { TRUST_LEVELS } from '../scenario/base/domain-fields.ts';
+import { writeTariff } from '../scenario/economy/write-economy.ts';
 import { writeAmount, writeDuration, writeShare, writeSize } from '../../formats/write-quantities.ts';
 import { sumOf } from '../base/arithmetic.ts';
 import type { Cluster } from './cluster.ts';
@@ -16,7 +16,7 @@ import { isMemberAt } from './fleet.ts';
 import type { Period } from './serving.ts';
 import type { AggregateSimulation } from './simulation.ts';
 import type { UserGroup } from './user-group.ts';
-import { without } from './without.ts';
+import { without } from './omit-fields.ts';
 import { withRisingPrices, writeVote } from './zoom-vote.ts';
 
 export interface ZoomOptions {

@@ -21,7 +21,7 @@ import { Lineage } from './lineage.ts';
 import { UsageTotalsCheck } from './usage-totals.ts';
 import { RestartConsistency } from './restart-determinism.ts';
 import type { Machine } from '../world/machine.ts';
-import { TRUTHS } from '../scenario/resolved-expectations.ts';
+import { TRUTHS } from '../scenario/expect/resolved-expectations.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { describeWait } from './waits.ts';
 import { askedIn, endedOf, missesOf, nameOf, percent, shareOk } from './service-levels.ts';

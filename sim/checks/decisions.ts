@@ -7,9 +7,9 @@ import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { decisionsOf } from '../invariants/governance/decision-logs.ts';
 import { Opinions } from '../people/opinions.ts';
 import type { Scope } from '../people/scopes.ts';
-import { isSetupProposal } from '../scenario/resolve-scope.ts';
-import type { ResolvedProposal } from '../scenario/resolved-governance.ts';
-import { DECISION_WITNESSES } from '../scenario/resolved-expectations.ts';
+import { isSetupProposal } from '../scenario/governance/resolve-scope.ts';
+import type { ResolvedProposal } from '../scenario/governance/resolved-governance.ts';
+import { DECISION_WITNESSES } from '../scenario/expect/resolved-expectations.ts';
 import type { World } from '../world/world.ts';
 
 /** Returns the longest copy of a decision log on any node, or null if no node has the charter. */

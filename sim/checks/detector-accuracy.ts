@@ -3,7 +3,7 @@ import * as kinds from '../../core/schema/kinds.ts';
 import { CUTS } from '../base/link-fault-state.ts';
 import type { Machine } from '../world/machine.ts';
 import type { WorldEvent } from '../base/world-events.ts';
-import type { Truth } from '../scenario/resolved-expectations.ts';
+import type { Truth } from '../scenario/expect/resolved-expectations.ts';
 import type { Watcher, World } from '../world/world.ts';
 import { quantileOfSorted } from '../../core/kernel/quantile.ts';
 

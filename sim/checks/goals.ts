@@ -1,5 +1,5 @@
 import { FIND_UNMET } from './unmet.ts';
-import type { ResolvedGoal } from '../scenario/resolved-expectations.ts';
+import type { ResolvedGoal } from '../scenario/expect/resolved-expectations.ts';
 import type { World } from '../world/world.ts';
 
 /** Checks that each goal is reached within its time limit after the last fault starts or ends. */

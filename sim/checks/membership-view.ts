@@ -3,7 +3,7 @@ import { ownPeerOf, worldPeerOf } from '../invariants/support/node-conditions.ts
 import type { MemberChange, MembershipView } from '../record/frame.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { arePeered } from './peered.ts';
+import { arePeered } from './reachable-clusters.ts';
 
 /** Nodes first seen before this time are founding members and produce no `joined` event. */
 const FOUNDING_US = 10_000_000;

@@ -11,7 +11,7 @@ import { readAccount, type Account } from '../people/billing.ts';
 import type { Spent } from '../people/spending.ts';
 import type { Forgone } from '../people/payers.ts';
 import type { Treasurer } from '../people/treasurer.ts';
-import type { MoneyWitness } from '../scenario/resolved-expectations.ts';
+import type { MoneyWitness } from '../scenario/expect/resolved-expectations.ts';
 import type { World } from '../world/world.ts';
 import { findLifelines } from './lifelines.ts';
 import { usesAt } from '../invariants/economy/support/accounts.ts';

@@ -4,7 +4,7 @@ import { EXTENDED, OUTCOMES } from '../../core/governance/documents/documents.ts
 import { rulesAt } from '../../core/governance/rules/rules.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Scope } from '../people/scopes.ts';
-import type { ResolvedProposal } from '../scenario/resolved-governance.ts';
+import type { ResolvedProposal } from '../scenario/governance/resolved-governance.ts';
 import { formatDuration } from '../../formats/units.ts';
 import type { World } from '../world/world.ts';
 import { archiveOf, plannedProposals } from './decisions.ts';

@@ -1,6 +1,6 @@
 import { OK } from '../../core/schema/outcomes.ts';
 import { phasesOf } from './phases.ts';
-import type { ResolvedLevel } from '../scenario/resolved-expectations.ts';
+import type { ResolvedLevel } from '../scenario/expect/resolved-expectations.ts';
 import { formatDuration } from '../../formats/units.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';

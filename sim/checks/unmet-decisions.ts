@@ -10,7 +10,7 @@ import {
   UNSEATED,
 } from '../invariants/governance/decision-logs.ts';
 import { hadFullDisk, mayLoseData } from '../invariants/support/invariant.ts';
-import { reachableClusters } from './peered.ts';
+import { reachableClusters } from './reachable-clusters.ts';
 import type { Scope } from '../people/scopes.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

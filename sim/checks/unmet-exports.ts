@@ -1,6 +1,6 @@
 import { ownPeerOf } from '../invariants/support/node-conditions.ts';
 import type { Machine } from '../world/machine.ts';
-import { arePeered } from './peered.ts';
+import { arePeered } from './reachable-clusters.ts';
 import { isLive, isMember } from './unmet.ts';
 import type { World } from '../world/world.ts';
 import { flatMap } from '../invariants/support/lists.ts';

@@ -6,7 +6,7 @@ import { isHonest } from '../invariants/support/node-conditions.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { arePeered } from './peered.ts';
+import { arePeered } from './reachable-clusters.ts';
 import { isLive, isMember } from './unmet.ts';
 import { flatMap, flatten } from '../invariants/support/lists.ts';
 

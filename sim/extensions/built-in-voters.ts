@@ -1,5 +1,5 @@
 import type { VoterBehaviour } from './voter-behaviour.ts';
-import type { Behaviour } from '../scenario/resolved-governance.ts';
+import type { Behaviour } from '../scenario/governance/resolved-governance.ts';
 
 /** Votes as the operator's controller wishes. An operator that nobody controls is its own controller. */
 const OBEDIENT: VoterBehaviour = { vote: ({ controllerWants }) => (controllerWants ? 'yes' : 'no') };

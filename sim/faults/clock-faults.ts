@@ -4,7 +4,7 @@ import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.
 import type { World } from '../world/world.ts';
 import { activeFaults } from '../base/active-faults.ts';
 import type { FaultHandler } from './fault-handler.ts';
-import { labelOfNodes, attachFault, detachFault } from './on-nodes.ts';
+import { labelOfNodes, attachFault, detachFault } from './target-machines.ts';
 
 type ClockFault = Extract<ResolvedNodeFault, { kind: 'clock' }>;
 

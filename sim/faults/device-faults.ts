@@ -1,7 +1,7 @@
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import { activeFaults } from '../base/active-faults.ts';
 import { endNothing, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
-import { labelOfNodes, attachFault, detachFault, machinesOf } from './on-nodes.ts';
+import { labelOfNodes, attachFault, detachFault, machinesOf } from './target-machines.ts';
 
 type DeviceFault = Extract<
   ResolvedNodeFault,

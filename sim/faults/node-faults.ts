@@ -7,7 +7,7 @@ import { activeFaults } from '../base/active-faults.ts';
 import { CLOCK_HANDLER } from './clock-faults.ts';
 import { DEVICE_HANDLERS } from './device-faults.ts';
 import { endNothing, type ArmedFault, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
-import { labelOfNodes, attachFault, detachFault, machinesOf } from './on-nodes.ts';
+import { labelOfNodes, attachFault, detachFault, machinesOf } from './target-machines.ts';
 
 export const NODE_HANDLERS: FaultHandlers<ResolvedNodeFault> = {
   crash: {

@@ -9,7 +9,7 @@ import type {
   ResolvedGovernance,
   ResolvedPeople,
   ResolvedProposal,
-} from '../scenario/resolved-governance.ts';
+} from '../scenario/governance/resolved-governance.ts';
 
 /** Salts for random sampling. */
 const WISH = 1;

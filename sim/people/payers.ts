@@ -7,7 +7,7 @@ import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { EXPONENTIAL_PPM } from '../engine/exponential.ts';
 import { drawKeyed, valueAtQuantile } from '../engine/seeds.ts';
-import type { ResolvedEconomy, ResolvedPayers } from '../scenario/resolved-economy.ts';
+import type { ResolvedEconomy, ResolvedPayers } from '../scenario/economy/resolved-economy.ts';
 import type { World } from '../world/world.ts';
 import { incomesOf } from './incomes.ts';
 import { Payer, type Habit } from './payer.ts';

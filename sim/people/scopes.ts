@@ -2,7 +2,7 @@ import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Identities } from '../base/identities.ts';
 import { createRoots, drawKeyed, keyOfName } from '../engine/seeds.ts';
-import type { ResolvedAssembly, ResolvedGovernance } from '../scenario/resolved-governance.ts';
+import type { ResolvedAssembly, ResolvedGovernance } from '../scenario/governance/resolved-governance.ts';
 import type { ResolvedCluster, ResolvedScenario } from '../scenario/resolved.ts';
 import { signCharter, type SignedDocument } from './signed-governance.ts';
 

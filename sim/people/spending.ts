@@ -4,7 +4,7 @@ import type { Purpose, Spending } from '../../core/economy/ledger/documents.ts';
 import { findTariff, type TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import { OK, STAGES } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
-import type { ResolvedSpending } from '../scenario/resolved-economy.ts';
+import type { ResolvedSpending } from '../scenario/economy/resolved-economy.ts';
 import type { World } from '../world/world.ts';
 import type { Treasurer } from './treasurer.ts';
 

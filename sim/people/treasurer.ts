@@ -24,7 +24,11 @@ import { NEVER_US, SECOND_US } from '../../core/kernel/time.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { drawKeyed } from '../engine/seeds.ts';
-import type { ResolvedEconomy, ResolvedSpending, ResolvedTariff } from '../scenario/resolved-economy.ts';
+import type {
+  ResolvedEconomy,
+  ResolvedSpending,
+  ResolvedTariff,
+} from '../scenario/economy/resolved-economy.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { Billing } from './billing.ts';

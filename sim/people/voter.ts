@@ -8,7 +8,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
-import type { ResolvedProposal } from '../scenario/resolved-governance.ts';
+import type { ResolvedProposal } from '../scenario/governance/resolved-governance.ts';
 import { DecisionReader } from './decision-reader.ts';
 import {
   signAppointment,

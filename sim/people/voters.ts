@@ -5,7 +5,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
-import type { ResolvedChange, ResolvedProposal } from '../scenario/resolved-governance.ts';
+import type { ResolvedChange, ResolvedProposal } from '../scenario/governance/resolved-governance.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { signCharter, signProposal, type SignedDocument } from './signed-governance.ts';

@@ -2,7 +2,7 @@
 import { writeFault } from './faults/write-faults.ts';
 import type { RawScenario } from './raw-scenario.ts';
 import type { ResolvedScenario, ResolvedWorkload } from './resolved.ts';
-import { TRUST_LEVELS } from './base/word-fields.ts';
+import { TRUST_LEVELS } from './base/domain-fields.ts';
 import { writeDuration, writeShare } from '../../formats/write-quantities.ts';
 import type { ResolvedTopology } from './data/resolved-data.ts';
 import { csvOf } from '../../formats/csv-writer.ts';

@@ -8,10 +8,10 @@ import type { ResolvedAudit } from './trust/resolved-audits.ts';
 import type { ResolvedVouch } from './trust/resolved-vouches.ts';
 import type { ResolvedAgents } from './agents/resolved-agents.ts';
 import type { ResolvedPods } from './pods/resolved-pods.ts';
-import type { ResolvedCalm, ResolvedExpectations } from './resolved-expectations.ts';
-import type { ResolvedEconomy } from './resolved-economy.ts';
+import type { ResolvedCalm, ResolvedExpectations } from './expect/resolved-expectations.ts';
+import type { ResolvedEconomy } from './economy/resolved-economy.ts';
 import type { ResolvedFault } from './faults/resolved-faults.ts';
-import type { ResolvedAssembly, ResolvedGovernance } from './resolved-governance.ts';
+import type { ResolvedAssembly, ResolvedGovernance } from './governance/resolved-governance.ts';
 import type { ResolvedMalice } from './malice/resolved-malice.ts';
 import type { ResolvedOrder } from './orders/resolved-orders.ts';
 import type { ResolvedSwarm } from './malice/resolved-swarm.ts';
@@ -25,7 +25,7 @@ export type {
   ResolvedExpectations,
   ResolvedGoal,
   ResolvedLevel,
-} from './resolved-expectations.ts';
+} from './expect/resolved-expectations.ts';
 
 export const START_KINDS = ['cold', 'settled'] as const;
 export type StartKind = (typeof START_KINDS)[number];

@@ -8,10 +8,10 @@ import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
 import { aggregateSchema, fidelityField } from './aggregate/aggregate-schema.ts';
 import { agentsSchema } from './agents/agents-schema.ts';
 import { computerSchema, costsField } from './places/computer-schema.ts';
-import { economySchema } from './economy-schema.ts';
+import { economySchema } from './economy/economy-schema.ts';
 import { podsSchema } from './pods/pods-schema.ts';
 import { profileSchema } from './base/profile-schema.ts';
-import { calmSchema, expectSchema } from './expect-schema.ts';
+import { calmSchema, expectSchema } from './expect/expect-schema.ts';
 import {
   bandwidthField,
   chanceField,
@@ -36,7 +36,7 @@ import {
   regionPath,
 } from '../../formats/fields.ts';
 import { faultSchema } from './faults/fault-schema.ts';
-import { federationGovernanceSchema, governanceSchema } from './governance-schema.ts';
+import { federationGovernanceSchema, governanceSchema } from './governance/governance-schema.ts';
 import { maliceSchema } from './malice/malice-schema.ts';
 import { orderSchema } from './orders/order-schema.ts';
 import { exportsField, peeringsSchema } from './places/peering-schema.ts';
@@ -44,7 +44,7 @@ import { placesField } from './places/place-fields.ts';
 import { auditSchema } from './trust/audit-schema.ts';
 import { vouchSchema } from './trust/vouch-schema.ts';
 import { START_KINDS } from './resolved.ts';
-import { rolloutSchema } from './rollout-schema.ts';
+import { rolloutSchema } from './models/rollout-schema.ts';
 import { swarmSchema } from './malice/swarm-schema.ts';
 import {
   modelName,
@@ -53,7 +53,7 @@ import {
   TRUST_LEVELS,
   trustLevel,
   MAX_VOTERS,
-} from './base/word-fields.ts';
+} from './base/domain-fields.ts';
 import { parametersSchema } from './base/parameters-schema.ts';
 import { useField } from './base/extension-use.ts';
 import { observerSchema } from './resolve-observers.ts';

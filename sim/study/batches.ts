@@ -1,5 +1,5 @@
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import type { Part } from './part.ts';
+import type { Part } from './stored-run.ts';
 
 /** A list of scenarios, such as an array. Other implementations may resolve each scenario on demand. */
 export interface ScenarioList {

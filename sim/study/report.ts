@@ -3,7 +3,7 @@ import { VERSION } from '../../core/node/version.ts';
 import { checksOf, type Checks } from '../checks/suspensions.ts';
 import type { Analysis, VariantAnalysis } from './analysis.ts';
 import type { Metric } from './metric.ts';
-import type { RunResult } from './part.ts';
+import type { RunResult } from './stored-run.ts';
 import type { Precision } from './precision.ts';
 import { nameColumns } from './result-tables.ts';
 import { listMetrics } from './results.ts';

@@ -2,7 +2,7 @@
 import type { Cell } from '../../formats/csv-writer.ts';
 import type { Analysis } from './analysis.ts';
 import { labelOf, type Metric } from './metric.ts';
-import { RUN_COLUMN, type ColumnInfo } from './part-table.ts';
+import { RUN_COLUMN, type ColumnInfo } from './run-table.ts';
 import { hasNumber, listMetrics, numberOf, type VariantResults } from './results.ts';
 import type { Estimate } from './statistics.ts';
 import type { RunLabel } from './variant.ts';

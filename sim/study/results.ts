@@ -1,5 +1,5 @@
 import type { Metric } from './metric.ts';
-import type { RunResult } from './part.ts';
+import type { RunResult } from './stored-run.ts';
 
 /** A run's results in the compact form that a study keeps in memory. */
 export interface RunFigures extends Omit<RunResult, 'measurements'> {

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { MakeParts } from './batches.ts';
 import { nameBuild } from './build.ts';
-import type { Part } from './part.ts';
-import { PartStore } from './part-store.ts';
+import type { Part } from './stored-run.ts';
+import { PartStore } from './run-store.ts';
 import { checkPrecision, MIN_SEEDS, nextCheck, type Precision, type WidthTarget } from './precision.ts';
 import { figuresOf, type RunFigures, type VariantResults } from './results.ts';
 import type { LabelledTables } from './table-writer.ts';

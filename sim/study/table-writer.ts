@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { makeFolder } from '../record/files.ts';
 import { TABLES } from '../tables/all.ts';
 import { BYTE_ORDER_MARK, forExcel, lineOf } from '../../formats/csv-writer.ts';
-import type { ColumnInfo, PartTable } from './part-table.ts';
+import type { ColumnInfo, PartTable } from './run-table.ts';
 import { LabelColumns, type WholeTable } from './result-tables.ts';
 import { StudyError, type RunLabel } from './variant.ts';
 

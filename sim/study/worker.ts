@@ -1,6 +1,6 @@
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { BatchResult } from './batches.ts';
-import { runPart } from './part.ts';
+import { runPart } from './stored-run.ts';
 import { inheritExtensions } from '../explore/extensions/evaluate.ts';
 
 await inheritExtensions();

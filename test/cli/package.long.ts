@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { VERSION } from '../../core/node/version.ts';
 import { eventually, Hosts, must } from '../live/hosts.ts';
-import { writeModel } from '../live/model-town.ts';
+import { writeModel } from '../live/support/model-cluster.ts';
 
 const HOME = fileURLToPath(new URL('../..', import.meta.url));
 

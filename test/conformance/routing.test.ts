@@ -4,7 +4,7 @@ import { ERROR_CODES, STAGES, REJECTION_REASONS } from '../../core/schema/outcom
 import { startFederation } from '../../live/pilot/federation.ts';
 import type { ResolvedScenario, ResolvedWorkload } from '../../sim/scenario/resolved.ts';
 import { World } from '../../sim/world/world.ts';
-import { ask, askUntil, makeFolder, removeFolder, sleep, threeClusters } from '../live/pilot.ts';
+import { ask, askUntil, makeFolder, removeFolder, sleep, threeClusters } from '../live/support/pilot.ts';
 
 interface Question {
   readonly cluster: string;

@@ -6,8 +6,8 @@ import { World, type Watcher } from '../../sim/world/world.ts';
 import { BRIEF_CUT_US, briefQuickstart } from './brief-quickstart.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import { outcomesOf } from './outcomes.ts';
-import { stormyScenario } from './stormy-scenario.ts';
-import { itLong } from '../long.ts';
+import { stormyScenario } from './faulty-scenario.ts';
+import { itLong } from '../support/long.ts';
 
 const SECOND_US = 1_000_000;
 

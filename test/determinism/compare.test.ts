@@ -3,8 +3,8 @@ import { Digest } from '../../core/kernel/digest.ts';
 import { compareRuns, type Comparison } from '../../sim/record/compare.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { World, type Watcher } from '../../sim/world/world.ts';
-import { stormyScenario } from './stormy-scenario.ts';
-import { itLong } from '../long.ts';
+import { stormyScenario } from './faulty-scenario.ts';
+import { itLong } from '../support/long.ts';
 
 const SECOND_US = 1_000_000;
 

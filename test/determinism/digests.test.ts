@@ -9,8 +9,8 @@ import { simulate } from '../../sim/explore/simulate.ts';
 import { summarize } from '../../sim/record/summary.ts';
 import { bundleDigestPrinter } from './digest-bundle.ts';
 import { digestsOf } from './digest-printer.ts';
-import { STORMY_DIGEST, stormyScenario } from './stormy-scenario.ts';
-import { itLong } from '../long.ts';
+import { STORMY_DIGEST, stormyScenario } from './faulty-scenario.ts';
+import { itLong } from '../support/long.ts';
 
 describe('the digest of a run', function () {
   this.timeout(60_000);

@@ -4,10 +4,10 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { loadScenario } from '../../sim/explore/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { startBrowser } from '../viz/browser.ts';
+import { startBrowser } from '../viz/support/browser.ts';
 import { bundleDigestPrinter } from './digest-bundle.ts';
 import { digestsOf, type Digests } from './digest-printer.ts';
-import { stormyScenario } from './stormy-scenario.ts';
+import { stormyScenario } from './faulty-scenario.ts';
 
 const fileOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 

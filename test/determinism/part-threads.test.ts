@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { divideClusters } from '../../sim/world/divide.ts';
+import { divideClusters } from '../../sim/world/divide-clusters.ts';
 import { World } from '../../sim/world/world.ts';
 import { countRequests } from '../../sim/record/summary.ts';
 import { briefQuickstart } from './brief-quickstart.ts';
-import { stormyScenario } from './stormy-scenario.ts';
-import { itLong } from '../long.ts';
+import { stormyScenario } from './faulty-scenario.ts';
+import { itLong } from '../support/long.ts';
 
 // Worker threads run the compiled code.
 const { runInThreads } = (await import(

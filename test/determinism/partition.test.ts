@@ -4,8 +4,8 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { World } from '../../sim/world/world.ts';
 import { briefQuickstart } from './brief-quickstart.ts';
 import { outcomesOf } from './outcomes.ts';
-import { stormyScenario } from './stormy-scenario.ts';
-import { itLong, shareOf } from '../long.ts';
+import { stormyScenario } from './faulty-scenario.ts';
+import { itLong, shareOf } from '../support/long.ts';
 
 function runWhole(scenario: ResolvedScenario): World {
   const world = new World(scenario);

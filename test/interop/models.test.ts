@@ -13,7 +13,7 @@ import { Accelerator } from '../../live/devices/accelerator.ts';
 import { PromptEncoder } from '../../live/inference/prompt-encoder.ts';
 import type { ChatMessage } from '../../live/inference/task.ts';
 import { fetchHubModel } from '../../live/models/hub-model.ts';
-import { chat, embed, generate, largestDifference } from '../inference/tiny-models.ts';
+import { chat, embed, generate, largestDifference } from '../live/inference/tiny-models.ts';
 
 const PYTHON = process.env['PYTHON'];
 const SMOLLM2 = 'HuggingFaceTB/SmolLM2-135M-Instruct';

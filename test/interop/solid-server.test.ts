@@ -14,7 +14,14 @@ import { findAccess, putOnSolidServer } from '../../live/portability/solid-uploa
 import { SolidError, type SolidLocation } from '../../live/portability/solid-http.ts';
 import { readFromSolidServer } from '../../live/portability/solid-server.ts';
 import { createTree, hashOfTree, type ResourceTree } from '../../live/portability/tree.ts';
-import { drawnTrees, graphAt, Owners, POD_NUMBER, podOfAnn, treeOf } from '../live/portability/some-pods.ts';
+import {
+  drawnTrees,
+  graphAt,
+  Owners,
+  POD_NUMBER,
+  podOfAnn,
+  treeOf,
+} from '../live/portability/sample-pods.ts';
 import { as, isInstalled, SolidServer } from './solid-servers.ts';
 
 const ANN = 'https://ann.example/profile/card#me';

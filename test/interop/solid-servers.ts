@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { AccessLanguage } from '../../live/portability/solid-access.ts';
-import { freePort } from '../free-port.ts';
+import { freePort } from '../support/free-port.ts';
 
 const SERVER = fileURLToPath(
   new URL('./node_modules/@solid/community-server/bin/server.js', import.meta.url),

@@ -9,10 +9,10 @@ import { relayAsks } from '../../live/pilot/ask-relay.ts';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { readUpstreamsFile } from '../../live/upstream/config.ts';
 import { serveView, type ServedView } from '../../viz/server.ts';
-import { expectAccessible } from '../viz/accessibility.ts';
-import { startBrowser, type TestBrowser } from '../viz/browser.ts';
+import { expectAccessible } from '../viz/support/accessibility.ts';
+import { startBrowser, type TestBrowser } from '../viz/support/browser.ts';
 import { eventually, Hosts, must, type Host } from '../live/hosts.ts';
-import { askUntil, makeFolder, pilotNode, pilotOf, removeFolder } from '../live/pilot.ts';
+import { askUntil, makeFolder, pilotNode, pilotOf, removeFolder } from '../live/support/pilot.ts';
 import { answer, delta, events, ScriptedServer } from '../live/upstream/scripted-server.ts';
 
 const PROMPT = 'my <i>secret</i> diagnosis';

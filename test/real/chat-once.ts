@@ -1,6 +1,6 @@
 /** Starts a federation in the given folder, has it answer, and prints the URLs of its nodes' user and peer ports. */
-import { startChatPilot } from '../live/chat-pilot.ts';
-import { sleep } from '../live/pilot.ts';
+import { startChatPilot } from '../live/support/chat-pilot.ts';
+import { sleep } from '../live/support/pilot.ts';
 
 /** onnxruntime first tries to upload its telemetry some seconds after loading a model. */
 const LINGER_MS = 15_000;

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { join } from 'node:path';
-import { freePort } from '../free-port.ts';
+import { freePort } from '../support/free-port.ts';
 import { approve, cli, Host, Hosts, must } from '../live/hosts.ts';
 import { PREVIOUS, type Daemon } from '../compat/release.ts';
 

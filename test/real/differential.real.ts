@@ -10,7 +10,7 @@ import { loadScenario } from '../../sim/explore/load.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import type { UserRequest } from '../../sim/people/users.ts';
 import type { ResolvedModel, ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { makeFolder, removeFolder } from '../live/pilot.ts';
+import { makeFolder, removeFolder } from '../live/support/pilot.ts';
 import { delta, events, ScriptedServer, usage, type Script } from '../live/upstream/scripted-server.ts';
 
 const FILE = fileURLToPath(new URL('./differential/overload.yaml', import.meta.url));

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { HubUnavailable } from '../../live/models/hub-client.ts';
 import { downloadHubModel } from '../../live/models/hub-model.ts';
 import { askInGermany, startTwoClusters } from '../live/models/two-clusters.ts';
-import { makeFolder, removeFolder } from '../live/pilot.ts';
-import { runLine } from '../live/terminal.ts';
+import { makeFolder, removeFolder } from '../live/support/pilot.ts';
+import { runLine } from '../live/support/terminal.ts';
 
 const SOURCE = 'hf:Xenova/all-MiniLM-L6-v2';
 const NAME = 'xenova/all-minilm-l6-v2';

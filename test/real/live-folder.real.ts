@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { readGatewayUrls } from '../../live/pilot/federation-file.ts';
 import { CURRENT, PREVIOUS, type Release } from '../compat/release.ts';
 import { eventually } from '../live/hosts.ts';
-import { askUntil, makeFolder, removeFolder, type Json } from '../live/pilot.ts';
+import { askUntil, makeFolder, removeFolder, type Json } from '../live/support/pilot.ts';
 
 const SCENARIO = `
 scenario: dated

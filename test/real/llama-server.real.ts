@@ -9,7 +9,7 @@ import OpenAI, { APIError } from 'openai';
 import { startFederation, type Federation } from '../../live/pilot/federation.ts';
 import { readUpstreams, type UpstreamConfig } from '../../live/upstream/config.ts';
 import { Upstream } from '../../live/upstream/upstream.ts';
-import { freePort } from '../free-port.ts';
+import { freePort } from '../support/free-port.ts';
 import {
   askUntil,
   expectReplays,
@@ -19,7 +19,7 @@ import {
   removeFolder,
   until,
   type Json,
-} from '../live/pilot.ts';
+} from '../live/support/pilot.ts';
 
 const MODEL_FILE = fileURLToPath(new URL('../tiny-models/tiny-gguf/model.gguf', import.meta.url));
 const KEY = 'sk-llama-0123456789';

@@ -11,9 +11,9 @@ import { clientFetch, readReply, trustCertificates } from '../../live/base/http-
 import { loadCertificate } from '../../live/http/user-certificate.ts';
 import { usersSchema } from '../../live/node/users-config.ts';
 import { cli, eventually, freePort, Hosts, must, type Host } from '../live/hosts.ts';
-import { writeModel } from '../live/model-town.ts';
+import { writeModel } from '../live/support/model-cluster.ts';
 import { answer, delta, events, ScriptedServer } from '../live/upstream/scripted-server.ts';
-import { startBrowser } from '../viz/browser.ts';
+import { startBrowser } from '../viz/support/browser.ts';
 
 const SHIPPED = readFileSync(new URL('../../deploy/nginx.conf', import.meta.url), 'utf8');
 const USUAL = SHIPPED.replace(/client_max_body_size.*/, '').replace('$http_host', '$host');

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { makeFolder, removeFolder } from '../live/pilot.ts';
+import { makeFolder, removeFolder } from '../live/support/pilot.ts';
 
 const SCRIPT = fileURLToPath(new URL('chat-once.ts', import.meta.url));
 const ISOLATED = [

@@ -4,8 +4,8 @@ import OpenAI from 'openai';
 import { ModelFault } from '../../live/models/file-names.ts';
 import { HubUnavailable } from '../../live/models/hub-client.ts';
 import { fetchHubModel } from '../../live/models/hub-model.ts';
-import { startChatPilot } from '../live/chat-pilot.ts';
-import { makeFolder, removeFolder } from '../live/pilot.ts';
+import { startChatPilot } from '../live/support/chat-pilot.ts';
+import { makeFolder, removeFolder } from '../live/support/pilot.ts';
 
 const MODEL = 'smollm2/135m-instruct';
 

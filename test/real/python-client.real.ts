@@ -3,8 +3,16 @@ import { execFile, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { CHAT, chatTokens, EMBED, ENDLESS, nodeNamed, startChatPilot, WORKER } from '../live/chat-pilot.ts';
-import { makeFolder, removeFolder } from '../live/pilot.ts';
+import {
+  CHAT,
+  chatTokens,
+  EMBED,
+  ENDLESS,
+  nodeNamed,
+  startChatPilot,
+  WORKER,
+} from '../live/support/chat-pilot.ts';
+import { makeFolder, removeFolder } from '../live/support/pilot.ts';
 
 const PYTHON = process.env['PYTHON'] ?? 'python3';
 const SCRIPT = fileURLToPath(new URL('python-client.py', import.meta.url));

@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { RedisServer } from '../redis-server.ts';
+import { RedisServer } from '../support/redis-server.ts';
 import { TOWN, useFolders } from '../sim/extensions/support.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));

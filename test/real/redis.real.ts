@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { freePort } from '../free-port.ts';
-import { RedisServer } from '../redis-server.ts';
+import { freePort } from '../support/free-port.ts';
+import { RedisServer } from '../support/redis-server.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 const SCENARIO = `scenario: idle

@@ -11,8 +11,14 @@ import type { Task } from '../../live/inference/task.ts';
 import type { ModelLocation } from '../../live/models/archive.ts';
 import { HubUnavailable } from '../../live/models/hub-client.ts';
 import { fetchHubModel } from '../../live/models/hub-model.ts';
-import { EXPECTED_CHAT, EXPECTED_EMBED, TINY_CHAT, TINY_EMBED } from '../inference/tiny-models.ts';
-import { chat, graphVariant, largestDifference, readJson, useVariants } from '../inference/tiny-models.ts';
+import { EXPECTED_CHAT, EXPECTED_EMBED, TINY_CHAT, TINY_EMBED } from '../live/inference/tiny-models.ts';
+import {
+  chat,
+  graphVariant,
+  largestDifference,
+  readJson,
+  useVariants,
+} from '../live/inference/tiny-models.ts';
 
 const HERE = fileURLToPath(new URL('.', import.meta.url));
 /** Debian's chromium-common installs SwiftShader and a Vulkan loader here. */

@@ -14,11 +14,11 @@ import { boundRows } from '../../viz/data/sequence/bounds.ts';
 import type { Sequence, SequenceAnswer, SequenceRow } from '../../viz/data/sequence/sequence.ts';
 import { exportRun } from '../../viz/export.ts';
 import { serveView, type ServedView } from '../../viz/server.ts';
-import type { Json } from '../live/pilot.ts';
-import { expectAccessible } from '../viz/accessibility.ts';
-import { startBrowser, type TestBrowser } from '../viz/browser.ts';
-import { download } from '../viz/downloads.ts';
-import { recordRun } from '../viz/recorded-run.ts';
+import type { Json } from '../live/support/pilot.ts';
+import { expectAccessible } from '../viz/support/accessibility.ts';
+import { startBrowser, type TestBrowser } from '../viz/support/browser.ts';
+import { download } from '../viz/support/downloads.ts';
+import { recordRun } from '../viz/support/recorded-run.ts';
 
 const TITLE = '=<img src=x onerror=alert(1)>';
 /** This deletion is requested while a pod host is down. */

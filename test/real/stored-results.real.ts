@@ -17,7 +17,7 @@ import {
   unpack,
   VERSIONS,
 } from '../compat/samples.ts';
-import { startBrowser, type TestBrowser } from '../viz/browser.ts';
+import { startBrowser, type TestBrowser } from '../viz/support/browser.ts';
 
 for (const commit of COMMITS)
   describe(`the stored results of release ${commit}`, function () {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { RedisServer } from '../redis-server.ts';
+import { RedisServer } from '../support/redis-server.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 const SCENARIO = `scenario: idle

@@ -9,7 +9,7 @@ import { hashBytes, LiveIds, readIdentity, signHash } from '../../live/base/iden
 import { RecordLog } from '../../live/devices/record-log.ts';
 import { Pilot, type PilotNode } from '../compat/pilot.ts';
 import { CURRENT, PREVIOUS } from '../compat/release.ts';
-import { ANN, useOf, writeOf } from '../core/economy/money.ts';
+import { ANN, useOf, writeOf } from '../core/economy/fixtures.ts';
 import { eventually } from '../live/hosts.ts';
 
 describe(`a gateway that shares an account with one of ${PREVIOUS.version}`, function () {

@@ -11,7 +11,7 @@ import {
   OpenRig as Rig,
   SECOND_US,
   type NodeSpec,
-} from '../rig.ts';
+} from '../support/rig.ts';
 
 const [front, compute1, compute2] = FEDERATION;
 const index = (number: number): NodeSpec => ({

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { healthOf, type Health } from '../../core/membership/health.ts';
-import { Rig, SECOND_US, type NodeSpec } from '../rig.ts';
+import { Rig, SECOND_US, type NodeSpec } from '../support/rig.ts';
 
 const FOUR: readonly NodeSpec[] = ['a', 'b', 'c', 'd'].map((name, i) => ({
   name,

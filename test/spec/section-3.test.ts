@@ -3,7 +3,7 @@ import * as kinds from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
-import { envelopeOf, FEDERATION, Rig, SECOND_US } from '../rig.ts';
+import { envelopeOf, FEDERATION, Rig, SECOND_US } from '../support/rig.ts';
 
 describe('§3 Federation and cluster', () => {
   it('R3-1: requests succeed after any single node other than their gateway crashes', () => {

@@ -16,8 +16,8 @@ import {
   SECOND_US,
   type NodeSpec,
   countRefusals,
-} from '../rig.ts';
-import { inEnglish } from '../reasons.ts';
+} from '../support/rig.ts';
+import { inEnglish } from '../support/reasons.ts';
 
 /** Starts a cluster with one front node and one compute node that has the given claimed and attested trust. */
 function withTrust(claimedTrust: number, attestedTrust: number, region = 'eu/fr'): Rig {

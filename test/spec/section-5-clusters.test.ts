@@ -4,11 +4,11 @@ import { peeringHash, revocationHash } from '../../core/peering/peering.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { OK } from '../../core/schema/outcomes.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
-import { peeringFor, recordFor, signByOperators } from '../agreements.ts';
-import { law } from '../laws/law.ts';
-import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../rig.ts';
-import { genesisOf, WALL_START_US } from '../genesis.ts';
-import { inARow } from '../sim/row-of-clusters.ts';
+import { peeringFor, recordFor, signByOperators } from '../support/agreements.ts';
+import { law } from '../support/property.ts';
+import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../support/rig.ts';
+import { genesisOf, WALL_START_US } from '../support/genesis.ts';
+import { inARow } from '../sim/support/row-of-clusters.ts';
 import { explain } from '../../core/wording/reason.ts';
 
 const [front, , , brazilFront, brazilCompute] = FEDERATION;

@@ -11,9 +11,17 @@ import { NO_ADDRESS, type Certificate } from '../../core/schema/admission-docume
 import { manifestFor, NodeDiscovery, type ClusterDiscovery } from '../../live/node/cluster-discovery.ts';
 import { consoleOf } from '../../sim/conform/node-console.ts';
 import { Simulation } from '../../sim/explore/simulate.ts';
-import { tinyNode, tinyScenario } from '../sim/tiny-scenario.ts';
-import { certifyFor, countRefusals, envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec } from '../rig.ts';
-import { inEnglish } from '../reasons.ts';
+import { tinyNode, tinyScenario } from '../sim/support/tiny-scenario.ts';
+import {
+  certifyFor,
+  countRefusals,
+  envelopeOf,
+  FEDERATION,
+  Rig,
+  SECOND_US,
+  type NodeSpec,
+} from '../support/rig.ts';
+import { inEnglish } from '../support/reasons.ts';
 
 const OPERATOR = 'operator 1 of france';
 const NEWCOMER: NodeSpec = { ...FEDERATION[1], name: 'newcomer', isAdmitted: false };

@@ -7,7 +7,7 @@ import { announceLeave, isLeaveSpread } from '../../core/membership/membership.t
 import { sampleMembers } from '../../core/membership/members.ts';
 import type { GossipUpdates } from '../../core/membership/member-messages.ts';
 import * as kinds from '../../core/schema/kinds.ts';
-import { envelopeOf, Rig, SECOND_US, type NodeSpec, countRefusals } from '../rig.ts';
+import { envelopeOf, Rig, SECOND_US, type NodeSpec, countRefusals } from '../support/rig.ts';
 
 function member(name: string, types: string[] = ['pod-host'], changes: Partial<NodeSpec> = {}): NodeSpec {
   return { name, cluster: 'france', region: 'eu/fr', types, ...changes };

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import * as kinds from '../../core/schema/kinds.ts';
-import { Rig, SECOND_US } from '../rig.ts';
+import { Rig, SECOND_US } from '../support/rig.ts';
 
 const NAMES = Array.from({ length: 24 }, (_, i) => `m${i}`);
 

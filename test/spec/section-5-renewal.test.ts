@@ -9,9 +9,17 @@ import * as kinds from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';
-import { certifyFor, countRefusals, envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec } from '../rig.ts';
-import { WALL_START_US } from '../genesis.ts';
-import { inEnglish } from '../reasons.ts';
+import {
+  certifyFor,
+  countRefusals,
+  envelopeOf,
+  FEDERATION,
+  Rig,
+  SECOND_US,
+  type NodeSpec,
+} from '../support/rig.ts';
+import { WALL_START_US } from '../support/genesis.ts';
+import { inEnglish } from '../support/reasons.ts';
 
 const OPERATOR = 'operator 1 of france';
 const MINUTE_US = 60 * SECOND_US;

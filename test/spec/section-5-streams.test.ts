@@ -5,8 +5,8 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { FAILURE_INVALID, FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
 import { startMetered } from '../core/economy/metered-rig.ts';
-import { envelopeOf, FEDERATION, Rig, SECOND_US } from '../rig.ts';
-import { Call, emitPiece, finishJob, infersOf, stopsOf } from '../streaming-rig.ts';
+import { envelopeOf, FEDERATION, Rig, SECOND_US } from '../support/rig.ts';
+import { Call, emitPiece, finishJob, infersOf, stopsOf } from '../support/streaming-rig.ts';
 
 /** France has model `a`. Only Brazil has `b`, so a request for it crosses two bridges. */
 const ROUTES = [

@@ -6,8 +6,8 @@ import { freeOperationsOf, KINDS, nameOfKind } from '../../core/node/protocol.ts
 import { foldNode } from '../../core/node/node-state.ts';
 import { refusal } from '../../core/base/request-outcome.ts';
 import * as outcomes from '../../core/schema/outcomes.ts';
-import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../rig.ts';
-import { inEnglish } from '../reasons.ts';
+import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../support/rig.ts';
+import { inEnglish } from '../support/reasons.ts';
 
 const [front, compute1, compute2, brazilFront, brazilCompute] = FEDERATION;
 

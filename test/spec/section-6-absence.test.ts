@@ -3,10 +3,10 @@ import * as kinds from '../../core/schema/kinds.ts';
 import { EMPTY_CONSENT_LOG } from '../../core/schema/consent-documents.ts';
 import { NO_ELIGIBLE_NODE, NOT_ADMITTED, NOT_READY } from '../../core/schema/outcomes.ts';
 import type { PodDeleted, PodFound, PodWritten } from '../../core/schema/pod-records.ts';
-import { holdersOf, podCluster, PodOwner, propose, signOpening, signPolicy } from '../pods.ts';
-import { WALL_START_US } from '../genesis.ts';
-import { envelopeOf, Rig, SECOND_US } from '../rig.ts';
-import { inEnglish } from '../reasons.ts';
+import { holdersOf, podCluster, PodOwner, propose, signOpening, signPolicy } from '../support/pods.ts';
+import { WALL_START_US } from '../support/genesis.ts';
+import { envelopeOf, Rig, SECOND_US } from '../support/rig.ts';
+import { inEnglish } from '../support/reasons.ts';
 
 const DAY_US = 86_400 * SECOND_US;
 const TEN_DAYS = { retention: { maxDays: 10, legalHold: false } };

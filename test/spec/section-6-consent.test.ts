@@ -42,9 +42,9 @@ import {
   propose,
   signConsent,
   signPolicy,
-} from '../pods.ts';
-import { Rig, SECOND_US } from '../rig.ts';
-import { WALL_START_US } from '../genesis.ts';
+} from '../support/pods.ts';
+import { Rig, SECOND_US } from '../support/rig.ts';
+import { WALL_START_US } from '../support/genesis.ts';
 import { explain } from '../../core/wording/reason.ts';
 
 const HOUR_US = 3_600 * SECOND_US;

@@ -9,9 +9,9 @@ import type {
   PodWritten,
   Receipt,
 } from '../../core/schema/pod-records.ts';
-import { holdersOf, podCluster, PodOwner, signConsent, signPolicy } from '../pods.ts';
-import { envelopeOf, Rig, SECOND_US } from '../rig.ts';
-import { inEnglish } from '../reasons.ts';
+import { holdersOf, podCluster, PodOwner, signConsent, signPolicy } from '../support/pods.ts';
+import { envelopeOf, Rig, SECOND_US } from '../support/rig.ts';
+import { inEnglish } from '../support/reasons.ts';
 
 /** Starts three pod hosts that are also gateways and index nodes. */
 function trio(): Rig {

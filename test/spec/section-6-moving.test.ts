@@ -6,9 +6,9 @@ import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
 import { MAX_KNOWN_HOSTS, type PodDeleted, type PodWritten } from '../../core/schema/pod-records.ts';
 import type { Vector } from '../../core/schema/pod-version.ts';
 import { UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
-import { contentOf, holdersOf, podCluster, PodOwner, signPolicy } from '../pods.ts';
-import { envelopeOf, Rig, SECOND_US } from '../rig.ts';
-import { inEnglish } from '../reasons.ts';
+import { contentOf, holdersOf, podCluster, PodOwner, signPolicy } from '../support/pods.ts';
+import { envelopeOf, Rig, SECOND_US } from '../support/rig.ts';
+import { inEnglish } from '../support/reasons.ts';
 
 const MINUTE_US = 60 * SECOND_US;
 

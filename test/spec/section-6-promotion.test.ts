@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import * as kinds from '../../core/schema/kinds.ts';
 import { signPattern } from '../../sim/people/signed-consent.ts';
 import { signRuling, submit } from '../core/rulings/attestors.ts';
-import { asking, patternOf, podCluster, PodOwner, propose, signPolicy } from '../pods.ts';
-import { Rig, SECOND_US } from '../rig.ts';
+import { asking, patternOf, podCluster, PodOwner, propose, signPolicy } from '../support/pods.ts';
+import { Rig, SECOND_US } from '../support/rig.ts';
 
 describe('a pod host that is promoted', () => {
   it('R6.2-4: refuses reads under a consent whose use limit was reached on other hosts', () => {

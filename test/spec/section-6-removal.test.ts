@@ -8,9 +8,9 @@ import * as kinds from '../../core/schema/kinds.ts';
 import { certificateHash, qualifiedCertificateHash } from '../../core/schema/pod-documents.ts';
 import type { PodDeleted } from '../../core/schema/pod-records.ts';
 import { Assembly, change, QUICK } from '../core/governance/assembly.ts';
-import { law } from '../laws/law.ts';
-import { holdersOf, PodOwner, signPolicy } from '../pods.ts';
-import { SECOND_US, type NodeSpec } from '../rig.ts';
+import { law } from '../support/property.ts';
+import { holdersOf, PodOwner, signPolicy } from '../support/pods.ts';
+import { SECOND_US, type NodeSpec } from '../support/rig.ts';
 
 const TRACKS = QUICK.map((track) => ({ ...track, ballotUs: 2 * SECOND_US, timelockUs: 0 }));
 

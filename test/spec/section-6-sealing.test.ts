@@ -13,9 +13,17 @@ import {
   type PodWritten,
 } from '../../core/schema/pod-records.ts';
 import { CONSENT_REQUIRED, NO_ELIGIBLE_NODE, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
-import { contentOf, holdersOf, podCluster, PodOwner, signConsent, signOpening, signPolicy } from '../pods.ts';
-import { envelopeOf, Rig, SECOND_US } from '../rig.ts';
-import { inEnglish } from '../reasons.ts';
+import {
+  contentOf,
+  holdersOf,
+  podCluster,
+  PodOwner,
+  signConsent,
+  signOpening,
+  signPolicy,
+} from '../support/pods.ts';
+import { envelopeOf, Rig, SECOND_US } from '../support/rig.ts';
+import { inEnglish } from '../support/reasons.ts';
 
 const FRANCE = ['eu/fr', 'eu/fr', 'eu/fr'];
 

@@ -28,10 +28,18 @@ import {
   findPolicyFault,
   isDurablePlace,
 } from '../../core/schema/location-policy.ts';
-import { AT_HOME, contentOf, holdersOf, podCluster, PodOwner, signConsent, signPolicy } from '../pods.ts';
-import { WALL_START_US } from '../genesis.ts';
-import { envelopeOf, Rig, SECOND_US } from '../rig.ts';
-import { inEnglish } from '../reasons.ts';
+import {
+  AT_HOME,
+  contentOf,
+  holdersOf,
+  podCluster,
+  PodOwner,
+  signConsent,
+  signPolicy,
+} from '../support/pods.ts';
+import { WALL_START_US } from '../support/genesis.ts';
+import { envelopeOf, Rig, SECOND_US } from '../support/rig.ts';
+import { inEnglish } from '../support/reasons.ts';
 
 function stage(regions: readonly string[]) {
   const rig = new Rig(podCluster(regions)).start();

@@ -7,9 +7,9 @@ import { simulate, Simulation } from '../../sim/explore/simulate.ts';
 import type { Machine } from '../../sim/world/machine.ts';
 import type { World } from '../../sim/world/world.ts';
 import { MODEL } from '../conformance/model-sync.ts';
-import { release } from '../publisher.ts';
-import { Rig } from '../rig.ts';
-import { modelScenario } from '../sim/model-scenario.ts';
+import { release } from '../support/publisher.ts';
+import { Rig } from '../support/rig.ts';
+import { modelScenario } from '../sim/support/model-scenario.ts';
 
 const SECOND_US = 1e6;
 const TO_GOOD = 0;

@@ -2,10 +2,10 @@ import { expect } from 'chai';
 import * as kinds from '../../core/schema/kinds.ts';
 import type { Leased, PodWritten } from '../../core/schema/pod-records.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
-import { holdersOf, podCluster, PodOwner, signPolicy } from '../pods.ts';
-import { createCluster, putOnDisk, release, versionAt } from '../publisher.ts';
-import { Rig, SECOND_US } from '../rig.ts';
-import { inEnglish } from '../reasons.ts';
+import { holdersOf, podCluster, PodOwner, signPolicy } from '../support/pods.ts';
+import { createCluster, putOnDisk, release, versionAt } from '../support/publisher.ts';
+import { Rig, SECOND_US } from '../support/rig.ts';
+import { inEnglish } from '../support/reasons.ts';
 
 /** Starts a cluster in France whose pod hosts have the given trust levels. */
 function stage(...levels: readonly number[]): { rig: Rig; ann: PodOwner } {

@@ -9,9 +9,9 @@ import { ownTrust } from '../../core/trust/attestation.ts';
 import { standingOf, type BackedVouch, type TrustEvidence } from '../../core/trust/standing.ts';
 import { type Audit } from '../../core/schema/standing-documents.ts';
 import { hashAudit } from '../../core/trust/standing-hashes.ts';
-import { envelopeOf, FEDERATION, OpenRig as Rig, SECOND_US, type NodeSpec } from '../rig.ts';
-import { WALL_START_US } from '../genesis.ts';
-import { inEnglish } from '../reasons.ts';
+import { envelopeOf, FEDERATION, OpenRig as Rig, SECOND_US, type NodeSpec } from '../support/rig.ts';
+import { WALL_START_US } from '../support/genesis.ts';
+import { inEnglish } from '../support/reasons.ts';
 
 const DAY_US = 86_400 * SECOND_US;
 const WALL_US = 1_000_000;

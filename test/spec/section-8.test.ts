@@ -12,7 +12,7 @@ import * as kinds from '../../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { ERROR_CODES, REJECTED_RATE_LIMIT } from '../../core/schema/outcomes.ts';
 import { forwardingOf, mayDo, OPERATIONS, servingOf, type Operation } from '../../core/trust/permissions.ts';
-import { attest, envelopeOf, FEDERATION, manifestOf, OpenRig as Rig } from '../rig.ts';
+import { attest, envelopeOf, FEDERATION, manifestOf, OpenRig as Rig } from '../support/rig.ts';
 import { LIFELINE, NO_ACCOUNT } from '../../core/schema/priority.ts';
 
 describe('§8 Trust and governance', () => {

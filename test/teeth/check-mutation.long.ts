@@ -12,7 +12,7 @@ function ruleOf(title: string, ...lines: string[]): Rule {
     '### R6.1-9 Regions match by prefix',
     'A region is covered by what it begins with.',
     'Status: held',
-    `- \`test/core/pods/regions.test.ts\`: R6.1-9: ${title}`,
+    `- \`test/core/schema/regions.test.ts\`: R6.1-9: ${title}`,
     '```diff',
     '--- core/schema/regions.ts',
     ...lines,

@@ -11,12 +11,12 @@ import type { Summary } from '../../sim/record/summary.ts';
 import { buildPage } from '../../viz/build.ts';
 import { exportRun } from '../../viz/export.ts';
 import { explain } from '../../viz/why/why.ts';
-import { runLine } from '../live/terminal.ts';
-import { load, TOWN } from '../sim/scenario-text.ts';
-import { expectAccessible } from './accessibility.ts';
-import { startBrowser, type TestBrowser } from './browser.ts';
-import { download } from './downloads.ts';
-import { recordRun } from './recorded-run.ts';
+import { runLine } from '../live/support/terminal.ts';
+import { load, TOWN } from '../sim/support/scenario-text.ts';
+import { expectAccessible } from './support/accessibility.ts';
+import { startBrowser, type TestBrowser } from './support/browser.ts';
+import { download } from './support/downloads.ts';
+import { recordRun } from './support/recorded-run.ts';
 
 const at = (name: string): string => `[data-test="${name}"]`;
 const NAME = '</title></script><!--<script><b id="injected">&amp; "ü"';

@@ -13,8 +13,8 @@ import { MemoryFrameSource } from '../../viz/data/frame-source.ts';
 import type { LatencyBucket } from '../../viz/data/latencies.ts';
 import { serveView, type ServedView } from '../../viz/server.ts';
 import { ViewError, type RequestRow } from '../../viz/data/view.ts';
-import { tinyScenario } from '../sim/tiny-scenario.ts';
-import { recordRun } from './recorded-run.ts';
+import { tinyScenario } from '../sim/support/tiny-scenario.ts';
+import { recordRun } from './support/recorded-run.ts';
 
 const SECOND_US = 1_000_000;
 

@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { analyse } from '../../sim/study/analysis.ts';
 import { LATENCY_NAMES } from '../../sim/study/measures.ts';
 import { count, mean, type Measurement, type Measures } from '../../sim/study/metric.ts';
-import type { RunResult } from '../../sim/study/part.ts';
+import type { RunResult } from '../../sim/study/stored-run.ts';
 import { reportResults } from '../../sim/study/report.ts';
 import { figuresOf, numberOf, type RunFigures } from '../../sim/study/results.ts';
 import { ViewError } from '../data/view.ts';

@@ -1,6 +1,6 @@
 /** Prints a suggested command that can be pasted into a shell. */
 import { COLUMNS, quoteForShell } from '../../terminal/lines.ts';
-import { gatewaysIn } from '../../connection/places.ts';
+import { gatewaysIn } from '../../connection/targets.ts';
 
 /** Returns the flag that names this federation folder or gateway. */
 export function placeFlag(place: string | undefined): Record<string, string | undefined> {

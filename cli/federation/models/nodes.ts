@@ -9,7 +9,7 @@ import type { ListedModel } from '../../../live/http/models-http.ts';
 import { findRunningFederation, readNodes, type ListedNode } from '../../../live/pilot/federation-file.ts';
 import { PUBLISHER_FOLDER } from '../../../live/pilot/layout.ts';
 import { UsageError } from '../../terminal/usage.ts';
-import { gatewaysIn, isNamed, isNodeFolder } from '../../connection/places.ts';
+import { gatewaysIn, isNamed, isNodeFolder } from '../../connection/targets.ts';
 
 export interface ModelTarget {
   readonly dir?: string;

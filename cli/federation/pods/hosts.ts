@@ -11,7 +11,7 @@ import type { PodAbsence } from '../../../live/node/pod-counts.ts';
 import { findRunningFederation, readNodes } from '../../../live/pilot/federation-file.ts';
 import { printError, counted, printLine } from '../../terminal/lines.ts';
 import { gatewaysAt } from '../../connection/owner.ts';
-import { ADDRESS_PATTERN, isNamed, isNodeFolder } from '../../connection/places.ts';
+import { ADDRESS_PATTERN, isNamed, isNodeFolder } from '../../connection/targets.ts';
 import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
 import { because, explain } from '../../../core/wording/reason.ts';
 

@@ -15,8 +15,8 @@ import {
 } from '../../scenario/pods/write-pods.ts';
 import { withNodeFields, withGroupFields, writeComputer } from '../../scenario/places/write-computers.ts';
 import { writeCatalogue, writeModel } from './write-catalogue.ts';
-import { withEconomies } from '../../scenario/write-economy.ts';
-import { withGovernance } from '../../scenario/write-governance.ts';
+import { withEconomies } from '../../scenario/economy/write-economy.ts';
+import { withGovernance } from '../../scenario/governance/write-governance.ts';
 import { writeDuration, writeShare } from '../../../formats/write-quantities.ts';
 import { writePeering } from '../../scenario/places/write-peerings.ts';
 import { inlineData } from '../../scenario/inline-data.ts';

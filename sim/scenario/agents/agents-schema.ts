@@ -3,7 +3,7 @@ import { chanceField, countField, durationField, gapField, mapField } from '../.
 import { MAX_BUDGET_US, MAX_STEPS } from '../../../core/schema/agent-plan.ts';
 import { MAX_PODS_OF_REQUEST } from '../../../core/schema/request-spec.ts';
 import { placesField } from '../places/place-fields.ts';
-import { modelName, regionsField, trustLevel } from '../base/word-fields.ts';
+import { modelName, regionsField, trustLevel } from '../base/domain-fields.ts';
 
 /** Schema of the `agents` section (R4-6). */
 export const agentsSchema = mapField('A group of users who run agents.', {

@@ -5,7 +5,7 @@ import { listDefinitions } from '../../extensions/registry.ts';
 import { resolveUse } from '../base/extension-use.ts';
 import type { Problems } from '../problems.ts';
 import { CURRENCY } from '../../../formats/default-tariff.ts';
-import type { ResolvedGovernance } from '../resolved-governance.ts';
+import type { ResolvedGovernance } from '../governance/resolved-governance.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import type { SectionReader } from '../sections.ts';
 import { SourcePath } from '../../../formats/source.ts';

@@ -15,7 +15,7 @@ import {
 } from '../../../formats/fields.ts';
 import { placesField } from '../places/place-fields.ts';
 import { parseDuration } from '../../../formats/units.ts';
-import { modelName, regionsField, requestFields, trustLevel } from '../base/word-fields.ts';
+import { modelName, regionsField, requestFields, trustLevel } from '../base/domain-fields.ts';
 import { TIME_UNITS } from './csv-times.ts';
 import { parseTimestamp, TimeZone } from './timestamps.ts';
 

@@ -3,7 +3,7 @@ import type { Fault } from './fault-schema.ts';
 import { WORLD_EVENTS, type SubjectKind, type WorldEvent } from '../../base/world-events.ts';
 import type { FaultContext } from './fault-context.ts';
 import { MAX_REPEATS, MAX_FLAPS } from './fault-times-schema.ts';
-import { resolveNodeWords } from '../places/resolve-node-words.ts';
+import { resolveNodeWords } from '../places/resolve-node-names.ts';
 import { resolvePlaces } from '../places/resolve-places.ts';
 import type { Lasting, Momentary, ResolvedAnchor, ResolvedFlap } from './resolved-faults.ts';
 import type { SourcePath } from '../../../formats/source.ts';

@@ -3,7 +3,7 @@ import type { Fault } from './fault-schema.ts';
 import type { ResolveEffects, FaultContext } from './fault-context.ts';
 import type { ResolvedNodeFault } from './resolved-node-faults.ts';
 import type { SourcePath } from '../../../formats/source.ts';
-import { resolveNodeWords } from '../places/resolve-node-words.ts';
+import { resolveNodeWords } from '../places/resolve-node-names.ts';
 
 type Written<K extends keyof Fault> = NonNullable<Fault[K]>;
 type NodesKind = {

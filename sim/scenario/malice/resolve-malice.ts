@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import type { maliceSchema } from './malice-schema.ts';
-import { resolveNodeWords } from '../places/resolve-node-words.ts';
+import { resolveNodeWords } from '../places/resolve-node-names.ts';
 import { REGION_LIAR_ROLES, TYPE_OF_ROLE, type ResolvedMalice } from './resolved-malice.ts';
 import type { Item } from '../sections.ts';
 import { formatDuration } from '../../../formats/units.ts';

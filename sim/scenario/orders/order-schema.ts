@@ -12,7 +12,7 @@ import { priceField } from '../places/peering-schema.ts';
 import { nodesField, pairField, placesField } from '../places/place-fields.ts';
 import { parametersSchema } from '../base/parameters-schema.ts';
 import { policyFields } from '../pods/pods-schema.ts';
-import { modelName, trustLevel } from '../base/word-fields.ts';
+import { modelName, trustLevel } from '../base/domain-fields.ts';
 
 const EXACT_PODS = "a pod, e.g. france/pod-3 or p3 for the scenario's third pod, or a list of pods";
 const podsField = (about: string) =>

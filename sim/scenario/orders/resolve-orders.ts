@@ -3,7 +3,7 @@ import { podNamesOf } from '../../people/pod-names.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import { ORDER_KINDS, type WrittenOrder } from './order-schema.ts';
 import { readParameters } from '../base/parameters-schema.ts';
-import { resolveNodeWords } from '../places/resolve-node-words.ts';
+import { resolveNodeWords } from '../places/resolve-node-names.ts';
 import { exportsOf, priceOf } from '../places/resolve-peerings.ts';
 import { placeOfWord, resolvePlaces, resolveSides } from '../places/resolve-places.ts';
 import { policyOf } from '../pods/resolve-pods.ts';

@@ -6,7 +6,7 @@ import { keyOfParameter } from '../base/parameters-schema.ts';
 import { writeExports, writePrice } from '../places/write-peerings.ts';
 import { writeNodes, writeWords } from '../places/write-places.ts';
 import { writeDuration, writeShare } from '../../../formats/write-quantities.ts';
-import { TRUST_LEVELS } from '../base/word-fields.ts';
+import { TRUST_LEVELS } from '../base/domain-fields.ts';
 import { writePolicy } from '../pods/write-pods.ts';
 
 /** Converts orders and protocol parameters back to scenario syntax. This is the inverse of `resolve-orders.ts`. */

@@ -11,7 +11,7 @@ import {
 } from '../../../formats/fields.ts';
 import { moneyField } from '../../../formats/money.ts';
 import { pairField } from './place-fields.ts';
-import { modelName } from '../base/word-fields.ts';
+import { modelName } from '../base/domain-fields.ts';
 
 export const exportsField = (about: string) =>
   z

@@ -1,6 +1,6 @@
 import type { Computer } from './computer-schema.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
-import { resolveNodeWords } from './resolve-node-words.ts';
+import { resolveNodeWords } from './resolve-node-names.ts';
 import type { ResolvedComputer } from '../resolved.ts';
 import type { Item } from '../sections.ts';
 

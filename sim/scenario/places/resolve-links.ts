@@ -1,7 +1,7 @@
 import type { FaultContext } from '../faults/fault-context.ts';
 import type { OnLinksWritten } from '../faults/link-fault-schema.ts';
 import { apartOf, halvesOf, ringOf, type Shape } from './link-shapes.ts';
-import { resolveNodeWords } from './resolve-node-words.ts';
+import { resolveNodeWords } from './resolve-node-names.ts';
 import { OTHERS, placeOfWord, resolvePlaces } from './resolve-places.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 

@@ -3,7 +3,7 @@ import type { Problems } from '../problems.ts';
 import type { Profile } from '../base/profile-schema.ts';
 import type { ResolvedCosts, ResolvedNode } from '../resolved.ts';
 import type { Cluster, Group, Model, Template } from '../schema.ts';
-import { TRUST_LEVELS, type TrustLevel } from '../base/word-fields.ts';
+import { TRUST_LEVELS, type TrustLevel } from '../base/domain-fields.ts';
 import type { Item, Items } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 

@@ -2,7 +2,7 @@ import type { PodHabits, ResolvedConsent, ResolvedPods } from './resolved-pods.t
 import type { ResolvedWorkload, ResolvedNode } from '../resolved.ts';
 import type { AgentHabits } from '../agents/resolved-agents.ts';
 import { writeDuration, writeShare, writeSize } from '../../../formats/write-quantities.ts';
-import { TRUST_LEVELS } from '../base/word-fields.ts';
+import { TRUST_LEVELS } from '../base/domain-fields.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';
 import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 

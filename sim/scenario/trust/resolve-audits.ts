@@ -1,7 +1,7 @@
 import { MAX_AUDITS } from '../../../core/schema/standing-documents.ts';
 import type { Audits } from './audit-schema.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
-import { resolveNodeWords } from '../places/resolve-node-words.ts';
+import { resolveNodeWords } from '../places/resolve-node-names.ts';
 import type { ResolvedAudit } from './resolved-audits.ts';
 import type { Item } from '../sections.ts';
 import { formatDuration } from '../../../formats/units.ts';

@@ -1,6 +1,6 @@
 import { MAX_SUBJECTS } from '../../../core/schema/standing-documents.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
-import { resolveNodeWords } from '../places/resolve-node-words.ts';
+import { resolveNodeWords } from '../places/resolve-node-names.ts';
 import { trustOf } from '../places/resolve-nodes.ts';
 import type { ResolvedVouch } from './resolved-vouches.ts';
 import type { Item } from '../sections.ts';

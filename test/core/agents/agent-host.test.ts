@@ -10,9 +10,9 @@ import {
   type StepResult,
 } from '../../../core/schema/agent-plan.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
-import { consentTo, planOf } from '../../agent-plans.ts';
-import { envelopeOf, Rig, SECOND_US } from '../../rig.ts';
-import { inEnglish } from '../../reasons.ts';
+import { consentTo, planOf } from '../../support/agent-plans.ts';
+import { envelopeOf, Rig, SECOND_US } from '../../support/rig.ts';
+import { inEnglish } from '../../support/reasons.ts';
 
 const HOST = 'compute-1';
 

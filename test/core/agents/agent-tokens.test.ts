@@ -9,9 +9,9 @@ import {
   type AgentState,
 } from '../../../core/schema/agent-plan.ts';
 import { FAILURE_OVER_BUDGET } from '../../../core/schema/infer-failures.ts';
-import { planOf } from '../../agent-plans.ts';
-import { envelopeOf, SECOND_US } from '../../rig.ts';
-import { finishJob, infersOf, stopsOf } from '../../streaming-rig.ts';
+import { planOf } from '../../support/agent-plans.ts';
+import { envelopeOf, SECOND_US } from '../../support/rig.ts';
+import { finishJob, infersOf, stopsOf } from '../../support/streaming-rig.ts';
 import { startMetered } from '../economy/metered-rig.ts';
 
 /** Ann's agent of three steps has a budget of 1,000 tokens, and its first step is running. */

@@ -5,9 +5,9 @@ import { Directory, PARTS, partOf, fingerprintOf, ranksOfPart } from '../../../c
 import type { Load, Manifest } from '../../../core/schema/manifest.ts';
 import type { RankedSlots } from '../../../core/directory/ranked-slots.ts';
 import type { Announcement } from '../../../core/schema/kinds.ts';
-import { Cast } from '../../cast.ts';
-import { law } from '../../laws/law.ts';
-import { FEDERATION, manifestOf } from '../../rig.ts';
+import { Cast } from '../../support/test-peers.ts';
+import { law } from '../../support/property.ts';
+import { FEDERATION, manifestOf } from '../../support/rig.ts';
 
 const NAMES = Array.from({ length: 40 }, (_, i) => `member ${i}`);
 const MODELS = ['a', 'b', 'c'];

@@ -15,7 +15,7 @@ import {
   SECOND_US,
   type NodeSpec,
   countRefusals,
-} from '../../rig.ts';
+} from '../../support/rig.ts';
 
 const [front, compute] = FEDERATION;
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { BEAT, MANIFEST, MANIFEST_WANTED, type Announcement, type Beat } from '../../../core/schema/kinds.ts';
-import { FEDERATION, Rig, SECOND_US } from '../../rig.ts';
+import { FEDERATION, Rig, SECOND_US } from '../../support/rig.ts';
 
 const second = { ...FEDERATION[0], name: 'front-2' };
 

@@ -6,7 +6,7 @@ import { hashManifest } from '../../../core/schema/manifest-hash.ts';
 import type { Evidence, Row } from '../../../core/schema/registry-bodies.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
-import { law } from '../../laws/law.ts';
+import { law } from '../../support/property.ts';
 import {
   attest,
   envelopeOf,
@@ -17,7 +17,7 @@ import {
   SECOND_US,
   type NodeSpec,
   countRefusals,
-} from '../../rig.ts';
+} from '../../support/rig.ts';
 
 const plain = { ...FEDERATION[0], types: ['index'], peered: [] };
 const [here, there, third] = ['index-1', 'index-2', 'index-3'].map((name) => ({ ...plain, name }));

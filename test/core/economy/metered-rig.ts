@@ -1,5 +1,5 @@
-import { FEDERATION, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
-import { subscriptionOf, tariffOf } from './money.ts';
+import { FEDERATION, Rig, SECOND_US, type NodeSpec } from '../../support/rig.ts';
+import { subscriptionOf, tariffOf } from './fixtures.ts';
 import { Treasury } from './treasury.ts';
 
 export const GATEWAYS = ['front', 'gate-2', 'gate-3', 'gate-4'];

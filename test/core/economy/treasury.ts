@@ -11,9 +11,9 @@ import { LEDGER_GOSSIP } from '../../../core/economy/ledger/gossip.ts';
 import type { Ledger } from '../../../core/economy/ledger/state.ts';
 import { nameOfDocument } from '../../../core/economy/ledger/records.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
-import { envelopeOf, type Rig } from '../../rig.ts';
-import { documentOf } from './money.ts';
-import { inEnglish } from '../../reasons.ts';
+import { envelopeOf, type Rig } from '../../support/rig.ts';
+import { documentOf } from './fixtures.ts';
+import { inEnglish } from '../../support/reasons.ts';
 
 /** Last request number. It is shared so that no sender reuses a number. */
 let said = 1_000;

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Pending } from '../../../core/membership/affiliation-bodies.ts';
 import { APPROVE, JOIN, PENDING } from '../../../core/schema/kinds.ts';
-import { envelopeOf, type NodeSpec } from '../../rig.ts';
+import { envelopeOf, type NodeSpec } from '../../support/rig.ts';
 import { Assembly, change } from './assembly.ts';
 
 const APPLICANT: NodeSpec = {

@@ -17,8 +17,8 @@ import type { Governance, Scopes } from '../../../core/governance/state.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import { CLUSTER_TRACKS, type Track } from '../../../core/governance/documents/tracks.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
-import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
-import { inEnglish } from '../../reasons.ts';
+import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../support/rig.ts';
+import { inEnglish } from '../../support/reasons.ts';
 
 /** Tracks with one-minute ballots, no extensions and no probation. */
 export const QUICK: readonly Track[] = CLUSTER_TRACKS.map((track) => ({

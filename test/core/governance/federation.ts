@@ -16,9 +16,9 @@ import type { Governance, Scopes } from '../../../core/governance/state.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import type { Track } from '../../../core/governance/documents/tracks.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
-import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
+import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../support/rig.ts';
 import { change, QUICK } from './assembly.ts';
-import { inEnglish } from '../../reasons.ts';
+import { inEnglish } from '../../support/reasons.ts';
 
 export interface ClusterSpec {
   readonly name: string;

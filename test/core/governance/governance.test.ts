@@ -10,8 +10,8 @@ import { admissionHash, admit } from '../../../core/trust/admission.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { ANSWER } from '../../../core/schema/kinds.ts';
 import { outlivesBackup } from '../../../core/schema/disk-records.ts';
-import { SECOND_US } from '../../rig.ts';
-import { tariffOf } from '../economy/money.ts';
+import { SECOND_US } from '../../support/rig.ts';
+import { tariffOf } from '../economy/fixtures.ts';
 import { Treasury } from '../economy/treasury.ts';
 import { Assembly, change, QUICK } from './assembly.ts';
 

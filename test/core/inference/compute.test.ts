@@ -5,8 +5,8 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import * as outcomes from '../../../core/schema/outcomes.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../../core/schema/priority.ts';
 import { WALL_SKEW_BOUND_US, type Run } from '../../../core/schema/request-spec.ts';
-import { envelopeOf, FEDERATION, OpenRig as Rig, SECOND_US, countRefusals } from '../../rig.ts';
-import { inEnglish } from '../../reasons.ts';
+import { envelopeOf, FEDERATION, OpenRig as Rig, SECOND_US, countRefusals } from '../../support/rig.ts';
+import { inEnglish } from '../../support/reasons.ts';
 
 /** Starts a compute node with one slot and a queue of one job. */
 function startSmall(): Rig {

@@ -23,11 +23,11 @@ import type { PodConsented, PodFound } from '../../../core/schema/pod-records.ts
 import { CONSENT_REQUIRED, NO_ELIGIBLE_NODE, NOT_READY, OK } from '../../../core/schema/outcomes.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { permit, signWithdrawal } from '../../../sim/people/signed-consent.ts';
-import { consentTo, planOf } from '../../agent-plans.ts';
-import { podCluster, PodOwner, propose, signPolicy } from '../../pods.ts';
-import { envelopeOf, Rig, SECOND_US } from '../../rig.ts';
-import { Call, stopsOf } from '../../streaming-rig.ts';
-import { inEnglish } from '../../reasons.ts';
+import { consentTo, planOf } from '../../support/agent-plans.ts';
+import { podCluster, PodOwner, propose, signPolicy } from '../../support/pods.ts';
+import { envelopeOf, Rig, SECOND_US } from '../../support/rig.ts';
+import { Call, stopsOf } from '../../support/streaming-rig.ts';
+import { inEnglish } from '../../support/reasons.ts';
 
 /** Starts a cluster with a compute node and two pods of Ann's. Ben uses them directly or through an agent. */
 function stage(slots = 1, region = 'eu/fr', hosts = podCluster(['eu/fr', 'eu/fr', 'eu/fr'])) {

@@ -2,10 +2,10 @@ import { expect } from 'chai';
 import { findPlanUpstreamFault, findUpstreamFault } from '../../../core/inference/upstreams.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { Upstream } from '../../../core/schema/config.ts';
-import { planOf } from '../../agent-plans.ts';
-import { envelopeOf, FEDERATION, Rig, type NodeSpec } from '../../rig.ts';
-import { Call, infersOf } from '../../streaming-rig.ts';
-import { inEnglish } from '../../reasons.ts';
+import { planOf } from '../../support/agent-plans.ts';
+import { envelopeOf, FEDERATION, Rig, type NodeSpec } from '../../support/rig.ts';
+import { Call, infersOf } from '../../support/streaming-rig.ts';
+import { inEnglish } from '../../support/reasons.ts';
 
 const ABROAD: Upstream = { model: 'a', region: 'americas/us', mayReceivePods: true };
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Pending } from '../../../core/membership/affiliation-bodies.ts';
 import { APPROVE, JOIN, JOINED, PENDING } from '../../../core/schema/kinds.ts';
-import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../rig.ts';
+import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../support/rig.ts';
 
 const OPERATORS = ['operator 1 of france', 'operator 2 of france'];
 const FRANCE = { cluster: 'france', region: 'eu/fr', operators: 2 };

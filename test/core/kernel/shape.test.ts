@@ -18,7 +18,7 @@ import {
 } from '../../../core/kernel/shape.ts';
 import { decodeDocument, DocumentEncoder, sizeOfValue } from '../../../core/kernel/document-codec.ts';
 import { Deadlines } from '../../../core/kernel/deadlines.ts';
-import { Cast } from '../../cast.ts';
+import { Cast } from '../../support/test-peers.ts';
 
 const refOf = (hash: string) => ({ hash, sizeBytes: 1, keyId: 0 });
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { EXPERIMENTAL } from '../../../core/trust/attestation.ts';
-import { createCluster, pointTo, putOnDisk, release, tellNode } from '../../publisher.ts';
-import { SECOND_US, type NodeSpec, type Rig } from '../../rig.ts';
+import { createCluster, pointTo, putOnDisk, release, tellNode } from '../../support/publisher.ts';
+import { SECOND_US, type NodeSpec, type Rig } from '../../support/rig.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 
 const { cast } = createCluster(4);

@@ -11,8 +11,8 @@ import {
   sumOf,
 } from '../../../core/models/registry.ts';
 import { verdictHash } from '../../../core/models/hashes.ts';
-import { law } from '../../laws/law.ts';
-import { createCluster, pointTo, release, withdraw } from '../../publisher.ts';
+import { law } from '../../support/property.ts';
+import { createCluster, pointTo, release, withdraw } from '../../support/publisher.ts';
 
 describe('the registry of models', () => {
   const rig = createCluster(2).start();

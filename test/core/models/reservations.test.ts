@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { planLoad, reservableBytes, type Reservation } from '../../../core/models/reservations.ts';
-import { law } from '../../laws/law.ts';
+import { law } from '../../support/property.ts';
 
 const reservation = (id: string, memoryBytes: number, changes: Partial<Reservation> = {}): Reservation => ({
   id,

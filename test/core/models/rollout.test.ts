@@ -17,9 +17,9 @@ import {
   versionAt,
   withdraw,
   type Release,
-} from '../../publisher.ts';
-import { envelopeOf, SECOND_US, type NodeSpec, type Rig } from '../../rig.ts';
-import { Call } from '../../streaming-rig.ts';
+} from '../../support/publisher.ts';
+import { envelopeOf, SECOND_US, type NodeSpec, type Rig } from '../../support/rig.ts';
+import { Call } from '../../support/streaming-rig.ts';
 
 const NODES = ['c1', 'c2', 'c3'];
 

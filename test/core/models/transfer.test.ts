@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { NETWORK } from '../../../core/kernel/peers.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
-import { checkLaw } from '../../laws/law.ts';
+import { checkLaw } from '../../support/property.ts';
 import {
   chunksAsked,
   createCluster,
@@ -11,8 +11,8 @@ import {
   release,
   tellNode,
   versionAt,
-} from '../../publisher.ts';
-import { countRefusals, envelopeOf, SECOND_US, type Rig } from '../../rig.ts';
+} from '../../support/publisher.ts';
+import { countRefusals, envelopeOf, SECOND_US, type Rig } from '../../support/rig.ts';
 
 /** Creates a cluster in which every compute node but the last has the model. */
 function start(computes: number, chunks: number): Rig {

@@ -6,8 +6,8 @@ import type { Refusal } from '../../../core/kernel/bytes.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { signed, word, type Shape } from '../../../core/kernel/shape.ts';
-import { Cast } from '../../cast.ts';
-import { envelopeOf, Rig } from '../../rig.ts';
+import { Cast } from '../../support/test-peers.ts';
+import { envelopeOf, Rig } from '../../support/rig.ts';
 
 const cast = new Cast(['front', 'ann', 'compute']);
 const encoder = new Encoder(cast);

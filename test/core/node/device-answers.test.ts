@@ -4,7 +4,7 @@ import { findDeviceCallers } from '../../../core/node/device-answers.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { loadScenario } from '../../../sim/explore/load.ts';
 import type { Watcher } from '../../../sim/world/world.ts';
-import { itLong } from '../../long.ts';
+import { itLong } from '../../support/long.ts';
 
 describe('the caller of each pending device request', () => {
   const stories: [string, DeviceCaller[]][] = [

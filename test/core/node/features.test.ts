@@ -6,7 +6,7 @@ import { checkNames } from '../../../core/node/feature-states.ts';
 import { endWrite, write } from '../../../core/feature/feature-writes.ts';
 import { FIND_MEMBERS } from '../../../core/schema/kinds.ts';
 import { settings, SET } from '../../../core/settings/settings.ts';
-import { envelopeOf, FEDERATION, OpenRig, Rig, SECOND_US } from '../../rig.ts';
+import { envelopeOf, FEDERATION, OpenRig, Rig, SECOND_US } from '../../support/rig.ts';
 
 describe('features', () => {
   it('need unique, well-formed names that do not collide with other disk key prefixes', () => {

@@ -5,7 +5,7 @@ import { NOTES, TYPES, typeOfKind, type KindRow } from '../../../core/schema/kin
 import { addKind, KINDS, nameOfKind, type KindEntry } from '../../../core/node/protocol.ts';
 import { DEFAULT_PARAMETERS, PARAMETERS } from '../../../core/schema/parameters.ts';
 import type { Shape } from '../../../core/kernel/shape.ts';
-import { ALL_KINDS } from '../../arbitraries.ts';
+import { ALL_KINDS } from '../../support/arbitraries.ts';
 
 const OF_FEATURES = FEATURES.flatMap(({ messages = [] }) => messages.map(({ kind }) => kind));
 

@@ -11,8 +11,8 @@ import { DOWN, LOADING, READY, SIGNING, STORING } from '../../../core/node/node-
 import { hashManifest } from '../../../core/schema/manifest-hash.ts';
 import { loadOf } from '../../../core/inference/load.ts';
 import { NOT_READY } from '../../../core/schema/outcomes.ts';
-import { envelopeOf, FEDERATION, pageOf, Rig, countRefusals } from '../../rig.ts';
-import { WALL_START_US } from '../../genesis.ts';
+import { envelopeOf, FEDERATION, pageOf, Rig, countRefusals } from '../../support/rig.ts';
+import { WALL_START_US } from '../../support/genesis.ts';
 import { because } from '../../../core/wording/reason.ts';
 
 const names = (sent: readonly Envelope[]): string[] => sent.map(({ kind }) => nameOfKind(kind));

@@ -7,10 +7,10 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import { LIFELINE, PAID, type Priority } from '../../../core/schema/priority.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
-import { peeringFor, recordFor, signByOperators } from '../../agreements.ts';
-import type { Cast } from '../../cast.ts';
-import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../../rig.ts';
-import { genesisOf, WALL_START_US } from '../../genesis.ts';
+import { peeringFor, recordFor, signByOperators } from '../../support/agreements.ts';
+import type { Cast } from '../../support/test-peers.ts';
+import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../../support/rig.ts';
+import { genesisOf, WALL_START_US } from '../../support/genesis.ts';
 
 type Terms = Parameters<typeof peeringFor>[4];
 

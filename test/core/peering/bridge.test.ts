@@ -3,8 +3,8 @@ import { OBSERVER } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
-import { envelopeOf, FEDERATION, Rig, SECOND_US, countRefusals } from '../../rig.ts';
-import { inEnglish } from '../../reasons.ts';
+import { envelopeOf, FEDERATION, Rig, SECOND_US, countRefusals } from '../../support/rig.ts';
+import { inEnglish } from '../../support/reasons.ts';
 
 function cross(
   rig: Rig,

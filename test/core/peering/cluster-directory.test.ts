@@ -5,8 +5,16 @@ import { ageOf, byKey, type ClusterDirectory } from '../../../core/peering/clust
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
-import { recordFor } from '../../agreements.ts';
-import { envelopeOf, FEDERATION, namesOf, Rig, SECOND_US, type NodeSpec, countRefusals } from '../../rig.ts';
+import { recordFor } from '../../support/agreements.ts';
+import {
+  envelopeOf,
+  FEDERATION,
+  namesOf,
+  Rig,
+  SECOND_US,
+  type NodeSpec,
+  countRefusals,
+} from '../../support/rig.ts';
 
 /** Returns the record of an unpeered cluster, signed by its sole founder. */
 function foundedBy(rig: Rig, founder: string, cluster: string, version = 1): ClusterRecord {

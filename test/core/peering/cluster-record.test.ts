@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import type { ClusterRecord } from '../../../core/schema/border-documents.ts';
 import { clusterRecordHash, findRecordFault } from '../../../core/peering/cluster-record.ts';
-import { recordFor, signByOperators } from '../../agreements.ts';
-import { Cast } from '../../cast.ts';
-import { FEDERATION, namesOf, type NodeSpec } from '../../rig.ts';
-import { genesisOf } from '../../genesis.ts';
-import { inEnglish } from '../../reasons.ts';
+import { recordFor, signByOperators } from '../../support/agreements.ts';
+import { Cast } from '../../support/test-peers.ts';
+import { FEDERATION, namesOf, type NodeSpec } from '../../support/rig.ts';
+import { genesisOf } from '../../support/genesis.ts';
+import { inEnglish } from '../../support/reasons.ts';
 
 const cast = new Cast(namesOf(FEDERATION));
 const UNSIGNED = /not signed by the operators/;

@@ -13,10 +13,10 @@ import {
   sideOf,
 } from '../../../core/peering/peering.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
-import { peeringFor, signByOperators } from '../../agreements.ts';
-import { Cast } from '../../cast.ts';
-import { FEDERATION, namesOf } from '../../rig.ts';
-import { genesisOf } from '../../genesis.ts';
+import { peeringFor, signByOperators } from '../../support/agreements.ts';
+import { Cast } from '../../support/test-peers.ts';
+import { FEDERATION, namesOf } from '../../support/rig.ts';
+import { genesisOf } from '../../support/genesis.ts';
 
 const cast = new Cast(namesOf(FEDERATION));
 const france = genesisOf(cast, FEDERATION[0]);

@@ -12,7 +12,7 @@ import {
   SECOND_US,
   type NodeSpec,
   countRefusals,
-} from '../../rig.ts';
+} from '../../support/rig.ts';
 
 const sessionsOf = (rig: Rig, name: string): Sessions => rig.node(name).bridge!.sessions;
 const brazil2: NodeSpec = { ...FEDERATION[3], name: 'brazil-front-2' };

@@ -12,7 +12,7 @@ import {
   type CallerState,
 } from '../../../core/requests/decide.ts';
 import * as outcomes from '../../../core/schema/outcomes.ts';
-import { deepFreeze, Rig } from '../../rig.ts';
+import { deepFreeze, Rig } from '../../support/rig.ts';
 
 const idle: Load = {
   running: 0,

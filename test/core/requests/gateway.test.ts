@@ -4,8 +4,8 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
 import * as outcomes from '../../../core/schema/outcomes.ts';
-import { envelopeOf, FEDERATION, Rig, SECOND_US, countRefusals } from '../../rig.ts';
-import { inEnglish } from '../../reasons.ts';
+import { envelopeOf, FEDERATION, Rig, SECOND_US, countRefusals } from '../../support/rig.ts';
+import { inEnglish } from '../../support/reasons.ts';
 
 /** Returns the kind and recipient of each sent message, excluding observer notes. */
 function saidOf(rig: Rig, sent: readonly Envelope[]): string[] {

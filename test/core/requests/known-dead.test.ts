@@ -3,8 +3,8 @@ import { NETWORK } from '../../../core/kernel/peers.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
-import { envelopeOf, FEDERATION, Rig, SECOND_US } from '../../rig.ts';
-import { tinyNode, tinyScenario } from '../../sim/tiny-scenario.ts';
+import { envelopeOf, FEDERATION, Rig, SECOND_US } from '../../support/rig.ts';
+import { tinyNode, tinyScenario } from '../../sim/support/tiny-scenario.ts';
 
 const [front, ...others] = FEDERATION;
 

@@ -2,8 +2,8 @@ import { hashRuling, type Ruling, type RulingTerms } from '../../../core/rulings
 import { RULE, TRUST_RESULT, type TrustResult } from '../../../core/rulings/rulings.ts';
 import { trustAt } from '../../../core/directory/trust-reports.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
-import { envelopeOf, SECOND_US, type Rig } from '../../rig.ts';
-import { inEnglish } from '../../reasons.ts';
+import { envelopeOf, SECOND_US, type Rig } from '../../support/rig.ts';
+import { inEnglish } from '../../support/reasons.ts';
 
 let n = 5_000;
 

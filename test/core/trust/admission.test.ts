@@ -3,11 +3,11 @@ import fc from 'fast-check';
 import { admit, isAdmitted } from '../../../core/trust/admission.ts';
 import type { Certificate, Genesis } from '../../../core/schema/admission-documents.ts';
 import { findGenesisFault, genesisHash } from '../../../core/trust/genesis.ts';
-import { Cast } from '../../cast.ts';
-import { certifyFor } from '../../rig.ts';
-import { genesisOf, WALL_START_US } from '../../genesis.ts';
-import { law } from '../../laws/law.ts';
-import { inEnglish } from '../../reasons.ts';
+import { Cast } from '../../support/test-peers.ts';
+import { certifyFor } from '../../support/rig.ts';
+import { genesisOf, WALL_START_US } from '../../support/genesis.ts';
+import { law } from '../../support/property.ts';
+import { inEnglish } from '../../support/reasons.ts';
 
 const cast = new Cast(['newcomer', 'other', 'mallory']);
 const newcomer = cast.peer('newcomer');

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { effectiveTrust, validMask } from '../../../core/trust/attestation.ts';
-import { attest, Rig } from '../../rig.ts';
+import { attest, Rig } from '../../support/rig.ts';
 
 describe('attestations', () => {
   const rig = new Rig();

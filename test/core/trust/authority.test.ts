@@ -8,9 +8,9 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { NodeConfig } from '../../../core/schema/config.ts';
 import { ownTrust } from '../../../core/trust/attestation.ts';
 import { isAttestor, isPublisher } from '../../../core/trust/authority.ts';
-import { law } from '../../laws/law.ts';
-import { pointTo, putOnDisk, release, tellNode } from '../../publisher.ts';
-import { attest } from '../../vouches.ts';
+import { law } from '../../support/property.ts';
+import { pointTo, putOnDisk, release, tellNode } from '../../support/publisher.ts';
+import { attest } from '../../support/vouches.ts';
 import { Assembly, change } from '../governance/assembly.ts';
 import { listedLevel, restart, signRuling, submit } from '../rulings/attestors.ts';
 

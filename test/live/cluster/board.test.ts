@@ -20,7 +20,7 @@ import {
 } from '../../../core/board/shapes.ts';
 import { nodeNamesOf } from '../../../core/board/supply.ts';
 import { liveBoard, signerOf, wallUs } from '../../../live/cluster/live-board.ts';
-import { inEnglish } from '../../reasons.ts';
+import { inEnglish } from '../../support/reasons.ts';
 
 const CHOICES = { trust: 3, runBy: '' };
 const ids = new LiveIds([]);

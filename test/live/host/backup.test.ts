@@ -8,8 +8,8 @@ import { hashBytes, LiveIds, openIdentity } from '../../../live/base/identity.ts
 import { recordOf } from '../../../core/schema/disk-records.ts';
 import { RecordLog } from '../../../live/devices/record-log.ts';
 import { encrypt } from '../../../live/host/backup-format.ts';
-import { makeFolder, removeFolder } from '../pilot.ts';
-import { runLine } from '../terminal.ts';
+import { makeFolder, removeFolder } from '../support/pilot.ts';
+import { runLine } from '../support/terminal.ts';
 import { ReplayGuard } from '../../../live/http/replay-guard.ts';
 
 const PASSPHRASE = 'crème brûlée by the river';

@@ -6,9 +6,9 @@ import { PodOwner } from '../../../live/client/pod-owner.ts';
 import { refsOf } from '../../../live/devices/content-files.ts';
 import { RecordLog } from '../../../live/devices/record-log.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
-import { AT_HOME } from '../../pods.ts';
-import { makeFolder, pilotNode, pilotOf, refusalOf, removeFolder, until } from '../pilot.ts';
-import { runLine } from '../terminal.ts';
+import { AT_HOME } from '../../support/pods.ts';
+import { makeFolder, pilotNode, pilotOf, refusalOf, removeFolder, until } from '../support/pilot.ts';
+import { runLine } from '../support/terminal.ts';
 
 const HOSTS = ['france/paris', 'france/lyon', 'france/nantes'];
 const ENCRYPTED = { ...AT_HOME, encryptionRequired: true };

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { addressOf, listenerOf } from '../../../live/folder/node-config.ts';
 import { parseSettings, readSettings, SettingsError } from '../../../live/folder/settings.ts';
-import { makeFolder, removeFolder } from '../pilot.ts';
-import { runLine } from '../terminal.ts';
+import { makeFolder, removeFolder } from '../support/pilot.ts';
+import { runLine } from '../support/terminal.ts';
 
 const GATEWAY = 'name: a\nroles: [gateway]\nregion: eu/fr\naddress: a.example.org\n';
 

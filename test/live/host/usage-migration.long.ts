@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { replayJournal } from '../../../live/node/replay.ts';
-import { AgedGateway } from '../aged-gateway.ts';
+import { AgedGateway } from '../support/aged-gateway.ts';
 import { Hosts, must } from '../hosts.ts';
 
 describe('a gateway with a year of usage records in stored format 3', function () {

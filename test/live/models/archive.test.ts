@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { concat, encodeBytes, encodeTag } from '../../../live/devices/onnx-writer.ts';
 import { encodeHeader, unpackModel } from '../../../live/models/archive.ts';
 import { ModelFault } from '../../../live/models/file-names.ts';
-import { makeFolder, removeFolder } from '../pilot.ts';
+import { makeFolder, removeFolder } from '../support/pilot.ts';
 import { externalTensor, failureOf, graphBytes, nest } from './graph-bytes.ts';
 
 const GRAPH = graphBytes(['input_ids'], ['logits']);

@@ -20,7 +20,7 @@ import {
 } from '../../../live/models/hub-model.ts';
 import { parseHubSource, readHubSettings } from '../../../live/models/hub-settings.ts';
 import { openLocalModel } from '../../../live/models/local-model.ts';
-import { makeFolder, removeFolder } from '../pilot.ts';
+import { makeFolder, removeFolder } from '../support/pilot.ts';
 import { failureOf, graphBytes } from './graph-bytes.ts';
 import { ScriptedHub, type Files } from './scripted-hub.ts';
 

@@ -14,7 +14,7 @@ import { ModelFault } from '../../../live/models/file-names.ts';
 import { openLocalModel } from '../../../live/models/local-model.ts';
 import { locateModel, packModel, type ModelFiles } from '../../../live/models/model-files.ts';
 import { withPooling } from '../../../live/models/pooling-files.ts';
-import { makeFolder, removeFolder } from '../pilot.ts';
+import { makeFolder, removeFolder } from '../support/pilot.ts';
 import { failureOf, graphBytes } from './graph-bytes.ts';
 import { readFiles, type Files } from './scripted-hub.ts';
 

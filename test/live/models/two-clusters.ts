@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
-import { askUntil, pilotNode, pilotOf, type Json } from '../pilot.ts';
+import { askUntil, pilotNode, pilotOf, type Json } from '../support/pilot.ts';
 
 /** Two peered clusters without models. Tests publish in France and pull in Germany. */
 export function startTwoClusters(folder: string): Promise<Federation> {

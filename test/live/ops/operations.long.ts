@@ -9,9 +9,9 @@ import { readIdentity } from '../../../live/base/identity.ts';
 import { peerRequest } from '../../../live/net/peer-tls.ts';
 import { GRANT_HEADER, signGrant } from '../../../live/ops/grant.ts';
 import { openRun } from '../../../viz/data/run-folder.ts';
-import { startBrowser, type TestBrowser } from '../../viz/browser.ts';
+import { startBrowser, type TestBrowser } from '../../viz/support/browser.ts';
 import { admit, cli, eventually, Hosts, must, peer, type Cluster, type Host } from '../hosts.ts';
-import { writeModel } from '../model-town.ts';
+import { writeModel } from '../support/model-cluster.ts';
 
 const [NEAR, FAR] = ['pilot/near-v1', 'pilot/far-v1'];
 const PROMPT = 'my secret diagnosis';

@@ -3,7 +3,7 @@ import { DataFactory } from 'n3';
 import { RDF_FORMAT_NAMES, RDF_FORMATS } from '../../../live/portability/rdf-formats.ts';
 import { rebase } from '../../../live/portability/rebase.ts';
 import { iriOfPath, POD_ROOT } from '../../../live/portability/resource-path.ts';
-import { itLong } from '../../long.ts';
+import { itLong } from '../../support/long.ts';
 
 const MIB = 1024 * 1024;
 

@@ -4,7 +4,7 @@ import { findUnportableNames } from '../../../live/portability/file-names.ts';
 import { RDF_FORMATS } from '../../../live/portability/rdf-formats.ts';
 import { unpackFiles } from '../../../live/portability/packing.ts';
 import { createTree, type Resource, type ResourceTree } from '../../../live/portability/tree.ts';
-import { graphAt, Owners } from './some-pods.ts';
+import { graphAt, Owners } from './sample-pods.ts';
 
 describe('file names in an archive', () => {
   const owners = new Owners();

@@ -5,7 +5,7 @@ import { ArchiveError } from '../../../live/portability/archive-error.ts';
 import { RDF_FORMAT_NAMES, RDF_FORMATS } from '../../../live/portability/rdf-formats.ts';
 import { treeOfContent } from '../../../live/portability/pod-content.ts';
 import { iriOfPath } from '../../../live/portability/resource-path.ts';
-import { Owners, podOfAnn } from './some-pods.ts';
+import { Owners, podOfAnn } from './sample-pods.ts';
 
 const RUNS = 400;
 

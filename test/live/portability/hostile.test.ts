@@ -14,8 +14,8 @@ import { consentedIn } from '../../../live/portability/owner-documents.ts';
 import type { ConsentedReader } from '../../../live/portability/solid-access.ts';
 import type { ConsentLog } from '../../../core/schema/consent-documents.ts';
 import { patternHash } from '../../../core/consent/consent-hashes.ts';
-import { graphAt, Owners, POD_NUMBER, podOfAnn } from './some-pods.ts';
-import { itLong } from '../../long.ts';
+import { graphAt, Owners, POD_NUMBER, podOfAnn } from './sample-pods.ts';
+import { itLong } from '../../support/long.ts';
 
 /** Returns the ArchiveError that the call throws. */
 async function faultOf(tried: Promise<unknown> | (() => unknown)): Promise<ArchiveError> {

@@ -8,8 +8,8 @@ import { linkTo, SolidError, type SolidLocation } from '../../../live/portabilit
 import { readFromSolidServer } from '../../../live/portability/solid-server.ts';
 import { createTree, type Resource } from '../../../live/portability/tree.ts';
 import { permit, signProposal } from '../../../sim/people/signed-consent.ts';
-import { itLong } from '../../long.ts';
-import { Owners, POD_NUMBER, podOfAnn } from './some-pods.ts';
+import { itLong } from '../../support/long.ts';
+import { Owners, POD_NUMBER, podOfAnn } from './sample-pods.ts';
 import { SmallSolidServer, type Habits } from './small-solid-server.ts';
 
 const ANN = 'https://ann.example/card#me';

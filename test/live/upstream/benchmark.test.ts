@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { measure } from '../../../bench/inference.ts';
-import { makeFolder, removeFolder } from '../pilot.ts';
+import { makeFolder, removeFolder } from '../support/pilot.ts';
 
 describe('the inference benchmark', () => {
   it('says what to install for each part that it cannot measure', async () => {

@@ -8,7 +8,7 @@ import {
   readUpstreamsFile,
   UpstreamConfigError,
 } from '../../../live/upstream/config.ts';
-import { makeFolder, removeFolder } from '../pilot.ts';
+import { makeFolder, removeFolder } from '../support/pilot.ts';
 
 const LOCAL = { model: 'chat', url: 'http://127.0.0.1:8080/v1' };
 const SECRET = 'sk-secret-0123456789';

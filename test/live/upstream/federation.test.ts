@@ -9,7 +9,7 @@ import { PodOwner } from '../../../live/client/pod-owner.ts';
 import { askStreamed } from '../../../live/client/streamed-answer.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { readUpstreamsFile } from '../../../live/upstream/config.ts';
-import { AT_HOME } from '../../pods.ts';
+import { AT_HOME } from '../../support/pods.ts';
 import {
   ask,
   askUntil,
@@ -21,8 +21,8 @@ import {
   removeFolder,
   until,
   type Json,
-} from '../pilot.ts';
-import { runLine } from '../terminal.ts';
+} from '../support/pilot.ts';
+import { runLine } from '../support/terminal.ts';
 import { answer, delta, events, reply, ScriptedServer, usage } from './scripted-server.ts';
 
 const KEY = 'sk-secret-0123456789';

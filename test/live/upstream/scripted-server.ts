@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
-import type { Json } from '../pilot.ts';
+import type { Json } from '../support/pilot.ts';
 
 export interface Received {
   readonly path: string;

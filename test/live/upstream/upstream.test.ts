@@ -7,7 +7,7 @@ import { CompletionStream } from '../../../live/upstream/completion-stream.ts';
 import { readUpstreams } from '../../../live/upstream/config.ts';
 import { UpstreamError } from '../../../live/upstream/errors.ts';
 import { Upstream } from '../../../live/upstream/upstream.ts';
-import { until } from '../pilot.ts';
+import { until } from '../support/pilot.ts';
 import { answer, delta, events, reply, ScriptedServer, usage, type Script } from './scripted-server.ts';
 
 const KEY = 'sk-secret-0123456789';

@@ -22,8 +22,8 @@ import {
   subscriptionOf,
   tariffOf,
   useOf,
-} from '../../core/economy/money.ts';
-import { law } from '../../laws/law.ts';
+} from '../../core/economy/fixtures.ts';
+import { law } from '../../support/property.ts';
 import { load, TOWN } from './support.ts';
 
 const shipped = (name: string) =>

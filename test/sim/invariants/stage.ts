@@ -5,7 +5,7 @@ import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { UserRequest } from '../../../sim/people/users.ts';
 import type { World } from '../../../sim/world/world.ts';
-import { tinyScenario } from '../tiny-scenario.ts';
+import { tinyScenario } from '../support/tiny-scenario.ts';
 
 /** Indices into the node list of tinyScenario. */
 export const FRANCE_FRONT = 0;

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { PASSED } from '../../../core/governance/documents/documents.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { decisionsOf } from '../../../sim/invariants/governance/decision-logs.ts';
-import { load } from '../scenario-text.ts';
+import { load } from '../support/scenario-text.ts';
 
 /** Three regions whose operators have a council, and decide quickly. */
 const SCENARIO = `

@@ -5,7 +5,7 @@ import { CONSENT_REQUIRED } from '../../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { forge } from '../../../sim/people/intruders.ts';
-import { podScenario } from '../pod-scenario.ts';
+import { podScenario } from '../support/pod-scenario.ts';
 
 const WAYS = 24;
 

@@ -4,7 +4,7 @@ import { recordsOf } from '../../../core/economy/ledger/accounts.ts';
 import { archiveOf } from '../../../sim/devices/archive.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { World } from '../../../sim/world/world.ts';
-import { load, TOWN } from '../scenario-text.ts';
+import { load, TOWN } from '../support/scenario-text.ts';
 
 const story = (economy: string, more = ''): string => `
 scenario: money

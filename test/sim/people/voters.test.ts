@@ -3,8 +3,8 @@ import { OUTCOMES } from '../../../core/governance/documents/documents.ts';
 import type { Scopes } from '../../../core/governance/state.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { World } from '../../../sim/world/world.ts';
-import { load } from '../scenario-text.ts';
-import { itLong } from '../../long.ts';
+import { load } from '../support/scenario-text.ts';
+import { itLong } from '../../support/long.ts';
 
 const story = (governance: string, more = '', operators = 3): string => `
 scenario: decisions

@@ -4,7 +4,7 @@ import { Clock } from '../clock.ts';
 import { drawFinder } from './finder.ts';
 import { drawHeader, showConnection, showNotice, showUnreachable } from './header.ts';
 import { TracePanel } from '../inspector/request-trace.ts';
-import { followSelection } from '../inspector/side.ts';
+import { followSelection } from '../inspector/side-panel.ts';
 import { WhyPanel } from '../inspector/why-panel.ts';
 import { drawOverview } from '../overview/panel.ts';
 import { Player } from '../playback/player.ts';

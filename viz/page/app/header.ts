@@ -1,4 +1,4 @@
-import { revealSide } from '../inspector/side.ts';
+import { revealSide } from '../inspector/side-panel.ts';
 import { VERDICT } from '../overview/verdict.ts';
 import type { Store } from '../store.ts';
 import { element, buttonOf } from '../elements.ts';

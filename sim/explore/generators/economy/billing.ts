@@ -2,15 +2,15 @@ import { numberOfChange } from '../../../../core/governance/documents/changes.ts
 import { doesDecide } from '../../../../core/governance/documents/tracks.ts';
 import { NEVER_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
-import { defaultEconomy } from '../../../scenario/resolve-economy.ts';
-import { DEFAULT_APPEAL } from '../../../scenario/resolve-proposals.ts';
+import { defaultEconomy } from '../../../scenario/economy/resolve-economy.ts';
+import { DEFAULT_APPEAL } from '../../../scenario/governance/resolve-proposals.ts';
 import type {
   ResolvedEconomy,
   ResolvedSpending,
   ResolvedTariff,
-} from '../../../scenario/resolved-economy.ts';
+} from '../../../scenario/economy/resolved-economy.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
-import type { ResolvedGovernance } from '../../../scenario/resolved-governance.ts';
+import type { ResolvedGovernance } from '../../../scenario/governance/resolved-governance.ts';
 import type { ResolvedCluster, ResolvedScenario } from '../../../scenario/resolved.ts';
 import { randomStream } from '../base/random-streams.ts';
 

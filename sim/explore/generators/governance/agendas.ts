@@ -7,13 +7,13 @@ import { MAX_CHANGES } from '../../../../core/governance/documents/documents.ts'
 import type { ChangeName } from '../../../../core/governance/documents/changes.ts';
 import { regionsOf } from '../../../../core/governance/rules/scopes.ts';
 import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
-import { DEFAULT_APPEAL } from '../../../scenario/resolve-proposals.ts';
-import { FOLLOWING } from '../../../scenario/resolve-scope.ts';
+import { DEFAULT_APPEAL } from '../../../scenario/governance/resolve-proposals.ts';
+import { FOLLOWING } from '../../../scenario/governance/resolve-scope.ts';
 import type {
   ResolvedAssembly,
   ResolvedChange,
   ResolvedGovernance,
-} from '../../../scenario/resolved-governance.ts';
+} from '../../../scenario/governance/resolved-governance.ts';
 import type { ResolvedModel, ResolvedScenario } from '../../../scenario/resolved.ts';
 import { trackFrom } from '../../../../formats/track-fields.ts';
 import { randomStream } from '../base/random-streams.ts';

@@ -1,8 +1,8 @@
 /** Adds proposals that decide who may attest and publish, and which model versions may run. */
 import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts';
-import { DEFAULT_APPEAL } from '../../../scenario/resolve-proposals.ts';
-import type { ResolvedChange, ResolvedGovernance } from '../../../scenario/resolved-governance.ts';
+import { DEFAULT_APPEAL } from '../../../scenario/governance/resolve-proposals.ts';
+import type { ResolvedChange, ResolvedGovernance } from '../../../scenario/governance/resolved-governance.ts';
 import type { ResolvedNode, ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
 import { randomStream } from '../base/random-streams.ts';
 import type { GovernanceByScope } from './governance.ts';

@@ -7,15 +7,15 @@ import {
 } from '../../../../core/governance/documents/tracks.ts';
 import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import { randomStream } from '../base/random-streams.ts';
-import { BEHAVIOURS, EXTRA_HABITS } from '../../../scenario/governance-schema.ts';
-import { FROM_US } from '../../../scenario/resolve-governance.ts';
-import { decidedUs, FOLLOWING } from '../../../scenario/resolve-scope.ts';
+import { BEHAVIOURS, EXTRA_HABITS } from '../../../scenario/governance/governance-schema.ts';
+import { FROM_US } from '../../../scenario/governance/resolve-governance.ts';
+import { decidedUs, FOLLOWING } from '../../../scenario/governance/resolve-scope.ts';
 import { trackFrom } from '../../../../formats/track-fields.ts';
 import type {
   ResolvedGovernance,
   ResolvedPeople,
   ResolvedProposal,
-} from '../../../scenario/resolved-governance.ts';
+} from '../../../scenario/governance/resolved-governance.ts';
 import type { ResolvedCluster, ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
 import { drawProposal, speakersOf, trackFor, type Dice, type Stage } from './proposals.ts';
 import { COUNTED_US, drawProposalSequences, drawThemes, type Themes } from './proposal-sequences.ts';

@@ -1,8 +1,8 @@
 import { regionsOf } from '../../../../core/governance/rules/scopes.ts';
 import { EMERGENCY_TRACK, type Track } from '../../../../core/governance/documents/tracks.ts';
 import { SECOND_US } from '../../../../core/kernel/time.ts';
-import { DEFAULT_APPEAL } from '../../../scenario/resolve-proposals.ts';
-import type { ResolvedChange, ResolvedProposal } from '../../../scenario/resolved-governance.ts';
+import { DEFAULT_APPEAL } from '../../../scenario/governance/resolve-proposals.ts';
+import type { ResolvedChange, ResolvedProposal } from '../../../scenario/governance/resolved-governance.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
 import { changeOf } from './agendas.ts';
 import { CAPABILITY_NAMES, drawChanges, trackFor, type Dice, type Stage } from './proposals.ts';

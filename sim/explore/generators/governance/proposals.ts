@@ -10,12 +10,12 @@ import {
 import { SECOND_US } from '../../../../core/kernel/time.ts';
 import { CAPABILITIES } from '../../../../core/schema/capabilities.ts';
 import { PARAMETERS, type ParameterName } from '../../../../core/schema/parameters.ts';
-import { METHODS } from '../../../scenario/resolve-changes.ts';
+import { METHODS } from '../../../scenario/governance/resolve-changes.ts';
 import type {
   ResolvedChange,
   ResolvedGovernance,
   ResolvedProposal,
-} from '../../../scenario/resolved-governance.ts';
+} from '../../../scenario/governance/resolved-governance.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
 import { drawSettings } from '../base/parameters.ts';
 

@@ -3,9 +3,9 @@ import { apiKeysIn } from '../../../../core/economy/api-keys/key-status.ts';
 import { KEYS_PAGE, type Page } from '../../../../core/economy/api-keys/replication.ts';
 import { DISK_FULL } from '../../../../core/schema/disk-conditions.ts';
 import { LEAVE } from '../../../../core/schema/kinds.ts';
-import { envelopeOf, SECOND_US } from '../../../rig.ts';
+import { envelopeOf, SECOND_US } from '../../../support/rig.ts';
 import { DAY_US, KeyCluster, OWNER } from './key-cluster.ts';
-import { inEnglish } from '../../../reasons.ts';
+import { inEnglish } from '../../../support/reasons.ts';
 
 const everywhere = (status: string) => [status, status, status];
 

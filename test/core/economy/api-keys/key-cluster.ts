@@ -3,7 +3,7 @@ import { idOfGrant, revocationHash, type Grant } from '../../../../core/economy/
 import { keyStatusOf } from '../../../../core/economy/api-keys/key-status.ts';
 import { outlivesBackup } from '../../../../core/schema/disk-records.ts';
 import { genesisHash } from '../../../../core/trust/genesis.ts';
-import { envelopeOf, Rig, SECOND_US } from '../../../rig.ts';
+import { envelopeOf, Rig, SECOND_US } from '../../../support/rig.ts';
 
 export const DAY_US = 24 * 3_600 * SECOND_US;
 export const OWNER = 'operator 1 of france';

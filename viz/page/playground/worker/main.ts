@@ -4,7 +4,7 @@
  */
 import { replayToDivergence } from '../../../../sim/explore/divergence.ts';
 import { Simulation } from '../../../../sim/explore/simulate.ts';
-import { MemoryReel } from '../../../../sim/record/memory-reel.ts';
+import { MemoryReel } from '../../../../sim/record/memory-files.ts';
 import { listDifferences } from '../../../../sim/scenario/differences.ts';
 import { ScenarioError } from '../../../../sim/scenario/scenario-error.ts';
 import type { Divergence } from '../../../data/comparison.ts';

@@ -1,0 +1,92 @@
+import { CLUSTER_TRACKS } from '../../../core/governance/documents/tracks.ts';
+import { SECOND_US } from '../../../core/kernel/time.ts';
+import type { ResolveContext } from '../faults/fault-context.ts';
+import type { FederationGovernance } from './governance-schema.ts';
+import { findScopes, resolveAssemblies } from './resolve-assemblies.ts';
+import { resolveNodeWords } from '../places/resolve-node-names.ts';
+import type { VotingBody } from './resolve-operators.ts';
+import { resolveScope, type Written } from './resolve-scope.ts';
+import type { ResolvedEconomy } from '../economy/resolved-economy.ts';
+import type { ResolvedAssembly, ResolvedGovernance } from './resolved-governance.ts';
+import type { ResolvedNode, ResolvedScenario } from '../resolved.ts';
+import type { Model } from '../schema.ts';
+import type { Item, Items } from '../sections.ts';
+import { findShareWarnings } from '../../../formats/vote-shares.ts';
+
+/** Default time for founding the decision log. Nodes have discovered each other by then. */
+export const FROM_US = 5 * SECOND_US;
+
+export interface Governing {
+  readonly clusters: ReadonlyMap<string, ResolvedGovernance>;
+  readonly assemblies: readonly ResolvedAssembly[];
+}
+
+/** Returns the governance of each cluster. A cluster's own values override the top-level values, and its lists are appended. */
+export function resolveGovernance(
+  forAll: Item<FederationGovernance> | null,
+  economies: ReadonlyMap<string, ResolvedEconomy>,
+  ground: ResolveContext & { readonly models: Items<Model> },
+): Governing {
+  const found = new Map<string, ResolvedGovernance>();
+  const scopes = findScopes(forAll?.value ?? {}, ground);
+  const countVersions = (model: string): number => {
+    const { size, versions } = ground.models.get(model)?.value ?? {};
+    return size === undefined ? 0 : (versions?.length ?? 1);
+  };
+  const common = { ...ground, scopes, countVersions };
+  for (const { name, place, value } of ground.clusters.values()) {
+    const nodes = ground.nodes.get(name) ?? null;
+    const all: Written[] = [];
+    if (forAll?.value) all.push({ place: forAll.place, value: forAll.value });
+    if (value?.governance !== undefined) all.push({ place: place.at('governance'), value: value.governance });
+    if (value === null || nodes === null || all.length === 0) continue;
+    const operators = value.operators?.count ?? 1;
+    const [region] = value.region.split('/');
+    const followed = [region, 'council'].filter((one) => scopes.has(one));
+    const body: VotingBody = {
+      ...common,
+      homes: Array<string>(operators).fill(name),
+      own: nodes,
+      isCouncil: false,
+      region: '',
+      speakers: new Map(),
+      tellers: resolveTellers(all, operators, nodes, ground),
+      tariffs: economies.get(name)?.tariffs.slice(1) ?? [],
+    };
+    found.set(name, resolveScope(all, CLUSTER_TRACKS, FROM_US, body, followed));
+  }
+  const assemblies = forAll?.value
+    ? resolveAssemblies({ place: forAll.place, value: forAll.value }, found, common)
+    : [];
+  return { clusters: found, assemblies };
+}
+
+function resolveTellers(
+  all: readonly Written[],
+  operators: number,
+  nodes: readonly ResolvedNode[],
+  ground: ResolveContext,
+): string[] {
+  const { place, value } = all.findLast((one) => one.value.tellers !== undefined) ?? all[all.length - 1];
+  const named =
+    value.tellers === undefined ? null : resolveNodeWords(value.tellers, place.at('tellers'), ground);
+  const own = nodes
+    .filter(({ joinsUs, isAdmitted }) => joinsUs === undefined && isAdmitted !== false)
+    .map(({ name }) => name);
+  const names = named === null ? own : named.filter((name) => own.includes(name));
+  // Aggregate mode has no validators, so operators may share a node.
+  if (ground.problems.isAggregate)
+    return Array.from({ length: operators }, (_, i) => own[i % own.length] ?? '');
+  if (names.length < operators)
+    ground.problems.add(
+      named === null ? place : place.at('tellers'),
+      `${operators} operators, but only ${names.length} validator nodes`,
+      'one node per operator that is a member from the start',
+    );
+  return names.slice(0, operators);
+}
+
+export function findScenarioShareWarnings({ clusters, assemblies = [] }: ResolvedScenario): string[] {
+  const chains = [...clusters.flatMap(({ governance }) => governance ?? []), ...assemblies];
+  return [...new Set(chains.flatMap(({ tracks }) => tracks.flatMap(findShareWarnings)))];
+}

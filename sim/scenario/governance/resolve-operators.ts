@@ -1,0 +1,53 @@
+import { coversRegion } from '../../../core/schema/regions.ts';
+import type { ResolveContext } from '../faults/fault-context.ts';
+import { placeOfWord } from '../places/resolve-places.ts';
+import type { ResolvedTariff } from '../economy/resolved-economy.ts';
+import type { ResolvedNode } from '../resolved.ts';
+import type { SourcePath } from '../../../formats/source.ts';
+
+/** A voting body (cluster, region or council) and the things that its proposals can refer to. */
+export interface VotingBody extends ResolveContext {
+  /** The home cluster of each operator, in order. Operators admitted later get the following numbers. */
+  readonly homes: readonly string[];
+  /** The validator (teller) node of each founding operator. */
+  readonly tellers: readonly string[];
+  readonly own: readonly ResolvedNode[];
+  readonly isCouncil: boolean;
+  /** The region's name, if the body is a region. */
+  readonly region: string;
+  /** In a council, the node that represents each cluster. */
+  readonly speakers: ReadonlyMap<string, string>;
+  /** The scopes that can be followed, by name. */
+  readonly scopes: ReadonlyMap<string, string>;
+  /** The cluster's later tariffs, each of which needs a decision. */
+  readonly tariffs: readonly ResolvedTariff[];
+  /** Returns the number of versions of a distributed model, or 0 if the model is not distributed. */
+  countVersions(model: string): number;
+}
+
+/** Expands operator numbers, cluster names and region names to operator numbers. */
+export function resolveOperators(
+  words: readonly (number | string)[],
+  place: SourcePath,
+  count: number,
+  { homes, clusters, problems }: VotingBody,
+): number[] {
+  const isFrom = (home: string, word: string): boolean =>
+    home === word || coversRegion(word, clusters.get(home)?.value?.region ?? '');
+  const found = words.flatMap((word, i) => {
+    if (typeof word === 'number') {
+      if (word > count)
+        problems.add(placeOf(place, words, i), `there is no operator ${word}`, `a number from 1 to ${count}`);
+      return [word];
+    }
+    const inside = homes.flatMap((home, at) => (isFrom(home, word) ? [at + 1] : []));
+    if (inside.length === 0)
+      problems.addUnknown(placeOf(place, words, i), 'cluster or region of operators', word, new Set(homes));
+    return inside;
+  });
+  return [...new Set(found)];
+}
+
+function placeOf(place: SourcePath, words: readonly (number | string)[], i: number): SourcePath {
+  return placeOfWord(place, words.map(String), i);
+}

@@ -1,0 +1,193 @@
+import { MAX_CHANGES, MAX_TRACKS } from '../../../core/governance/documents/documents.ts';
+import {
+  CLUSTER_TRACKS,
+  findTrackFault,
+  POLICY_TRACK,
+  type Track,
+} from '../../../core/governance/documents/tracks.ts';
+import { SECOND_US } from '../../../core/kernel/time.ts';
+import { VOTER_BEHAVIOURS } from '../../extensions/built-in-voters.ts';
+import { resolveUse } from '../base/extension-use.ts';
+import type { ResolveContext } from '../faults/fault-context.ts';
+import type { FederationGovernance, WrittenPeople, WrittenProposal } from './governance-schema.ts';
+import { resolveOperators, type VotingBody } from './resolve-operators.ts';
+import { resolveProposals } from './resolve-proposals.ts';
+import type { ResolvedGovernance, ResolvedPeople, ResolvedProposal } from './resolved-governance.ts';
+import type { SourcePath } from '../../../formats/source.ts';
+import { trackFrom, type WrittenTrack } from '../../../formats/track-fields.ts';
+import { explain } from '../../../core/wording/reason.ts';
+
+const LOOKS_A_BALLOT = 12;
+const SPAM_EVERY_US = 10 * SECOND_US;
+const ALL_PPM = 1_000_000;
+const PLAIN = CLUSTER_TRACKS[1];
+/** The name of the automatic proposal by which a cluster follows its region and the council. */
+export const FOLLOWING = 'decide-together';
+/** The name prefix of the automatic proposals that list the clusters that must be ready for protocol changes. */
+const ASKING = 'ask-clusters';
+
+/** Whether this is one of the proposals that are added automatically to set up regions and councils. */
+export function isSetupProposal({ name, changes }: ResolvedProposal): boolean {
+  const kind = name === FOLLOWING ? 'join' : name.startsWith(`${ASKING}-`) ? 'cluster' : null;
+  return changes.every(({ what }) => what === kind);
+}
+
+/** The `governance` settings of the federation, a cluster, a region or the council. */
+export interface Written {
+  readonly place: SourcePath;
+  readonly value: Partial<FederationGovernance>;
+}
+
+/** Resolves the governance of one decision log. Its operators propose at once to follow the bodies in `followed`. */
+export function resolveScope(
+  all: readonly Written[],
+  usual: readonly Track[],
+  usualFromUs: number,
+  body: VotingBody,
+  followed: readonly string[],
+): ResolvedGovernance {
+  const merged = Object.assign({}, ...all.map(({ value }) => value)) as Written['value'];
+  const tracks = resolveTracks(all, usual, body);
+  const shortestUs = Math.min(...tracks.map(({ ballotUs }) => ballotUs));
+  const { from: fromUs = usualFromUs, tires: tiresPpm = 0 } = merged;
+  const written = all.flatMap(({ place, value }) =>
+    (value.proposals ?? []).map((proposal, i) => ({ proposal, place: place.at('proposals', i) })),
+  );
+  const { place } = all[0];
+  if (followed.length > 0) {
+    const follow = Object.fromEntries(followed.map((name) => [name, true]));
+    written.push({ proposal: { at: fromUs, name: FOLLOWING, follow } as WrittenProposal, place });
+  }
+  written.push(...askClusters(written, fromUs, body).map((proposal) => ({ proposal, place })));
+  for (const { name, announcedUs } of body.tariffs)
+    if (!written.some(({ proposal }) => proposal.tariff === name)) {
+      const at = Math.max(fromUs, announcedUs);
+      written.push({ proposal: { at, name, tariff: name } as WrittenProposal, place });
+    }
+  const admitted = written.filter(({ proposal }) => proposal.admit !== undefined);
+  const operators = body.homes.length + admitted.length;
+  const ruled = all.findLast(({ value }) => value.rule !== undefined);
+  return {
+    ...(ruled === undefined
+      ? {}
+      : { rule: resolveUse('votingRules', ruled.value.rule!, ruled.place.at('rule'), body.problems) }),
+    fromUs,
+    lookUs: merged.looks ?? Math.max(SECOND_US, Math.floor(shortestUs / LOOKS_A_BALLOT)),
+    replaceUs: merged.replaces ?? Math.floor(shortestUs / 2),
+    tiresPpm,
+    tellers: body.tellers,
+    people: all.flatMap(({ place, value }) =>
+      (value.people ?? []).map((people, i) => resolvePeople(people, place.at('people', i), operators, body)),
+    ),
+    tracks,
+    proposals: resolveProposals(written, { ...body, fromUs, tracks, operators }),
+  };
+}
+
+/** If a proposal changes the protocol and no proposal sets `clusters`, adds proposals that make it wait for all clusters. */
+function askClusters(
+  written: readonly { readonly proposal: WrittenProposal }[],
+  at: number,
+  { speakers }: VotingBody,
+): WrittenProposal[] {
+  const isAsked = written.some(({ proposal }) => proposal.clusters !== undefined);
+  if (isAsked || !written.some(({ proposal }) => proposal.protocol !== undefined)) return [];
+  const names = [...speakers.keys()];
+  return Array.from({ length: Math.ceil(names.length / MAX_CHANGES) }, (_, i) => ({
+    at,
+    name: `${ASKING}-${i + 1}`,
+    clusters: Object.fromEntries(
+      names.slice(i * MAX_CHANGES, (i + 1) * MAX_CHANGES).map((name) => [name, true]),
+    ),
+  }));
+}
+
+/** Returns the time at which a cluster's first policy proposal takes effect if nothing delays it. */
+export function decidedUs({ fromUs, tracks }: ResolvedGovernance): number {
+  const { discussionUs, ballotUs, timelockUs } =
+    tracks.find(({ name }) => name === POLICY_TRACK) ?? tracks[0];
+  return fromUs + discussionUs + ballotUs + timelockUs;
+}
+
+function resolveTracks(
+  all: readonly Written[],
+  usualTracks: readonly Track[],
+  { problems }: Pick<ResolveContext, 'problems'>,
+): Track[] {
+  const names = new Set(usualTracks.map(({ name }) => name));
+  for (const { value } of all) for (const name of Object.keys(value.tracks ?? {})) names.add(name);
+  const { place } = all[all.length - 1];
+  if (names.size > MAX_TRACKS)
+    problems.add(place.at('tracks'), `${names.size} tracks`, `at most ${MAX_TRACKS}`);
+  return [...names].map((name) => {
+    const usual = usualTracks.find((track) => track.name === name) ?? { ...PLAIN, name, decides: [] };
+    // Settings for one track override settings for all tracks, even if those come from a more specific section.
+    const said = [...all.map(({ value }) => value), ...all.map(({ value }) => value.tracks?.[name])];
+    const written = Object.assign({}, ...said) as WrittenTrack;
+    const own = all.findLast(({ value }) => value.tracks?.[name] !== undefined)?.place.at('tracks', name);
+    if (usual.decides.length === 0 && written.decides === undefined)
+      problems.add(
+        own ?? place,
+        `track ${name} has no "decides"`,
+        'a list of the changes that it can decide',
+      );
+    const track = trackFrom(usual, written);
+    const fault = findTrackFault(track);
+    if (fault !== null)
+      problems.add(own ?? place, explain(fault), 'passes of at most half of passesUnheard and 50%');
+    return track;
+  });
+}
+
+function resolvePeople(
+  {
+    operators,
+    are = 'honest',
+    also,
+    behaviour,
+    votes: votesPpm = are === 'delegating' ? 0 : ALL_PPM,
+    to,
+    by,
+    pays,
+    every,
+    comments,
+    moves,
+    weight,
+    stake,
+  }: WrittenPeople,
+  place: SourcePath,
+  count: number,
+  body: VotingBody,
+): ResolvedPeople {
+  const { problems } = body;
+  const unknown = [to ?? 1, by ?? 1].find((number) => number > count);
+  if (unknown !== undefined)
+    problems.add(place, `there is no operator ${unknown}`, `a number from 1 to ${count}`);
+  const isOfAnother = are === 'bribed' || are === 'sybils';
+  const whom = are === 'delegating' ? to : isOfAnother ? by : undefined;
+  if (whom === undefined && (are === 'delegating' || isOfAnother))
+    problems.add(place, `${are} operators need to name another operator`, isOfAnother ? 'by' : 'to');
+  if (to !== undefined && are !== 'delegating')
+    problems.add(place, `"to" has no effect on ${are} operators`, 'are: delegating, or no "to"');
+  const use =
+    behaviour === undefined
+      ? null
+      : resolveUse('voterBehaviours', behaviour, place.at('behaviour'), problems);
+  if (use !== null && Object.hasOwn(VOTER_BEHAVIOURS, use.name))
+    problems.add(place.at('behaviour'), `${use.name} is a built-in behaviour`, `"are: ${use.name}"`);
+  return {
+    operators: resolveOperators(operators, place.at('operators'), count, body),
+    are,
+    ...(also === undefined ? {} : { also }),
+    ...(use === null ? {} : { behaviour: use }),
+    votesPpm,
+    ...(whom === undefined ? {} : { whom }),
+    ...(are === 'bribed' ? { pays: pays ?? 1 } : {}),
+    ...(are === 'spamming' ? { everyUs: every ?? SPAM_EVERY_US } : {}),
+    ...(are === 'delegating' && every !== undefined ? { everyUs: every } : {}),
+    ...(comments === undefined ? {} : { commentsPpm: comments }),
+    ...(moves === undefined ? {} : { movesUs: moves }),
+    ...(weight === undefined ? {} : { weight }),
+    ...(stake === undefined ? {} : { stake }),
+  };
+}

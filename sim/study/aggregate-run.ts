@@ -1,0 +1,113 @@
+import type { MonthRecord, QuintileRecord, VoteRecord } from '../aggregate/records.ts';
+import type { AggregateResult } from '../aggregate/simulation.ts';
+import { hashScenario } from '../scenario/hash.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { nameRun } from '../tables/record.ts';
+import type { Cell } from '../../formats/csv-writer.ts';
+import { customTable, runsTable, type ColumnInfo, type PartTable } from './run-table.ts';
+import type { Part } from './stored-run.ts';
+
+type Columns<Row> = Readonly<
+  Record<keyof Row, readonly [ColumnInfo['type'] | 'money', meaning: string, empty?: string]>
+>;
+
+const MONTHS: Columns<MonthRecord> = {
+  month: ['integer', 'Month of the run, from 1'],
+  cluster: ['text', 'Cluster name'],
+  tariff: ['text', 'Name of the tariff in force'],
+  people: ['integer', 'Current and former subscribers'],
+  subscribers: ['integer', 'Subscribers during the month'],
+  left: ['integer', 'Subscribers who left at the end of the month'],
+  returned: ['integer', 'Former subscribers who returned at the end of the month'],
+  wanted: ['integer', 'Requests that the subscribers would send if all were free'],
+  sent: ['integer', 'Requests sent'],
+  answered: ['integer', 'Requests answered'],
+  answeredElsewhere: ['integer', 'Requests that other clusters answered'],
+  nodes: ['integer', 'Compute nodes, including those that are down'],
+  nodesBought: ['integer', 'Compute nodes ordered at the end of the month'],
+  load: ['number', 'Offered work divided by the capacity without faults'],
+  availability: ['number', 'Share of that capacity that faults left'],
+  charged: ['money', 'Total of the bills'],
+  revenue: ['money', 'Payments from subscribers'],
+  fromOthers: ['money', 'Payments from other clusters and from levy funds'],
+  spent: ['money', 'All payments by the cluster, including invested and levy'],
+  invested: ['money', 'Spent on infrastructure'],
+  levy: ['money', 'Paid into the levy fund'],
+  cash: ['money', 'Cash at the end of the month; negative for a deficit'],
+  reserve: ['money', 'Hardware renewal reserve at the end of the month'],
+  debt: ['money', 'Unpaid bills at the end of the month'],
+  inArrears: ['integer', 'Subscribers with debt at the end of the month'],
+  surplus: ['money', 'Consumer surplus: the value of the answers, minus charges, plus rebates'],
+};
+
+const NOT_YES_OR_NO = 'an election, or not counted';
+
+const VOTES: Columns<VoteRecord> = {
+  month: ['integer', 'Month in which voting closes'],
+  body: ['text', 'The deciding cluster, region or council'],
+  proposal: ['text', 'Proposal name, numbered from its second submission'],
+  track: ['text', 'Voting track'],
+  outcome: ['text', 'passed, rejected, no quorum or not counted'],
+  yes: ['number', 'Votes in favour, in the units of the voting rule'],
+  no: ['number', 'Votes against, in the units of the voting rule'],
+  turnout: ['integer', 'Total weight of the operators who voted or were represented'],
+  electorate: ['integer', 'Total weight of the eligible operators'],
+  operators: ['integer', 'Number of eligible operators'],
+  wantedBy: ['integer', 'Number of eligible operators who privately favour the proposal', NOT_YES_OR_NO],
+  utility: ['number', "Sum of the operators' utilities if the proposal passes", NOT_YES_OR_NO],
+  note: ['text', 'The effect of the decision, or the reason why it has none', 'nothing to note'],
+};
+
+const QUINTILES: Columns<QuintileRecord> = {
+  cluster: ['text', 'Cluster name'],
+  quintile: ['integer', 'From 1 (lowest incomes) to 5'],
+  people: ['integer', 'Current and former subscribers'],
+  subscribers: ['integer', 'Subscribers at the end of the run'],
+  income: ['money', 'Total income in the months with a subscription'],
+  wanted: ['integer', 'Requests that the subscribers would send if all were free'],
+  answered: ['integer', 'Requests answered'],
+  paid: ['money', 'Total paid'],
+  surplus: ['money', 'Total consumer surplus'],
+};
+
+function tableOf<Row>(name: string, run: string, columns: Columns<Row>, rows: readonly Row[]): PartTable {
+  const fields = Object.keys(columns) as (keyof Row & string)[];
+  const described = fields.map((field) => {
+    const [type, meaning, empty = ''] = columns[field];
+    return {
+      name: field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
+      ...(type === 'money' ? { type: 'number' as const, unit: 'units of the currency' } : { type }),
+      ...{ meaning, empty, of: (row: Row) => row[field] as Cell },
+    };
+  });
+  return customTable(name, run, described, rows);
+}
+
+/** Returns an aggregate run as a study stores it, with the tables `runs`, `months`, `votes` and `quintiles`. */
+export function aggregatePart(scenario: ResolvedScenario, result: AggregateResult): Part {
+  const { seed, version, digest, verdict, reasons, simulatedUs, measurements, months } = result;
+  const hash = hashScenario(scenario);
+  const run = nameRun(scenario, hash, simulatedUs);
+  const [asked, ok] = (['sent', 'answered'] as const).map((field) =>
+    months.reduce((sum, one) => sum + one[field], 0),
+  );
+  const runs = runsTable({
+    ...{ run, scenario: scenario.name, scenario_hash: `x${hash.slice(0, 16)}`, seed, version },
+    ...{ digest: `x${digest}`, verdict, planned_us: scenario.durationUs, simulated_us: simulatedUs },
+    ...{
+      nodes: scenario.nodes.length,
+      clusters: scenario.clusters.length,
+      asked,
+      ok,
+      failed: asked - ok,
+      open: 0,
+    },
+  });
+  const tables = [
+    runs,
+    tableOf('months', run, MONTHS, months),
+    tableOf('votes', run, VOTES, result.votes),
+    tableOf('quintiles', run, QUINTILES, result.quintiles),
+  ];
+  return { run, seed, digest, verdict, reason: reasons[0] ?? '', measurements, tables };
+}

@@ -1,0 +1,43 @@
+import { simulateAggregate } from '../aggregate/simulation.ts';
+import { hashScenario } from '../scenario/hash.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { RunRecord } from '../tables/record.ts';
+import { aggregatePart } from './aggregate-run.ts';
+import { measureRun } from './measures.ts';
+import type { Measurement } from './metric.ts';
+import { builtInTables, type PartTable } from './run-table.ts';
+
+export interface RunResult {
+  readonly run: string;
+  readonly seed: number;
+  readonly digest: string;
+  readonly verdict: string;
+  /** The verdict's first reason, or an empty string. */
+  readonly reason: string;
+  readonly measurements: readonly Measurement[];
+}
+
+/** One run as a study stores it on disk. It is plain data, and does not depend on the machine that produced it. */
+export interface Part extends RunResult {
+  /** The run's rows of each table. One of the tables must be `runs`. */
+  readonly tables: readonly PartTable[];
+}
+
+export function runPart(scenario: ResolvedScenario, untilUs?: number): Part {
+  if (scenario.aggregate !== undefined) return aggregatePart(scenario, simulateAggregate(scenario, untilUs));
+  return partOf(new RunRecord(scenario, hashScenario(scenario), untilUs));
+}
+
+export function partOf(record: RunRecord): Part {
+  const { summary, run } = record;
+  const { scenario } = record.world;
+  return {
+    run,
+    seed: scenario.seed,
+    digest: summary.digest,
+    verdict: summary.verdict,
+    reason: summary.reasons[0] ?? '',
+    measurements: measureRun(summary),
+    tables: builtInTables(record),
+  };
+}

@@ -1,0 +1,45 @@
+import { expect } from 'chai';
+import { printAggregate } from '../../../cli/aggregate/report.ts';
+import { simulateAggregate } from '../../../sim/aggregate/simulation.ts';
+import { load, TOWN } from '../../sim/aggregate/support.ts';
+
+/** Two clusters that spend more than they earn, so that each receives the other's levy. */
+const NEEDY = TOWN.replace(
+  'parameters:',
+  '  city: { region: eu/de, nodes: { door: 1, gpu: 2 } }\nparameters:',
+)
+  .replace('in: town', 'in: eu')
+  .replace(
+    'prepaid: 0,',
+    'prepaid: 0, spending: [{ at: 1d, every: 1mo, for: operations, amount: 90000EUR }],',
+  );
+
+describe('the report of an aggregate run', () => {
+  const lines: string[] = [];
+  before(() => {
+    const scenario = load(NEEDY);
+    const { log } = console;
+    console.log = (line = '') => lines.push(line);
+    try {
+      printAggregate(simulateAggregate(scenario), scenario, 'runs/x', 0);
+    } finally {
+      console.log = log;
+    }
+  });
+
+  it('has a money table that adds up', () => {
+    const header = lines.findIndex((line) => line.includes('from other clusters'));
+    let opening = 0;
+    for (const line of lines.slice(header + 1, header + 4)) {
+      const [, revenue, fromOthers, spent, cash] = line.trim().replaceAll(',', '').split(/ +/).map(Number);
+      expect(fromOthers).to.be.above(100);
+      expect(opening + revenue + fromOthers - spent).to.be.closeTo(cash, 2);
+      opening = cash;
+    }
+  });
+
+  it('gives the basis of consumer surplus, in 80 columns', () => {
+    expect(lines.join('\n')).to.match(/consumer surplus, EUR per person and month +-?\d/);
+    expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
+  });
+});

@@ -1,0 +1,188 @@
+import { expect } from 'chai';
+import { printStudy } from '../../../cli/experiments/study-report.ts';
+import { count, mean, proportion } from '../../../sim/study/metric.ts';
+import type { Part } from '../../../sim/study/stored-run.ts';
+import { analyse } from '../../../sim/study/analysis.ts';
+import { reportStudy } from '../../../sim/study/report.ts';
+import { figuresOf } from '../../../sim/study/results.ts';
+import type { Variant } from '../../../sim/study/variant.ts';
+import type { Json } from '../../live/support/pilot.ts';
+import { load, SMALL } from '../../sim/support/scenario-text.ts';
+
+const scenario = load(SMALL);
+const TARIFFS = ['{ fixed: 12.50EUR, prepaid: 1000000 }', '{ fixed: 5EUR, blocks: [{ price: 0.50EUR }] }'];
+const variants: Variant[] = TARIFFS.flatMap((economy) =>
+  ['0%', '5%'].map((levy) => ({
+    ...{ name: `economy=${economy} levy=${levy}`, settings: { economy, levy }, scenario },
+  })),
+);
+
+const measured = (values: Record<string, number>) =>
+  Object.entries(values).map(([name, value]) => {
+    if (/covered|, s$/.test(name)) return mean(name, value);
+    return name.endsWith('%') ? proportion(name, value, 100) : count(name, value);
+  });
+
+/** Returns the report of a study with two seeds per variant. */
+function linesOf(...show: string[]): string[] {
+  const parts = variants.map((_, i) =>
+    [1, 2].map((seed): Part => {
+      const measures = {
+        'answered, %': 90 + i,
+        'city: poorest served, %': 50 - i,
+        'city: richest served, %': seed,
+      };
+      return {
+        run: 'r',
+        seed,
+        digest: '',
+        verdict: 'pass',
+        reason: '',
+        measurements: measured(measures),
+        tables: [],
+      };
+    }),
+  );
+  return printed(variants, parts, show);
+}
+
+function outcomeOf(variants: Variant[], parts: Part[][]) {
+  const results = parts.map((runs) => runs.map(figuresOf));
+  return {
+    build: '',
+    variants,
+    seeds: { from: 1, to: 2 },
+    progress: { done: 8, total: 8, precision: null },
+    results,
+  };
+}
+
+function printed(variants: Variant[], parts: Part[][], show: string[] = []): string[] {
+  const outcome = outcomeOf(variants, parts);
+  const lines: string[] = [];
+  const { log } = console;
+  console.log = (line = '') => lines.push(String(line));
+  try {
+    printStudy(outcome, analyse(variants, outcome.results, { metrics: show }), show);
+  } finally {
+    console.log = log;
+  }
+  return lines;
+}
+
+describe('the report of a study', () => {
+  it('prints the requested metrics in 80 columns, stacked if they do not fit side by side', () => {
+    const lines = linesOf('served');
+    expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
+    const text = lines.join('\n');
+    expect(text)
+      .to.match(/city: poorest served, %[^]*city: richest served, %/)
+      .and.not.include('answered');
+    // The second tariff is compared with the first at the same levy.
+    expect(text).to.match(/4 − 2 +−2/);
+  });
+
+  it('abbreviates long values with letters, and defines each letter once', () => {
+    const text = linesOf().join('\n');
+    expect(text).to.include('answered').and.not.include('served');
+    expect(text).to.match(/\n1 +a +0%\n2 +a +5%\n3 +b +0%\n4 +b +5%\n/);
+    for (const tariff of TARIFFS) expect(text.split(tariff)).to.have.length(2);
+  });
+
+  it('lists the available metrics if none matches', () => {
+    expect(linesOf('sreved').join(' ').replace(/\s+/g, ' ')).to.match(
+      /no metric matches sreved; the metrics are: answered, %; city: poorest served, %/,
+    );
+  });
+});
+
+describe('the caveats in a study report', () => {
+  const pair = variants.filter((_, i) => i % 2 === 0);
+  const partsOf = (...all: Record<string, number>[]): Part[][] =>
+    all.map((measures) =>
+      [1, 2].map((seed) => ({
+        run: 'r',
+        seed,
+        digest: '',
+        verdict: 'pass',
+        reason: '',
+        measurements: measured(measures),
+        tables: [],
+      })),
+    );
+  const textOf = (parts: Part[][], some = pair): string =>
+    printed(some, parts).join(' ').replaceAll(/ +/g, ' ');
+
+  it('shows a missing share or duration as a dash, and a missing count as 0', () => {
+    const text = textOf(partsOf({}, { 'served, %': 100, 'half answered within, s': 2, OVERLOADED: 3 }));
+    expect(text)
+      .to.contain('served, % – 100 –')
+      .and.contain('within, s – 2 –')
+      .and.contain('OVERLOADED 0 3 +3');
+  });
+
+  it('notes when no outcome differs, and does not round a small difference to 0', () => {
+    expect(textOf(partsOf({ messages: 7 }, { messages: 7 }))).to.contain('no outcome differs');
+    expect(textOf(partsOf({ messages: 7 }, { messages: 7.001 })))
+      .to.contain('+0.001')
+      .and.not.contain('no outcome');
+  });
+
+  it('says that all runs are alike instead of printing a margin of 0', () => {
+    expect(textOf(partsOf({ messages: 7 }), pair.slice(0, 1))).to.contain('messages 7 alike');
+    expect(textOf(partsOf({ messages: 7 }, { messages: 9 })))
+      .to.contain('+2 alike A')
+      .and.contain('all runs agree');
+  });
+
+  const acrossSeeds = (name: string, values: number[]): string =>
+    textOf(
+      [partsOf(...values.map((value) => ({ [name]: value }))).map(([first]) => first!)],
+      pair.slice(0, 1),
+    );
+
+  it('prints two significant digits of the margin, only for values below 1', () => {
+    expect(acrossSeeds('wait, s', [0.0148, 0.0165])).to.match(/0\.016 ± 0\.011 /);
+    expect(acrossSeeds('wait, s', [5.0148, 5.0165])).to.contain('5.02 ± 0.01 ');
+  });
+
+  it('says when --intervals t is justified, and what consumer surplus is divided by', () => {
+    expect(acrossSeeds('answered, %', [100, 99])).to.match(/thousands of people.*--intervals t/);
+    expect(acrossSeeds('consumer surplus, EUR', [66, 67])).to.contain('surplus is per person and month');
+  });
+
+  it('keeps the interval of a share within 0 to 100, unless the share can exceed 100', () => {
+    const parts = partsOf(...[100, 90].map((share) => ({ 'answered, %': share, 'costs covered, %': share })));
+    const text = textOf([parts.map(([first]) => first!)], pair.slice(0, 1));
+    expect(text).to.contain('answered, % 95 [15, 99.9]').and.contain('covered, % 95 ± 63.53');
+  });
+
+  it('reports vacuous runs', () => {
+    const [one, other] = partsOf({ messages: 7 }, { messages: 8 });
+    const vacuous = other!.map((part) => ({ ...part, verdict: 'vacuous', reason: 'the fault never came' }));
+    expect(textOf([one!, vacuous])).to.match(/2 runs of .* vacuous: the fault never came/);
+  });
+
+  it('warns if the last billing month is incomplete', () => {
+    const paid = load(`${SMALL}economy: {}\nparameters: { billingMonth: 100s, billingDay: 10s }\n`);
+    const textAt = (seconds: number): string =>
+      textOf(partsOf({ messages: 7 }), [
+        { name: '', settings: {}, scenario: { ...paid, durationUs: seconds * 1e6 } },
+      ]);
+    expect(textAt(400)).to.match(/is incomplete.* end at\s+488\s+s/);
+    expect(textAt(388)).not.to.contain('is incomplete');
+  });
+
+  it('compares the same variants in JSON as in the table', () => {
+    const parts = partsOf(...[1, 10, 100, 1_000].map((messages) => ({ messages })));
+    const outcome = outcomeOf(variants, parts);
+    const told = reportStudy(outcome, analyse(variants, outcome.results)) as Json;
+    expect(told.variants.map((one: Json) => one.differences?.messages.mean)).to.deep.equal([
+      undefined,
+      undefined,
+      99,
+      990,
+    ]);
+    expect(told.variants[3].base).to.equal(variants[1]!.name);
+  });
+});

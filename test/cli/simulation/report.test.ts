@@ -1,0 +1,110 @@
+import { expect } from 'chai';
+import { printSummary } from '../../../cli/simulation/report.ts';
+import { printFinalState, type FinalState } from '../../../cli/simulation/outcomes.ts';
+import { loadScenario } from '../../../sim/explore/load.ts';
+import { simulate } from '../../../sim/explore/simulate.ts';
+import { summarize } from '../../../sim/record/summary.ts';
+import { briefQuickstart } from '../../determinism/brief-quickstart.ts';
+import { at, withFaults } from '../../sim/support/faulty-world.ts';
+import type { ResolvedFault, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
+import { itLong } from '../../support/long.ts';
+
+/** The lines that are printed for a run. */
+function linesOf(...faults: ResolvedFault[]): string[] {
+  return linesOfRun(withFaults(...faults));
+}
+
+function linesOfRun(scenario: ResolvedScenario): string[] {
+  const { world, checker } = simulate(scenario);
+  const lines: string[] = [];
+  const { log } = console;
+  console.log = (line = '') => lines.push(String(line));
+  try {
+    printSummary(summarize(world, 'pass', [], 1, checker), scenario, 'runs/x');
+  } finally {
+    console.log = log;
+  }
+  return lines;
+}
+
+describe('the report of a run', () => {
+  it('fits failure detection and discovery statistics in 80 columns', () => {
+    const lines = linesOf({ kind: 'crash', ...at(10, 25) });
+    expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
+    const text = lines.join('\n');
+    expect(text).to.match(/Failure detection\n {2}suspected \d/);
+    expect(text).to.match(/declared dead 1 times?: 1 correctly/);
+    expect(text).to.match(/1 crash: 1 suspected after \d\.\d s, 1 declared dead after \d\.\d s/);
+    expect(text).to.match(/Discovery\n {2}directories +\d+ listed, 1 removed/);
+  });
+
+  itLong('fits a hundred nodes and an intercontinental partition in 80 columns', () => {
+    const lines = linesOfRun(briefQuickstart());
+    expect(lines.filter((line) => [...line].length > 80)).to.deep.equal([]);
+    const text = lines.join('\n');
+    expect(text).to.match(/before +during faults +after\n/);
+    expect(text).to.match(/cut france, germany ↔ us-east, us-west, brazil +affected \d/);
+  });
+
+  it('fits cash flows and answers by income quintile in 80 columns', () => {
+    const lines = linesOfRun(loadScenario('scenarios/dear-tariff.yaml'));
+    expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
+    const text = lines.join('\n');
+    const [, row] = /income +spent +leakage +overdue +from peers +cash\n +france +(.*)/.exec(text)!;
+    const [paid, spent, abroad, overdue, settled, cash] = row.replaceAll(',', '').split(/ +/).map(Number);
+    expect([abroad, overdue, settled]).to.deep.equal([0, 0, 0]);
+    expect(spent).to.be.above(0);
+    expect(paid - spent).to.be.closeTo(cash, 1);
+    expect(text).to.match(/by income quintile +lowest +highest\n +answers( +\d+){5}\n/);
+  });
+
+  it('fits pod replicas, model versions and overclaimed trust in 80 columns', () => {
+    const names = Array.from({ length: 30 }, (_, i) => `united-kingdom/node-${i}`);
+    const lines: string[] = [];
+    const standing: FinalState = {
+      pods: {
+        kept: 30,
+        underReplicated: names,
+        lost: names,
+        deletionsPending: Object.fromEntries(names.map((name) => [name, names])),
+        deleted: 2,
+        copiesByRegion: Object.fromEntries(names.map((name) => [name, 3])),
+        misplaced: 1,
+      },
+      models: { 'lifeos/sense-maker-v1': { france: { '2': 1, '-': 3 } } },
+      trust: {
+        levels: { verified: 90, experimental: 30 },
+        notAsClaimed: Object.fromEntries(names.map((name) => [name, 'claims verified, is experimental'])),
+      },
+    };
+    printFinalState(standing, (line = '') => lines.push(line));
+    expect(lines.filter((line) => [...line].length > 80)).to.deep.equal([]);
+    const text = lines.join('\n');
+    expect(text).to.match(/30 fully replicated, 2 deleted; replicas: 3 in\s+united-kingdom/);
+    expect(text).to.include('lifeos/sense-maker-v1, france: version 2 on 1, preinstalled on 3');
+    expect(text).to.include('united-kingdom/node-0 claims verified, is experimental');
+  });
+
+  it('qualifies a pass if the scenario has no expectations for requests', () => {
+    const scenario = withFaults();
+    const verdictOf = (okAtLeastPpm: number): string | undefined =>
+      linesOfRun({ ...scenario, expectations: { okAtLeastPpm, sometimes: [], never: ['INTERNAL'] } }).find(
+        (line) => line.startsWith('verdict'),
+      );
+    expect(verdictOf(0)).to.equal('verdict  pass   (no expectations for requests are set; see `expect`)');
+    expect(verdictOf(500_000)).to.equal('verdict  pass');
+  });
+
+  it('omits failure detection if no node was suspected', () => {
+    expect(linesOf().join('\n')).not.to.contain('Failure detection');
+  });
+
+  it('counts the users of all clusters of a region together', () => {
+    const scenario = withFaults();
+    const clusters = scenario.clusters.map((cluster) => ({ ...cluster, region: 'eu/fr' }));
+    const { world, checker } = simulate({ ...scenario, clusters });
+    const { latencyMsByRegion, requests } = summarize(world, 'pass', [], 1, checker);
+    expect(Object.keys(latencyMsByRegion)).to.deep.equal(['eu/fr']);
+    expect(latencyMsByRegion['eu/fr'].before.count).to.equal(requests.ok).and.above(0);
+  });
+});

@@ -1,0 +1,468 @@
+import { expect } from 'chai';
+import { copyEnvelope, Envelope } from '../../../../core/kernel/envelope.ts';
+import { nameOf } from '../../../../core/economy/ledger/names.ts';
+import {
+  hashItems,
+  PERIODS,
+  type Entry,
+  type Settlement,
+  type SettlementStep,
+} from '../../../../core/economy/settlement/state.ts';
+import {
+  SETTLEMENT_QUERY,
+  SETTLEMENT_PAGE,
+  SETTLEMENT_STATUS,
+  type SettlementPage,
+} from '../../../../core/economy/settlement/messages.ts';
+import { ANSWER, CROSS } from '../../../../core/schema/kinds.ts';
+import { envelopeOf, SECOND_US } from '../../../support/rig.ts';
+import { BorderTrade, MONTH_US, PRICE_MICROS, REQUEST_MICROS } from './trading-clusters.ts';
+
+const ALL = ['france-1', 'france-2', 'spain-1', 'spain-2'];
+const otherOf = (node: string): string => (node.startsWith('france') ? 'spain' : 'france');
+
+describe('settlement between clusters', () => {
+  let trade: BorderTrade;
+  beforeEach(() => {
+    trade = new BorderTrade(['france', 'spain']);
+  });
+
+  /** Returns the debt to Spain, in requests, and asserts that all bridges agree on it. */
+  const owedToSpain = (): number => {
+    const owed = ALL.map((node) => trade.owedTo(node, otherOf(node)) * (node.startsWith('spain') ? 1 : -1));
+    expect(new Set(owed), `${owed}`).to.have.lengthOf(1);
+    return owed[0]! / REQUEST_MICROS;
+  };
+  const openAt = (): number[] => ALL.map((node) => trade.openCount(node, otherOf(node)));
+  /** Runs `act` while dropping answers from Spain to France. */
+  const losingAnswers = (act: () => void): void => {
+    trade.rig.drops = ({ kind, from, to }) =>
+      kind === ANSWER &&
+      trade.rig.cast.nameOf(from).startsWith('spain') &&
+      trade.rig.cast.nameOf(to).startsWith('france');
+    act();
+    // Wait for the requester to time out.
+    trade.months(0.6);
+    trade.rig.drops = () => false;
+  };
+
+  it('R2-9: settles requests that both sides recorded once, in an identical statement', () => {
+    trade.serve('france', 'spain', 5);
+    trade.serve('spain', 'france', 2, 'spain-2');
+    trade.months(2);
+    expect(owedToSpain()).to.equal(3);
+    for (const node of ALL) {
+      expect(trade.statements(node, otherOf(node)), node).to.deep.equal(
+        trade.statements('france-1', 'spain'),
+      );
+      expect(trade.statements(node, otherOf(node))).to.have.length(1);
+    }
+    expect(trade.statements('france-1', 'spain')[0]!.count).to.equal(7);
+    expect(openAt()).to.deep.equal([0, 0, 0, 0]);
+    trade.months(3);
+    expect(trade.statements('spain-1', 'france'), 'nothing is settled again').to.have.length(1);
+  });
+
+  it('R2-9: carries a request that only one side recorded for three periods, then drops it', () => {
+    losingAnswers(() => trade.serve('france', 'spain'));
+    trade.serve('france', 'spain');
+    for (let month = 1; month <= PERIODS; month++) {
+      trade.months(1);
+      expect(owedToSpain()).to.equal(1);
+      const [spain] = trade.bridgesOf('spain', 'france');
+      expect(trade.openCount(spain!, 'france'), `month ${month}`).to.equal(month < PERIODS ? 1 : 0);
+      expect(trade.statements(spain!, 'france'), 'one statement per period').to.have.length(month);
+      for (const node of ALL) expect(trade.held(node, otherOf(node))!.offer, node).to.equal(null);
+    }
+  });
+
+  it('R2-10: pauses while a signing bridge is down, without interrupting service', () => {
+    trade.serve('france', 'spain', 2);
+    trade.months(0.2);
+    const [signer, other] = trade.bridgesOf('spain', 'france');
+    trade.rig.crash(signer!);
+    trade.months(3);
+    trade.serve('france', 'spain', 2);
+    expect(trade.statements(other!, 'france')).to.have.length(0);
+    trade.rig.boot(signer!);
+    trade.rig.pump();
+    trade.months(2);
+    expect(owedToSpain()).to.equal(4);
+  });
+
+  it('R2-10: arrives at the same debt after a partition of several periods', () => {
+    trade.serve('france', 'spain', 3);
+    const { cast } = trade.rig;
+    trade.rig.drops = ({ from, to }) =>
+      from >= 0 && to >= 0 && cast.nameOf(from).split('-')[0] !== cast.nameOf(to).split('-')[0];
+    trade.months(5);
+    trade.rig.drops = () => false;
+    trade.months(2);
+    expect(owedToSpain()).to.equal(3);
+  });
+
+  it('R2-9: does not apply a delayed empty page to the next period', () => {
+    const monthUs = 20 * SECOND_US;
+    trade = new BorderTrade(['france', 'spain'], { billingMonthUs: monthUs });
+    const { rig } = trade;
+    const late: Envelope[] = [];
+    rig.drops = (envelope) => {
+      if (envelope.kind === SETTLEMENT_PAGE) late.push(copyEnvelope(envelope, new Envelope()));
+      return envelope.kind === SETTLEMENT_PAGE;
+    };
+    while (late.length === 0) rig.advance(SECOND_US);
+    rig.advance(SECOND_US);
+    trade.serve('france', 'spain');
+    const wallUs = rig.nowUs + rig.wallOffsetUs;
+    rig.advance(monthUs - 3 * SECOND_US);
+    rig.drops = () => false;
+    rig.wire.push(...late);
+    rig.pump();
+    rig.advance(3 * monthUs);
+    const [statement] = trade.statements('france-1', 'spain');
+    expect(statement!.wallUs - wallUs).to.be.within(0, monthUs);
+  });
+
+  for (const place of [0, 1])
+    for (const cluster of ['france', 'spain'])
+      it(`R2-10: recovers from other bridges after a disk loss (${cluster}, bridge ${place})`, () => {
+        trade.serve('france', 'spain', 3);
+        trade.months(0.2);
+        const name = trade.bridgesOf(cluster, otherOf(cluster))[place]!;
+        trade.wipe(name);
+        trade.months(1);
+        expect(owedToSpain()).to.equal(3);
+        trade.serve('france', 'spain');
+        trade.wipe(name);
+        trade.months(0.5);
+        expect(trade.statements(name, otherOf(name)), 'the signed statement is recovered').to.have.length(1);
+        trade.months(1);
+        expect(owedToSpain()).to.be.within(3, 4);
+        expect(openAt().every((count) => count <= 1)).to.equal(true);
+      });
+
+  for (const hasBackup of [false, true])
+    it(`R2-10: recovers old statements whose items were deleted, ${hasBackup ? 'after an old backup is restored' : 'after a wipe'}`, () => {
+      trade.serve('france', 'spain', 2);
+      trade.months(0.2);
+      const { disk } = trade.rig.station('spain-1');
+      const backup = new Map(disk);
+      for (let month = 0; month < PERIODS + 2; month++) {
+        trade.serve('france', 'spain');
+        trade.months(1);
+      }
+      trade.rig.crash('spain-1');
+      disk.clear();
+      if (hasBackup) for (const [key, record] of backup) disk.set(key, record);
+      trade.rig.boot('spain-1');
+      trade.months(1.5);
+      expect(trade.statements('spain-1', 'france')).to.deep.equal(trade.statements('spain-2', 'france'));
+      expect(owedToSpain()).to.equal(PERIODS + 4);
+    });
+
+  it('deletes orphaned items after a crash between writing the items and their statement', () => {
+    trade.serve('france', 'spain', 3);
+    trade.months(1.5);
+    const { disk } = trade.rig.station('spain-1');
+    const keysWith = (part: string): string[] => [...disk.keys()].filter((key) => key.includes(part));
+    expect(keysWith('/items/')).to.have.length(1);
+    for (const name of ALL) trade.rig.crash(name);
+    for (const key of keysWith('/statement/')) disk.delete(key);
+    trade.rig.boot('spain-1');
+    trade.rig.pump();
+    expect(keysWith('/items/')).to.deep.equal([]);
+  });
+
+  it('R2-9: settles nothing twice after backups with settled items are restored', () => {
+    trade.serve('france', 'spain', 3);
+    trade.months(0.2);
+    const backups = ALL.map((name) => new Map(trade.rig.station(name).disk));
+    trade.months(1);
+    expect(owedToSpain()).to.equal(3);
+    for (const name of ['france-1', 'spain-1', 'spain-2']) {
+      const { disk } = trade.rig.station(name);
+      trade.rig.crash(name);
+      disk.clear();
+      for (const [key, record] of backups[ALL.indexOf(name)]!) disk.set(key, record);
+      trade.rig.boot(name);
+      trade.rig.pump();
+    }
+    trade.months(3);
+    expect(owedToSpain()).to.equal(3);
+  });
+
+  it('R2-9: settles requests served before the peering was revoked', () => {
+    trade.serve('france', 'spain', 3);
+    trade.agree('france', 'spain', 1, true);
+    trade.rig.advance(5 * SECOND_US);
+    expect(trade.rig.node('france-1').bridge!.sessions.sessions).to.deep.equal([]);
+    for (const name of ALL) {
+      trade.rig.crash(name);
+      trade.rig.boot(name);
+    }
+    trade.months(2);
+    expect(owedToSpain()).to.equal(3);
+  });
+
+  it('R2-9: charges each answer at the price in force when it crossed the border', () => {
+    trade.serve('france', 'spain', 3);
+    trade.agree('france', 'spain', PRICE_MICROS / 2);
+    trade.serve('france', 'spain', 4);
+    trade.months(2);
+    expect(owedToSpain()).to.equal(5);
+  });
+
+  describe('with a dishonest side', () => {
+    const entriesOf = (name: string): Entry[] => {
+      const held = trade.held(name, otherOf(name))!;
+      held.unsettled = null;
+      return [...held.batches.values()][0] as Entry[];
+    };
+    /** Returns the bridge that offers a statement and the bridge that countersigns it. */
+    const signers = (): [left: string, right: string] => {
+      const { account } = trade.held('france-1', 'spain')!;
+      const isLeft = account.left === trade.rig.node('france-1').bridge!.agreements.own;
+      const [france, spain] = [
+        trade.bridgesOf('france', 'spain')[0]!,
+        trade.bridgesOf('spain', 'france')[0]!,
+      ];
+      return isLeft ? [france, spain] : [spain, france];
+    };
+    beforeEach(() => {
+      trade.serve('france', 'spain', 3);
+      trade.months(0.2);
+    });
+
+    it('R2-4: never charges a cluster more than it recorded itself', () => {
+      for (const name of ['spain-1', 'spain-2'])
+        trade.held(name, 'france')!.batches.forEach((batch, key, batches) => {
+          batches.set(
+            key,
+            batch.map((note) => ({ ...note, micros: 2 * note.micros })),
+          );
+          entriesOf(name);
+        });
+      trade.months(2);
+      expect(owedToSpain()).to.equal(0);
+    });
+
+    it('R2-9: does not create an account in response to a query', () => {
+      const { rig } = trade;
+      const account = { ...trade.held('spain-1', 'france')!.account, currency: 'XYZ' };
+      const asked = { account, number: 0, untilWallUs: 0, after: '' };
+      rig.deliver(envelopeOf(SETTLEMENT_QUERY, rig.peer('france-1'), rig.peer('spain-1'), asked));
+      const { accounts } = rig.node('spain-1').features['settlement'] as Settlement;
+      expect(accounts.size).to.equal(1);
+    });
+
+    it('R2-4: does not countersign an offer that contains an unknown item', () => {
+      const [left, right] = signers();
+      const held = trade.held(left, otherOf(left))!;
+      const invented = {
+        id: 'f'.repeat(32),
+        isLeft: true,
+        micros: 1_000_000,
+        wallUs: entriesOf(left)[0]!.wallUs,
+      };
+      held.batches.set('invented', [invented]);
+      trade.rig.drops = (envelope) => {
+        const page = envelope.body as SettlementPage;
+        if (envelope.kind === SETTLEMENT_PAGE && page.number === 0)
+          envelope.body = {
+            ...page,
+            items: [...page.items, { id: invented.id, isLeft: true, micros: invented.micros }],
+          };
+        return false;
+      };
+      trade.months(2);
+      expect(
+        trade.held(left, otherOf(left))!.offer!.statement.count,
+        'the invented item is offered',
+      ).to.equal(4);
+      expect(trade.statements(right, otherOf(right))).to.deep.equal([]);
+      trade.rig.drops = () => false;
+      trade.months(2);
+      expect(owedToSpain(), 'the real items are settled later').to.equal(3);
+    });
+
+    it('R2-9: expires an unsigned offer, even while operators query it', () => {
+      const [left, right] = signers();
+      const { rig } = trade;
+      rig.drops = ({ kind, to }) => kind === SETTLEMENT_STATUS && to === rig.peer(right);
+      for (let i = 0; trade.held(left, otherOf(left))!.offer === null && i < 100; i++) trade.months(0.02);
+      const offered = trade.held(left, otherOf(left))!.offer!.statement;
+      const asked = {
+        account: trade.held(left, otherOf(left))!.account,
+        number: 1,
+        untilWallUs: 0,
+        after: '',
+      };
+      const operator = rig.peer(`operator 1 of ${otherOf(right)}`);
+      for (let i = 0; i < 15; i++) {
+        rig.deliver(envelopeOf(SETTLEMENT_QUERY, operator, rig.peer(left), asked));
+        rig.advance(5 * SECOND_US);
+      }
+      expect(trade.held(left, otherOf(left))!.offer?.statement.wallUs).not.to.equal(offered.wallUs);
+    });
+
+    it('R2-9: converges on one of two signed statements for the same period', () => {
+      trade.months(1);
+      const { cast } = trade.rig;
+      const [statement] = trade.statements('france-1', 'spain');
+      const names = [nameOf(cast, 'statement', statement!)];
+      for (const name of ['spain-1', 'spain-2']) {
+        const held = trade.held(name, 'france')!;
+        const items = held.settled.get(1)![0]!.slice(1);
+        const { node } = trade.rig.station(name);
+        const sum = items.reduce((total, { micros }) => total + micros, 0);
+        const isLeft = statement!.leftMicros > 0;
+        const terms = {
+          ...{
+            ...statement!,
+            count: items.length,
+            items: hashItems({ node } as unknown as SettlementStep, [items]),
+          },
+          ...{ leftMicros: isLeft ? sum : 0, rightMicros: isLeft ? 0 : sum },
+        };
+        const hash = nameOf(cast, 'statement', terms);
+        names.push(hash);
+        const signatures = terms.signatures.map(({ bridge }) => ({
+          bridge,
+          signature: cast.sign(bridge, hash),
+        }));
+        held.statements = [{ ...terms, signatures }];
+        held.settled.set(1, [items]);
+        held.unsettled = null;
+      }
+      trade.months(0.9);
+      for (const name of ALL)
+        expect(nameOf(cast, 'statement', trade.statements(name, otherOf(name))[0]!)).to.equal(
+          names.sort()[0],
+        );
+      trade.months(1);
+      expect(owedToSpain(), 'items of the discarded statement are settled next').to.equal(3);
+    });
+  });
+
+  it('R2-4: matches every debt with an equal credit in a ring of three clusters', () => {
+    const ring = new BorderTrade(['france', 'spain', 'italy']);
+    ring.serve('france', 'spain', 3);
+    ring.serve('spain', 'italy', 3);
+    ring.serve('italy', 'france', 3);
+    ring.months(2);
+    const owed = (one: string, other: string): number => ring.owedTo(`${one}-1`, other) / REQUEST_MICROS;
+    expect([owed('spain', 'france'), owed('italy', 'spain'), owed('france', 'italy')]).to.deep.equal([
+      3, 3, 3,
+    ]);
+    expect([owed('france', 'spain'), owed('spain', 'italy'), owed('italy', 'france')]).to.deep.equal([
+      -3, -3, -3,
+    ]);
+  });
+
+  describe('R2-9: debts in arrears', () => {
+    const terms = { debtDueUs: MONTH_US, debtNoticeUs: MONTH_US };
+    const serves = (priority: number | null = null): boolean => {
+      const { rig } = trade;
+      const before = rig.sent.filter(({ kind }) => kind === ANSWER).length;
+      rig.drops = (envelope) => {
+        if (envelope.kind === CROSS && priority !== null)
+          envelope.body = { ...(envelope.body as object), priority };
+        return false;
+      };
+      trade.serve('france', 'spain');
+      rig.drops = () => false;
+      return rig.sent.filter(({ kind }) => kind === ANSWER).length > before;
+    };
+    beforeEach(() => {
+      trade = new BorderTrade(['france', 'spain'], terms);
+      trade.serve('france', 'spain', 3);
+      trade.months(1.5);
+    });
+
+    /**
+     * Returns the overdue amount in requests: the creditor's own figure, or the notice held by the debtor.
+     */
+    const dueAt = (node: string): number | null => {
+      const { arrears, notice } = trade.held(node, otherOf(node))!;
+      const due = node.startsWith('spain') ? arrears : notice;
+      return due === null ? null : due.micros / REQUEST_MICROS;
+    };
+
+    it('block all but lifeline exports from the end of the notice period until payment', () => {
+      expect(serves(), 'not due yet').to.equal(true);
+      trade.months(1);
+      expect(ALL.map(dueAt), 'the debt is due and the debtor is notified').to.deep.equal([3, 3, 3, 3]);
+      expect(serves(), 'during the notice period').to.equal(true);
+      trade.months(1);
+      expect(serves(), 'after the notice period').to.equal(false);
+      expect(serves(0), 'a lifeline').to.equal(true);
+      expect(trade.remit('spain', 'spain-1', 'france', 1, 3)).to.equal('');
+      expect(serves(), 'paid').to.equal(true);
+      trade.months(0.5);
+      for (const node of ALL)
+        expect([...trade.held(node, otherOf(node))!.remittances.keys()], node).to.deep.equal([1]);
+    });
+
+    it('are owed again at every bridge after a payment is reversed', () => {
+      trade.months(2);
+      expect(trade.remit('spain', 'spain-1', 'france', 1, 3)).to.equal('');
+      trade.months(0.5);
+      expect(trade.remit('spain', 'spain-2', 'france', 1, 0, 1)).to.equal('');
+      trade.months(0.5);
+      expect(ALL.map(dueAt)).to.deep.equal([3, 3, 3, 3]);
+      expect(trade.remit('spain', 'spain-1', 'france', 1, 3), 'the old total').to.contain(
+        'has been corrected',
+      );
+      expect(trade.remit('spain', 'spain-1', 'france', 1, 2, 1)).to.equal('');
+      trade.months(0.5);
+      expect(ALL.map((node) => trade.held(node, otherOf(node))!.remittances.get(1)!.micros)).to.deep.equal(
+        ALL.map(() => 2 * REQUEST_MICROS),
+      );
+    });
+
+    it('do not block exports if less than a cent remains', () => {
+      trade.months(2);
+      expect(trade.remit('spain', 'spain-1', 'france', 1, 2.5)).to.equal('');
+      expect(serves()).to.equal(false);
+      expect(trade.remit('spain', 'spain-1', 'france', 1, 2.9375)).to.equal('');
+      expect(serves()).to.equal(true);
+    });
+
+    it('can be paid in instalments, each counted once', () => {
+      trade.months(2);
+      expect(trade.remit('spain', 'spain-1', 'france', 1, 2)).to.equal('');
+      expect(trade.remit('spain', 'spain-2', 'france', 1, 2), 'again').to.equal('');
+      trade.months(0.5);
+      expect(ALL.map(dueAt)).to.deep.equal([1, 1, 1, 1]);
+      expect(serves(), 'a part is still due').to.equal(false);
+      expect(trade.remit('spain', 'spain-2', 'france', 1, 1)).to.contain('already recorded as paid');
+      expect(trade.remit('spain', 'spain-2', 'france', 1, 3)).to.equal('');
+      trade.months(0.5);
+      expect(ALL.map(dueAt)).to.deep.equal([null, null, null, null]);
+      const { rig } = trade;
+      const asked = {
+        account: trade.held('spain-1', 'france')!.account,
+        number: 1,
+        untilWallUs: 0,
+        after: '',
+      };
+      const operator = rig.peer('operator 1 of spain');
+      rig.deliver(envelopeOf(SETTLEMENT_QUERY, operator, rig.peer('spain-1'), asked));
+      rig.pump();
+      const { body } = rig.mail.findLast(({ kind }) => kind === SETTLEMENT_PAGE)!;
+      expect((body as SettlementPage).remittance!.micros).to.equal(3 * REQUEST_MICROS);
+      expect(serves()).to.equal(true);
+    });
+
+    it('can be marked paid only by an operator of the creditor', () => {
+      expect(trade.remit('france', 'spain-1', 'france', 1, 3)).to.contain('operator of the creditor');
+      expect(trade.remit('spain', 'spain-1', 'france', 2, 3)).to.contain('no such statement');
+      expect(trade.remit('spain', 'spain-1', 'france', 1, 4), 'more than is owed').to.contain(
+        'that statement is for',
+      );
+      expect(trade.remit('spain', 'france-1', 'spain', 1, 3), 'submitted to the debtor’s bridge').to.equal(
+        '',
+      );
+    });
+  });
+});

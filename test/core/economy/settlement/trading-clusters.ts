@@ -1,0 +1,183 @@
+import { debtOf } from '../../../../core/economy/settlement/arrears.ts';
+import {
+  REMITTANCE,
+  REMITTANCE_RESULT,
+  type RemittanceResult,
+} from '../../../../core/economy/settlement/remittances.ts';
+import { nameOf } from '../../../../core/economy/ledger/names.ts';
+import type { Remittance, Statement } from '../../../../core/economy/ledger/settlement-documents.ts';
+import {
+  unsettledOf,
+  rankBridges,
+  type AccountState,
+  type Settlement,
+  type SettlementStep,
+} from '../../../../core/economy/settlement/state.ts';
+import type { Parameters } from '../../../../core/schema/parameters.ts';
+import { PEERING } from '../../../../core/schema/kinds.ts';
+import { peeringHash, revocationHash } from '../../../../core/peering/peering.ts';
+import { peeringFor, recordsFor, signByOperators } from '../../../support/agreements.ts';
+import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../../../support/rig.ts';
+import { inEnglish } from '../../../support/reasons.ts';
+
+/** Length of a billing month in these tests. */
+export const MONTH_US = 60 * SECOND_US;
+/** Price of 1,000 tokens. Each test request uses 110 tokens. */
+export const PRICE_MICROS = 1_000_000;
+export const REQUEST_MICROS = 110_000;
+
+/** Clusters that each have two bridges and one exclusive model. All pairs are peered at the same price. */
+export class BorderTrade {
+  readonly rig: Rig;
+  readonly clusters: readonly string[];
+  private readonly specs: readonly NodeSpec[];
+  private n = 0;
+
+  constructor(clusters: readonly string[], parameters: Partial<Parameters> = {}) {
+    this.clusters = clusters;
+    const bridges = clusters.flatMap((cluster) => [`${cluster}-1`, `${cluster}-2`]);
+    const specs = clusters.flatMap((cluster): NodeSpec[] => {
+      const common = {
+        ...{ cluster, region: `eu/${cluster}`, exports: ['*'] },
+        parameters: { billingMonthUs: MONTH_US, ...parameters },
+      };
+      const peered = bridges.filter((name) => !name.startsWith(cluster));
+      const bridge = (i: number): NodeSpec => ({
+        ...common,
+        ...{ name: `${cluster}-${i}`, types: ['gateway', 'index', 'bridge'], peered },
+      });
+      return [
+        bridge(1),
+        bridge(2),
+        { ...common, name: `${cluster}-gpu`, types: ['compute'], models: [modelOf(clusters, cluster)] },
+      ];
+    });
+    this.specs = specs;
+    const priced = specs.map((spec): NodeSpec => ({
+      ...spec,
+      agreements: (cast) => ({
+        record: recordsFor(cast, specs).get(spec.cluster)!,
+        peerings: clusters
+          .filter((other) => other !== spec.cluster)
+          .map((other) => ({
+            peering: peeringFor(cast, specs, spec.cluster, other, { price: PRICE }),
+            revocation: null,
+          })),
+      }),
+    }));
+    this.rig = new Rig(priced).start();
+  }
+
+  /** Sends requests from a user in cluster `to` that cluster `by` must serve. */
+  serve(to: string, by: string, count = 1, gateway = `${to}-1`): void {
+    for (let i = 0; i < count; i++)
+      this.rig.ask('ann', gateway, ++this.n, { model: modelOf(this.clusters, by), allowedRegions: ['eu'] });
+    this.rig.pump();
+  }
+
+  months(count: number): void {
+    this.rig.advance(count * MONTH_US);
+  }
+
+  held(node: string, other: string): AccountState | undefined {
+    const state = this.rig.node(node).features['settlement'] as Settlement | null;
+    const { own, held } = this.rig.node(node).bridge!.agreements;
+    const key = [...held.keys()].find((one) => {
+      const { left, right } = held.get(one)!.peering;
+      return (left.genesis === own ? right : left).cluster === other;
+    })!;
+    return [...(state?.accounts.values() ?? [])].find(({ account }) =>
+      [account.left, account.right].includes(key),
+    );
+  }
+
+  statements(node: string, other: string): readonly Statement[] {
+    return this.held(node, other)?.statements ?? [];
+  }
+
+  openCount(node: string, other: string): number {
+    const held = this.held(node, other);
+    return held === undefined ? 0 : unsettledOf(held).ids.length;
+  }
+
+  /** Returns a cluster's bridges, with the signing bridge first. */
+  bridgesOf(cluster: string, other: string): string[] {
+    const { node } = this.rig.station(`${cluster}-1`);
+    const { account } = this.held(`${cluster}-1`, other)!;
+    const ranked = rankBridges({ node } as unknown as SettlementStep, account, node.bridge!.agreements.own);
+    return ranked.map((peer) => this.rig.cast.nameOf(peer));
+  }
+
+  /** Restarts a node with an empty disk. */
+  wipe(node: string): void {
+    this.rig.crash(node);
+    this.rig.station(node).disk.clear();
+    this.rig.boot(node);
+    this.rig.pump();
+  }
+
+  /** Delivers a repriced peering, revoked if `isOver`, to all bridges of both clusters. */
+  agree(one: string, other: string, microsPerThousand: number, isOver = false): void {
+    const { rig, specs } = this;
+    const { cast } = rig;
+    const price = { ...PRICE, leftMicros: microsPerThousand, rightMicros: microsPerThousand };
+    const peering = peeringFor(cast, specs, one, other, { price, version: 2 });
+    const hash = peeringHash(cast, peering);
+    const { genesis } = rig.node(`${one}-1`).config;
+    const signatures = signByOperators(cast, genesis, revocationHash(cast, hash));
+    const revocation = isOver ? { peering: hash, signatures } : null;
+    for (const cluster of [one, other])
+      for (const i of [1, 2])
+        rig.deliver(
+          envelopeOf(PEERING, rig.peer(`${one}-1`), rig.peer(`${cluster}-${i}`), { peering, revocation }),
+        );
+    rig.pump();
+  }
+
+  /** Returns the debt of `other` to the node's cluster, summed over the node's statements. */
+  owedTo(node: string, other: string): number {
+    const held = this.held(node, other);
+    if (held === undefined) return 0;
+    const isLeft = held.account.left === this.rig.node(node).bridge!.agreements.own;
+    const sum = held.statements.reduce((total, one) => total + debtOf(one), 0);
+    return isLeft ? sum : -sum;
+  }
+
+  /**
+   * Records at a bridge, as an operator of `by`, that `requests` requests of a statement are paid. Returns
+   * the error, or ''.
+   */
+  remit(
+    by: string,
+    node: string,
+    other: string,
+    number: number,
+    requests: number,
+    revision: number | null = null,
+  ): string {
+    const { rig } = this;
+    const operator = rig.peer(`operator 1 of ${by}`);
+    const { account } = this.held(node, other)!;
+    const wallUs = rig.nowUs + rig.wallOffsetUs;
+    const terms = {
+      ...account,
+      number,
+      micros: requests * REQUEST_MICROS,
+      wallUs,
+      reference: `bank ${number}`,
+      revision,
+    };
+    const signature = rig.cast.sign(operator, nameOf(rig.cast, 'remittance', terms));
+    const remittance: Remittance = { ...terms, operator, signature };
+    rig.deliver(envelopeOf(REMITTANCE, operator, rig.peer(node), remittance, { n: ++this.n }));
+    rig.pump();
+    const answer = rig.mail.findLast(({ kind }) => kind === REMITTANCE_RESULT)!;
+    return inEnglish((answer.body as RemittanceResult).fault);
+  }
+}
+
+const PRICE = { currency: 'EUR', leftMicros: PRICE_MICROS, rightMicros: PRICE_MICROS };
+
+function modelOf(clusters: readonly string[], cluster: string): string {
+  return ['a', 'b', 'c'][clusters.indexOf(cluster)]!;
+}

@@ -1,0 +1,386 @@
+import fc from 'fast-check';
+import {
+  advanceHeight,
+  beginHeight,
+  addRecoveryAnswer,
+  OFFER,
+  PRECOMMIT,
+  resumeHeight,
+  type ConsensusState,
+  type Progress,
+  type ConsensusInput,
+} from '../../../../core/governance/consensus/consensus.ts';
+import type { Vote } from '../../../../core/governance/documents/documents.ts';
+import {
+  findEquivocations,
+  NONE,
+  type OfferTerms,
+} from '../../../../core/governance/consensus/vote-groups.ts';
+import { NEVER_US } from '../../../../core/kernel/time.ts';
+
+/** Number of log entries that the validators must decide. */
+const HEIGHTS = 2;
+const CHAIN = 'chain';
+
+interface Said {
+  readonly offer?: OfferTerms;
+  readonly vote?: Vote;
+}
+
+interface Disk {
+  closing: ConsensusState;
+  /** Decided entries, by height. */
+  readonly chain: string[];
+  readonly known: Set<Said>;
+}
+
+interface Teller {
+  readonly operator: number;
+  disk: Disk;
+  backup: Disk;
+  nowUs: number;
+  boot: number;
+  last: Progress | null;
+  /** Height at which the validator lost state. It counts as faulty until it recovers there. */
+  forgotAt: number;
+}
+
+interface Answer {
+  readonly to: Teller;
+  readonly boot: number;
+  readonly from: number;
+  readonly height: number;
+  readonly round: number;
+  readonly known: readonly Said[];
+}
+
+const ACTIONS = ['hear', 'catch up', 'wait', 'ask', 'answer', 'crash', 'wipe', 'save', 'restore'] as const;
+/** An action, a mask of the affected validators (see `isIn`), and a random parameter. */
+type Action = readonly [(typeof ACTIONS)[number], number, number];
+
+export interface Play {
+  readonly operators: number;
+  readonly liars: number;
+  /** If true, votes that would complete a validator's quorum are withheld until the recovery phase. */
+  readonly isSecret: boolean;
+  readonly actions: readonly Action[];
+}
+
+/** Returns the tolerated number of Byzantine operators: none of up to three, otherwise under a third. */
+function mostLiars(operators: number): number {
+  return operators <= 3 ? 0 : Math.floor((operators - 1) / 3);
+}
+
+function isQuorum(votes: number, operators: number): boolean {
+  return operators <= 3 ? votes * 2 > operators : votes * 3 > operators * 2;
+}
+
+const WEIGHTS: Record<Action[0], number> = {
+  hear: 60,
+  'catch up': 2,
+  wait: 20,
+  ask: 10,
+  answer: 4,
+  crash: 1,
+  wipe: 2,
+  save: 2,
+  restore: 1,
+};
+
+export function playsOf(sizes: readonly number[], length: number): fc.Arbitrary<Play> {
+  const kinds = ACTIONS.map((kind) => ({ weight: WEIGHTS[kind], arbitrary: fc.constant(kind) }));
+  const action = fc.tuple(fc.oneof(...kinds), fc.nat(0x3fff), fc.nat(0xffff));
+  return fc
+    .record({
+      operators: fc.constantFrom(...sizes),
+      liars: fc.nat(2),
+      isSecret: fc.boolean(),
+      actions: fc.array(action, { minLength: length >> 1, maxLength: length, size: 'max' }),
+    })
+    .map((play) => ({ ...play, liars: Math.min(play.liars, mostLiars(play.operators)) }));
+}
+
+/** Consensus model with one validator per operator. The last `liars` are Byzantine and may equivocate. */
+class Model {
+  readonly tellers: Teller[];
+  private readonly operators: number[];
+  private readonly liars: number[];
+  private readonly said: Said[] = [];
+  private readonly answers: Answer[] = [];
+  private readonly decided = new Map<number, string>();
+
+  private readonly isSecret: boolean;
+
+  constructor({ operators, liars, isSecret }: Omit<Play, 'actions'>) {
+    this.isSecret = isSecret;
+    this.operators = Array.from({ length: operators }, (_, i) => i);
+    this.liars = this.operators.slice(operators - liars);
+    this.tellers = this.operators.slice(0, operators - liars).map((operator) => {
+      const disk = { closing: beginHeight(1, 0), chain: [], known: new Set<Said>() };
+      return { operator, disk, backup: copyOf(disk), nowUs: 0, boot: 0, last: null, forgotAt: 0 };
+    });
+  }
+
+  act([kind, whose, how]: Action): void {
+    for (const teller of this.tellers) {
+      if (!isIn(whose, teller.operator)) continue;
+      // Vary the mask so that each validator receives from different peers.
+      this.do(kind, teller, Math.imul(how + 1, teller.operator + 1) & 0xffff);
+      // Occasionally leave stored votes unsent.
+      if (how % 16 !== 0) this.sign(teller);
+    }
+  }
+
+  private do(kind: Action[0], teller: Teller, how: number): void {
+    switch (kind) {
+      case 'hear':
+        return this.hearRound(teller, how);
+      case 'catch up':
+        return this.hear(teller, (said) => isIn(how, said.operator));
+      case 'wait':
+        teller.nowUs = this.wakeOf(teller);
+        return this.advance(teller);
+      case 'ask':
+        for (const asked of teller.last?.ask ?? []) if (isIn(how, asked)) this.ask(teller, asked);
+        if (how % 4 !== 0) this.hearAnswers();
+        return;
+      case 'answer':
+        this.hearAnswers();
+        return;
+      case 'crash':
+        return this.start(teller, teller.disk);
+      case 'wipe':
+        if (!this.mayForget(teller)) return;
+        forget(teller);
+        return this.start(teller, { closing: beginHeight(1, null), chain: [], known: new Set() });
+      case 'save':
+        teller.backup = copyOf(teller.disk);
+        return;
+      case 'restore':
+        if (this.operators.length <= 3 || !this.mayForget(teller)) return;
+        forget(teller);
+        return this.start(teller, copyOf(teller.backup));
+    }
+  }
+
+  /** Runs the recovery phase: all messages arrive immediately, and every validator must decide. */
+  calm(): void {
+    for (let i = 0; i < 400; i++) {
+      if (this.tellers.every(({ disk }) => disk.closing.height > HEIGHTS)) return;
+      const before = this.said.length;
+      for (const teller of this.tellers) {
+        for (const said of this.said) teller.disk.known.add(said);
+        this.advance(teller);
+        this.sign(teller);
+        for (const asked of teller.last?.ask ?? []) this.ask(teller, asked);
+      }
+      this.hearAnswers();
+      if (this.said.length > before) continue;
+      const waitUs = Math.min(...this.tellers.map((teller) => this.wakeOf(teller) - teller.nowUs));
+      for (const teller of this.tellers) teller.nowUs += waitUs;
+    }
+    const where = this.tellers.map(
+      ({ disk: { closing } }) => `${closing.height}/${closing.round}/${closing.step}`,
+    );
+    throw new Error(`no decision in the recovery phase: ${where.join(' ')}`);
+  }
+
+  /** Checks that no height has two provable entries, and that no honest validator equivocated. */
+  check(): void {
+    for (let height = 1; height <= HEIGHTS; height++) {
+      const votes = this.said.flatMap(({ vote }) => (vote?.height === height ? [vote] : []));
+      const proven = new Set([this.decided.get(height)!]);
+      const signers = new Map<string, Set<number>>();
+      for (const { round, isPrecommit, entry, operator } of votes) {
+        if (!isPrecommit || entry === NONE) continue;
+        const key = `${round} ${entry}`;
+        // Byzantine validators can add their signatures at any time.
+        signers.set(key, (signers.get(key) ?? new Set(this.liars)).add(operator));
+        if (isQuorum(signers.get(key)!.size, this.operators.length)) proven.add(entry);
+      }
+      if (proven.size > 1) throw new Error(`provable at height ${height}: ${[...proven].join(' and ')}`);
+      const accused = findEquivocations(votes).find(([{ operator }]) => !this.liars.includes(operator));
+      if (accused !== undefined)
+        throw new Error(`an honest validator equivocated: ${JSON.stringify(accused)}`);
+    }
+  }
+
+  private mayForget(teller: Teller): boolean {
+    const others = this.tellers.filter((other) => other !== teller && hasForgotten(other)).length;
+    const bearable = this.operators.length <= 3 ? 1 : mostLiars(this.operators.length);
+    // A sole operator has no peer from which to recover lost votes.
+    return this.operators.length > 1 && this.liars.length + others < bearable;
+  }
+
+  private start(teller: Teller, disk: Disk): void {
+    teller.disk = disk;
+    disk.closing = resumeHeight(disk.closing, this.operators.length);
+    teller.boot++;
+    teller.nowUs = 0;
+    this.advance(teller);
+  }
+
+  private advance(teller: Teller): void {
+    const { disk } = teller;
+    while (disk.closing.height <= HEIGHTS) {
+      const progress = (teller.last = advanceHeight(disk.closing, this.sightOf(teller), teller.nowUs));
+      disk.closing = progress.closing;
+      if (progress.decided === null) return;
+      const { height, wholeFrom } = disk.closing;
+      const { entry } = progress.decided;
+      const other = this.decided.get(height) ?? entry;
+      if (other !== entry) throw new Error(`decided at height ${height}: ${other} and ${entry}`);
+      this.decided.set(height, entry);
+      disk.chain.push(entry);
+      disk.closing = beginHeight(height + 1, wholeFrom);
+    }
+    teller.last = null;
+  }
+
+  private sightOf({ disk, operator }: Teller): ConsensusInput {
+    const { height } = disk.closing;
+    const offers: OfferTerms[] = [];
+    const votes: Vote[] = [];
+    for (const { offer, vote } of disk.known) {
+      if (offer?.height === height) offers.push(offer);
+      if (vote?.height === height) votes.push(vote);
+    }
+    const own = `good ${height} of ${operator}`;
+    return {
+      chain: CHAIN,
+      operators: this.operators,
+      self: operator,
+      offers,
+      votes,
+      entry: own,
+      isValid: (entry) =>
+        entry === own || offers.some((one) => one.entry === entry) ? entry.startsWith('good') : null,
+      waitUs: 1000,
+      growthUs: 500,
+    };
+  }
+
+  private wakeOf({ last, nowUs }: Teller): number {
+    return last === null || last.wakeAtUs === NEVER_US ? nowUs + 1000 : Math.max(nowUs, last.wakeAtUs);
+  }
+
+  private hear(teller: Teller, isHeard: (terms: Terms) => boolean): void {
+    const { disk } = teller;
+    for (const said of this.said) {
+      const terms = termsOf(said);
+      if (terms.height !== disk.closing.height || !isHeard(terms) || disk.known.has(said)) continue;
+      if (!this.isSecret || !this.wouldShow(teller, said)) disk.known.add(said);
+    }
+    this.advance(teller);
+  }
+
+  /** Returns true if this vote and the validator's own would complete a precommit quorum. */
+  private wouldShow({ disk, operator }: Teller, { vote }: Said): boolean {
+    if (vote === undefined || !vote.isPrecommit || vote.entry === NONE) return false;
+    const voters = new Set([operator, vote.operator]);
+    for (const { vote: known } of disk.known) {
+      if (known?.isPrecommit && known.entry === vote.entry && known.round === vote.round)
+        voters.add(known.operator);
+    }
+    return isQuorum(voters.size, this.operators.length);
+  }
+
+  /** Delivers the selected operators' messages for the validator's current round. */
+  private hearRound(teller: Teller, who: number): void {
+    const { height, round, step } = teller.disk.closing;
+    for (const liar of this.liars) if (isIn(who, liar)) this.lie(liar, { height, round, step }, who >> 8);
+    this.hear(teller, (said) => said.round === round && isIn(who, said.operator));
+  }
+
+  private sign(teller: Teller): void {
+    const { offers, votes } = teller.disk.closing;
+    const signed = [
+      ...offers.map((offer) => ({ offer })),
+      ...votes.map((vote) => ({ vote: { ...vote, signature: '' } })),
+    ];
+    if (signed.length === 0) return;
+    for (const said of signed) {
+      this.said.push(said);
+      teller.disk.known.add(said);
+    }
+    this.advance(teller);
+  }
+
+  private ask(teller: Teller, asked: number): void {
+    const from = this.tellers.find(({ operator }) => operator === asked);
+    if (from === undefined) return;
+    const { closing, known } = from.disk;
+    const { height, round } = closing;
+    this.answers.push({ to: teller, boot: teller.boot, from: asked, height, round, known: [...known] });
+  }
+
+  private hearAnswers(): void {
+    for (const answer of this.answers.splice(0)) this.takeAnswer(answer);
+  }
+
+  private takeAnswer({ to, boot, from, height, round, known }: Answer): void {
+    const { disk } = to;
+    for (const said of known) disk.known.add(said);
+    const own = disk.closing.height;
+    if (boot === to.boot && height <= own) {
+      disk.closing = addRecoveryAnswer(disk.closing, from, height === own ? round : 0);
+    }
+    this.advance(to);
+  }
+
+  /** Creates Byzantine messages for the step at which the recipient is waiting. */
+  private lie(
+    operator: number,
+    { height, round, step }: Pick<ConsensusState, 'height' | 'round' | 'step'>,
+    n: number,
+  ): void {
+    const terms = { chain: CHAIN, height, round, operator };
+    const offers = this.said.flatMap(({ offer }) => (offer?.height === height ? [offer] : []));
+    if (step === OFFER && (height + round) % this.operators.length === operator) {
+      const old = offers[n % (2 * offers.length + 1)];
+      const entry = old?.entry ?? (n % 4 === 0 ? 'bad' : `good ${height} of ${operator}, number ${n % 3}`);
+      const validRound = n % 2 === 0 && round > 0 ? (n >> 1) % round : null;
+      this.said.push({ offer: { ...terms, validRound, entry } });
+    }
+    const entries = [NONE, ...offers.filter((one) => one.round === round).map(({ entry }) => entry)];
+    const entry = entries[n % entries.length];
+    const vote = { ...terms, isPrecommit: step === PRECOMMIT, entry, signature: '' };
+    const isSame = (one?: Vote): boolean =>
+      one?.operator === operator &&
+      one.height === height &&
+      one.round === round &&
+      one.isPrecommit === vote.isPrecommit &&
+      one.entry === entry;
+    if (!this.said.some((said) => isSame(said.vote))) this.said.push({ vote });
+  }
+}
+
+type Terms = Pick<Vote, 'height' | 'round' | 'operator'>;
+
+function termsOf({ offer, vote }: Said): Terms {
+  return (vote ?? offer)!;
+}
+
+/** Returns true if the mask selects the operator. A random mask does so with probability 3/4. */
+function isIn(mask: number, operator: number): boolean {
+  return ((mask | (mask >> 7)) & (1 << operator)) !== 0;
+}
+
+function hasForgotten({ disk: { closing }, forgotAt }: Teller): boolean {
+  return closing.height < forgotAt || (closing.height === forgotAt && !closing.isWhole);
+}
+
+function forget(teller: Teller): void {
+  teller.forgotAt = Math.max(hasForgotten(teller) ? teller.forgotAt : 0, teller.disk.closing.height);
+}
+
+function copyOf({ closing, chain, known }: Disk): Disk {
+  return { closing, chain: [...chain], known: new Set(known) };
+}
+
+export function runPlay(play: Play): void {
+  const model = new Model(play);
+  for (const action of play.actions) model.act(action);
+  model.calm();
+  model.check();
+}

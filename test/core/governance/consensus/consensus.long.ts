@@ -1,0 +1,18 @@
+import fc from 'fast-check';
+import { playsOf, runPlay } from './consensus-model.ts';
+
+describe('validators agree on one entry over 5,000 random schedules (R8.2-5)', function () {
+  this.timeout(10 * 60_000);
+
+  for (const [operators, length] of [
+    [2, 200],
+    [3, 200],
+    [4, 150],
+    [5, 150],
+    [7, 150],
+  ]) {
+    it(`with ${operators} operators`, () => {
+      fc.assert(fc.property(playsOf([operators], length), runPlay), { seed: 1, numRuns: 5_000 });
+    });
+  }
+});

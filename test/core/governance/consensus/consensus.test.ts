@@ -1,0 +1,112 @@
+import { expect } from 'chai';
+import fc from 'fast-check';
+import {
+  advanceHeight,
+  beginHeight,
+  addRecoveryAnswer,
+  resumeHeight,
+  type ConsensusState,
+  type ConsensusInput,
+} from '../../../../core/governance/consensus/consensus.ts';
+import { findEquivocations, NONE } from '../../../../core/governance/consensus/vote-groups.ts';
+import { playsOf, runPlay } from './consensus-model.ts';
+import { shareOf } from '../../../support/long.ts';
+
+const QUIET: ConsensusInput = {
+  chain: 'chain',
+  operators: [0, 1, 2],
+  self: 0,
+  offers: [],
+  votes: [],
+  entry: null,
+  isValid: () => null,
+  waitUs: 1000,
+  growthUs: 500,
+};
+
+function hearAll(before: ConsensusState, round: number): ConsensusState {
+  let closing = before;
+  for (const operator of [1, 2]) closing = addRecoveryAnswer(closing, operator, round);
+  return advanceHeight(closing, QUIET, 0).closing;
+}
+
+describe('validator consensus (R8.2-5)', () => {
+  it('decides one entry despite delays, message loss, disk loss and Byzantine validators', () => {
+    fc.assert(fc.property(playsOf([1, 2, 3, 4, 4, 5, 6, 7], 100), runPlay), {
+      seed: 1,
+      numRuns: shareOf(600),
+    });
+  });
+
+  it('is idle while there is nothing to decide', () => {
+    const { closing, ask, wakeAtUs } = advanceHeight(beginHeight(1, 0), QUIET, 0);
+    expect({ closing, ask, wakeAtUs }).to.deep.equal({
+      closing: beginHeight(1, 0),
+      ask: [],
+      wakeAtUs: Number.MAX_SAFE_INTEGER,
+    });
+  });
+
+  it('sets no timer in a round that is no longer needed', () => {
+    const begun = { ...beginHeight(1, 0), stepEndsUs: 10, roundEndsUs: 20 };
+    expect(advanceHeight(begun, QUIET, 100).wakeAtUs).to.equal(Number.MAX_SAFE_INTEGER);
+  });
+});
+
+describe('a validator that has lost its state (R8.2-5)', () => {
+  it('votes for entries only after its peers leave the rounds in which it may have voted', () => {
+    const asked = advanceHeight(beginHeight(1, null), QUIET, 0);
+    expect(asked.ask).to.deep.equal([1, 2]);
+    const half = advanceHeight(addRecoveryAnswer(asked.closing, 1, 0), QUIET, 0);
+    expect(half.ask, 'with three validators, both peers must reply').to.deep.equal([2]);
+    expect(half.closing.entriesFrom).to.equal(null);
+    const heard = hearAll(asked.closing, 0);
+    expect(heard).to.include({ isWhole: false, entriesFrom: 2 });
+    expect(hearAll(heard, 1)).to.include({ isWhole: false, entriesFrom: 2 });
+    expect(hearAll(heard, 2)).to.include({ isWhole: true, entriesFrom: 2 });
+  });
+
+  it('locks on an entry with a prevote quorum, because it may have precommitted it', () => {
+    const vote = { chain: 'chain', height: 1, round: 0, isPrecommit: false, entry: 'one', signature: '' };
+    const votes = [1, 2].map((operator) => ({ ...vote, operator }));
+    const heard = hearAll(beginHeight(1, null), 0);
+    const closing = [1, 2].reduce((before, operator) => addRecoveryAnswer(before, operator, 2), heard);
+    const recovered = advanceHeight(closing, { ...QUIET, votes }, 0).closing;
+    expect(recovered.locked).to.deep.equal({ entry: 'one', round: 0 });
+  });
+
+  it('votes nil immediately while it is recovering', () => {
+    const sight = { ...QUIET, entry: 'one', isValid: () => true };
+    const { votes, offers } = advanceHeight(beginHeight(1, null), sight, 0).closing;
+    expect(offers).to.deep.equal([]);
+    expect(votes.map(({ entry }) => entry)).to.deep.equal([NONE]);
+  });
+
+  it('also recovers at the next height, because it may have been ahead of its peers', () => {
+    const { wholeFrom } = hearAll(beginHeight(1, null), 0);
+    expect(beginHeight(2, wholeFrom).isWhole).to.equal(false);
+    expect(beginHeight(3, wholeFrom).isWhole).to.equal(true);
+  });
+
+  it('repeats recovery after a restart, as every validator does in a group of more than three', () => {
+    expect(resumeHeight(hearAll(beginHeight(1, null), 0), 3)).to.deep.equal(beginHeight(1, null));
+    expect(resumeHeight(beginHeight(1, 0), 3).isWhole).to.equal(true);
+    expect(resumeHeight(beginHeight(1, 0), 4).isWhole).to.equal(false);
+  });
+});
+
+describe('equivocation detection', () => {
+  const vote = { chain: 'chain', height: 1, round: 0, operator: 0, isPrecommit: false, entry: 'one' };
+
+  it('reports an operator that votes for two entries in one step', () => {
+    const other = { ...vote, entry: 'other' };
+    expect(findEquivocations([vote, vote, other])).to.deep.equal([[vote, other]]);
+  });
+
+  it('ignores nil votes, and votes from different rounds, steps or operators', () => {
+    const others = [{ round: 1 }, { isPrecommit: true }, { operator: 1 }, { entry: NONE }];
+    expect(
+      findEquivocations([vote, ...others.map((change) => ({ ...vote, entry: 'other', ...change }))]),
+    ).to.deep.equal([]);
+  });
+});

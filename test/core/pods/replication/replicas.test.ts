@@ -1,0 +1,74 @@
+import { expect } from 'chai';
+import * as kinds from '../../../../core/schema/kinds.ts';
+import { EMPTY_CONSENT_LOG } from '../../../../core/schema/consent-documents.ts';
+import type { PodCopied, PodKept } from '../../../../core/schema/pod-records.ts';
+import { holdersOf, podCluster, PodOwner, signPolicy } from '../../../support/pods.ts';
+import { envelopeOf, Rig, SECOND_US } from '../../../support/rig.ts';
+
+const KEPT = 0;
+
+/** Delivers a replica with a new write from another host. */
+function bringNewer(rig: Rig, from: number, to: number, n: number): void {
+  const told = rig.sent.findLast(({ kind }) => kind === kinds.POD_COPY)!;
+  const { copy, ...rest } = told.body as PodCopied;
+  const [version] = copy.versions;
+  const content = { ...version.content, hash: `newer-${n}` };
+  const newer = { ...version, dot: { ...version.dot, host: from, n }, content };
+  const body = { ...rest, copy: { ...copy, versions: [newer] } };
+  rig.deliver(envelopeOf(kinds.POD_COPY, from, to, body, { originBoot: 2, n }));
+}
+
+describe('a pod host that drops a replica', () => {
+  it('R6.1-6: does not lose a write that it acknowledges while destroying the pod’s keys', () => {
+    const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'], { parameters: { podCopies: 2 } })).start();
+    const ann = new PodOwner(rig);
+    const sealed = signPolicy(rig.cast, ann.peer, 1, 1, { encryptionRequired: true });
+    ann.write(sealed, 'first', [], 5 * SECOND_US);
+    const others = holdersOf(rig, ann.podId());
+    const last = ['host-1', 'host-2', 'host-3'].find((name) => !others.includes(name))!;
+    for (const other of others) rig.crash(other);
+    rig.advance(40 * SECOND_US);
+    ann.write(sealed, 'second');
+    const [other] = others.map((name) => rig.peer(name));
+    let isBrought = false;
+    rig.drops = ({ kind, to }) => {
+      if (kind === kinds.KEYS_DESTROYED && to === rig.peer(last) && !isBrought) {
+        isBrought = true;
+        bringNewer(rig, other, to, 999);
+      }
+      return false;
+    };
+    for (const name of others) rig.boot(name);
+    rig.pump();
+    rig.advance(60 * SECOND_US);
+    const said = rig.sent.find(
+      ({ kind, from, n }) => kind === kinds.POD_KEPT && from === rig.peer(last) && n === 999,
+    );
+    expect((said?.body as PodKept).keeping).to.equal(KEPT);
+    for (const name of others) {
+      const { copy } = rig.station(name).disk.get(`pod/${ann.podId()}`)!.pod!;
+      expect(copy.versions.map(({ content }) => content.hash)).to.include('newer-999');
+    }
+  });
+
+  it('R6.2-2: discards pending writes after the owner deletes the pod', () => {
+    const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'])).start();
+    const ann = new PodOwner(rig);
+    ann.write(signPolicy(rig.cast, ann.peer, 1, 1, { encryptionRequired: true }), 'first', [], 5 * SECOND_US);
+    const [host, other] = ['host-1', 'host-2'].map((name) => rig.peer(name));
+    bringNewer(rig, other, host, 98);
+    // The second write and the deletion arrive while the first write is being stored.
+    bringNewer(rig, other, host, 99);
+    const law = { pod: ann.podId(), policy: null, deletion: ann.deletion(), book: EMPTY_CONSENT_LOG };
+    rig.deliver(envelopeOf(kinds.POD_LAW, other, host, { law, seq: 1 }, { originBoot: 1, n: 100 }));
+    const before = rig.sent.length;
+    rig.pump();
+    rig.advance(5 * SECOND_US);
+    const written = rig.sent
+      .slice(before)
+      .filter(({ kind, from }) => kind === kinds.STORE && from === host)
+      .flatMap(({ body }) => (body as kinds.Store).writes)
+      .filter(({ key }) => key === `pod/${ann.podId()}`);
+    expect(written.map(({ record }) => record)).to.deep.equal([null]);
+  });
+});

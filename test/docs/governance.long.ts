@@ -1,0 +1,77 @@
+/** Runs the commands of docs/guides/governance.md in order and compares their output with the page. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'chai';
+import { program } from '../../cli/main.ts';
+import { startFederation } from '../../live/pilot/federation.ts';
+import { loadScenarioText } from '../../sim/explore/load.ts';
+import { makeFolder, removeFolder, sleep } from '../live/support/pilot.ts';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const WAIT_MS = 20_000;
+
+/** Masks hashes and times, which differ between runs. */
+const plain = (line: string): string =>
+  line
+    .trim()
+    .replace(/^[0-9a-f]{4,6} {2}/, '')
+    .replace(/\d\d:\d\d:\d\d UTC([+-]\d\d:\d\d)?/g, 'TIME')
+    .replace(/in \d+\w+/, 'in a while');
+
+describe('docs/guides/governance.md', function () {
+  this.timeout(90_000);
+  const folder = makeFolder();
+  after(() => removeFolder(folder));
+
+  async function type(line: string): Promise<string> {
+    const words = line.match(/'[^']*'|\S+/g)!.slice(2);
+    const inFolder = (word: string): string => (/\.json$|^lena$/.test(word) ? join(folder, word) : word);
+    const { log, error } = console;
+    let said = '';
+    console.log = console.error = (told: string) => void (said += `${told}\n`);
+    try {
+      const given = words.map((word, i) =>
+        words[i - 1] === '--name' ? word : inFolder(word.replaceAll("'", '')),
+      );
+      // Shorten the voting period to keep the test fast.
+      const quick = given.map((word) => (word === '1min' ? '6s' : word));
+      await program.parseAsync([...quick, '--dir', folder], { from: 'user' });
+      expect(process.exitCode ?? 0, `${line}\n${said}`).to.equal(0);
+      return said;
+    } finally {
+      Object.assign(console, { log, error });
+      process.exitCode = 0;
+    }
+  }
+
+  it('shows the output that its commands print', async () => {
+    const page = readFileSync(join(ROOT, 'docs/guides/governance.md'), 'utf8');
+    const blocks = [...page.matchAll(/^```(\w*)\n([^]*?)^```$/gm)].map(([, ...block]) => block);
+    const [, scenario = ''] = blocks.find(([language]) => language === 'yaml')!;
+    const federation = await startFederation(loadScenarioText(scenario, join(ROOT, 'scenarios/page.yaml')), {
+      folder,
+    });
+    let last = '';
+    try {
+      for (const [language, text] of blocks)
+        if (language === 'sh') for (const line of text!.trim().split('\n')) await type((last = line));
+        else if (language === '') await expectSaid(last, text!);
+    } finally {
+      await federation.stop();
+    }
+  });
+
+  /** Repeats a command until it prints the expected lines, because decisions are asynchronous. */
+  async function expectSaid(command: string, shown: string): Promise<void> {
+    const endMs = performance.now() + WAIT_MS;
+    const lines = shown.trimEnd().split('\n').map(plain);
+    for (;;) {
+      const said = await type(command);
+      const heard = said.split('\n').map(plain);
+      if (lines.every((line) => heard.includes(line))) return;
+      expect(performance.now(), `${command} says\n${said}`).to.be.below(endMs);
+      await sleep(200);
+    }
+  }
+});

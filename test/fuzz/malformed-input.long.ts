@@ -1,0 +1,23 @@
+import { expect } from 'chai';
+import { expectThorough } from './malformed-input-report.ts';
+import { stormBorders } from './malformed-input.ts';
+
+const STORMS = 10;
+const INPUTS = 100_000;
+
+describe('node input validation (long)', function () {
+  this.timeout(600_000);
+  let brought = 0;
+
+  for (let seed = 1; seed <= STORMS; seed++) {
+    it(`withstands ${INPUTS} inputs with seed ${seed}`, () => {
+      const report = stormBorders(seed, INPUTS);
+      expectThorough(report);
+      brought += report.inputs;
+    });
+  }
+
+  it('has been tested with a million inputs in total', () => {
+    expect(brought).to.be.at.least(1_000_000);
+  });
+});

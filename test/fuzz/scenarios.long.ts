@@ -1,0 +1,30 @@
+import { expect } from 'chai';
+import { DRAWN_KINDS } from '../../sim/explore/generators/storm.ts';
+import { INVARIANTS } from '../../sim/invariants/all.ts';
+import { MALICIOUS_ROLES } from '../../sim/scenario/malice/resolved-malice.ts';
+import { StoriesReport, STORIES, stormStory } from './scenarios.ts';
+
+/** Events per scenario: enough for about twenty fault schedules, so that every fault kind occurs somewhere. */
+const EVENTS_OF_A_STORY = 2_000_000;
+
+describe('shipped scenarios under random faults (long)', function () {
+  this.timeout(900_000);
+  const report = new StoriesReport();
+
+  for (const story of STORIES) {
+    it(`${story} violates no invariant in ${EVENTS_OF_A_STORY} events`, () => {
+      stormStory(story, EVENTS_OF_A_STORY, report);
+      expect(report.events.get(story)).to.be.at.least(EVENTS_OF_A_STORY);
+    });
+  }
+
+  it('cover every fault kind and at least half of the adversary roles', () => {
+    for (const kind of DRAWN_KINDS) expect(report.faults.get(kind) ?? 0, kind).to.be.greaterThan(0);
+    const harmful = MALICIOUS_ROLES.filter((role) => (report.roles.get(role) ?? 0) > 0);
+    expect(harmful.length, harmful.join(', ')).to.be.at.least(MALICIOUS_ROLES.length / 2);
+  });
+
+  it('evaluate every invariant', () => {
+    expect(INVARIANTS.filter((name) => (report.checked.get(name) ?? 0) === 0)).to.deep.equal([]);
+  });
+});

@@ -1,3 +1,0 @@
-import { describeKilledPull } from './killed-pull.ts';
-
-describeKilledPull(22, 44 * 1024 * 1024);

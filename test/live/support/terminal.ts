@@ -1,0 +1,18 @@
+import { program } from '../../../cli/main.ts';
+
+/** Runs `watershed LINE` in this process, with `~` standing for the folder. */
+export async function runLine(line: string, folder: string): Promise<{ code: number; said: string }> {
+  const words = (line.match(/"[^"]*"|\S+/g) ?? []).map((word) =>
+    word.replaceAll('"', '').replace('~', folder),
+  );
+  const { log, error } = console;
+  let said = '';
+  console.log = console.error = (told: string) => void (said += `${told.trim()} `);
+  try {
+    await program.parseAsync(['node', 'watershed', ...words]);
+    return { code: Number(process.exitCode ?? 0), said };
+  } finally {
+    Object.assign(console, { log, error });
+    process.exitCode = 0;
+  }
+}

@@ -1,0 +1,59 @@
+import { expect } from 'chai';
+import { fileURLToPath } from 'node:url';
+import { Envelope } from '../../../core/kernel/envelope.ts';
+import { selectInvariants, dispatchOf } from '../../../sim/checks/dispatch.ts';
+import { Lineage } from '../../../sim/checks/lineage.ts';
+import { simulate } from '../../../sim/explore/simulate.ts';
+import { createInvariants } from '../../../sim/invariants/all.ts';
+import type { Watches } from '../../../sim/invariants/support/invariant.ts';
+import { loadScenario } from '../../../sim/explore/load.ts';
+import { drawStorm, underStorm } from '../../../sim/explore/generators/storm.ts';
+import { World } from '../../../sim/world/world.ts';
+import { itLong } from '../../support/long.ts';
+import { tinyScenario } from '../support/tiny-scenario.ts';
+
+describe('invariant dispatch', () => {
+  it('calls subscribed invariants in order and skips disabled ones', () => {
+    const all = createInvariants(new Lineage(), true);
+    const { handled, sent, noted, step, tick } = dispatchOf(all);
+    const world = new World(tinyScenario());
+    const [envelope, machine] = [new Envelope(), world.machines[0]];
+    const calls: unknown[] = [];
+    for (const one of all)
+      for (const hook of ['onHandled', 'onSent', 'onNoted', 'onStep', 'onTick'] as const)
+        one[hook] = (...given: unknown[]) => void calls.push([one.name, hook, ...given]);
+    const judges = all.map((one, i) => (i === 0 ? null : one));
+    const check = (
+      call: (...all: never[]) => void,
+      hook: string,
+      given: unknown[],
+      isWatching: (watches: Watches) => unknown,
+    ) => {
+      Reflect.apply(call, null, [judges, world, ...given]);
+      const watching = all.slice(1).filter(({ watches }) => isWatching(watches));
+      expect(calls.splice(0)).to.deep.equal(watching.map(({ name }) => [name, hook, world, ...given]));
+    };
+    handled.forEach((call, kind) =>
+      check(call, 'onHandled', [envelope, 7], (of) => of.handled?.includes(kind)),
+    );
+    sent.forEach((call, kind) => check(call, 'onSent', [envelope], (of) => of.sent?.includes(kind)));
+    noted.forEach((call, note) => check(call, 'onNoted', [envelope], (of) => of.notes?.includes(note)));
+    check(step, 'onStep', [machine, 7], (of) => of.steps);
+    check(tick, 'onTick', [], (of) => of.ticks);
+  });
+
+  for (const name of ['pilot-three-clusters', 'pods-at-home', 'agents-at-work', 'canary', 'late-swing'])
+    itLong(`disables only invariants that have nothing to check in ${name}`, () => {
+      const story = loadScenario(fileURLToPath(new URL(`../../../scenarios/${name}.yaml`, import.meta.url)));
+      for (let seed = 1; seed <= 3; seed++) {
+        const scenario = underStorm({ ...story, seed }, drawStorm(story, seed));
+        const { invariants } = simulate(scenario, { isChecking: true }).checker;
+        const judges = selectInvariants(invariants, scenario, false);
+        const resting = invariants.filter((_, i) => judges[i] === null);
+        expect(resting).not.to.have.length(0);
+        expect(resting.filter((one) => one.checked + one.violated > 0).map((one) => one.name)).to.deep.equal(
+          [],
+        );
+      }
+    });
+});

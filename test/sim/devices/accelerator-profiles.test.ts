@@ -1,0 +1,162 @@
+import { expect } from 'chai';
+import { stringify } from 'yaml';
+import { OK } from '../../../core/schema/outcomes.ts';
+import { loadScenarioText } from '../../../sim/explore/load.ts';
+import { simulate } from '../../../sim/explore/simulate.ts';
+import { World } from '../../../sim/world/world.ts';
+
+const MS = 1_000;
+
+/** One request at the given time, with 100 prompt tokens and 101 answer tokens. Alone, it takes 100 ms + 100 × 10 ms. */
+const ask = (atMs: number, fields = {}) => ({
+  in: 'lab',
+  people: 1,
+  rate: '1000/s',
+  from: `${atMs - 1}ms`,
+  until: `${atMs}.5ms`,
+  demand: 'equal',
+  asks: [{ model: 'llm' }],
+  ...fields,
+});
+
+function scenarioOf(
+  users: object[],
+  {
+    gpu = {},
+    model = {},
+    tokens = 101,
+    ...sections
+  }: { gpu?: object; model?: object; [section: string]: unknown } = {},
+) {
+  const written = {
+    scenario: 'profile',
+    duration: '60s',
+    regions: { here: { label: 'Here', latitude: 0, longitude: 0 } },
+    models: { llm: { memory: '1GB', reads: 1, writes: 1, ...model } },
+    profiles: { gpu: { prefill: { 100: '100ms' }, decode: { 1: '10ms', 2: '20ms' } } },
+    demands: {
+      equal: { gaps: ['100%', '100%'], contextTokens: [100, 100], generatedTokens: [tokens, tokens] },
+    },
+    clusters: {
+      lab: {
+        region: 'here',
+        nodes: {
+          front: { types: ['gateway', 'index'] },
+          gpu: { types: ['compute'], gpuMemory: '4GB', models: ['llm'], profile: 'gpu', slots: 4, ...gpu },
+        },
+      },
+    },
+    users,
+    ...sections,
+  };
+  return loadScenarioText(stringify(written, { aliasDuplicateObjects: false }), 'profile.yaml');
+}
+
+/** Runs a scenario under all invariants. */
+function run(...args: Parameters<typeof scenarioOf>) {
+  const simulation = simulate(scenarioOf(...args));
+  expect(simulation.verdict().reasons).to.deep.equal([]);
+  return simulation.world;
+}
+
+/** Compares the compute times of the requests, to within one decode step. Null stands for a request without an answer. */
+function expectTimes({ users }: World, expectedMs: (number | null)[]) {
+  expect(users.requests.map(({ code }) => code === OK)).to.deep.equal(expectedMs.map((ms) => ms !== null));
+  for (const [i, ms] of expectedMs.entries())
+    if (ms !== null) expect(users.requests[i].answer!.computedUs / MS, `request ${i}`).to.be.closeTo(ms, 21);
+}
+
+describe('a compute node with an accelerator profile', () => {
+  it('takes the prefill time and one decode step for each further token', () => {
+    expect(run([ask(10_000)]).users.requests[0].answer!.computedUs).to.equal(1_100 * MS);
+  });
+
+  it('slows a request down when another joins, and speeds the other up when it leaves', () => {
+    // The first has 50 steps left, waits 100 ms for the second's prefill, and shares those steps at 20 ms each.
+    expectTimes(run([ask(10_000), ask(10_600)]), [600 + 100 + 1_000, 100 + 1_000 + 500]);
+  });
+
+  it('needs about the same number of events for 10 times as many tokens', () => {
+    const [short, long] = [6, 60].map((tokens) =>
+      run([ask(10_000), ask(10_050)], { tokens, duration: '12s' }),
+    );
+    expect(long.events - short.events).to.be.within(-10, 20);
+  });
+
+  it('applies speed, perRequest and slow versions', () => {
+    expectTimes(run([ask(10_000)], { gpu: { speed: '50%' }, model: { perRequest: '100ms' } }), [2_400]);
+    expectTimes(run([ask(10_000)], { model: { size: '1MB', versions: [{ slow: '300%' }] } }), [3_300]);
+  });
+
+  it('fails the requests of a failing version', () => {
+    expectTimes(run([ask(10_000)], { model: { size: '1MB', versions: [{ fails: '100%' }] } }), [null]);
+  });
+
+  for (const kind of ['slowAccelerator', 'slowNode'])
+    it(`changes the speed of a running batch during a ${kind} fault`, () => {
+      const faults = [{ at: '10.5s', for: '1s', [kind]: { nodes: 'lab/gpu', to: '10%' } }];
+      expectTimes(run([ask(10_000)], { faults }), [1_100 + 900]);
+    });
+
+  it('streams the first token after the prefill', () => {
+    const [{ askedUs, firstTokenUs, answer }] = run([ask(10_000, { streamed: '100%' })]).users.requests;
+    expect((firstTokenUs! - askedUs) / MS).to.be.within(100, 115);
+    expect(answer).to.include({ computedUs: 1_100 * MS, generatedTokens: 101 });
+  });
+
+  it('removes a request from the batch at its deadline', () => {
+    // After two prefills, the requests share 20 steps. The first then has 80 steps alone.
+    expectTimes(run([ask(10_000), ask(10_050, { deadline: '550ms' })]), [200 + 400 + 800, null]);
+  });
+
+  it('removes a cancelled request from the batch', () => {
+    const world = run([ask(10_000), ask(10_050, { cancelled: '100%', cancelWithin: '2s' })]);
+    const sharedMs = world.users.requests[1].cancelAtUs! / MS - 10_200;
+    expect(sharedMs).to.be.within(100, 1_900);
+    expectTimes(world, [200 + 1_000 + sharedMs / 2, 150 + sharedMs]);
+    expect(world.users.requests[1].answer!.generatedTokens).to.be.closeTo(1 + sharedMs / 20, 1);
+  });
+
+  it('computes while the node is paused', () => {
+    const world = run([ask(10_000)], { faults: [{ at: '10.5s', for: '1s', pause: 'lab/gpu' }] });
+    expectTimes(world, [1_100]);
+    expect(world.users.requests[0].endedUs / MS).to.be.within(11_500, 11_520);
+  });
+
+  it('loses its batch in a crash', () => {
+    const faults = [{ at: '10.5s', for: '100ms', crash: 'lab/gpu' }];
+    const { requests } = run([ask(10_000, { streamed: '100%' }), ask(17_000)], {
+      faults,
+      tokens: 1_001,
+    }).users;
+    expect(requests.map(({ answer }) => answer?.computedUs)).to.deep.equal([undefined, 10_100 * MS]);
+  });
+
+  it('continues a running batch from a checkpoint', () => {
+    const world = new World(scenarioOf([ask(10_000), ask(10_600, { streamed: '100%' })]));
+    world.start();
+    world.run(10_900 * MS);
+    const checkpoint = world.checkpoint();
+    world.run(20_000 * MS);
+    const restored = World.restore(checkpoint);
+    restored.run(20_000 * MS);
+    expectTimes(restored, [1_700, 1_600]);
+    expect(restored.digest()).to.equal(world.digest());
+  });
+
+  const withCurve = (decode: unknown) => ({ profiles: { gpu: { prefill: { 1: '1ms' }, decode } } });
+  for (const [mistake, changes, message] of [
+    ['an unknown profile', { gpu: { profile: 'gpus' } }, 'there is no profile "gpus"'],
+    [
+      'a profile without compute',
+      { gpu: { types: ['index'] } },
+      'profile on a node that is not of type compute',
+    ],
+    ['falling times', withCurve({ 1: '9ms', 2: '8ms' }), 'no shorter than the time for 1'],
+    ['a curve without points', withCurve({}), '1 to 1000 points'],
+    ['a batch size of 0', withCurve({ 0: '1ms' }), 'a map from batch sizes to times'],
+  ] as const)
+    it(`is refused with ${mistake}`, () => {
+      expect(() => scenarioOf([], changes)).to.throw(message);
+    });
+});

@@ -1,0 +1,86 @@
+import { expect } from 'chai';
+import fc from 'fast-check';
+import { Batch, Sequence } from '../../../sim/devices/batch.ts';
+import { decodeUs, prefillUs } from '../../../sim/devices/profile-times.ts';
+import type { Curve, Timings } from '../../../sim/scenario/base/profile-schema.ts';
+
+const upTo = (max: number, min = 0) => fc.integer({ min, max });
+const curves = (step: number) =>
+  fc.array(fc.tuple(upTo(step, 1), upTo(9)), { minLength: 1, maxLength: 4 }).map((steps): Curve => {
+    let [size, us] = [0, 1];
+    return steps.map(([more, longer]) => [(size += more), (us += longer)]);
+  });
+const requests = fc.array(
+  fc.record({
+    atUs: upTo(300),
+    prompt: upTo(40),
+    tokens: upTo(30),
+    stayUs: fc.option(upTo(200, 1), { freq: 2 }),
+  }),
+  { minLength: 1, maxLength: 8 },
+);
+type Request = { atUs: number; prompt: number; tokens: number; stayUs: number | null };
+
+/** The reference: visits every microsecond and counts every token. Returns each request's end and tokens. */
+function runStepByStep({ prefill, decode }: Timings, all: Request[]): number[][] {
+  const jobs = all.map((one) => ({ ...one, made: 0, endUs: -1 }));
+  let [pass, freeAtUs] = [[] as typeof jobs, 0];
+  for (let nowUs = 0; jobs.some(({ endUs }) => endUs < 0); nowUs++) {
+    if (nowUs === freeAtUs)
+      for (const job of pass) if (job.endUs < 0 && ++job.made >= job.tokens) job.endUs = nowUs;
+    for (const job of jobs)
+      if (job.endUs < 0 && nowUs === job.atUs + (job.stayUs ?? Infinity)) job.endUs = nowUs;
+    if (nowUs < freeAtUs) continue;
+    const present = jobs.filter(({ atUs, endUs }) => atUs <= nowUs && endUs < 0);
+    const fresh = present.filter(({ made }) => made === 0);
+    pass = fresh.length > 0 ? fresh : present;
+    const tokens = fresh.reduce((sum, { prompt }) => sum + prompt, 0);
+    if (pass.length > 0)
+      freeAtUs = nowUs + (fresh.length > 0 ? prefillUs(prefill, tokens) : decodeUs(decode, pass.length));
+  }
+  return jobs.map(({ endUs, made, tokens }) => [endUs, Math.min(made, tokens)]);
+}
+
+/** Visits only arrivals, departures and the times that the batch asks for. */
+function runByEvents(timings: Timings, all: Request[]): { ends: number[][]; events: number } {
+  const batch = new Batch(timings);
+  const jobs = all.map((one) => ({ ...one, sequence: new Sequence(one.prompt, one.tokens), endUs: -1 }));
+  const times = all.flatMap(({ atUs, stayUs }) => [atUs, atUs + (stayUs ?? Infinity)]);
+  let events = 0;
+  for (let nowUs = 0; nowUs < Infinity; events++) {
+    batch.advance(nowUs);
+    for (const job of jobs) {
+      if (job.atUs === nowUs) batch.join(job.sequence);
+      const isOver = job.sequence.phase === 'done' || nowUs === job.atUs + (job.stayUs ?? Infinity);
+      if (job.endUs >= 0 || !isOver) continue;
+      job.endUs = nowUs;
+      batch.leave(job.sequence);
+    }
+    nowUs = Math.min(batch.plan(), ...times.filter((atUs) => atUs > nowUs));
+  }
+  return { ends: jobs.map(({ endUs, sequence }) => [endUs, sequence.tokens]), events };
+}
+
+describe('continuous batching', () => {
+  it('equals a token-by-token simulation, with at most five events per request', () => {
+    const timings = fc.record({ prefill: curves(30), decode: curves(3) });
+    const property = fc.property(timings, requests, (profile, all) => {
+      const { ends, events } = runByEvents(profile, all);
+      expect(ends).to.deep.equal(runStepByStep(profile, all));
+      expect(events).to.be.at.most(1 + 5 * all.length);
+    });
+    fc.assert(property, { seed: 1, numRuns: 1_000 });
+  });
+
+  it('interpolates between the points of a profile, and extrapolates beyond them', () => {
+    const curve: Curve = [
+      [10, 100],
+      [20, 120],
+      [40, 200],
+    ];
+    const sizes = [0, 10, 15, 30, 40, 80];
+    expect(sizes.map((size) => prefillUs(curve, size))).to.deep.equal([100, 100, 110, 160, 200, 400]);
+    expect(sizes.map((size) => decodeUs(curve, size))).to.deep.equal([100, 100, 110, 160, 200, 360]);
+    expect(decodeUs([[1, 50]], 3)).to.equal(150);
+  });
+});

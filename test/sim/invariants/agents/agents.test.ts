@@ -1,0 +1,365 @@
+import { expect } from 'chai';
+import { ACCELERATOR, DISK } from '../../../../core/kernel/peers.ts';
+import { recordOf } from '../../../../core/schema/disk-records.ts';
+import { Envelope } from '../../../../core/kernel/envelope.ts';
+import {
+  AGENT,
+  AGENT_STATE,
+  AGENT_STOP,
+  AGENTS_FOUND,
+  INFER,
+  INFERRED,
+  RUN,
+  STEP_RESULT,
+  STORE,
+  ANSWER,
+  REFUSED,
+} from '../../../../core/schema/kinds.ts';
+import { AgentPlanExecutionCheck } from '../../../../sim/invariants/agents/plan-execution.ts';
+import { AgentStatusReportsCheck } from '../../../../sim/invariants/agents/status-reports.ts';
+import { AgentStepResultsCheck } from '../../../../sim/invariants/agents/step-results.ts';
+import { AgentConsentCheck } from '../../../../sim/invariants/agents/consent.ts';
+import { AgentStopCheck } from '../../../../sim/invariants/agents/stop.ts';
+import type { OwnedAgent } from '../../../../sim/people/owned-agent.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, setStage, US_COMPUTE } from '../stage.ts';
+import { outOfSyncAgents } from '../../../../sim/checks/unmet-agents.ts';
+import { AgentAdmissionCheck } from '../../../../sim/invariants/agents/admission.ts';
+import { JobExecutionCheck } from '../../../../sim/invariants/requests/job-execution.ts';
+
+const SECOND_US = 1_000_000;
+
+/** Builds a world with two agents, one without its owner's consent, and the lineage of their prompts. */
+function setAgents() {
+  const stage = setStage({
+    agents: [
+      {
+        cluster: 'france',
+        people: 1,
+        fromUs: SECOND_US,
+        untilUs: 30 * SECOND_US,
+        meanGapUs: 2 * SECOND_US,
+        steps: ['a'],
+        contextTokens: 1,
+        maxTokens: 1,
+        budgetTokens: 10,
+        budgetUs: 20 * SECOND_US,
+        minTrust: 1,
+        allowedRegions: ['eu'],
+        stoppedPpm: 0,
+        revokedPpm: 0,
+        unaskedPpm: 500_000,
+      },
+    ],
+  });
+  const { world, lineage } = stage;
+  const { agents } = world.owners;
+  const said = (agent: OwnedAgent, fields: Partial<Envelope>): Envelope =>
+    Object.assign(new Envelope(), { origin: agent.owner, originBoot: 0, n: agent.n }, fields);
+  for (const agent of agents)
+    lineage.onSent(world, said(agent, { kind: AGENT, from: agent.owner, body: agent.plan }));
+  const unasked = agents.find(({ isConsented }) => !isConsented)!;
+  const asked = agents.find(({ isConsented }) => isConsented)!;
+  const infer = (agent: OwnedAgent, from: number): Envelope =>
+    said(agent, {
+      kind: INFER,
+      from,
+      to: ACCELERATOR,
+      body: { prompt: agent.plan.plan.steps[0].prompt, contexts: [] },
+    });
+  return { world, lineage, asked, unasked, said, infer };
+}
+
+describe('agent invariants', () => {
+  it('agents-consented detects a step that runs without consent', () => {
+    const { world, lineage, asked, unasked, infer } = setAgents();
+    const invariant = new AgentConsentCheck(lineage);
+    invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
+    expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
+    invariant.onSent(world, infer(unasked, FRANCE_COMPUTE));
+    expect([invariant.checked, invariant.violated]).to.deep.equal([2, 1]);
+    expect(invariant.breaches[0].what).to.match(/^agent a\d+: france\/compute runs a step without the owner/);
+  });
+
+  it('agents-stopped detects a step after a stop, in the same boot or once the stop was reported', () => {
+    const { world, lineage, asked, said, infer } = setAgents();
+    const invariant = new AgentStopCheck(lineage);
+    invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
+    expect(invariant.violated).to.equal(0);
+    const stop = { kind: AGENT_STOP, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: {} };
+    invariant.onHandled(world, said(asked, stop));
+    invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
+    expect(invariant.violated).to.equal(1);
+    world.machines[FRANCE_COMPUTE].lives++;
+    invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
+    expect(invariant.violated, 'crashed before persisting the stop').to.equal(1);
+    const state = { host: FRANCE_COMPUTE, state: 2 };
+    invariant.onSent(
+      world,
+      said(asked, { kind: AGENT_STATE, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body: state }),
+    );
+    invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
+    expect(invariant.violated).to.equal(2);
+  });
+
+  it('agents-stopped detects a step that stays queued or starts after its agent has ended', () => {
+    const { world, lineage, asked, said, infer } = setAgents();
+    const invariant = new AgentStopCheck(lineage);
+    const { node } = world.machines[FRANCE_COMPUTE];
+    const store = (state: number): number => {
+      const agent = { owner: asked.owner, ownerBoot: 0, n: asked.n, state } as never;
+      const body = { writes: [{ key: 'agent/', record: recordOf({ agent }) }] };
+      invariant.onSent(world, said(asked, { kind: STORE, from: FRANCE_COMPUTE, to: DISK, body }));
+      return invariant.violated;
+    };
+    const job = { isStarted: false, origin: asked.owner, originBoot: 0, n: asked.n };
+    node.compute = { jobs: [job] } as never;
+    expect([store(0), store(3)]).to.deep.equal([0, 1]);
+    expect(invariant.breaches[0].what).to.match(
+      /a step is still queued at france\/compute after the agent has ended/,
+    );
+    invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
+    expect(invariant.violated, 'in the same step').to.equal(1);
+    world.events++;
+    invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
+    expect(invariant.violated).to.equal(2);
+  });
+
+  it('agent-steps-once detects conflicting results, a second host and a result not derived from the task', () => {
+    const { world, lineage, asked, said, infer } = setAgents();
+    const invariant = new AgentStepResultsCheck(lineage);
+    const make = (hash: string): void => {
+      lineage.onSent(world, infer(asked, FRANCE_COMPUTE));
+      const body = { answer: { hash, sizeBytes: 1, keyId: 0 } };
+      lineage.onHandled(world, said(asked, { kind: INFERRED, from: ACCELERATOR, to: FRANCE_COMPUTE, body }));
+    };
+    const release = (hash: string, host = FRANCE_COMPUTE): number => {
+      const body = { host, step: 0, answer: { hash, sizeBytes: 1, keyId: 0 }, generatedTokens: 1 };
+      invariant.onHandled(
+        world,
+        said(asked, { kind: STEP_RESULT, from: FRANCE_FRONT, to: asked.owner, body }),
+      );
+      return invariant.violated;
+    };
+    make('made');
+    expect([release('made'), release('made')], 'a repeated result is allowed').to.deep.equal([0, 0]);
+    make('made otherwise');
+    expect(release('made otherwise')).to.equal(1);
+    expect(release('made', US_COMPUTE)).to.equal(2);
+    expect(release('made up')).to.equal(4);
+  });
+
+  it('agent-plans-kept detects altered steps, exceeded budgets, wrong accounting and a second host', () => {
+    const { world, lineage, asked, said } = setAgents();
+    const { machines, identities } = world;
+    const key = `agent/${identities.idOf(asked.owner)}/0/${asked.n}`;
+    const host = machines.find(({ platter }) => platter.records.has(key))!;
+    const ended = host.platter.records.get(key)!.agent!;
+    const begun = { ...ended, state: 0, results: [], spentTokens: 0, leftUs: 10 * SECOND_US };
+    const put = (changes: object, on = host): void =>
+      on.platter.records.set(key, recordOf({ agent: { ...begun, ...changes } as never }));
+    const [step] = asked.plan.plan.steps;
+    const { minTrust, allowedRegions } = asked.plan.plan;
+    const spec = { ...step, minTrust, allowedRegions, timeLeftUs: SECOND_US };
+    const invariant = new AgentPlanExecutionCheck(lineage);
+    const agent = host.node.agents!.agents.get(asked.owner, 0, asked.n)!;
+    const run = (changes: object = {}, tries = agent.tries + 1): string => {
+      const before = invariant.violated;
+      agent.tries = tries;
+      const body = { ...spec, ...changes };
+      invariant.onSent(world, said(asked, { kind: RUN, from: host.index, to: host.index, body }));
+      return invariant.violated === before ? '' : invariant.breaches.at(-1)!.what;
+    };
+    const store = (changes: object | null): string => {
+      const before = invariant.violated;
+      const record = changes === null ? null : recordOf({ agent: { ...begun, ...changes } as never });
+      const body = { writes: [{ key, record }] };
+      invariant.onSent(world, said(asked, { kind: STORE, from: host.index, to: DISK, body }));
+      return invariant.violated === before ? '' : invariant.breaches.at(-1)!.what;
+    };
+    put({});
+    expect(run()).to.equal('');
+    expect(run({}, 4)).to.match(/counts 4 attempts for a step that it ran 2 times/);
+    agent.tries = 2;
+    expect(run({ model: 'b' })).to.match(/differs from step 1/);
+    expect(run({ allowedRegions: ['americas'] })).to.match(/differs from step 1/);
+    Object.assign(asked.plan.plan, { budgetTokens: 1 });
+    expect(run()).to.match(/exceeds the budget of 1 tokens/);
+    Object.assign(asked.plan.plan, { budgetTokens: 10 });
+    expect(run({ timeLeftUs: 11 * SECOND_US })).to.match(/more time than the agent has left/);
+    expect(store({ leftUs: 11 * SECOND_US })).to.match(/records more time than the agent has left/);
+    expect(store({ leftUs: SECOND_US })).to.match(/for time that it did not use/);
+    store({ spentTokens: 3 });
+    expect(invariant.breaches.map(({ what }) => what).join()).to.match(
+      /records 3 tokens, but the agent has spent 0/,
+    );
+    const fresh = new AgentPlanExecutionCheck(lineage);
+    const record = recordOf({ agent: { ...begun, state: 5, code: 3 } as never });
+    fresh.onSent(
+      world,
+      said(asked, { kind: STORE, from: host.index, to: DISK, body: { writes: [{ key, record }] } }),
+    );
+    expect(fresh.breaches[0].what).to.match(/fails the agent after only 0 attempts/);
+    expect(store(null)).to.match(/forgets the agent while a retry could still restart it/);
+    const other = machines.find((machine) => machine !== host && machine.spec.types.includes('compute'))!;
+    put({}, other);
+    expect(run()).to.match(/runs the agent while .* also runs it/);
+    other.platter.records.delete(key);
+    const late = new AgentPlanExecutionCheck(lineage);
+    late.onSent(world, said(asked, { kind: RUN, from: host.index, to: host.index, body: spec }));
+    world.nowUs += 10 * SECOND_US;
+    late.onSent(
+      world,
+      said(asked, { kind: INFER, from: host.index, body: { prompt: step.prompt, contexts: [] } }),
+    );
+    expect(late.breaches.at(-1)!.what).to.match(/starts a step after the time budget has expired/);
+    world.nowUs += SECOND_US;
+    expect(run()).to.match(/runs a step after the time budget has expired/);
+    host.platter.records.delete(key);
+    expect(run()).to.match(/an agent that is not on its disk/);
+  });
+
+  it('agents-told-true detects reports that differ from the disk, and a stop that was never requested', () => {
+    const { world, lineage, asked, said } = setAgents();
+    const key = `agent/${world.identities.idOf(asked.owner)}/0/${asked.n}`;
+    const host = world.machines.find(({ platter }) => platter.records.has(key))!;
+    const kept = host.platter.records.get(key)!.agent!;
+    const state = { ...asked.state!, host: host.index };
+    for (const other of host.platter.records.keys())
+      if (other.startsWith('agent/') && other !== key) host.platter.records.delete(other);
+    const invariant = new AgentStatusReportsCheck(lineage);
+    const tell = (kind: number, body: object): string => {
+      const before = invariant.violated;
+      invariant.onSent(world, said(asked, { kind, from: host.index, to: FRANCE_FRONT, body }));
+      return invariant.violated === before ? '' : invariant.breaches.at(-1)!.what;
+    };
+    expect(tell(AGENT_STATE, state)).to.equal('');
+    expect(
+      tell(AGENTS_FOUND, { by: host.index, asked: [], agents: [{ ...state, step: 0, state: 0 }] }),
+    ).to.match(/in a state that is not on its disk/);
+    expect(tell(AGENTS_FOUND, { by: host.index, asked: [], agents: [state] })).to.equal('');
+    expect(tell(AGENTS_FOUND, { by: host.index, asked: [], agents: [] })).to.match(
+      /omits the agent from its owner/,
+    );
+    const result = { host: host.index, step: 0, used: [], ...kept.results[0] };
+    expect(tell(STEP_RESULT, result)).to.equal('');
+    expect(tell(STEP_RESULT, { ...result, generatedTokens: 7 })).to.match(
+      /result of step 1 before it is on disk/,
+    );
+    // The host restarts with one result on disk and continues with the next step.
+    const next = { agent: { ...kept, results: [...kept.results, ...kept.results] } as never };
+    const goOn = (isSaidAgain: boolean): string => {
+      host.lives++;
+      host.platter.records.set(key, recordOf({ agent: kept as never }));
+      invariant.onTick(world);
+      host.platter.records.set(key, recordOf(next));
+      if (isSaidAgain) tell(STEP_RESULT, result);
+      return tell(STEP_RESULT, { ...result, step: 1 });
+    };
+    expect(goOn(true)).to.equal('');
+    expect(goOn(false)).to.match(/does not resend the last result/);
+    host.platter.records.set(key, recordOf({ agent: { ...kept, state: 2 } as never }));
+    expect(tell(AGENT_STATE, { ...state, state: 2 })).to.match(/reports that the owner stopped the agent/);
+    const stop = (isRevoked: boolean): void =>
+      invariant.onSent(
+        world,
+        said(asked, { kind: AGENT_STOP, from: asked.owner, to: FRANCE_FRONT, body: { isRevoked } }),
+      );
+    stop(true);
+    expect(tell(AGENT_STATE, { ...state, state: 2 }), 'it was revoked').to.match(
+      /the owner stopped the agent/,
+    );
+    stop(false);
+    expect(tell(AGENT_STATE, { ...state, state: 2 })).to.equal('');
+  });
+});
+
+describe('agent admission and job execution invariants', () => {
+  let stage: ReturnType<typeof setAgents>;
+  before(() => {
+    stage = setAgents();
+  });
+  const told = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
+    breaches.map(({ what }) => what).join('\n');
+
+  it('the recovery check reports an owner who was not notified that an agent ended', () => {
+    const { world, asked } = stage;
+    expect(outOfSyncAgents(world, world.machines)).to.deep.equal([]);
+    asked.endedUs = 0;
+    expect(outOfSyncAgents(world, world.machines).join()).to.match(/has ended, but its owner lacks/);
+  });
+
+  it('agents-admitted detects an agent admitted without consent or rejected without cause', () => {
+    const { world, lineage, asked, unasked, said } = stage;
+    const key = (agent: OwnedAgent): string => `agent/${world.identities.idOf(agent.owner)}/0/${agent.n}`;
+    const answer = (agent: OwnedAgent, kind: number, body: object): string => {
+      const invariant = new AgentAdmissionCheck(lineage);
+      world.machines[FRANCE_COMPUTE].platter.records.delete(key(agent));
+      agent.plan = {
+        ...agent.plan,
+        beginByWallUs: 2 ** 52,
+        plan: { ...agent.plan.plan, untilWallUs: 2 ** 52 },
+      };
+      invariant.onHandled(world, said(agent, { kind: AGENT, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
+      invariant.onSent(world, said(agent, { kind, from: FRANCE_COMPUTE, body }));
+      expect(invariant.checked).to.equal(1);
+      return told(invariant);
+    };
+    const take = (agent: OwnedAgent): string => answer(agent, STORE, { writes: [{ key: key(agent) }] });
+    expect([take(asked), answer(unasked, REFUSED, { code: 7 })]).to.deep.equal(['', '']);
+    expect(take(unasked)).to.match(/should have rejected it with error 7/);
+    expect(answer(asked, REFUSED, { code: 3 })).to.match(/with error 3 without cause/);
+  });
+
+  it('agents-admitted detects a host without a timer for an active agent', () => {
+    const { world, lineage, asked } = stage;
+    const { agents } = world.machines[FRANCE_COMPUTE].node.agents!;
+    const invariant = new AgentAdmissionCheck(lineage);
+    invariant.onTick(world);
+    expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
+    agents.get(asked.owner, 0, asked.n)!.isChanged = true;
+    for (const { key } of agents.entries()) agents.deadlines.set(key, 2 ** 50);
+    invariant.onTick(world);
+    expect(told(invariant)).to.match(/compute has no timer early enough/);
+  });
+
+  it('jobs-run detects reordered, altered or excess jobs, an idle slot and a misreported answer', () => {
+    const { world, lineage, asked, said } = stage;
+    const { node, spec } = world.machines[FRANCE_COMPUTE];
+    const [want] = asked.plan.plan.steps;
+    const jobs = [1, 2].map((number) => ({ number, want, priority: 0, isStarted: false, fetches: [] }));
+    node.compute = { jobs } as never;
+    const infer = { ...want, contexts: [] };
+    const begin = (numbers: number[], changes: object = {}): JobExecutionCheck => {
+      const invariant = new JobExecutionCheck(lineage);
+      for (const n of numbers)
+        invariant.onSent(
+          world,
+          said(asked, { kind: INFER, from: FRANCE_COMPUTE, n, body: { ...infer, ...changes } }),
+        );
+      return invariant;
+    };
+    expect(told(begin([1]))).to.equal('');
+    expect(told(begin([2]))).to.match(/starts a job before an earlier one/);
+    expect(told(begin([1], { maxTokens: 9 }))).to.match(/runs a job that differs from the request/);
+    expect(told(begin([1], { contexts: [want.prompt] }))).to.match(/data that differs from the job’s pods/);
+    expect(told(begin(Array.from({ length: spec.slots + 1 }, (_, i) => i + 3)))).to.match(/jobs at once/);
+    const idle = begin([]);
+    idle.onTick(world);
+    expect(told(idle)).to.match(/lets a job wait although a slot is free/);
+    const answer = (changes: object): string => {
+      const invariant = begin([1]);
+      const made = { generatedTokens: 1, computedUs: 5 };
+      const id = { originBoot: node.bootCount, n: 1 };
+      invariant.onHandled(
+        world,
+        said(asked, { kind: INFERRED, from: ACCELERATOR, to: FRANCE_COMPUTE, ...id, body: made }),
+      );
+      const { region, cluster } = spec;
+      const body = { ...made, contextTokens: want.contextTokens, region, cluster, ...changes };
+      invariant.onSent(world, said(asked, { kind: ANSWER, from: FRANCE_COMPUTE, body }));
+      return told(invariant);
+    };
+    expect(answer({})).to.equal('');
+    expect(answer({ generatedTokens: 2 })).to.match(/misreports how or where an answer/);
+  });
+});

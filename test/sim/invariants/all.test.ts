@@ -1,0 +1,51 @@
+import { readdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { expect } from 'chai';
+import { createInvariants, INVARIANTS } from '../../../sim/invariants/all.ts';
+import { Invariant } from '../../../sim/invariants/support/invariant.ts';
+import { Lineage } from '../../../sim/checks/lineage.ts';
+
+/** Names of the invariants that have reported a violation in a test. */
+const sighted = new Set<string>();
+
+interface Saying {
+  violate(...said: unknown[]): void;
+}
+const saying = Invariant.prototype as unknown as Saying;
+const { violate } = saying;
+// Other test files share this process, so the wrapper preserves the original behaviour.
+saying.violate = function (this: Invariant & Saying, ...said) {
+  sighted.add(this.name);
+  violate.apply(this, said);
+};
+
+// Import the other invariant tests so that they run before the ones below, whichever files were selected. The
+// query string bypasses the module cache. `npm test` runs them only through this import.
+for (const file of readdirSync(new URL('.', import.meta.url), { recursive: true, encoding: 'utf8' }).sort())
+  if (file.endsWith('.test.ts') && dirname(file) !== '.')
+    await import(new URL(`${file}?sighted`, import.meta.url).href);
+
+describe('every invariant', () => {
+  it('is registered in createInvariants', async () => {
+    const folder = new URL('../../../sim/invariants/', import.meta.url);
+    const judging = new Set<unknown>(createInvariants(new Lineage(), true).map((each) => each.constructor));
+    let classes = 0;
+    for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+      // invariant.ts has only the abstract base classes.
+      if (!file.endsWith('.ts') || file.endsWith('support/invariant.ts')) continue;
+      const exported = (await import(new URL(file, folder).href)) as Readonly<Record<string, unknown>>;
+      for (const [name, value] of Object.entries(exported)) {
+        if (typeof value !== 'function' || !(value.prototype instanceof Invariant)) continue;
+        expect(judging.has(value), name).to.equal(true);
+        classes++;
+      }
+    }
+    expect(classes).to.equal(INVARIANTS.length);
+  });
+
+  for (const name of INVARIANTS) {
+    it(`${name} reports a violation in at least one test`, () => {
+      expect(sighted.has(name)).to.equal(true);
+    });
+  }
+});

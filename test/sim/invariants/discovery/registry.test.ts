@@ -1,0 +1,143 @@
+import { expect } from 'chai';
+import { Envelope } from '../../../../core/kernel/envelope.ts';
+import { EVIDENCE, FOUND, MANIFEST, ROWS, type Announcement } from '../../../../core/schema/kinds.ts';
+import { ManifestAuthenticityCheck } from '../../../../sim/invariants/discovery/manifest-authenticity.ts';
+import { EquivocationCheck } from '../../../../sim/invariants/discovery/equivocation.ts';
+import { FIND_UNMET } from '../../../../sim/checks/unmet.ts';
+import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, setStage, type Stage } from '../stage.ts';
+
+/** Returns the French compute node's announcement and a conflicting one with the same version. */
+function facesOf({ world }: Stage): [Announcement, Announcement] {
+  const { directory } = world.machines[FRANCE_FRONT].node.index!;
+  const first = directory.at(directory.slotOf(FRANCE_COMPUTE));
+  return [first, { ...first, manifest: { ...first.manifest, claimedTrust: 1 } }];
+}
+
+const sent = (kind: number, from: number, to: number, body: unknown): Envelope =>
+  Object.assign(new Envelope(), { kind, from, to, body });
+
+describe('registry invariants', () => {
+  it('manifests-authentic detects a listed manifest that its node never announced', () => {
+    const stage = setStage();
+    const { world, lineage } = stage;
+    const invariant = new ManifestAuthenticityCheck(lineage);
+    for (const { node } of world.machines) {
+      const body = {
+        manifest: node.config.manifest,
+        version: { epoch: node.epoch, version: node.manifestVersion },
+      };
+      invariant.onSent(world, sent(MANIFEST, node.self, FRANCE_FRONT, body));
+    }
+    invariant.onTick(world);
+    expect([invariant.checked, invariant.violated]).to.deep.equal([4, 0]);
+    const { node } = world.machines[FRANCE_FRONT];
+    const [, forged] = facesOf(stage);
+    invariant.onSent(world, sent(MANIFEST, FRANCE_FRONT, FRANCE_FRONT, forged));
+    node.index!.directory.put(node.pure, forged, 'hash', 0, 0);
+    invariant.onTick(world);
+    expect(invariant.breaches.map(({ what }) => what)).to.deep.equal([
+      'france/front lists a manifest that france/compute never announced',
+    ]);
+  });
+
+  const ways: [string, (faces: [Announcement, Announcement]) => [number, unknown]][] = [
+    ['by a manifest', ([, second]) => [MANIFEST, second]],
+    ['by another index node', ([, second]) => [ROWS, { rows: [{ announced: second }] }]],
+    ['by evidence', ([first, second]) => [EVIDENCE, { evidence: { first, second } }]],
+  ];
+  for (const [what, tell] of ways) {
+    it(`quarantine-holds detects a node that is offered after its equivocation was revealed ${what}`, () => {
+      const stage = setStage();
+      const { world, lineage } = stage;
+      const invariant = new EquivocationCheck(lineage);
+      const faces = facesOf(stage);
+      const [kind, body] = tell(faces);
+      const offer = (): number => {
+        const found = { candidates: [{ peer: FRANCE_COMPUTE }], bridges: [FRANCE_FRONT] };
+        invariant.onSent(world, sent(FOUND, FRANCE_FRONT, FRANCE_FRONT, found));
+        return invariant.violated;
+      };
+      invariant.onHandled(world, sent(kind, FRANCE_FRONT, FRANCE_FRONT, body));
+      expect(offer(), 'the node has not sent both manifests').to.equal(0);
+      for (const face of faces) invariant.onSent(world, sent(MANIFEST, FRANCE_COMPUTE, FRANCE_FRONT, face));
+      invariant.onHandled(world, sent(kind, FRANCE_FRONT, FRANCE_FRONT, body));
+      expect(offer()).to.equal(1);
+      expect(invariant.breaches[0].what).to.equal(
+        'france/front offers france/compute, which it has seen equivocate',
+      );
+      world.machines[FRANCE_FRONT].lives++;
+      expect(offer(), 'a crash clears the evidence').to.equal(1);
+    });
+  }
+
+  it('quarantine-holds detects a node that is not quarantined despite evidence', () => {
+    const { world, lineage } = setStage();
+    const invariant = new EquivocationCheck(lineage);
+    const index = world.machines[FRANCE_FRONT].node.index!;
+    index.evidence.set(FRANCE_COMPUTE, {} as never);
+    invariant.onTick(world);
+    expect(invariant.breaches[0].what).to.match(
+      /holds evidence against france\/compute, which has not equivocated/,
+    );
+    expect(invariant.breaches[1].what).to.match(/does not quarantine france\/compute despite proof/);
+    world.machines[FRANCE_COMPUTE].adversary = {} as never;
+    index.directory.quarantine(
+      world.machines[FRANCE_FRONT].node.pure,
+      index.directory.slotOf(FRANCE_COMPUTE),
+    );
+    invariant.onTick(world);
+    expect([invariant.checked, invariant.violated]).to.deep.equal([2, 2]);
+  });
+
+  it('manifests-authentic detects a manifest version that does not increase after a restart', () => {
+    const stage = setStage();
+    const { world, lineage } = stage;
+    const invariant = new ManifestAuthenticityCheck(lineage);
+    const [{ manifest }] = facesOf(stage);
+    const say = (epoch: number, version: number): number => {
+      world.machines[FRANCE_COMPUTE].lives++;
+      const body = { manifest, version: { epoch, version } };
+      invariant.onSent(world, sent(MANIFEST, FRANCE_COMPUTE, FRANCE_FRONT, body));
+      return invariant.violated;
+    };
+    expect([say(9, 1), say(9, 2), say(9, 2), say(1, 3), say(10, 1)]).to.deep.equal([0, 0, 1, 2, 2]);
+    // Epochs are in seconds, so two disk losses within one second are indistinguishable.
+    expect(say(10, 1)).to.equal(2);
+    world.nowUs += 1_000_000;
+    expect(say(10, 1)).to.equal(3);
+  });
+
+  it('manifests-authentic detects a changed manifest with an unchanged version', () => {
+    const stage = setStage();
+    const invariant = new ManifestAuthenticityCheck(stage.lineage);
+    const [first, second] = facesOf(stage);
+    const say = (face: Announcement, later = 0): number => {
+      const version = { ...face.version, version: face.version.version + later };
+      invariant.onSent(stage.world, sent(MANIFEST, FRANCE_COMPUTE, FRANCE_FRONT, { ...face, version }));
+      return invariant.violated;
+    };
+    expect([say(first), say(first), say(second, 1), say(first, 2)]).to.deep.equal([0, 0, 0, 0]);
+    expect(say(second, 2)).to.equal(1);
+    expect(invariant.breaches[0].what).to.match(
+      /^france\/compute announces a changed manifest under the previous/,
+    );
+  });
+
+  it('directories-converge is unmet while two index nodes list different versions of a node', () => {
+    const nodes = [...tinyScenario().nodes, tinyNode('france/index', 'france', 'eu/fr', ['index'])];
+    const { world } = setStage({ nodes });
+    const owed = (): string[] => FIND_UNMET['directories-converge'](world, world.machines);
+    expect(owed()).to.deep.equal([]);
+    const { node } = world.machines[FRANCE_FRONT];
+    const { directory } = node.index!;
+    const known = directory.at(directory.slotOf(FRANCE_COMPUTE));
+    const { epoch } = known.version;
+    directory.put(node.pure, { ...known, version: { epoch, version: 7 } }, 'hash', 0, 0);
+    expect(owed()).to.deep.equal([
+      `france/front lists france/compute in version ${epoch}.7, france/index in version ${epoch}.1`,
+    ]);
+    directory.drop(node.pure, directory.slotOf(FRANCE_COMPUTE));
+    expect(owed()[0]).to.match(/lists france\/compute not at all, /);
+  });
+});

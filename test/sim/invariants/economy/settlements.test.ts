@@ -1,0 +1,184 @@
+import { expect } from 'chai';
+import { SETTLEMENT_QUERY, SETTLEMENT_PAGE } from '../../../../core/economy/settlement/messages.ts';
+import type { Item } from '../../../../core/economy/ledger/settlement-documents.ts';
+import type { Settlement } from '../../../../core/economy/settlement/state.ts';
+import { Envelope } from '../../../../core/kernel/envelope.ts';
+import { ANSWER, CROSS, REFUSED } from '../../../../core/schema/kinds.ts';
+import { LIFELINE, PAID } from '../../../../core/schema/priority.ts';
+import { unsettledMonths, unsignedMonths } from '../../../../sim/checks/unmet-money.ts';
+import { CrossingRecordsCheck } from '../../../../sim/invariants/economy/settlement/crossing-records.ts';
+import { DebtEnforcementCheck } from '../../../../sim/invariants/economy/settlement/debt-enforcement.ts';
+import { SettlementCompletenessCheck } from '../../../../sim/invariants/economy/settlement/completeness.ts';
+import { DebtNoticeCheck } from '../../../../sim/invariants/economy/settlement/debt-notice.ts';
+import { StatementAgreementCheck } from '../../../../sim/invariants/economy/settlement/statement-agreement.ts';
+import { Lineage } from '../../../../sim/checks/lineage.ts';
+import { simulate } from '../../../../sim/explore/simulate.ts';
+import type { World } from '../../../../sim/world/world.ts';
+import { pricedRow } from '../../support/priced-clusters.ts';
+import { said } from '../stage.ts';
+import { because } from '../../../../core/wording/reason.ts';
+
+type Held = Settlement['accounts'] extends Map<string, infer T> ? T : never;
+
+describe('settlement invariants', () => {
+  let world: World;
+  before(() => {
+    // Run until one month is settled.
+    ({ world } = simulate(pricedRow({ durationUs: 45e6 })));
+  });
+
+  it('debtors-warned detects a rejection for debt with nothing owed, before the due date or of a lifeline', () => {
+    const invariant = new DebtNoticeCheck(new Lineage());
+    const [request] = world.users.requests;
+    const bridgeOf = (cluster: string) =>
+      world.machines.find(({ spec }) => spec.name === `${cluster}/bridge-1`)!;
+    const [france, brazil] = [bridgeOf('france').peer, bridgeOf('brazil').peer];
+    const say = (kind: number, from: number, body: object): number => {
+      const to = from === france ? brazil : france;
+      invariant.onSent(world, said(request!, { kind, from, to, body }));
+      return invariant.violated;
+    };
+    const refusal = { detail: because('unpaid-bills') };
+    expect(say(REFUSED, brazil, refusal), 'nothing was served').to.equal(1);
+    say(ANSWER, brazil, {});
+    expect(say(REFUSED, brazil, refusal), 'payment is not due yet').to.equal(2);
+    const { node } = bridgeOf('brazil');
+    const { config } = node;
+    node.config = {
+      ...config,
+      parameters: { ...config.parameters, debtDueUs: 0, debtNoticeUs: 0 },
+    };
+    say(CROSS, france, { priority: PAID });
+    expect(say(REFUSED, brazil, refusal), 'payment is overdue').to.equal(2);
+    say(CROSS, france, { priority: LIFELINE });
+    expect(say(REFUSED, brazil, refusal)).to.equal(3);
+    expect(invariant.checked).to.equal(4);
+    node.config = config;
+  });
+
+  it('crossings-entered detects an unrecorded cross-cluster answer', () => {
+    const invariant = new CrossingRecordsCheck(new Lineage());
+    const [france, brazil] = ['france', 'brazil'].map(
+      (cluster) => world.machines.find(({ spec }) => spec.name === `${cluster}/bridge-1`)!.peer,
+    );
+    const [request] = world.users.requests;
+    const body = { contextTokens: 400, generatedTokens: 100 };
+    invariant.onHandled(world, said(request!, { kind: ANSWER, from: brazil, to: france, body }));
+    invariant.onSent(world, said(request!, { kind: ANSWER, from: france, to: request!.user, body }));
+    expect(invariant.breaches.map(({ what }) => what)).to.deep.equal([
+      'france/bridge-1 does not record that brazil served an answer for 1000 micros',
+    ]);
+  });
+
+  it('settlements-true detects a settlement above the cost of the work, and conflicting statements', () => {
+    const invariant = new StatementAgreementCheck(new Lineage());
+    invariant.onTick(world);
+    expect(invariant.checked, 'no crossings were observed').to.equal(0);
+    const { judged } = invariant as unknown as { judged: Map<string, number> };
+    (invariant as unknown as { served: Map<string, number> }).served.set('france brazil EUR', 0);
+    invariant.onTick(world);
+    const told = invariant.breaches.map(({ what }) => what);
+    expect(told).to.have.length(4);
+    for (const what of told) expect(what).to.match(/are settled for work by brazil that cost 0$/);
+    const state = world.machines[1]!.node.features['settlement'] as Settlement;
+    for (const held of state.accounts.values())
+      held.statements = held.statements.map((statement) => ({ ...statement, items: 'others' }));
+    judged.clear();
+    invariant.onTick(world);
+    const contradictions = invariant.breaches.filter(({ what }) =>
+      what.includes('hold different statements'),
+    );
+    expect(contradictions).not.to.deep.equal([]);
+  });
+
+  it('settlements-whole detects duplicate, mispriced and omitted items', () => {
+    const state = (place: number): Settlement =>
+      world.machines[place]!.node.features['settlement'] as Settlement;
+    const bridges = world.machines.flatMap(({ spec }, i) => (spec.types.includes('bridge') ? [i] : []));
+    const heldBy = (place: number): Held => [...state(place).accounts.values()][0]!;
+    const { statements, account } = heldBy(bridges[0]!);
+    const statement = statements.at(-1)!;
+    const signer = bridges.find((i) => world.machines[i]!.peer === statement.signatures[0]!.bridge)!;
+    const held = heldBy(signer);
+    const pages = held.settled.get(statement.number)!;
+    const judge = (changed: Item[][]): string[] => {
+      const invariant = new SettlementCompletenessCheck(new Lineage());
+      held.statements = [];
+      invariant.onTick({ ...world, nowUs: world.nowUs } as World);
+      const asked = { account, number: 0, untilWallUs: statement.wallUs, after: '' };
+      const ask = { kind: SETTLEMENT_QUERY, from: signer, to: signer, body: asked };
+      const later = { ...world, nowUs: world.nowUs + 1e6 } as World;
+      invariant.onSent(later, Object.assign(new Envelope(), ask));
+      held.statements = [{ ...statement, count: changed.flat().length }];
+      held.settled.set(statement.number, changed);
+      invariant.onTick(later);
+      expect(invariant.checked).to.equal(1);
+      return invariant.breaches.map(({ what }) => what);
+    };
+    expect(judge(pages)).to.deep.equal([]);
+    const [first, ...others] = pages.flat();
+    expect(judge([others]).join()).to.match(/lacks an item that both bridges recorded$/);
+    expect(judge([[first!, first!, ...others]]).join()).to.match(/is already in statement \d+$/);
+    expect(judge([[{ ...first!, micros: 1 }, ...others]]).join()).to.match(/at a different price/);
+    expect(judge([[...others, first!, { ...first!, id: 'x' }]]).join()).to.match(/did not record$/);
+    held.statements = statements;
+    held.settled.set(statement.number, pages);
+  });
+
+  it('settlements-whole detects a bridge that reports items from after the end of the period', () => {
+    const bridges = world.machines.flatMap(({ spec }, i) => (spec.types.includes('bridge') ? [i] : []));
+    const [asker, teller] = [bridges[0]!, bridges.at(-1)!];
+    const held = [
+      ...(world.machines[teller]!.node.features['settlement'] as Settlement).accounts.values(),
+    ][0]!;
+    const { account } = held;
+    const items = [...held.batches.values()].flat();
+    const tellOf = (untilWallUs: number): string[] => {
+      const invariant = new SettlementCompletenessCheck(new Lineage());
+      const say = (kind: number, from: number, body: object): void =>
+        invariant.onSent(world, Object.assign(new Envelope(), { kind, from, origin: asker, n: 1, body }));
+      say(SETTLEMENT_QUERY, asker, { account, number: 0, untilWallUs, after: '' });
+      say(SETTLEMENT_PAGE, teller, { account, number: 0, items });
+      expect(invariant.checked).to.equal(1);
+      return invariant.breaches.map(({ what }) => what);
+    };
+    expect(tellOf(Math.max(...items.map(({ wallUs }) => wallUs)))).to.deep.equal([]);
+    expect(tellOf(items[0]!.wallUs).join()).to.match(/reports entries from after the end of the period$/);
+  });
+
+  it('debts-true detects arrears or limited service when nothing is owed', () => {
+    const judge = (): string[] => {
+      const invariant = new DebtEnforcementCheck(new Lineage());
+      for (let s = 0; s < 32; s++) invariant.onTick({ ...world, nowUs: world.nowUs + s * 1e6 } as World);
+      expect(invariant.checked).to.be.above(0);
+      return invariant.breaches.map(({ what }) => what);
+    };
+    expect(judge()).to.deep.equal([]);
+    const { accounts } = world.machines[1]!.node.features['settlement'] as Settlement;
+    const [held] = accounts.values();
+    const { arrears } = held!;
+    held!.arrears = { micros: 1, limitedWallUs: 1 };
+    expect(judge().join()).to.match(/miscalculates the debts of another cluster: nothing is owed$/);
+    held!.arrears = arrears;
+    held!.isLimited = true;
+    expect(judge().join()).to.match(/limits service although nothing is owed$/);
+    held!.isLimited = false;
+  });
+
+  it('the recovery checks report missing statements and unsettled months', () => {
+    expect(unsettledMonths(world, world.machines).join()).not.to.include('lacks');
+    const { accounts } = world.machines[1]!.node.features['settlement'] as Settlement;
+    const [held] = accounts.values();
+    const { statements } = held!;
+    held!.statements = statements.slice(1);
+    expect(unsettledMonths(world, world.machines).join()).to.match(/lacks a statement of france and brazil/);
+    held!.statements = statements;
+    expect(unsignedMonths(world, world.machines)).to.deep.equal([]);
+    for (const { node } of world.machines)
+      for (const one of (node.features['settlement'] as Settlement | null)?.accounts.values() ?? []) {
+        one.statements = [];
+        one.settled = new Map();
+      }
+    expect(unsignedMonths(world, world.machines).join()).to.match(/have no statement for the month/);
+  });
+});

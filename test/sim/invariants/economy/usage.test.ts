@@ -1,0 +1,185 @@
+import { expect } from 'chai';
+import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import { RECEIPT } from '../../../../core/economy/usage/metering.ts';
+import { Envelope, copyEnvelope } from '../../../../core/kernel/envelope.ts';
+import { ANSWER, ASK, INFER, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
+import { OK, OVERLOADED } from '../../../../core/schema/outcomes.ts';
+import { LIFELINE, PAID } from '../../../../core/schema/priority.ts';
+import { Lineage } from '../../../../sim/checks/lineage.ts';
+import { simulate } from '../../../../sim/explore/simulate.ts';
+import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
+import { BillAmountsCheck } from '../../../../sim/invariants/economy/usage/bills.ts';
+import { LedgerDoubleEntryCheck } from '../../../../sim/invariants/economy/ledger/double-entry.ts';
+import { PriorityOrderCheck } from '../../../../sim/invariants/economy/usage/priority-order.ts';
+import { AnswerMeteringCheck } from '../../../../sim/invariants/economy/usage/answer-metering.ts';
+import { UsageDurabilityCheck } from '../../../../sim/invariants/economy/usage/usage-durability.ts';
+import type { UserRequest } from '../../../../sim/people/users.ts';
+import type { World } from '../../../../sim/world/world.ts';
+import { load, TOWN } from '../../support/scenario-text.ts';
+import { said } from '../stage.ts';
+
+const STORY = `
+scenario: money
+duration: 30s
+${TOWN}users: [{ in: france, people: 3, rate: 60/min, until: 20s, deadline: 5s, demand: steady, asks: [{ model: lifeos/a-v1 }] }]
+economy: { lifeline: 2 }
+parameters: { lifelineRequests: 2, billingDay: 5s, billingMonth: 10s }
+`;
+
+/** Runs a scenario with metered requests, and returns the world and its first receipt. */
+function setStage(): { world: World; receipt: Envelope; request: UserRequest; gateway: number } {
+  const receipts: Envelope[] = [];
+  const onSent = (_: World, envelope: Envelope): void => {
+    if (envelope.kind === RECEIPT) receipts.push(copyEnvelope(envelope, new Envelope()));
+  };
+  const simulation = simulate(load(STORY), { watchers: [{ onSent }] });
+  const { world } = simulation;
+  expect(simulation.verdict().verdict).to.equal('pass');
+  for (const name of ['uses-counted', 'uses-kept', 'lifelines-first', 'bills-true'])
+    expect(simulation.checker.counts()[name]!.checked, name).to.be.above(5);
+  const receipt = receipts[0]!;
+  return { world, receipt, request: world.users.requestOf(receipt)!, gateway: receipt.from };
+}
+const { world, receipt, request, gateway } = setStage();
+
+function expectToSee(invariant: Invariant, what: RegExp): void {
+  expect(invariant.breaches.at(-1)?.what).to.match(what);
+}
+
+describe('usage invariants', () => {
+  it('uses-counted detects an unmetered or wrongly metered answer', () => {
+    const invariant = new AnswerMeteringCheck(new Lineage());
+    const answer = said(request, { kind: ANSWER, from: gateway, to: request.user, body: request.answer });
+    const use = receipt.body as Use;
+    const count = (changes: Partial<Use>): void =>
+      invariant.onSent(world, Object.assign(new Envelope(), receipt, { body: { ...use, ...changes } }));
+    const stepper = { clockOf: () => ({ wallUs: use.wallUs }) };
+    invariant.onHandled({ ...world, stepper } as unknown as World, said(request, { kind: ASK, to: gateway }));
+    invariant.onSent(world, answer);
+    count({});
+    invariant.onTick(world);
+    expect(invariant.violated).to.equal(0);
+    count({ wallUs: use.wallUs + 1 });
+    expectToSee(invariant, /wrong user or time$/);
+    count({ id: 'another' });
+    expectToSee(invariant, /before the usage record was on any disk$/);
+    expect(invariant.breaches.at(-2)!.what).to.match(/under a second id/);
+    const careless = new AnswerMeteringCheck(new Lineage());
+    careless.onSent(world, answer);
+    careless.onTick(world);
+    expectToSee(careless, /answered without metering the request$/);
+    const other = new AnswerMeteringCheck(new Lineage());
+    other.onSent(world, answer);
+    other.onSent(world, Object.assign(new Envelope(), receipt, { body: { ...use, contextTokens: 1e6 } }));
+    expect(other.breaches[0]!.what).to.match(/tokens for an answer of/);
+  });
+
+  it('uses-kept detects a usage record that is lost, unreplicated or for a rejected request', () => {
+    const lateUs = world.nowUs + 1e9;
+    const judge = (): Invariant => {
+      const invariant = new UsageDurabilityCheck(new Lineage());
+      invariant.onSent(world, receipt);
+      invariant.onTick({ ...world, nowUs: lateUs } as World);
+      return invariant;
+    };
+    expect(judge().violated).to.equal(0);
+    const { code } = request;
+    expect(code).to.equal(OK);
+    request.code = OVERLOADED;
+    expectToSee(judge(), /was rejected, but .* has a usage record for it$/);
+    request.code = code;
+    const key = `usage/${(receipt.body as Use).id}`;
+    const holders = world.machines.filter(({ platter }) => platter.records.has(key));
+    expect(holders).to.have.length(2);
+    const [first, second] = holders.map(({ platter }) => platter.records);
+    const record = first!.get(key)!;
+    first!.delete(key);
+    expectToSee(judge(), /is still on only one disk$/);
+    second!.delete(key);
+    expectToSee(judge(), /has disappeared from all disks$/);
+    for (const records of [first!, second!]) records.set(key, record);
+  });
+
+  it('lifelines-first detects a lifeline request that is served after paid ones or rejected before them', () => {
+    const invariant = new PriorityOrderCheck(new Lineage());
+    const machine = world.machines[gateway]!;
+    const run = (priority: number, to = gateway): Envelope =>
+      said(request, { kind: RUN, from: gateway, to, body: { ...request.want, priority } });
+    const waits = (number: number, priority: number, isStarted: boolean): object => ({
+      ...{ number, isStarted, want: { ...request.want, priority }, fetches: [] },
+    });
+    const places = machine.node.config.slots + machine.node.config.queueLimit;
+    const jobs = Array.from({ length: places }, (_, i) => waits(i + 1, i === 0 ? PAID : LIFELINE, i === 0));
+    const { compute } = machine.node;
+    machine.node.compute = { ...compute!, jobs: jobs as never };
+    invariant.onSent(world, said(request, { kind: INFER, from: gateway, n: 1, body: {} }));
+    expectToSee(invariant, /begins paid before lifeline$/);
+    jobs[1] = waits(2, PAID, false);
+    invariant.onSent(world, run(LIFELINE));
+    const refused = { kind: REFUSED, from: gateway, to: gateway, body: { code: OVERLOADED, detail: '' } };
+    invariant.onSent(world, said(request, refused));
+    expectToSee(invariant, /keeps paid before lifeline$/);
+    machine.node.compute = compute;
+  });
+
+  it('bills-true detects a wrong bill amount, and billed usage that differs from the receipts', () => {
+    const judge = (told: Envelope): Invariant => {
+      const invariant = new BillAmountsCheck(new Lineage());
+      invariant.onSent({ ...world, nowUs: 0 } as World, told);
+      invariant.onTick(world);
+      return invariant;
+    };
+    expect(judge(receipt).violated).to.equal(0);
+    const account = world.treasurers.list[0]!.billing.accounts.find(
+      ({ payer }) => payer.user === request.user,
+    )!;
+    const { bill } = account;
+    const unknown = { ...(receipt.body as Use), id: 'unknown', wallUs: bill!.wallUs };
+    expectToSee(judge(Object.assign(new Envelope(), receipt, { body: unknown })), /receipts for 1 answers/);
+    account.bill = { ...bill!, micros: bill!.micros + 1 };
+    expectToSee(judge(receipt), /micros but owes \d+$/);
+    account.bill = bill;
+    const { id } = account.uses.find(({ contextTokens }) => contextTokens > 0)!;
+    const small = {
+      ...(receipt.body as Use),
+      id,
+      wallUs: bill!.wallUs,
+      contextTokens: 0,
+      generatedTokens: 1,
+    };
+    expectToSee(
+      judge(Object.assign(new Envelope(), receipt, { body: small })),
+      /more tokens than a receipt shows$/,
+    );
+  });
+
+  it('books-balanced detects unbalanced transactions, payouts to owners and undeclared imports', () => {
+    const [treasurer] = world.treasurers.list;
+    const { books } = treasurer!;
+    const judge = (...entries: readonly (readonly [account: string, micros: number])[]): Invariant => {
+      const more = {
+        wallUs: 0,
+        about: 'more',
+        entries: entries.map(([account, micros]) => ({ account, micros })),
+      };
+      treasurer!.books = { ...books!, transactions: [...books!.transactions, more] };
+      const invariant = new LedgerDoubleEntryCheck(new Lineage());
+      invariant.onTick(world);
+      return invariant;
+    };
+    expect(books!.transactions).to.have.length.above(3);
+    expect(judge(['cash', 7], ['jobs', -7]).violated).to.equal(0);
+    expectToSee(judge(['cash', 7]), /transaction more sums to 7$/);
+    expectToSee(judge(['cash', -7], ['owner', 7]), /there is no account owner$/);
+    expectToSee(
+      judge(['cash', -7], ['imports', 7]),
+      /7 micros have left the region, but only 0 were declared$/,
+    );
+    const balances = new Map(books!.balances).set('rounding', 1);
+    treasurer!.books = { ...books!, balances };
+    const invariant = new LedgerDoubleEntryCheck(new Lineage());
+    invariant.onTick(world);
+    expectToSee(invariant, /rounding has 1 micros in the books instead of -?\d+$/);
+    treasurer!.books = books;
+  });
+});

@@ -1,0 +1,57 @@
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'chai';
+import { unmetByBoards } from '../../../../sim/checks/unmet-boards.ts';
+import { loadScenario, loadScenarioText } from '../../../../sim/explore/load.ts';
+import { simulate } from '../../../../sim/explore/simulate.ts';
+import { World } from '../../../../sim/world/world.ts';
+
+const FILE = fileURLToPath(new URL('../../../../scenarios/signed-boards.yaml', import.meta.url));
+
+describe('simulated boards', () => {
+  const scenario = loadScenario(FILE);
+
+  function worldAt(atUs: number): World {
+    const world = new World(scenario);
+    world.start();
+    world.run(atUs);
+    return world;
+  }
+
+  it('admit a node, and bring a peering to a bridge that was down while an operator was removed', () => {
+    const world = worldAt(15e6);
+    const unmetAt = (atUs: number): string[] => {
+      world.run(atUs);
+      return unmetByBoards(world, world.machines);
+    };
+    expect(unmetAt(15e6).join()).to.contain('france/newcomer-1 is not a member');
+    expect(unmetAt(30e6)).to.include('france/bridge-1 lacks version 2 of the peering with germany');
+    expect(unmetAt(200e6).filter((line) => !line.includes('lacks signatures'))).to.deep.equal([]);
+    for (const { node, spec } of world.machines.filter(({ cluster }) => cluster === 0))
+      expect(
+        [node.config.genesis.operators.length, node.membership?.table.liveCount],
+        spec.name,
+      ).to.deep.equal([3, 7]);
+  });
+
+  it('continue identically from a checkpoint', () => {
+    const world = worldAt(16e6);
+    const copy = World.restore(world.checkpoint());
+    for (const one of [world, copy]) one.run(40e6);
+    expect(copy.digest()).to.equal(world.digest());
+  });
+
+  for (const [record, violation] of [
+    ['batchSigners', 'accepts a batch'],
+    ['offerSigners', 'accepts a peering offer'],
+  ] as const)
+    it(`violate boards-signed if a node ${violation} that the operators have not signed`, () => {
+      const watchers = [{ onStep: ({ boards }: World) => boards!.signers[record].clear() }];
+      expect(simulate(scenario, { untilUs: 1e6, watchers }).verdict().reasons.join()).to.contain(violation);
+    });
+
+  it('are refused in a cluster without a member list', () => {
+    const text = readFileSync(FILE, 'utf8').replace('region: eu/de', '$&\n    detector: heartbeat');
+    expect(() => loadScenarioText(text, FILE)).to.throw('boards need a member list');
+  });
+});

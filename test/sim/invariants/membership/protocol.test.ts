@@ -1,0 +1,346 @@
+import { expect } from 'chai';
+import { ALIVE, DEAD, SUSPECT } from '../../../../core/membership/member.ts';
+import { nameSetOf, withName } from '../../../../core/kernel/name-set.ts';
+import { LOADING } from '../../../../core/node/node-state.ts';
+import {
+  BEAT,
+  FIND_MEMBERS,
+  NOTE_DEAD,
+  NOTE_SUSPECTED,
+  NOTED,
+  PING,
+  PING_REQ,
+  REFUSED,
+  RUN,
+  type Beat,
+} from '../../../../core/schema/kinds.ts';
+import type { Search } from '../../../../core/requests/search-state.ts';
+import { DEADLINE_EXCEEDED } from '../../../../core/schema/outcomes.ts';
+import { TimersCheck } from '../../../../sim/invariants/runtime/timers.ts';
+import { CountersCheck } from '../../../../sim/invariants/runtime/counters/counters.ts';
+import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
+import { ReconnectionCheck } from '../../../../sim/invariants/membership/reconnection.ts';
+import { ProbingCheck } from '../../../../sim/invariants/membership/probing.ts';
+import { SuspicionTimeoutCheck } from '../../../../sim/invariants/membership/suspicion-timeout.ts';
+import type { World } from '../../../../sim/world/world.ts';
+import { envelopeOf } from '../../../support/rig.ts';
+import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_FRONT } from '../stage.ts';
+
+const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
+
+/** Builds a note by `from` about `chosen`, listing its accusers. */
+function noted(note: number, from: number, chosen: number, accusers: number[]) {
+  const struck = accusers.map((peer) => ({ peer, cluster: '', reason: 0 }));
+  return envelopeOf(NOTED, from, -3, { note, chosen, struck });
+}
+
+describe('lost-sought', () => {
+  it('detects a member that requests member lists but never contacts lost members', () => {
+    const { world, lineage } = setStage();
+    const { node } = world.machines[FRANCE_FRONT];
+    const invariant = new ReconnectionCheck(lineage);
+    const violatedBy = (...asked: readonly number[]): number => {
+      const before = invariant.violated;
+      for (const to of asked) invariant.onSent(world, envelopeOf(FIND_MEMBERS, FRANCE_FRONT, to, {}));
+      world.events++;
+      invariant.onTick(world);
+      return invariant.violated - before;
+    };
+    expect(violatedBy(FRANCE_COMPUTE)).to.equal(0);
+    // The node remembers a member from a previous boot.
+    node.known = [...node.known, { peer: US_FRONT, address: '' }];
+    expect([violatedBy(FRANCE_COMPUTE), violatedBy(FRANCE_COMPUTE, US_FRONT)]).to.deep.equal([1, 0]);
+    const { table } = node.membership!;
+    const certificate = table.certificateAt(0);
+    table.add(world.identities.rank(US_FRONT), { ...table.saidAt(1), peer: US_FRONT, certificate });
+    expect(violatedBy(FRANCE_COMPUTE)).to.equal(0);
+    table.setState(table.find(US_FRONT), world.identities.rank(US_FRONT), 1, DEAD);
+    expect([violatedBy(FRANCE_COMPUTE), violatedBy(FRANCE_COMPUTE, US_FRONT)]).to.deep.equal([1, 0]);
+  });
+});
+
+describe('probes-kept', () => {
+  /** Starts a probe from the French front node to its compute node. */
+  function probe(invariant: ProbingCheck, world: World, n: number): void {
+    world.machines[FRANCE_FRONT].node.membership!.probe.n = n;
+    invariant.onSent(world, { ...envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items: [] }), n });
+  }
+
+  it('detects a node that does not answer a probe or does not suspect an unresponsive member', () => {
+    const { world, lineage } = setStage();
+    const invariant = new ProbingCheck(lineage);
+    invariant.onHandled(world, envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items: [] }));
+    world.events++;
+    probe(invariant, world, 1_001);
+    invariant.onTick(world);
+    expect(told(invariant)).to.deep.equal([
+      'france/compute does not answer france/front when it is asked to',
+    ]);
+    world.nowUs += 1_000_000;
+    world.machines[FRANCE_FRONT].node.membership!.score = 1;
+    probe(invariant, world, 1_002);
+    expect(told(invariant)[1]).to.equal(
+      'france/front does not suspect france/compute, which has not answered',
+    );
+  });
+
+  it('requires no reply from a node whose admission had just expired, even if it has rejoined', () => {
+    const { world, lineage } = setStage();
+    const { node } = world.machines[FRANCE_COMPUTE];
+    const invariant = new ProbingCheck(lineage);
+    invariant.onHandled(world, envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items: [] }));
+    node.membership = { ...node.membership! };
+    world.events++;
+    invariant.onTick(world);
+    expect(told(invariant)).to.deep.equal([]);
+  });
+
+  it('detects a node that stops probing, unless it had no target when the probe was due', () => {
+    const lateAfter = (aloneUs: number | null): number => {
+      const { world, lineage } = setStage();
+      const { membership } = world.machines[FRANCE_FRONT].node;
+      const { table } = membership!;
+      const invariant = new ProbingCheck(lineage);
+      probe(invariant, world, 1_001);
+      if (aloneUs !== null) {
+        world.nowUs += aloneUs;
+        const [rank, incarnation] = [world.identities.rank(FRANCE_COMPUTE), table.incarnationAt(1)];
+        table.setState(1, rank, incarnation, DEAD);
+        invariant.onNoted(world, noted(NOTE_DEAD, FRANCE_FRONT, FRANCE_COMPUTE, []));
+        table.setState(1, rank, incarnation + 1, ALIVE);
+      }
+      world.nowUs += 3_500_000 - (aloneUs ?? 0);
+      invariant.onTick(world);
+      return invariant.violated;
+    };
+    expect([lateAfter(null), lateAfter(990_000), lateAfter(0)]).to.deep.equal([1, 0, 1]);
+  });
+
+  it('requires no indirect probe of a node whose admission has just expired', () => {
+    const { world, lineage } = setStage();
+    const { table } = world.machines[FRANCE_FRONT].node.membership!;
+    const probed = (): string[] => {
+      const invariant = new ProbingCheck(lineage);
+      const body = { target: FRANCE_COMPUTE };
+      const asked = envelopeOf(PING_REQ, FRANCE_COMPUTE, FRANCE_FRONT, body, { origin: FRANCE_COMPUTE });
+      invariant.onHandled(world, asked);
+      world.events++;
+      invariant.onTick(world);
+      return told(invariant);
+    };
+    expect(probed()).to.deep.equal(['france/front does not probe france/compute when it is asked to']);
+    const { wallUs } = world.stepper.clockOf(world.machines[FRANCE_FRONT]);
+    world.nowUs += table.untilWallUsAt(table.find(FRANCE_COMPUTE)) - wallUs;
+    expect(probed()).to.deep.equal([]);
+  });
+
+  it('detects early probes and accepts probes on schedule', () => {
+    for (const [afterUs, violated] of [
+      [999_000, 1],
+      [1_000_000, 0],
+    ]) {
+      const { world, lineage } = setStage();
+      const { table } = world.machines[FRANCE_FRONT].node.membership!;
+      const invariant = new ProbingCheck(lineage);
+      probe(invariant, world, 1_001);
+      world.nowUs += afterUs;
+      table.setState(1, world.identities.rank(FRANCE_COMPUTE), table.incarnationAt(1), SUSPECT);
+      world.machines[FRANCE_FRONT].node.membership!.score = 1;
+      probe(invariant, world, 1_002);
+      expect(invariant.violated).to.equal(violated);
+    }
+  });
+});
+
+describe('suspicions-timed', () => {
+  it('detects a node declared dead too early or without time to refute', () => {
+    const dieAfter = (passedUs: number, tellsUs: number): string[] => {
+      const { world, lineage } = setStage();
+      const invariant = new SuspicionTimeoutCheck(lineage);
+      invariant.onNoted(world, noted(NOTE_SUSPECTED, FRANCE_FRONT, FRANCE_COMPUTE, [FRANCE_FRONT]));
+      const begunUs = world.nowUs;
+      world.nowUs = begunUs + tellsUs;
+      const items = [{ peer: FRANCE_COMPUTE, state: SUSPECT }];
+      invariant.onSent(world, envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items }));
+      world.nowUs = begunUs + passedUs;
+      invariant.onNoted(world, noted(NOTE_DEAD, FRANCE_FRONT, FRANCE_COMPUTE, [FRANCE_FRONT]));
+      return told(invariant);
+    };
+    expect(dieAfter(4_000_000, 0)).to.deep.equal([]);
+    expect(dieAfter(3_900_000, 0)[0]).to.match(/dead after 3900000 µs instead of 4000000 µs/);
+    expect(dieAfter(4_000_000, 3_900_000)[0]).to.match(/without giving it time to refute/);
+  });
+
+  it('detects a false accuser and counts each accuser once', () => {
+    const members = Array.from({ length: 10 }, (_, i) =>
+      tinyNode(`france/${i}`, 'france', 'eu/fr', ['compute'], ['a']),
+    );
+    const { world, lineage } = setStage({ nodes: [...tinyScenario().nodes, ...members] });
+    const dieBy = (accusers: number[]): string[] => {
+      const invariant = new SuspicionTimeoutCheck(lineage);
+      invariant.onNoted(world, noted(NOTE_SUSPECTED, 5, FRANCE_COMPUTE, [5]));
+      invariant.onNoted(world, noted(NOTE_SUSPECTED, FRANCE_FRONT, FRANCE_COMPUTE, [FRANCE_FRONT]));
+      invariant.onSent(
+        world,
+        envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items: [{ peer: FRANCE_COMPUTE, state: SUSPECT }] }),
+      );
+      world.nowUs += 16_000_000;
+      invariant.onNoted(world, noted(NOTE_DEAD, FRANCE_FRONT, FRANCE_COMPUTE, accusers));
+      return told(invariant);
+    };
+    expect(dieBy([FRANCE_FRONT, 5])).to.deep.equal([]);
+    expect(dieBy([FRANCE_FRONT, 6])[0]).to.match(/citing france\/2, which made no accusation/);
+    expect(dieBy([FRANCE_FRONT, FRANCE_FRONT])[0]).to.match(/dead after 16000000 µs instead of/);
+  });
+});
+
+describe('counts-true', () => {
+  it('detects a wrong load report and counters that differ from their tables', () => {
+    const { world, lineage } = setStage();
+    const invariant = new CountersCheck(lineage);
+    const { compute } = world.machines[FRANCE_COMPUTE].node;
+    const load = {
+      running: 0,
+      queued: 0,
+      room: 20,
+      slots: 4,
+      serviceUs: compute!.serviceUs,
+      draining: false,
+    };
+    const beat = (changes: Partial<Beat['load']>) =>
+      invariant.onSent(
+        world,
+        envelopeOf(BEAT, FRANCE_COMPUTE, FRANCE_FRONT, { load: { ...load, ...changes } }),
+      );
+    beat({});
+    expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
+    beat({ queued: 1, room: 19 });
+    invariant.onSent(world, envelopeOf(REFUSED, FRANCE_COMPUTE, FRANCE_FRONT, { code: DEADLINE_EXCEEDED }));
+    invariant.onTick(world);
+    expect(invariant.violated, 'a job that was dropped in the same step').to.equal(0);
+    beat({ room: 21 });
+    invariant.onTick(world);
+    expect(told(invariant)[0]).to.match(/room for 21 instead of 0, 0 and 20/);
+    beat({ draining: true });
+    expect(told(invariant)[1]).to.equal('france/compute reports that it is leaving while it stays');
+    const { searcher } = world.machines[FRANCE_FRONT].node.gateway!;
+    invariant.onTick(world);
+    expect(invariant.violated).to.equal(2);
+    searcher.retriesInFlight++;
+    invariant.onTick(world);
+    expect(told(invariant)[2]).to.equal('france/front counts 1 retries in flight but has 0');
+    searcher.retriesInFlight--;
+    world.machines[FRANCE_FRONT].node.index!.directory.size++;
+    for (let i = 0; i < 4; i++) invariant.onTick(world);
+    expect(told(invariant)[3]).to.equal('france/front counts 3 nodes in its directory but has 2');
+    world.machines[FRANCE_FRONT].node.index!.directory.size--;
+    const pages = [{ have: [true, false], count: 2 }];
+    Object.assign(world.machines[FRANCE_FRONT].node, { models: { held: new Map([['v', { pages }]]) } });
+    for (let i = 0; i < 4; i++) invariant.onTick(world);
+    expect(told(invariant)[4]).to.equal('france/front counts 2 chunks of a model but has 1');
+    pages.splice(0);
+    const { directory } = world.machines[FRANCE_FRONT].node.index!;
+    directory.offeringOf = () => ({ size: 7 }) as never;
+    for (let i = 0; i < 4; i++) invariant.onTick(world);
+    expect(told(invariant)[5]).to.match(/has a model index that does not match/);
+    Reflect.deleteProperty(directory, 'offeringOf');
+    for (let i = 0; i < 20; i++) {
+      world.nowUs += 1_000_000;
+      invariant.onTick(world);
+    }
+    expect(told(invariant)[6]).to.match(/still lists a node that has timed out/);
+  });
+
+  it('detects documents that are missing from the anti-entropy checksums', () => {
+    const { world, lineage } = setStage();
+    const invariant = new CountersCheck(lineage);
+    const { node } = world.machines[FRANCE_FRONT];
+    const names = withName(nameSetOf([]), 'ab'.repeat(32));
+    const compare = (sums: readonly number[]): number => {
+      const ledger = { names: { ...names, sums }, documents: new Map([['ab', {}]]) };
+      node.features = { ...node.features, ledger };
+      for (let i = 0; i < 4; i++) invariant.onTick(world);
+      return invariant.violated;
+    };
+    expect([compare(names.sums), compare(names.sums.map(() => 0))]).to.deep.equal([0, 1]);
+    expect(told(invariant)[0]).to.match(/do not cover all its documents/);
+  });
+
+  it('detects a request timeout that is scheduled too early', () => {
+    const { world, lineage } = setStage();
+    const invariant = new CountersCheck(lineage);
+    const { searches } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
+    const [silentAtUs, deadlineUs] = [world.nowUs + 1_000_000, world.nowUs + 9_000_000];
+    const search = {
+      ...{ key: searches.takeKey(), origin: 0, originBoot: 0, n: 1, asked: -1, isFinding: false },
+      ...{ held: null as object | null, silentAtUs, deadlineUs },
+    };
+    searches.add(search as unknown as Search, silentAtUs);
+    const judge = (): string[] => {
+      invariant.onTick(world);
+      return told(invariant);
+    };
+    expect(judge()).to.deep.equal([]);
+    search.held = {};
+    expect(judge()).to.deep.equal(['france/front would time out a request 8000000 µs early']);
+    searches.deadlines.set(search.key, deadlineUs);
+    expect(judge()).to.have.length(1);
+  });
+});
+
+describe('alarms-kept', () => {
+  it('detects overdue work on an idle node', () => {
+    const { world, lineage } = setStage();
+    const invariant = new TimersCheck(lineage);
+    const { node } = world.machines[FRANCE_FRONT];
+    const pass = (): number => {
+      world.nowUs += 3_000_000;
+      for (const machine of world.machines) machine.node.wakeAtUs = 0;
+      invariant.onTick(world);
+      return invariant.violated;
+    };
+    pass();
+    expect(told(invariant)[0]).to.match(/^france\/front is late with its heartbeat$/);
+    node.presence.nextBeatUs = Infinity;
+    const before = told(invariant).length;
+    pass();
+    expect(told(invariant)[before]).to.match(/^france\/front is late to/);
+    Object.assign(node, { phase: LOADING, retryAtUs: 1 });
+    const then = told(invariant).length;
+    pass();
+    expect(told(invariant)[then]).to.equal('france/front is late to retry reading its disk');
+  });
+
+  it('detects a late wake-up time and a call without a timeout', () => {
+    const { world, lineage, worldly } = setStage();
+    const invariant = new TimersCheck(lineage);
+    const { node } = world.machines[FRANCE_FRONT];
+    invariant.onTick(world);
+    expect(invariant.violated).to.equal(0);
+    node.wakeAtUs = node.presence.nextBeatUs + 1;
+    invariant.onTick(world);
+    expect(told(invariant)).to.deep.equal(['france/front would not wake in time with its heartbeat']);
+    const { searches } = node.gateway!.searcher;
+    const { user: origin, n } = worldly;
+    const search = { key: 1, origin, originBoot: 0, n, asked: FRANCE_COMPUTE, silentAtUs: 5, deadlineUs: 9 };
+    searches.add(search as Search, 5);
+    const ask = (dueUs: number): number => {
+      searches.deadlines.set(1, dueUs);
+      invariant.onSent(world, said(worldly, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
+      return invariant.violated;
+    };
+    expect([ask(5), ask(9)]).to.deep.equal([1, 2]);
+    expect(told(invariant)[1]).to.match(/without setting a timeout/);
+  });
+
+  it('detects a periodic task without a timer', () => {
+    const { world, lineage } = setStage();
+    const invariant = new TimersCheck(lineage);
+    const { node } = world.machines[FRANCE_FRONT];
+    node.membership!.nextProbeUs = Number.MAX_SAFE_INTEGER;
+    world.nowUs += 3_000_000;
+    invariant.onTick(world);
+    expect(told(invariant)).to.include('france/front has no timer to probe members');
+  });
+});

@@ -1,0 +1,349 @@
+import { expect } from 'chai';
+import { ACCELERATOR } from '../../../../core/kernel/peers.ts';
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import {
+  BEAT,
+  CHUNK,
+  CHUNK_WANTED,
+  HOLDER,
+  INFER,
+  INFERRED,
+  LOAD_MODEL,
+  MODEL,
+  MODEL_NEWS,
+  MODEL_STATE,
+  MODEL_UNLOADED,
+  UNLOAD_MODEL,
+} from '../../../../core/schema/kinds.ts';
+import { refOfChunk } from '../../../../core/models/local-copies.ts';
+import type { ModelNews } from '../../../../core/schema/model-bodies.ts';
+import { newsOf } from '../../../support/publisher.ts';
+import { wipeDisk } from '../../../../sim/devices/disk.ts';
+import { ContentReferencesCheck } from '../../../../sim/invariants/runtime/content-references.ts';
+import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
+import { ModelResidencyCheck } from '../../../../sim/invariants/models/model-residency.ts';
+import { LastCopyCheck } from '../../../../sim/invariants/models/last-copy.ts';
+import { MemoryLimitCheck } from '../../../../sim/invariants/models/memory-limit.ts';
+import { CatalogPersistenceCheck } from '../../../../sim/invariants/models/catalog-persistence.ts';
+import { ModelIntegrityCheck } from '../../../../sim/invariants/models/integrity.ts';
+import { ModelRevocationCheck } from '../../../../sim/invariants/models/revocation.ts';
+import { Lineage } from '../../../../sim/checks/lineage.ts';
+import type { World } from '../../../../sim/world/world.ts';
+import { FIRST, said, SECOND, setWorld } from './model-stage.ts';
+
+const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
+
+function loadOf(world: World, version: number, from = FIRST): Envelope {
+  const { id, entry, pages } = world.library!.versionOf('m', version);
+  const chunks = pages.flatMap(({ hashes }) =>
+    hashes.map((hash, place) => refOfChunk(entry, 0, place, hash)),
+  );
+  return said({
+    kind: LOAD_MODEL,
+    from,
+    to: ACCELERATOR,
+    body: { id, model: 'm', memoryBytes: 14e9, chunks },
+  });
+}
+
+function inferOf(world: World, version: number, from = FIRST): Envelope {
+  const { id } = world.library!.versionOf('m', version);
+  return said({ kind: INFER, from, to: ACCELERATOR, body: { model: 'm', version: id } });
+}
+
+describe('models-whole', () => {
+  it('accepts a version that runs after loading all its chunks', () => {
+    const world = setWorld();
+    const invariant = new ModelIntegrityCheck(new Lineage());
+    invariant.onSent(world, loadOf(world, 1));
+    invariant.onSent(world, inferOf(world, 1));
+    expect(invariant).to.include({ checked: 2, violated: 0 });
+  });
+
+  it('detects missing chunks, wrong chunks, an unpublished version and inference before loading', () => {
+    const world = setWorld();
+    const invariant = new ModelIntegrityCheck(new Lineage());
+    invariant.onSent(world, loadOf(world, 2));
+    const lie = loadOf(world, 1);
+    const body = lie.body as { chunks: { hash: string }[] };
+    lie.body = { ...body, chunks: body.chunks.map((chunk) => ({ ...chunk, hash: 'lie' })) };
+    invariant.onSent(world, lie);
+    invariant.onSent(world, said({ kind: LOAD_MODEL, from: FIRST, body: { ...body, id: 'unknown' } }));
+    invariant.onSent(world, inferOf(world, 1, SECOND));
+    const reasons = [
+      /5 chunks are not on its disk/,
+      /from the wrong chunks/,
+      /an unpublished version/,
+      /not loaded completely/,
+    ];
+    expect(invariant.violated).to.equal(reasons.length);
+    reasons.forEach((reason, i) => expect(told(invariant)[i]).to.match(reason));
+  });
+});
+
+describe('models-remembered', () => {
+  it('detects model state that differs between memory and disk', () => {
+    const world = setWorld();
+    const invariant = new CatalogPersistenceCheck(new Lineage());
+    const look = (seconds: number): void => {
+      for (let i = 0; i < seconds; i++) {
+        world.run(world.nowUs + 1e6);
+        invariant.onTick(world);
+      }
+    };
+    look(12);
+    expect(invariant.checked).to.be.above(2);
+    expect(told(invariant)).to.deep.equal([]);
+    world.machines[FIRST].node.models!.currents.get('m')!.isWanted = false;
+    look(4);
+    expect(told(invariant)).to.deep.equal([
+      'france/first differs from its disk about the version of m that it runs',
+    ]);
+    const { currents, held } = world.machines[SECOND].node.models!;
+    Object.assign(currents.get('m')!, { isTrial: true, previous: 'another' });
+    look(4);
+    expect(told(invariant)[1]).to.equal('france/second tries a version of m but has erased the previous one');
+    Object.assign(currents.get('m')!, { isTrial: false, previous: '' });
+    held.clear();
+    const other = new CatalogPersistenceCheck(new Lineage());
+    for (let i = 0; i < 4; i++) other.onTick(world);
+    expect(told(other).join()).to.match(/second differs from its disk about a version that it has erased/);
+  });
+});
+
+describe('models-remembered for gossip', () => {
+  it('detects a node that ignores a new channel pointer, version, withdrawal or verdict', () => {
+    const world = setWorld();
+    const invariant = new CatalogPersistenceCheck(new Lineage());
+    const { registry } = world.machines[FIRST].node.models!;
+    const published = world.library!.versionOf('m', 2);
+    const tell = (news: Partial<ModelNews>): string => {
+      const before = invariant.violated;
+      const body = newsOf(news);
+      invariant.onHandled(world, said({ kind: MODEL_NEWS, from: SECOND, to: FIRST, body }));
+      invariant.onStep(world, world.machines[FIRST]);
+      return invariant.violated === before ? '' : told(invariant).at(-1)!;
+    };
+    const pointer = registry.channels.get('m')!;
+    const entries = [...registry.entries.values()];
+    const verdict = { id: published.id, judge: SECOND, isGood: false, signature: '' };
+    expect(tell({ entries, channels: [pointer] })).to.equal('');
+    expect(tell({ verdicts: [{ ...verdict, isGood: true }] })).to.match(/is told that a version is good/);
+    expect(tell({ entries: [{ ...entries[0], signature: 'another' }] })).to.match(/is told of a version/);
+    const channels = [{ ...pointer, sequence: pointer.sequence + 1 }];
+    expect(tell({ channels })).to.match(/is told which version of m is to run/);
+    const withdrawals = [world.library!.withdraw(published, 2 ** 40)];
+    expect(tell({ withdrawals })).to.match(/is told that a version is withdrawn/);
+    expect(tell({ verdicts: [verdict] })).to.match(/is told that a version is bad/);
+  });
+});
+
+describe('contents-declared for models', () => {
+  it('accepts published chunks, and detects unknown chunks unless an adversary sent them', () => {
+    const world = setWorld();
+    const invariant = new ContentReferencesCheck(new Lineage());
+    const { id, entry, pages } = world.library!.versionOf('m', 2);
+    const name = (hash: string): number => {
+      const chunk = refOfChunk(entry, 0, 0, hash);
+      const body = { id, page: 0, place: 0, chunk };
+      invariant.onHandled(world, said({ kind: CHUNK, from: FIRST, to: SECOND, body }));
+      return invariant.violated;
+    };
+    expect([name(pages[0].hashes[0]), invariant.checked]).to.deep.equal([0, 1]);
+    expect(name('lie')).to.equal(1);
+    world.machines[FIRST].adversary = { tickUs: 0, letsIn: () => true, letsOut: () => true, tick: () => {} };
+    expect([name('lie'), invariant.checked]).to.deep.equal([1, 2]);
+  });
+});
+
+describe('models-whole for received chunks', () => {
+  it('detects a stored chunk that the publisher did not sign', () => {
+    const world = setWorld();
+    const invariant = new ModelIntegrityCheck(new Lineage());
+    const { id, pages } = world.library!.versionOf('m', 1);
+    const { have } = world.machines[FIRST].node.models!.held.get(id)!.pages[0]!;
+    const bring = (hash: string, wasThere = false): number => {
+      const body = { id, page: 0, place: 0, chunk: { hash, sizeBytes: 1_000, keyId: 0 } };
+      have[0] = wasThere;
+      invariant.onHandled(world, said({ kind: CHUNK, from: SECOND, to: FIRST, body }));
+      have[0] = true;
+      invariant.onStep(world, world.machines[FIRST]);
+      return invariant.violated;
+    };
+    expect([bring(pages[0].hashes[0]), bring('lie', true), bring('lie')]).to.deep.equal([0, 0, 1]);
+  });
+});
+
+describe('models-whole for served chunks', () => {
+  it('detects a wrong chunk, an offer of a partial model and a retry at a sender of invalid chunks', () => {
+    const world = setWorld();
+    const invariant = new ModelIntegrityCheck(new Lineage());
+    const say = (kind: number, body: object): string => {
+      const before = invariant.violated;
+      invariant.onSent(world, said({ kind, from: FIRST, to: SECOND, body }));
+      return invariant.violated === before ? '' : told(invariant).at(-1)!;
+    };
+    const [one, two] = [1, 2].map((version) => world.library!.versionOf('m', version));
+    const chunk = (hash: string) => ({ id: one.id, page: 0, place: 0, chunk: { hash } });
+    expect(say(CHUNK, chunk(one.pages[0].hashes[0]))).to.equal('');
+    expect(say(CHUNK, chunk(one.pages[0].hashes[1]))).to.match(/sends the wrong chunk/);
+    expect(say(HOLDER, { id: one.id, isWhole: true })).to.equal('');
+    expect(say(HOLDER, { id: two.id, isWhole: true })).to.match(/claims to have m, but part of it/);
+    const answer = (order: number, installed: object | null): string => {
+      invariant.onHandled(world, said({ kind: MODEL, to: FIRST, body: { order, model: 'm' } }));
+      return say(MODEL_STATE, { model: 'm', installed, latest: { id: two.id } });
+    };
+    expect([answer(0, one), answer(1, null), answer(2, one), answer(2, null)].join('')).to.equal('');
+    for (const told of [answer(0, null), answer(1, one), answer(3, one)])
+      expect(told).to.match(/confirms an order for m that it has not completed/);
+    const ask = (): string => say(CHUNK_WANTED, { id: two.id, page: 0, place: 0 });
+    expect(ask()).to.equal('');
+    const wanted = [{ holder: SECOND, n: 5, storing: 0 }];
+    Object.assign(world.machines[FIRST].node.models!, { pull: { wanted } });
+    const body = { ...chunk('lie'), id: two.id };
+    invariant.onHandled(world, said({ kind: CHUNK, from: SECOND, to: FIRST, n: 5, body }));
+    expect(ask()).to.match(/from france\/second, which has sent an invalid chunk/);
+  });
+});
+
+describe('memory-reserved', () => {
+  it('detects a model that is unloaded while in use', () => {
+    const world = setWorld();
+    const { id } = world.library!.versionOf('m', 1);
+    const invariant = new MemoryLimitCheck(new Lineage());
+    const unload = (): number => {
+      invariant.onSent(world, said({ kind: UNLOAD_MODEL, from: FIRST, body: { id } }));
+      return invariant.violated;
+    };
+    invariant.onSent(world, Object.assign(inferOf(world, 1), { n: 7 }));
+    expect(unload()).to.equal(1);
+    invariant.onHandled(world, said({ kind: INFERRED, from: ACCELERATOR, to: FIRST, n: 7, body: {} }));
+    expect(unload()).to.equal(1);
+  });
+
+  it('detects an unused version that stays loaded', () => {
+    const world = setWorld();
+    const invariant = new MemoryLimitCheck(new Lineage());
+    const { currents, loads } = world.machines[FIRST].node.models!;
+    const look = (): number => {
+      for (let i = 0; i < 5; i++) {
+        world.nowUs += 1e6;
+        invariant.onTick(world);
+      }
+      return invariant.violated;
+    };
+    expect([loads.length, look()]).to.deep.equal([1, 0]);
+    currents.get('m')!.id = '';
+    expect(look()).to.be.above(0);
+    expect(told(invariant)[0]).to.equal('france/first keeps an unused version loaded');
+  });
+
+  it('detects a load that exceeds memory, and accepts it after the previous version is unloaded', () => {
+    const world = setWorld();
+    const { id } = world.library!.versionOf('m', 1);
+    for (const leaves of [false, true]) {
+      const invariant = new MemoryLimitCheck(new Lineage());
+      invariant.onSent(world, loadOf(world, 1));
+      if (leaves)
+        invariant.onHandled(
+          world,
+          said({ kind: MODEL_UNLOADED, from: ACCELERATOR, to: FIRST, body: { id } }),
+        );
+      invariant.onSent(world, loadOf(world, 2));
+      invariant.onSent(world, loadOf(world, 1, SECOND));
+      expect(invariant).to.include({ checked: 3, violated: leaves ? 0 : 1 });
+    }
+  });
+});
+
+describe('copies-allowed', () => {
+  const chunkOf = (world: World, from: number, to: number): Envelope => {
+    const { id, entry, pages } = world.library!.versionOf('m', 1);
+    const chunk = refOfChunk(entry, 0, 0, pages[0].hashes[0]);
+    return said({ kind: CHUNK, from, to, body: { id, page: 0, place: 0, chunk } });
+  };
+  const judge = (from: number, to: number): Invariant => {
+    const world = setWorld();
+    const invariant = new ModelResidencyCheck(new Lineage());
+    invariant.onHandled(world, chunkOf(world, from, to));
+    return invariant;
+  };
+
+  it('accepts a chunk from the same cluster', () => {
+    const invariant = judge(FIRST, SECOND);
+    expect(told(invariant)).to.deep.equal([]);
+    expect(invariant.checked).to.equal(1);
+  });
+
+  it('detects a chunk that enters a forbidden region or bypasses the bridges', () => {
+    expect(told(judge(FIRST, 3))).to.deep.equal([
+      'm came from france/first to us-east/compute but is not allowed in americas/us-east',
+      'm came from france/first to us-east/compute across a border, which only bridges may cross',
+    ]);
+    expect(told(judge(0, 2))).to.deep.equal([
+      'm came from france/front to us-east/front but is not allowed in americas/us-east',
+    ]);
+  });
+});
+
+describe('last-copy-kept', () => {
+  it('detects removal of the last copy in a required region, but ignores other copies and wiped disks', () => {
+    const world = setWorld();
+    const { id } = world.library!.versionOf('m', 1);
+    const invariant = new LastCopyCheck(new Lineage());
+    const remove = (node: number): void => {
+      world.machines[node].platter.records.delete(`model/held/${id}/0`);
+      invariant.onTick(world);
+    };
+    invariant.onTick(world);
+    remove(FIRST);
+    expect(invariant.violated).to.equal(0);
+    remove(SECOND);
+    expect(told(invariant)[0]).to.match(/the last one is gone from france\/second/);
+
+    const wiped = setWorld();
+    const other = new LastCopyCheck(new Lineage());
+    other.onTick(wiped);
+    for (const machine of wiped.machines.slice(FIRST)) {
+      wipeDisk(machine);
+      machine.loseDisk(wiped.nowUs, true);
+    }
+    other.onTick(wiped);
+    expect(other).to.include({ checked: 1, violated: 0 });
+  });
+});
+
+describe('revoked-not-served', () => {
+  it('detects a withdrawn version that runs after the cutoff, only on nodes that were notified', () => {
+    const world = setWorld();
+    const published = world.library!.versionOf('m', 1);
+    const withdrawal = world.library!.withdraw(published, 2 ** 40 + 10e6);
+    world.rollouts.withdrawn.set(published.id, 10e6);
+    const invariant = new ModelRevocationCheck(new Lineage());
+    invariant.onHandled(
+      world,
+      said({ kind: MODEL_NEWS, to: FIRST, body: newsOf({ withdrawals: [withdrawal] }) }),
+    );
+    invariant.onSent(world, inferOf(world, 1));
+    expect(invariant).to.include({ checked: 1, violated: 0 });
+    world.nowUs = 11e6;
+    invariant.onSent(world, inferOf(world, 1, SECOND));
+    expect(invariant).to.include({ checked: 1, violated: 0 });
+    invariant.onSent(world, inferOf(world, 1));
+    expect(told(invariant)[0]).to.match(/france\/first runs a version of m that it knows is withdrawn/);
+    // Running another version is allowed. It counts as a check, because the node could have run the withdrawn
+    // one.
+    invariant.onSent(world, inferOf(world, 2));
+    expect(invariant).to.include({ checked: 3, violated: 1 });
+    const offer = (installedModels: string[]): number => {
+      invariant.onSent(world, said({ kind: BEAT, from: FIRST, body: { load: { installedModels } } }));
+      return invariant.violated;
+    };
+    expect([offer([]), offer(['m'])]).to.deep.equal([1, 2]);
+    expect(told(invariant)[1]).to.match(
+      /france\/first offers m although it knows that all its versions are withdrawn/,
+    );
+    world.machines[FIRST].node.models!.currents.get('m')!.previous = 'another';
+    expect(offer(['m']), 'the previous version may still run').to.equal(2);
+  });
+});

@@ -1,0 +1,188 @@
+import { expect } from 'chai';
+import { ACCELERATOR, DISK, KEYS } from '../../../../core/kernel/peers.ts';
+import { SECOND_US } from '../../../../core/kernel/time.ts';
+import { startPull } from '../../../../core/models/pull.ts';
+import * as kinds from '../../../../core/schema/kinds.ts';
+import { recordOf } from '../../../../core/schema/disk-records.ts';
+import { ORDER_CHECK, ORDER_REMOVE } from '../../../../core/schema/model-bodies.ts';
+import { modelRecordOf, type CurrentRecord, type ModelRecord } from '../../../../core/schema/model-record.ts';
+import { Lineage } from '../../../../sim/checks/lineage.ts';
+import { ChunkServingCheck } from '../../../../sim/invariants/models/chunk-serving.ts';
+import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
+import { ModelOperatorOrdersCheck } from '../../../../sim/invariants/models/operator-orders.ts';
+import { CatalogGossipCheck } from '../../../../sim/invariants/models/catalog-gossip.ts';
+import { DownloadProgressCheck } from '../../../../sim/invariants/models/download-progress.ts';
+import { VersionUpgradeCheck } from '../../../../sim/invariants/models/version-upgrade.ts';
+import { CanaryRolloutCheck } from '../../../../sim/invariants/models/canary-rollout.ts';
+import { newsOf } from '../../../support/publisher.ts';
+import { FIRST, said, SECOND, setWorld } from './model-stage.ts';
+import { US_COMPUTE } from '../stage.ts';
+
+/**
+ * Sets up a node that runs version 1 and a peer that ranks before it. The helpers act as that node and return
+ * the resulting violations.
+ */
+function setScene(invariant: Invariant) {
+  const world = setWorld();
+  const rankOf = (peer: number): number => world.identities.rank(peer);
+  const [other, self] = rankOf(FIRST) < rankOf(SECOND) ? [FIRST, SECOND] : [SECOND, FIRST];
+  const machine = world.machines[self];
+  const models = machine.node.models!;
+  const [one, two] = [1, 2].map((version) => world.library!.versionOf('m', version).id);
+  const found = (): string =>
+    [...new Set(invariant.breaches.splice(0).map(({ what }) => what.replace(/^\S+ /, '')))].join('; ');
+  const say = (kind: number, body: object, to = other, n = 1): string => {
+    invariant.onSent!(world, said({ kind, from: self, to, n, body }));
+    return found();
+  };
+  const hear = (kind: number, body: object, from = other): void => {
+    world.events++;
+    invariant.onHandled!(world, said({ kind, from, to: self, n: 1, originBoot: machine.bootCount, body }), 0);
+  };
+  const wait = (seconds: number): string => {
+    for (let i = 0; i < seconds; i++) {
+      world.nowUs += SECOND_US;
+      invariant.onTick!(world);
+    }
+    return found();
+  };
+  const pointAtSecond = (): void => {
+    models.registry.entries.set(two, world.library!.find(two)!.entry);
+    models.registry.channels.set('m', { ...models.registry.channels.get('m')!, id: two, previous: one });
+  };
+  return { world, machine, models, other, one, two, say, hear, wait, pointAtSecond };
+}
+
+describe('rollout invariants', () => {
+  it('models-told detects a node that withholds its catalog or stops anti-entropy', () => {
+    const { world, models, say, hear, wait } = setScene(new CatalogGossipCheck(new Lineage()));
+    const { entries, channels } = models.registry;
+    hear(kinds.MODEL_NEWS, newsOf({ asks: true }));
+    say(kinds.MODEL_NEWS, newsOf({ entries: [...entries.values()], channels: [...channels.values()] }));
+    expect(wait(1)).to.equal('');
+    hear(kinds.MODEL_NEWS, newsOf({ asks: true }));
+    expect(wait(1)).to.equal('does not send its model catalog to a node that asked for it');
+    expect(say(kinds.MODEL_ROUND, { sum: 'same' })).to.equal('');
+    channels.clear();
+    expect(say(kinds.MODEL_ROUND, { sum: 'same' })).to.match(/^has the same checksum for different/);
+    world.nowUs += 3 * world.scenario.parameters.modelRoundUs;
+    expect(wait(10)).to.equal('has stopped anti-entropy for its model catalog');
+  });
+
+  it('pulls-proceed detects a retry at an unresponsive holder, and a stalled download', () => {
+    const { world, machine, models, two, say, hear, wait } = setScene(
+      new DownloadProgressCheck(new Lineage()),
+    );
+    startPull(models, world.stepper.clockOf(machine), two, world.library!.find(two)!.entry, 0);
+    hear(kinds.HOLDER, { id: two, isWhole: true, region: 'eu/fr' });
+    const ask = (): string => say(kinds.CHUNK_WANTED, { id: two, page: 0, place: 0 });
+    expect(ask()).to.equal('');
+    expect(ask()).to.match(/^downloads version 2 of m but asks .*, which has not replied/);
+    expect(wait(10)).to.equal('downloads version 2 of m but is late to try another holder');
+  });
+
+  it('copies-handed detects a copy denied within the cluster or offered outside it', () => {
+    const { one, say } = setScene(new ChunkServingCheck(new Lineage()));
+    expect(say(kinds.HOLDER, { id: one, isWhole: true })).to.equal('');
+    expect(say(kinds.HOLDER, { id: one, isWhole: false })).to.match(/^wrongly denies having version 1 of m/);
+    expect(say(kinds.HOLDER, { id: one, isWhole: true }, US_COMPUTE)).to.match(/^wrongly offers/);
+  });
+
+  it('versions-followed detects a node that hides its model, fails to upgrade or keeps a bad version', () => {
+    const { models, other, one, say, wait, pointAtSecond } = setScene(new VersionUpgradeCheck(new Lineage()));
+    expect(wait(5) + say(kinds.BEAT, { load: { installedModels: ['m'] } })).to.equal('');
+    const hide = (n: number): string => say(kinds.BEAT, { load: { installedModels: [] } }, other, n);
+    expect(hide(2), 'the heartbeat may predate the version change').to.equal('');
+    expect(hide(3)).to.match(/but does not offer it$/);
+    pointAtSecond();
+    expect(wait(5)).to.equal('should run version 2 of m but makes no progress towards it');
+    models.registry.verdicts.set(one, { id: one, judge: other, isGood: false, signature: '' });
+    expect(wait(5)).to.include('keeps running version 1 of m, which is bad or withdrawn');
+  });
+
+  it('model-orders-kept detects rejected or unanswered orders, and a promise to keep a copy being removed', () => {
+    const { one, say, hear, wait } = setScene(new ModelOperatorOrdersCheck(new Lineage()));
+    const state = { installed: { id: one }, latest: { id: one } };
+    const order = (which: number): void => hear(kinds.MODEL, { order: which, model: 'm' });
+    const promise = (): string => {
+      hear(kinds.FIND_HOLDERS, { id: one, isToKeep: true });
+      return say(kinds.HOLDER, { id: one, isWhole: true, keeps: true });
+    };
+    order(ORDER_CHECK);
+    expect(say(kinds.MODEL_STATE, state) + promise()).to.equal('');
+    order(ORDER_CHECK);
+    expect(say(kinds.REFUSED, {})).to.equal('rejects an order for m without cause');
+    order(ORDER_REMOVE);
+    expect(promise()).to.match(/^promises to keep a copy that it lacks or is about to remove/);
+    expect(wait(8)).to.equal('does not answer an order about m');
+    expect(say(kinds.MODEL_STATE, state)).to.match(/no node in eu\/fr has confirmed a copy$/);
+  });
+});
+
+describe('versions-tried', () => {
+  const recordWith = (sort: Partial<ModelRecord>) => recordOf({ model: modelRecordOf(sort) });
+
+  function setTrial() {
+    const scene = setScene(new CanaryRolloutCheck(new Lineage()));
+    const { one, two, say, wait, pointAtSecond } = scene;
+    const store = (sort: Partial<ModelRecord>): string =>
+      say(kinds.STORE, { writes: [{ record: recordWith(sort) }] }, DISK);
+    const change = (changes: Partial<CurrentRecord>): string =>
+      store({ current: { name: 'm', id: one, previous: '', isTrial: false, isWanted: true, ...changes } });
+    /** Lets the invariant observe version 1 running, then switches the node to version 2. */
+    const takeUp = (isTrial: boolean): string => wait(1) + change({ id: two, previous: one, isTrial });
+    pointAtSecond();
+    return { ...scene, store, change, takeUp };
+  }
+
+  it('detects a trial out of turn, adoption or approval of a bad version, and removal of a needed copy', () => {
+    const { machine, models, other, one, two, say, hear, wait, store, change, takeUp } = setTrial();
+    expect(takeUp(false)).to.match(/permanently although no node has tried it$/);
+    expect(takeUp(true)).to.match(/without polling for another canary$/);
+    say(kinds.FIND_CANARY, { model: 'm', id: two });
+    expect(wait(2) + takeUp(true), 'no other node volunteers').to.equal('');
+    hear(kinds.CANARY, { model: 'm', id: two, isWilling: true });
+    expect(takeUp(true)).to.match(/another node should go first$/);
+    say(kinds.HOLDER, { id: one, isWhole: true, keeps: true });
+    expect(wait(1) + change({ id: '', isWanted: false })).to.match(
+      /a copy of m that another node relies on$/,
+    );
+    const verdict = { id: two, judge: other, isGood: false, signature: '' };
+    models.registry.verdicts.set(two, verdict);
+    machine.platter.records.set(`model/verdict/${two}`, recordWith({ verdict }));
+    expect(takeUp(false)).to.equal('adopts version 2 of m, which is not due');
+    expect(store({ verdict: { ...verdict, isGood: true } })).to.match(/as good that was found bad$/);
+  });
+
+  it('detects a node that misreports whether it is willing to be the canary', () => {
+    const { models, two, say } = setTrial();
+    const answer = (isWilling: boolean): string => say(kinds.CANARY, { model: 'm', id: two, isWilling });
+    expect([answer(true), answer(false)]).to.deep.equal([
+      '',
+      'falsely claims that it would not try version 2 of m',
+    ]);
+    models.currents.clear();
+    expect([answer(true), answer(false)]).to.deep.equal([
+      'falsely claims that it would try version 2 of m',
+      '',
+    ]);
+  });
+
+  it('detects approval that is premature or ignores failures, and rejection of a healthy version', () => {
+    const { world, machine, models, two, say, hear, takeUp } = setTrial();
+    machine.node.compute = { jobs: [{ isStarted: true, number: 1, version: two, want: {} }] } as never;
+    const judge = (isGood: boolean, jobs: number, failures: number, afterUs = 0): string => {
+      takeUp(true);
+      for (let i = 0; i < jobs; i++)
+        hear(kinds.INFERRED, { answer: i < failures ? null : {}, computedUs: 0 }, ACCELERATOR);
+      world.nowUs += afterUs;
+      models.signing = { n: 1, terms: { id: two, judge: machine.peer, isGood } };
+      return say(kinds.SIGN, {}, KEYS);
+    };
+    expect(judge(true, 1, 0)).to.equal('marks version 2 of m as good after only 1 jobs and 0 µs');
+    expect(judge(true, 0, 0, world.scenario.parameters.trialUs)).to.equal('');
+    expect(judge(true, 20, 3)).to.match(/good although 3 of 20 jobs failed/);
+    expect(judge(true, 20, 2), 'a few extra failures are tolerated').to.equal('');
+    expect(judge(false, 20, 2)).to.match(/bad although 2 of 20 jobs failed/);
+  });
+});

@@ -1,0 +1,309 @@
+import { expect } from 'chai';
+import { Envelope } from '../../../../core/kernel/envelope.ts';
+import {
+  NOTED,
+  POD_CONSENTED,
+  POD_COPY,
+  POD_FOUND,
+  POD_OFFER,
+  POD_READ,
+  POD_WRITTEN,
+  STORE,
+  POD_KEPT,
+} from '../../../../core/schema/kinds.ts';
+import { createReplicaPeer } from '../../../../core/pods/base/state.ts';
+import { recordOf } from '../../../../core/schema/disk-records.ts';
+import { EMPTY_CONSENT_LOG } from '../../../../core/schema/consent-documents.ts';
+import type { Dot } from '../../../../core/schema/pod-version.ts';
+import { copyOn, podHostsOf, policiesOn } from '../../../../sim/invariants/pods/support/record-order.ts';
+import { DataResidencyCheck } from '../../../../sim/invariants/pods/policy/data-residency.ts';
+import { StorageQuotaCheck } from '../../../../sim/invariants/pods/replication/storage-quota.ts';
+import { ReplicaRepairCheck } from '../../../../sim/invariants/pods/replication/replica-repair.ts';
+import { PodRetentionCheck } from '../../../../sim/invariants/pods/policy/retention.ts';
+import { GrantLimitsCheck } from '../../../../sim/invariants/pods/access/grant-limits.ts';
+import { UsagePrivacyCheck } from '../../../../sim/invariants/pods/access/usage-privacy.ts';
+import { WriteContextCheck } from '../../../../sim/invariants/pods/replication/write-context.ts';
+import { WALL_EPOCH_US } from '../../../../sim/base/clocks.ts';
+import { Lineage } from '../../../../sim/checks/lineage.ts';
+import { simulate } from '../../../../sim/explore/simulate.ts';
+import { AGREEABLE, podScenario } from '../../support/pod-scenario.ts';
+
+const FRONT = 0;
+const HOST = 1;
+
+/** Builds a world in which three people have used their pods. */
+function setPods() {
+  const { world, checker } = simulate(podScenario({ people: 3 }));
+  const [pod, other, third] = world.podOwners.pods;
+  const say = (kind: number, origin: number, body: object, n = 1): Envelope =>
+    Object.assign(new Envelope(), { kind, from: HOST, to: FRONT, origin, originBoot: 0, n, body });
+  return { world, lineage: checker.lineage, pod, other, third, say };
+}
+
+describe('invariants for pod owners', () => {
+  it('uses-private detects receipts or consent proposals disclosed to third parties', () => {
+    const { world, pod, other, third, say } = setPods();
+    const wanted = { use: 0, plan: '', untilWallUs: 2 ** 50 };
+    const { rounds } = world.consentFlows.begin(pod, other.owner, AGREEABLE, wanted);
+    const matters = [{ proposal: rounds[0].proposal, understood: null, decided: null }];
+    const tell = (who: number, told: object): number => {
+      const invariant = new UsagePrivacyCheck(new Lineage());
+      const body = { pod: pod.id, receipts: [], taken: [], book: EMPTY_CONSENT_LOG, ...told };
+      invariant.onSent(world, say(POD_CONSENTED, who, body));
+      return invariant.violated;
+    };
+    const receipts = [{}];
+    const book = { ...EMPTY_CONSENT_LOG, matters };
+    expect([tell(pod.owner, { receipts, book }), tell(other.owner, { book })]).to.deep.equal([0, 0]);
+    expect([tell(other.owner, { receipts }), tell(third.owner, { book })]).to.deep.equal([1, 1]);
+    const show = (who: number, used: object): number => {
+      const invariant = new UsagePrivacyCheck(new Lineage());
+      const copy = { versions: [], receipts: [], taken: [], spent: [], ...used };
+      invariant.onSent(world, say(POD_FOUND, who, { policy: pod.policies[0].document, copy }));
+      return invariant.violated;
+    };
+    expect([show(pod.owner, { receipts }), show(other.owner, {})]).to.deep.equal([0, 0]);
+    expect([show(other.owner, { receipts }), show(other.owner, { spent: [{}] })]).to.deep.equal([1, 1]);
+  });
+
+  it('uses-limited detects reads beyond a grant’s use count or expiry', () => {
+    const { world, pod, other, say } = setPods();
+    const consent = { ...AGREEABLE, uses: 2 };
+    const wanted = { use: 0, plan: '', untilWallUs: 2 ** 52 };
+    const { rounds } = world.consentFlows.begin(pod, other.owner, consent, wanted);
+    const permission = { proposal: rounds[0].proposal };
+    const invariant = new GrantLimitsCheck(new Lineage());
+    const give = (n: number): number => {
+      invariant.onSent(world, say(POD_READ, other.owner, { permission }, n));
+      invariant.onSent(world, say(POD_FOUND, other.owner, {}, n));
+      return invariant.violated;
+    };
+    expect([give(1), give(1), give(2)], 'a duplicate read counts once').to.deep.equal([0, 0, 0]);
+    expect(give(3)).to.equal(1);
+    expect(invariant.breaches[0].what).to.match(/host-1 serves use 3 of a grant of 2/);
+    rounds[0].decided = { untilWallUs: 0 } as never;
+    expect(give(3)).to.equal(3);
+    expect(invariant.breaches[1].what).to.match(/host-1 serves it after the consent has expired/);
+  });
+
+  it('pods-fit detects a host that exceeds its per-pod or total storage limit', () => {
+    const { world } = setPods();
+    const { spec } = world.machines[HOST];
+    const offer = (availableBytes: number, maxPodBytes: number): string => {
+      Object.assign(spec, { podStorage: { availableBytes, maxPodBytes, encryption: true } });
+      const invariant = new StorageQuotaCheck(new Lineage());
+      invariant.onTick(world);
+      expect(invariant.checked).to.be.above(0);
+      return invariant.breaches.map(({ what }) => what).join('\n');
+    };
+    const copies = world.podOwners.pods
+      .map((pod) => copyOn(world.machines[HOST], pod.id))
+      .filter((copy) => copy !== null);
+    const sizes = copies.map(({ versions }) =>
+      versions.reduce((sum, { content }) => sum + content.sizeBytes, 0),
+    );
+    const allBytes = sizes.reduce((sum, bytes) => sum + bytes, 0);
+    expect(offer(allBytes, Math.max(...sizes))).to.equal('');
+    expect(offer(allBytes, Math.max(...sizes) - 1)).to.match(/host-1 stores \d+ bytes of it, but its limit/);
+    expect(offer(allBytes - 1, allBytes)).to.match(/host-1 stores \d+ bytes of pods, but its limit/);
+  });
+
+  it('copies-sought detects a replica offered to too few of the available hosts', () => {
+    const { world, pod, say } = setPods();
+    // Keep only one pod, on one host.
+    for (const { index, platter } of world.machines)
+      for (const { id } of world.podOwners.pods)
+        if (index !== HOST || id !== pod.id) platter.records.delete(`pod/${id}`);
+    let invariant = new ReplicaRepairCheck(new Lineage());
+    const passTo = (seconds: number, others: readonly number[], keeping = 0): string => {
+      for (let i = 0; i < seconds; i++) {
+        world.nowUs += 1_000_000;
+        for (const to of others) {
+          invariant.onSent(world, Object.assign(say(POD_OFFER, HOST, { pod: pod.id }), { to }));
+          invariant.onHandled(
+            world,
+            Object.assign(say(POD_KEPT, HOST, { pod: pod.id, revision: 1, keeping }), { from: to, to: HOST }),
+          );
+        }
+        // Keep all hosts in contact with each other.
+        for (const machine of world.machines)
+          for (const peerHost of machine.node.pods?.peerHosts.values() ?? [])
+            peerHost.heardUs = world.stepper.clockOf(machine).monoUs;
+        invariant.onTick(world);
+      }
+      return invariant.breaches.map(({ what }) => what).join('\n');
+    };
+    expect(passTo(90, [HOST + 1, HOST + 2])).to.equal('');
+    expect(invariant.checked).to.be.above(0);
+    expect(passTo(90, [HOST + 1])).to.match(/has offered its replica to 1 of the 2 available hosts/);
+    // Two replicas are enough, unless the host that receives the offer declines it.
+    const { node } = world.machines[HOST];
+    node.config = { ...node.config, parameters: { ...node.config.parameters, podCopies: 2 } };
+    invariant = new ReplicaRepairCheck(new Lineage());
+    expect(passTo(90, [HOST + 1])).to.equal('');
+    expect(passTo(90, [HOST + 1], 1)).to.match(/has offered its replica to 0 of the 1 available hosts/);
+  });
+
+  it('copies-sought detects a replica sent without a key that the receiver lacks', () => {
+    const { world, pod, say } = setPods();
+    const machine = world.machines[HOST];
+    const entry = machine.node.pods!.entries.get(pod.id)!;
+    const { monoUs } = world.stepper.clockOf(machine);
+    const bring = (keys: number[], keyToldUs: number): string => {
+      const invariant = new ReplicaRepairCheck(new Lineage());
+      entry.keys = [1, 2];
+      entry.others.set(HOST + 1, { ...createReplicaPeer(), keys, keyToldUs });
+      const body = { policy: pod.policies[0].document, copy: entry.copy, byWallUs: 1 };
+      invariant.onSent(world, Object.assign(say(POD_COPY, HOST, body), { to: HOST + 1 }));
+      return invariant.breaches.map(({ what }) => what).join();
+    };
+    expect([bring([1, 2], 0), bring([1], monoUs)]).to.deep.equal(['', '']);
+    expect(bring([1], 0)).to.match(/host-1 sends france\/host-2 a replica without a key that it lacks/);
+  });
+
+  it('uses-limited detects more serving hosts than authorised uses, even after a policy change', () => {
+    const { world, pod, other, say } = setPods();
+    pod.policies.push(pod.policies[0]);
+    const invariant = new GrantLimitsCheck(new Lineage());
+    const wanted = { use: 0, plan: '', untilWallUs: 2 ** 52 };
+    const give = (from: number, n: number): number => {
+      const { rounds } = world.consentFlows.begin(pod, other.owner, { ...AGREEABLE, uses: 1 }, wanted);
+      invariant.onSent(world, say(POD_READ, other.owner, { permission: rounds[0] }, n));
+      invariant.onSent(world, Object.assign(say(POD_FOUND, other.owner, {}, n), { from }));
+      return invariant.violated;
+    };
+    expect([give(HOST, 1), give(HOST, 2), give(HOST + 1, 3)]).to.deep.equal([0, 0, 1]);
+    expect(invariant.breaches[0].what).to.match(/host-2 is host number 2 to serve a grant of 1 uses/);
+  });
+
+  it('pods-at-home detects a host that neither moves nor reports a forbidden replica', () => {
+    const { world, lineage, pod, say } = setPods();
+    const { node } = world.machines[HOST];
+    const [{ document }] = pod.policies;
+    const moved = { ...document, terms: { ...document.terms, version: 2, homeRegion: 'eu/de' } };
+    pod.policies.push({ document: moved, askedUs: 0, inForceUs: Infinity });
+    const entry = node.pods!.entries.get(pod.id)!;
+    entry.law = { ...entry.law, policy: moved };
+    const [silent, told] = [new DataResidencyCheck(lineage), new DataResidencyCheck(lineage)];
+    told.onNoted(world, say(NOTED, HOST, { model: pod.id }));
+    const passTo = (untilUs: number): void => {
+      for (; world.nowUs < untilUs; world.nowUs += 1_000_000)
+        for (const one of [silent, told]) one.onTick(world);
+    };
+    passTo(world.nowUs + node.config.parameters.podMoveUs);
+    expect(silent.violated).to.equal(0);
+    passTo(world.nowUs + 30_000_000);
+    expect([silent.violated, told.violated]).to.deep.equal([1, 0]);
+    expect(silent.breaches[0].what).to.match(/host-1 does not report a forbidden replica/);
+  });
+
+  it('pods-at-home allows replication under an old policy only if disk loss broke the new one’s majority', () => {
+    const breachesWith = ({ knowing, wiped }: { knowing: number; wiped: number }): number => {
+      const { world, lineage, pod, say } = setPods();
+      const [{ document }] = pod.policies;
+      const moved = { ...document, terms: { ...document.terms, version: 2, homeRegion: 'eu/de' } };
+      pod.policies.push({ document: moved, askedUs: 0, inForceUs: 0 });
+      const others = podHostsOf(world, 0).slice(1);
+      for (const host of others.slice(0, knowing)) {
+        const podLaw = { ...policiesOn(host, pod.id)!, policy: moved };
+        host.platter.records.set(`pod-law/${pod.id}`, recordOf({ podLaw }));
+      }
+      const nodes = [world.machines[HOST], ...others].slice(0, wiped).map(({ spec }) => spec.name);
+      const wipe = { kind: 'wipe', fault: { nodes }, fired: 1, endedUs: world.nowUs };
+      Object.assign(world.faults, { counts: [wipe] });
+      const invariant = new DataResidencyCheck(lineage);
+      invariant.onSent(world, say(POD_COPY, HOST, { copy: copyOn(world.machines[HOST], pod.id) }));
+      return invariant.violated;
+    };
+    expect(breachesWith({ knowing: 2, wiped: 0 })).to.equal(1);
+    expect(breachesWith({ knowing: 3, wiped: 1 })).to.equal(1);
+    expect(breachesWith({ knowing: 3, wiped: 2 })).to.equal(0);
+  });
+
+  it('retention-kept detects an overwritten version that is kept without a legal hold', () => {
+    const { world, pod } = setPods();
+    const hold = { maxDays: null, legalHold: true };
+    const [{ document }] = pod.policies;
+    const terms = { ...document.terms, policy: { ...document.terms.policy, retention: hold } };
+    pod.policies.push({ document: { ...document, terms }, askedUs: 0, inForceUs: 0 });
+    const record = world.machines[HOST].platter.records.get(`pod/${pod.id}`)!;
+    const { copy } = record.pod!;
+    const [last] = copy.versions;
+    const next = { ...last, dot: { ...last.dot, n: last.dot.n + 1 }, context: [last.dot] };
+    Object.assign(record.pod!, { copy: { ...copy, versions: [last, next] } });
+    const invariant = new PodRetentionCheck(new Lineage());
+    for (let i = 0; i < 60; i++, world.nowUs += 1_000_000) invariant.onTick(world);
+    expect(invariant.violated).to.equal(0);
+    invariant.onTick(world);
+    expect(invariant.breaches[0].what).to.match(
+      /host-1 still stores an overwritten version without a legal hold/,
+    );
+  });
+
+  it('retention-kept detects a pod that is served or stored after its retention period', () => {
+    const { world, pod, say } = setPods();
+    const { document } = pod.policies[0];
+    const DAY_US = 86_400_000_000;
+    const retain = ({ legalHold = false, hasLease = true, seconds = 70 }): string => {
+      const policy = { ...document.terms.policy, retention: { maxDays: 1, legalHold } };
+      const terms = { ...document.terms, policy, sinceWallUs: WALL_EPOCH_US + world.nowUs - DAY_US };
+      Object.assign(document, { terms });
+      for (const { platter } of world.machines) {
+        const metadata = platter.records.get(`pod-law/${pod.id}`)?.podLaw;
+        if ((metadata ?? null) !== null) Object.assign(metadata!, { policy: document });
+      }
+      const invariant = new PodRetentionCheck(new Lineage());
+      invariant.onSent(world, say(POD_FOUND, pod.owner, { policy: document }));
+      for (const host of podHostsOf(world, 0))
+        for (const other of host.node.pods!.peerHosts.values()) other.grantedUs = hasLease ? Infinity : -1;
+      for (let i = 0; i < seconds; i++, world.nowUs += 1_000_000) invariant.onTick(world);
+      return invariant.breaches.map(({ what }) => what).join('\n');
+    };
+    const kept = /host-1 still stores it after its retention period/;
+    expect(retain({ legalHold: true })).to.equal('');
+    expect(retain({}))
+      .to.match(/host-1 serves it after its retention period/)
+      .and.to.match(kept);
+    expect(retain({ hasLease: false })).not.to.match(kept);
+    expect(retain({ hasLease: false, seconds: 800 })).to.match(kept);
+  });
+
+  it('writes-seen detects a returned version vector that covers writes the writer has not seen', () => {
+    const { world, say } = setPods();
+    const request = world.podOwners.requests.find(({ act, code }) => act === 'write' && code === 0)!;
+    const dot = (n: number, epoch = 1): Dot => ({ host: HOST, epoch, n });
+    const answer = (context: Dot[], vector: Dot[]): number => {
+      Object.assign(request, { body: { context } });
+      const invariant = new WriteContextCheck(new Lineage());
+      invariant.onSent(world, say(POD_WRITTEN, request.person, { vector }, request.n));
+      expect(invariant.checked).to.equal(1);
+      return invariant.violated;
+    };
+    expect(answer([], [dot(1)]), 'only the new write').to.equal(0);
+    expect(answer([dot(3)], [dot(3)]), 'an unchanged context').to.equal(0);
+    expect(answer([dot(3)], [dot(3), dot(1, 2)])).to.equal(0);
+    expect(answer([dot(3)], [dot(5)]), 'an unseen write in between').to.equal(1);
+    expect(answer([], [dot(1), dot(1, 2)])).to.equal(1);
+  });
+
+  it('writes-seen detects a version vector that omits the new write, unless other writes intervened', () => {
+    const { world, pod, say } = setPods();
+    const key = `pod/${pod.id}`;
+    const { records } = world.machines[HOST].platter;
+    const { copy } = records.get(key)!.pod!;
+    const [last] = copy.versions;
+    const answer = (n: number): number => {
+      const dot = { host: HOST, epoch: 1, n };
+      const versions = [{ ...last, dot, context: [] }];
+      const record = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions } } });
+      records.set(key, record);
+      const request = world.podOwners.requestOf({ origin: last.writer, originBoot: 0, n: last.n })!;
+      Object.assign(request, { body: { context: [] } });
+      const invariant = new WriteContextCheck(new Lineage());
+      invariant.onSent(world, say(STORE, HOST, { writes: [{ key, record }] }));
+      invariant.onSent(world, say(POD_WRITTEN, last.writer, { vector: [], primary: HOST }, last.n));
+      return invariant.violated;
+    };
+    expect([answer(1), answer(2)]).to.deep.equal([1, 0]);
+  });
+});

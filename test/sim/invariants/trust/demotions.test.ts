@@ -1,0 +1,27 @@
+import { expect } from 'chai';
+import { RUN } from '../../../../core/schema/kinds.ts';
+import { Lineage } from '../../../../sim/checks/lineage.ts';
+import { simulate } from '../../../../sim/explore/simulate.ts';
+import { DemotionCheck } from '../../../../sim/invariants/trust/demotions.ts';
+import { envelopeOf } from '../../../support/rig.ts';
+import { tinyScenario } from '../../support/tiny-scenario.ts';
+
+describe('demotion-honoured', () => {
+  it('reports a personal request to a node that its sender knows to be demoted', () => {
+    const scenario = tinyScenario();
+    const { name } = scenario.nodes.find(
+      ({ cluster, types }) => cluster === 'france' && types.includes('compute'),
+    )!;
+    const orders = [{ kind: 'demote', atUs: 10_000_000, nodes: [name], level: 1 }] as const;
+    const { world } = simulate({ ...scenario, orders }, { untilUs: 20_000_000 });
+    const [from, to] = ['france/front', name].map(
+      (one) => world.machines.find(({ spec }) => spec.name === one)!.peer,
+    );
+    const invariant = new DemotionCheck(new Lineage());
+    const violations = [1, 3].map((minTrust) => {
+      invariant.onSent(world, envelopeOf(RUN, from, to, { minTrust, pods: [] }));
+      return invariant.violated;
+    });
+    expect(violations).to.deep.equal([0, 1]);
+  });
+});

@@ -1,0 +1,43 @@
+import fc from 'fast-check';
+import { shareOf } from './long.ts';
+
+export interface LawOptions {
+  /** A fixed seed, which makes failures reproducible. */
+  readonly seed: number;
+  readonly runs: number;
+}
+
+/** Minimum number of cases needed to estimate how often a premise holds. */
+const FEWEST = 20;
+
+/**
+ * Checks a property on random cases. `check` returns false for a case that does not meet the property's
+ * premise. The test fails if more than half of the cases are vacuous in this way.
+ */
+export function checkLaw<T>(
+  cases: fc.Arbitrary<T>,
+  check: (value: T) => boolean,
+  { seed, runs }: LawOptions,
+): void {
+  let said = 0;
+  let ran = 0;
+  fc.assert(
+    fc.property(cases, (value) => {
+      ran++;
+      if (check(value)) said++;
+    }),
+    { seed, numRuns: Math.max(shareOf(runs), Math.min(runs, FEWEST)) },
+  );
+  if (said * 2 < ran)
+    throw new Error(`the premise held in ${said} of ${ran} cases: this law has hardly been tested`);
+}
+
+/** Declares a mocha test for one property. */
+export function law<T>(
+  title: string,
+  cases: fc.Arbitrary<T>,
+  check: (value: T) => boolean,
+  options: LawOptions,
+): void {
+  it(title, () => checkLaw(cases, check, options));
+}

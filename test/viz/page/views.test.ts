@@ -1,0 +1,184 @@
+import { expect } from 'chai';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Page } from 'playwright-core';
+import type { Frame } from '../../../sim/record/frame.ts';
+import { headerOf } from '../../../sim/record/recorder.ts';
+import { buildPage } from '../../../viz/build.ts';
+import { MemoryFrameSource } from '../../../viz/data/frame-source.ts';
+import { serveView, type ServedView } from '../../../viz/server.ts';
+import type { RequestRow } from '../../../viz/data/view.ts';
+import { podScenario } from '../../sim/support/pod-scenario.ts';
+import { tinyScenario } from '../../sim/support/tiny-scenario.ts';
+import { startBrowser, type TestBrowser } from '../support/browser.ts';
+import { recordRun } from '../support/recorded-run.ts';
+
+const SECOND_US = 1_000_000;
+const at = (name: string): string => `[data-test="${name}"]`;
+
+describe('dashboard views @browser', function () {
+  this.timeout(60_000);
+  const folder = mkdtempSync(join(tmpdir(), 'watershed-views-'));
+  const pageFolder = join(folder, 'page');
+  let browser: TestBrowser;
+  let served: ServedView;
+  const pages: Page[] = [];
+
+  before(async function () {
+    browser = await startBrowser(this);
+    recordRun(join(folder, 'run'), tinyScenario());
+    await buildPage(pageFolder);
+    served = await serveView({ source: join(folder, 'run'), port: 0, pageFolder });
+  });
+
+  afterEach(async () => {
+    for (const page of pages.splice(0)) await page.close();
+  });
+
+  after(async () => {
+    await browser?.close();
+    await served?.close();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  async function openPage(url: string): Promise<Page> {
+    const page = await browser.browser.newPage({ viewport: { width: 1280, height: 720 } });
+    pages.push(page);
+    await page.goto(url);
+    await page.waitForSelector('html[data-ready]');
+    return page;
+  }
+
+  async function slowest(): Promise<RequestRow> {
+    const response = await fetch(`${served.url}api/requests?order=slowest&limit=1`);
+    return ((await response.json()) as RequestRow[])[0];
+  }
+
+  it('the URL restores and records the view, time, filter and selection', async () => {
+    const { id, outcome } = await slowest();
+    const page = await openPage(`${served.url}#view=requests&t=30&outcome=${outcome}&select=request:${id}`);
+    await page.waitForSelector(`tr[data-id="${id}"][data-selected]`);
+    expect(await page.getAttribute(at('clock'), 'data-us')).to.equal('30000000');
+    expect(await page.inputValue(at('choice-outcome'))).to.equal(outcome);
+    expect(await page.textContent(at('story'))).to.include(id);
+    const copied = page.url();
+    await page.click(at('view-map'));
+    await page.waitForSelector(at('map-text'), { state: 'attached' });
+    // The selection applies to every view, so the map shows the request's route.
+    await page.waitForSelector(`${at('hop')}, .ring`, { state: 'attached' });
+    expect(await page.locator(at('request-table')).count()).to.equal(0);
+    await page.goBack();
+    await page.waitForSelector(`tr[data-id="${id}"][data-selected]`);
+    const other = await openPage(copied);
+    await other.waitForSelector(`tr[data-id="${id}"][data-selected]`);
+    expect(await other.getAttribute(at('clock'), 'data-us')).to.equal('30000000');
+  });
+
+  it('URLs from earlier releases, which name no view, still work', async () => {
+    const page = await openPage(`${served.url}#t=12&tab=events&outcome=OK&node=france%2Fcompute`);
+    await page.waitForSelector(`${at('reasons')} h2:has-text("france/compute")`);
+    await page.keyboard.press('Escape');
+    await page.waitForSelector(`${at('tab-events')}[aria-selected="true"]`);
+    expect(await page.getAttribute(at('clock'), 'data-us')).to.equal('12000000');
+  });
+
+  it('a fault opened from the timeline shows the outcomes of requests during it', async () => {
+    const page = await openPage(served.url);
+    const frames = (await (await fetch(`${served.url}api/frames`)).json()) as Frame[];
+    const [{ atUs, untilUs, label }] = headerOf(tinyScenario()).faults;
+    const ended = frames
+      .filter(({ timeUs }) => timeUs > atUs && timeUs <= untilUs!)
+      .flatMap(({ outcomes }) => Object.values(outcomes))
+      .reduce((sum, count) => sum + count, 0);
+    expect(ended).to.be.above(0);
+    await page.locator('.fault .band').first().click();
+    await page.waitForSelector(`${at('reasons')} p:has-text("${label}")`);
+    await page.waitForSelector(`${at('reasons')}:has-text("of ${ended} requests")`);
+    expect(await page.textContent(at('reasons'))).to.include('cluster unreachable');
+    await page.keyboard.press('Escape');
+    await page.click(at('tab-events'));
+    await page.click(`${at('event-row')}[data-kind="fault"]`);
+    await page.waitForSelector(`${at('clock')}[data-us="${atUs}"]`);
+    expect(await page.textContent(`${at('reasons')} h2`)).to.match(/^partition separates /);
+  });
+
+  it('arrow keys switch views, and a row regains focus when its trace is closed', async () => {
+    const page = await openPage(served.url);
+    await page.locator(at('view-map')).focus();
+    await page.keyboard.press('ArrowRight');
+    await page.waitForSelector(`${at('view-requests')}[aria-selected="true"]:focus`);
+    const { id } = await slowest();
+    await page.waitForSelector(`${at('request-row')}[data-id="${id}"]`);
+    await page.locator(at('request-row')).first().focus();
+    await page.keyboard.press('ArrowDown');
+    const second = await page.locator(':focus').getAttribute('data-id');
+    expect(second).not.to.equal(id);
+    await page.keyboard.press('Enter');
+    await page.waitForSelector(`${at('story')}:has-text("${second}")`);
+    await page.keyboard.press('Escape');
+    await page.waitForSelector(`${at('request-row')}[data-id="${second}"]:focus`);
+  });
+
+  it('the selected tab is the tab stop, even if the URL selected it', async () => {
+    const page = await openPage(`${served.url}#view=requests&tab=trust`);
+    await page.waitForSelector(at('request-row'));
+    await page.locator(at('overview-link')).first().focus();
+    await page.keyboard.press('Tab');
+    expect(await page.locator(':focus').getAttribute('data-test')).to.equal('view-requests');
+    await page.keyboard.press('ArrowLeft');
+    await page.waitForSelector(`${at('tab-trust')}[aria-selected="true"][tabindex="0"]`);
+  });
+
+  it('an inactive view sends no more requests to the server', async () => {
+    const page = await openPage(`${served.url}#view=requests`);
+    await page.waitForSelector(at('request-row'));
+    await page.click(at('view-map'));
+    await page.waitForSelector(at('request'));
+    const asked: string[] = [];
+    page.on('request', (request) => asked.push(request.url()));
+    await page.selectOption(at('choice-outcome'), 'OK');
+    await page.waitForTimeout(700);
+    expect(asked.filter((url) => url.includes('order=last'))).not.to.have.length(0);
+    expect(asked.filter((url) => /order=slowest|latencies.parts/.test(url))).to.deep.equal([]);
+  });
+
+  it('a view without data is hidden, and a URL that names it shows a notice', async () => {
+    recordRun(join(folder, 'pods'), podScenario({}, { durationUs: 10 * SECOND_US }));
+    const pods = await serveView({ source: join(folder, 'pods'), port: 0, pageFolder });
+    const page = await openPage(`${pods.url}#view=requests`);
+    expect(await page.textContent('.notice')).to.include('“requests”');
+    expect(await page.locator(at('map-text')).count()).to.equal(1);
+    expect(await page.isVisible(at('view-requests'))).to.equal(false);
+    await pods.close();
+  });
+
+  it('a view appears as soon as a live source has data for it', async () => {
+    const header = { ...headerOf(tinyScenario()), source: 'live' as const, faults: [] };
+    const source = new MemoryFrameSource(header);
+    const push = (second: number, answered: number): void => {
+      const frame: Frame = {
+        ...{ timeUs: second * SECOND_US, loads: header.nodes.map(() => 0), cuts: [], traffic: [], open: 0 },
+        states: header.nodes.map(() => 'up' as const),
+        outcomes: answered === 0 ? {} : { OK: answered },
+        servedBy: { local: answered, cluster: 0, federation: 0 },
+      };
+      source.pushFrame(frame);
+    };
+    push(1, 0);
+    const live = await serveView({ source, port: 0, pageFolder });
+    const page = await openPage(live.url);
+    expect(await page.isVisible(at('view-requests'))).to.equal(false);
+    push(2, 1);
+    await page.click(at('view-requests'));
+    await page.waitForSelector(`${at('request-table')}:has-text("No matching requests in this range.")`);
+    const story = {
+      ...{ id: 'live-1', askedUs: SECOND_US, endedUs: 2 * SECOND_US, gateway: 'france/front', model: 'a' },
+      ...{ cluster: 'france', outcome: 'OK', servedBy: 'local' as const, server: 'france/compute' },
+      ...{ detail: '', steps: [] },
+    };
+    source.pushStory(story);
+    await page.waitForSelector(`${at('request-row')}[data-id="live-1"]`);
+    await live.close();
+  });
+});
