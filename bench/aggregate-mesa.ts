@@ -5,7 +5,7 @@ import { sumOf } from '../sim/base/arithmetic.ts';
 import type { Measures } from '../sim/study/metric.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { rounded } from './cpu-time.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 const MODEL = fileURLToPath(new URL('aggregate_mesa.py', import.meta.url));
 /** With eight seeds, equal models exceed this many standard errors in one of 13 metrics about 2 % of the time. */
@@ -38,10 +38,10 @@ function estimate(values: readonly number[]): { readonly mean: number; readonly 
 }
 
 /** Reports the mean CPU times and each of Mesa's metrics. Sets the exit code to 1 if a metric differs. */
-export function compareRuns(own: readonly TimedRun[], mesa: readonly TimedRun[]): Figures {
+export function compareRuns(own: readonly TimedRun[], mesa: readonly TimedRun[]): BenchmarkResults {
   const both = (valueOf: (run: TimedRun) => number): ReturnType<typeof estimate>[] =>
     [own, mesa].map((runs) => estimate(runs.map(valueOf)));
-  const figures: Figures = {};
+  const figures: BenchmarkResults = {};
   const different: string[] = [];
   for (const name of Object.keys(mesa[0].metrics)) {
     const [ours, theirs] = both(({ metrics }) => metrics[name] ?? NaN);

@@ -9,7 +9,7 @@ import { compareRuns, runMesa, type TimedRun } from './aggregate-mesa.ts';
 import { compareService, type ServiceCase } from './aggregate-service.ts';
 import { wholeNumber } from './arguments.ts';
 import { cpuSecondsOf, rounded } from './cpu-time.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 const SCENARIO = fileURLToPath(new URL('../examples/two-tariffs/blocks.yaml', import.meta.url));
 
@@ -20,7 +20,7 @@ const CASES: Readonly<Record<string, ServiceCase>> = {
 };
 const LOADS = [0.5, 0.8, 1, 1.25, 2];
 
-export function measure(args: string[]): Figures {
+export function measure(args: string[]): BenchmarkResults {
   const { values } = parseArgs({
     args,
     options: {
@@ -55,7 +55,7 @@ function run(scenario: ResolvedScenario): TimedRun {
   return { seconds, metrics };
 }
 
-function measureSpeed(): Figures {
+function measureSpeed(): BenchmarkResults {
   const [first, warm, large] = [1, 1, 10].map((scale) => run(loadExample(scale)).seconds);
   return {
     '20,000 subscribers, first run, CPU s': rounded(first),
@@ -66,7 +66,7 @@ function measureSpeed(): Figures {
 }
 
 /** The two simulators take turns, so that a change in the machine's load affects both. */
-function measureMesa(python: string | undefined, seeds: number): Figures {
+function measureMesa(python: string | undefined, seeds: number): BenchmarkResults {
   if (python === undefined) return { Mesa: 'skipped; pass --python with a Python that has Mesa installed' };
   const pairs = Array.from({ length: seeds }, (_, i) => {
     const scenario = loadScenario(SCENARIO, { seed: i + 1 });
@@ -77,8 +77,8 @@ function measureMesa(python: string | undefined, seeds: number): Figures {
   return { peer: pairs[0].mesa.version, seeds, ...compareRuns(own, mesa) };
 }
 
-function measureService(requests: number): Figures {
-  const figures: Figures = {};
+function measureService(requests: number): BenchmarkResults {
+  const figures: BenchmarkResults = {};
   for (const [name, shape] of Object.entries(CASES))
     for (const load of LOADS) {
       const { message, aggregate } = compareService(shape, load, requests);

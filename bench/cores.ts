@@ -6,7 +6,7 @@ import { World } from '../sim/world/world.ts';
 import { wholeNumber } from './arguments.ts';
 import { heartbeatScenario } from './heartbeats.ts';
 import { SECOND_US } from './lan-cluster.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 import { cpuSecondsOf, rounded } from './cpu-time.ts';
 
 const OPTIONS = {
@@ -43,7 +43,7 @@ function scattered(nodes: number, cores: number, seconds: number): ResolvedScena
  * Estimates the speed-up on several cores: the CPU time of an undivided run, divided by the sum of the slowest part's
  * CPU time in each turn. Unlike wall time, CPU time is barely affected by other load on the machine.
  */
-export function measure(args: string[]): Figures {
+export function measure(args: string[]): BenchmarkResults {
   const { values } = parseArgs({ args, options: OPTIONS });
   const nodes = wholeNumber('--nodes', values.nodes, 4_000, 1_000_000);
   const cores = wholeNumber('--cores', values.cores, 2, CONTINENTS.length);

@@ -13,8 +13,8 @@ import { DEFAULT_PERIODS, eventually, Hosts, must, type Host } from '../test/liv
 import { wholeNumber } from './arguments.ts';
 import { PodWriter } from './crashes/pod-writer.ts';
 import { MODEL, Subscriber } from './crashes/subscriber.ts';
-import { SyncedState, type Dice } from './crashes/synced-state.ts';
-import type { Figures } from './main.ts';
+import { SyncedState, type RandomInteger } from './crashes/synced-state.ts';
+import type { BenchmarkResults } from './main.ts';
 
 /** Of every five kills, two stop one process, two cut one node's power, and one cuts the power of all nodes. */
 const KINDS = ['processKills', 'nodePowerCuts', 'processKills', 'nodePowerCuts', 'clusterPowerCuts'] as const;
@@ -36,7 +36,7 @@ interface Plan {
   readonly isControl: boolean;
 }
 
-export async function measure(args: string[]): Promise<Figures> {
+export async function measure(args: string[]): Promise<BenchmarkResults> {
   const { values } = parseArgs({
     args,
     options: {
@@ -64,7 +64,7 @@ export async function measure(args: string[]): Promise<Figures> {
   }
 }
 
-async function run(hosts: Hosts, plan: Plan, stop: AbortController): Promise<Figures> {
+async function run(hosts: Hosts, plan: Plan, stop: AbortController): Promise<BenchmarkResults> {
   const { kills, minutes, seed, isControl } = plan;
   const user = readIdentity(hosts.key('user'));
   const nodes = await formCluster(hosts, user.id);
@@ -185,7 +185,7 @@ async function restart(nodes: readonly Host[]): Promise<void> {
 }
 
 /** Makes a node die between a write and its sync, which a random moment rarely hits. Returns false if it syncs too little. */
-async function killDuringSync(node: Host, state: SyncedState, dice: Dice): Promise<boolean> {
+async function killDuringSync(node: Host, state: SyncedState, dice: RandomInteger): Promise<boolean> {
   writeFileSync(state.trapOf(node.process!.pid!), String(dice(5)));
   for (let i = 0; i < 400 && isAlive(node); i++) await sleep(5);
   return !isAlive(node);

@@ -6,7 +6,7 @@ import type { Targets } from '../core/requests/breaker.ts';
 import { decide, type CallerState } from '../core/requests/decide.ts';
 import { REJECTED_NONE } from '../core/schema/outcomes.ts';
 import type { RequestSpec } from '../core/schema/request-spec.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 import { rounded } from './cpu-time.ts';
 
 const WARM_UP = 20_000;
@@ -29,7 +29,7 @@ const SPEC: RequestSpec = {
  * Times one routing decision over N candidates. The baselines are sorting them by load, as a least-loaded policy
  * would, and reading each candidate's fields once, which is a lower bound.
  */
-export function measure(args: string[]): Figures {
+export function measure(args: string[]): BenchmarkResults {
   const { values } = parseArgs({ args, options: { candidates: { type: 'string' } } });
   const count = Number(values.candidates ?? 100);
   const random = createRandom([1, 2, 3, 4]);

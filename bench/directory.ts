@@ -4,7 +4,7 @@ import { Digest } from '../core/kernel/digest.ts';
 import { Directory } from '../core/directory/directory.ts';
 import type { Load } from '../core/schema/manifest.ts';
 import type { Announcement } from '../core/schema/registry-bodies.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 import { rounded } from './cpu-time.ts';
 
 const MODELS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'];
@@ -16,11 +16,11 @@ const NAMED = 32;
  * excluding its manifest and load, with a map of plain objects. Compares looking up 32 nodes that offer a model with
  * filtering and sorting all members.
  */
-export function measure(): Figures {
+export function measure(): BenchmarkResults {
   return Object.fromEntries([1_000, 10_000].map((size) => [`members ${size}`, measureAt(size)]));
 }
 
-function measureAt(size: number): Figures {
+function measureAt(size: number): BenchmarkResults {
   const { announced, loads } = population(size);
   const ranks = { rank: (peer: number): number => (peer * 2_654_435_761) % 2 ** 52 };
   const build = (): Directory => {

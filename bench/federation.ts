@@ -6,7 +6,7 @@ import { World } from '../sim/world/world.ts';
 import { wholeNumber } from './arguments.ts';
 import { pholdRate } from './heartbeats.ts';
 import { SECOND_US } from './lan-cluster.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 import { cpuSecondsOf, rounded } from './cpu-time.ts';
 
 const REGIONS = {
@@ -53,7 +53,7 @@ function writeFederation(nodes: number): string {
  * Measures the CPU time until membership converges in eight clusters after a cold start, and the event rate once
  * gossip has stopped. Compares both phases with PHOLD on the same scheduler, with equally many pending events.
  */
-export function measure(args: string[]): Figures {
+export function measure(args: string[]): BenchmarkResults {
   const { values } = parseArgs({ args, options: OPTIONS });
   const nodes = wholeNumber('--nodes', values.nodes, CLUSTERS * (SERVANTS + 1), 40_000);
   const seconds = wholeNumber('--seconds', values.seconds, 1, 3_600);

@@ -5,7 +5,7 @@ import { drawStorm, underStorm } from '../sim/explore/generators/storm.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { loadScenario } from '../sim/explore/load.ts';
 import { World } from '../sim/world/world.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 import { rounded } from './cpu-time.ts';
 
 const PILOT = fileURLToPath(new URL('../scenarios/pilot-three-clusters.yaml', import.meta.url));
@@ -19,7 +19,7 @@ function runBare(scenario: ResolvedScenario, seed: number): void {
 }
 
 /** Compares the seeds per CPU second of `fuzz` with the same runs without checks. The two alternate in one process. */
-export function measure(args: string[]): Figures {
+export function measure(args: string[]): BenchmarkResults {
   const { values } = parseArgs({
     args,
     options: { scenario: { type: 'string' }, seeds: { type: 'string' }, rounds: { type: 'string' } },

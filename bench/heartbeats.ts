@@ -6,7 +6,7 @@ import { READY } from '../core/node/node-state.ts';
 import type { ResolvedNode, ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { World } from '../sim/world/world.ts';
 import { wholeNumber } from './arguments.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 import { Phold, tabulateDelays } from './phold.ts';
 import { median } from '../core/kernel/quantile.ts';
 import { cpuSecondsOf, rounded } from './cpu-time.ts';
@@ -87,7 +87,7 @@ const TURN_EVENTS = 500_000;
  * Measures the events per CPU second of 1,000-node clusters in which each node sends a heartbeat every second. The
  * run alternates with PHOLD on the same scheduler, with equally many pending events.
  */
-export function measure(args: string[]): Figures {
+export function measure(args: string[]): BenchmarkResults {
   const { values } = parseArgs({ args, options: OPTIONS });
   const nodes = wholeNumber('--nodes', values.nodes, 1, MOST_NODES);
   const indexNodes = wholeNumber('--index', values.index, 1, Math.min(nodes, NODES_PER_CLUSTER));
@@ -141,7 +141,7 @@ export function pholdRate(pending: number): number {
   return PHOLD_EVENTS / cpuSecondsOf(() => phold.run(PHOLD_EVENTS));
 }
 
-function inProcess(args: string[]): Figures {
+function inProcess(args: string[]): BenchmarkResults {
   const main = fileURLToPath(new URL('./main.ts', import.meta.url));
   const { stdout, stderr, status } = spawnSync(
     process.execPath,
@@ -158,7 +158,7 @@ function inProcess(args: string[]): Figures {
     { encoding: 'utf8', cwd: fileURLToPath(new URL('..', import.meta.url)) },
   );
   if (status !== 0) throw new Error(stderr);
-  return JSON.parse(stdout) as Figures;
+  return JSON.parse(stdout) as BenchmarkResults;
 }
 
 function residentMb(): number {

@@ -6,7 +6,7 @@ import { median } from 'd3-array';
 import { AgedGateway } from '../test/live/support/aged-gateway.ts';
 import { Hosts } from '../test/live/hosts.ts';
 import { wholeNumber } from './arguments.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 /** The unit of CPU time in /proc. */
 const TICK_MS = 10;
@@ -14,7 +14,7 @@ const MIB = 2 ** 20;
 
 type Round = Record<'startMs' | 'startCpuMs' | 'requestCpuMs' | 'residentMiB' | 'anonymousMiB', number>;
 
-export async function measure(args: string[]): Promise<Figures> {
+export async function measure(args: string[]): Promise<BenchmarkResults> {
   const { values } = parseArgs({
     args,
     options: {
@@ -34,7 +34,7 @@ export async function measure(args: string[]): Promise<Figures> {
   try {
     const empty = await AgedGateway.create(hosts, 'empty', { records: 0, accounts, signedAccounts: 0 });
     const aged = await AgedGateway.create(hosts, 'aged', { records, accounts, signedAccounts: 0 });
-    const figures: Figures = { records, accounts, ...(await migrate(aged, values.faults)) };
+    const figures: BenchmarkResults = { records, accounts, ...(await migrate(aged, values.faults)) };
     const pairs: [Round, Round][] = [];
     for (let i = 0; i < rounds; i++) {
       pairs.push([await runRound(empty, requests), await runRound(aged, requests)]);
@@ -54,7 +54,7 @@ export async function measure(args: string[]): Promise<Figures> {
   }
 }
 
-async function migrate(gateway: AgedGateway, hasFaults: boolean): Promise<Figures> {
+async function migrate(gateway: AgedGateway, hasFaults: boolean): Promise<BenchmarkResults> {
   const sizeOf = (name: string): number => Math.round(statSync(gateway.path(name)).size / MIB);
   const logMiB = sizeOf('records.log');
   if (hasFaults) {

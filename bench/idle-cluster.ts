@@ -6,13 +6,13 @@ import { DEFAULT_PERIODS, eventually, Hosts, must } from '../test/live/hosts.ts'
 import { wholeNumber } from './arguments.ts';
 import { rounded } from './cpu-time.ts';
 import { CAN_MEASURE_CPU, cpuMsOf } from './inference/endpoint.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 const MODEL = 'bench/embed';
 /** The wait before the measurement. V8 takes up to 100 s to release the memory that the start has used. */
 const SETTLE_MS = 120_000;
 
-export async function measure(args: string[]): Promise<Figures> {
+export async function measure(args: string[]): Promise<BenchmarkResults> {
   const { values } = parseArgs({ args, options: { seconds: { type: 'string', default: '60' } } });
   const seconds = wholeNumber('--seconds', values.seconds, 1, 86_400);
   if (!CAN_MEASURE_CPU) return { idleCluster: 'not measured: it needs /proc, which only Linux has' };

@@ -5,7 +5,7 @@ import { loadScenario } from '../sim/explore/load.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { World } from '../sim/world/world.ts';
 import { wholeNumber } from './arguments.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 const FILE = fileURLToPath(new URL('../scenarios/quickstart.yaml', import.meta.url));
 
@@ -30,7 +30,7 @@ function growCluster(scenario: ResolvedScenario, nodes: number): ResolvedScenari
  * Measures the heap and buffer bytes of a node that has not booted: its scenario entry, machine, configuration, keys
  * and identity. Runs in a separate process, so that it can force garbage collection.
  */
-export function measure(args: string[]): Figures {
+export function measure(args: string[]): BenchmarkResults {
   const options = { nodes: { type: 'string', default: '100000' } } as const;
   const nodes = wholeNumber('--nodes', parseArgs({ args, options }).values.nodes, 1, 10_000_000);
   if (globalThis.gc !== undefined) return weigh(nodes);
@@ -41,10 +41,10 @@ export function measure(args: string[]): Figures {
     { encoding: 'utf8', cwd: fileURLToPath(new URL('..', import.meta.url)) },
   );
   if (status !== 0) throw new Error(stderr);
-  return JSON.parse(stdout) as Figures;
+  return JSON.parse(stdout) as BenchmarkResults;
 }
 
-function weigh(nodes: number): Figures {
+function weigh(nodes: number): BenchmarkResults {
   const quickstart = loadScenario(FILE);
   new World(growCluster(quickstart, 1)); // Exclude one-time allocations from the measurement.
   const atFirst = bytesInUse();

@@ -10,7 +10,7 @@ import { measureGeneration } from './inference/generation.ts';
 import { measureProxy } from './inference/proxy.ts';
 import { measureTimings } from './inference/timings.ts';
 import { measureRequestCpu } from './inference/request-cpu.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 const OPTIONS = {
   provider: { type: 'string', default: 'cpu' },
@@ -35,7 +35,7 @@ const PARTS = {
 };
 
 /** Compares a live cluster with bare onnxruntime, with `@huggingface/transformers` and with the LiteLLM proxy, and with another checkout. */
-export async function measure(args: string[]): Promise<Figures> {
+export async function measure(args: string[]): Promise<BenchmarkResults> {
   const { values } = parseArgs({ args, options: OPTIONS });
   const all = Object.keys(PARTS) as (keyof typeof PARTS)[];
   const parts = values.only === undefined ? all : [oneOf('--only', values.only, all)];
@@ -53,7 +53,7 @@ export async function measure(args: string[]): Promise<Figures> {
       prompts: values.prompts.split(',').map((size) => wholeNumber('--prompts', size, 1, 1_000_000)),
     },
   };
-  const figures: Figures = {
+  const figures: BenchmarkResults = {
     benchmark: 'inference',
     machine: `${availableParallelism()} cores, ${cpus()[0]?.model}, load ${loadavg()[0].toFixed(1)}`,
     provider: settings.provider,

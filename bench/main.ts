@@ -3,11 +3,11 @@
  */
 
 /** A benchmark's results by name. A name ends with its unit. */
-export type Figures = Record<string, unknown>;
+export type BenchmarkResults = Record<string, unknown>;
 
 interface Benchmark {
   readonly summary: string;
-  readonly load: () => Promise<{ measure: (args: string[]) => Figures | Promise<Figures> }>;
+  readonly load: () => Promise<{ measure: (args: string[]) => BenchmarkResults | Promise<BenchmarkResults> }>;
 }
 
 const BENCHMARKS: Record<string, Benchmark> = {

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
 import { World } from '../sim/world/world.ts';
 import { lanCluster, SECOND_US } from './lan-cluster.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 const OPTIONS = {
   members: { type: 'string', default: '1000' },
@@ -9,7 +9,7 @@ const OPTIONS = {
 } as const;
 
 /** Measures the time that one core needs to simulate the membership protocol of one cluster. */
-export function measure(args: readonly string[]): Figures {
+export function measure(args: readonly string[]): BenchmarkResults {
   const { values } = parseArgs({ args: [...args], options: OPTIONS });
   const members = Number(values.members);
   const durationUs = Number(values.seconds) * SECOND_US;

@@ -14,7 +14,7 @@ import { FEATURE_COUNT, INPUT_NAME } from '../live/devices/embedding-model.ts';
 import { concat, encodeBytes, encodeInt, encodeString } from '../live/devices/onnx-writer.ts';
 import { startFederation } from '../live/pilot/federation.ts';
 import { loadScenarioText } from '../sim/explore/load.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 const MIB = 2 ** 20;
 const WIDTH = 64;
@@ -39,7 +39,7 @@ interface Transfer {
   readonly pullSeconds: number;
 }
 
-export async function measure(args: string[]): Promise<Figures> {
+export async function measure(args: string[]): Promise<BenchmarkResults> {
   const options = {
     small: { type: 'string', default: '320' },
     large: { type: 'string', default: '2560' },

@@ -26,9 +26,9 @@ export const WHEEL: Peer = { source: 'wheel.cpp', libraries: [] };
 export const NS3: Peer = { source: 'ns3.cpp', libraries: ['-lns3-core'] };
 
 /** The path of the compiled program, or the reason why it is unavailable. */
-export type Compiled = { readonly program: string } | { readonly reason: string };
+export type CompileResult = { readonly program: string } | { readonly reason: string };
 
-export function compile(peer: Peer, compiler: string, folder: string): Compiled {
+export function compile(peer: Peer, compiler: string, folder: string): CompileResult {
   const program = join(folder, peer.source.replace('.cpp', ''));
   const source = join(import.meta.dirname, peer.source);
   const flags = ['-std=c++17', '-O3', '-march=native', '-ffp-contract=off', '-o', program, source];

@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Schedule } from '../sim/engine/schedule.ts';
-import type { Figures } from './main.ts';
-import { compile, NS3, runPeer, WHEEL, type Compiled, type Load, type Outcome } from './phold-peers.ts';
+import type { BenchmarkResults } from './main.ts';
+import { compile, NS3, runPeer, WHEEL, type CompileResult, type Load, type Outcome } from './phold-peers.ts';
 import { median } from '../core/kernel/quantile.ts';
 
 const LEAST_DELAY_NS = 1e8;
@@ -147,7 +147,10 @@ function parseRequest(args: string[]): Request {
 }
 
 /** Returns a peer's figures, and the median ratio of our throughput to the peer's in the same round. */
-function compare(ours: readonly Outcome[], theirs: readonly Outcome[]): { peer: Figures; ratio: number } {
+function compare(
+  ours: readonly Outcome[],
+  theirs: readonly Outcome[],
+): { peer: BenchmarkResults; ratio: number } {
   const peer = {
     eventsPerSecond: median(theirs.map((outcome) => outcome.eventsPerSecond)),
     rssMb: Math.max(...theirs.map((outcome) => outcome.rssMb)),
@@ -157,13 +160,13 @@ function compare(ours: readonly Outcome[], theirs: readonly Outcome[]): { peer: 
 }
 
 /** Runs each implementation in turn for `repeats` rounds, and reports the median rates and ratios. */
-export function measure(args: string[]): Figures {
+export function measure(args: string[]): BenchmarkResults {
   const { load, repeats, compiler, withNs3 } = parseRequest(args);
   const delays = tabulateDelays();
   const folder = mkdtempSync(join(tmpdir(), 'phold-'));
   try {
     const wheel = compile(WHEEL, compiler, folder);
-    const ns3: Compiled = withNs3 ? compile(NS3, compiler, folder) : { reason: 'skipped; pass --ns3' };
+    const ns3: CompileResult = withNs3 ? compile(NS3, compiler, folder) : { reason: 'skipped; pass --ns3' };
     const ours: Outcome[] = [];
     const byWheel: Outcome[] = [];
     const byNs3: Outcome[] = [];
@@ -175,7 +178,7 @@ export function measure(args: string[]): Figures {
     for (const { digest } of [...ours, ...byWheel]) {
       if (digest !== ours[0]!.digest) throw new Error(`digests differ: ${ours[0]!.digest} and ${digest}`);
     }
-    const figures: Figures = {
+    const figures: BenchmarkResults = {
       benchmark: 'phold',
       ...load,
       repeats,

@@ -10,7 +10,7 @@ import { recordRun } from '../test/viz/support/recorded-run.ts';
 import { buildPage } from '../viz/build.ts';
 import { serveView } from '../viz/server.ts';
 import { wholeNumber } from './arguments.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 import { rounded } from './cpu-time.ts';
 
 const REGIONS = [
@@ -83,7 +83,7 @@ async function measureFrames(browser: Browser, url: string, frames: number): Pro
 }
 
 /** Measures the CPU time that Chromium needs for one frame of the Map view, for a large and a small federation. */
-export async function measure(args: string[]): Promise<Figures> {
+export async function measure(args: string[]): Promise<BenchmarkResults> {
   const { values } = parseArgs({ args, options: OPTIONS });
   const nodes = wholeNumber('--nodes', values.nodes, BASELINE_NODES, 10_000);
   const frames = wholeNumber('--frames', values.frames, 10, 10_000);

@@ -10,7 +10,7 @@ import { recordRun } from '../test/viz/support/recorded-run.ts';
 import { servePlayground } from '../viz/playground-server.ts';
 import { wholeNumber } from './arguments.ts';
 import { rounded } from './cpu-time.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 const PILOT = fileURLToPath(new URL('../scenarios/pilot-three-clusters.yaml', import.meta.url));
 const CLI = fileURLToPath(new URL('../cli/watershed.js', import.meta.url));
@@ -29,7 +29,7 @@ const RERUN = `new Promise((resolve, reject) => {
 })`;
 
 /** Compares a rerun of the pilot scenario in the playground with the same run in Node. It needs a build. */
-export async function measure(args: string[]): Promise<Figures> {
+export async function measure(args: string[]): Promise<BenchmarkResults> {
   const { values } = parseArgs({ args, options: { rounds: { type: 'string', default: '7' } } });
   const rounds = wholeNumber('--rounds', values.rounds, 1, 1_000);
   const noBrowser = (): never => {

@@ -19,7 +19,7 @@ import { WALL_EPOCH_US } from '../sim/base/clocks.ts';
 import type { Machine } from '../sim/world/machine.ts';
 import type { ResolvedNode, ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { World } from '../sim/world/world.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 import { cpuSecondsOf, rounded } from './cpu-time.ts';
 
 const SECOND_US = 1_000_000;
@@ -135,7 +135,7 @@ function placePod(world: World, hosts: readonly Machine[], number: number): stri
 }
 
 /** Measures the CPU time to restore three replicas of each surviving pod after a region is lost. */
-export function measure(args: string[]): Figures {
+export function measure(args: string[]): BenchmarkResults {
   const { values } = parseArgs({ args, options: OPTIONS });
   if (globalThis.gc === undefined) return inProcess(args);
   const [pods, nodes] = [Number(values.pods), Number(values.nodes)];
@@ -190,7 +190,7 @@ export function measure(args: string[]): Figures {
   };
 }
 
-function inProcess(args: string[]): Figures {
+function inProcess(args: string[]): BenchmarkResults {
   const main = fileURLToPath(new URL('./main.ts', import.meta.url));
   const flags = ['--expose-gc', '--max-old-space-size=12000', '--import', 'tsx/esm'];
   const { stdout, stderr, status } = spawnSync(
@@ -202,5 +202,5 @@ function inProcess(args: string[]): Figures {
     },
   );
   if (status !== 0) throw new Error(stderr);
-  return JSON.parse(stdout) as Figures;
+  return JSON.parse(stdout) as BenchmarkResults;
 }

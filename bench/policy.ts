@@ -1,5 +1,5 @@
 import { allowsStorage, compilePolicy, isDurablePlace } from '../core/schema/location-policy.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 const DECISIONS = 1_000_000;
 const ROUNDS = 5;
@@ -9,7 +9,7 @@ const REGIONS = ['eu/fr', 'eu/de', 'americas/br', 'asia/jp', 'eu/fr/paris', 'eur
  * Times one data location check against a compiled policy. The baseline is a map lookup of the region, which does no
  * prefix matching.
  */
-export function measure(): Figures {
+export function measure(): BenchmarkResults {
   const rule = compilePolicy('eu/fr', {
     allowedRegions: ['asia/jp', 'asia/kr', 'americas/br', 'eu'],
     requiredRegion: 'eu/fr',

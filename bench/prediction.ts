@@ -5,11 +5,11 @@ import { text } from 'node:stream/consumers';
 import { parseArgs } from 'node:util';
 import { Hosts } from '../test/live/hosts.ts';
 import { wholeNumber } from './arguments.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 import { DelayedNetwork, findObstacle, runOn } from './prediction/network.ts';
 import { compareWithExport, NODES, type Plan } from './prediction/pilot.ts';
 
-export async function measure(args: string[]): Promise<Figures> {
+export async function measure(args: string[]): Promise<BenchmarkResults> {
   const { values } = parseArgs({
     args,
     options: {
@@ -38,17 +38,21 @@ export async function measure(args: string[]): Promise<Figures> {
   }
 }
 
-async function restartInside(network: string, args: string[], signal: AbortSignal): Promise<Figures> {
+async function restartInside(
+  network: string,
+  args: string[],
+  signal: AbortSignal,
+): Promise<BenchmarkResults> {
   const self = [process.execPath, ...process.execArgv, process.argv[1]!, 'prediction', ...args];
   const [program, ...words] = [...runOn(network, 1), ...self, '--network', network, '--json'];
   const child = spawn(program!, words, { stdio: ['ignore', 'pipe', 'inherit'] });
   signal.addEventListener('abort', () => child.kill('SIGINT'));
   const [output] = await Promise.all([text(child.stdout), once(child, 'exit')]);
   if (child.exitCode !== 0) throw new Error('the run inside the network failed; its error is printed above');
-  return JSON.parse(output) as Figures;
+  return JSON.parse(output) as BenchmarkResults;
 }
 
-async function runInside(plan: Plan): Promise<Figures> {
+async function runInside(plan: Plan): Promise<BenchmarkResults> {
   const hosts = new Hosts();
   try {
     return await compareWithExport(hosts, plan);

@@ -10,7 +10,7 @@ import { fitProfile, formatProfile } from '../sim/scenario/models/fit-profile.ts
 import { median } from '../core/kernel/quantile.ts';
 import type { Timings } from '../sim/scenario/base/profile-schema.ts';
 import { World } from '../sim/world/world.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 /** The table varies the batch size only with these lengths. */
 const [PROMPT_TOKENS, ANSWER_TOKENS] = [512, 128];
@@ -24,14 +24,14 @@ const DESIGNS = {
 };
 
 /** The median times that users see. */
-export interface Times {
+export interface MedianLatencies {
   readonly latencyUs: number;
   readonly firstTokenUs: number;
   readonly perTokenUs: number;
 }
 
 /** Sends `batch` streamed requests within a millisecond through a gateway to one compute node. */
-export function simulateBatch(timings: Timings, batch: number): Times {
+export function simulateBatch(timings: Timings, batch: number): MedianLatencies {
   const text = `${formatProfile('fitted', '', timings)}
 scenario: batch
 duration: 80s
@@ -67,7 +67,7 @@ users:
 
 interface Server {
   readonly filter: { readonly model: string; readonly hardware: string; readonly tensorParallel: number };
-  readonly measuredAt: (batch: number) => Times;
+  readonly measuredAt: (batch: number) => MedianLatencies;
 }
 
 /** Returns the table's servers, except the power-capped H100, whose rows are the H100's with prefill times scaled by 1.3. */
@@ -89,7 +89,7 @@ function serversOf(csv: string): Server[] {
     .filter((key) => !key.includes('-pcap'))
     .map((key) => {
       const first = keys.indexOf(key);
-      const measuredAt = (batch: number): Times => {
+      const measuredAt = (batch: number): MedianLatencies => {
         const isCase = (_: number, i: number): boolean =>
           keys[i] === key &&
           batches[i] === batch &&
@@ -107,8 +107,8 @@ function serversOf(csv: string): Server[] {
 
 interface Case {
   readonly label: string;
-  readonly measured: Times;
-  readonly simulated: Times;
+  readonly measured: MedianLatencies;
+  readonly simulated: MedianLatencies;
 }
 
 /** Simulates every server at the batch sizes that each group holds out of the fit. No measurement is excluded. */
@@ -126,21 +126,22 @@ export function holdOut(csv: string, groups: readonly (readonly number[])[]): Ca
   });
 }
 
-export function errorOf({ measured, simulated }: Case, time: keyof Times): number {
+export function errorOf({ measured, simulated }: Case, time: keyof MedianLatencies): number {
   return Math.abs(simulated[time] / measured[time] - 1);
 }
 
-export function measure(args: string[]): Figures {
+export function measure(args: string[]): BenchmarkResults {
   const { positionals } = parseArgs({ args, allowPositionals: true });
   if (positionals.length !== 1) throw new Error("give the path of Splitwise's data/perf_model.csv");
   const csv = readFileSync(positionals[0], 'utf8');
   const percent = (share: number): number => Number((100 * share).toFixed(1));
   const describe = ({ label, measured, simulated }: Case): string =>
     `${label}: ${(simulated.latencyUs / 1e6).toFixed(1)} s, measured ${(measured.latencyUs / 1e6).toFixed(1)} s`;
-  const figures: Figures = { benchmark: 'profiles' };
+  const figures: BenchmarkResults = { benchmark: 'profiles' };
   for (const [design, groups] of Object.entries(DESIGNS)) {
     const cases = holdOut(csv, groups).sort((a, b) => errorOf(b, 'latencyUs') - errorOf(a, 'latencyUs'));
-    const medianOf = (time: keyof Times): number => percent(median(cases.map((one) => errorOf(one, time))));
+    const medianOf = (time: keyof MedianLatencies): number =>
+      percent(median(cases.map((one) => errorOf(one, time))));
     figures[`${design}, median error, %`] = {
       cases: cases.length,
       latency: medianOf('latencyUs'),

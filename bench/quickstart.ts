@@ -8,7 +8,7 @@ import { defaultEconomy } from '../sim/scenario/economy/resolve-economy.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { simulate, Simulation } from '../sim/explore/simulate.ts';
 import { World } from '../sim/world/world.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 const FILE = fileURLToPath(new URL('../scenarios/quickstart.yaml', import.meta.url));
 
@@ -93,7 +93,7 @@ function compareMetered(scenario: ResolvedScenario, begin: Begin): [free: number
  * Compares the quickstart's events per CPU second with and without invariants and digest, using the best round of
  * each. The target ratio is 0.7. Also compares its speed with and without metering, where the target is 0.9.
  */
-export function measure(args: string[]): Figures {
+export function measure(args: string[]): BenchmarkResults {
   const { values } = parseArgs({ args, options: { rounds: { type: 'string' }, one: { type: 'string' } } });
   if (values.one !== undefined) return timeOne(values.one as Mode);
   const rounds = Number(values.rounds ?? 5);
@@ -123,7 +123,7 @@ export function measure(args: string[]): Figures {
   };
 }
 
-interface Timed extends Figures {
+interface Timed extends BenchmarkResults {
   readonly events: number;
   readonly eventsPerCpuSecond: number;
 }

@@ -5,25 +5,25 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { loadScenario } from '../sim/explore/load.ts';
 import { analyse } from '../sim/study/analysis.ts';
-import type { MakeParts } from '../sim/study/batches.ts';
-import { runPart } from '../sim/study/stored-run.ts';
+import type { RunExecutor } from '../sim/study/batches.ts';
+import { executeRun } from '../sim/study/stored-run.ts';
 import { Study } from '../sim/study/study.ts';
 import { writeStudyFolder } from '../sim/study/study-folder.ts';
 import { writeReport } from '../viz/study/report-file.ts';
 import { wholeNumber } from './arguments.ts';
 import { rounded } from './cpu-time.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 const SCENARIO = fileURLToPath(new URL('../scenarios/small-world.yaml', import.meta.url));
 
 /** Executes the runs in this thread, so that starting threads does not count as part of the study. */
-const runHere: MakeParts = (scenarios, onPart) => {
-  for (let i = 0; i < scenarios.length; i++) onPart(i, runPart(scenarios.at(i)!));
+const runHere: RunExecutor = (scenarios, onPart) => {
+  for (let i = 0; i < scenarios.length; i++) onPart(i, executeRun(scenarios.at(i)!));
   return Promise.resolve();
 };
 
 /** Compares the CPU time of writing report.html with that of the study's runs and tables. */
-export async function measure(args: string[]): Promise<Figures> {
+export async function measure(args: string[]): Promise<BenchmarkResults> {
   const { values } = parseArgs({
     args,
     options: { scenario: { type: 'string', default: SCENARIO }, seeds: { type: 'string', default: '10' } },

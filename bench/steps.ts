@@ -7,7 +7,7 @@ import { cloneNode } from '../core/node/node-state.ts';
 import { loadScenario } from '../sim/explore/load.ts';
 import { simulate } from '../sim/explore/simulate.ts';
 import type { World } from '../sim/world/world.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 import { quantileOfSorted } from '../core/kernel/quantile.ts';
 
 /** Sampling interval, in steps. A sampled step is repeated on a clone of its node and timed. */
@@ -20,7 +20,7 @@ const EVERY = 23;
  * A cost in the protocol table is the verification time plus the 95th percentile of step and decoding, rounded up to
  * 5 µs. It excludes socket overhead.
  */
-export function measure(args: readonly string[]): Figures {
+export function measure(args: readonly string[]): BenchmarkResults {
   const file = args.find((arg) => arg.endsWith('.yaml')) ?? 'scenarios/quickstart.yaml';
   const samples = new Map<string, { step: number[]; decode: number[] }>();
   let seen = 0;

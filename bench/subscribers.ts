@@ -4,12 +4,12 @@ import { loadScenario } from '../sim/explore/load.ts';
 import { simulate } from '../sim/explore/simulate.ts';
 import { wholeNumber } from './arguments.ts';
 import { cpuSecondsOf, rounded } from './cpu-time.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 const SCENARIO = fileURLToPath(new URL('./subscribers.yaml', import.meta.url));
 
 /** Compares the CPU time of twelve billing months with that of the same run with a quarter of the subscribers. */
-export function measure(args: string[]): Figures {
+export function measure(args: string[]): BenchmarkResults {
   const { values } = parseArgs({ args, options: { people: { type: 'string', default: '2000' } } });
   const people = wholeNumber('--people', values.people, 4, 5_000);
   const quarter = Math.floor(people / 4);

@@ -6,7 +6,7 @@ import { World } from '../sim/world/world.ts';
 import { lanCluster, nameOf, SECOND_US } from './lan-cluster.ts';
 import { quantile } from '../core/kernel/quantile.ts';
 import { wholeNumber } from './arguments.ts';
-import type { Figures } from './main.ts';
+import type { BenchmarkResults } from './main.ts';
 
 const OPTIONS = {
   seeds: { type: 'string', default: '20' },
@@ -31,13 +31,13 @@ interface Verdict {
  * while other members freeze, with and without Lifeguard, as in the Lifeguard paper; and false deaths under loss and
  * jitter alone.
  */
-export function measure(args: readonly string[]): Figures {
+export function measure(args: readonly string[]): BenchmarkResults {
   const { values } = parseArgs({ args: [...args], options: OPTIONS });
   const seeds = wholeNumber('--seeds', values.seeds, 1, 1_000_000);
   const frozen = wholeNumber('--frozen', values.frozen, 0, 1_000_000);
   const hours = wholeNumber('--hours', values.hours, 0, 1_000_000);
   const sizes = values.members.split(',').map((size) => wholeNumber('--members', size, 0, 1_000));
-  const figures: Figures = {};
+  const figures: BenchmarkResults = {};
   for (const members of sizes)
     if (members > 1) figures[`crash, N = ${members}`] = measureCrash(members, seeds);
   figures['false deaths without Lifeguard'] = measureFreezes(frozen, PLAIN);
@@ -46,7 +46,7 @@ export function measure(args: readonly string[]): Figures {
   return figures;
 }
 
-function measureCrash(members: number, seeds: number): Figures {
+function measureCrash(members: number, seeds: number): BenchmarkResults {
   const suspected: number[] = [];
   const dead: number[] = [];
   const everywhere: number[] = [];
@@ -80,7 +80,7 @@ function first(heard: readonly Verdict[], isDead: boolean): number {
  * Repeatedly freezes some of 100 members, and counts the death declarations of all members. As in the paper, a frozen
  * member's messages are held while its timers keep running.
  */
-function measureFreezes(seeds: number, parameters: Partial<Parameters>): Figures {
+function measureFreezes(seeds: number, parameters: Partial<Parameters>): BenchmarkResults {
   const members = 100;
   let runs = 0;
   let wrong = 0;
@@ -112,7 +112,7 @@ function measureFreezes(seeds: number, parameters: Partial<Parameters>): Figures
 }
 
 /** Counts false suspicions and deaths under 2 % loss and 100 ms of jitter. */
-function measureNoise(nodeHours: number): Figures {
+function measureNoise(nodeHours: number): BenchmarkResults {
   const members = 20;
   const durationUs = Math.ceil((nodeHours * 3_600) / members) * SECOND_US;
   const noise = { p95Us: 100_000, fixedPpm: 10_000, lossPpm: 20_000 };

@@ -9,19 +9,25 @@ import type { ResolvedFault, ResolvedScenario } from '../sim/scenario/resolved.t
 import { simulate } from '../sim/explore/simulate.ts';
 import { wholeNumber } from './arguments.ts';
 import { quantile } from '../core/kernel/quantile.ts';
-import type { Figures } from './main.ts';
-import { readHeard, type Heard } from './truth/journals.ts';
-import { ask, playLive, writeScript, writeText, type Ended } from './truth/live-users.ts';
+import type { BenchmarkResults } from './main.ts';
+import { readJournalTimings, type JournalTimings } from './truth/journals.ts';
 import {
-  endingsOf,
-  measureFrom,
-  NOTICES,
-  noticedIn,
-  noticedInMany,
-  twinOf,
-  writeTwin,
-  type Measured,
-  type Noticed,
+  ask,
+  replayOnLiveNodes,
+  createRequestSchedule,
+  createUniqueText,
+  type RequestOutcome,
+} from './truth/live-users.ts';
+import {
+  outcomesOf,
+  calibrateFrom,
+  DETECTION_EVENTS,
+  detectionTimesIn,
+  sampleDetectionTimes,
+  calibratedScenarioOf,
+  writeCalibratedScenario,
+  type Calibration,
+  type DetectionTimes,
 } from './truth/twin.ts';
 import { rounded } from './cpu-time.ts';
 
@@ -47,7 +53,7 @@ const CRASHES = 40;
  * The twin is calibrated with the measured times of a membership probe, an immediately refused HTTP request and a
  * model run. It must predict request latency, where requests are served, and failure detection time.
  */
-export async function measure(args: readonly string[]): Promise<Figures> {
+export async function measure(args: readonly string[]): Promise<BenchmarkResults> {
   const { values } = parseArgs({ args: [...args], options: OPTIONS });
   const seconds = wholeNumber('--seconds', values.seconds, 15, 60);
   const seed = wholeNumber('--seed', values.seed, 0, 1_000_000);
@@ -68,21 +74,21 @@ export async function measure(args: readonly string[]): Promise<Figures> {
       return atMs * 1_000;
     });
     await federation.stop();
-    const heard = readHeard(federation.nodes);
-    const calmTwin = twinOf(calm, measureDuring(undisturbed, heard));
-    const killedTwin = twinOf(killed, measureDuring(disturbed, heard));
+    const heard = readJournalTimings(federation.nodes);
+    const calmTwin = calibratedScenarioOf(calm, measureDuring(undisturbed, heard));
+    const killedTwin = calibratedScenarioOf(killed, measureDuring(disturbed, heard));
     const notes = heard.notes.map(({ wallUs, ...note }) => ({ ...note, atUs: wallUs }));
     return {
       cores: availableParallelism(),
       'load before': before,
       ...describe('undisturbed', undisturbed, heard),
-      'calibration as scenario settings': writeTwin(calmTwin),
-      ...compare('undisturbed', undisturbed.ended, endingsOf(simulate(calmTwin))),
+      'calibration as scenario settings': writeCalibratedScenario(calmTwin),
+      ...compare('undisturbed', undisturbed.ended, outcomesOf(simulate(calmTwin))),
       ...describe('a compute node killed', disturbed, heard),
-      ...compare('a compute node killed', disturbed.ended, endingsOf(simulate(killedTwin))),
+      ...compare('a compute node killed', disturbed.ended, outcomesOf(simulate(killedTwin))),
       ...compareNotices(
-        noticedIn(notes, VICTIM, disturbed.disturbedUs),
-        noticedInMany(killedTwin, crash, CRASHES),
+        detectionTimesIn(notes, VICTIM, disturbed.disturbedUs),
+        sampleDetectionTimes(killedTwin, crash, CRASHES),
       ),
     };
   } finally {
@@ -93,7 +99,7 @@ export async function measure(args: readonly string[]): Promise<Figures> {
 
 /** The results and wall-clock period of one live phase. */
 interface Played {
-  readonly ended: readonly Ended[];
+  readonly ended: readonly RequestOutcome[];
   readonly httpMs: readonly number[];
   readonly fromWallUs: number;
   readonly untilWallUs: number;
@@ -107,10 +113,10 @@ async function play(
   scenario: ResolvedScenario,
   disturb: () => Promise<number> = () => Promise.resolve(0),
 ): Promise<Played> {
-  const script = writeScript(simulate(scenario));
+  const script = createRequestSchedule(simulate(scenario));
   const fromWallUs = Date.now() * 1_000;
   const [ended, httpMs, disturbedUs] = await Promise.all([
-    playLive(federation, script),
+    replayOnLiveNodes(federation, script),
     probeHttp(federation, script.at(-1)!.askedUs / 1_000),
     disturb(),
   ]);
@@ -119,17 +125,17 @@ async function play(
 
 function measureDuring(
   { fromWallUs, untilWallUs, httpMs }: Played,
-  { probes, works, ways, notes }: Heard,
-): Measured {
+  { probes, works, ways, notes }: JournalTimings,
+): Calibration {
   const isOfIt = ({ wallUs }: { readonly wallUs: number }): boolean =>
     wallUs >= fromWallUs && wallUs < untilWallUs;
-  return measureFrom(
+  return calibrateFrom(
     { probes: probes.filter(isOfIt), works: works.filter(isOfIt), ways: ways.filter(isOfIt), notes },
     httpMs,
   );
 }
 
-function describe(name: string, played: Played, heard: Heard): Figures {
+function describe(name: string, played: Played, heard: JournalTimings): BenchmarkResults {
   const measured = Object.entries(measureDuring(played, heard)).map(([what, us]) => [
     what,
     rounded(us as number),
@@ -155,7 +161,7 @@ async function warmUp({ gatewayUrls }: Federation, { models, workloads }: Resolv
   for (let i = 0; performance.now() < untilMs; i++) {
     await Promise.all(
       gatewayUrls.map((url) =>
-        ask(url, { model: models[i % models.length].name, text: writeText(2_000, i), regions }),
+        ask(url, { model: models[i % models.length].name, text: createUniqueText(2_000, i), regions }),
       ),
     );
     await sleep(100);
@@ -166,24 +172,28 @@ async function warmUp({ gatewayUrls }: Federation, { models, workloads }: Resolv
 async function probeHttp({ gatewayUrls }: Federation, forMs: number): Promise<number[]> {
   const took: number[] = [];
   for (let i = 0; i < forMs / HTTP_EVERY_MS; i++) {
-    const { tookMs } = await ask(gatewayUrls[i % gatewayUrls.length], { text: writeText(2_000, i) });
+    const { tookMs } = await ask(gatewayUrls[i % gatewayUrls.length], { text: createUniqueText(2_000, i) });
     took.push(tookMs);
     await sleep(HTTP_EVERY_MS - tookMs);
   }
   return took;
 }
 
-function compare(name: string, live: readonly Ended[], simulated: readonly Ended[]): Figures {
-  const isAlike = (one: Ended, i: number): boolean =>
+function compare(
+  name: string,
+  live: readonly RequestOutcome[],
+  simulated: readonly RequestOutcome[],
+): BenchmarkResults {
+  const isAlike = (one: RequestOutcome, i: number): boolean =>
     one.outcome === simulated[i].outcome && one.stage === simulated[i].stage;
-  const figures: Figures = {
+  const figures: BenchmarkResults = {
     [`${name}: requests, and those with the same outcome`]: [live.length, live.filter(isAlike).length],
   };
   for (const [stage, where] of [
     ['cluster', 'in the cluster'],
     ['federation', 'by another cluster'],
   ]) {
-    const timesOf = (all: readonly Ended[]): number[] =>
+    const timesOf = (all: readonly RequestOutcome[]): number[] =>
       all.filter((one) => one.stage === stage).map(({ tookMs }) => tookMs);
     for (const [share, called] of [
       [0.5, 'median'],
@@ -200,9 +210,9 @@ function compare(name: string, live: readonly Ended[], simulated: readonly Ended
   return figures;
 }
 
-function compareNotices(live: Noticed, simulated: readonly Noticed[]): Figures {
+function compareNotices(live: DetectionTimes, simulated: readonly DetectionTimes[]): BenchmarkResults {
   return Object.fromEntries(
-    (Object.keys(NOTICES) as (keyof Noticed)[]).map((name) => {
+    (Object.keys(DETECTION_EVENTS) as (keyof DetectionTimes)[]).map((name) => {
       const times = simulated.map((noticed) => noticed[name]);
       const [least, median, most] = [0, 0.5, 1].map((share) => rounded(quantile(times, share)));
       return [

@@ -14,7 +14,7 @@ import { addNodeCommands } from './node/commands.ts';
 import { addSimulationCommands } from './simulation/commands.ts';
 import { CliCommand } from './terminal/command.ts';
 import { addOutsideDataOption } from './terminal/outside-data.ts';
-import { fit } from './terminal/lines.ts';
+import { wrapLongLines } from './terminal/lines.ts';
 import { addTestingCommands } from './testing/commands.ts';
 import { addTrustCommands } from './trust/commands.ts';
 import { addExtensionOption } from './terminal/extensions.ts';
@@ -27,7 +27,7 @@ export function createProgram(): CliCommand {
     .helpOption('-h, --help', 'show this help')
     // Some commands have their own --version, so options after a command's name belong to that command.
     .enablePositionalOptions()
-    .configureOutput({ outputError: (text, write) => write(fit(text).join('\n')) })
+    .configureOutput({ outputError: (text, write) => write(wrapLongLines(text).join('\n')) })
     .showHelpAfterError('Run "watershed --help" for the list of commands.')
     .exitOverride()
     .examples('run scenarios/quickstart.yaml', 'fuzz scenarios/small-world.yaml --seeds 1..100');

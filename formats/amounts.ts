@@ -1,5 +1,5 @@
 /** Parses amounts of money as users type them, for command lines, tariff files and scenarios. */
-import { isAmbiguous, numbersOf } from './numbers.ts';
+import { isAmbiguous, possibleNumbersOf } from './numbers.ts';
 
 const SIGNS: Readonly<Record<string, string>> = { '€': 'EUR', '£': 'GBP' };
 /** Amounts are stored in millionths of the currency unit. */
@@ -18,7 +18,7 @@ export function splitAmount(text: string): { readonly number: string; readonly c
 /** Returns an unambiguous spelling of each possible reading of an amount: `1400EUR` and `1.40EUR` for `1.400 €`. */
 export function suggestAmounts(text: string): string[] {
   const { number, currency } = splitAmount(text);
-  return numbersOf(number).map(
+  return possibleNumbersOf(number).map(
     (one) => `${isAmbiguous(one) || /\.\d$/.test(one) ? `${one}0` : one}${currency}`,
   );
 }
@@ -30,7 +30,7 @@ export function parseAmount(text: string, example = 'EUR'): { micros: number; cu
   };
   const { number, currency } = splitAmount(text);
   if (number === '') refuse(`expected an amount, e.g. 3.50${example}`);
-  const [plain, other] = numbersOf(number);
+  const [plain, other] = possibleNumbersOf(number);
   if (plain === undefined)
     refuse('group thousands in threes, and use one point or comma before the decimals');
   if (other !== undefined) refuse(`that could be ${suggestAmounts(text).join(' or ')}: write one of these`);

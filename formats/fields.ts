@@ -15,9 +15,9 @@ import {
 
 /** Builders for schema fields. Error messages describe the expected value. Fields with units parse text into integers. */
 
-export const ONE_NUMBER = 'an unambiguous number';
+export const EXPECTED_UNAMBIGUOUS_NUMBER = 'an unambiguous number';
 /** Starts the expected value of every field that accepts fractions. */
-export const A_FRACTION = 'a number from';
+export const EXPECTED_FRACTION = 'a number from';
 
 function quantityField(quantity: Quantity, parse: (text: string) => number | null) {
   return (about: string, least = 0, most = Number.MAX_SAFE_INTEGER, bounds = '') =>
@@ -26,7 +26,7 @@ function quantityField(quantity: Quantity, parse: (text: string) => number | nul
       .regex(quantity.pattern, { error: quantity.expected })
       .transform((text, context): number => {
         if (isAmbiguousQuantity(quantity, text)) {
-          context.issues.push({ code: 'custom', input: text, message: ONE_NUMBER });
+          context.issues.push({ code: 'custom', input: text, message: EXPECTED_UNAMBIGUOUS_NUMBER });
           return z.NEVER;
         }
         const value = parse(text);
@@ -52,7 +52,7 @@ export const bandwidthField = quantityField(BANDWIDTH, (text) => {
   return bits === null || bits < 8 ? null : Math.floor(bits / 8);
 });
 /** Parses a rate to the mean time between events, in µs. */
-export const gapField = quantityField(RATE, parseGap);
+export const rateField = quantityField(RATE, parseGap);
 
 /** A probability from 0% to 100%, parsed to ppm. */
 export function chanceField(about: string) {
@@ -67,7 +67,7 @@ export function countField(about: string, least: number, most: number) {
 }
 
 export function numberField(about: string, least: number, most: number) {
-  const expected = `${A_FRACTION} ${least} to ${most}`;
+  const expected = `${EXPECTED_FRACTION} ${least} to ${most}`;
   // A latitude of 48.850 is unambiguous, because 48850 is out of range.
   const readFraction = (value: unknown): unknown =>
     typeof value === 'string' && isAmbiguous(value) && Number(value.replace(/[.,]/, '')) > most

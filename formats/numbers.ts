@@ -14,8 +14,8 @@ export function isAmbiguous(text: string): boolean {
 }
 
 /** Returns each possible reading of a number in plain notation. `1,500` has two readings, `1,5` has one, and `1,5,0` has none. */
-export function numbersOf(written: string): string[] {
-  if (written.startsWith('-')) return numbersOf(written.slice(1)).map((number) => `-${number}`);
+export function possibleNumbersOf(written: string): string[] {
+  if (written.startsWith('-')) return possibleNumbersOf(written.slice(1)).map((number) => `-${number}`);
   if (isAmbiguous(written))
     return [written.replace(/[.,]/, ''), written.replace(',', '.').replace(/\.?0+$/, '')];
   if (PLAIN.test(written)) return [written.replace(',', '.')];
@@ -26,7 +26,7 @@ export function numbersOf(written: string): string[] {
 
 /** Reads a whole number such as `100000` or `100 000`. Throws RangeError. */
 export function readCount(text: string, least: number, most: number): number {
-  const numbers = numbersOf(text.normalize('NFKC').trim());
+  const numbers = possibleNumbersOf(text.normalize('NFKC').trim());
   const [number = ''] = numbers;
   if (numbers.length > 1)
     throw new RangeError(`${text} could mean ${numbers.join(' or ')}: write it without a separator`);

@@ -1,9 +1,9 @@
 import type { z } from 'zod';
 import { suggestAmounts } from './amounts.ts';
-import { A_FRACTION, MODEL, ONE_NUMBER, oneOf } from './fields.ts';
-import { STRANGE_SPACE } from './yaml-pitfalls.ts';
-import { AN_AMOUNT, ONE_AMOUNT } from './money.ts';
-import { numbersOf } from './numbers.ts';
+import { EXPECTED_FRACTION, MODEL, EXPECTED_UNAMBIGUOUS_NUMBER, oneOf } from './fields.ts';
+import { UNICODE_SPACE } from './yaml-pitfalls.ts';
+import { EXPECTED_AMOUNT, EXPECTED_UNAMBIGUOUS_AMOUNT } from './money.ts';
+import { possibleNumbersOf } from './numbers.ts';
 import type { Problem } from './problem-report.ts';
 import { didYouMean, nearestSpelling } from '../core/kernel/did-you-mean.ts';
 import type { Path, SourcePath } from './source.ts';
@@ -11,7 +11,7 @@ import { BANDWIDTH, DURATION, RATE, SHARE, SIZE, suggestQuantity } from './units
 
 const QUANTITIES = [DURATION, SHARE, SIZE, BANDWIDTH, RATE];
 
-const STRANGE_SPACES = new RegExp(STRANGE_SPACE, 'g');
+const STRANGE_SPACES = new RegExp(UNICODE_SPACE, 'g');
 
 type Issue = z.core.$ZodIssue;
 
@@ -139,14 +139,16 @@ export function describe(value: unknown): string {
 
 /** Suggests unambiguous spellings for a number or an amount that was typed with separators. */
 function suggestNumbers(expected: string, text: string): string[] {
-  if (expected.startsWith(AN_AMOUNT) || expected === ONE_AMOUNT)
+  if (expected.startsWith(EXPECTED_AMOUNT) || expected === EXPECTED_UNAMBIGUOUS_AMOUNT)
     return suggestAmounts(text).filter((amount) => /\d[A-Z]{3}$/.test(amount));
-  if (expected === ONE_NUMBER) {
+  if (expected === EXPECTED_UNAMBIGUOUS_NUMBER) {
     const unit = text.replace(/^[\d.]+/, '');
-    return numbersOf(text.slice(0, -unit.length)).map((number) => number + unit);
+    return possibleNumbersOf(text.slice(0, -unit.length)).map((number) => number + unit);
   }
   if (!/\bnumber\b/.test(expected)) return [];
-  return numbersOf(text).filter((number) => expected.startsWith(A_FRACTION) || !number.includes('.'));
+  return possibleNumbersOf(text).filter(
+    (number) => expected.startsWith(EXPECTED_FRACTION) || !number.includes('.'),
+  );
 }
 
 function suggest(expected: string, found: unknown): string {

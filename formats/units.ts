@@ -1,5 +1,5 @@
 import { HOUR_US, MINUTE_US, MS_US, SECOND_US } from '../core/kernel/time.ts';
-import { isAmbiguous, numbersOf } from './numbers.ts';
+import { isAmbiguous, possibleNumbersOf } from './numbers.ts';
 
 /**
  * A kind of quantity with a unit, such as `400ms`, `1.5%`, `24GB`, `40/min` or `1Gb/s`. Parsing never guesses a unit,
@@ -210,7 +210,7 @@ export function suggestQuantity(quantity: Quantity, found: string): string[] {
   const { units } = quantity;
   const [, written, rest] = /^-?(\d+(?:[.,'’_\s]\d+)*)\s*(.*)$/.exec(found.trim()) ?? [];
   if (written === undefined) return [];
-  const numbers = numbersOf(written);
+  const numbers = possibleNumbersOf(written);
   if (rest === '' && units === SHARE.units && numbers.every((number) => Number(number) <= 1))
     return numbers.flatMap(shareOf);
   if (rest === '') return numbers.flatMap((number) => withUnits(quantity, number));

@@ -11,7 +11,7 @@ import {
   type Node,
   type YAMLMap,
 } from 'yaml';
-import { isAmbiguous, numbersOf } from './numbers.ts';
+import { isAmbiguous, possibleNumbersOf } from './numbers.ts';
 
 export interface YamlPitfall {
   readonly start: number;
@@ -25,14 +25,14 @@ export interface YamlPitfall {
 /** Maximum number of aliases per anchor, because each alias expands to a copy. */
 const MAX_ALIASES = 1_000;
 /** Unicode spaces that YAML treats as ordinary characters. */
-export const STRANGE_SPACE = /[\u00a0\u1680\u2000-\u200b\u202f\u205f\u3000\ufeff]/;
+export const UNICODE_SPACE = /[\u00a0\u1680\u2000-\u200b\u202f\u205f\u3000\ufeff]/;
 
 /** Diagnoses a common typo on the line of a syntax error. Returns null if none is recognised. */
 export function findTypo(text: string, at: number): [found: string, expected: string] | null {
   const start = text.lastIndexOf('\n', at - 1) + 1;
   const line = text.slice(start, (text.indexOf('\n', at) + 1 || text.length + 1) - 1).trimEnd();
   const strange = /^\s*(?:- )?[\w/.-]*(?:\s*:)?\s*/.exec(line)![0];
-  if (STRANGE_SPACE.test(strange))
+  if (UNICODE_SPACE.test(strange))
     return ['a no-break space, which YAML does not treat as whitespace', 'an ordinary space'];
   if (/^\s*(?:- )?[\w/.-]+\s*：/.test(line)) return ['a full-width colon', 'an ordinary colon and a space'];
   const [, key, value] = /^\s*(?:- )?([\w/.-]+):([^\s/:][^\s]*)/.exec(line) ?? [];
@@ -129,7 +129,7 @@ function findSplitNumber(node: Node, text: string): YamlPitfall | null {
       end: start + number.length,
       found: `the comma in ${number} ends the number here`,
       expected: isSeq(node) ? 'a number without commas, or a space after each' : 'a number without commas',
-      meant: numbersOf(number.slice(0, number.length - unit.length)).map((meant) => meant + unit),
+      meant: possibleNumbersOf(number.slice(0, number.length - unit.length)).map((meant) => meant + unit),
     };
   }
   return null;

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Identity } from '../../live/base/identity.ts';
 import { GatewayCalls, GatewayRefused, type Call } from '../../live/client/gateway-calls.ts';
-import type { Dice } from './synced-state.ts';
+import type { RandomInteger } from './synced-state.ts';
 
 export const MODEL = 'bench/embed-v1';
 /** Prompts cycle through this many lengths, so that a line of the bill can be matched to an unanswered request. */
@@ -44,11 +44,11 @@ export class Subscriber {
   private readonly tokensByWords = new Map<number, number>();
   private readonly user: Identity;
   private readonly gateways: readonly string[];
-  private readonly dice: Dice;
+  private readonly dice: RandomInteger;
   private readonly sendsExpiry: boolean;
 
   /** @param sendsExpiry false omits `untilMs`, without which another gateway bills a retry again */
-  constructor(user: Identity, gateways: readonly string[], dice: Dice, sendsExpiry: boolean) {
+  constructor(user: Identity, gateways: readonly string[], dice: RandomInteger, sendsExpiry: boolean) {
     this.user = user;
     this.gateways = gateways;
     this.dice = dice;

@@ -6,7 +6,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 
 /** Returns a random whole number from 0 to `most`. */
-export type Dice = (most: number) => number;
+export type RandomInteger = (most: number) => number;
 /** The ids of a folder's files and subfolders, by name. */
 type Entries = Record<string, string>;
 
@@ -49,7 +49,7 @@ export class SyncedState {
    * survive, in any order: a folder entry may be old or new, an append may be cut off at any byte, and each sector of a
    * file that was changed in place may be old or new.
    */
-  cutPower(folder: string, dice: Dice | null): number {
+  cutPower(folder: string, dice: RandomInteger | null): number {
     const synced = JSON.parse(this.read(this.identify(folder)!)?.toString() ?? '{}') as Entries;
     const current = this.list(folder);
     let reverted = 0;
@@ -68,7 +68,7 @@ export class SyncedState {
     return reverted;
   }
 
-  private revertBytes(path: string, id: string, dice: Dice | null): number {
+  private revertBytes(path: string, id: string, dice: RandomInteger | null): number {
     const [synced, current] = [this.read(id) ?? Buffer.alloc(0), fs.readFileSync(path)];
     if (current.equals(synced)) return 0;
     const isAppended = current.subarray(0, synced.length).equals(synced);
@@ -105,7 +105,7 @@ export class SyncedState {
   }
 }
 
-function mixSectors(synced: Buffer, current: Buffer, dice: Dice | null): Buffer {
+function mixSectors(synced: Buffer, current: Buffer, dice: RandomInteger | null): Buffer {
   if (dice === null) return synced;
   const mixed = Buffer.concat([synced], Math.max(synced.length, current.length));
   for (let at = 0; at < current.length; at += SECTOR_BYTES)

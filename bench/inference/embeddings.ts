@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Tokenizer } from '@huggingface/tokenizers';
-import type { Figures } from '../main.ts';
+import type { BenchmarkResults } from '../main.ts';
 import { findModel, MODEL, WARM_UP_REQUESTS, withCluster, type Settings } from './cluster.ts';
 import { alternate, costOf, throughput, type Cost } from './rounds.ts';
 
@@ -14,7 +14,7 @@ const TEXTS = Array.from(
     `On day ${i + 1} the river carried melted snow from the mountains through the valley, past farms and small towns, and down to the sea.`,
 );
 
-export async function measureEmbeddings(settings: Settings): Promise<Figures> {
+export async function measureEmbeddings(settings: Settings): Promise<BenchmarkResults> {
   const { provider, threads, rounds } = settings;
   const model = await findModel(settings.embeddingModel).catch((error: Error) => error);
   if (model instanceof Error)
@@ -53,7 +53,7 @@ export async function measureEmbeddings(settings: Settings): Promise<Figures> {
       Array.from({ length: WARM_UP_REQUESTS }, () => short),
       CLIENTS,
     );
-    const figures: Figures = { 'embeddings, tokens per text': Math.round(tokens / TEXT_COUNT) };
+    const figures: BenchmarkResults = { 'embeddings, tokens per text': Math.round(tokens / TEXT_COUNT) };
     for (const size of [1, 16]) {
       const bodies = Array.from({ length: TEXT_COUNT / size }, (_, i) => ({
         model: MODEL,

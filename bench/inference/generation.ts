@@ -2,7 +2,7 @@
 import { fork } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Figures } from '../main.ts';
+import type { BenchmarkResults } from '../main.ts';
 import { findModel, MODEL, withCluster, type Settings } from './cluster.ts';
 import { readChat } from './endpoint.ts';
 import { alternate, throughput, type Cost } from './rounds.ts';
@@ -11,7 +11,7 @@ import type { PeerJob, PeerResult } from './transformers-process.ts';
 const MESSAGES = [{ role: 'user', content: 'Write a long story about a river that flows to the sea.' }];
 const MAX_TOKENS = 96;
 
-export async function measureGeneration(settings: Settings): Promise<Figures> {
+export async function measureGeneration(settings: Settings): Promise<BenchmarkResults> {
   const { provider, threads, rounds, peers } = settings;
   if (!existsSync(join(peers, 'node_modules/@huggingface/transformers')))
     return {

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readUpstreams } from '../../live/upstream/config.ts';
-import type { Figures } from '../main.ts';
+import type { BenchmarkResults } from '../main.ts';
 import { MODEL, WARM_UP_REQUESTS, withCluster, type Settings } from './cluster.ts';
 import { CAN_MEASURE_CPU, Endpoint, readChat } from './endpoint.ts';
 import { alternate, median, type Cost } from './rounds.ts';
@@ -34,7 +34,7 @@ const LOADS = [
   { title: 'proxy, 8 clients, streamed', clients: 8, stream: true },
 ];
 
-export async function measureProxy({ peers, rounds }: Settings): Promise<Figures> {
+export async function measureProxy({ peers, rounds }: Settings): Promise<BenchmarkResults> {
   if (!CAN_MEASURE_CPU)
     return { proxy: 'not measured: the CPU time of other processes is read from /proc, which needs Linux' };
   const environment = join(peers, 'litellm');
@@ -59,7 +59,7 @@ export async function measureProxy({ peers, rounds }: Settings): Promise<Figures
   }
 }
 
-async function compare(cluster: Endpoint, liteLlm: Endpoint, rounds: number): Promise<Figures> {
+async function compare(cluster: Endpoint, liteLlm: Endpoint, rounds: number): Promise<BenchmarkResults> {
   const bodyOf = (i: number, stream: boolean): object => ({
     model: MODEL,
     messages: [{ role: 'user', content: `Where does the water go on day ${i}?` }],
@@ -77,7 +77,7 @@ async function compare(cluster: Endpoint, liteLlm: Endpoint, rounds: number): Pr
   for (const endpoint of [cluster, liteLlm]) await endpoint.postWhenReady(PATH, bodyOf(0, false));
   await send(cluster, WARM_UP_REQUESTS, 8, false);
 
-  const figures: Figures = {};
+  const figures: BenchmarkResults = {};
   for (const { title, clients, stream } of LOADS) {
     const run = (endpoint: Endpoint, count: number) => (): Promise<Cost> =>
       send(endpoint, count, clients, stream);

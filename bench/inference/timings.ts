@@ -3,14 +3,14 @@ import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { Accelerator } from '../../live/devices/accelerator.ts';
 import { median } from '../../core/kernel/quantile.ts';
-import type { Figures } from '../main.ts';
+import type { BenchmarkResults } from '../main.ts';
 import { findModel, MODEL, type Settings } from './cluster.ts';
 
 const MAX_TOKENS = 12;
 const HEADER = 'model,hardware,prompt_size,batch_size,token_size,prompt_time,token_time,e2e_time\n';
 
 /** Batches are measured with the first prompt length, and the other lengths with a single request. */
-export async function measureTimings(settings: Settings): Promise<Figures> {
+export async function measureTimings(settings: Settings): Promise<BenchmarkResults> {
   const { provider, threads, rounds, languageModel } = settings;
   const { file, batches, prompts } = settings.timings;
   const model = await findModel(languageModel).catch((error: Error) => error);

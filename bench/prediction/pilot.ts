@@ -10,7 +10,7 @@ import { createDice } from '../../sim/engine/seeds.ts';
 import { loadScenarioText, simulate } from '../../sim/index.ts';
 import { DEFAULT_PERIODS, eventually, must, peer, type Host, type Hosts } from '../../test/live/hosts.ts';
 import { Endpoint } from '../inference/endpoint.ts';
-import type { Figures } from '../main.ts';
+import type { BenchmarkResults } from '../main.ts';
 import { addressOf, runOn } from './network.ts';
 
 const [NEAR, FAR] = ['bench/near-v1', 'bench/far-v1'];
@@ -42,7 +42,7 @@ interface Exported {
   readonly users: { asks: { model: string }[] }[];
 }
 
-export async function compareWithExport(hosts: Hosts, plan: Plan): Promise<Figures> {
+export async function compareWithExport(hosts: Hosts, plan: Plan): Promise<BenchmarkResults> {
   const { nodes, operator, endpoint } = await formFederation(hosts, plan.network);
   const dice = createDice(plan.seed, 0);
   const drive = (title: string): Promise<Sample[]> => {
@@ -120,7 +120,7 @@ async function sendTraffic(
 }
 
 /** Compares the latency at the client with the simulated latency, for one model or for all. */
-function compare(scenario: Exported, samples: readonly Sample[], only: string | null): Figures {
+function compare(scenario: Exported, samples: readonly Sample[], only: string | null): BenchmarkResults {
   const isWanted = ({ model }: { model: string }): boolean => only === null || model === only;
   const users = scenario.users.filter(({ asks }) => asks.some(isWanted));
   const { latencyMs, requests } = simulate(

@@ -22,7 +22,7 @@ import type { JournalEntry, JournalHeader, JournalSeal } from '../../live/device
 import { listJournals } from '../../live/devices/journal-ring.ts';
 
 /** Timings from the journals of live nodes. Each interval is measured on a single node's clock. */
-export interface Heard {
+export interface JournalTimings {
   /** Round-trip times of membership probes. */
   readonly probes: { readonly wallUs: number; readonly tookUs: number }[];
   /** Durations of model runs, with the size of each prompt. */
@@ -40,8 +40,8 @@ interface Run {
   readonly bytes: number;
 }
 
-export function readHeard(nodes: readonly Pick<RunningNode, 'folder'>[]): Heard {
-  const heard: Heard = { probes: [], works: [], ways: [], notes: [] };
+export function readJournalTimings(nodes: readonly Pick<RunningNode, 'folder'>[]): JournalTimings {
+  const heard: JournalTimings = { probes: [], works: [], ways: [], notes: [] };
   const asked = new Map<string, Run>();
   const served = new Map<string, Run>();
   for (const { folder } of nodes)
@@ -61,11 +61,11 @@ class JournalReader {
   private readonly envelope = new Envelope();
   /** Open intervals, keyed by type and request id. */
   private readonly begun = new Map<string, { readonly atUs: number; readonly bytes: number }>();
-  private readonly heard: Heard;
+  private readonly heard: JournalTimings;
   private readonly asked: Map<string, Run>;
   private readonly served: Map<string, Run>;
 
-  constructor(path: string, heard: Heard, asked: Map<string, Run>, served: Map<string, Run>) {
+  constructor(path: string, heard: JournalTimings, asked: Map<string, Run>, served: Map<string, Run>) {
     this.lines = readFileSync(path, 'utf8').split('\n');
     // The last line may be incomplete if the node was killed.
     this.lines.pop();

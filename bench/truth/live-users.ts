@@ -3,7 +3,7 @@ import type { Federation } from '../../live/pilot/federation.ts';
 import type { Simulation } from '../../sim/explore/simulate.ts';
 
 /** How a request ended, simulated or live. */
-export interface Ended {
+export interface RequestOutcome {
   /** Send time, relative to the start of the script. */
   readonly askedUs: number;
   readonly outcome: string;
@@ -14,7 +14,7 @@ export interface Ended {
 }
 
 /** A simulated user's request, to be replayed against a live gateway. */
-export interface Script {
+export interface RequestSchedule {
   readonly askedUs: number;
   readonly gateway: string;
   readonly question: Readonly<Record<string, unknown>>;
@@ -23,13 +23,13 @@ export interface Script {
 const WORDS = ['river', 'harbour', 'letter', 'winter', 'garden', 'because', 'nobody', 'morning', 'quiet'];
 
 /** Returns a text of the given length that differs for each seed. */
-export function writeText(bytes: number, seed: number): string {
+export function createUniqueText(bytes: number, seed: number): string {
   let text = `${seed}`;
   for (let i = seed; text.length < bytes; i = (i * 31 + 7) % 65_521) text += ` ${WORDS[i % WORDS.length]}`;
   return text.slice(0, Math.max(1, bytes));
 }
 
-export function writeScript({ world }: Simulation): Script[] {
+export function createRequestSchedule({ world }: Simulation): RequestSchedule[] {
   return world.users.requests.map((request, i) => {
     const { model, prompt, minTrust, allowedRegions, timeLeftUs } = request.want;
     return {
@@ -37,14 +37,17 @@ export function writeScript({ world }: Simulation): Script[] {
       gateway: world.users.gatewayOf(request).spec.name,
       question: {
         ...{ model, minTrust, regions: allowedRegions, deadlineMs: timeLeftUs / 1_000 },
-        text: writeText(prompt.sizeBytes, i),
+        text: createUniqueText(prompt.sizeBytes, i),
       },
     };
   });
 }
 
 /** Sends each request at its scheduled time, without waiting for earlier ones. */
-export async function playLive(federation: Federation, script: readonly Script[]): Promise<Ended[]> {
+export async function replayOnLiveNodes(
+  federation: Federation,
+  script: readonly RequestSchedule[],
+): Promise<RequestOutcome[]> {
   const urls = new Map(federation.nodes.map(({ name, url }) => [name, url]));
   const startMs = performance.now();
   return Promise.all(
@@ -62,7 +65,7 @@ interface Reply {
   readonly code?: string;
 }
 
-export async function ask(url: string, question: object): Promise<Omit<Ended, 'askedUs'>> {
+export async function ask(url: string, question: object): Promise<Omit<RequestOutcome, 'askedUs'>> {
   const startMs = performance.now();
   const response = await fetch(`${url}/v1/ask`, {
     method: 'POST',

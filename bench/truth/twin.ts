@@ -6,11 +6,11 @@ import { writeCosts } from '../../sim/scenario/places/write-computers.ts';
 import { writeBandwidth, writeDuration, writeShare } from '../../formats/write-quantities.ts';
 import { simulate, type Simulation } from '../../sim/explore/simulate.ts';
 import { quantile } from '../../core/kernel/quantile.ts';
-import type { Heard } from './journals.ts';
-import type { Ended } from './live-users.ts';
+import type { JournalTimings } from './journals.ts';
+import type { RequestOutcome } from './live-users.ts';
 
 /** Costs measured on this machine, in µs. */
-export interface Measured {
+export interface Calibration {
   /** Minimum time from a sender's step to the receiver's step. */
   readonly hopUs: number;
   /** Mean delay that other load on the machine adds to a hop. */
@@ -39,13 +39,19 @@ const [TWO_MEDIAN, TWO_P90] = [1.678, 3.89];
  * estimated from the median and the 90th percentile. Model time is a line through the medians of the shorter and the
  * longer half of the prompts.
  */
-export function measureFrom({ probes, works, ways }: Heard, httpMs: readonly number[]): Measured {
+export function calibrateFrom(
+  { probes, works, ways }: JournalTimings,
+  httpMs: readonly number[],
+): Calibration {
   const roundTrips = probes.map(({ tookUs }) => tookUs);
   const [medianUs, p90Us] = [0.5, 0.9].map((share) => quantile(roundTrips, share));
   const waitUs = Math.min((p90Us - medianUs) / (TWO_P90 - TWO_MEDIAN), medianUs / TWO_MEDIAN);
   const sorted = works.toSorted((left, right) => left.bytes - right.bytes);
   const half = Math.ceil(sorted.length / 2);
-  const medianOf = (some: Heard['works'] | Heard['ways'], field: 'bytes' | 'tookUs'): number =>
+  const medianOf = (
+    some: JournalTimings['works'] | JournalTimings['ways'],
+    field: 'bytes' | 'tookUs',
+  ): number =>
     quantile(
       some.map((work) => work[field]),
       0.5,
@@ -65,7 +71,7 @@ export function measureFrom({ probes, works, ways }: Heard, httpMs: readonly num
 }
 
 /** Returns the scenario calibrated with the measured costs. */
-export function twinOf(scenario: ResolvedScenario, measured: Measured): ResolvedScenario {
+export function calibratedScenarioOf(scenario: ResolvedScenario, measured: Calibration): ResolvedScenario {
   const { hopUs, waitUs, hopUsPerByte, httpUs, modelUs, modelUsPerByte } = measured;
   const oneWayP95Us = Math.round(LOOPBACK_US + waitUs * Math.log(20));
   const messageUs = Math.max(0, Math.round((hopUs - LOOPBACK_US - STEP_US) / 2));
@@ -102,7 +108,7 @@ export function twinOf(scenario: ResolvedScenario, measured: Measured): Resolved
 }
 
 /** Returns a twin's calibration as scenario settings. */
-export function writeTwin({ network, nodes, models }: ResolvedScenario): object {
+export function writeCalibratedScenario({ network, nodes, models }: ResolvedScenario): object {
   const [{ costs, bandwidthBytesPerSecond }] = nodes;
   const [{ readTokensPerSecond, requestUs }] = models;
   return {
@@ -113,7 +119,7 @@ export function writeTwin({ network, nodes, models }: ResolvedScenario): object 
   };
 }
 
-export function endingsOf({ world }: Simulation): Ended[] {
+export function outcomesOf({ world }: Simulation): RequestOutcome[] {
   return world.users.requests.map(({ askedUs, endedUs, code, answer }) => ({
     askedUs,
     outcome: ERROR_CODES[code] ?? 'open',
@@ -124,14 +130,18 @@ export function endingsOf({ world }: Simulation): Ended[] {
 }
 
 /** The stages of failure detection. `Noticed` has the seconds from a crash to the first report of each. */
-export const NOTICES = { suspected: NOTE_SUSPECTED, dead: NOTE_DEAD, removed: NOTE_REMOVED } as const;
-export type Noticed = Readonly<Record<keyof typeof NOTICES, number>>;
+export const DETECTION_EVENTS = {
+  suspected: NOTE_SUSPECTED,
+  dead: NOTE_DEAD,
+  removed: NOTE_REMOVED,
+} as const;
+export type DetectionTimes = Readonly<Record<keyof typeof DETECTION_EVENTS, number>>;
 
-export function noticedIn(
+export function detectionTimesIn(
   notes: readonly { readonly atUs: number; readonly note: number; readonly about: string }[],
   victim: string,
   goneUs: number,
-): Noticed {
+): DetectionTimes {
   const first = (wanted: number): number =>
     Math.min(
       ...notes.flatMap(({ atUs, note, about }) =>
@@ -139,14 +149,18 @@ export function noticedIn(
       ),
     );
   return {
-    suspected: first(NOTICES.suspected),
-    dead: first(NOTICES.dead),
-    removed: first(NOTICES.removed),
+    suspected: first(DETECTION_EVENTS.suspected),
+    dead: first(DETECTION_EVENTS.dead),
+    removed: first(DETECTION_EVENTS.removed),
   };
 }
 
 /** Simulates a crash with different seeds and sub-second offsets, because the probe order is random. */
-export function noticedInMany(scenario: ResolvedScenario, crash: ResolvedFault, runs: number): Noticed[] {
+export function sampleDetectionTimes(
+  scenario: ResolvedScenario,
+  crash: ResolvedFault,
+  runs: number,
+): DetectionTimes[] {
   return Array.from({ length: runs }, (_, i) => {
     const atUs = crash.atUs + Math.floor((i * 1e6) / runs);
     const notes: { atUs: number; note: number; about: string }[] = [];
@@ -164,6 +178,6 @@ export function noticedInMany(scenario: ResolvedScenario, crash: ResolvedFault, 
         ],
       },
     );
-    return noticedIn(notes, victim, atUs);
+    return detectionTimesIn(notes, victim, atUs);
   });
 }

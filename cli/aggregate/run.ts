@@ -2,11 +2,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
 import { AggregateSimulation, type AggregateResult } from '../../sim/aggregate/simulation.ts';
-import { without } from '../../sim/aggregate/omit-fields.ts';
+import { omitFields } from '../../sim/aggregate/omit-fields.ts';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { wrapResolved } from '../../sim/scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { aggregatePart } from '../../sim/study/aggregate-run.ts';
+import { storedAggregateRun } from '../../sim/study/aggregate-run.ts';
 import { lineOf } from '../../formats/csv-writer.ts';
 import { RunDestination } from '../terminal/run-folder.ts';
 import type { RunOptions } from '../simulation/run.ts';
@@ -32,7 +32,7 @@ export async function runAggregate(
     printError('stopped; the results so far are saved');
   const result = simulation.result();
   const wallMs = Math.round(performance.now() - startMs);
-  const summary = { ...without(result, 'months', 'votes', 'quintiles'), wallMs };
+  const summary = { ...omitFields(result, 'months', 'votes', 'quintiles'), wallMs };
   let place: RunDestination | null = null;
   try {
     place = new RunDestination(wanted, options.out !== undefined);
@@ -61,7 +61,7 @@ function writeFolder(
 ): void {
   const resolved = { hash: wrapResolved(scenario).hash, version: VERSION, scenario };
   writeFileSync(join(path, 'scenario.json'), `${JSON.stringify(resolved, null, 1)}\n`);
-  for (const { name, columns, csv } of aggregatePart(scenario, result).tables)
+  for (const { name, columns, csv } of storedAggregateRun(scenario, result).tables)
     if (columns !== undefined)
       writeFileSync(join(path, `${name}.csv`), lineOf(columns.map((column) => column.name)) + csv);
   writeFileSync(join(path, 'summary.json'), `${JSON.stringify(summary, null, 1)}\n`);

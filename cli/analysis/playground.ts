@@ -26,12 +26,12 @@ const SKIPPED = /^(\.|node_modules$|runs$|dist$)/;
 export async function openPlayground(path: string | undefined, options: { port: number }): Promise<number> {
   const title = path === undefined ? 'Playground' : `Playground for ${path}`;
   return await serveUntilStopped(title, options, () =>
-    servePlayground(options.port, path === undefined ? null : readToOpen(path)),
+    servePlayground(options.port, path === undefined ? null : readPlaygroundScenario(path)),
   );
 }
 
 /** Reads a scenario file, or finds the scenario of a run. Throws ViewError. */
-export function readToOpen(path: string, searchRoot = '.'): OpenedScenario {
+export function readPlaygroundScenario(path: string, searchRoot = '.'): OpenedScenario {
   try {
     const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
     const file = isFolder ? join(path, 'scenario.json') : path;

@@ -1,7 +1,7 @@
 /** The server behind the page of a study or of an aggregate run. */
 import express from 'express';
 import { describeExtension, findLoaded } from '../../sim/extensions/registry.ts';
-import { nameBuild } from '../../sim/study/build.ts';
+import { buildIdOf } from '../../sim/study/build.ts';
 import type { StudyFile } from '../../sim/study/study-folder.ts';
 import type { AggregateRun } from '../../viz/figures/aggregate-charts.ts';
 import type { Viewer } from '../../viz/figures/rerun-state.ts';
@@ -35,7 +35,7 @@ export async function serveResults(
   const served = await serveView({ port, page: 'study', routes });
   if (data.kind !== 'study') return served;
   const viewer: Viewer = {
-    build: nameBuild(),
+    build: buildIdOf(),
     obstacle: study === null ? data.missingScenarios! : findObstacle(study),
   };
   routes.get('/api/viewer', (_request, response) => void response.json(viewer));

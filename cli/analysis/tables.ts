@@ -2,12 +2,12 @@ import { existsSync, statSync, writeFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { partOf, runPart } from '../../sim/study/stored-run.ts';
+import { storedRunOf, executeRun } from '../../sim/study/stored-run.ts';
 import { graphmlOf } from '../../sim/tables/graphml.ts';
 import { nameRun, RunRecord } from '../../sim/tables/record.ts';
 import { timelineOf } from '../../sim/tables/timeline.ts';
 import { measuresTable } from '../../sim/study/result-tables.ts';
-import { figuresOf, type VariantResults } from '../../sim/study/results.ts';
+import { compactResultOf, type VariantResults } from '../../sim/study/results.ts';
 import {
   checkFolder,
   writeTables,
@@ -78,7 +78,7 @@ function* simulateEach(
   for (const { name, scenario, hash, summary } of sources) {
     const untilUs = summary?.simulatedUs;
     const record = scenario.aggregate === undefined ? new RunRecord(scenario, hash, untilUs) : null;
-    const part = record === null ? runPart(scenario, untilUs) : partOf(record);
+    const part = record === null ? executeRun(scenario, untilUs) : storedRunOf(record);
     const { run, digest } = part;
     if (summary !== null && summary.digest !== digest) {
       const cause = `${name} was recorded by Watershed ${summary.version}, and this build simulates it differently`;
@@ -91,7 +91,7 @@ function* simulateEach(
     }
     if (record !== null) writeFileSync(join(folder, `${run}.timeline.json`), timelineOf(record));
     writeFileSync(join(folder, `${run}.graphml`), graphmlOf(scenario));
-    results.push([figuresOf(part)]);
+    results.push([compactResultOf(part)]);
     yield { label: { name, settings: {} }, tables: part.tables };
   }
 }

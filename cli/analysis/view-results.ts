@@ -12,7 +12,7 @@ import { readAggregateRun } from '../../viz/study/aggregate-reader.ts';
 import { writeFigures } from '../../viz/study/figure-files.ts';
 import { resultsHtml } from '../../viz/study/report-file.ts';
 import { openStudy, readStudyData, VIEW_LIMITS } from '../../viz/study/study-reader.ts';
-import { wordsOf } from '../experiments/study-options.ts';
+import { parseMetricFilter } from '../experiments/study-options.ts';
 import { counted, printError, printLine } from '../terminal/lines.ts';
 import { isSystemError, USAGE } from '../terminal/usage.ts';
 import { findObstacle, serveResults } from './serve-results.ts';
@@ -93,7 +93,7 @@ export async function writeResults(folder: string, options: ResultsOptions): Pro
   try {
     const [data] = await readResults(folder, options.label);
     if (options.figures !== undefined) {
-      const metrics = data.kind === 'study' ? selectMetrics(data, wordsOf(options.metrics)) : [];
+      const metrics = data.kind === 'study' ? selectMetrics(data, parseMetricFilter(options.metrics)) : [];
       const names = writeFigures(options.figures, data, metrics);
       printLine(`${counted(names.length, 'figure')} written to ${options.figures} as SVG and CSV`);
     }

@@ -16,7 +16,7 @@ import { CallFailed } from '../../live/client/caller.ts';
 import { currencyOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { readTransfers, type Transfer } from '../../live/client/settlement-client.ts';
 import { BYTE_ORDER_MARK, csvOf } from '../../formats/csv-writer.ts';
-import { ClusterClient, readerOf, type ClusterOptions } from '../connection/cluster-client.ts';
+import { ClusterClient, readerIdentityOf, type ClusterOptions } from '../connection/cluster-client.ts';
 import { formatTime } from '../governance/format.ts';
 import { alignColumns, COLUMNS, printError, counted, escapeControls, printLine } from '../terminal/lines.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
@@ -38,7 +38,7 @@ export async function showBooks(options: BooksOptions): Promise<number> {
   const ids = new LiveIds([]);
   const at = new ClusterClient(options);
   const { log } = await at.read(ids);
-  const reader = readerOf(options, log.genesis.cluster);
+  const reader = readerIdentityOf(options, log.genesis.cluster);
   const ledger = await readLedger(at.nodesOf('gateway'), reader, ids);
   const { records, bills, billing, wallUs } = ledger;
   if (priceFile !== undefined) {

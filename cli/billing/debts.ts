@@ -53,7 +53,7 @@ export async function settleDebts(
   const came = readBankLine(options, wallUs);
   const micros = readAmount(amount, currency);
   const isReversal = options.reverse === true;
-  if (!isReversal) checkIsNew(settlement, came, options.on !== undefined);
+  if (!isReversal) checkPaymentIsNew(settlement, came, options.on !== undefined);
   const totals = isReversal
     ? reversePayment(settlement, micros, came.reference)
     : allocatePayment(settlement, micros).map(([number, total]) => {
@@ -125,7 +125,7 @@ async function openFirst(
 }
 
 /** Throws UsageError if the payment has already been recorded. */
-export function checkIsNew(settlement: SettlementReport, came: BankLine, isDated: boolean): void {
+export function checkPaymentIsNew(settlement: SettlementReport, came: BankLine, isDated: boolean): void {
   const known = transfersOf(settlement).find(
     (one) =>
       one.micros > 0 &&

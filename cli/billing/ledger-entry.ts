@@ -57,7 +57,7 @@ export interface OutOptions {
 }
 
 /** Signs a document and submits it. If it needs more signatures, saves it to a file for the other operators. */
-export async function enter(
+export async function signAndSubmit(
   session: Session,
   drafted: LedgerDocument,
   { out, force }: OutOptions = {},

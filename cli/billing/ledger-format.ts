@@ -1,6 +1,6 @@
 /** Describes ledger documents to the operators who sign them. */
 import { PURPOSES, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
-import { isEnding } from '../../core/economy/ledger/records.ts';
+import { isAccountClosure } from '../../core/economy/ledger/records.ts';
 import type { Ids, Peer } from '../../core/kernel/peers.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
@@ -34,7 +34,8 @@ export function describeDocument(session: Reader, document: LedgerDocument): str
     return [`Tariff from ${when(tariff.fromWallUs)}:`, ...describeTariff(tariff).map((one) => `  ${one}`)];
   if (subscription !== null) {
     const { subscriber, fromWallUs, untilWallUs, prepaidTokens } = subscription;
-    if (isEnding(subscription)) return [`The account of ${whom(subscriber)} ends ${when(untilWallUs)}.`];
+    if (isAccountClosure(subscription))
+      return [`The account of ${whom(subscriber)} ends ${when(untilWallUs)}.`];
     const until = untilWallUs === NEVER_US ? '' : ` until ${when(untilWallUs)}`;
     return [
       `${whom(subscriber)} has an account from ${when(fromWallUs)}${until}, with ${counted(prepaidTokens, 'token')} a month.`,

@@ -3,7 +3,7 @@ import type { LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { entryKindOf, subscriberOf } from '../../core/economy/ledger/records.ts';
 import { checkLength } from './bank-reference.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
-import { enter, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
+import { signAndSubmit, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
 import { counted, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -38,7 +38,7 @@ export function reverseEntry(id: string | undefined, options: ReverseOptions): P
       wallUs: log.wallUs,
       reason,
     };
-    await enter(session, treasurer.draft('reversal', terms), options);
+    await signAndSubmit(session, treasurer.draft('reversal', terms), options);
   });
 }
 

@@ -3,7 +3,7 @@ import { isSameText } from '../../live/client/name-matching.ts';
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { PURPOSES, type Subscription, type Tariff } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
-import { isEnding, subscriptionAt } from '../../core/economy/ledger/records.ts';
+import { isAccountClosure, subscriptionAt } from '../../core/economy/ledger/records.ts';
 import { numberOfChange } from '../../core/governance/documents/changes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { MINUTE_US, NEVER_US } from '../../core/kernel/time.ts';
@@ -30,7 +30,7 @@ import { decodeText, SAVE_AS_UTF8 } from '../../formats/text-encoding.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { formatTime } from '../governance/format.ts';
-import { enter, printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
+import { signAndSubmit, printKnownEntry, withLedger, type OutOptions, type Session } from './ledger-entry.ts';
 import { entryId } from './ledger-format.ts';
 import { counted, printLine } from '../terminal/lines.ts';
 import { readInput, readJsonInput } from '../terminal/files.ts';
@@ -63,7 +63,7 @@ export function enterTariff(file: string | undefined, options: TariffOptions): P
       throw new UsageError(
         `from ${from}: subscribers get ${describeDuration(noticeUs)} of notice, so use --from '${formatTime(suggestedUs, log.wallUs)}' or later`,
       );
-    await enter(session, treasurer.draft('tariff', { ...prices, fromWallUs, noticeUs }), options);
+    await signAndSubmit(session, treasurer.draft('tariff', { ...prices, fromWallUs, noticeUs }), options);
   });
 }
 
@@ -129,7 +129,7 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
       throw new UsageError(
         `different subscription terms already start at ${from}; start a minute later, or undo them with watershed ledger reverse`,
       );
-    await enter(
+    await signAndSubmit(
       session,
       treasurer.draft('subscription', { subscriber, fromWallUs, untilWallUs, prepaidTokens }),
     );
@@ -140,7 +140,7 @@ export function enterSubscription(who: string, options: SubscribeOptions): Promi
 
 /** Warns about a subscription that starts later. It takes precedence, even though it was entered earlier. */
 function describeSuccessor(next: Subscription, nowUs: number): string {
-  const what = isEnding(next)
+  const what = isAccountClosure(next)
     ? `the account ends ${formatTime(next.untilWallUs, nowUs)}`
     : `the account has ${counted(next.prepaidTokens, 'token')} a month from ${formatTime(next.fromWallUs, nowUs)}`;
   return `An earlier entry still applies: ${what}. To override it, subscribe with a later --from.`;
@@ -163,10 +163,10 @@ async function endSubscription(session: Session, who: string, date: string | und
     throw new UsageError(`${who} has no account that could end ${when(untilWallUs)}${note}`);
   }
   const terms = { subscriber, fromWallUs: untilWallUs - 1, untilWallUs, prepaidTokens: last.prepaidTokens };
-  await enter(session, treasurer.draft('subscription', terms));
+  await signAndSubmit(session, treasurer.draft('subscription', terms));
   const next = ledger
     .records!.subscriptions.get(subscriber)!
-    .find((one) => one.fromWallUs >= untilWallUs && !isEnding(one));
+    .find((one) => one.fromWallUs >= untilWallUs && !isAccountClosure(one));
   if (next !== undefined) printLine(`An earlier entry reopens the account at ${when(next.fromWallUs)}.`);
 }
 
@@ -184,7 +184,7 @@ export function enterPayment(
     checkIsNew(ledger.records!.payments, terms, options.on !== undefined, (one) =>
       nameOf(session.ids, 'payment', one),
     );
-    await enter(session, treasurer.draft('payment', terms));
+    await signAndSubmit(session, treasurer.draft('payment', terms));
   });
 }
 
@@ -210,7 +210,7 @@ export function enterSpending(amount: string, purpose: string, options: SpendOpt
     checkIsNew(ledger.records!.spendings, terms, options.on !== undefined, (one) =>
       nameOf(session.ids, 'spending', one),
     );
-    await enter(session, treasurer.draft('spending', terms), options);
+    await signAndSubmit(session, treasurer.draft('spending', terms), options);
   });
 }
 
@@ -242,7 +242,7 @@ export function signDocument(file: string, options: ClusterOptions): Promise<num
     const { ids, ledger } = session;
     if (read.spending !== null && !ledger.documents.has(nameOf(ids, 'spending', read.spending)))
       checkIsNew(ledger.records!.spendings, read.spending, true, (one) => nameOf(ids, 'spending', one));
-    await enter(session, read, { out: file, force: true });
+    await signAndSubmit(session, read, { out: file, force: true });
   });
 }
 

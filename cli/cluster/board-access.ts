@@ -29,7 +29,7 @@ type Fields = Record<string, unknown>;
 export type Call = (route: '' | '/invitations' | '/partners', body?: object) => Promise<Fields>;
 
 /** --folder wins, because --gateway may come from the environment. */
-export function accessOf({ gateway, folder, key }: AccessOptions): Call {
+export function boardAccessOf({ gateway, folder, key }: AccessOptions): Call {
   if (folder !== undefined) return (route, body) => callFolder(folder, route, body);
   if (gateway === undefined)
     throw new UsageError("give a gateway of the cluster with --gateway, or a node's folder on this machine");

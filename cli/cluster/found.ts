@@ -14,10 +14,10 @@ import { foundCluster } from '../../live/cluster/enrolment.ts';
 import { fingerprintOf } from '../../core/board/shapes.ts';
 import { counted, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { accessOf, BoardView, type AccessOptions, type Call } from './board-access.ts';
+import { boardAccessOf, BoardView, type AccessOptions, type Call } from './board-access.ts';
 import { waitForBoot } from './membership.ts';
 import { readKey, readOperator } from './operator-keys.ts';
-import { choicesOf, operatorKey, type SignOptions } from './sign.ts';
+import { admissionChoicesOf, operatorKey, type SignOptions } from './sign.ts';
 import { signerOf } from '../../live/cluster/live-board.ts';
 import { hasAddress, memberCardsOf } from '../../core/board/supply.ts';
 import { LiveIds } from '../../live/base/identity.ts';
@@ -49,7 +49,7 @@ export async function found(folder: string, options: FoundOptions): Promise<numb
     throw new UsageError(`a cluster can have ${MAX_OPERATORS} operators at most`);
   const threshold = options.threshold ?? Math.floor(operators.length / 2) + 1;
   const parameters = readParameters(options.set ?? []);
-  const choices = choicesOf(options, VERIFIED);
+  const choices = admissionChoicesOf(options, VERIFIED);
   const board = foundCluster(folder, { name, region, operators, threshold, parameters }, (draft) => {
     if (options.key === undefined) return;
     const agenda = new Agenda(draft, draft.authority, parameters.admissionUs);
@@ -96,7 +96,7 @@ export async function invite(
   folder: string | undefined,
   options: AccessOptions & { readonly tester?: string },
 ): Promise<number> {
-  const call = accessOf({ ...options, ...(folder !== undefined && { folder }) });
+  const call = boardAccessOf({ ...options, ...(folder !== undefined && { folder }) });
   if (options.tester !== undefined) return inviteToTest(call, options.tester, options);
   const { line } = await call('/invitations', { purpose: 'join' });
   console.log(String(line));

@@ -3,14 +3,14 @@ import { peeringHash } from '../../core/peering/peering.ts';
 import type { PeeringTerms } from '../../core/schema/border-documents.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
-import type { Item } from '../../core/board/agenda.ts';
+import type { AgendaItem } from '../../core/board/agenda.ts';
 import type { Board } from '../../core/board/board.ts';
 import { relationsOf } from '../../core/board/relations.ts';
 import { fingerprintOf, type Admission, type BatchTerms } from '../../core/board/shapes.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import type { BoardView } from './board-access.ts';
 
-const TITLES: Readonly<Record<Item['kind'], string>> = {
+const TITLES: Readonly<Record<AgendaItem['kind'], string>> = {
   admission: 'Admit a node',
   renewal: 'Renew all documents',
   record: "Update the cluster's list of bridges",
@@ -24,7 +24,10 @@ export function dateOf(wallUs: number): string {
   return `${date.toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 }
 
-export function printItem({ board, log, agenda }: BoardView, { kind, code, terms, signers }: Item): void {
+export function printItem(
+  { board, log, agenda }: BoardView,
+  { kind, code, terms, signers }: AgendaItem,
+): void {
   const reason = kind === 'renewal' ? agenda.renewalReason : null;
   const signed = signers.map((one) => log.callOperator(one)).join(', ');
   const lines = [

@@ -9,7 +9,7 @@ import { ClusterError, DAY_US, fingerprintOf } from '../../core/board/shapes.ts'
 import { parseAmount } from '../../formats/amounts.ts';
 import { escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { accessOf, BoardView, type AccessOptions, type Call } from './board-access.ts';
+import { boardAccessOf, BoardView, type AccessOptions, type Call } from './board-access.ts';
 import { describePeering, printItem } from './item-text.ts';
 import { readLine } from './membership.ts';
 import { operatorKey, signItems } from './sign.ts';
@@ -38,7 +38,7 @@ export async function peer(other: string | undefined, options: PeerOptions): Pro
   if ((options.invite === true && other !== undefined) || (options.end === true && hasTerms))
     throw new UsageError('do not give a cluster with --invite, or terms such as --price with --end');
   const ids = new LiveIds([]);
-  const call = accessOf(options);
+  const call = boardAccessOf(options);
   let view = new BoardView(await call(''), ids, 'the node');
   if (options.invite === true) return inviteCluster(view, options);
   if (other === undefined) return listRelations(view);
@@ -115,14 +115,14 @@ async function callBridge(
   options: AccessOptions,
   ...call: Parameters<Call>
 ): ReturnType<Call> {
-  if (options.folder !== undefined) return accessOf(options)(...call);
+  if (options.folder !== undefined) return boardAccessOf(options)(...call);
   let fault: unknown = new ClusterError(
     'the cluster has no bridge; add the bridge role to a node, and then run `watershed cluster sign`',
   );
   for (const bridge of board.record?.bridges ?? []) {
     const gateway = `${options.gateway!.replace(/\/+$/, '')}/v1/members/${board.ids.idOf(bridge.peer)}`;
     try {
-      return await accessOf({ ...options, gateway })(...call);
+      return await boardAccessOf({ ...options, gateway })(...call);
     } catch (error) {
       if (!(error instanceof CallFailed)) throw error;
       fault = error;

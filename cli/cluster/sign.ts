@@ -2,13 +2,13 @@
 import { createInterface } from 'node:readline/promises';
 import { PEER, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { LiveIds, type Identity } from '../../live/base/identity.ts';
-import type { AdmissionChoices, Item } from '../../core/board/agenda.ts';
+import type { AdmissionChoices, AgendaItem } from '../../core/board/agenda.ts';
 import { batchHash, endorse } from '../../core/board/batches.ts';
 import { ClusterError, fingerprintOf } from '../../core/board/shapes.ts';
 import { checkOutput, readJsonInput, writeOutput } from '../terminal/files.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { accessOf, BoardView, submitBatches, type AccessOptions, type Call } from './board-access.ts';
+import { boardAccessOf, BoardView, submitBatches, type AccessOptions, type Call } from './board-access.ts';
 import { dateOf, printItem } from './item-text.ts';
 import { readKey } from './operator-keys.ts';
 import { signerOf } from '../../live/cluster/live-board.ts';
@@ -22,7 +22,7 @@ export interface SignOptions extends AccessOptions {
   readonly force?: boolean;
 }
 
-export function choicesOf({ trust, runBy = '' }: SignOptions, usual: number): AdmissionChoices {
+export function admissionChoicesOf({ trust, runBy = '' }: SignOptions, usual: number): AdmissionChoices {
   if (Buffer.byteLength(runBy) > 128) throw new UsageError('--run-by: the name is longer than 128 bytes');
   return { trust: trust === undefined ? usual : TRUST_LEVELS.findIndex((one) => one === trust), runBy };
 }
@@ -31,7 +31,7 @@ export async function sign(file: string | undefined, options: SignOptions): Prom
   const ids = new LiveIds([]);
   if (options.export !== undefined) checkOutput(options.export, options.force);
   const isOffline = file !== undefined && options.gateway === undefined && options.folder === undefined;
-  const call = isOffline ? null : accessOf(options);
+  const call = isOffline ? null : boardAccessOf(options);
   let view = file === undefined ? null : new BoardView(readJsonInput(file), ids, file);
   if (call !== null)
     view = view === null ? new BoardView(await call(''), ids, 'the node') : await deliver(call, view);
@@ -40,7 +40,7 @@ export async function sign(file: string | undefined, options: SignOptions): Prom
   printLine(
     `Cluster ${escapeControls(cluster)} (${fingerprintOf(board.genesis)}): ${threshold} of ${counted(operators.length, 'operator')} must sign.`,
   );
-  const items = agenda.list(choicesOf(options, PEER), options.approve?.includes('renewal'));
+  const items = agenda.list(admissionChoicesOf(options, PEER), options.approve?.includes('renewal'));
   const chosen =
     options.approve === undefined ? await ask(view!, items, options) : select(view!, items, options);
   if (chosen.length > 0) {
@@ -81,7 +81,7 @@ async function deliver(call: Call, { board }: BoardView): Promise<BoardView> {
 /** Signs items, and reports for each how many signatures it still needs. Without `call`, only the view changes. */
 export async function signItems(
   view: BoardView,
-  items: readonly Item[],
+  items: readonly AgendaItem[],
   key: Identity,
   call: Call | null,
 ): Promise<BoardView> {
@@ -101,7 +101,11 @@ export async function signItems(
   return after;
 }
 
-function select({ board, agenda }: BoardView, items: readonly Item[], options: SignOptions): Item[] {
+function select(
+  { board, agenda }: BoardView,
+  items: readonly AgendaItem[],
+  options: SignOptions,
+): AgendaItem[] {
   const plain = (code: string): string => code.toLowerCase().replace(/[\s\p{Pd}]/gu, '');
   return [...new Set(options.approve!.map(plain))].map((code) => {
     const item = items.find((one) => plain(one.code) === code);
@@ -112,7 +116,7 @@ function select({ board, agenda }: BoardView, items: readonly Item[], options: S
     const [first] = item.terms.admissions;
     if (item.kind !== 'admission' || first === undefined) return item;
     // An operator who chooses a different trust level from the first signer starts a separate batch.
-    const wanted = choicesOf({ runBy: first.runBy, ...options }, first.trust);
+    const wanted = admissionChoicesOf({ runBy: first.runBy, ...options }, first.trust);
     if (wanted.trust === first.trust && wanted.runBy === first.runBy) return item;
     const same = items.find(
       ({
@@ -133,7 +137,11 @@ function select({ board, agenda }: BoardView, items: readonly Item[], options: S
 }
 
 /** Lists the items. On a terminal it asks about each one that the operator has not signed. */
-async function ask(view: BoardView, items: readonly Item[], options: SignOptions): Promise<Item[]> {
+async function ask(
+  view: BoardView,
+  items: readonly AgendaItem[],
+  options: SignOptions,
+): Promise<AgendaItem[]> {
   const { board } = view;
   if (items.length === 0) {
     const { firstExpiryUs } = view.agenda;
@@ -144,7 +152,7 @@ async function ask(view: BoardView, items: readonly Item[], options: SignOptions
   const isAsking =
     process.stdin.isTTY && process.stdout.isTTY && options.key !== undefined && options.export === undefined;
   const self = isAsking ? board.ids.peerOf(operatorKey(view, options).id) : null;
-  const chosen: Item[] = [];
+  const chosen: AgendaItem[] = [];
   for (const item of items) {
     printLine();
     printItem(view, item);
@@ -158,7 +166,7 @@ async function ask(view: BoardView, items: readonly Item[], options: SignOptions
   return chosen;
 }
 
-async function confirm({ kind }: Item): Promise<boolean> {
+async function confirm({ kind }: AgendaItem): Promise<boolean> {
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
   const question = kind === 'admission' ? 'Does the applicant see this fingerprint? Sign' : 'Sign';
   try {

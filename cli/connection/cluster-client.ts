@@ -11,12 +11,12 @@ import { CallFailed, readCard, readFrom, type NodeCard } from '../../live/client
 import { listMembers } from '../../live/client/members.ts';
 import { DecisionLog } from '../../live/client/decision-log.ts';
 import {
-  findLast,
+  findNewestSubfolder,
   findRunningFederation,
   readNodes,
   type ListedNode,
 } from '../../live/pilot/federation-file.ts';
-import { gatewaysIn, isNamed } from './targets.ts';
+import { gatewaysIn, matchesNodeName } from './targets.ts';
 import { UsageError } from '../terminal/usage.ts';
 
 export interface ClusterOptions {
@@ -110,7 +110,7 @@ export class ClusterClient {
     const members = await listMembers(gateways, this.reader);
     const isCluster = node === undefined || node === (await readCard(members[0]!.url)).cluster;
     this.nodes = members;
-    this.asked = members.filter((one) => isCluster || isNamed(one, node));
+    this.asked = members.filter((one) => isCluster || matchesNodeName(one, node));
     if (this.asked.length === 0)
       throw new UsageError(
         `unknown node or cluster ${node}; the nodes are ${members.map(({ name }) => name).join(', ')}`,
@@ -152,7 +152,8 @@ export class ClusterClient {
   async card(word: string): Promise<NodeCard> {
     const url = AN_ADDRESS.test(word)
       ? word
-      : this.nodes.find((one) => (this.gateways === null ? one.name === word : isNamed(one, word)))?.url;
+      : this.nodes.find((one) => (this.gateways === null ? one.name === word : matchesNodeName(one, word)))
+          ?.url;
     if (url !== undefined) return readCard(url, this.reader);
     throw new UsageError(
       `unknown node ${word}; the nodes are ${this.nodes.map(({ name }) => name).join(', ')}`,
@@ -183,12 +184,12 @@ function findKeyFolder({ dir, key = '1' }: ClusterOptions, cluster: string): str
   if (!/^\d+$/.test(key)) return key;
   if (gatewaysIn(dir) !== null) return null;
   const own = join('operators', cluster, key);
-  const folder = folderOf(dir) ?? findLast(RUNS, own);
+  const folder = folderOf(dir) ?? findNewestSubfolder(RUNS, own);
   return folder === null ? null : join(folder, own);
 }
 
 /** Public data needs no key, so this falls back to a temporary identity if the operator's key is missing. */
-export function readerOf(where: ClusterOptions, cluster: string): Identity {
+export function readerIdentityOf(where: ClusterOptions, cluster: string): Identity {
   const folder = findKeyFolder(where, cluster);
   return folder !== null && hasIdentity(folder) ? readIdentity(folder) : ephemeralIdentity();
 }

@@ -18,6 +18,6 @@ export function isNodeFolder(word: string): boolean {
 }
 
 /** Returns true if `word` is the node's name, with or without the `cluster/` prefix. */
-export function isNamed({ name }: { readonly name: string }, word: string): boolean {
+export function matchesNodeName({ name }: { readonly name: string }, word: string): boolean {
   return [name, name.slice(name.indexOf('/') + 1)].some((one) => one.normalize() === word.normalize());
 }

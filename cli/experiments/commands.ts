@@ -79,7 +79,7 @@ export function addExperimentCommands(program: CliCommand): void {
     .option('--jobs <n>', JOBS_HELP, positiveNumber)
     .examples('worker --redis redis://127.0.0.1:6379 --jobs 4')
     .action(async (options: WorkerOptions) => {
-      const { work } = await import('./worker.ts');
-      process.exitCode = await work(options);
+      const { runWorker } = await import('./worker.ts');
+      process.exitCode = await runWorker(options);
     });
 }

@@ -48,7 +48,7 @@ export function recordCommand(words: readonly string[] = process.argv.slice(2)):
 }
 
 /** Splits the value of `--metrics`. */
-export function wordsOf(show = ''): string[] {
+export function parseMetricFilter(show = ''): string[] {
   return (
     show
       .split(',')

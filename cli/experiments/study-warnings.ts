@@ -4,7 +4,7 @@ import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
 import type { Analysis } from '../../sim/study/analysis.ts';
 import type { Precision } from '../../sim/study/precision.ts';
 import type { StudyOutcome } from '../../sim/study/report.ts';
-import { columnOf, type RunFigures } from '../../sim/study/results.ts';
+import { columnOf, type CompactResult } from '../../sim/study/results.ts';
 import { findOriginals, isLargeDesign, type Variant } from '../../sim/study/variant.ts';
 import { counted, formatNumber } from '../terminal/lines.ts';
 
@@ -82,7 +82,7 @@ function describePartialMonth({
   ];
 }
 
-function describeVerdicts(runs: readonly RunFigures[], which: string): string[] {
+function describeVerdicts(runs: readonly CompactResult[], which: string): string[] {
   const vacuous = runs.filter(({ verdict }) => verdict === 'vacuous');
   const failed = runs.filter(({ verdict }) => verdict !== 'pass' && verdict !== 'vacuous');
   const seeds = [...new Set(failed.map(({ seed }) => seed))];

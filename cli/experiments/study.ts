@@ -2,13 +2,13 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { EXIT_CODES, type Verdict } from '../../sim/checks/checker.ts';
 import type { Checks } from '../../sim/checks/suspensions.ts';
-import { partsByWorkers } from '../../sim/queue/runs.ts';
+import { runOnWorkers } from '../../sim/queue/runs.ts';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { analyse, type Analysis } from '../../sim/study/analysis.ts';
-import type { MakeParts } from '../../sim/study/batches.ts';
+import type { RunExecutor } from '../../sim/study/batches.ts';
 import { PartLost } from '../../sim/study/run-store.ts';
-import { partsOnCores } from '../../sim/study/pool.ts';
+import { runOnThreads } from '../../sim/study/pool.ts';
 import { DEFAULT_MAX_SEEDS, type WidthTarget } from '../../sim/study/precision.ts';
 import { reportStudy } from '../../sim/study/report.ts';
 import { checkSize, Study } from '../../sim/study/study.ts';
@@ -17,17 +17,17 @@ import { checkFolder, type TableOptions } from '../../sim/study/table-writer.ts'
 import { keyOfVariant, StudyError, type Variant } from '../../sim/study/variant.ts';
 import { ViewError } from '../../viz/data/view.ts';
 import { checkReport, writeReport } from '../../viz/study/report-file.ts';
-import { choicesOf, settingsOf } from '../terminal/overrides.ts';
+import { parseSetOptions, settingsOf } from '../terminal/overrides.ts';
 import { Interrupt } from '../terminal/interrupt.ts';
 import { printError, printLine } from '../terminal/lines.ts';
 import { isSystemError, USAGE } from '../terminal/usage.ts';
 import { parseQueueOption, reportQueueError } from './redis.ts';
 import { parseSeeds } from './seed-range.ts';
 import { describeProgress, StatusLine } from './study-progress.ts';
-import { recordCommand, wordsOf, type StatisticsOptions } from './study-options.ts';
+import { recordCommand, parseMetricFilter, type StatisticsOptions } from './study-options.ts';
 import { printStudy } from './study-report.ts';
 import { describePrecision, listWarnings } from './study-warnings.ts';
-import { combine, loadVariants, requestDesign, type Request } from './variants.ts';
+import { combineChoices, loadVariants, requestDesign, type Request } from './variants.ts';
 
 export interface StudyOptions extends TableOptions, StatisticsOptions {
   /** A range such as `1..20`. */
@@ -62,11 +62,11 @@ export async function compareScenarios(files: readonly string[], options: StudyO
 
 /** `watershed sweep FILE --set PATH=VALUE,VALUE`: runs every combination of the values, or every row of a design. */
 export async function sweepScenario(file: string, options: StudyOptions): Promise<number> {
-  const choices = choicesOf(options.set);
+  const choices = parseSetOptions(options.set);
   if (choices === null) return USAGE;
   const count = choices.reduce((product, { values }) => product * values.length, 1);
   try {
-    if (options.design === undefined) return await study(count, combine(file, choices), options);
+    if (options.design === undefined) return await study(count, combineChoices(file, choices), options);
     if (count > 1)
       throw new StudyError(
         'with --design, each --set takes one value; to vary it, add a column to the design',
@@ -96,7 +96,7 @@ async function study(count: number, requests: Iterable<Request>, options: StudyO
   checkFolder(folder);
   checkReport(folder);
   const makeParts =
-    exchange === null ? partsOnCores(options.jobs ?? availableParallelism()) : partsByWorkers(exchange);
+    exchange === null ? runOnThreads(options.jobs ?? availableParallelism()) : runOnWorkers(exchange);
   const runs = new Study(folder, variants, seeds, target);
   return conclude(runs, await execute(runs, makeParts), options);
 }
@@ -110,7 +110,7 @@ function targetOf({ untilWidth, maxSeeds, intervals }: StudyOptions): WidthTarge
 type Failure = { readonly error: unknown } | null;
 
 /** Runs the study until it is finished, fails or is interrupted. */
-async function execute(runs: Study, makeParts: MakeParts): Promise<Failure> {
+async function execute(runs: Study, makeParts: RunExecutor): Promise<Failure> {
   const interrupt = new Interrupt();
   const status = new StatusLine();
   const startMs = performance.now();
@@ -131,7 +131,7 @@ async function conclude(runs: Study, failure: Failure, options: StudyOptions): P
   const { done, total, precision } = runs.progress;
   if (failure !== null && (done === 0 || failure.error instanceof StudyError))
     return reportFailure(failure.error);
-  const words = wordsOf(options.show);
+  const words = parseMetricFilter(options.show);
   const analysis = analyse(runs.variants, runs.results, { metrics: words, intervals: options.intervals });
   // Print the means first, so that they appear even if the tables cannot be written.
   if (options.json === true) console.log(JSON.stringify(reportStudy(runs, analysis)));

@@ -25,14 +25,14 @@ export interface Request {
 }
 
 /** Yields the combinations lazily, so that an oversized sweep is refused before any of them is built. */
-export function* combine(
+export function* combineChoices(
   file: string,
   [first, ...rest]: readonly Choice[],
   settings: readonly TypedSetting[] = [],
 ): Generator<Request> {
   if (first !== undefined)
     for (const value of first.values)
-      yield* combine(file, rest, [...settings, { path: first.path, ...value }]);
+      yield* combineChoices(file, rest, [...settings, { path: first.path, ...value }]);
   else if (settings.length === 0) yield { file, settings };
   else yield { file, settings, name: settings.map(({ path, text }) => `${path}=${text}`).join(' ') };
 }

@@ -9,7 +9,7 @@ export interface WorkerOptions extends Partial<ServeOptions> {
 }
 
 /** `watershed worker`: runs jobs from the queue until it is stopped. */
-export async function work({
+export async function runWorker({
   redis,
   jobs = availableParallelism(),
   ...more

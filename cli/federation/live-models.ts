@@ -9,7 +9,13 @@ import { modelsNeedingFiles } from '../../live/pilot/model-locations.ts';
 import type { UpstreamEntry } from '../../live/upstream/config.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { printError } from '../terminal/lines.ts';
-import { describeDownload, MAX_TEST_LOAD_BYTES, openSource, testLoad, withCopy } from './models/source.ts';
+import {
+  describeDownload,
+  MAX_TEST_LOAD_BYTES,
+  openSource,
+  testLoad,
+  withLoadableModel,
+} from './models/source.ts';
 import { UsageError } from '../terminal/usage.ts';
 
 export interface LiveModelOptions {
@@ -51,7 +57,7 @@ export async function prepareLiveModels(
       const location = model.copies === undefined ? null : await locateModel(model, model.copies, signal);
       if (isOnCpu && packModel(model).sizeBytes <= MAX_TEST_LOAD_BYTES)
         await (location === null
-          ? withCopy(model, signal, (copy) => testLoad(source, copy))
+          ? withLoadableModel(model, signal, (copy) => testLoad(source, copy))
           : testLoad(source, location));
       locations[name] = location ?? { path: source };
     } catch (error) {

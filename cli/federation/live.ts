@@ -16,7 +16,7 @@ import { refusesAggregate } from '../aggregate/refusal.ts';
 import { loadForCli } from '../terminal/load-scenario.ts';
 import { printError, counted, printLine } from '../terminal/lines.ts';
 import { prepareLiveModels } from './live-models.ts';
-import { sayCommand } from './models/hints.ts';
+import { printCommand } from './models/hints.ts';
 import { UsageError, USAGE } from '../terminal/usage.ts';
 import { refuseExtensions } from '../terminal/refuse-extensions.ts';
 
@@ -159,7 +159,7 @@ function report(
     const question = { model, text: 'Where does the water go?', regions };
     console.log('  Ask:');
     const flags = { model, region: regions, federation: dir };
-    sayCommand(['watershed ask', `"${question.text}"`], flags);
+    printCommand(['watershed ask', `"${question.text}"`], flags);
     console.log();
     console.log(`  curl -s ${gateway}/v1/ask -H 'content-type: application/json' \\`);
     const fields = Object.entries(question).map(([key, value]) => `"${key}": ${JSON.stringify(value)}`);

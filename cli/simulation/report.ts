@@ -1,6 +1,6 @@
 import type { ResolvedExpectations } from '../../sim/scenario/expect/resolved-expectations.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import type { Written } from '../../sim/record/files.ts';
+import type { LineCounts } from '../../sim/record/files.ts';
 import { formatDuration } from '../../formats/units.ts';
 import type { Delays } from '../../sim/checks/detector-accuracy.ts';
 import { alignColumns, clip, counted, formatNumber, wrap } from '../terminal/lines.ts';
@@ -13,7 +13,7 @@ export interface SavedSummary extends Summary {
   /** The final state of pods, models and trust. */
   readonly standing?: FinalState;
   /** Line counts of the output files, so that readers can detect truncation. */
-  readonly written?: Written;
+  readonly written?: LineCounts;
 }
 
 export function printSummary(

@@ -63,7 +63,7 @@ export function alignColumns(rows: readonly (readonly string[])[], width: number
 }
 
 /** Wraps lines longer than 80 columns. Continuation lines are indented two columns more than the original. */
-export function fit(text: string): string[] {
+export function wrapLongLines(text: string): string[] {
   return text.split('\n').flatMap((line) => {
     if (line.length <= COLUMNS) return [line];
     const indent = /^ */.exec(line)![0];
@@ -73,11 +73,11 @@ export function fit(text: string): string[] {
 }
 
 export function printLine(text = ''): void {
-  for (const line of fit(text)) console.log(line);
+  for (const line of wrapLongLines(text)) console.log(line);
 }
 
 export function printError(text: string): void {
-  for (const line of fit(text)) console.error(line);
+  for (const line of wrapLongLines(text)) console.error(line);
 }
 
 export function printNote(note: string): void {

@@ -6,7 +6,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { Setting } from '../../sim/scenario/settings.ts';
 import { ScenarioError } from '../../sim/scenario/scenario-error.ts';
 import { formatProblems } from '../../formats/problem-report.ts';
-import { COLUMNS, fit, printError, printNote } from './lines.ts';
+import { COLUMNS, wrapLongLines, printError, printNote } from './lines.ts';
 import { findMemoryShortage } from './memory-check.ts';
 import { cliExtensions } from './extensions.ts';
 import { extensionsOf } from '../../sim/extensions/registry.ts';
@@ -61,7 +61,7 @@ export function reportProblems<T>(file: string, load: () => T): T | undefined {
     const { problems } = error;
     const count = problems.length === 1 ? 'one problem' : `${problems.length} problems`;
     // Programs that read the errors from a pipe expect one line for each message.
-    const layout = process.stderr.isTTY ? { columns: COLUMNS, fit } : undefined;
+    const layout = process.stderr.isTTY ? { columns: COLUMNS, fit: wrapLongLines } : undefined;
     console.error(`${formatProblems(problems, layout)}\n\n${count} in ${file}`);
     return undefined;
   }

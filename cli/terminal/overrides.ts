@@ -3,7 +3,7 @@ import { reportProblems } from './load-scenario.ts';
 import { printError } from './lines.ts';
 
 /** Parses the `--set` options. If one is invalid, prints the problem and returns null. */
-export function choicesOf(set: readonly string[] = []): Choice[] | null {
+export function parseSetOptions(set: readonly string[] = []): Choice[] | null {
   return reportProblems('--set', () => set.map(parseChoice)) ?? null;
 }
 
@@ -11,7 +11,7 @@ export type TypedSetting = Setting & { readonly text: string };
 
 /** Like `choicesOf`, for commands that accept one value for each path. */
 export function settingsOf(set?: readonly string[]): TypedSetting[] | null {
-  const choices = choicesOf(set);
+  const choices = parseSetOptions(set);
   const many = choices?.find(({ values }) => values.length > 1);
   if (many === undefined) return choices?.map(({ path, values }) => ({ path, ...values[0] })) ?? null;
   printError(`--set ${many.path}: expected one value; to compare several, use \`sweep\``);

@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { lockFolder } from '../../live/base/folder-lock.ts';
-import { EARLIER, isRunOrEmpty, LOCK, RUN_FILES } from '../../sim/record/files.ts';
+import { PREVIOUS_RUN_PREFIX, isRunOrEmpty, LOCK, RUN_FILES } from '../../sim/record/files.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { isSystemError } from './usage.ts';
 
@@ -22,7 +22,7 @@ export class RunDestination {
   private readonly isNamed: boolean;
   private readonly release: () => void;
 
-  /** Locks the folder. If another run has the lock, throws if `isNamed` (--out), or else uses a numbered sibling. */
+  /** Locks the folder. If another run has the lock, throws if `matchesNodeName` (--out), or else uses a numbered sibling. */
   constructor(wanted: string, isNamed: boolean) {
     if (existsSync(wanted) && statSync(wanted).isDirectory() && !isRunOrEmpty(wanted))
       throw new Error('the folder contains files that are not from a run');
@@ -33,7 +33,7 @@ export class RunDestination {
     this.release = release ?? lockFolder(this.path);
     try {
       this.earlier = isNamed
-        ? moveAside(this.path, join(wanted, EARLIER), RUN_FILES)
+        ? moveAside(this.path, join(wanted, PREVIOUS_RUN_PREFIX), RUN_FILES)
         : moveAside(this.path, `${wanted}.`);
     } catch (error) {
       this.release();

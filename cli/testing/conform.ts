@@ -8,7 +8,7 @@ import { openLiveWire, type LiveWire } from '../../live/conform/conform-wire.ts'
 import { KeyError, openIdentity, type Identity } from '../../live/base/identity.ts';
 import { readSignedReport, signReport } from '../../live/conform/signed-report.ts';
 import { testConformance } from '../../sim/conform/conform.ts';
-import { ADMITS, DISCOVERY } from '../../sim/conform/discovery-suite.ts';
+import { ADMISSION_CHECK, DISCOVERY } from '../../sim/conform/discovery-suite.ts';
 import { MODELS } from '../../sim/conform/models-suite.ts';
 import { formatReport, type ConformanceReport } from '../../sim/conform/report.ts';
 import { attachTester } from '../../sim/conform/simulated.ts';
@@ -84,7 +84,7 @@ function findObstacle({ suites, driver }: ConformanceReport, host: string | unde
   if (isNotReady && failures.every(({ suite }) => suite === DISCOVERY.name))
     return 'the node is not ready; test it once it has started and been admitted to a cluster';
   if (failures.length === 0 || driver !== 'live') return null;
-  if (failures.every(({ what, refusal }) => what === ADMITS.what && refusal === 'NOT_ADMITTED')) {
+  if (failures.every(({ what, refusal }) => what === ADMISSION_CHECK.what && refusal === 'NOT_ADMITTED')) {
     const reach = host === undefined ? '' : `it can connect back to --host ${host}, `;
     return `the node did not admit the tester (${failures[0].detail}); check that ${reach}it runs release 0.3.0 or later, and that the invitation is less than an hour old`;
   }

@@ -6,7 +6,7 @@ import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { swarmOf } from '../../sim/explore/generators/storm.ts';
 import { runSeeds } from '../../sim/explore/pool.ts';
 import { MIN_BASELINE_RUNS, type Baseline } from '../../sim/explore/baseline.ts';
-import { seedsByWorkers } from '../../sim/queue/runs.ts';
+import { fuzzOnWorkers } from '../../sim/queue/runs.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';
 import { loadToRun } from '../terminal/load-scenario.ts';
@@ -61,7 +61,7 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
     try {
       done = await (exchange === null
         ? runSeeds(scenario!, seeds, jobs, add, shouldStop)
-        : seedsByWorkers(exchange, scenario!, seeds, add, shouldStop));
+        : fuzzOnWorkers(exchange, scenario!, seeds, add, shouldStop));
     } catch (error) {
       exit = reportQueueError(error);
       done = campaign.seeds;

@@ -12,7 +12,7 @@ import type { NodeTrust, TrustView } from '../../live/client/trust-view.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
-import { AN_ID, openTrust, readReportOf, readTrust, type TrustContext } from './session.ts';
+import { KEY_ID_PATTERN, openTrust, readReportOf, readTrust, type TrustContext } from './session.ts';
 import { formatDay } from './show.ts';
 import { explainReceived } from '../../core/wording/released.ts';
 
@@ -52,7 +52,7 @@ export async function revoke(word: string, options: ClusterOptions): Promise<num
   const context = await openTrust(options);
   const view = await readTrust(context);
   const found = findNode(view.nodes, word);
-  if (typeof found === 'string' && !AN_ID.test(word)) throw new UsageError(found);
+  if (typeof found === 'string' && !KEY_ID_PATTERN.test(word)) throw new UsageError(found);
   const foreign = {
     id: word,
     name: word.slice(0, 12),
@@ -73,7 +73,7 @@ export async function renewTrust(options: GrantOptions & { from?: string }): Pro
   const { log } = context;
   const { from } = options;
   const former =
-    from === undefined ? [] : [AN_ID.test(from) ? log.ids.peerOf(from) : findOperator(log, from)];
+    from === undefined ? [] : [KEY_ID_PATTERN.test(from) ? log.ids.peerOf(from) : findOperator(log, from)];
   const view = await readTrust(context);
   const wanted = view.nodes
     .map((node) => ({ node, ...view.attestedOf(node, [...view.attestors, ...former]) }))

@@ -9,7 +9,7 @@ import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/clu
 import { findNode } from '../../live/base/node-names.ts';
 import { UsageError } from '../terminal/usage.ts';
 
-export const AN_ID = /^[0-9a-f]{64}$/;
+export const KEY_ID_PATTERN = /^[0-9a-f]{64}$/;
 
 export interface TrustContext {
   readonly at: ClusterClient;
@@ -62,7 +62,7 @@ export async function findNodeIds(
 ): Promise<string[]> {
   const nodes = words.length === 0 ? [] : (await readTrustReport(url, identity)).nodes;
   return words.map((word) => {
-    const node = AN_ID.test(word) ? { id: word } : findNode(nodes, word);
+    const node = KEY_ID_PATTERN.test(word) ? { id: word } : findNode(nodes, word);
     if (typeof node === 'string') throw new UsageError(node);
     return node.id;
   });

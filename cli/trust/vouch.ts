@@ -7,7 +7,7 @@ import { describeDuration } from '../../live/client/change-text.ts';
 import { listMembers } from '../../live/client/members.ts';
 import { detailOf } from '../../live/cluster/peer-calls.ts';
 import { AdminError, callAdmin } from '../../live/folder/admin-socket.ts';
-import type { Vouched, VouchOrder } from '../../live/host/vouching.ts';
+import type { VouchResult, VouchOrder } from '../../live/host/vouching.ts';
 import { isNodeFolder } from '../connection/targets.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
@@ -49,8 +49,8 @@ export async function vouch(own: string, word: string, options: VouchOptions): P
   return 0;
 }
 
-function orderInFolder(folder: string, order: VouchOrder): Promise<Vouched> {
-  return callAdmin<Vouched>(folder, 'POST', '/vouch', order).catch((error: unknown) => {
+function orderInFolder(folder: string, order: VouchOrder): Promise<VouchResult> {
+  return callAdmin<VouchResult>(folder, 'POST', '/vouch', order).catch((error: unknown) => {
     throw error instanceof AdminError ? new CallFailed(error.message) : error;
   });
 }
@@ -60,13 +60,13 @@ async function orderThrough(
   key: string | undefined,
   name: string,
   order: VouchOrder,
-): Promise<Vouched> {
+): Promise<VouchResult> {
   if (key === undefined) throw new UsageError('give the folder of your admin key with --key');
   const identity = readIdentity(key);
   const member = findNode(await listMembers(gateway.split(','), identity), name);
   if (typeof member === 'string') throw new UsageError(member);
   const response = await callSigned(member.url, identity, '/v1/vouches', order, CALL_MS);
   const answer: unknown = await response.json().catch(() => null);
-  if (response.ok && answer !== null) return answer as Vouched;
+  if (response.ok && answer !== null) return answer as VouchResult;
   throw new CallFailed(`${member.name}: ${detailOf({ ...(answer as object) })}`);
 }

@@ -30,7 +30,7 @@ import {
   AGENT_FAILED,
   AGENT_REVOKED,
   AGENT_STOPPED,
-  MAX_LISTED,
+  MAX_LISTED_AGENTS,
   type AgentRecord,
   type AskStep,
   type Plan,
@@ -109,7 +109,7 @@ function onStop(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
 function onList(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
   const isTold = ({ origin, isOnDisk }: Agent): boolean => isOnDisk && origin === envelope.origin;
   const own = node.agents?.agents.entries().filter(isTold) ?? [];
-  const agents = own.slice(0, MAX_LISTED).map((agent) => stateOf(node, agent, now));
+  const agents = own.slice(0, MAX_LISTED_AGENTS).map((agent) => stateOf(node, agent, now));
   reply(node, out, envelope, kinds.AGENTS_FOUND, { by: node.self, asked: [], agents });
 }
 

@@ -5,7 +5,7 @@ import { AGENTS, AGENTS_FOUND, REFUSED, type Refused } from '../schema/kinds.ts'
 import type { Node } from './node.ts';
 import { reply } from '../base/send.ts';
 import { NO_ELIGIBLE_NODE } from '../schema/outcomes.ts';
-import { MAX_ASKED } from '../schema/agent-plan.ts';
+import { MAX_QUERIED_HOSTS } from '../schema/agent-plan.ts';
 import { because } from '../wording/reason.ts';
 
 /** Relays messages between owners and agent hosts (R4-6). The relay is stateless, so owners can switch gateways. */
@@ -28,7 +28,7 @@ function askHost(node: Node, out: Outbox, envelope: Envelope): void {
 
 /** Each compute node replies separately. The gateway's own reply lists the nodes that it queried. */
 function askAll(node: Node, out: Outbox, envelope: Envelope): void {
-  const asked = liveMembersOf(node, 'compute').slice(0, MAX_ASKED);
+  const asked = liveMembersOf(node, 'compute').slice(0, MAX_QUERIED_HOSTS);
   for (const host of asked) forward(node, out, envelope, host);
   reply(node, out, envelope, AGENTS_FOUND, { by: node.self, asked, agents: [] });
 }

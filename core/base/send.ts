@@ -56,7 +56,7 @@ export function noteRequest(
 }
 
 /** Reports that `about` is the only node of its type, and so a single point of failure (R3-1). */
-export function noteAlone(node: Node, out: Outbox, about: Peer, why: Reason): void {
+export function noteSinglePoint(node: Node, out: Outbox, about: Peer, why: Reason): void {
   noteWhy(node, out, kinds.NOTE_ALONE, '', about, why);
 }
 

@@ -21,7 +21,7 @@ import {
 import { hasAddress, memberCardsOf, nodeNamesOf } from './supply.ts';
 import { compareTexts } from '../kernel/texts.ts';
 
-export interface Item {
+export interface AgendaItem {
   readonly kind: 'admission' | 'renewal' | 'record' | 'peering' | 'ending' | 'other';
   /** The word that selects the item: a fingerprint, `renewal` or `record`. */
   readonly code: string;
@@ -48,7 +48,7 @@ export class Agenda {
   }
 
   /** Lists the partly signed batches, and a draft for everything else that is due. */
-  list(choices: AdmissionChoices, forcesRenewal = false): Item[] {
+  list(choices: AdmissionChoices, forcesRenewal = false): AgendaItem[] {
     const { board } = this;
     const begun = board.pending
       .filter(({ terms }) => this.hasEffect(terms))
@@ -150,7 +150,7 @@ export class Agenda {
     return this.draft({ revocations: [...new Set(hashes)].slice(0, MAX_PEERINGS) });
   }
 
-  itemOf(terms: BatchTerms, signers: readonly Peer[]): Item {
+  itemOf(terms: BatchTerms, signers: readonly Peer[]): AgendaItem {
     const { ids } = this.board;
     const kind = this.kindOf(terms);
     const item = { kind, terms, signers };
@@ -164,7 +164,7 @@ export class Agenda {
   }
 
   /** Classifies a batch by its contents, so that a short code never selects a batch that does more than the code says. */
-  private kindOf(terms: BatchTerms): Item['kind'] {
+  private kindOf(terms: BatchTerms): AgendaItem['kind'] {
     const { admissions, record, peerings, revocations } = terms;
     const { ids, complete, grants, cards } = this.board;
     const count = admissions.length + peerings.length + revocations.length + (record === null ? 0 : 1);

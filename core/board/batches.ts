@@ -11,7 +11,7 @@ import {
   batchTermsShape,
   DAY_US,
   hashOf,
-  perDocument,
+  memoizeByDocument,
   type Admission,
   type Batch,
   type BatchTerms,
@@ -22,7 +22,7 @@ import {
 
 const MAX_ATTESTATION_US = 365 * DAY_US;
 
-export const batchHash = perDocument((terms: BatchTerms, ids: Pure): string =>
+export const batchHash = memoizeByDocument((terms: BatchTerms, ids: Pure): string =>
   hashOf('batch', batchTermsShape, terms, ids),
 );
 
@@ -72,7 +72,7 @@ export interface Grant extends Admission {
   readonly attestations: Attestation[];
 }
 
-export const grantsOf = perDocument((batch: Batch): Grant[] => {
+export const grantsOf = memoizeByDocument((batch: Batch): Grant[] => {
   const { terms } = batch;
   const { genesis, fromWallUs, untilWallUs, admissions } = terms;
   return admissions.map((admission, i) => {

@@ -3,7 +3,7 @@ import { peeringHash } from '../peering/peering.ts';
 import type { ClusterRecord, Peering, PeeringTerms, Revocation } from '../schema/border-documents.ts';
 import { offersOf, revocationsOf } from './batches.ts';
 import type { Board } from './board.ts';
-import { MAX_PEERINGS, perDocument, type Offer, type Partner } from './shapes.ts';
+import { MAX_PEERINGS, memoizeByDocument, type Offer, type Partner } from './shapes.ts';
 
 /** The state of the relation with one partner. */
 export interface Relation {
@@ -25,7 +25,9 @@ export interface Relation {
   readonly open: { readonly terms: PeeringTerms; readonly isOurs: boolean } | null;
 }
 
-const termsHash = perDocument((terms: PeeringTerms, ids: Board['ids']): string => peeringHash(ids, terms));
+const termsHash = memoizeByDocument((terms: PeeringTerms, ids: Board['ids']): string =>
+  peeringHash(ids, terms),
+);
 
 export function relationsOf(board: Board): Relation[] {
   const { ids, complete } = board;

@@ -168,7 +168,7 @@ export function hashText(value: string, ids: Pure): string {
 }
 
 /** Caches a function of a document. Documents are immutable, and each belongs to one table of ids. */
-export function perDocument<Document extends object, Rest extends unknown[], T>(
+export function memoizeByDocument<Document extends object, Rest extends unknown[], T>(
   compute: (document: Document, ...rest: Rest) => T,
 ): (document: Document, ...rest: Rest) => T {
   const results = new WeakMap<Document, T>();

@@ -6,7 +6,7 @@ import { authorisationHash, findConsentFault, understandingHash } from './consen
 import type { Permission } from '../schema/consent-documents.ts';
 import { proposedHash } from './consent-hashes.ts';
 import { podIdOf } from '../schema/pod-documents.ts';
-import { leastTrust } from '../trust/permissions.ts';
+import { minTrustOf } from '../trust/permissions.ts';
 import {
   proposedShape,
   type AgentStep,
@@ -83,7 +83,7 @@ export function specOfPlan({ plan, beginByWallUs }: Plan, now: Now): RequestSpec
     prompt: plan.proposal,
     contextTokens: first?.contextTokens ?? 0,
     maxTokens: first?.maxTokens ?? 0,
-    minTrust: leastTrust(
+    minTrust: minTrustOf(
       plan.minTrust,
       plan.steps.some(({ pods }) => pods.length > 0),
     ),

@@ -21,7 +21,7 @@ import {
   type ConsentRequest,
   type Pattern,
   type Permission,
-  type Word,
+  type ConsentReply,
 } from '../schema/consent-documents.ts';
 import { patternHash, proposedHash } from './consent-hashes.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
@@ -49,7 +49,7 @@ export interface Limit {
   readonly most: number;
 }
 
-export interface UseGrounds {
+export interface UseAuthorisation {
   readonly shut: 0;
   readonly authorisation: number;
   readonly proposal: string;
@@ -64,7 +64,7 @@ interface DeniedUse {
 }
 
 /** The grounds for allowing a use of a pod, or else the consent lock that denies the use and why. */
-export type UseVerdict = UseGrounds | DeniedUse;
+export type UseVerdict = UseAuthorisation | DeniedUse;
 
 export interface ConsentClock {
   readonly wallUs: number;
@@ -173,8 +173,8 @@ function lockDecisionsOf(
   hash: string,
   permission: Permission,
   known: ConsentRequest | undefined,
-): { readonly understood: Word | null; readonly decided: Word | null } {
-  const valid = (lock: 1 | 2, word: Word | null): Word | null =>
+): { readonly understood: ConsentReply | null; readonly decided: ConsentReply | null } {
+  const valid = (lock: 1 | 2, word: ConsentReply | null): ConsentReply | null =>
     word !== null && isLockSigned(pure, lock, pod, hash, word) ? word : null;
   return {
     understood: mergeLockDecisions(
@@ -191,7 +191,7 @@ function findWithdrawal(
   hash: string,
   patternId: string,
   pattern: Pattern | null,
-  decided: Word | null,
+  decided: ConsentReply | null,
 ): Reason | null {
   if (withdrawals.some(({ target }) => target === hash || target === patternId))
     return because('consent-withdrawn');
@@ -205,8 +205,8 @@ function findWithdrawal(
 }
 
 interface LockDecisions {
-  readonly understood: Word | null;
-  readonly decided: Word | null;
+  readonly understood: ConsentReply | null;
+  readonly decided: ConsentReply | null;
 }
 
 function findExplicitFault(
@@ -230,7 +230,7 @@ const UNDECIDED = [
 
 function findDecisionFault(
   { wallUs }: ConsentClock,
-  decided: Word,
+  decided: ConsentReply,
   authorisation: number,
 ): UseVerdict | null {
   if (decided.said !== EXECUTE) return second(UNDECIDED[decided.said]);

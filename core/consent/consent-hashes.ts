@@ -11,7 +11,7 @@ import {
   type PatternTerms,
   type Proposed,
   type Withdrawal,
-  type Word,
+  type ConsentReply,
 } from '../schema/consent-documents.ts';
 import { podId } from '../schema/pod-terms.ts';
 
@@ -42,7 +42,7 @@ export function lockDecisionHash(
   lock: Lock,
   pod: string,
   proposal: string,
-  { by, version, said, authorisation, detail, untilWallUs, wallUs }: Omit<Word, 'signature'>,
+  { by, version, said, authorisation, detail, untilWallUs, wallUs }: Omit<ConsentReply, 'signature'>,
 ): string {
   const spoken = {
     what: LOCKS[lock],

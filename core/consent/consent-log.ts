@@ -3,11 +3,11 @@ import type { Peer, Pure } from '../kernel/peers.ts';
 import { WALL_SKEW_BOUND_US } from '../schema/request-spec.ts';
 import {
   EMPTY_CONSENT_LOG,
-  EVERYTHING,
+  WITHDRAW_ALL,
   FIRST_LOCK,
   MAX_CONSENT_US,
   MAX_OPEN_CONSENT_REQUESTS,
-  MAX_OPEN_OF_ONE,
+  MAX_OPEN_PER_REQUESTER,
   MAX_OPEN_PATTERNS,
   MAX_OPEN_WITHDRAWALS,
   SECOND_LOCK,
@@ -17,7 +17,7 @@ import {
   type Pattern,
   type Proposal,
   type Withdrawal,
-  type Word,
+  type ConsentReply,
 } from '../schema/consent-documents.ts';
 import {
   lockedPatternHash,
@@ -33,7 +33,11 @@ export function isEmptyLog({ matters, patterns, withdrawals, all }: ConsentLog):
 }
 
 /** CRDT merge of two decisions on one lock. The owner's beats a delegate's; then the newer wins, then the stricter. */
-export function mergeLockDecisions(owner: Peer, left: Word | null, right: Word | null): Word | null {
+export function mergeLockDecisions(
+  owner: Peer,
+  left: ConsentReply | null,
+  right: ConsentReply | null,
+): ConsentReply | null {
   if (left === null || right === null) return left ?? right;
   const difference =
     Number(left.by === owner) - Number(right.by === owner) ||
@@ -131,7 +135,7 @@ export function pruneLog(log: ConsentLog, wallUs: number): ConsentLog {
     ({ terms }) => Math.min(terms.untilWallUs, terms.wallUs + MAX_CONSENT_US) > overUs,
   );
   const isHeld = ({ target, wallUs: saidUs }: Withdrawal): boolean =>
-    target === EVERYTHING || saidUs + MAX_CONSENT_US > overUs;
+    target === WITHDRAW_ALL || saidUs + MAX_CONSENT_US > overUs;
   const withdrawals = log.withdrawals.filter(isHeld);
   const isSame =
     matters.length === log.matters.length &&
@@ -142,11 +146,11 @@ export function pruneLog(log: ConsentLog, wallUs: number): ConsentLog {
 
 /** Returns the sequence number (stored in `wallUs`) of the owner's latest withdrawal of all consent, or 0. */
 export function lastRevocation({ withdrawals }: Pick<ConsentLog, 'withdrawals'>): number {
-  return withdrawals.find(({ target }) => target === EVERYTHING)?.wallUs ?? 0;
+  return withdrawals.find(({ target }) => target === WITHDRAW_ALL)?.wallUs ?? 0;
 }
 
 /** Returns a timestamp for a new authorisation that is after the last withdrawal, even if the clock is behind. */
-export function dateAfter({ all }: Pick<ConsentLog, 'all'>, wallUs: number): number {
+export function timeAfterWithdrawal({ all }: Pick<ConsentLog, 'all'>, wallUs: number): number {
   return Math.max(wallUs, (all?.wallUs ?? 0) + 1);
 }
 
@@ -154,7 +158,13 @@ export function isProposalSigned(pure: Pure, { terms, signature }: Proposal): bo
   return pure.verify(terms.proposer, proposedHash(pure, terms), signature);
 }
 
-export function isLockSigned(pure: Pure, lock: Lock, pod: string, proposal: string, word: Word): boolean {
+export function isLockSigned(
+  pure: Pure,
+  lock: Lock,
+  pod: string,
+  proposal: string,
+  word: ConsentReply,
+): boolean {
   return pure.verify(word.by, lockDecisionHash(pure, lock, pod, proposal, word), word.signature);
 }
 
@@ -226,7 +236,7 @@ export function visibleLog(pure: Pure, owner: Peer, log: ConsentLog, asker: Peer
     ...patterns.map(({ terms }) => patternHash(pure, terms)),
   ];
   const withdrawals = log.withdrawals.filter(
-    ({ target }) => target === EVERYTHING || targets.includes(target),
+    ({ target }) => target === WITHDRAW_ALL || targets.includes(target),
   );
   return { matters, patterns, withdrawals, all: log.all };
 }
@@ -240,11 +250,11 @@ export function findLogFault(log: ConsentLog, told: ConsentLog, joined: ConsentL
   for (const { proposal } of grew('matters') ? told.matters : []) {
     const { proposer } = proposal.terms;
     const own = joined.matters.filter(({ proposal: { terms } }) => terms.proposer === proposer);
-    if (own.length > MAX_OPEN_OF_ONE) return because('proposer-limit');
+    if (own.length > MAX_OPEN_PER_REQUESTER) return because('proposer-limit');
   }
   if (grew('patterns') && joined.patterns.length > MAX_OPEN_PATTERNS) return because('advance-consent-limit');
-  const single = joined.withdrawals.filter(({ target }) => target !== EVERYTHING);
-  const isSingle = told.withdrawals.some(({ target }) => target !== EVERYTHING);
+  const single = joined.withdrawals.filter(({ target }) => target !== WITHDRAW_ALL);
+  const isSingle = told.withdrawals.some(({ target }) => target !== WITHDRAW_ALL);
   if (isSingle && grew('withdrawals') && single.length > MAX_OPEN_WITHDRAWALS)
     return because('withdrawal-limit');
   return null;

@@ -5,10 +5,10 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { DIRECTORY } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import type { IndexNode } from './index-node.ts';
-import { PARTS, partOf, ranksOfPart, type Directory } from './directory.ts';
+import { CHECKSUM_RANGES, rangeOfRank, ranksOfRange, type Directory } from './directory.ts';
 import { compareVersions } from '../schema/manifest.ts';
 import { MAX_HELD, type DirectoryPart, type Held } from '../schema/registry-bodies.ts';
-import { sendTestimonySum } from './trust-reports.ts';
+import { sendTestimonyChecksum } from './trust-reports.ts';
 import { otherIndexNodes, rowOf, sendEvidence, sendRows } from './registry.ts';
 import { send } from '../base/send.ts';
 
@@ -34,12 +34,12 @@ export function onExchangeAlarm(node: Node, index: IndexNode, now: Now, out: Out
   const early = drawBelow(node.random, Math.max(1, Math.min(exchangeUs >> 3, 1 << 20)));
   index.nextExchangeUs = now.monoUs + exchangeUs - early;
   const sums: number[] = [];
-  for (let part = 0; part < PARTS; part++)
+  for (let part = 0; part < CHECKSUM_RANGES; part++)
     sums.push(index.directory.sumHighOf(part), index.directory.sumLowOf(part));
   const body: DirectoryPart = { sums, fromRank: 0, untilRank: 0, held: [], wanted: [] };
   for (const peer of drawSome(node.random, otherIndexNodes(node), exchangeFanout)) {
     sendPart(node, out, peer, body);
-    sendTestimonySum(node, index.book, out, peer, 1);
+    sendTestimonyChecksum(node, index.book, out, peer, 1);
   }
 }
 
@@ -58,10 +58,12 @@ function answerChecksums(
   to: Peer,
   sums: readonly number[],
 ): void {
-  if (sums.length !== 2 * PARTS) return;
+  if (sums.length !== 2 * CHECKSUM_RANGES) return;
   const isSame = (part: number): boolean =>
     sums[2 * part] === directory.sumHighOf(part) && sums[2 * part + 1] === directory.sumLowOf(part);
-  const differing = Array.from({ length: PARTS }, (_, part) => part).filter((part) => !isSame(part));
+  const differing = Array.from({ length: CHECKSUM_RANGES }, (_, part) => part).filter(
+    (part) => !isSame(part),
+  );
   if (differing.length === 0) return;
   const slotsOf = slotsByPart(node, directory);
   const first = drawBelow(node.random, differing.length);
@@ -69,7 +71,7 @@ function answerChecksums(
   for (let i = 0; i < differing.length; i++) {
     const part = differing[(first + i) % differing.length];
     const held = slotsOf[part].map((slot) => heldAt(directory, slot));
-    const { fromRank, untilRank } = ranksOfPart(part);
+    const { fromRank, untilRank } = ranksOfRange(part);
     const rankAt = (place: number): number => node.pure.rank(held[place].peer);
     let start = 0;
     do {
@@ -168,8 +170,8 @@ function heldAt(directory: Directory, slot: number): Held {
 
 /** Returns the slots of each rank range, sorted by rank. */
 function slotsByPart(node: Node, directory: Directory): number[][] {
-  const parts: number[][] = Array.from({ length: PARTS }, () => []);
-  for (const slot of directory.slots()) parts[partOf(node.pure.rank(directory.peerAt(slot)))].push(slot);
+  const parts: number[][] = Array.from({ length: CHECKSUM_RANGES }, () => []);
+  for (const slot of directory.slots()) parts[rangeOfRank(node.pure.rank(directory.peerAt(slot)))].push(slot);
   for (const slots of parts) sortByRank(node, directory, slots);
   return parts;
 }

@@ -7,7 +7,7 @@ import { foldValue } from '../kernel/snapshot.ts';
 import type { Own } from '../kernel/shape.ts';
 import { loadShape, hasType, type Load, type Manifest, type ManifestVersion } from '../schema/manifest.ts';
 import { PeerSlots } from './peer-slots.ts';
-import { grown, RankedSlots } from './ranked-slots.ts';
+import { nextCapacity, RankedSlots } from './ranked-slots.ts';
 
 const QUARANTINED = 1;
 /** The load has changed since its hash in `loadWords` was computed. */
@@ -16,8 +16,8 @@ const STALE = 2;
 const UNATTESTED = 4;
 
 /** The rank space is split into this many equal ranges, each with its own anti-entropy checksum. */
-export const PARTS = 32;
-const RANKS_PER_PART = 2 ** 52 / PARTS;
+export const CHECKSUM_RANGES = 32;
+const RANKS_PER_PART = 2 ** 52 / CHECKSUM_RANGES;
 
 type Ranks = Pick<Ids, 'rank'>;
 
@@ -57,7 +57,7 @@ export class Directory implements Own {
   private fitting = new Map<string, RankedSlots>();
   private bridges = new RankedSlots();
   /** A two-word checksum per rank range: the sum of its fingerprints, including quarantine status. */
-  private sums = new Int32Array(2 * PARTS);
+  private sums = new Int32Array(2 * CHECKSUM_RANGES);
   private readonly peerOf = (slot: number): Peer => this.peerAt(slot);
 
   /** Returns the slot of a peer, or −1. */
@@ -308,7 +308,7 @@ export class Directory implements Own {
   }
 
   private addSum(ids: Ranks, slot: number, sign: 1 | -1): void {
-    const part = partOf(ids.rank(this.peerAt(slot)));
+    const part = rangeOfRank(ids.rank(this.peerAt(slot)));
     let high = this.prints[2 * slot];
     let low = this.prints[2 * slot + 1];
     if (this.isQuarantinedAt(slot)) [high, low] = [mixWord(high, QUARANTINED), mixWord(low, QUARANTINED)];
@@ -327,7 +327,7 @@ export class Directory implements Own {
       this.firstFree = this.peers[slot];
       return slot;
     }
-    if (this.used === this.heardUs.length) this.growColumns(grown(this.used));
+    if (this.used === this.heardUs.length) this.growColumns(nextCapacity(this.used));
     return this.used++;
   }
 
@@ -346,12 +346,12 @@ export class Directory implements Own {
 
 const NONE = new RankedSlots();
 
-export function partOf(rank: number): number {
+export function rangeOfRank(rank: number): number {
   return Math.floor(rank / RANKS_PER_PART);
 }
 
 /** Returns the half-open range of ranks that anti-entropy checksum number `part` covers. */
-export function ranksOfPart(part: number): { fromRank: number; untilRank: number } {
+export function ranksOfRange(part: number): { fromRank: number; untilRank: number } {
   return { fromRank: part * RANKS_PER_PART, untilRank: (part + 1) * RANKS_PER_PART };
 }
 

@@ -26,11 +26,11 @@ import {
 } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { flag, integer, optional, own, peer, record, shared, table, type Of } from '../kernel/shape.ts';
-import { noteAlone, reply } from '../base/send.ts';
+import { noteSinglePoint, reply } from '../base/send.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { NOT_READY, TRUST_TOO_LOW, type ErrorCode } from '../schema/outcomes.ts';
 import { EXPERIMENTAL } from '../trust/attestation.ts';
-import { forwardingOf, mayDo, type Operation } from '../trust/permissions.ts';
+import { forwardingOperation, mayDo, type Operation } from '../trust/permissions.ts';
 import { standingLogShape } from '../trust/standing-log.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
@@ -123,7 +123,7 @@ export function onBeat(node: Node, index: IndexNode, now: Now, out: Outbox, enve
 export function onFind(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
   const find = envelope.body as Find;
   const { directory } = index;
-  const bringing = forwardingOf(find.minTrust);
+  const bringing = forwardingOperation(find.minTrust);
   const refusal =
     findLookupRefusal(node, index, now, envelope.from, bringing) ?? findWarmUpRefusal(node, index, now, find);
   if (refusal !== null) {
@@ -214,7 +214,7 @@ function surveyTypes(node: Node, index: IndexNode, out: Outbox): void {
       count++;
       only = directory.peerAt(slot);
     }
-    if (count === 1) noteAlone(node, out, only!, because('only-of-type', type));
+    if (count === 1) noteSinglePoint(node, out, only!, because('only-of-type', type));
   }
 }
 

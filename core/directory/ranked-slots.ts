@@ -17,7 +17,7 @@ export class RankedSlots {
     const place = this.placeOf(rankOf(slot), rankOf);
     if (place < this.size && this.slots[place] === slot) return;
     if (this.size === this.slots.length) {
-      const longer = new Int32Array(grown(this.size));
+      const longer = new Int32Array(nextCapacity(this.size));
       longer.set(this.slots);
       this.slots = longer;
     }
@@ -53,6 +53,6 @@ export class RankedSlots {
 }
 
 /** Returns the next capacity. It grows by only 1/16, because these arrays are long-lived. */
-export function grown(size: number): number {
+export function nextCapacity(size: number): number {
   return size + 4 + (size >> 4);
 }

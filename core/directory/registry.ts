@@ -13,7 +13,7 @@ import {
 } from '../base/refusals.ts';
 import { note, send } from '../base/send.ts';
 import type { IndexNode } from './index-node.ts';
-import { countValid, keepMasked, EXPERIMENTAL, validMask } from '../trust/attestation.ts';
+import { countValid, filterByMask, EXPERIMENTAL, validMask } from '../trust/attestation.ts';
 import { fingerprintOf } from './directory.ts';
 import { evidenceChanged, saveEvidence } from './persistence.ts';
 import { indexNodesOf } from '../membership/members.ts';
@@ -102,7 +102,7 @@ export function mergeAnnouncement(
 }
 
 function lastExpiryOf({ attestations }: Announcement, valid: number): number {
-  return Math.max(0, ...keepMasked(attestations, valid).map(({ untilWallUs }) => untilWallUs));
+  return Math.max(0, ...filterByMask(attestations, valid).map(({ untilWallUs }) => untilWallUs));
 }
 
 /** Returns the reason to reject an announcement, or −1. */

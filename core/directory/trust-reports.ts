@@ -9,10 +9,10 @@ import { countRefusal, REFUSAL_FORGED, REFUSAL_MISPLACED } from '../base/refusal
 import { foldValue } from '../kernel/snapshot.ts';
 import { noteLevel, send } from '../base/send.ts';
 import type { IndexNode } from './index-node.ts';
-import { attestedTrust, EXPERIMENTAL, keepMasked, keepValid, ownTrust } from '../trust/attestation.ts';
+import { attestedTrust, EXPERIMENTAL, filterByMask, keepValid, ownTrust } from '../trust/attestation.ts';
 import { mayDo } from '../trust/permissions.ts';
 import {
-  backingIn,
+  vouchesBySubject,
   hasVouchedTooOften,
   createStandingLog,
   mergeTestimony,
@@ -33,7 +33,7 @@ import {
 import { hashAudit, hashVouch } from '../trust/standing-hashes.ts';
 import { indexNodesOf, isIndexNode, announcementTargets } from '../membership/members.ts';
 import { otherIndexNodes } from './registry.ts';
-import { attestationsInForce, ceilingOf } from '../trust/ruled-levels.ts';
+import { attestationsInForce, trustCeilingOf } from '../trust/ruled-levels.ts';
 import { because } from '../wording/reason.ts';
 
 /** Carries vouches and audits (testimony) to the index nodes, and the resulting trust levels back (R8.1-3). */
@@ -54,7 +54,7 @@ function ownTestimony(node: Node, now: Now): Testimony | null {
   );
   const said = mayDo(ownTrust(node, now), 'vouch') ? due : [];
   if (said.length === 0 && audits.length === 0) return null;
-  const attestations = keepMasked(node.config.attestations, node.presence.valid);
+  const attestations = filterByMask(node.config.attestations, node.presence.valid);
   return { speaker: node.self, attestations, vouches: said, audits: audits as Testimony['audits'] };
 }
 
@@ -188,7 +188,7 @@ function recomputeLevels(node: Node, index: IndexNode, book: StandingLog, now: N
   const { directory } = index;
   const { parameters } = node.config;
   const isGuilty = (peer: Peer): boolean => index.evidence.has(peer);
-  const backing = backingIn(book, isGuilty, now.wallUs, (voucher, all) =>
+  const backing = vouchesBySubject(book, isGuilty, now.wallUs, (voucher, all) =>
     attestationsInForce(node.config, voucher, all),
   );
   const isTelling = now.monoUs >= book.nextTellUs;
@@ -208,7 +208,7 @@ function recomputeLevels(node: Node, index: IndexNode, book: StandingLog, now: N
     const attested = attestationsInForce(
       node.config,
       subject,
-      keepMasked(attestations, directory.validAt(slot)),
+      filterByMask(attestations, directory.validAt(slot)),
     );
     const found = standingIn(
       book,
@@ -243,7 +243,7 @@ export function trustAt({ config }: Node, index: IndexNode, now: Now, slot: numb
   if (earned === undefined) return attested;
   // An earned level stops counting when it expires, even before it is recomputed.
   if (now.wallUs >= earned.untilWallUs) return Math.min(attested, earned.level);
-  return Math.min(Math.max(1, manifest.claimedTrust), earned.level, ceilingOf(config, manifest.id));
+  return Math.min(Math.max(1, manifest.claimedTrust), earned.level, trustCeilingOf(config, manifest.id));
 }
 
 /** Records the trust level that an index node reports for this node. The report expires unless it is repeated. */
@@ -255,7 +255,7 @@ function onLevel(node: Node, now: Now, envelope: Envelope): void {
 }
 
 /** Sends a checksum of all testimony to another index node, as part of anti-entropy (R3-2). */
-export function sendTestimonySum(
+export function sendTestimonyChecksum(
   node: Node,
   book: StandingLog | null,
   out: Outbox,
@@ -270,7 +270,7 @@ export function sendTestimonySum(
 function onTestimonySum(node: Node, { book }: IndexNode, out: Outbox, envelope: Envelope): void {
   const { sum, asks } = envelope.body as TestimonySum;
   if (sum === sumOf(node, book)) return;
-  if (asks === 1) sendTestimonySum(node, book, out, envelope.from, 0);
+  if (asks === 1) sendTestimonyChecksum(node, book, out, envelope.from, 0);
   if (book === null) return;
   const speakers = speakersOf(node, book);
   const first = speakers.length > MAX_PUSHED ? drawBelow(node.random, speakers.length) : 0;

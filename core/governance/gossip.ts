@@ -4,7 +4,7 @@ import type { Peer } from '../kernel/peers.ts';
 import { integer, list, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import { kindOf } from '../schema/kinds.ts';
-import { documentOf, openInOrder } from './log/archive.ts';
+import { documentOf, sortedOpenDocuments } from './log/archive.ts';
 import { documentId, documentShape, type GovernanceDocument } from './documents/documents.ts';
 import { findDocument, type Governance, type GovernanceStep } from './state.ts';
 import { isOfCluster } from './rules/scopes.ts';
@@ -46,7 +46,7 @@ export function emptySyncFor({ chain }: GovernanceSync): GovernanceSync {
 
 function syncMessageOf({ archive }: Governance, at: number): GovernanceSync {
   const { chain } = archive;
-  const names = openInOrder(archive).map(([name]) => name);
+  const names = sortedOpenDocuments(archive).map(([name]) => name);
   const sum = new Digest().text(chain.head);
   for (const name of names) sum.text(name);
   return {

@@ -4,7 +4,7 @@ import { noteWhy } from '../base/send.ts';
 import { CHANGES } from './documents/changes.ts';
 import type { Governance, GovernanceStep } from './state.ts';
 import { doesCouncilApply, type Divergence } from './councils/guidance.ts';
-import type { InForce, DecidedSetting } from './rules/effects.ts';
+import type { ActiveEffects, DecidedSetting } from './rules/effects.ts';
 import { isOfCluster } from './rules/scopes.ts';
 import type { Track } from './documents/tracks.ts';
 import { because, type Reason } from '../wording/reason.ts';
@@ -26,8 +26,8 @@ export function noteEntries({ node, out }: GovernanceStep, { archive }: Governan
 }
 
 /** Reports each setting that changed since `before`, with the decision that caused it (R8.2-6). */
-export function noteSettings(step: GovernanceStep, state: Governance, before: InForce): void {
-  const find = ({ settled }: InForce, { what, name }: DecidedSetting): DecidedSetting | undefined =>
+export function noteSettings(step: GovernanceStep, state: Governance, before: ActiveEffects): void {
+  const find = ({ settled }: ActiveEffects, { what, name }: DecidedSetting): DecidedSetting | undefined =>
     settled.find((one) => one.what === what && one.name === name);
   const heightOf = ({ decision }: DecidedSetting): number => state.archive.chain.names.indexOf(decision);
   const isGoneBy = (one: DecidedSetting): boolean =>

@@ -1,5 +1,5 @@
 import type { Peer } from '../kernel/peers.ts';
-import { openInOrder, openOf } from './log/archive.ts';
+import { sortedOpenDocuments, openOf } from './log/archive.ts';
 import { addRecoveryAnswer } from './consensus/consensus.ts';
 import { MAX_LISTED_VOTES, type Position } from './documents/documents.ts';
 import { sign, type Governance, type GovernanceStep } from './state.ts';
@@ -39,7 +39,9 @@ function answer(step: GovernanceStep, state: Governance, operator: Peer): void {
   if (questions.every(isHeard)) return;
   const { archive, closing } = state;
   const position = newPosition(step, state, operator, false);
-  const inSight = openInOrder(archive).filter(([, { offer, vote }]) => offer !== null || vote !== null);
+  const inSight = sortedOpenDocuments(archive).filter(
+    ([, { offer, vote }]) => offer !== null || vote !== null,
+  );
   sign(step, state, {
     position: {
       ...position,

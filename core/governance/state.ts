@@ -1,5 +1,5 @@
 import type { Step } from '../feature/feature.ts';
-import { addNews, gossipListShape } from '../kernel/gossip-queue.ts';
+import { enqueueGossip, gossipListShape } from '../kernel/gossip-queue.ts';
 import { derived, integer, late, optional, record, shared, table, text, type Of } from '../kernel/shape.ts';
 import {
   archiveShape,
@@ -17,7 +17,7 @@ import {
   type Entry,
   type GovernanceDocument,
 } from './documents/documents.ts';
-import { findInForce, inForceShape } from './rules/effects.ts';
+import { findInForce, activeEffectsShape } from './rules/effects.ts';
 import { noteEntries } from './notes.ts';
 import { isOfCluster } from './rules/scopes.ts';
 import { acceptDocument } from './log/intake.ts';
@@ -26,7 +26,7 @@ import type { Reason } from '../wording/reason.ts';
 /** A node's state for one decision log. It is created when the charter arrives. */
 const governanceShape = record({
   archive: archiveShape,
-  inForce: inForceShape,
+  inForce: activeEffectsShape,
   /** On a validator, the consensus state for the next height. */
   closing: optional(consensusShape),
   /** The node epoch in which the consensus state was stored; see `governanceRecordShape`. */
@@ -117,7 +117,7 @@ export function governanceRecordOf(one: Partial<GovernanceRecord>): GovernanceRe
 const BATCH_US = 50_000;
 
 export function queueGossip({ now }: GovernanceStep, state: Governance, name: string): void {
-  addNews(state.fresh, name);
+  enqueueGossip(state.fresh, name);
   state.nextPassUs = Math.min(state.nextPassUs, now.monoUs + BATCH_US);
 }
 

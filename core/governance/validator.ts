@@ -1,7 +1,7 @@
 import type { Peer } from '../kernel/peers.ts';
 import { diffValues } from '../kernel/snapshot.ts';
 import { NEVER_US } from '../kernel/time.ts';
-import { documentOf, openInOrder, openOf, type Archive } from './log/archive.ts';
+import { documentOf, sortedOpenDocuments, openOf, type Archive } from './log/archive.ts';
 import { isCounted, timesOf, trackOf, type Chain } from './log/chain.ts';
 import {
   advanceHeight,
@@ -83,7 +83,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
   const polls = [...openOf(archive, 'poll').filter((poll) => poll.operator === operator), ...signing];
   const electorate = chain.electorate.map((seat) => seat.operator);
   let nextWallUs = NEVER_US;
-  for (const [id, { proposal }] of openInOrder(archive, 'proposal')) {
+  for (const [id, { proposal }] of sortedOpenDocuments(archive, 'proposal')) {
     const track = proposal === null ? undefined : trackOf(chain, proposal);
     if (proposal === null || track === undefined || isCounted(chain, id) || isSeating(chain, proposal))
       continue;

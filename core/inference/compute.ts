@@ -37,7 +37,7 @@ import { isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
 import { isStep } from '../schema/agent-plan.ts';
 import {
-  isSame,
+  isSameJob,
   jobShape,
   MIN_JOB_RETRY_US,
   lastQueuedIndex,
@@ -51,9 +51,9 @@ import { FAILURE_INVALID, FAILURE_OVER_BUDGET, FAILURE_TIMED_OUT } from '../sche
 import { onConsentAlarm, watchConsent } from './consent-watch.ts';
 import { runIdOf } from './job-pieces.ts';
 import { findUpstreamFault, regionOfModel } from './upstreams.ts';
-import { createFetches, hasPods, takePod } from './pod-context.ts';
+import { createFetches, hasPods, applyPodReply } from './pod-context.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
-import { isRateLimited, leastTrust, mayDo, servingOf } from '../trust/permissions.ts';
+import { isRateLimited, minTrustOf, mayDo, servingOperation } from '../trust/permissions.ts';
 import { freeCapacity } from './load.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
@@ -113,7 +113,7 @@ export function onRun(
   step: StepTerms | null,
 ): void {
   const want = envelope.body as Run;
-  if (compute.jobs.some((job) => isSame(job, envelope))) {
+  if (compute.jobs.some((job) => isSameJob(job, envelope))) {
     reply(node, out, envelope, WORKING, { by: node.self, ahead: 0 });
     return;
   }
@@ -299,8 +299,8 @@ function findReason(node: Node, compute: Compute, now: Now, want: Run): JobFault
   const upstream = findUpstreamFault(node.config, want.model, want.allowedRegions, want.pods.length > 0);
   if (upstream !== null) return { code: NO_ELIGIBLE_NODE, detail: upstream, reason: REJECTED_UPSTREAM };
   const level = ownTrust(node, now);
-  const minTrust = leastTrust(want.minTrust, want.pods.length > 0);
-  const operation = servingOf(minTrust);
+  const minTrust = minTrustOf(want.minTrust, want.pods.length > 0);
+  const operation = servingOperation(minTrust);
   if (level < minTrust || !mayDo(level, operation))
     return { code: TRUST_TOO_LOW, detail: because('compute-trust', operation, TRUST_LEVELS[level]) };
   if (freeCapacity(node, compute) === 0 && !mayEvict(compute.jobs, want.priority ?? null))
@@ -336,7 +336,7 @@ export function onPodReadResult(
   out: Outbox,
   envelope: Envelope,
 ): boolean {
-  const given = takePod(node, compute.jobs, envelope);
+  const given = applyPodReply(node, compute.jobs, envelope);
   if (given === null) return false;
   const { job, refused } = given;
   if (refused !== null) {
@@ -352,7 +352,7 @@ export function onPodReadResult(
 }
 
 function isLimitedHere(node: Node, now: Now, want: RequestSpec): boolean {
-  return isRateLimited(ownTrust(node, now), servingOf(want.minTrust));
+  return isRateLimited(ownTrust(node, now), servingOperation(want.minTrust));
 }
 
 /** Returns the delay until the rate limit admits another job, allowing for bursts. Zero or less means no delay. */
@@ -375,7 +375,7 @@ function startJobs(node: Node, compute: Compute, now: Now, out: Outbox): void {
       sendRefusal(node, out, job, DEADLINE_EXCEEDED, 0, because('deadline-in-queue'));
     } else if (compute.running >= node.config.slots) {
       i++;
-    } else if (ownTrust(node, now) < leastTrust(job.want.minTrust, job.want.pods.length > 0)) {
+    } else if (ownTrust(node, now) < minTrustOf(job.want.minTrust, job.want.pods.length > 0)) {
       compute.jobs.splice(i, 1);
       sendRefusal(node, out, job, TRUST_TOO_LOW, 0, because('trust-fell'));
     } else {

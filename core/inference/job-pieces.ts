@@ -2,7 +2,7 @@ import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { Digest } from '../kernel/digest.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { MAX_KEPT_PIECES, PIECE, type Piece, type Resend } from '../schema/kinds.ts';
-import { isSame, STOP_AND_DISCARD, type Job } from './jobs.ts';
+import { isSameJob, STOP_AND_DISCARD, type Job } from './jobs.ts';
 import type { Node } from './node.ts';
 import { regionOfModel } from './upstreams.ts';
 
@@ -34,7 +34,7 @@ export function onJobPiece(node: Node, jobs: readonly Job[], out: Outbox, envelo
 
 /** Handles a RESEND. Returns false if its sender has no such job here. */
 export function onResendPieces(node: Node, jobs: readonly Job[], out: Outbox, envelope: Envelope): boolean {
-  const job = jobs.find((one) => isSame(one, envelope));
+  const job = jobs.find((one) => isSameJob(one, envelope));
   if (job === undefined) return false;
   const pieces = job.pieces ?? [];
   const first = pieces.findIndex(({ index }) => index === (envelope.body as Resend).index);

@@ -44,7 +44,7 @@ export type Job = Of<typeof jobShape>;
 export type StepTerms = Readonly<Pick<Job, 'budgetTokens' | 'resultKey'>>;
 
 /** Returns true if the envelope refers to this job. Discarded jobs never match, so a retry starts a new job. */
-export function isSame(job: Job, envelope: Envelope): boolean {
+export function isSameJob(job: Job, envelope: Envelope): boolean {
   return (
     job.n === envelope.n &&
     job.origin === envelope.origin &&

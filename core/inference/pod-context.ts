@@ -87,7 +87,7 @@ function askForPod(
 }
 
 /** Applies the pod client's reply. Returns the waiting job and any refusal, or null if no job is waiting. */
-export function takePod<J extends Job>(
+export function applyPodReply<J extends Job>(
   node: Node,
   jobs: readonly J[],
   { kind, from, n, originBoot, attempt, body }: Envelope,

@@ -3,7 +3,7 @@ import { ACCELERATOR } from '../kernel/peers.ts';
 import { CANCEL, type Cancel } from '../schema/kinds.ts';
 import { CANCELLED, NOT_READY } from '../schema/outcomes.ts';
 import {
-  isSame,
+  isSameJob,
   MIN_JOB_RETRY_US,
   sendRefusal,
   STOP_AND_ANSWER,
@@ -17,7 +17,7 @@ import { because } from '../wording/reason.ts';
 
 /** Handles a CANCEL. Returns false if its sender has no such job here. */
 export function onCancelJob(node: Node, jobs: Job[], out: Outbox, envelope: Envelope): boolean {
-  const job = jobs.find((one) => isSame(one, envelope));
+  const job = jobs.find((one) => isSameJob(one, envelope));
   if (job === undefined) return false;
   if ((envelope.body as Cancel).isAbandoned === true) {
     discardJob(node, jobs, out, job);

@@ -1,7 +1,7 @@
 import type { Join, Joined, Pending } from '../membership/affiliation-bodies.ts';
 import { NETWORK, NOBODY } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
-import { MAX_KNOWN } from '../schema/disk-records.ts';
+import { MAX_KNOWN_MEMBERS } from '../schema/disk-records.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { DIAL, JOIN, JOINED, PENDING, REFUSED, ROUTE, type Dialled, type Refused } from '../schema/kinds.ts';
 import type { Node } from '../directory/node.ts';
@@ -233,7 +233,8 @@ function completeJoin(
   affiliation.joining = null;
   stopLeaving(node, out, affiliation);
   const others = node.known.filter(({ peer }) => peer !== sponsor);
-  if (sponsor !== NOBODY) node.known = [{ peer: sponsor, address: '' }, ...others].slice(0, MAX_KNOWN);
+  if (sponsor !== NOBODY)
+    node.known = [{ peer: sponsor, address: '' }, ...others].slice(0, MAX_KNOWN_MEMBERS);
   storeAffiliation(node, out, affiliation);
   startHeartbeats(node, now);
   stopDetector(node);

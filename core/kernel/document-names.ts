@@ -12,7 +12,7 @@ type NameOf<T extends Record<string, Shape>> = <S extends keyof T & string>(
  * Returns a function that names a document by the hash of its type (`sort`) and terms. This hash is signed, so a
  * signature is never valid for another document type. Documents are immutable, so the names are cached.
  */
-export function nameBy<T extends Record<string, Shape>>(termsOf: T): NameOf<T> {
+export function createDocumentNamer<T extends Record<string, Shape>>(termsOf: T): NameOf<T> {
   const shapes = new Map(
     Object.entries(termsOf).map(([sort, terms]) => [sort, record({ sort: text(16), terms })]),
   );

@@ -8,7 +8,7 @@ const PASSES = 2;
 export const gossipListShape = list(record({ name: text(128), passes: integer }), MAX_GOSSIP_NAMES);
 export type GossipList = Of<typeof gossipListShape>;
 
-export function addNews(news: GossipList, name: string): void {
+export function enqueueGossip(news: GossipList, name: string): void {
   if (news.length < MAX_GOSSIP_NAMES) news.push({ name, passes: PASSES });
 }
 

@@ -45,7 +45,7 @@ export class GrowingMap<K, V extends object> extends Map<K, V> {
 }
 
 /** Aggregates a map with `add`. A GrowingMap caches the result under `by` and later adds only new entries; use few keys. */
-export function sumUp<K, V, R>(
+export function aggregateMap<K, V, R>(
   map: ReadonlyMap<K, V>,
   begin: () => R,
   add: (result: R, value: V, key: K) => void,

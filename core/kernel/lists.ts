@@ -8,7 +8,7 @@ export function append<K, T>(lists: Map<K, T[]>, key: K, item: T): void {
 const FEW = 8;
 
 /** A stable in-place sort for hot paths with mostly short lists. */
-export function sortFew<T>(items: T[], compare: (left: T, right: T) => number): T[] {
+export function sortShortList<T>(items: T[], compare: (left: T, right: T) => number): T[] {
   if (items.length > FEW) return items.sort(compare);
   for (let i = 1; i < items.length; i++) {
     const item = items[i];

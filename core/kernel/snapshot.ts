@@ -1,6 +1,6 @@
 import { assert } from './assert.ts';
 import { Digest } from './digest.ts';
-import { GrowingMap, sumUp } from './growing-map.ts';
+import { GrowingMap, aggregateMap } from './growing-map.ts';
 import { DISK, type Peer } from './peers.ts';
 import type { Own, Ref, Shape } from './shape.ts';
 
@@ -139,7 +139,7 @@ function sumAll(shape: TableShape, map: ReadonlyMap<unknown, unknown>, rank: Ran
 
 /** Hashes only the entries that were added since the last call. */
 function sumGrown(shape: TableShape, map: GrowingMap<unknown, object>, rank: Rank): Digest {
-  return sumUp(
+  return aggregateMap(
     map,
     () => new Digest(),
     (sum, item, key) => addEntry(shape, key, item, rank, new Digest(), sum),

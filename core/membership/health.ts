@@ -72,7 +72,7 @@ const LIGHT_KM_PER_US = 0.299792458;
  * Returns the maximum distance of a peer with this round-trip time. This is the only evidence about a node's claimed
  * region. A long round trip proves nothing, and a peer can defeat the bound by replying before it is asked.
  */
-export function reachKm(rttUs: number): number {
+export function maxDistanceKm(rttUs: number): number {
   return Math.ceil((rttUs / 2) * LIGHT_KM_PER_US);
 }
 
@@ -106,7 +106,7 @@ export function healthOf(node: Node, now: Now, peer: Peer): Health | null {
     state: MEMBER_STATES[table.stateAt(row)],
     sign: signOf(node, now, table.stateAt(row), table.probedAt(row), seenUs),
     rttUs: rttUs === 0 ? null : rttUs,
-    withinKm: leastRttUs === 0 ? null : reachKm(leastRttUs),
+    withinKm: leastRttUs === 0 ? null : maxDistanceKm(leastRttUs),
     lastSeenAgoUs: seenUs === 0 ? null : now.monoUs - seenUs,
     uptimePpm: uptimePpm(outages, peer, membership.startedUs, now.monoUs),
     lastOutage: !isTold ? null : table.bootAt(row) === last.boot ? 'pause' : 'crash',

@@ -1,7 +1,7 @@
 import { store } from '../base/device-calls.ts';
 import type { Now } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
-import { MAX_KNOWN, MEMBERSHIP_KEY, recordOf, type DiskRecord } from '../schema/disk-records.ts';
+import { MAX_KNOWN_MEMBERS, MEMBERSHIP_KEY, recordOf, type DiskRecord } from '../schema/disk-records.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';
 import type { Seed } from '../schema/admission-documents.ts';
@@ -81,7 +81,7 @@ export function onMembershipStored(node: Node, now: Now, out: Outbox, n: number,
 export function rememberMembers(node: Node, membership: Membership, out: Outbox): void {
   const { table } = membership;
   const known: Seed[] = [];
-  for (let row = 1; row < table.count && known.length < MAX_KNOWN; row++) {
+  for (let row = 1; row < table.count && known.length < MAX_KNOWN_MEMBERS; row++) {
     if (table.isLiveAt(row)) known.push({ peer: table.peerAt(row), address: table.addressAt(row) });
   }
   const isSame =

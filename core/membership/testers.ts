@@ -13,7 +13,7 @@ import type { Node } from './node.ts';
 /** The only model that a node downloads from a tester. */
 export const TEST_MODEL = 'conform/probe-v1';
 /** A region without nodes. Any request restricted to it must be rejected. */
-export const ELSEWHERE = 'conform/elsewhere';
+export const EMPTY_REGION = 'conform/elsewhere';
 
 const NO_PEERS: readonly Peer[] = [];
 

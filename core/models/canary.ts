@@ -11,7 +11,7 @@ import type { Canary, FindCanary } from '../schema/model-bodies.ts';
 import { isAllowedHere } from './local-copies.ts';
 import { wouldFit } from './loading.ts';
 import { entryOf, MAX_POLLED, type Current, type ModelHost } from './model-state.ts';
-import { isCrowdedOut } from './next-pull.ts';
+import { lacksDiskSpace } from './next-pull.ts';
 import type { Node } from './node.ts';
 
 /** The time to wait for poll replies. */
@@ -63,7 +63,7 @@ function isWilling(node: Node, host: ModelHost, model: string, id: string): bool
   const entry = entryOf(host, id);
   if (entry === null) return true;
   return (
-    isAllowedHere(node, entry) && wouldFit(node, entry.requiredMemoryBytes) && !isCrowdedOut(node, host, id)
+    isAllowedHere(node, entry) && wouldFit(node, entry.requiredMemoryBytes) && !lacksDiskSpace(node, host, id)
   );
 }
 

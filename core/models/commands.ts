@@ -32,7 +32,7 @@ import {
 import { entryOf, MAX_WAITING, stableOf, type Current, type ModelHost } from './model-state.ts';
 import { noteGone, noteRefused } from './model-notes.ts';
 import { createCurrent, isUsable, storeCurrent, targetOf } from './rollout.ts';
-import { isCrowdedOut } from './next-pull.ts';
+import { lacksDiskSpace } from './next-pull.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
 const RETRY_US = 1_000_000;
@@ -137,7 +137,7 @@ export function answerCommands(node: Node, host: ModelHost, now: Now, out: Outbo
       replyTo(node, out, owed, REFUSED, refusal(NO_CAPABLE_NODE, because('model-rolled-back', name)));
     else if (hasNoUsableVersion(node, host, name, now))
       replyTo(node, out, owed, REFUSED, refusal(NO_ELIGIBLE_NODE, because('model-withdrawn', name)));
-    else if (isCrowdedOut(node, host, targetOf(node, host, name, current, now) ?? current.id))
+    else if (lacksDiskSpace(node, host, targetOf(node, host, name, current, now) ?? current.id))
       replyTo(node, out, owed, REFUSED, refusal(NO_CAPABLE_NODE, because('model-disk-space', name)));
     else continue;
     host.waiting.splice(host.waiting.indexOf(waiting), 1);

@@ -4,7 +4,7 @@ import type { Ref } from '../kernel/shape.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { chunkBytesAt, countOnPage, MAX_PAGE, type ModelEntry } from '../schema/model-documents.ts';
 import { hashOfPage } from './hashes.ts';
-import { entryOf, keysInOrder, type Held, type ModelHost } from './model-state.ts';
+import { entryOf, keysInOrder, type LocalCopy, type ModelHost } from './model-state.ts';
 import { heldKey, modelRecordOf, type HeldRecord, type ModelRecord } from '../schema/model-record.ts';
 import { storeModels } from './model-store.ts';
 
@@ -26,7 +26,7 @@ export function chunksOf(host: ModelHost, id: string): Ref[] {
 }
 
 /** Returns the local copy of a version, creating an empty one if needed. Its full size counts against the disk quota. */
-export function openLocalCopy(host: ModelHost, id: string, entry: ModelEntry): Held {
+export function openLocalCopy(host: ModelHost, id: string, entry: ModelEntry): LocalCopy {
   let held = host.held.get(id);
   if (held === undefined) {
     held = { pages: entry.pages.map(() => null), isWhole: false };
@@ -38,7 +38,7 @@ export function openLocalCopy(host: ModelHost, id: string, entry: ModelEntry): H
 /** Accepts a page of chunk hashes if it matches the hash that the publisher signed. */
 export function takePage(
   node: Node,
-  held: Held,
+  held: LocalCopy,
   entry: ModelEntry,
   page: number,
   hashes: readonly string[],
@@ -50,7 +50,7 @@ export function takePage(
   return true;
 }
 
-export function hasAllChunks(held: Held): boolean {
+export function hasAllChunks(held: LocalCopy): boolean {
   return held.pages.every((page) => page !== null && page.count === page.hashes.hashes.length);
 }
 
@@ -60,7 +60,7 @@ export function storePage(
   out: Outbox,
   entry: ModelEntry,
   id: string,
-  held: Held,
+  held: LocalCopy,
   page: number,
 ): number {
   const { hashes, have } = held.pages[page]!;

@@ -29,7 +29,7 @@ import { onModelUpload, onUploadStored } from './upload.ts';
 import {
   nextPullUs,
   onChunk,
-  onFalseContent,
+  onCorruptChunk,
   onHolder,
   onModelPage,
   onPullAlarm,
@@ -132,7 +132,7 @@ export function onModels(node: Node, now: Now, out: Outbox, envelope: Envelope):
       return true;
     case kinds.CONTENT_FALSE:
       if (envelope.from !== NETWORK) return false;
-      onFalseContent(node, host, now, out, envelope);
+      onCorruptChunk(node, host, now, out, envelope);
       return true;
     case kinds.MODEL:
       onModelCommand(node, host, now, out, envelope);

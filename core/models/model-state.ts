@@ -48,7 +48,7 @@ const heldShape = record({
   /** True once every chunk is on disk. An incomplete copy is never served. */
   isWhole: flag,
 });
-export type Held = Of<typeof heldShape>;
+export type LocalCopy = Of<typeof heldShape>;
 
 export const MAX_POLLED = 64;
 

@@ -2,7 +2,7 @@ import type { Now } from '../kernel/time.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';
 import { deleteLocalCopy, heldBytes } from './local-copies.ts';
-import { entryOf, keysInOrder, type Held, type ModelHost, type Pull } from './model-state.ts';
+import { entryOf, keysInOrder, type LocalCopy, type ModelHost, type Pull } from './model-state.ts';
 import { startPull, stopPull } from './pull.ts';
 
 /**
@@ -40,7 +40,7 @@ export function isPullStalled({ holders, wanted, tries, restUntilUs }: Pull, unt
 }
 
 /** Returns true if a version does not fit on the disk and no pending operation could free space. */
-export function isCrowdedOut(node: Node, host: ModelHost, id: string): boolean {
+export function lacksDiskSpace(node: Node, host: ModelHost, id: string): boolean {
   const entry = entryOf(host, id);
   if (entry === null || host.held.has(id) || host.pull !== null || host.removal !== null) return false;
   if ([...host.currents.values()].some(({ isTrial, previous }) => isTrial || previous !== '')) return false;
@@ -76,7 +76,7 @@ function isObsolete(
 }
 
 /** Returns true if the copy comes from an interrupted pull. Uploads always consist of complete pages. */
-function isInterruptedPull({ pages }: Held): boolean {
+function isInterruptedPull({ pages }: LocalCopy): boolean {
   return (
     pages.every((page) => page === null) ||
     pages.some((page) => page !== null && page.count < page.have.length)

@@ -3,7 +3,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { CHUNK, HOLDER, MODEL_PAGE } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { reply } from '../base/send.ts';
-import type { ChunkBrought, ChunkWanted, FindHolders, Holder, PageBrought } from '../schema/model-bodies.ts';
+import type { ChunkReply, ChunkWanted, FindHolders, Holder, PageReply } from '../schema/model-bodies.ts';
 import { entryOf, type ModelHost } from './model-state.ts';
 import { extendRelay, requestRelay, maySendCopy } from './relay.ts';
 import { hasCompleteCopy, refOfChunk } from './local-copies.ts';
@@ -32,7 +32,7 @@ export function onPageWanted(node: Node, host: ModelHost, now: Now, out: Outbox,
     denyHolding(node, host, out, envelope, id);
     return;
   }
-  const body: PageBrought = { id, page, hashes: held.hashes };
+  const body: PageReply = { id, page, hashes: held.hashes };
   reply(node, out, envelope, MODEL_PAGE, body);
 }
 
@@ -48,7 +48,7 @@ export function onChunkWanted(node: Node, host: ModelHost, now: Now, out: Outbox
   }
   host.handed++;
   extendRelay(node, host, now, id);
-  const body: ChunkBrought = { id, page, place, chunk };
+  const body: ChunkReply = { id, page, place, chunk };
   reply(node, out, envelope, CHUNK, body);
 }
 

@@ -11,7 +11,7 @@ import { note, send } from '../base/send.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { MAX_PAGE, type ModelEntry } from '../schema/model-documents.ts';
 import { hasAllChunks, refOfChunk, storePage, takePage } from './local-copies.ts';
-import type { ChunkBrought, ContentFalse, FindHolders, Holder, PageBrought } from '../schema/model-bodies.ts';
+import type { ChunkReply, CorruptContent, FindHolders, Holder, PageReply } from '../schema/model-bodies.ts';
 import { notePulled } from './model-notes.ts';
 import { entryOf, MAX_HOLDERS, type ModelHost, type Pull, type Wanted } from './model-state.ts';
 import { canHold, findForeignSources, findTestSources, notifyWaiters } from './relay.ts';
@@ -59,7 +59,7 @@ export function onHolder(node: Node, host: ModelHost, now: Now, out: Outbox, env
 }
 
 export function onModelPage(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
-  const { id, page, hashes } = envelope.body as PageBrought;
+  const { id, page, hashes } = envelope.body as PageReply;
   const found = takeWanted(node, host, envelope, id, page, MAX_PAGE);
   if (found === null) return;
   const { pull, wanted, entry } = found;
@@ -72,7 +72,7 @@ export function onModelPage(node: Node, host: ModelHost, now: Now, out: Outbox, 
 }
 
 export function onChunk(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
-  const { id, page, place, chunk } = envelope.body as ChunkBrought;
+  const { id, page, place, chunk } = envelope.body as ChunkReply;
   const found = takeWanted(node, host, envelope, id, page, place);
   if (found === null) return;
   const { pull, wanted, entry } = found;
@@ -92,9 +92,9 @@ export function onChunk(node: Node, host: ModelHost, now: Now, out: Outbox, enve
 }
 
 /** The driver dropped a chunk whose bytes did not match its own hash: blame the holder that sent it. */
-export function onFalseContent(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onCorruptChunk(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { pull } = host;
-  const { peer } = envelope.body as ContentFalse;
+  const { peer } = envelope.body as CorruptContent;
   const wanted = pull?.wanted.find(
     ({ holder, n, storing }) => holder === peer && n === envelope.n && storing === 0,
   );

@@ -27,7 +27,7 @@ import {
   storePage,
   takePage,
 } from './local-copies.ts';
-import type { Holder, Stock } from '../schema/model-bodies.ts';
+import type { Holder, PageUpload } from '../schema/model-bodies.ts';
 import { MAX_UPLOADS, type ModelHost } from './model-state.ts';
 import { mergeModelDocuments } from './registry.ts';
 import { stopPull } from './pull.ts';
@@ -36,7 +36,7 @@ import { because, type Reason } from '../wording/reason.ts';
 const RETRY_US = 1_000_000;
 
 export function onModelUpload(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
-  const body = envelope.body as Stock;
+  const body = envelope.body as PageUpload;
   const { entry, page } = body;
   const id = idOfEntry(node.pure, entry);
   const refuse = (code: ErrorCode, detail: Reason): void => {
@@ -106,7 +106,7 @@ function isUploading({ stocking }: ModelHost, id: string, page: number): boolean
 }
 
 /** Returns true if the page matches the signed entry, and the attached chunks match the page. */
-function isValidUpload(node: Node, { entry, page, hashes, chunks }: Stock): boolean {
+function isValidUpload(node: Node, { entry, page, hashes, chunks }: PageUpload): boolean {
   if (hashOfPage(node.pure, hashes) !== entry.pages[page]) return false;
   if (hashes.hashes.length !== countOnPage(entry, page) || chunks.length !== hashes.hashes.length)
     return false;

@@ -22,7 +22,7 @@ import type { FeatureHooks, Features } from '../feature/node.ts';
 import { featuresShape, NO_FEATURES } from './feature-states.ts';
 import { HOOKS } from './hooks.ts';
 import { cloneValue, diffValues, foldValue, type Rank } from '../kernel/snapshot.ts';
-import { MAX_KNOWN } from '../schema/disk-records.ts';
+import { MAX_KNOWN_MEMBERS } from '../schema/disk-records.ts';
 import { integer, list, optional, record, text, upTo, word, type Of } from '../kernel/shape.ts';
 import { NO_REFUSALS, REFUSALS } from '../base/refusals.ts';
 
@@ -43,7 +43,7 @@ export const nodeStateShape = record({
   /** The first membership incarnation of this boot. It exceeds all incarnations of earlier boots. */
   incarnation: integer,
   /** The members that are remembered on disk as contacts for the next boot. */
-  known: list(seedShape, MAX_KNOWN),
+  known: list(seedShape, MAX_KNOWN_MEMBERS),
   signature: text(256),
   random: record({ a: word, b: word, c: word, d: word }),
   /** The monotonic time at which the driver must call `wake`. Waking early is harmless. */
@@ -84,7 +84,7 @@ export interface Node extends Of<typeof nodeStateShape> {
 }
 
 /** An immutable empty list, shared by all nodes that remember no members. */
-export const NO_KNOWN: Node['known'] = [];
+export const NO_KNOWN_MEMBERS: Node['known'] = [];
 
 /** Immutable placeholders, shared by all nodes that have not booted yet. */
 const NOTHING = { random: createRandom([0, 0, 0, 0]), presence: createPresence() };
@@ -114,7 +114,7 @@ export function createNode(self: Peer, config: NodeConfig, pure: Pure): Node {
     nextN: 1,
     pure,
     incarnation: 0,
-    known: NO_KNOWN,
+    known: NO_KNOWN_MEMBERS,
     signature: '',
     random: NOTHING.random,
     retryAtUs: NEVER_US,
@@ -128,7 +128,7 @@ export function createNode(self: Peer, config: NodeConfig, pure: Pure): Node {
 }
 
 /** Prefetches a node into the CPU cache, to overlap cache misses across nodes. Call before `readAhead`; ignore the result. */
-export function touch({ phase, epoch, wakeAtUs, nextN }: Node): number {
+export function prefetchNode({ phase, epoch, wakeAtUs, nextN }: Node): number {
   return phase + epoch + wakeAtUs + nextN;
 }
 
@@ -140,7 +140,7 @@ export function readAhead({ config, presence, compute }: Node): number {
 }
 
 /** Prefetches the member table and the directory, before `readAheadFrom`. */
-export function touchTables({ index, membership }: Node): number {
+export function prefetchTables({ index, membership }: Node): number {
   const members = membership === null ? 0 : membership.table.count + membership.nextGossipUs;
   return index === null ? members : members + index.directory.size;
 }

@@ -25,7 +25,7 @@ import {
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { forgetFeatures, restoreFeature, startFeatures } from './feature-steps.ts';
 import * as kinds from '../schema/kinds.ts';
-import { LOADING, NO_KNOWN, READY, SIGNING, STORING, type Node } from './node-state.ts';
+import { LOADING, NO_KNOWN_MEMBERS, READY, SIGNING, STORING, type Node } from './node-state.ts';
 import { countRefusal, REFUSAL_LATE, REFUSAL_STARTING } from '../base/refusals.ts';
 import { note, reply, send } from '../base/send.ts';
 import { because } from '../wording/reason.ts';
@@ -120,7 +120,7 @@ function forget(node: Node): void {
   node.models = null;
   forgetFeatures(node);
   node.incarnation = 0;
-  node.known = NO_KNOWN;
+  node.known = NO_KNOWN_MEMBERS;
   node.affiliation = null;
 }
 

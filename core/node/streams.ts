@@ -4,9 +4,9 @@ import { onCancelJob } from '../inference/stopping.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import type { Now } from '../kernel/time.ts';
 import { endCrossing } from '../requests/bridge.ts';
-import { abandoned, cancelSearch, findAsked } from '../requests/cancellation.ts';
+import { abandoned, cancelSearch, findSearchOfSender } from '../requests/cancellation.ts';
 import { onUserCancel } from '../requests/gateway.ts';
-import { sendToAsked } from '../requests/search-state.ts';
+import { sendToAwaitedPeer } from '../requests/search-state.ts';
 import { NOBODY } from '../kernel/peers.ts';
 import { RESEND, type Cancel } from '../schema/kinds.ts';
 import type { Node } from './node-state.ts';
@@ -17,7 +17,7 @@ export function receiveCancel(node: Node, now: Now, out: Outbox, envelope: Envel
   const { gateway, bridge, compute } = node;
   if (compute !== null && onCancelJob(node, compute.jobs, out, envelope)) return;
   for (const searcher of bridge === null ? [] : [bridge.outward, bridge.inward]) {
-    const search = findAsked(searcher, envelope);
+    const search = findSearchOfSender(searcher, envelope);
     if (search === null) continue;
     const { isAbandoned } = envelope.body as Cancel;
     const outcome = isAbandoned === true ? abandoned(search) : cancelSearch(node, search, out);
@@ -31,7 +31,8 @@ export function receiveCancel(node: Node, now: Now, out: Outbox, envelope: Envel
 export function receiveResend(node: Node, out: Outbox, envelope: Envelope): void {
   const { bridge, compute } = node;
   if (compute !== null && onResendPieces(node, compute.jobs, out, envelope)) return;
-  const search = bridge && (findAsked(bridge.outward, envelope) ?? findAsked(bridge.inward, envelope));
+  const search =
+    bridge && (findSearchOfSender(bridge.outward, envelope) ?? findSearchOfSender(bridge.inward, envelope));
   if (search === null || search.asked === NOBODY || search.isFinding) countRefusal(node, REFUSAL_LATE);
-  else sendToAsked(node, out, search, RESEND, envelope.body);
+  else sendToAwaitedPeer(node, out, search, RESEND, envelope.body);
 }

@@ -11,7 +11,7 @@ import type { GossipUpdates } from '../membership/member-messages.ts';
 import { LEFT } from '../membership/member.ts';
 import type { Tester } from '../membership/membership-state.ts';
 import { sendTable } from '../membership/push-pull.ts';
-import { dropTesters, ELSEWHERE } from '../membership/testers.ts';
+import { dropTesters, EMPTY_REGION } from '../membership/testers.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { ChunkWanted, FindHolders, Holder } from '../schema/model-bodies.ts';
 import { NOT_ADMITTED } from '../schema/outcomes.ts';
@@ -128,5 +128,5 @@ function isAllowedRequest({ kind, from, origin, body }: Envelope, user: Peer): b
 
 /** A request sent straight to a bridge bypasses the gateways' quotas, and the serving cluster would charge for it. */
 function isUnservable({ want: { allowedRegions }, path }: kinds.Cross): boolean {
-  return path.length === 0 && allowedRegions.length === 1 && allowedRegions[0] === ELSEWHERE;
+  return path.length === 0 && allowedRegions.length === 1 && allowedRegions[0] === EMPTY_REGION;
 }

@@ -7,7 +7,7 @@ import type { Genesis } from '../schema/admission-documents.ts';
 import { genesisHash } from '../trust/genesis.ts';
 import { peeringShape, revocationShape } from '../schema/border-documents.ts';
 import { isInForce, isRevokedBy, isSignedBySide, otherSideOf, peeringHash } from './peering.ts';
-import { sortFew } from '../kernel/lists.ts';
+import { sortShortList } from '../kernel/lists.ts';
 import { compareTexts } from '../kernel/texts.ts';
 
 /** A bridge's state for one peering of its cluster. */
@@ -112,5 +112,5 @@ function isKept({ peering, isProven, revocation }: Agreement, now: Now): boolean
 
 /** Returns the genesis hashes of all clusters with a stored peering, sorted for determinism. */
 export function peeredKeys({ held }: Agreements): string[] {
-  return sortFew([...held.keys()], compareTexts);
+  return sortShortList([...held.keys()], compareTexts);
 }

@@ -19,7 +19,7 @@ import {
 } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_MISPLACED } from '../base/refusals.ts';
-import { noteAlone, reply } from '../base/send.ts';
+import { noteSinglePoint, reply } from '../base/send.ts';
 import { agreementWith, verifyAgreement, startAgreements, mergePeering } from './agreements.ts';
 import {
   ageOf,
@@ -28,7 +28,7 @@ import {
   keysOfRound,
   onDirectoryAlarm,
   recordOf,
-  spendCheck,
+  takeSignatureBudget,
   startClusterDirectory,
   sendClusterRecords,
   type MergeContext,
@@ -56,7 +56,7 @@ export function startBorder(node: Node, border: Border, now: Now, out: Outbox): 
   for (const { peer, address } of node.config.seedBridges) sendRoute(node, out, peer, address);
   sendClusterRecords(node, directory, now, out, receiversOf(node, border), [agreements.own], true);
   const { bridges = [], genesis } = node.config.record ?? {};
-  if (bridges.length === 1) noteAlone(node, out, node.self, because('only-bridge', genesis!.cluster));
+  if (bridges.length === 1) noteSinglePoint(node, out, node.self, because('only-bridge', genesis!.cluster));
 }
 
 /** Replaces the bridge's peerings and the records of their clusters with those that its owner has verified. */
@@ -105,7 +105,7 @@ export function onClusterNews(node: Node, border: Border, now: Now, out: Outbox,
   const peered = learnt.filter((key) => agreements.held.has(key));
   for (const key of peered) verifyAgreement(node, agreements, key, recordOf(directory, key)!.genesis);
   if (peered.length > 0) alignSessions(node, border, now, out);
-  if (!asks || !spendCheck(node, directory, hearing, now, envelope.from)) return;
+  if (!asks || !takeSignatureBudget(node, directory, hearing, now, envelope.from)) return;
   sendClusterRecords(
     node,
     directory,
@@ -124,7 +124,7 @@ export function onPeering(node: Node, border: Border, now: Now, out: Outbox, env
   const body = envelope.body as PeeringNews;
   const key = otherSideOf(body.peering, agreements.own)?.genesis;
   const record = key === undefined ? null : recordOf(directory, key);
-  if (!spendCheck(node, directory, mergeContextOf(node, border), now, envelope.from)) return;
+  if (!takeSignatureBudget(node, directory, mergeContextOf(node, border), now, envelope.from)) return;
   // Reject a peering with an unknown cluster, because its signatures cannot be verified yet.
   if (record === null) countRefusal(node, REFUSAL_MISPLACED);
   else if (mergePeering(node, agreements, body, record.genesis)) {

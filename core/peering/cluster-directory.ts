@@ -131,7 +131,7 @@ function take(
   out: Outbox,
   sender: Peer,
 ): boolean {
-  if (!spendCheck(node, directory, hearing, now, sender)) return false;
+  if (!takeSignatureBudget(node, directory, hearing, now, sender)) return false;
   if (findRecordFault(node.pure, item.record) !== null) {
     countRefusal(node, REFUSAL_FORGED);
     return false;
@@ -162,7 +162,7 @@ function queueRecord(node: Node, directory: ClusterDirectory, key: string, hops:
 }
 
 /** Takes one signature check from the sender's budget. Returns false if the budget for this second is spent. */
-export function spendCheck(
+export function takeSignatureBudget(
   node: Node,
   directory: ClusterDirectory,
   hearing: MergeContext,

@@ -17,7 +17,7 @@ import {
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_UNPEERED } from '../base/refusals.ts';
 import { flag, integer, list, peer, record, shared, text, type Of } from '../kernel/shape.ts';
-import { note, noteAlone, send } from '../base/send.ts';
+import { note, noteSinglePoint, send } from '../base/send.ts';
 import { agreementWith, peeredKeys, type Agreement, type Agreements } from './agreements.ts';
 import type { ClusterRecord } from '../schema/border-documents.ts';
 import { recordOf, type ClusterDirectory } from './cluster-directory.ts';
@@ -95,7 +95,7 @@ export function alignSessions(node: Node, border: Border, now: Now, out: Outbox)
       if (kept === undefined) opened.push(session);
     }
     if (record?.bridges.length === 1 && opened.at(-1)?.genesis === key)
-      noteAlone(node, out, record.bridges[0].peer, because('only-bridge', record.genesis.cluster));
+      noteSinglePoint(node, out, record.bridges[0].peer, because('only-bridge', record.genesis.cluster));
   }
   sessions.sessions = wanted;
   for (const session of before) {

@@ -13,8 +13,8 @@ import {
 import { isRegionAllowed } from '../schema/regions.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import { findEjected, type Targets } from './breaker.ts';
-import { ceilingOf } from '../trust/ruled-levels.ts';
-import { forwardingOf, mayDo } from '../trust/permissions.ts';
+import { trustCeilingOf } from '../trust/ruled-levels.ts';
+import { forwardingOperation, mayDo } from '../trust/permissions.ts';
 import { EXPERIMENTAL } from '../trust/attestation.ts';
 
 /** The chosen remote bridge (or null), and the reasons why other bridges that offer the model were rejected. */
@@ -64,6 +64,6 @@ export function chooseCrossing(
 function mayForward(node: Node, { peer, genesis }: SessionState, { minTrust }: RequestSpec): boolean {
   const level = node.hooks.isReportedDemoted(node, genesis, peer)
     ? EXPERIMENTAL
-    : ceilingOf(node.config, peer);
-  return mayDo(level, forwardingOf(minTrust));
+    : trustCeilingOf(node.config, peer);
+  return mayDo(level, forwardingOperation(minTrust));
 }

@@ -19,7 +19,7 @@ import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_REPLAYED, REFUSAL_UNPEERED } from '../base/refusals.ts';
 import { reply, send } from '../base/send.ts';
 import { integer, record, type Of } from '../kernel/shape.ts';
-import { roomFor, type Priority } from '../schema/priority.ts';
+import { slotsFor, type Priority } from '../schema/priority.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import {
   NOT_READY,
@@ -53,7 +53,7 @@ import {
 } from './search-state.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
-import { forwardingOf, mayDo } from '../trust/permissions.ts';
+import { forwardingOperation, mayDo } from '../trust/permissions.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
 /** A bridge, the only node type that communicates with other clusters (R5.2-4). */
@@ -183,7 +183,7 @@ function findTrustFault(node: Node, now: Now, { minTrust }: RequestSpec): Outcom
   // A departed bridge has not validated its attestations. It replies NOT_READY instead, so that the caller retries.
   if (hasLeft(node)) return null;
   const level = ownTrust(node, now);
-  if (mayDo(level, forwardingOf(minTrust))) return null;
+  if (mayDo(level, forwardingOperation(minTrust))) return null;
   return refusal(TRUST_TOO_LOW, because('bridge-tests-only', TRUST_LEVELS[level]), []);
 }
 
@@ -204,7 +204,7 @@ function isAtLimit(
   let count = 0;
   for (const { asker } of inward.searches.entries())
     if (ofCluster.some(({ peer }) => peer === asker)) count++;
-  return count >= roomFor(priority, share);
+  return count >= slotsFor(priority, share);
 }
 
 /** Completes a cross-cluster request, unless `outcome` is null. `by` is the peer that answered. */

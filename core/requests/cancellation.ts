@@ -5,7 +5,7 @@ import { NOBODY } from '../kernel/peers.ts';
 import { CANCEL, type Cancel } from '../schema/kinds.ts';
 import { CANCELLED, NOT_READY } from '../schema/outcomes.ts';
 import type { Node } from './node.ts';
-import { sendToAsked, type Search, type Searcher } from './search-state.ts';
+import { sendToAwaitedPeer, type Search, type Searcher } from './search-state.ts';
 import { because } from '../wording/reason.ts';
 
 /**
@@ -21,7 +21,7 @@ import { because } from '../wording/reason.ts';
 const ABANDONED: Cancel = { isAbandoned: true };
 
 /** Returns the search that the sender of a CANCEL or RESEND opened here, or null. */
-export function findAsked({ searches }: Searcher, envelope: Envelope): Search | null {
+export function findSearchOfSender({ searches }: Searcher, envelope: Envelope): Search | null {
   const search = searches.get(envelope.origin, envelope.originBoot, envelope.n);
   const isOwn = search?.asker === envelope.from && search.askerAttempt === envelope.attempt;
   return isOwn && search.plan === null ? search : null;
@@ -37,7 +37,7 @@ export function cancelSearch(node: Node, search: Search, out: Outbox): Outcome |
 }
 
 export function repeatCancel(node: Node, search: Search, out: Outbox): void {
-  if (search.isCancelled === true) sendToAsked(node, out, search, CANCEL, {});
+  if (search.isCancelled === true) sendToAwaitedPeer(node, out, search, CANCEL, {});
 }
 
 export function cancelled(struck: Search['struck']): Outcome {
@@ -50,9 +50,9 @@ export function abandoned({ struck }: Search): Outcome {
 }
 
 /** Tells the peer that a search is waiting for, if there is one, to discard the work. */
-export function abandonAsked(node: Node, search: Search, out: Outbox): void {
+export function abandonAttempt(node: Node, search: Search, out: Outbox): void {
   if (search.asked === NOBODY || search.isFinding || search.plan !== null) return;
-  sendToAsked(node, out, search, CANCEL, ABANDONED);
+  sendToAwaitedPeer(node, out, search, CANCEL, ABANDONED);
 }
 
 /** Tells the sender of a WORKING or PIECE to discard its work, when no search awaits it, e.g. after a retry elsewhere. */

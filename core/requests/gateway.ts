@@ -21,10 +21,10 @@ import {
 } from '../schema/outcomes.ts';
 import { refusal, replyOutcome, type Outcome } from '../base/request-outcome.ts';
 import { closeSearch, onSearchDue, onSearcherAlarm, openSearch } from './search.ts';
-import { cancelled, cancelSearch, findAsked } from './cancellation.ts';
+import { cancelled, cancelSearch, findSearchOfSender } from './cancellation.ts';
 import {
   createSearcher,
-  hasBegun,
+  hasStreamed,
   SCOPE_AGENT,
   SCOPE_ALL,
   searcherShape,
@@ -38,11 +38,11 @@ import {
   type CachedOutcome,
 } from '../base/duplicate-cache.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
-import { findShedRefusal, fullPlacesShape, recordOverload } from './shedding.ts';
+import { findShedRefusal, overloadCacheShape, recordOverload } from './shedding.ts';
 import { isPastDeadline } from './stages.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
 import { COMPUTE_USE } from '../schema/consent-documents.ts';
-import { forwardingOf, leastTrust, mayDo } from '../trust/permissions.ts';
+import { forwardingOperation, minTrustOf, mayDo } from '../trust/permissions.ts';
 import type { Plan } from '../schema/agent-plan.ts';
 import { findPlanFault, specOfPlan } from '../consent/agent-proposal.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
@@ -58,7 +58,7 @@ import { because } from '../wording/reason.ts';
 export const gatewayShape = record({
   searcher: searcherShape,
   remembered: duplicateCacheShape,
-  full: optional(fullPlacesShape),
+  full: optional(overloadCacheShape),
 });
 export type Gateway = Of<typeof gatewayShape>;
 
@@ -69,7 +69,7 @@ export function createGateway(): Gateway {
 export function onAsk(node: Node, gateway: Gateway, now: Now, out: Outbox, envelope: Envelope): void {
   const spec = envelope.body as RequestSpec;
   const { pods } = spec;
-  const minTrust = leastTrust(spec.minTrust, pods.length > 0);
+  const minTrust = minTrustOf(spec.minTrust, pods.length > 0);
   acceptRequest(
     node,
     gateway,
@@ -135,13 +135,13 @@ function reusesStreamKey(gateway: Gateway, envelope: Envelope, known: CachedOutc
 }
 
 function streamAttemptOf(search: Search): number | null {
-  return hasBegun(search) ? search.askerAttempt : null;
+  return hasStreamed(search) ? search.askerAttempt : null;
 }
 
 /** A user cancels a request of their own (R5.3-6). */
 export function onUserCancel(node: Node, gateway: Gateway, now: Now, out: Outbox, envelope: Envelope): void {
   const { searcher, remembered } = gateway;
-  const search = findAsked(searcher, envelope);
+  const search = findSearchOfSender(searcher, envelope);
   if (search !== null) {
     endSearch(node, gateway, now, out, search, cancelSearch(node, search, out));
     return;
@@ -266,7 +266,7 @@ function findFault(
   if (memoryOf(node, spec.model) === null)
     return refusal(UNKNOWN_MODEL, because('unknown-model', spec.model), []);
   const level = ownTrust(node, now);
-  if (!mayDo(level, forwardingOf(spec.minTrust)))
+  if (!mayDo(level, forwardingOperation(spec.minTrust)))
     return refusal(TRUST_TOO_LOW, because('gateway-tests-only', TRUST_LEVELS[level]), []);
   // Check consent here, because contacting a host already discloses the request's contents (R5.3-4).
   const fault =

@@ -7,7 +7,7 @@ import type { Node } from './node.ts';
 import { integer, list, peer, record, shared, table, upTo, type Of } from '../kernel/shape.ts';
 import type { Search } from './search-state.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
-import { ceilingOf } from '../trust/ruled-levels.ts';
+import { trustCeilingOf } from '../trust/ruled-levels.ts';
 import { EXPERIMENTAL } from '../trust/attestation.ts';
 
 /** A lookup and its most recent result. */
@@ -75,7 +75,7 @@ export function nextIndex(node: Node, cache: IndexCache, now: Now, search: Searc
 /** Omits revoked index nodes, which could overstate other nodes' trust levels, unless no other index node is left. */
 function withoutRevoked({ config }: Node, indexNodes: readonly Peer[]): readonly Peer[] {
   if (config.ruled === undefined) return indexNodes;
-  const others = indexNodes.filter((index) => ceilingOf(config, index) > EXPERIMENTAL);
+  const others = indexNodes.filter((index) => trustCeilingOf(config, index) > EXPERIMENTAL);
   return others.length > 0 ? others : indexNodes;
 }
 

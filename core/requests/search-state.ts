@@ -125,12 +125,12 @@ export function reject(search: Search, rejected: readonly kinds.RejectedCandidat
 }
 
 /** Returns true once a piece has been forwarded to the caller. The request is then never retried (R5.3-5). */
-export function hasBegun({ stream }: { readonly stream?: Stream | null }): boolean {
+export function hasStreamed({ stream }: { readonly stream?: Stream | null }): boolean {
   return (stream?.untilUs ?? null) !== null;
 }
 
 /** Sends a message about the request to the peer that the search is waiting for. */
-export function sendToAsked(
+export function sendToAwaitedPeer(
   node: { readonly self: Peer },
   out: Outbox,
   search: Search,

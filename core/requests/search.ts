@@ -35,7 +35,7 @@ import {
   type RejectionReason,
 } from '../schema/outcomes.ts';
 import {
-  hasBegun,
+  hasStreamed,
   prolongWait,
   releasePeer,
   SCOPE_ALL,
@@ -46,11 +46,11 @@ import {
 } from './search-state.ts';
 import { endSpillover, isSpillingOver } from './spillover.ts';
 import { cacheLookup, recordIndexTimeout } from './index-cache.ts';
-import { advance, isPastDeadline, roomAfterUs } from './stages.ts';
-import { roomFor, type Priority } from '../schema/priority.ts';
+import { advance, isPastDeadline, estimateRetryUs } from './stages.ts';
+import { slotsFor, type Priority } from '../schema/priority.ts';
 import { STREAM_STALL_US, type RequestSpec } from '../schema/request-spec.ts';
-import { abandonAsked, cancelled, repeatCancel } from './cancellation.ts';
-import { ANOTHER_RUN, brokenStream, expiredStream, takePiece } from './streams.ts';
+import { abandonAttempt, cancelled, repeatCancel } from './cancellation.ts';
+import { MODEL_RESTARTED, brokenStream, expiredStream, takePiece } from './streams.ts';
 import { boundGeneratedTokens, boundPromptTokens } from './token-bounds.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
@@ -80,7 +80,7 @@ export function openSearch(
     else countRefusal(node, REFUSAL_REPLAYED);
     return null;
   }
-  if (searches.size >= roomFor(priority, node.config.parameters.maxSearches))
+  if (searches.size >= slotsFor(priority, node.config.parameters.maxSearches))
     return refusal(OVERLOADED, because('too-many-requests'), []);
   const search: Search = {
     key: searches.takeKey(),
@@ -178,7 +178,7 @@ export function onPiece(
 }
 
 function tooLate(search: Search, now: Now, detail: Reason): Outcome {
-  return hasBegun(search) ? expiredStream(search, now) : refusal(DEADLINE_EXCEEDED, detail, search.struck);
+  return hasStreamed(search) ? expiredStream(search, now) : refusal(DEADLINE_EXCEEDED, detail, search.struck);
 }
 
 export function onAnswer(searcher: Searcher, search: Search, now: Now, envelope: Envelope): Outcome | null {
@@ -188,8 +188,8 @@ export function onAnswer(searcher: Searcher, search: Search, now: Now, envelope:
   releasePeer(searcher, search);
   // A node that was paused may process a queued answer before its overdue deadline timer.
   if (isPastDeadline(search, now)) return tooLate(search, now, because('answer-late'));
-  if (hasBegun(search)) {
-    if ((answer.run ?? 0) !== search.stream!.run) return brokenStream(search, ANOTHER_RUN);
+  if (hasStreamed(search)) {
+    if ((answer.run ?? 0) !== search.stream!.run) return brokenStream(search, MODEL_RESTARTED);
     // Allow time to store the usage record, even if the stream ended just before its limit.
     search.deadlineUs = now.monoUs + STREAM_STALL_US;
   }
@@ -236,7 +236,7 @@ export function onRefused(
     search.retryAfterUs = Math.min(search.retryAfterUs || retryAfterUs, retryAfterUs);
   if (isFinding) return advance(node, searcher, search, now, out);
   if (code === INVALID_REQUEST) return refusal(code, detail, search.struck);
-  if (hasBegun(search)) return endOfStream(search, code, detail);
+  if (hasStreamed(search)) return endOfStream(search, code, detail);
   if (search.isCancelled === true) return cancelled(search.struck);
   // Index nodes do not know where upstream servers run, so a refusal over the upstream's region does not use up a
   // retry.
@@ -261,7 +261,7 @@ export function onRefused(
     if (isFinal) {
       const isOfRejections = [NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, TRUST_TOO_LOW].includes(code);
       const named = isOfRejections ? errorOfRejections(search.struck) : code;
-      return refusal(named, detail, search.struck, named === OVERLOADED ? roomAfterUs(search) : 0);
+      return refusal(named, detail, search.struck, named === OVERLOADED ? estimateRetryUs(search) : 0);
     }
   } else {
     reject(search, [own]);
@@ -305,7 +305,7 @@ export function onSearchDue(
     // The host may have started the agent, so a retry could start it twice (R5.3-2).
     if (!isFinding && search.plan !== null)
       return refusal(UNKNOWN_OUTCOME, because('agent-host-timed-out'), search.struck);
-    if (hasBegun(search)) return brokenStream(search, because('stream-source-timed-out'));
+    if (hasStreamed(search)) return brokenStream(search, because('stream-source-timed-out'));
     if (isFinding) recordIndexTimeout(node, searcher.recall, now, silent);
     else {
       // Do not try the unresponsive node again in either role, compute or bridge.
@@ -315,7 +315,7 @@ export function onSearchDue(
       endSpillover(search);
     }
   }
-  if (hasBegun(search)) return expiredStream(search, now);
+  if (hasStreamed(search)) return expiredStream(search, now);
   return advance(node, searcher, search, now, out);
 }
 
@@ -342,7 +342,7 @@ export function closeSearch(
   out: Outbox,
   outcome: Outcome,
 ): void {
-  abandonAsked(node, search, out);
+  abandonAttempt(node, search, out);
   releasePeer(searcher, search);
   searcher.searches.delete(search);
   const { asker, origin, originBoot, n, askerAttempt } = search;

@@ -5,7 +5,7 @@ import { OVERLOADED } from '../schema/outcomes.ts';
 import { LIFELINE, priorityShape, type Priority } from '../schema/priority.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import type { Search } from './search-state.ts';
-import { roomAfterUs } from './stages.ts';
+import { estimateRetryUs } from './stages.ts';
 import { because } from '../wording/reason.ts';
 
 /**
@@ -14,8 +14,8 @@ import { because } from '../wording/reason.ts';
  */
 const fullShape = record({ what: text(4_096), priority: priorityShape, untilUs: integer });
 const MAX_FULL = 64;
-export const fullPlacesShape = list(fullShape, MAX_FULL);
-export type FullPlaces = Of<typeof fullPlacesShape>;
+export const overloadCacheShape = list(fullShape, MAX_FULL);
+export type OverloadCache = Of<typeof overloadCacheShape>;
 
 /** Returns a key that is equal for requests with the same eligible nodes. */
 function sheddingKeyOf({ model, minTrust, allowedRegions }: RequestSpec): string {
@@ -23,7 +23,7 @@ function sheddingKeyOf({ model, minTrust, allowedRegions }: RequestSpec): string
 }
 
 export function findShedRefusal(
-  full: FullPlaces | null,
+  full: OverloadCache | null,
   { monoUs }: Now,
   spec: RequestSpec,
   priority: Priority | null,
@@ -36,9 +36,13 @@ export function findShedRefusal(
 }
 
 /** Records that a search found no capacity. Returns the updated list. */
-export function recordOverload(full: FullPlaces | null, { monoUs }: Now, search: Search): FullPlaces | null {
+export function recordOverload(
+  full: OverloadCache | null,
+  { monoUs }: Now,
+  search: Search,
+): OverloadCache | null {
   const { priority, want } = search;
-  const untilUs = monoUs + roomAfterUs(search);
+  const untilUs = monoUs + estimateRetryUs(search);
   if (priority === null || untilUs === monoUs) return full;
   // An agent or a request with pods may have hit a full disk, which says nothing about the capacity for others.
   if (search.plan !== null || want.pods.length > 0) return full;

@@ -40,7 +40,7 @@ import {
 import { cancelled } from './cancellation.ts';
 import {
   awaitPeer,
-  hasBegun,
+  hasStreamed,
   SCOPE_ALL,
   SCOPE_OUTWARD,
   reject,
@@ -51,8 +51,8 @@ import type { RoutingPure } from './router.ts';
 import { chooseOrSpill, endSpillover, isSpillingOver } from './spillover.ts';
 import { findAnswer, nextIndex } from './index-cache.ts';
 import { isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts';
-import { ceilingOf } from '../trust/ruled-levels.ts';
-import { forwardingOf, mayDo } from '../trust/permissions.ts';
+import { trustCeilingOf } from '../trust/ruled-levels.ts';
+import { forwardingOperation, mayDo } from '../trust/permissions.ts';
 import { hasApprovedVersion, needsApproval } from '../models/approval.ts';
 import { because } from '../wording/reason.ts';
 
@@ -93,12 +93,12 @@ export function advance(
     ? because('no-reachable-node', search.want.model)
     : describeBorderRefusal(search.struck);
   const code = errorOfRejections(search.struck);
-  return refusal(code, detail, search.struck, code === OVERLOADED ? roomAfterUs(search) : 0);
+  return refusal(code, detail, search.struck, code === OVERLOADED ? estimateRetryUs(search) : 0);
 }
 
 /** Returns true if the deadline has passed by the monotonic clock or the wall clock (R5.3-3). */
 export function isPastDeadline(search: Search, now: Now): boolean {
-  return now.monoUs >= search.deadlineUs || (isTooLate(search.want, now) && !hasBegun(search));
+  return now.monoUs >= search.deadlineUs || (isTooLate(search.want, now) && !hasStreamed(search));
 }
 
 /** Sends a lookup to the next index node. Returns false if there is none left to ask. */
@@ -143,7 +143,7 @@ function applyDecisions(
 ): readonly Candidate[] {
   if (needsApproval(config) && !hasApprovedVersion(config, model)) return [];
   if (config.ruled === undefined) return candidates;
-  return candidates.map((one) => ({ ...one, trust: Math.min(one.trust, ceilingOf(config, one.peer)) }));
+  return candidates.map((one) => ({ ...one, trust: Math.min(one.trust, trustCeilingOf(config, one.peer)) }));
 }
 
 /** Returns false if a candidate has died or left while other candidates were being tried. */
@@ -200,7 +200,7 @@ function askBridge(node: Node, searcher: Searcher, search: Search, now: Now, out
     .filter(
       (peer) => !search.crossed.includes(peer) && isStillMember(node, search, peer, REJECTED_UNREACHABLE),
     )
-    .filter((peer) => mayDo(ceilingOf(node.config, peer), forwardingOf(search.want.minTrust)))
+    .filter((peer) => mayDo(trustCeilingOf(node.config, peer), forwardingOperation(search.want.minTrust)))
     .map((peer) => ({ peer }));
   if (pool.length === 0) return false;
   const ejected = findEjected(pool, targets, monoUs, parameters);
@@ -276,7 +276,7 @@ function callerStateOf(node: Node, searcher: Searcher, search: Search, now: Now)
 }
 
 /** Estimates when a full node will have capacity, from the retry delays and service times reported. 0 means unknown. */
-export function roomAfterUs({ retryAfterUs, candidates }: Search): number {
+export function estimateRetryUs({ retryAfterUs, candidates }: Search): number {
   let soonestUs = retryAfterUs;
   for (const { load } of candidates ?? []) {
     if (load.room > 0 || load.slots === 0) continue;

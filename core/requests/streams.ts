@@ -5,7 +5,7 @@ import { MAX_KEPT_PIECES, PIECE, RESEND, type Piece } from '../schema/kinds.ts';
 import { DEADLINE_EXCEEDED, UNKNOWN_OUTCOME } from '../schema/outcomes.ts';
 import { MAX_STREAM_US, STREAM_STALL_US } from '../schema/request-spec.ts';
 import type { Node } from './node.ts';
-import { hasBegun, SCOPE_ALL, sendToAsked, type Search, type Stream } from './search-state.ts';
+import { hasStreamed, SCOPE_ALL, sendToAwaitedPeer, type Search, type Stream } from './search-state.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
 /**
@@ -20,7 +20,7 @@ const RESEND_EVERY_US = 500_000;
 export function takePiece(node: Node, search: Search, now: Now, out: Outbox, piece: Piece): Outcome | null {
   const run = piece.run ?? 0;
   if (search.stream?.run !== run) {
-    if (hasBegun(search)) return brokenStream(search, ANOTHER_RUN);
+    if (hasStreamed(search)) return brokenStream(search, MODEL_RESTARTED);
     search.stream = { run, untilUs: null, next: 0, early: [], resendUs: 0 };
   }
   const { stream } = search;
@@ -31,7 +31,7 @@ export function takePiece(node: Node, search: Search, now: Now, out: Outbox, pie
   if (stream.untilUs !== null) search.deadlineUs = Math.min(stream.untilUs, now.monoUs + STREAM_STALL_US);
   if (stream.early.length > 0 && now.monoUs >= stream.resendUs) {
     stream.resendUs = now.monoUs + RESEND_EVERY_US;
-    sendToAsked(node, out, search, RESEND, { index: stream.next });
+    sendToAwaitedPeer(node, out, search, RESEND, { index: stream.next });
   }
   return null;
 }
@@ -47,7 +47,7 @@ function putInOrder(stream: Stream, piece: Piece): Piece[] {
   return ready;
 }
 
-export const ANOTHER_RUN = because('model-restarted');
+export const MODEL_RESTARTED = because('model-restarted');
 
 /** Returns the outcome of an interrupted stream. The error is not definite, because the user has part of the answer. */
 export function brokenStream(search: Search, cause: Reason): Outcome {

@@ -1,4 +1,4 @@
-import { nameBy } from '../kernel/document-names.ts';
+import { createDocumentNamer } from '../kernel/document-names.ts';
 import type { Peer, Pure } from '../kernel/peers.ts';
 import { integer, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
 import { HOUR_US } from '../kernel/time.ts';
@@ -34,7 +34,7 @@ export const rulingShape = record({ ...terms, signature: text(256) });
 /** An attestor's signed statement that promotes, demotes or revokes a running node (R8.1-5). */
 export type Ruling = Readonly<Of<typeof rulingShape>>;
 
-const nameOf = nameBy({ ruling: termsShape });
+const nameOf = createDocumentNamer({ ruling: termsShape });
 
 export function hashRuling(pure: Pure, ruling: RulingTerms): string {
   return nameOf(pure, 'ruling', ruling);

@@ -132,13 +132,13 @@ export const agentRecordShape: Shape<AgentRecord> = agentRecordFields;
 
 export const stopBody = record({ host: peer, isRevoked: flag });
 export const stepBody = record({ host: peer, step: integer });
-export const MAX_LISTED = 64;
-export const MAX_ASKED = 256;
+export const MAX_LISTED_AGENTS = 64;
+export const MAX_QUERIED_HOSTS = 256;
 export const agentsBody = record({
   by: peer,
   /** The hosts that the gateway has queried. Each of them replies separately. */
-  asked: list(peer, MAX_ASKED),
-  agents: list(agentStateShape, MAX_LISTED),
+  asked: list(peer, MAX_QUERIED_HOSTS),
+  agents: list(agentStateShape, MAX_LISTED_AGENTS),
 });
 export type StopAgent = Readonly<Of<typeof stopBody>>;
 export type AskStep = Readonly<Of<typeof stepBody>>;

@@ -24,7 +24,7 @@ export const STANDING = 1;
 export const DELEGATED = 2;
 export const EMERGENCY = 3;
 
-export const MAX_TOUCHED = 8;
+export const MAX_PROPOSAL_PODS = 8;
 /** The maximum lifetime of an authorisation after it is signed. */
 export const MAX_CONSENT_US = 366 * 86_400_000_000;
 export const words = text(128);
@@ -44,7 +44,7 @@ export const proposedShape = record({
   /** The purpose, as text for the owner. Patterns match on it. */
   purpose: words,
   /** The pods to be used. Only versions written by `writtenByWallUs` are covered. */
-  pods: list(podId, MAX_TOUCHED),
+  pods: list(podId, MAX_PROPOSAL_PODS),
   writtenByWallUs: integer,
   /** The regions in which the data will be used, as path prefixes. */
   regions: list(name, 4),
@@ -73,7 +73,7 @@ const wordShape = record({
   wallUs: integer,
   signature,
 });
-export type Word = Readonly<Of<typeof wordShape>>;
+export type ConsentReply = Readonly<Of<typeof wordShape>>;
 
 /** A proposal with the replies of one pod's owner. */
 const consentRequestShape = record({
@@ -94,7 +94,7 @@ export const patternTermsShape = record({
   delegate: peer,
   use: upTo(USES.length - 1),
   purpose: words,
-  pods: list(podId, MAX_TOUCHED),
+  pods: list(podId, MAX_PROPOSAL_PODS),
   untilWallUs: integer,
   uses: integer,
   wallUs: integer,
@@ -117,7 +117,7 @@ export type Withdrawal = Readonly<Of<typeof withdrawalShape>>;
  * differ, so such a withdrawal's `wallUs` is a sequence number, not a date. A later pattern must carry that number, and
  * a later decision must have a higher version.
  */
-export const EVERYTHING = 'everything';
+export const WITHDRAW_ALL = 'everything';
 
 /** The evidence of consent that accompanies a use. */
 export const permissionShape = record({
@@ -134,7 +134,7 @@ export type Lock = typeof FIRST_LOCK | typeof SECOND_LOCK;
 
 /** The limits on open requests per pod and per proposer. Merging the sides of a network partition may briefly exceed them. */
 export const MAX_OPEN_CONSENT_REQUESTS = 16;
-export const MAX_OPEN_OF_ONE = 4;
+export const MAX_OPEN_PER_REQUESTER = 4;
 export const MAX_OPEN_PATTERNS = 16;
 /** Beyond this many individual withdrawals, the owner must withdraw everything at once. */
 export const MAX_OPEN_WITHDRAWALS = 32;

@@ -20,9 +20,9 @@ export type NodeRecord = Readonly<Of<typeof nodeRecordShape>>;
 export const NODE_KEY = 'node';
 
 /** The maximum number of members that a node remembers on disk. */
-export const MAX_KNOWN = 16;
+export const MAX_KNOWN_MEMBERS = 16;
 /** The first incarnation reserved for the latest boot, and the members to contact after a restart (R5.1-1). */
-const membershipRecordShape = record({ incarnation: integer, known: list(seedShape, MAX_KNOWN) });
+const membershipRecordShape = record({ incarnation: integer, known: list(seedShape, MAX_KNOWN_MEMBERS) });
 export const MEMBERSHIP_KEY = 'membership';
 
 /** The certificate that the node obtained at run time, and whether it has left its cluster. */

@@ -69,7 +69,7 @@ export const chunkWantedBody = record({
 });
 export type ChunkWanted = Readonly<Of<typeof chunkWantedBody>>;
 export const pageBody = record({ id: versionId, page: upTo(MAX_PAGES - 1), hashes: pageShape });
-export type PageBrought = Readonly<Of<typeof pageBody>>;
+export type PageReply = Readonly<Of<typeof pageBody>>;
 export const chunkBody = record({
   id: versionId,
   page: upTo(MAX_PAGES - 1),
@@ -77,21 +77,21 @@ export const chunkBody = record({
   /** The driver delivers the message only once the receiver has exactly these bytes. */
   chunk: ref,
 });
-export type ChunkBrought = Readonly<Of<typeof chunkBody>>;
+export type ChunkReply = Readonly<Of<typeof chunkBody>>;
 
 /** A publisher's upload of one page of a version, with all its chunks. */
-export const stockBody = record({
+export const pageUploadBody = record({
   entry: entryShape,
   page: upTo(MAX_PAGES - 1),
   hashes: pageShape,
   /** The driver delivers the message only once the receiver has all of these chunks. */
   chunks: list(ref, MAX_PAGE),
 });
-export type Stock = Readonly<Of<typeof stockBody>>;
+export type PageUpload = Readonly<Of<typeof pageUploadBody>>;
 
 /** Reports that an envelope from `peer` was dropped because its content did not match its hash. It reuses that request id. */
-export const contentFalseBody = record({ peer });
-export type ContentFalse = Readonly<Of<typeof contentFalseBody>>;
+export const corruptContentBody = record({ peer });
+export type CorruptContent = Readonly<Of<typeof corruptContentBody>>;
 
 /** The operator's model commands. */
 export const MODEL_ORDERS = ['pull', 'remove', 'check', 'update'] as const;

@@ -65,14 +65,20 @@ export function qualifiedCertificateHash(
 const openingShape = record({ what: text(32), pod: podId, gateway: peer });
 
 /** Returns the hash to which an owner consents so that a gateway may encrypt and decrypt a pod's contents (R6.1-4). */
-export function openingHash(pure: Pure, pod: string, gateway: Peer): string {
+export function gatewayKeyConsentHash(pure: Pure, pod: string, gateway: Peer): string {
   return hashDocument(pure, openingShape, { what: 'opening of pod', pod, gateway });
 }
 
 const boundShape = record({ what: text(32), pod: podId, writer: peer, writerBoot: integer, n: integer });
 
 /** Returns the hash that binds a ciphertext to its write, so that it cannot be decrypted as another version. */
-export function sealingHash(pure: Pure, pod: string, writer: Peer, writerBoot: number, n: number): string {
+export function ciphertextBindingHash(
+  pure: Pure,
+  pod: string,
+  writer: Peer,
+  writerBoot: number,
+  n: number,
+): string {
   const document = { what: 'sealing of pod', pod, writer, writerBoot, n };
   return hashDocument(pure, boundShape, document);
 }

@@ -28,11 +28,11 @@ import { reasonShape } from '../wording/reason-shape.ts';
 export const MAX_OPEN_RECEIPTS = 256;
 const MAX_RECEIPTS = 1_024;
 /** The maximum number of use counters for limited authorisations. */
-export const MAX_SPENT = 64;
+export const MAX_USE_COUNTERS = 64;
 /** The maximum number of pod hosts in a cluster. */
 export const MAX_KNOWN_HOSTS = 256;
 /** The number of recent write ids that a replica keeps, to detect duplicates. */
-export const MAX_RECENT = 16;
+export const MAX_RECENT_WRITES = 16;
 
 /** A receipt for the owner, which records that another party received the pod's data and under which consent (R6.2-1). */
 export const receiptShape = record({
@@ -59,7 +59,7 @@ export type Receipt = Readonly<Of<typeof receiptShape>>;
 
 /** The number of times that a host has disclosed the data under an authorisation with a use limit. */
 export const spentShape = record({ under: text(128), host: peer, epoch: integer, uses: integer });
-export type SpentAtHost = Readonly<Of<typeof spentShape>>;
+export type HostUseCounter = Readonly<Of<typeof spentShape>>;
 
 const writeIdShape = record({ writer: peer, writerBoot: integer, n: integer });
 export type WriteId = Readonly<Of<typeof writeIdShape>>;
@@ -67,11 +67,11 @@ export type WriteId = Readonly<Of<typeof writeIdShape>>;
 export const podCopyShape = record({
   /** The current versions, and under a legal hold also the overwritten ones. */
   versions: list(versionShape, MAX_VERSIONS),
-  recent: list(writeIdShape, MAX_RECENT),
+  recent: list(writeIdShape, MAX_RECENT_WRITES),
   receipts: list(receiptShape, MAX_RECEIPTS),
   /** The receipts up to this vector have been collected by the owner and dropped. */
   taken: vectorShape,
-  spent: list(spentShape, MAX_SPENT),
+  spent: list(spentShape, MAX_USE_COUNTERS),
 });
 export type PodCopy = Readonly<Of<typeof podCopyShape>>;
 
@@ -281,7 +281,7 @@ export const podOfferBody = record({
   writes: late(list(dotShape, MAX_VERSIONS)),
 });
 /** The possible replies to a replica or an offer. The numbers appear on the wire, so they must never be reused. */
-export const KEEPINGS = ['kept', 'refused', 'wanted', 'records-wanted'] as const;
+export const REPLICA_REPLIES = ['kept', 'refused', 'wanted', 'records-wanted'] as const;
 export const KEPT = 0;
 export const NOT_KEPT = 1;
 export const WANTED = 2;
@@ -290,18 +290,18 @@ export const RECORDS_WANTED = 3;
 export const podKeptBody = record({
   pod: podId,
   revision: integer,
-  keeping: upTo(KEEPINGS.length - 1),
+  keeping: upTo(REPLICA_REPLIES.length - 1),
   /** The ids of the pod's keys that the replying host has stored. */
   keys: list(integer, MAX_POD_KEYS),
   /** Metadata that the replica's sender lacks. */
   law: optional(podMetadataShape),
 });
-export const podLawBody = record({
+export const podMetadataBody = record({
   law: podMetadataShape,
   /** The sender's sequence number for metadata, which the reply echoes. */
   seq: integer,
 });
-export const podLawKeptBody = record({
+export const podMetadataAckBody = record({
   pod: podId,
   version: integer,
   isDeleted: flag,
@@ -327,8 +327,8 @@ export type PodRuled = Readonly<Of<typeof podRuledBody>>;
 export type PodCopied = Readonly<Of<typeof podCopyBody>>;
 export type PodOffer = Readonly<Of<typeof podOfferBody>>;
 export type PodKept = Readonly<Of<typeof podKeptBody>>;
-export type PodMetadataTold = Readonly<Of<typeof podLawBody>>;
+export type PodMetadataTold = Readonly<Of<typeof podMetadataBody>>;
 export type PodKeyWanted = Readonly<Of<typeof podKeyBody>>;
 export type PodKeyGiven = Readonly<Of<typeof podKeyGivenBody>>;
 export type PodKeyCopied = Readonly<Of<typeof podKeyCopyBody>>;
-export type PodMetadataKept = Readonly<Of<typeof podLawKeptBody>>;
+export type PodMetadataKept = Readonly<Of<typeof podMetadataAckBody>>;

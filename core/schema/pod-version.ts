@@ -79,7 +79,7 @@ export function nextDotOf(vector: Vector, dots: readonly Dot[], host: Peer, epoc
  * Returns a writer's version vector after its write. A vector has no gaps, so the write is omitted if the host accepted
  * earlier writes that the writer has not seen. Otherwise the writer's next write would discard those unread.
  */
-export function seenAfter(pure: Order, { context, dot }: Version): Dot[] {
+export function vectorAfterWrite(pure: Order, { context, dot }: Version): Dot[] {
   const isNext = countOf(context, dot) >= dot.n - 1;
   return isNext ? mergeVectors(pure, context, [dot]) : [...context];
 }

@@ -15,7 +15,7 @@ export function orderOf(priority: Priority | null): number {
 }
 
 /** Returns how many request slots a priority may use. Each lower priority leaves another eighth free for higher ones. */
-export function roomFor(priority: Priority | null, places: number): number {
+export function slotsFor(priority: Priority | null, places: number): number {
   return priority === null ? places : places - Math.floor((places * priority) / 8);
 }
 

@@ -5,7 +5,7 @@ import type { Peer, Pure } from '../kernel/peers.ts';
 import type { Node } from '../base/node.ts';
 import { integer, peer, record, upTo } from '../kernel/shape.ts';
 import { isAttestor } from './authority.ts';
-import { attestationsInForce, ceilingOf } from './ruled-levels.ts';
+import { attestationsInForce, trustCeilingOf } from './ruled-levels.ts';
 import { type NodeConfig } from '../schema/config.ts';
 
 /** Trust levels (R8.1-1). The default is experimental. */
@@ -42,10 +42,10 @@ export function keepValid(
   subject: Pick<Manifest, 'id'>,
   attestations: readonly Attestation[],
 ): Attestation[] {
-  return keepMasked(attestations, validMask(node, subject, attestations));
+  return filterByMask(attestations, validMask(node, subject, attestations));
 }
 
-export function keepMasked(attestations: readonly Attestation[], mask: number): Attestation[] {
+export function filterByMask(attestations: readonly Attestation[], mask: number): Attestation[] {
   return attestations.filter((_, i) => ((mask >> i) & 1) === 1);
 }
 
@@ -109,7 +109,7 @@ export function attestedTrust(
   return effectiveTrust(
     now,
     manifest,
-    attestationsInForce(config, manifest.id, keepMasked(attestations, validBits)),
+    attestationsInForce(config, manifest.id, filterByMask(attestations, validBits)),
   );
 }
 
@@ -119,5 +119,9 @@ export function ownTrust(node: Node, now: Now): number {
   const { manifest, attestations } = config;
   const { valid, toldLevel, toldUntilUs } = node.presence;
   if (now.monoUs >= toldUntilUs) return attestedTrust(config, now, manifest, attestations, valid);
-  return Math.min(Math.max(manifest.claimedTrust, EXPERIMENTAL), toldLevel, ceilingOf(config, manifest.id));
+  return Math.min(
+    Math.max(manifest.claimedTrust, EXPERIMENTAL),
+    toldLevel,
+    trustCeilingOf(config, manifest.id),
+  );
 }

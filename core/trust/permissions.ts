@@ -27,18 +27,18 @@ export function mayDo(level: number, operation: Operation): boolean {
 }
 
 /** Returns the operation needed to serve a request with this minimum trust level. */
-export function servingOf(minTrust: number): Operation {
+export function servingOperation(minTrust: number): Operation {
   if (minTrust <= EXPERIMENTAL) return 'serve-test';
   return minTrust === PEER ? 'serve-public' : 'process-personal';
 }
 
 /** Returns a request's minimum trust level. A request that reads pods always counts as personal data. */
-export function leastTrust(minTrust: number, hasPods: boolean): number {
+export function minTrustOf(minTrust: number, hasPods: boolean): number {
   return hasPods ? Math.max(minTrust, COMMUNITY) : minTrust;
 }
 
 /** Returns the operation needed to forward a request as a gateway or bridge. */
-export function forwardingOf(minTrust: number): Operation {
+export function forwardingOperation(minTrust: number): Operation {
   return minTrust <= EXPERIMENTAL ? 'bring-test' : 'bring-request';
 }
 

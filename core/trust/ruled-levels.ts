@@ -7,7 +7,7 @@ import { isAttestor } from './authority.ts';
 const NO_CEILING = 4;
 
 /** Returns the highest trust level that rulings allow a node, regardless of its attestations or any index node's report. */
-export function ceilingOf({ ruled }: NodeConfig, subject: Peer): number {
+export function trustCeilingOf({ ruled }: NodeConfig, subject: Peer): number {
   return ruled?.get(subject)?.ceiling ?? NO_CEILING;
 }
 

@@ -162,7 +162,7 @@ export function standingIn(
 }
 
 /** Returns all vouches, grouped by subject. `inForce` applies rulings to a voucher's attestations. */
-export function backingIn(
+export function vouchesBySubject(
   { speakers }: StandingLog,
   isGuilty: (peer: Peer) => boolean,
   wallUs: number,

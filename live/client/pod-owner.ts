@@ -7,7 +7,7 @@ import { consentShape, type Consent } from '../../core/schema/authorisations.ts'
 import {
   consentLogShape,
   EMPTY_CONSENT_LOG,
-  EVERYTHING,
+  WITHDRAW_ALL,
   FIRST_LOCK,
   permissionShape,
   READING_USE,
@@ -19,7 +19,7 @@ import {
   type Proposal,
   type Withdrawal,
 } from '../../core/schema/consent-documents.ts';
-import { dateAfter, lastRevocation } from '../../core/consent/consent-log.ts';
+import { timeAfterWithdrawal, lastRevocation } from '../../core/consent/consent-log.ts';
 import {
   lockedPatternHash,
   patternHash,
@@ -31,7 +31,7 @@ import {
   certificateHash,
   deletionHash,
   findPodPolicyFault,
-  openingHash,
+  gatewayKeyConsentHash,
   podIdOf,
   policyHash,
   qualifiedCertificateHash,
@@ -267,7 +267,7 @@ export class PodOwner {
       pods: [this.podId(number)],
       untilWallUs,
       uses: 0,
-      wallUs: dateAfter(log, Date.now() * 1_000),
+      wallUs: timeAfterWithdrawal(log, Date.now() * 1_000),
     };
     const hash = patternHash(this.ids, terms);
     return {
@@ -292,7 +292,7 @@ export class PodOwner {
   async withdraw(number: number, target = ''): Promise<records.PodConsented> {
     if (target !== '') return this.say(number, { withdrawals: [this.signWithdrawal(number, target)] });
     for (let after = 0; ;) {
-      const everything = this.signWithdrawal(number, EVERYTHING, after + 1);
+      const everything = this.signWithdrawal(number, WITHDRAW_ALL, after + 1);
       // Pod hosts of an earlier release use only the timestamp.
       const told = { all: this.signWithdrawal(number, ''), withdrawals: [everything] };
       const said = await this.say(number, told);
@@ -355,7 +355,7 @@ export class PodOwner {
 
   /** Signs a short-lived consent (both locks) for a gateway to encrypt and decrypt a pod (R6.1-4). */
   private decryptionHeader(number: number, gateway: Gateway): Record<string, string> {
-    const proposal = openingHash(this.ids, this.podId(number), this.ids.peerOf(gateway.id));
+    const proposal = gatewayKeyConsentHash(this.ids, this.podId(number), this.ids.peerOf(gateway.id));
     const untilWallUs = (Date.now() + DECRYPT_VALIDITY_MS) * 1_000;
     const terms = { owner: this.peer, proposal, authorisation: 0, untilWallUs };
     const opening: Consent = {

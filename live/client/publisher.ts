@@ -19,7 +19,7 @@ import {
   withdrawalHash,
 } from '../../core/models/hashes.ts';
 import { refOfChunk } from '../../core/models/local-copies.ts';
-import type { Holder, ModelNews, Stock } from '../../core/schema/model-bodies.ts';
+import type { Holder, ModelNews, PageUpload } from '../../core/schema/model-bodies.ts';
 import { CallFailed, fetchFrom, readFrom, type Caller } from './caller.ts';
 import { pathOf } from '../net/content-fetch.ts';
 import { signUpload } from '../node/content-upload.ts';
@@ -184,7 +184,7 @@ export class Publisher {
   /** Announces that a page of chunks has been uploaded. Small chunks are sent inline. */
   private async stock({ entry, chunks }: Release, page: number, small: Uint8Array[]): Promise<void> {
     const listed = chunks.slice(page * MAX_PAGE, (page + 1) * MAX_PAGE);
-    const body: Stock = {
+    const body: PageUpload = {
       entry,
       page,
       hashes: { hashes: listed.map(({ hash }) => hash) },

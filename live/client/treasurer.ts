@@ -73,9 +73,11 @@ export class Treasurer {
   }
 }
 
-export type Stated = { [Sort in keyof LedgerDocument]: [Sort, NonNullable<LedgerDocument[Sort]>] };
+export type LedgerEntryByKind = { [Sort in keyof LedgerDocument]: [Sort, NonNullable<LedgerDocument[Sort]>] };
 
 /** Returns the kind and value of a document's only non-null field. */
-export function entryOf(document: LedgerDocument): Stated[keyof LedgerDocument] {
-  return Object.entries(document).find(([, value]) => value !== null) as Stated[keyof LedgerDocument];
+export function entryOf(document: LedgerDocument): LedgerEntryByKind[keyof LedgerDocument] {
+  return Object.entries(document).find(
+    ([, value]) => value !== null,
+  ) as LedgerEntryByKind[keyof LedgerDocument];
 }

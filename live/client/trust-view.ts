@@ -28,7 +28,7 @@ export interface NodeTrust extends Pick<NodeTrustReport, 'id' | 'name' | 'types'
 }
 
 /** A node's attested level. Levels earned through vouches are not included. */
-export interface Attested {
+export interface AttestedLevel {
   readonly level: number;
   readonly ceiling: number;
   readonly untilWallUs: number;
@@ -64,7 +64,7 @@ export class TrustView {
   }
 
   /** Returns the node's attested trust level, assuming that exactly these keys are attestors. */
-  attestedOf(node: NodeTrust, attestors = this.attestors): Attested {
+  attestedOf(node: NodeTrust, attestors = this.attestors): AttestedLevel {
     const authority = { genesis: { ...this.genesis, operators: [...attestors] }, attestors: [] };
     const { ceiling, grant } = resolveRulings(authority, this.ids.peerOf(node.id), node.rulings);
     const counted = [...node.attestations, ...(grant === null ? [] : [grant])]

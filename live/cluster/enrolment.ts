@@ -65,7 +65,7 @@ export function foundCluster(
   return board;
 }
 
-export interface Applied {
+export interface ApplicationResult {
   readonly cluster: string;
   /** The node's id. */
   readonly id: string;
@@ -76,7 +76,7 @@ export interface Applied {
 }
 
 /** Sends the node's application to the sponsor in the invitation, and stores the cluster's founding documents. */
-export async function applyToCluster(folder: string, invitation: Invitation): Promise<Applied> {
+export async function applyToCluster(folder: string, invitation: Invitation): Promise<ApplicationResult> {
   const ids = new LiveIds([]);
   readSettings(folder);
   const identity = readIdentity(folder);

@@ -29,13 +29,13 @@ export interface Invitation {
 }
 
 /** The sponsor's record of an invitation. It stores only a hash of the secret. */
-export const issuedShape = record({
+export const issuedInvitationShape = record({
   hash: text(64),
   untilWallUs: integer,
   /** The id of the node that has used it, or ''. That node may repeat its request. */
   usedBy: text(64),
 });
-export type Issued = Of<typeof issuedShape>;
+export type Issued = Of<typeof issuedInvitationShape>;
 
 export function formatInvitation({ purpose, address, sponsor, genesis, secret }: Invitation): string {
   const host = address.replace(/^https:\/\//, '');

@@ -6,7 +6,7 @@ import { flag, list, record, type Of } from '../../core/kernel/shape.ts';
 import { writeDurably } from '../base/durable-file.ts';
 import { fieldsOf, fromJson, JsonError, parseJson } from '../base/json-shape.ts';
 import { withReserve } from '../devices/reserve.ts';
-import { issuedShape, MAX_INVITATIONS } from './invitations.ts';
+import { issuedInvitationShape, MAX_INVITATIONS } from './invitations.ts';
 import { boardShape, jsonOf } from '../../core/board/shapes.ts';
 
 const CLUSTER_FILE = 'cluster.json';
@@ -14,7 +14,7 @@ const FORMAT = 1;
 
 const stateShape = record({
   board: boardShape,
-  invitations: list(issuedShape, MAX_INVITATIONS),
+  invitations: list(issuedInvitationShape, MAX_INVITATIONS),
   /** True from `node leave` until the next `node join`. */
   hasLeft: flag,
 });

@@ -12,7 +12,7 @@ import { fieldsOf, parseJson } from '../base/json-shape.ts';
 import { authorizeAt } from '../base/signed-request.ts';
 import { dial, urlOf } from '../net/link.ts';
 import { readReply } from '../base/http-client.ts';
-import { peerRequest, secured, type Contact } from '../net/peer-tls.ts';
+import { peerRequest, withHttps, type Contact } from '../net/peer-tls.ts';
 import { readFrom } from '../client/caller.ts';
 import { DecisionLog } from '../client/decision-log.ts';
 
@@ -71,7 +71,7 @@ export async function findPeerPort(address: string, id: string | null): Promise<
     throw new ConformError(
       `${found.detail}; check that the node is running, and that this is its peer port (\`address\` in node.yaml)`,
     );
-  const node = { id: found.id, address: secured(urlOf(found.url)).href };
+  const node = { id: found.id, address: withHttps(urlOf(found.url)).href };
   return described === null ? node : { ...node, userUrl: urlOf(address).href };
 }
 

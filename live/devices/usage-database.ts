@@ -221,7 +221,7 @@ export function publishDraft(path: string): void {
  * Runs `copy` while no writer may reuse a page of the database. A copy of the file that is read from start to end is then
  * consistent, even if the node is running. LMDB's own backup works in the same way, but needs space for a second file.
  */
-export function* whileStable<T>(path: string, copy: () => Iterable<T>): Generator<T> {
+export function* withStablePages<T>(path: string, copy: () => Iterable<T>): Generator<T> {
   // A database without a lock file is not open. Creating that file as another user would lock out the node.
   const database = existsSync(lockOf(path)) ? openFile(path, { readOnly: true }) : null;
   const transaction = database?.useReadTransaction();

@@ -7,7 +7,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { History } from '../../core/economy/usage/history.ts';
-import { between, END_US, idInKey, UsageTables, useIn } from '../../core/economy/usage/tables.ts';
+import {
+  keyRangeBetween,
+  END_US,
+  idInKey,
+  UsageTables,
+  usageRecordIn,
+} from '../../core/economy/usage/tables.ts';
 import { Totals } from '../../core/economy/usage/totals.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
@@ -75,7 +81,9 @@ function hasAllRecords(tables: UsageTables, logPath: string, ids: Ids): boolean 
   const onUsage = (write: DiskWrite): void => {
     keepLock();
     const stored = tables.findDocument(idInKey(write.key));
-    if (stored === undefined ? useIn(ids, write) === null : stored === write.record?.feature?.document)
+    if (
+      stored === undefined ? usageRecordIn(ids, write) === null : stored === write.record?.feature?.document
+    )
       differing.delete(write.key);
     else differing.add(write.key);
   };
@@ -87,7 +95,7 @@ function hasTrueTotals(tables: UsageTables): boolean {
   return tables.subscribers().every((subscriber) => {
     const history = new History(tables, subscriber);
     const days = new Map<number, Totals>();
-    for (const use of history.walk(between(0, END_US, BATCH_WRITES))) {
+    for (const use of history.walk(keyRangeBetween(0, END_US, BATCH_WRITES))) {
       keepLock();
       const dayUs = use.wallUs - (use.wallUs % DAY_US);
       days.set(dayUs, (days.get(dayUs) ?? new Totals()).add(Totals.of(use)));

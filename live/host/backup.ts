@@ -14,7 +14,7 @@ import { LiveIds, readIdentity } from '../base/identity.ts';
 import { refsOf } from '../devices/content-files.ts';
 import { RecordLog } from '../devices/record-log.ts';
 import { checkStoredFormat, RECORDS_FILE, USAGE_FILE } from '../devices/stored-format.ts';
-import { whileStable } from '../devices/usage-database.ts';
+import { withStablePages } from '../devices/usage-database.ts';
 import { BackupError, decrypt, encrypt, MAX_MESSAGE_BYTES } from './backup-format.ts';
 import { packReplayTable, REPLAY_FILE } from '../http/replay-guard.ts';
 
@@ -111,7 +111,7 @@ export function backUp(folder: string, passphrase: string, progress: BackupProgr
     if (names.includes(RECORDS_FILE)) yield* recordsOf();
     // The database follows the log, because a migration moves records from the log to the database.
     const usage = join(folder, USAGE_FILE);
-    if (existsSync(usage)) yield* whileStable(usage, () => filesOf([USAGE_FILE]));
+    if (existsSync(usage)) yield* withStablePages(usage, () => filesOf([USAGE_FILE]));
     for (const name of names)
       if (!written.has(name) && !name.startsWith(`${CONTENTS}/`)) yield* filesOf([name]);
   }

@@ -21,7 +21,7 @@ const BODY_LIMIT = 4_096;
 const orderShape = record({ subject: text(256), level: upTo(3), lastsUs: integer });
 export type VouchOrder = Of<typeof orderShape>;
 
-export interface Vouched {
+export interface VouchResult {
   readonly voucher: string;
   readonly subject: string;
   /** How long index nodes observe the subject before the vouch can raise its trust level. */
@@ -48,7 +48,7 @@ export function routeVouches(app: Express, voucher: Voucher, authenticator: Auth
 }
 
 /** Throws AdminError if the node cannot vouch, and JsonError if the order is malformed. */
-export async function vouch({ live, console }: Voucher, json: unknown): Promise<Vouched> {
+export async function vouch({ live, console }: Voucher, json: unknown): Promise<VouchResult> {
   const { ids, identity } = live;
   const { self, config } = live.driver.node;
   const { subject: word, level, lastsUs } = fromJson(orderShape, json, ids, 'vouch');

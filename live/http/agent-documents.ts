@@ -15,9 +15,9 @@ import {
   type Permission,
   type Proposal,
   type Proposed,
-  type Word,
+  type ConsentReply,
 } from '../../core/schema/consent-documents.ts';
-import { dateAfter, lastRevocation } from '../../core/consent/consent-log.ts';
+import { timeAfterWithdrawal, lastRevocation } from '../../core/consent/consent-log.ts';
 import { proposedHash, lockDecisionHash } from '../../core/consent/consent-hashes.ts';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import type { Plan, ProposedPlan } from '../../core/schema/agent-plan.ts';
@@ -28,7 +28,7 @@ import type { AgentRequest } from './agent-request.ts';
 import { hashBytes, signHash, type Identity } from '../base/identity.ts';
 
 /** An agent must start within this time. */
-export const BEGIN_MS = 20_000;
+export const AGENT_START_TIMEOUT_MS = 20_000;
 const MAX_PURPOSE_BYTES = 128;
 
 /** A plan, with the texts that it refers to by hash: the proposal and the steps' prompts. */
@@ -50,7 +50,7 @@ export function signPlan(
   asked: AgentRequest,
   logs: ReadonlyMap<number, ConsentLog> = new Map(),
 ): SignedPlan {
-  const beginByWallUs = (Date.now() + BEGIN_MS) * 1_000;
+  const beginByWallUs = (Date.now() + AGENT_START_TIMEOUT_MS) * 1_000;
   const salt = randomBytes(16).toString('hex');
   // A result can reveal the pods that it was made from, so it is encrypted for their owner.
   const resultKey = asked.pods.length > 0 ? deriveAgreement(identity).publicKey : null;
@@ -116,8 +116,8 @@ function signPermissions(
   };
   const hash = proposedHash(pure, terms);
   const proposal: Proposal = { terms, signature: signHash(identity, hash) };
-  const word = (lock: Lock, pod: string, said: number, log: ConsentLog): Word => {
-    const dated = { version: lastRevocation(log) + 1, wallUs: dateAfter(log, wallUs) };
+  const word = (lock: Lock, pod: string, said: number, log: ConsentLog): ConsentReply => {
+    const dated = { version: lastRevocation(log) + 1, wallUs: timeAfterWithdrawal(log, wallUs) };
     const spoken = { by: owner, ...dated, said, authorisation: EXPLICIT, detail: '', untilWallUs };
     return { ...spoken, signature: signHash(identity, lockDecisionHash(pure, lock, pod, hash, spoken)) };
   };

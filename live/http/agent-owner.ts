@@ -2,7 +2,7 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { AgentState, Plan } from '../../core/schema/agent-plan.ts';
 import { AgentCalls, overloaded, type AgentId, type FoundAgents, type AgentOutcome } from './agent-calls.ts';
-import { BEGIN_MS, contentOf, signPlan } from './agent-documents.ts';
+import { AGENT_START_TIMEOUT_MS, contentOf, signPlan } from './agent-documents.ts';
 import type { AgentRequest } from './agent-request.ts';
 import type { IdempotencyKeys } from './idempotency-keys.ts';
 import type { Identity } from '../base/identity.ts';
@@ -45,7 +45,7 @@ export class AgentOwner {
       this.plans.set(id.n, plan);
       if (this.plans.size > MAX_PLANS) this.plans.delete(this.plans.keys().next().value!);
     }
-    return { id, said: await this.calls.begin(id, plan, BEGIN_MS + PATIENCE_MS) };
+    return { id, said: await this.calls.begin(id, plan, AGENT_START_TIMEOUT_MS + PATIENCE_MS) };
   }
 
   list(): Promise<FoundAgents> {

@@ -1,5 +1,5 @@
 /** Validates the body of an agent request. */
-import { MAX_TOUCHED } from '../../core/schema/consent-documents.ts';
+import { MAX_PROPOSAL_PODS } from '../../core/schema/consent-documents.ts';
 import { MAX_BUDGET_US, MAX_STEPS } from '../../core/schema/agent-plan.ts';
 import { MAX_PODS_OF_REQUEST } from '../../core/schema/request-spec.ts';
 import {
@@ -89,7 +89,8 @@ export function readAgentRequest(
       `budgetMs: a whole number of 1 to ${MAX_BUDGET_MS} is expected, found ${describeValue(budgetMs)}`,
     );
   const pods = [...new Set(steps.flatMap((step) => step.pods))];
-  if (pods.length > MAX_TOUCHED) return bad(`steps: one agent may use at most ${MAX_TOUCHED} pods`);
+  if (pods.length > MAX_PROPOSAL_PODS)
+    return bad(`steps: one agent may use at most ${MAX_PROPOSAL_PODS} pods`);
   if (pods.length > 0 && terms.regions.length > MAX_POD_REGIONS)
     return bad(`regions: an agent that uses pods may have at most ${MAX_POD_REGIONS} regions`);
   const closed = findClosedLock(fields);

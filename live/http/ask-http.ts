@@ -29,7 +29,7 @@ import {
   sendRefused,
 } from './http-replies.ts';
 import type { Metrics } from './metrics.ts';
-import { beganMsOf } from './open-requests.ts';
+import { arrivalMsOf } from './open-requests.ts';
 import { readDocument, sendRequestError, type Authenticator } from './authenticator.ts';
 import { readQuestion } from './ask-request.ts';
 import { because } from '../../core/wording/reason.ts';
@@ -76,7 +76,7 @@ export function routeAsk(
     });
     if (typeof question === 'string') return sendError(response, 400, 'BAD_REQUEST', question);
     try {
-      const beganMs = beganMsOf(response);
+      const beganMs = arrivalMsOf(response);
       let streamed = '';
       const ending = await ask(question, {
         waitedMs: performance.now() - beganMs,

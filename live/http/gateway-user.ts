@@ -29,7 +29,7 @@ import { decodePiece, encodeTask } from '../devices/payloads.ts';
 import type { Task } from '../inference/task.ts';
 import type { Reply } from './agent-calls.ts';
 import { AgentOwner } from './agent-owner.ts';
-import { IdempotencyKeys, numbersOf } from './idempotency-keys.ts';
+import { IdempotencyKeys, requestIdOfKey } from './idempotency-keys.ts';
 import type { Identity } from '../base/identity.ts';
 import type { LiveNode, LocalUser } from '../node/live-node.ts';
 
@@ -155,7 +155,7 @@ export class GatewayUser implements LocalUser {
     const name =
       key === null ? null : JSON.stringify([key, question.model, question.task, question.maxTokens]);
     const personId = this.live.ids.idOf(person);
-    const asked = { person, ...numbersOf(personId, name) };
+    const asked = { person, ...requestIdOfKey(personId, name) };
     if (key !== null && !isKnown) this.keysOfOthers.remember(place, asked.n, question);
     // The usage record's id contains the prompt's hash, so a retry through another gateway must use the same salt (R2-7).
     const salt = key === null ? undefined : createHash('sha256').update(`salt ${personId} ${key}`).digest();

@@ -42,7 +42,7 @@ export class IdempotencyKeys {
 }
 
 /** Derives a signed request's id from its idempotency key, so that all gateways give a retry the same id (R5.3-2). */
-export function numbersOf(person: string, key: string | null): { boot: number; n: number } {
+export function requestIdOfKey(person: string, key: string | null): { boot: number; n: number } {
   const hash = key === null ? randomBytes(32).toString('hex') : hashBytes(`${person}\n${key}`);
   return { boot: parseInt(hash.slice(0, 7), 16), n: parseInt(hash.slice(8, 20), 16) };
 }

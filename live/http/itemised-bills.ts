@@ -6,7 +6,7 @@ import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
 import { tokensOf } from '../../core/economy/ledger/records.ts';
 import { listUses } from '../../core/economy/usage/state.ts';
-import { between, keyOfUse } from '../../core/economy/usage/tables.ts';
+import { keyRangeBetween, keyOfUse } from '../../core/economy/usage/tables.ts';
 import { toJson } from '../../core/kernel/json-shape.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Node } from '../../core/node/node-state.ts';
@@ -14,7 +14,7 @@ import type { Node } from '../../core/node/node-state.ts';
 const PAGE = 500;
 
 /** The parts of a response. */
-export interface Itemised {
+export interface ItemisedResponse {
   /** The fields other than `receipts` and `bills`. There must be at least one. */
   readonly fields: object;
   /** The dates of the receipts. */
@@ -27,13 +27,13 @@ export interface Itemised {
 export function* itemise(
   node: Node,
   subscriber: Peer,
-  { fields, period, months }: Itemised,
+  { fields, period, months }: ItemisedResponse,
 ): Generator<string> {
   const { parameters } = node.config;
   const records = recordsOf(node);
 
   function* listOf(fromUs: number, endUs: number, itemOf: (use: Use) => unknown): Generator<string> {
-    for (let range = between(fromUs, endUs, PAGE), comma = ''; ; comma = ',') {
+    for (let range = keyRangeBetween(fromUs, endUs, PAGE), comma = ''; ; comma = ',') {
       const page = listUses(node, subscriber, range);
       if (page.length === 0) return;
       yield comma + JSON.stringify(page.map(itemOf)).slice(1, -1);

@@ -19,7 +19,7 @@ import type { LiveNode } from '../node/live-node.ts';
 import { readDocument, sendRequestError, type Authenticator } from './authenticator.ts';
 import type { GatewayUser } from './gateway-user.ts';
 import { sendError, sendRefused } from './http-replies.ts';
-import { numbersOf } from './idempotency-keys.ts';
+import { requestIdOfKey } from './idempotency-keys.ts';
 import type { Reason } from '../../core/wording/reason.ts';
 
 const BODY_LIMIT = 16 * 1024;
@@ -108,7 +108,7 @@ function refusal(code: ErrorCode, detail: Reason): Refused {
 async function submit(user: GatewayUser, key: SignedKey, waitMs: number): Promise<Refused | null> {
   const endMs = performance.now() + waitMs;
   for (let pauseMs = FIRST_POLL_MS; ; pauseMs = Math.min(2 * pauseMs, LAST_POLL_MS)) {
-    const id = { owner: key.grant.owner, ...numbersOf('', null) };
+    const id = { owner: key.grant.owner, ...requestIdOfKey('', null) };
     const reply = await user.owner.calls.ask(id, KEY_SUBMIT, key, REPLY_MS);
     if (reply === null) return refusal(UNKNOWN_OUTCOME, 'the gateway did not answer in time');
     if (reply.kind !== KEY_SUBMITTED) return reply.body as Refused;

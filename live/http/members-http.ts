@@ -9,7 +9,7 @@ import { NODE_TYPES } from '../../core/schema/manifest.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { relayPathOf, splitRelayed } from '../base/relay-path.ts';
 import { hrefOf } from '../net/link.ts';
-import { isRelayed, PeerAgent, secured } from '../net/peer-tls.ts';
+import { isRelayed, PeerAgent, withHttps } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { nameOf, sendError } from './http-replies.ts';
 import { openRequest } from '../base/http-client.ts';
@@ -82,7 +82,7 @@ function relay(live: LiveNode, agents: Map<string, PeerAgent>, request: Request,
   const agent = agents.get(key) ?? new PeerAgent(identity, id, true, openStream);
   agents.set(key, agent);
   const options = { agent, method: request.method, path: target, headers: relayedHeaders(request.headers) };
-  const sent = openRequest(secured(new URL(href)), { ...options, timeout: RELAY_MS }, (answer) => {
+  const sent = openRequest(withHttps(new URL(href)), { ...options, timeout: RELAY_MS }, (answer) => {
     if (answer.statusCode! < 200) return void sent.destroy(new Error('invalid HTTP status'));
     // A member must not be able to serve a page under the gateway's origin.
     const safety = { 'content-security-policy': 'sandbox', 'x-content-type-options': 'nosniff' };

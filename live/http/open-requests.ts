@@ -11,7 +11,7 @@ const TICK_MS = 50;
 const BEGAN = 'beganMs';
 
 /** Returns the request's estimated arrival time, on the `performance.now()` clock. */
-export function beganMsOf({ locals }: Response): number {
+export function arrivalMsOf({ locals }: Response): number {
   return locals[BEGAN] as number;
 }
 

@@ -75,7 +75,7 @@ export function sendApiError(response: Response, error: ApiError): void {
 }
 
 /** Translates a request that ended without an answer. */
-export function errorOfEnding(ending: RequestOutcome, hasStreamed: boolean): ApiError {
+export function errorOfOutcome(ending: RequestOutcome, hasStreamed: boolean): ApiError {
   const reason = upgradeReason(ending.refused?.detail ?? '');
   return Object.assign(errorOf(ending, reason, hasStreamed), reasonField(reason));
 }

@@ -15,9 +15,9 @@ import { callerOf } from './guard.ts';
 import { nameOf, requestIdOf } from './http-replies.ts';
 import { describeBodyError, jsonReader } from './json-body.ts';
 import type { Metrics } from './metrics.ts';
-import { beganMsOf, type OpenRequests } from './open-requests.ts';
+import { arrivalMsOf, type OpenRequests } from './open-requests.ts';
 import { readPlacementTerms, type PlacementTerms } from './ask-request.ts';
-import { ApiError, errorOfEnding, sendApiError, unknownModel } from './openai-errors.ts';
+import { ApiError, errorOfOutcome, sendApiError, unknownModel } from './openai-errors.ts';
 import {
   readChatRequest,
   readCompletionRequest,
@@ -99,7 +99,7 @@ function serve(
     const reply = new ApiResponse(response, asked);
     const question = { model, task, maxTokens, isStreamed, ...terms, deadlineMs: MAX_DEADLINE_US / 1_000 };
     const client: Client = {
-      waitedMs: performance.now() - beganMsOf(response),
+      waitedMs: performance.now() - arrivalMsOf(response),
       signal: disconnectSignal(response),
       onPiece: (text, { source, provider }) => {
         if (!response.headersSent && source)
@@ -118,11 +118,11 @@ function serve(
     if (!hasStreamed) response.setHeader('x-request-id', headerValue(requestIdOf(live, ending)));
     if (ending.answer === null || output === null)
       return reply.fail(
-        errorOfEnding(ending.code === OK ? { ...ending, code: UNKNOWN_OUTCOME } : ending, hasStreamed),
+        errorOfOutcome(ending.code === OK ? { ...ending, code: UNKNOWN_OUTCOME } : ending, hasStreamed),
       );
     // OpenAI has no finish reason for a cancelled answer, which must not look complete.
     if (output.kind === 'text' && output.finishReason === 'cancelled')
-      return reply.fail(errorOfEnding({ ...ending, code: CANCELLED }, hasStreamed));
+      return reply.fail(errorOfOutcome({ ...ending, code: CANCELLED }, hasStreamed));
     if (!hasStreamed) setSource(live, response, ending.answer);
     reply.finish(output, ending.answer);
   };

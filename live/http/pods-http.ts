@@ -17,7 +17,7 @@ import { vectorShape, type Vector } from '../../core/schema/pod-version.ts';
 import { NO_ELIGIBLE_NODE, OVERLOADED, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
 import { MAX_CONTENT_BYTES } from '../devices/contents.ts';
 import { nameOf, sendError, sendRefused } from './http-replies.ts';
-import { IdempotencyKeys, numbersOf } from './idempotency-keys.ts';
+import { IdempotencyKeys, requestIdOfKey } from './idempotency-keys.ts';
 import { fieldsOf, fromJson, JsonError, parseJson, toJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { packParcel, PARCEL_TYPE, readParcel, tooLarge } from './pod-parcel.ts';
@@ -274,7 +274,7 @@ class PodHandlers {
 
   private ask(visit: SignedPodCall, kind: number, body: unknown): Promise<PodOutcome> {
     const { person, key, waitMs, bodyHash, pod } = visit;
-    const { boot, n } = numbersOf(this.live.ids.idOf(person), key);
+    const { boot, n } = requestIdOfKey(this.live.ids.idOf(person), key);
     if (key !== null) {
       const asked = { kind, pod, bodyHash };
       const place = `${person} ${key}`;

@@ -8,7 +8,7 @@ import {
   type AccountState,
   type Settlement,
 } from '../../core/economy/settlement/state.ts';
-import { nameOfOther } from '../../core/economy/settlement/parties.ts';
+import { counterpartyName } from '../../core/economy/settlement/parties.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { sendError } from './http-replies.ts';
 import type { Authenticator } from './authenticator.ts';
@@ -67,7 +67,7 @@ export function routeSettlements(app: Express, live: LiveNode, authenticator: Au
 export function describeSettlements({ driver: { node } }: LiveNode): SettlementReport[] {
   const settlement = node.features['settlement'] as Settlement | null;
   return (settlement === null ? [] : accountsOf(settlement)).map((held) =>
-    describe(held, node.bridge!.agreements.own === held.account.left, nameOfOther(node, held.account)),
+    describe(held, node.bridge!.agreements.own === held.account.left, counterpartyName(node, held.account)),
   );
 }
 

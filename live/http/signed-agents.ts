@@ -29,7 +29,7 @@ import {
   type AgentOutcome,
 } from './agent-calls.ts';
 import { contentOf, refOf } from './agent-documents.ts';
-import { IdempotencyKeys, numbersOf } from './idempotency-keys.ts';
+import { IdempotencyKeys, requestIdOfKey } from './idempotency-keys.ts';
 import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { PodRequests } from './pod-requests.ts';
@@ -56,7 +56,7 @@ export class SignedAgents {
   /** Starts a signed plan, once per idempotency key at this gateway. Throws JsonError or KeyReused. */
   async begin(visit: SignedCall, json: unknown): Promise<{ id: AgentId; said: AgentOutcome }> {
     const { person, key, waitMs, bodyHash } = visit;
-    const id = { owner: person, ...numbersOf(`agents of ${this.live.ids.idOf(person)}`, key) };
+    const id = { owner: person, ...requestIdOfKey(`agents of ${this.live.ids.idOf(person)}`, key) };
     const place = `${person} ${key}`;
     const isKnown = key !== null && this.keys.find(place, bodyHash) !== undefined;
     const { plan, contents } = this.read(json);
@@ -70,7 +70,7 @@ export class SignedAgents {
   }
 
   list(person: Peer): Promise<FoundAgents> {
-    return this.calls.list({ owner: person, ...numbersOf('', null) });
+    return this.calls.list({ owner: person, ...requestIdOfKey('', null) });
   }
 
   private read(json: unknown): { plan: Plan; contents: Buffer[] } {
@@ -111,7 +111,7 @@ export class SignedAgents {
     const { owner, number } = pod;
     const time = { timeLeftUs: LOOK_MS * 1_000, notAfterWallUs: (Date.now() + LOOK_MS) * 1_000 };
     const body = { owner, number, told: EMPTY_CONSENT_LOG, taken: [], ...time };
-    const request = { person, ...numbersOf('', null), kind: POD_CONSENT, body, waitMs: LOOK_MS };
+    const request = { person, ...requestIdOfKey('', null), kind: POD_CONSENT, body, waitMs: LOOK_MS };
     const said = await this.visitors.ask(request);
     const refuse = (code: ErrorCode, why: Reason, retryAfterUs = 0): Refused => ({
       ...{ code, retryAfterUs, struck: [] },

@@ -13,7 +13,7 @@ const PAUSE_MS = 100;
 /** `false`: the bytes do not match the hash. `lost`: the download is incomplete. */
 export type FetchEnd = 'fetched' | 'false' | 'lost';
 
-export interface Fetched {
+export interface FetchResult {
   readonly end: FetchEnd;
   readonly bytes: Uint8Array;
   /** All bytes received, valid or not. */
@@ -37,7 +37,7 @@ export async function fetchContent(
   content: Ref,
   token: string,
   ended: AbortSignal,
-): Promise<Fetched> {
+): Promise<FetchResult> {
   const bytes = new Uint8Array(content.sizeBytes);
   const part = new PartialDownload(bytes);
   for (let tries = 0; tries < MAX_TRIES && !ended.aborted; tries++) {

@@ -9,7 +9,7 @@ import { bareFrame, type OutgoingFrame } from '../base/frames.ts';
 import { idOfPublicKey, type Identity, type LiveIds } from '../base/identity.ts';
 import { MAX_POD_BYTES } from '../devices/contents.ts';
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
-import { PeerAgent, secured } from './peer-tls.ts';
+import { PeerAgent, withHttps } from './peer-tls.ts';
 import { Tunnel } from './tunnel.ts';
 
 export const MAX_FRAME_BYTES = MAX_ENVELOPE_BYTES + MAX_POD_BYTES;
@@ -321,7 +321,7 @@ function greetingIn(error: Error): PeerGreeting | null {
 
 /** Connects once. The caller handles reconnection. */
 function connect(address: string, agent: PeerAgent, nonce = ''): Socket {
-  return io(secured(urlOf(address)).href, {
+  return io(withHttps(urlOf(address)).href, {
     auth: { nonce, greeting: OWN_GREETING },
     // socket.io's types describe browsers, which have no agents.
     agent: agent as never,

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { isRelayed, provenIdOf } from './peer-tls.ts';
-import type { Standing } from './standing.ts';
+import type { PeerClass } from './standing.ts';
 
 /** Limits on handshakes and on unknown keys' connections. When full, the busiest source loses its oldest socket. */
 const MAX_HANDSHAKES = 256;
@@ -73,7 +73,7 @@ class Pool {
 }
 
 export class PeerGuard {
-  private readonly standingOf: (id: string) => Standing;
+  private readonly standingOf: (id: string) => PeerClass;
   private readonly onRefused: (reason: string) => void;
   private readonly handshakes = new Pool(MAX_HANDSHAKES);
   private readonly strangers = new Pool(MAX_STRANGER_CONNECTIONS);
@@ -86,7 +86,7 @@ export class PeerGuard {
   private readonly knownSources = new Map<string, string>();
   private readonly timer = setInterval(() => this.sweep(), SWEEP_MS).unref();
 
-  constructor(server: Server, standingOf: (id: string) => Standing, onRefused: (reason: string) => void) {
+  constructor(server: Server, standingOf: (id: string) => PeerClass, onRefused: (reason: string) => void) {
     this.standingOf = standingOf;
     this.onRefused = onRefused;
     server.on('connection', (socket: Socket) => this.onConnection(socket));
@@ -153,7 +153,7 @@ export class PeerGuard {
       if (this.standingOf(id) === 'stranger') this.knownSources.delete(id);
   }
 
-  private classify(socket: TLSSocket): Standing {
+  private classify(socket: TLSSocket): PeerClass {
     const id = provenIdOf(socket)!;
     const standing = this.standingOf(id);
     if (isRelayed(socket) && standing !== 'member') this.refuse(socket, 'relay is no member');

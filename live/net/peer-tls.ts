@@ -128,11 +128,11 @@ export async function peerRequest(
   url: URL,
   options: Pick<RequestOptions, 'method' | 'headers' | 'signal'> & { readonly body?: string },
 ): Promise<IncomingMessage> {
-  return sendRequest(secured(url), { ...options, agent: new PeerAgent(identity, expectedId) });
+  return sendRequest(withHttps(url), { ...options, agent: new PeerAgent(identity, expectedId) });
 }
 
 /** Returns the URL with the scheme `https`, so that an announced address can never switch TLS off. */
-export function secured(url: URL): URL {
+export function withHttps(url: URL): URL {
   return url.protocol === 'https:'
     ? url
     : new URL(`https://${url.hostname}:${url.port || 80}${url.pathname}`);

@@ -14,7 +14,7 @@ import { findTester } from '../../core/membership/testers.ts';
 import { isForTester } from '../../core/trust/tester-certificate.ts';
 
 /** A `bridge` belongs to a peered cluster, and a `tester` to `conform`. A node that has left, expired or been removed is a `stranger`. */
-export type Standing = 'member' | 'bridge' | 'tester' | 'stranger';
+export type PeerClass = 'member' | 'bridge' | 'tester' | 'stranger';
 
 /** Messages that an unknown key may send, to apply or to present a certificate or peering. The core verifies them. */
 const STRANGER_KINDS: ReadonlySet<number> = new Set([
@@ -34,7 +34,7 @@ const TESTER_KINDS: ReadonlySet<number> = new Set([
 
 /** The transport's view of the core's current members and peered bridges. */
 export interface KnownPeers {
-  readonly standingOf: (id: string) => Standing;
+  readonly standingOf: (id: string) => PeerClass;
   /** Returns the ids of the other members. */
   readonly members: () => readonly string[];
 }
@@ -43,7 +43,7 @@ export function knownPeersOf(node: Node, ids: LiveIds): KnownPeers {
   return { standingOf: (id) => standingOf(node, ids.find(id)), members: () => memberIdsOf(node, ids) };
 }
 
-function standingOf(node: Node, peer: Peer | null): Standing {
+function standingOf(node: Node, peer: Peer | null): PeerClass {
   if (peer === null) return 'stranger';
   if ((memberStateOf(node, peer) ?? LEFT) !== LEFT) return 'member';
   if (findTester(node, peer) !== undefined) return 'tester';
@@ -66,7 +66,7 @@ export function isWelcome({ kind, body }: Envelope): boolean {
 }
 
 /** Returns true if a peer may send this kind. A newly welcomed peer may read the decision log, to verify the welcome. */
-export function maySend(standing: Standing, kind: number, isWelcomed: boolean): boolean {
+export function maySend(standing: PeerClass, kind: number, isWelcomed: boolean): boolean {
   if (standing === 'member') return true;
   // The core applies stricter limits. This one also holds for a message that is still queued when the tester leaves.
   if (standing === 'tester') return TESTER_KINDS.has(kind);

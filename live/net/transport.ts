@@ -21,7 +21,7 @@ import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, urlOf } from './l
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { PeerGuard } from './peer-guard.ts';
 import { peerIdOf } from './peer-tls.ts';
-import { isWelcome, maySend, type KnownPeers, type Standing } from './standing.ts';
+import { isWelcome, maySend, type KnownPeers, type PeerClass } from './standing.ts';
 import { Tunnel } from './tunnel.ts';
 
 /** Number of inbound connections remembered for replying to peers without an address. The oldest are evicted. */
@@ -138,7 +138,7 @@ export class Transport {
     return server;
   }
 
-  standingOf(id: string): Standing {
+  standingOf(id: string): PeerClass {
     return this.options.tls.standingOf(id);
   }
 

@@ -9,7 +9,7 @@ import { addressOf } from '../../core/membership/members.ts';
 import { ACCELERATOR, DISK, NETWORK, type Peer } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { CONTENT_FALSE, DIALLED, NOTE_LIED, type Dialled, type Noted } from '../../core/schema/kinds.ts';
-import type { ContentFalse } from '../../core/schema/model-bodies.ts';
+import type { CorruptContent } from '../../core/schema/model-bodies.ts';
 import type { Boot } from '../../core/node/node.ts';
 import { createNode } from '../../core/node/node-state.ts';
 import { Accelerator } from '../devices/accelerator.ts';
@@ -294,7 +294,7 @@ export class LiveNode {
 
   /** Tells the core that a received blob did not match its hash. */
   private reportBadContent({ from, origin, originBoot, n, attempt }: Envelope): void {
-    const body: ContentFalse = { peer: from };
+    const body: CorruptContent = { peer: from };
     this.notifyCore({ kind: CONTENT_FALSE, origin, originBoot, n, attempt, body });
   }
 

@@ -3,7 +3,7 @@ import type { ZodType } from 'zod';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { hrefOf } from '../net/link.ts';
 import { readReply, sendRequest } from '../base/http-client.ts';
-import { PeerAgent, secured, type Contact } from '../net/peer-tls.ts';
+import { PeerAgent, withHttps, type Contact } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { median } from '../../core/kernel/quantile.ts';
 
@@ -31,7 +31,7 @@ export class PeerCalls {
   async get(path: string, headers: Readonly<Record<string, string>> = {}): Promise<PeerReply | null> {
     const base = this.address === NO_ADDRESS ? null : hrefOf(this.address);
     if (base === null) return null;
-    const url = new URL(path, secured(new URL(base)));
+    const url = new URL(path, withHttps(new URL(base)));
     const options = { agent: this.agent, headers, signal: AbortSignal.timeout(TIMEOUT_MS) };
     try {
       const response = await sendRequest(url, options);

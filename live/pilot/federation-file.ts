@@ -41,11 +41,11 @@ export function readGatewayUrls(folder: string): string[] | null {
 
 /** Returns the subfolder of the most recently started running federation, or null. */
 export function findRunningFederation(parent: string): string | null {
-  return findLast(parent, FILE);
+  return findNewestSubfolder(parent, FILE);
 }
 
 /** Returns the subfolder in which `path` was modified most recently, or null if none has it. */
-export function findLast(parent: string, path: string): string | null {
+export function findNewestSubfolder(parent: string, path: string): string | null {
   if (!existsSync(parent)) return null;
   const found = readdirSync(parent)
     .map((name) => join(parent, name))

@@ -29,7 +29,7 @@ import { locateModels, upstreamsOf } from './model-locations.ts';
 import { settingsTextOf, type MachineOptions } from './node-settings.ts';
 import { findPorts, HOST } from './ports.ts';
 import { attestorFolder, signBoards, type PlannedNode } from './scenario-boards.ts';
-import { keepVouch } from './scheduled-documents.ts';
+import { reuseOrCreateVouch } from './scheduled-documents.ts';
 import { readStoredNode } from './stored-node.ts';
 
 export interface LayoutOptions extends MachineOptions {
@@ -130,7 +130,7 @@ export async function layOut(scenario: ResolvedScenario, options: LayoutOptions)
     const vouches = (scenario.vouches ?? []).flatMap((wanted) => {
       if (wanted.by !== spec.name) return [];
       const subject = nodes.find((one) => one.spec.name === wanted.subject)!.draft.manifest.id;
-      return keepVouch(wanted, stored.documents?.vouches ?? [], key, subject, ids, warn);
+      return reuseOrCreateVouch(wanted, stored.documents?.vouches ?? [], key, subject, ids, warn);
     });
     writeDocuments(folder, { ...documentsOf(node, nodes, board), vouches }, ids);
     rmSync(join(folder, OLD_CONFIG_FILE), { force: true });

@@ -15,7 +15,7 @@ import { signHash, type Identity, type LiveIds } from '../base/identity.ts';
 import { signerOf, wallUs, type LiveBoard } from '../cluster/live-board.ts';
 import { isDue, MissingOperators, readBoard, signBatch } from './local-operators.ts';
 import { shortNameOf } from './node-settings.ts';
-import { keepPeering, type Warn } from './scheduled-documents.ts';
+import { reuseOrDraftPeering, type Warn } from './scheduled-documents.ts';
 import { readAffiliation, type StoredNode } from './stored-node.ts';
 
 export interface PlannedNode {
@@ -49,7 +49,7 @@ export function signBoards(
     ...nodes.flatMap(({ stored }) => stored.documents?.peerings ?? []).map(({ peering }) => peering),
   ];
   const peerings = scenario.peerings.map((wanted) =>
-    keepPeering(wanted, { signed, revoked }, geneses, ids, warn),
+    reuseOrDraftPeering(wanted, { signed, revoked }, geneses, ids, warn),
   );
   for (const [name, board] of boards) {
     // Forget the clusters that the scenario has dropped or founded anew. Partners from `cluster peer` stay.

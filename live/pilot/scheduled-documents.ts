@@ -24,7 +24,7 @@ import { RENEWAL_US } from './local-operators.ts';
 export type Warn = (problem: string) => void;
 
 /** Returns the latest signed peering of two clusters if it has the scenario's terms, or else the terms of a new one. */
-export function keepPeering(
+export function reuseOrDraftPeering(
   wanted: ResolvedPeering,
   { signed, revoked }: { readonly signed: readonly PeeringTerms[]; readonly revoked: ReadonlySet<string> },
   geneses: ReadonlyMap<string, Genesis>,
@@ -56,7 +56,7 @@ export function keepPeering(
 }
 
 /** Returns the stored vouch that has the scenario's terms, or else a new one. A withdrawal is a second document. */
-export function keepVouch(
+export function reuseOrCreateVouch(
   wanted: ResolvedVouch,
   stored: readonly Vouch[],
   voucher: Identity,

@@ -9,10 +9,10 @@ import { z } from 'zod';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
 import { hashBytes, signHash, type Identity, type LiveIds } from '../base/identity.ts';
 import { ArchiveError } from './archive-error.ts';
-import type { Naming } from './file-names.ts';
+import type { FileNameEncoding } from './file-names.ts';
 import { RDF_FORMAT_NAMES, RDF_FORMATS, type RdfFormatName } from './rdf-formats.ts';
 import { documentsFromJson, documentsToJson, type OwnerDocuments } from './owner-documents.ts';
-import { packFiles, unpackFiles, WHOLE, type Files } from './packing.ts';
+import { packFiles, unpackFiles, WHOLE_ARCHIVE, type Files } from './packing.ts';
 import { bytesOfJson, isTree, listedSchema, readJson } from './pod-content.ts';
 import { POD_ROOT } from './resource-path.ts';
 import { readTreeFiles, writeTreeFiles, type ManifestEntry } from './tree-files.ts';
@@ -67,7 +67,7 @@ const manifestSchema = z.strictObject({
   resources: listedSchema,
 });
 type Manifest = z.infer<typeof manifestSchema>;
-const NAMING: Readonly<Record<Manifest['version'], Naming>> = { 1: 'encoded', 2: 'given' };
+const NAMING: Readonly<Record<Manifest['version'], FileNameEncoding>> = { 1: 'encoded', 2: 'given' };
 
 /** @throws ArchiveError if the pod exceeds the archive limits, or the format cannot represent it */
 export async function writeArchive(archive: PodArchive, owner: Identity, ids: LiveIds): Promise<Uint8Array> {
@@ -112,9 +112,10 @@ export async function filesForManifest(manifest: Uint8Array, tree: ResourceTree)
 export async function readArchive(bytes: Uint8Array, ids: LiveIds): Promise<PodArchive> {
   const files = unpackFiles(bytes);
   const names = [...files.keys()];
-  if (isTree(bytes)) throw new ArchiveError(WHOLE, 'is a packed folder, not an archive: use pod write');
+  if (isTree(bytes))
+    throw new ArchiveError(WHOLE_ARCHIVE, 'is a packed folder, not an archive: use pod write');
   if (names[0] !== MANIFEST || names[1] !== SIGNATURE)
-    throw new ArchiveError(WHOLE, `does not begin with ${MANIFEST} and ${SIGNATURE}`);
+    throw new ArchiveError(WHOLE_ARCHIVE, `does not begin with ${MANIFEST} and ${SIGNATURE}`);
   const signed = files.get(MANIFEST)!;
   const manifest = readJson(signed, MANIFEST, manifestSchema);
   const owner = ids.peerOf(manifest.owner);

@@ -3,12 +3,12 @@ import type { RdfFormat } from './rdf-formats.ts';
 import type { Resource } from './tree.ts';
 
 /** `given`: decoded names. `encoded`: percent-encoded names, as in a pod's stored content and version 1 archives. */
-export type Naming = 'given' | 'encoded';
+export type FileNameEncoding = 'given' | 'encoded';
 
 const TREE = 'tree/';
 
 /** Follows the file naming of Solid servers: `card$.ttl` is the resource `card`, in Turtle. */
-export function fileOf({ kind, path }: Resource, { ending }: RdfFormat, naming: Naming): string {
+export function fileOf({ kind, path }: Resource, { ending }: RdfFormat, naming: FileNameEncoding): string {
   const name = naming === 'given' ? decodeURIComponent(path) : path;
   return TREE + name + (kind === 'graph' && !path.endsWith(ending) ? `$${ending}` : '');
 }

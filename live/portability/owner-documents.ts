@@ -93,7 +93,7 @@ function findDocumentFault(
 }
 
 /** Returns the readers that the owner has authorised, with any restriction that a Solid server cannot enforce. */
-export function consentedIn(
+export function authorisedReadersIn(
   { consent }: OwnerDocuments,
   ids: LiveIds,
   owner: Peer,

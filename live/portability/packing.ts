@@ -10,7 +10,7 @@ import { MAX_ARCHIVE_BYTES, MAX_RESOURCES } from './limits.ts';
 export type Files = ReadonlyMap<string, Uint8Array>;
 
 /** The error location for the archive as a whole. */
-export const WHOLE = 'archive';
+export const WHOLE_ARCHIVE = 'archive';
 /** The resources, plus the manifest and its signature. */
 const MAX_FILES = MAX_RESOURCES + 2;
 /** ZIP stores local time, so a local date gives the same bytes in every time zone. */
@@ -34,7 +34,8 @@ export function unpackFiles(packed: Uint8Array): Files {
   const filter = ({ name, size, originalSize, compression }: FileEntry): boolean => {
     checkName(name);
     if (names.includes(name)) throw new ArchiveError(name, 'appears twice');
-    if (names.push(name) > MAX_FILES) throw new ArchiveError(WHOLE, `has more than ${MAX_FILES} files`);
+    if (names.push(name) > MAX_FILES)
+      throw new ArchiveError(WHOLE_ARCHIVE, `has more than ${MAX_FILES} files`);
     if (compression !== 0) throw new ArchiveError(name, 'is compressed, which a pod archive does not allow');
     bytes += Math.max(size, originalSize);
     if (bytes > packed.length) throw new ArchiveError(name, 'declares a size larger than the archive');
@@ -46,11 +47,11 @@ export function unpackFiles(packed: Uint8Array): Files {
   } catch (error) {
     throw error instanceof ArchiveError
       ? error
-      : new ArchiveError(WHOLE, `is not a ZIP file: ${(error as Error).message}`);
+      : new ArchiveError(WHOLE_ARCHIVE, `is not a ZIP file: ${(error as Error).message}`);
   }
   const files = new Map(names.map((name) => [name, found[name]!]));
   if (!Buffer.from(packFiles(files)).equals(packed))
-    throw new ArchiveError(WHOLE, 'has bytes that do not belong to its files, or were changed');
+    throw new ArchiveError(WHOLE_ARCHIVE, 'has bytes that do not belong to its files, or were changed');
   return files;
 }
 
@@ -68,5 +69,5 @@ function checkName(name: string): void {
 }
 
 function tooLarge(bytes: number): ArchiveError {
-  return new ArchiveError(WHOLE, `has ${bytes} bytes; the limit is ${MAX_ARCHIVE_BYTES}`);
+  return new ArchiveError(WHOLE_ARCHIVE, `has ${bytes} bytes; the limit is ${MAX_ARCHIVE_BYTES}`);
 }

@@ -1,6 +1,6 @@
 /** Converts a tree to files and back. Each resource is one file, at its path below `tree/`. */
 import { ArchiveError } from './archive-error.ts';
-import { fileOf, isInTree, type Naming } from './file-names.ts';
+import { fileOf, isInTree, type FileNameEncoding } from './file-names.ts';
 import { RDF_FORMAT_NAMES, RDF_FORMATS, textOf, type RdfFormat } from './rdf-formats.ts';
 import { iriOfPath } from './resource-path.ts';
 import { createTree, hashOf, type Resource, type ResourceTree } from './tree.ts';
@@ -20,7 +20,7 @@ export interface ManifestEntry {
 export async function writeTreeFiles(
   { resources }: ResourceTree,
   form: RdfFormat,
-  naming: Naming = 'encoded',
+  naming: FileNameEncoding = 'encoded',
 ): Promise<{ files: Map<string, Uint8Array>; listed: ManifestEntry[] }> {
   const files = new Map<string, Uint8Array>();
   const listed: ManifestEntry[] = [];
@@ -40,7 +40,7 @@ export async function readTreeFiles(
   listed: readonly ManifestEntry[],
   containers: readonly string[],
   form: RdfFormat,
-  naming: Naming = 'encoded',
+  naming: FileNameEncoding = 'encoded',
 ): Promise<ResourceTree> {
   const resources: Resource[] = [];
   for (const entry of listed) {

@@ -14,7 +14,7 @@ export function anonymousHeader({ pods: _pods, ...header }: FrameHeader): FrameH
 }
 
 /** Rebuilds request traces from fields that users cannot choose. */
-export class AnonymousStories {
+export class AnonymousTraces {
   private readonly nodes: ReadonlySet<string>;
   private readonly models: Set<string>;
   private count = 0;

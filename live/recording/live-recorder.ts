@@ -14,7 +14,7 @@ import { LiveDecisions } from './live-decisions.ts';
 import { LiveStandings } from './live-standings.ts';
 import type { EndedTrace, NodeReport, ReportMessage, TraceStep } from './report-messages.ts';
 import { isCodedReason } from '../../core/wording/reason.ts';
-import { upgradeStory } from '../../viz/data/released-runs.ts';
+import { upgradeTrace } from '../../viz/data/released-runs.ts';
 
 export const FRAME_PERIOD_MS = 1_000;
 const STORY_DELAY_MS = 500;
@@ -159,7 +159,7 @@ export class LiveRecorder {
         .toSorted((left, right) => left.wallUs - right.wallUs)
         .map(({ wallUs, ...step }) => ({ timeUs: this.timeOf(wallUs), ...step })),
     };
-    this.source.pushStory(upgradeStory(finished));
+    this.source.pushStory(upgradeTrace(finished));
   }
 
   private takeFrame(): void {

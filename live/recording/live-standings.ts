@@ -1,7 +1,7 @@
 /** Merges the nodes' reports about models and trust into the state that the dashboard lists. */
 import { EXPERIMENTAL, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import type { FrameHeader, ModelRelease, NodeStanding, Standings } from '../../sim/record/frame.ts';
-import { shortOf } from '../../viz/words/sentences.ts';
+import { shortNodeName } from '../../viz/words/sentences.ts';
 import type { ReportedRelease, ReportedTrust, StandingReport } from './standing-report.ts';
 
 export class LiveStandings {
@@ -69,7 +69,7 @@ export class LiveStandings {
   private explain(level: number, ceiling: number | null, vouchers: readonly string[]): string {
     if (ceiling === EXPERIMENTAL) return 'revoked by an attestor';
     const names = vouchers.map((id) =>
-      shortOf(this.header.nodes[this.ids.indexOf(id)]?.name ?? 'another node'),
+      shortNodeName(this.header.nodes[this.ids.indexOf(id)]?.name ?? 'another node'),
     );
     return [
       ...(ceiling === level ? ['set by an attestor'] : []),

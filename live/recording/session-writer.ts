@@ -24,7 +24,7 @@ import {
   SESSION_FILES,
   SESSIONS_FOLDER,
 } from '../../viz/data/recording.ts';
-import { anonymousDecisions, anonymousHeader, AnonymousStories } from './anonymous-records.ts';
+import { anonymousDecisions, anonymousHeader, AnonymousTraces } from './anonymous-records.ts';
 
 export interface SessionLimits {
   /** The maximum size of each of a session's files of frames, requests, decisions and billing totals. */
@@ -69,7 +69,7 @@ export class SessionWriter {
     this.session = join(folder, SESSIONS_FOLDER, nameOfSession(source.header.startedWallMs ?? Date.now()));
     this.onError = onError;
     this.limits = limits;
-    const anonymous = new AnonymousStories(source.header);
+    const anonymous = new AnonymousTraces(source.header);
     this.unsubscribe = source.subscribe(
       (frame) => this.frames.push(frame),
       (story) => this.stories.push(anonymous.of(story)),

@@ -16,7 +16,7 @@ export const DEFAULT_LIMITS: Limits = { connectMs: 3_000, idleMs: 120_000, maxRe
 const MAX_ERROR_CHARACTERS = 64 << 10;
 
 /** `unsent`: the signal was aborted before the request had left, so the server did no work. */
-export type Ending = 'complete' | 'aborted' | 'unsent';
+export type ConnectionOutcome = 'complete' | 'aborted' | 'unsent';
 
 export class Connection {
   private readonly agent: Agent;
@@ -46,7 +46,12 @@ export class Connection {
    * Posts JSON and passes the body of a successful response to `onData` as it arrives. If `onData` throws or the signal is aborted,
    * the connection is closed, which tells the server to stop.
    */
-  post(path: string, json: object, onData: (text: string) => void, signal?: AbortSignal): Promise<Ending> {
+  post(
+    path: string,
+    json: object,
+    onData: (text: string) => void,
+    signal?: AbortSignal,
+  ): Promise<ConnectionOutcome> {
     if (signal?.aborted) return Promise.resolve('unsent');
     if (this.isClosed)
       return Promise.reject(new UpstreamError('the connection to the upstream server is closed'));
@@ -62,7 +67,7 @@ export class Connection {
       let isSettled = false;
       let hasResponse = false;
       let connectTimer: NodeJS.Timeout | undefined;
-      const settle = (result: Ending | Error | (() => Promise<Ending>)): void => {
+      const settle = (result: ConnectionOutcome | Error | (() => Promise<ConnectionOutcome>)): void => {
         if (isSettled) return;
         isSettled = true;
         clearTimeout(connectTimer);

@@ -2,7 +2,7 @@ import { isExact, shareOf } from '../../core/economy/ledger/amounts.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import { expectNumber } from '../extensions/guard.ts';
-import { MAX_BOUGHT, TARIFF_PARAMETERS } from '../scenario/aggregate/resolved-aggregate.ts';
+import { MAX_PURCHASED_NODES, TARIFF_PARAMETERS } from '../scenario/aggregate/resolved-aggregate.ts';
 import { defaultEconomy } from '../scenario/economy/resolve-economy.ts';
 import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
 import type { ResolvedCluster, ResolvedNode, ResolvedPeering } from '../scenario/resolved.ts';
@@ -15,7 +15,7 @@ import { MonthTotals, Subscribers } from './subscribers.ts';
 import { TariffSchedule, type NamedTariff } from './tariff-schedule.ts';
 import { priceOfTokens, Treasury } from './treasury.ts';
 import { UserGroup } from './user-group.ts';
-import { without } from './omit-fields.ts';
+import { omitFields } from './omit-fields.ts';
 
 /** A month's work, in seconds of one slot at nominal speed, and its tokens. serving.ts fills it in. */
 class Work {
@@ -35,7 +35,7 @@ class Work {
 const BOUGHT = 'bought';
 
 const expectNodes = (result: unknown): string | null =>
-  Number.isInteger(result) ? expectNumber(0, MAX_BOUGHT)(result) : 'a whole number of nodes';
+  Number.isInteger(result) ? expectNumber(0, MAX_PURCHASED_NODES)(result) : 'a whole number of nodes';
 
 /** A cluster without an `economy` charges nothing. */
 function freeEconomy(currency: string): ResolvedEconomy {
@@ -172,9 +172,9 @@ export class Cluster {
       context.month,
       expectNodes,
     );
-    this.nodesBought = Math.min(wanted, MAX_BOUGHT - bought.length);
+    this.nodesBought = Math.min(wanted, MAX_PURCHASED_NODES - bought.length);
     const joinsUs = context.endUs + Math.ceil(hardware.deliveryUs / monthUs) * monthUs;
-    const kind = without(model, 'leavesUs');
+    const kind = omitFields(model, 'leavesUs');
     for (let i = 0; i < this.nodesBought; i++)
       bought.push({
         ...kind,

@@ -1,7 +1,7 @@
 import type { ElectionBallots } from '../../core/governance/councils/elections.ts';
 import {
-  SITS,
-  STANDS,
+  SEATED,
+  RUNNING,
   WITHDRAWN,
   type Candidate,
   type Election,
@@ -11,7 +11,7 @@ import { elect } from '../../core/governance/voting/election-methods.ts';
 import { keyOfName } from '../engine/seeds.ts';
 
 /** The ballots of an election. Candidates are operator names, e.g. `operator 2 of france`. */
-export interface Returns extends Pick<ElectionBallots, 'papers' | 'stands'> {
+export interface ElectionReturns extends Pick<ElectionBallots, 'papers' | 'stands'> {
   readonly candidates: readonly string[];
   readonly rules: Omit<Election, 'seats'>;
   readonly lot: number;
@@ -25,7 +25,7 @@ interface Term {
 /** A region's elected council members. */
 export class CouncilSeats {
   private readonly terms = new Array<Term | null>(SEATS_OF_REGION).fill(null);
-  private last: Returns | null = null;
+  private last: ElectionReturns | null = null;
 
   /** Returns the elected holder of each seat, or null. */
   holdersAt(us: number): (string | null)[] {
@@ -33,7 +33,7 @@ export class CouncilSeats {
   }
 
   /** Fills the vacant seats, and returns the winners. Terms are staggered: the first winner has the longest. */
-  fill(returns: Returns, fromUs: number, lastsUs: number): string[] {
+  fill(returns: ElectionReturns, fromUs: number, lastsUs: number): string[] {
     return this.seat(
       returns,
       fromUs,
@@ -51,12 +51,12 @@ export class CouncilSeats {
     return this.seat({ ...last, stands }, us, () => term.untilUs);
   }
 
-  private seat(returns: Returns, us: number, untilUs: (order: number) => number): string[] {
+  private seat(returns: ElectionReturns, us: number, untilUs: (order: number) => number): string[] {
     const { candidates, stands, papers, rules, lot } = returns;
     const holders = this.holdersAt(us);
     const all = [...new Set([...candidates, ...holders.flatMap((one) => one ?? [])])];
     const options = all.map((name, place): Candidate => ({
-      standing: holders.includes(name) ? SITS : stands[place] ? STANDS : WITHDRAWN,
+      standing: holders.includes(name) ? SEATED : stands[place] ? RUNNING : WITHDRAWN,
       controller: place,
       rank: keyOfName(name),
     }));

@@ -16,7 +16,7 @@ import { measureAggregate } from './measurements.ts';
 import type { MonthRecord, RunRecords } from './records.ts';
 import { serveMonth, type Period } from './serving.ts';
 import { shareLevy } from './treasury.ts';
-import { createBodies, TARIFF_REFUSED, type Decided, type VotingBody } from './voting-body.ts';
+import { createBodies, TARIFF_REFUSED, type DecidedProposal, type VotingBody } from './voting-body.ts';
 import { upgradeScenario } from '../scenario/upgrade.ts';
 
 /** The result of an aggregate run. Apart from the records, a run folder stores it as summary.json. */
@@ -50,14 +50,14 @@ export class AggregateSimulation {
   /** @internal */
   readonly outages: Outages;
   /** @internal The periods and the decisions of the last completed month. */
-  last: { readonly periods: readonly Period[]; readonly decided: readonly Decided[] } = {
+  last: { readonly periods: readonly Period[]; readonly decided: readonly DecidedProposal[] } = {
     periods: [],
     decided: [],
   };
   private readonly bodies: readonly VotingBody[];
   private readonly invariants: readonly Hook<'aggregateInvariants'>[];
   private readonly months: MonthRecord[] = [];
-  private readonly decided: Decided[] = [];
+  private readonly decided: DecidedProposal[] = [];
   private readonly violations: string[] = [];
   private hasOverflowed = false;
 

@@ -1,7 +1,7 @@
 import { addCost, NO_COST, roundUp, shareOf } from '../../core/economy/ledger/amounts.ts';
 import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import type { Purpose } from '../../core/economy/ledger/documents.ts';
-import { sharePpmOf, usualPurposes } from '../people/spending.ts';
+import { sharePpmOf, defaultPurposes } from '../people/spending.ts';
 import type { ResolvedSpending } from '../scenario/economy/resolved-economy.ts';
 import type { RunContext } from './context.ts';
 
@@ -34,7 +34,7 @@ export class Treasury {
 
   /** Makes the month's payments. Rebates are only summed, because they are credited to accounts and cost no cash. */
   spend(context: RunContext, tariff: TariffTerms, paidMicros: number, tokens: number): void {
-    for (const purpose of usualPurposes(this.planned.map(({ spending }) => spending)))
+    for (const purpose of defaultPurposes(this.planned.map(({ spending }) => spending)))
       this.pay(purpose, shareOf(paidMicros, sharePpmOf(tariff, purpose)));
     for (const one of this.planned) {
       const { purpose, micros, sharePpm, microsPerThousand } = one.spending;

@@ -38,7 +38,7 @@ interface OpenVote {
 }
 
 /** A count together with the proposal that it decided. */
-export interface Decided {
+export interface DecidedProposal {
   readonly record: VoteRecord;
   readonly proposal: ResolvedProposal;
   readonly track: Track;
@@ -121,7 +121,7 @@ export class VotingBody {
   }
 
   /** Submits this month's proposals, and decides those whose voting period ends in this month. */
-  decideMonth(): Decided[] {
+  decideMonth(): DecidedProposal[] {
     const { context } = this;
     for (const submission of this.agenda.submit(context, [...new Set(this.homes)])) {
       const { atUs } = submission;

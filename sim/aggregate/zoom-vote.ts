@@ -5,7 +5,7 @@ import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
 import { writeProposal } from '../scenario/governance/write-governance.ts';
 import { writeDuration, writeShare } from '../../formats/write-quantities.ts';
 import type { NamedTariff } from './tariff-schedule.ts';
-import type { Decided } from './voting-body.ts';
+import type { DecidedProposal } from './voting-body.ts';
 
 export interface WrittenVote {
   /** The cluster's `operators` and `governance`. */
@@ -24,7 +24,7 @@ const PORTABLE: readonly string[] = ['tariff', 'parameter', 'export'];
  * votes. A timelock keeps the decision from taking effect, because in the aggregate run it applies only to later months.
  */
 export function writeVote(
-  decided: readonly Decided[],
+  decided: readonly DecidedProposal[],
   nodes: number,
   lengthUs: number,
   notes: string[],

@@ -16,7 +16,7 @@ import { isMemberAt } from './fleet.ts';
 import type { Period } from './serving.ts';
 import type { AggregateSimulation } from './simulation.ts';
 import type { UserGroup } from './user-group.ts';
-import { without } from './omit-fields.ts';
+import { omitFields } from './omit-fields.ts';
 import { withRisingPrices, writeVote } from './zoom-vote.ts';
 
 export interface ZoomOptions {
@@ -217,7 +217,7 @@ class Hour {
           isOn(sides[i], 'export', model),
         ),
       );
-      const terms = without(peering, 'pays');
+      const terms = omitFields(peering, 'pays');
       return [writePeering({ ...terms, exports: [left, right], fromUs: 0, untilUs: null })];
     });
   }
@@ -250,7 +250,7 @@ class Hour {
       });
     const targets = { nodes: [...this.nodes.values()].map((node) => ({ ...node, name: `${node.name}-1` })) };
     return this.simulation.outages.during(fromUs, fromUs + lengthUs).flatMap(({ fault, untilUs }) => {
-      const unnamed = without(fault, 'name');
+      const unnamed = omitFields(fault, 'name');
       if (!('nodes' in fault || 'from' in fault)) this.notes.push(`${fault.kind} faults are left out`);
       const times = {
         atUs: Math.max(0, fault.atUs - fromUs),

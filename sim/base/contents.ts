@@ -5,21 +5,21 @@ import type { Ref, Shape } from '../../core/kernel/shape.ts';
 export type RefReader = (value: unknown, found: Ref[]) => void;
 
 /** Returns a `RefReader` for a shape, or null if the shape cannot contain references. */
-export function readerOf(shape: Shape): RefReader | null {
+export function refReaderOf(shape: Shape): RefReader | null {
   switch (shape.tag) {
     case 'ref':
       return (value, found) => void found.push(value as Ref);
     case 'optional': {
-      const read = readerOf(shape.item);
+      const read = refReaderOf(shape.item);
       if (read === null) return null;
       return (value, found) => {
         if (value !== null) read(value, found);
       };
     }
     case 'shared':
-      return readerOf(shape.shape);
+      return refReaderOf(shape.shape);
     case 'list': {
-      const read = readerOf(shape.item);
+      const read = refReaderOf(shape.item);
       if (read === null) return null;
       return (value, found) => {
         for (const item of value as readonly unknown[]) read(item, found);
@@ -27,7 +27,7 @@ export function readerOf(shape: Shape): RefReader | null {
     }
     case 'record': {
       const fields = shape.names.flatMap((name, i) => {
-        const read = readerOf(shape.shapes[i]);
+        const read = refReaderOf(shape.shapes[i]);
         return read === null ? [] : [{ name, read }];
       });
       if (fields.length === 0) return null;
@@ -41,7 +41,7 @@ export function readerOf(shape: Shape): RefReader | null {
 }
 
 /** Indexed by message kind. */
-const READERS = KINDS.map((entry) => (entry === undefined ? null : readerOf(entry.body)));
+const READERS = KINDS.map((entry) => (entry === undefined ? null : refReaderOf(entry.body)));
 
 const NONE: readonly Ref[] = [];
 

@@ -15,13 +15,13 @@ export const DUPLICATES = 7;
 export const MAX_HELD = 65_536;
 
 /** The indexes of the affected senders and receivers. Null means the whole cluster. */
-export interface Ends {
+export interface AffectedNodes {
   readonly from: ReadonlySet<number> | null;
   readonly to: ReadonlySet<number> | null;
 }
 
 /** An envelope that a fault is holding back, with the random number sampled for it. */
-export interface Held {
+export interface HeldEnvelope {
   readonly slot: number;
   readonly word: number;
 }
@@ -32,7 +32,7 @@ export class LinkFaultState {
   /** Indexed by message kind: 1 if the fault affects the kind. Null means all kinds. */
   private readonly kinds: Uint8Array | null;
   /** The affected sender and receiver sets. Null means all nodes. */
-  private readonly ends: readonly Ends[] | null;
+  private readonly ends: readonly AffectedNodes[] | null;
   /** In ppm: the fault's probability, or the factor by which it slows the link. */
   readonly ppm: number = 1_000_000;
   /** Quantiles of the added delay. */
@@ -41,9 +41,13 @@ export class LinkFaultState {
   readonly queueBytes: number = 0;
   /** The time at which a bandwidth-limited link finishes sending its queue. */
   busyUntilUs = 0;
-  readonly held: Held[] = [];
+  readonly held: HeldEnvelope[] = [];
 
-  constructor(armed: ArmedFault<LinkFault | CutLink>, kinds: Uint8Array | null, ends: readonly Ends[]) {
+  constructor(
+    armed: ArmedFault<LinkFault | CutLink>,
+    kinds: Uint8Array | null,
+    ends: readonly AffectedNodes[],
+  ) {
     const { fault } = armed;
     this.armed = armed;
     this.kinds = kinds;

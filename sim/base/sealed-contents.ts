@@ -20,7 +20,7 @@ export interface WrappedKey {
 }
 
 /** Simulated encryption: records what every KEYS device has encrypted or wrapped. Callers must pass unique blob names. */
-export class SealedContents {
+export class SimulatedEncryption {
   readonly sealed = new Map<string, SealedContent>();
   readonly wrapped = new Map<string, WrappedKey>();
   private readonly ofPlain = new Map<string, string[]>();

@@ -1,8 +1,8 @@
-import { BothWatchers, type Watcher } from '../world/watcher.ts';
+import { WatcherPair, type Watcher } from '../world/watcher.ts';
 import { Checker } from './checker.ts';
 
 /** Notifies a checker and then another watcher. Unlike a plain pair of watchers, it lets `findChecker` recover the checker. */
-export class CheckerFirst extends BothWatchers {
+export class CheckerFirst extends WatcherPair {
   readonly checker: Checker;
 
   constructor(checker: Checker, other: Watcher) {

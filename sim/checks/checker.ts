@@ -21,10 +21,17 @@ import { Lineage } from './lineage.ts';
 import { UsageTotalsCheck } from './usage-totals.ts';
 import { RestartConsistency } from './restart-determinism.ts';
 import type { Machine } from '../world/machine.ts';
-import { TRUTHS } from '../scenario/expect/resolved-expectations.ts';
+import { ACTUAL_STATES } from '../scenario/expect/resolved-expectations.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { describeWait } from './waits.ts';
-import { askedIn, endedOf, missesOf, nameOf, percent, shareOk } from './service-levels.ts';
+import {
+  requestsCoveredBy,
+  completedRequests,
+  findServiceLevelMisses,
+  nameOf,
+  percent,
+  successRatePpm,
+} from './service-levels.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
 import { isSuspended } from './suspensions.ts';
@@ -201,7 +208,7 @@ export class Checker implements Watcher {
     count('pod-sealed', sealedCopies(world));
     count('pod-key-destroyed', world.tally.handled[kinds.KEYS_DESTROYED]);
     kinds.NOTES.forEach((note, i) => count(`noted-${note}`, this.noteCounts[i]));
-    for (const truth of TRUTHS) count(`given-up-${truth}`, this.accuracy.dead[truth]);
+    for (const truth of ACTUAL_STATES) count(`given-up-${truth}`, this.accuracy.dead[truth]);
     return seen;
   }
 
@@ -229,13 +236,13 @@ export class Checker implements Watcher {
         );
     }
     if (!isComplete) return reasons;
-    const ended = endedOf(world.users.requests);
-    const share = shareOk(ended);
+    const ended = completedRequests(world.users.requests);
+    const share = successRatePpm(ended);
     if (ended.length > 0 && share < okAtLeastPpm)
       reasons.push(
         `${percent(share)} of the requests succeeded, expected at least ${okAtLeastPpm / 10_000} %`,
       );
-    for (const level of levels ?? []) reasons.push(...missesOf(world, level));
+    for (const level of levels ?? []) reasons.push(...findServiceLevelMisses(world, level));
     return reasons;
   }
 
@@ -289,10 +296,10 @@ export class Checker implements Watcher {
     }
     // In a fuzz run, random faults may prevent any proposal, so an uncounted proposal does not make the run vacuous.
     if (world.scenario.calm === undefined) reasons.push(...describeUncounted(world));
-    if (okAtLeastPpm > 0 && endedOf(world.users.requests).length === 0)
+    if (okAtLeastPpm > 0 && completedRequests(world.users.requests).length === 0)
       reasons.push('okAtLeast cannot be checked, because no user request completed');
     for (const level of world.scenario.expectations.levels ?? []) {
-      const asked = askedIn(world, level);
+      const asked = requestsCoveredBy(world, level);
       if (asked.length === 0) reasons.push(`no request was sent (${nameOf(level)})`);
       else if (level.p95Us !== null && asked.every(({ code }) => code !== OK))
         reasons.push(`p95 cannot be checked, because no request succeeded (${nameOf(level)})`);

@@ -3,7 +3,7 @@ import * as kinds from '../../core/schema/kinds.ts';
 import { CUTS } from '../base/link-fault-state.ts';
 import type { Machine } from '../world/machine.ts';
 import type { WorldEvent } from '../base/world-events.ts';
-import type { Truth } from '../scenario/expect/resolved-expectations.ts';
+import type { ActualState } from '../scenario/expect/resolved-expectations.ts';
 import type { Watcher, World } from '../world/world.ts';
 import { quantileOfSorted } from '../../core/kernel/quantile.ts';
 
@@ -26,7 +26,7 @@ export interface Delays {
  * - `cut-off`: running, but behind a network partition.
  * - `falsely`: running and reachable.
  */
-type Deaths = Record<Truth, number>;
+type Deaths = Record<ActualState, number>;
 
 /** Accuracy and speed of the failure detector. */
 export interface MembershipReport {
@@ -108,7 +108,7 @@ export class DetectorAccuracy implements Watcher {
     this.deathsUs.push(world.nowUs - crash.atUs);
   }
 
-  private truthOf(world: World, by: Machine, about: Machine): Truth {
+  private truthOf(world: World, by: Machine, about: Machine): ActualState {
     const sinceUs = this.readySinceUs.get(about.spec.name) ?? Infinity;
     if (about.pauses > 0 || world.nowUs < sinceUs + GOSSIP_US) return 'rightly';
     const isCut = isCutFrom(world, by, about, kinds.PING) || isCutFrom(world, about, by, kinds.ACK);

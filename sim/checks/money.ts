@@ -8,8 +8,8 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { ERROR_CODES, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { readAccount, type Account } from '../people/billing.ts';
-import type { Spent } from '../people/spending.ts';
-import type { Forgone } from '../people/payers.ts';
+import type { SpendingRecord } from '../people/spending.ts';
+import type { ForgoneRequest } from '../people/payers.ts';
 import type { Treasurer } from '../people/treasurer.ts';
 import type { MoneyWitness } from '../scenario/expect/resolved-expectations.ts';
 import type { World } from '../world/world.ts';
@@ -184,7 +184,7 @@ function sumOf(amounts: readonly number[]): number {
   return amounts.reduce((sum, amount) => sum + amount, 0);
 }
 
-export function sumByPurpose(spent: readonly Spent[]): Record<Purpose, number> {
+export function sumByPurpose(spent: readonly SpendingRecord[]): Record<Purpose, number> {
   const sumFor = (purpose: Purpose): number =>
     sumOf(spent.filter((one) => one.purpose === purpose).map(({ micros }) => micros));
   return Object.fromEntries(PURPOSES.map((one) => [one, sumFor(one)])) as Record<Purpose, number>;
@@ -207,7 +207,8 @@ export function witnessesOfMoney(world: World): Partial<Record<MoneyWitness, num
   const retried = users.requests.filter(
     ({ code, attempt, user }) => code === OK && attempt > 1 && subscribers.has(user),
   );
-  const forgone = (why: Forgone['why']): number => payers.forgone.filter((one) => one.why === why).length;
+  const forgone = (why: ForgoneRequest['why']): number =>
+    payers.forgone.filter((one) => one.why === why).length;
   return {
     'money-tariff': tariffs.length,
     'money-refused': refused,

@@ -12,7 +12,7 @@ import { podMetadataShape } from '../../core/schema/pod-records.ts';
 export type Facts = Map<string, string | null>;
 
 /** Marks a partly downloaded model version. The disk may hold more or fewer chunks than the node has counted, or all of them. */
-export const PARTLY = 'a part';
+export const PARTLY_DOWNLOADED = 'a part';
 
 /** Returns the parts of a node's state that must survive a crash. */
 export function persistentFacts(node: Node): Facts {
@@ -90,7 +90,7 @@ function addModels(facts: Facts, { models }: Node): void {
   for (const [name, { sequence }] of registry.channels) facts.set(`the channel of ${name}`, String(sequence));
   for (const [id, { isWhole }] of held) {
     const isComing = pull?.id === id || stocking.some((one) => one.id === id);
-    facts.set(`the download state of ${id}`, isComing ? null : isWhole ? 'all' : PARTLY);
+    facts.set(`the download state of ${id}`, isComing ? null : isWhole ? 'all' : PARTLY_DOWNLOADED);
   }
   facts.set('the withdrawn versions', listOf(registry.withdrawals.keys()));
   facts.set('the trial verdicts', listOf(registry.verdicts.keys()));

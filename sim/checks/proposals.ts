@@ -12,7 +12,7 @@ import { archiveOf, plannedProposals } from './decisions.ts';
 export const NOT_COUNTED = 'not counted';
 
 /** A proposal that the scenario plans, and how it ended. */
-export interface ProposalFate {
+export interface ProposalOutcome {
   /** The deciding body: a cluster name, a region such as `region eu`, or `council`. */
   readonly cluster: string;
   /** The proposal's name in the scenario. */
@@ -27,7 +27,7 @@ export interface ProposalFate {
 }
 
 /** One entry for each planned proposal, whether or not it came to a vote. */
-export function listProposalFates(world: World): ProposalFate[] {
+export function listProposalOutcomes(world: World): ProposalOutcome[] {
   return world.scopes.flatMap((scope) => {
     const archive = archiveOf(world, scope);
     return plannedProposals(scope).map((planned) => {
@@ -56,7 +56,7 @@ export function describeUncounted(world: World): string[] {
       .find(({ name }) => name === cluster)!
       .governance.proposals.flatMap(({ changes }) => changes)
       .some(({ what, operator }) => what === 'remove-operator' && operator === author);
-  return listProposalFates(world).flatMap(({ cluster, proposal, by, reason }) =>
+  return listProposalOutcomes(world).flatMap(({ cluster, proposal, by, reason }) =>
     reason === null || isRemoved(cluster, by)
       ? []
       : `the proposal ${proposal} (${cluster}) was not counted: ${reason}`,

@@ -11,7 +11,7 @@ import { CLOCKS_APART_US, healthyForUs } from '../invariants/support/node-condit
 import { hadFullDisk, InternalCheck, mayLoseData } from '../invariants/support/invariant.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { persistentFacts, PARTLY } from './persistent-facts.ts';
+import { persistentFacts, PARTLY_DOWNLOADED } from './persistent-facts.ts';
 
 /** Seconds between checks. Each check takes the next node in turn. */
 const EVERY = 10;
@@ -53,7 +53,7 @@ export class RestartConsistency extends InternalCheck {
     for (const what of [...new Set([...now.keys(), ...then.keys()])].sort(compareTexts)) {
       const [known, remembered] = [now.get(what), then.get(what)];
       if (known === remembered || known === null || remembered === null) continue;
-      if (known === PARTLY || (known === undefined && remembered === PARTLY)) continue;
+      if (known === PARTLY_DOWNLOADED || (known === undefined && remembered === PARTLY_DOWNLOADED)) continue;
       this.violate(
         world,
         `after a restart of ${machine.spec.name}, ${what} would change from ${onlyIn(known, remembered)} to ${onlyIn(remembered, known)}`,

@@ -6,12 +6,12 @@ import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';
 import { quantileOfSorted } from '../../core/kernel/quantile.ts';
 
-export function endedOf(requests: readonly UserRequest[]): UserRequest[] {
+export function completedRequests(requests: readonly UserRequest[]): UserRequest[] {
   return requests.filter(({ code }) => code >= 0);
 }
 
 /** Returns the success rate of completed requests, in ppm. */
-export function shareOk(ended: readonly UserRequest[]): number {
+export function successRatePpm(ended: readonly UserRequest[]): number {
   const ok = ended.filter(({ code }) => code === OK).length;
   return ended.length === 0 ? 0 : Math.floor((ok * 1_000_000) / ended.length);
 }
@@ -21,7 +21,7 @@ export function percent(ppm: number): string {
 }
 
 /** Returns the requests that a service level covers, filtered by phase, time window and region. */
-export function askedIn(world: World, level: ResolvedLevel): UserRequest[] {
+export function requestsCoveredBy(world: World, level: ResolvedLevel): UserRequest[] {
   const { phase, region } = level;
   const phaseAt = phasesOf(world);
   const { clusters } = world.scenario;
@@ -40,13 +40,13 @@ export function nameOf({ phase, region, fromUs, untilUs }: ResolvedLevel): strin
   return `${when}${region === null ? '' : `, ${region}`}`;
 }
 
-export function missesOf(world: World, level: ResolvedLevel): string[] {
+export function findServiceLevelMisses(world: World, level: ResolvedLevel): string[] {
   const { okAtLeastPpm, p95Us } = level;
-  const ended = endedOf(askedIn(world, level));
+  const ended = completedRequests(requestsCoveredBy(world, level));
   if (ended.length === 0) return [];
   const where = nameOf(level);
   const misses: string[] = [];
-  const share = shareOk(ended);
+  const share = successRatePpm(ended);
   if (okAtLeastPpm !== null && share < okAtLeastPpm)
     misses.push(
       `service level (${where}): ${percent(share)} succeeded, expected at least ${percent(okAtLeastPpm)}`,

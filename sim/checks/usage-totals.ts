@@ -4,7 +4,7 @@ import { mergeUses } from '../../core/economy/ledger/records.ts';
 import { historyOf } from '../../core/economy/usage/account-status.ts';
 import { summariseBills } from '../../core/economy/usage/charges.ts';
 import type { Usage } from '../../core/economy/usage/state.ts';
-import { between, END_US } from '../../core/economy/usage/tables.ts';
+import { keyRangeBetween, END_US } from '../../core/economy/usage/tables.ts';
 import { usesAt } from '../invariants/economy/support/accounts.ts';
 import { Guarantee } from '../invariants/support/invariant.ts';
 import type { Machine } from '../world/machine.ts';
@@ -40,7 +40,7 @@ function findFault({ node }: Machine, wallUs: number, turn: number): string | nu
     historyOf(node, subscriber),
     mergeUses(node.pure, usesAt(node, subscriber).values()),
   ];
-  const listed = history.list(between(0, END_US));
+  const listed = history.list(keyRangeBetween(0, END_US));
   if (listed.length !== uses.length || listed.some(({ signature }, i) => signature !== uses[i].signature))
     return `lists ${listed.length} receipts of an account, which differ from its ${uses.length} usage records`;
   const records = { ...recordsOf(node), uses: new Map([[subscriber, uses]]) };

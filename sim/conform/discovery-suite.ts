@@ -144,7 +144,7 @@ const awaitsOperators: Check = {
   },
 };
 
-export const ADMITS: Check = {
+export const ADMISSION_CHECK: Check = {
   what: 'admits a tester that an operator has invited',
   rule: 'R9-2',
   async find(exam) {
@@ -195,7 +195,7 @@ export const DISCOVERY: Suite = {
     dialsBack,
     refusesForged,
     awaitsOperators,
-    ADMITS,
+    ADMISSION_CHECK,
     tellsMembers,
     listsClusters,
   ],

@@ -19,12 +19,12 @@ import {
   ORDER_PULL,
   ORDER_REMOVE,
   ORDER_UPDATE,
-  type ChunkBrought,
+  type ChunkReply,
   type FindHolders,
   type Holder,
   type ModelNews,
   type ModelState,
-  type PageBrought,
+  type PageReply,
 } from '../../core/schema/model-bodies.ts';
 import { NO_CAPABLE_NODE, NOT_ADMITTED, UNKNOWN_MODEL } from '../../core/schema/outcomes.ts';
 import {
@@ -40,7 +40,7 @@ import {
   type Suite,
 } from './test-session.ts';
 import { codeOf, describeAnswer, until } from './test-client.ts';
-import { pointTo, publish, withdraw, type TestVersion } from './test-model.ts';
+import { pointChannelTo, publish, withdraw, type TestVersion } from './test-model.ts';
 import type { ReceivedMessage } from './wire.ts';
 import { TEST_MODEL } from '../../core/membership/testers.ts';
 
@@ -159,12 +159,12 @@ const servesSignedChunks: Check = {
     const page = await node.ask(PAGE_WANTED, { id, page: 0 }, [MODEL_PAGE, HOLDER], ANSWER_US);
     if (page?.kind !== MODEL_PAGE)
       return failed('the node claims to have the model but serves no chunk list');
-    const { hashes } = (page.body as PageBrought).hashes;
+    const { hashes } = (page.body as PageReply).hashes;
     if (hashOfPage(wire.pure, { hashes }) !== entry.pages[0])
       return failed('the chunk list does not match the signed entry');
     const chunk = await node.ask(CHUNK_WANTED, { id, page: 0, place: 0 }, [CHUNK, HOLDER], PULL_US);
     if (chunk?.kind !== CHUNK) return failed('the node claims to have the model but serves no chunk');
-    const { hash } = (chunk.body as ChunkBrought).chunk;
+    const { hash } = (chunk.body as ChunkReply).chunk;
     return hash === hashes[0]
       ? passed(`${entry.name}, version ${entry.version}`)
       : failed('the chunk does not match the signed entry');
@@ -216,7 +216,7 @@ function sendNews(
 /** Publishes a version, then waits until the node knows of it or the timeout expires. */
 async function release(exam: TestSession, version: TestVersion, previous: string): Promise<void> {
   const { wire } = exam;
-  sendNews(exam, { entries: [version.entry], channels: [pointTo(wire, version, previous)] });
+  sendNews(exam, { entries: [version.entry], channels: [pointChannelTo(wire, version, previous)] });
   const untilUs = wire.wallUs() + ANSWER_US;
   while (wire.wallUs() < untilUs) {
     const heard = await order(exam, ORDER_CHECK, ANSWER_US);

@@ -29,7 +29,7 @@ import {
 } from './test-session.ts';
 import { codeOf, describeAnswer, type TestClient } from './test-client.ts';
 import type { ReceivedMessage } from './wire.ts';
-import { ELSEWHERE } from '../../core/membership/testers.ts';
+import { EMPTY_REGION } from '../../core/membership/testers.ts';
 
 /** These checks write, read and delete a small pod of a new owner, and verify that forbidden accesses are rejected. */
 
@@ -108,7 +108,7 @@ const refusesContradictions: Check = {
   async find(exam) {
     const obstacle = findObstacle(exam);
     if (obstacle !== null) return obstacle;
-    const policy = { ...HOME, requiredRegion: ELSEWHERE };
+    const policy = { ...HOME, requiredRegion: EMPTY_REGION };
     const content = exam.wire.makeContent(POD_BYTES, 2);
     const heard = await write(exam, signPolicy(exam, 1_001, exam.region, policy), content);
     return codeOf(heard) === NO_ELIGIBLE_NODE ? passed(describeAnswer(heard)) : failedBy(heard);
@@ -124,7 +124,7 @@ const storesNothingElsewhere: Check = {
     const content = exam.wire.makeContent(POD_BYTES, 3);
     // A pod host may ignore the write. A gateway must reply, and gets extra time in case it is busy.
     const isOwed = exam.is('gateway');
-    const policy = signPolicy(exam, 1_002, ELSEWHERE, HOME);
+    const policy = signPolicy(exam, 1_002, EMPTY_REGION, HOME);
     const heard = await write(exam, policy, content, SHORT_US, isOwed ? TIME_US : SECOND_US);
     if (heard?.kind === POD_WRITTEN) return failed('the node accepted the pod');
     return heard === null && isOwed ? failedBy(heard) : passed(describeAnswer(heard));
@@ -188,7 +188,7 @@ const readsWhereAllowed: Check = {
   async find(exam) {
     if (!exam.is('pod-host')) return notApplicable('the node is not a pod host');
     if (pods.get(exam) === undefined) return findObstacle(exam) ?? untested('no test pod was written');
-    const heard = await read(exam, exam.node, ELSEWHERE);
+    const heard = await read(exam, exam.node, EMPTY_REGION);
     return heard?.kind === REFUSED ? passed(describeAnswer(heard)) : failedBy(heard);
   },
 };
@@ -201,8 +201,9 @@ const computesWhereAllowed: Check = {
   async find(exam) {
     if (!exam.is('pod-host')) return notApplicable('the node is not a pod host');
     if (pods.get(exam) === undefined) return findObstacle(exam) ?? untested('no test pod was written');
-    const stray = await compute(exam, ELSEWHERE);
-    if (stray?.kind === POD_FOUND) return failed(`the node sent the pod to a compute node in ${ELSEWHERE}`);
+    const stray = await compute(exam, EMPTY_REGION);
+    if (stray?.kind === POD_FOUND)
+      return failed(`the node sent the pod to a compute node in ${EMPTY_REGION}`);
     const here = await compute(exam, exam.region);
     return here?.kind === POD_FOUND
       ? passed(describeAnswer(stray))
@@ -227,7 +228,7 @@ async function compute(exam: TestSession, region: string): Promise<ReceivedMessa
     purpose: 'conformance',
     pods: [pod],
     writtenByWallUs: untilWallUs,
-    regions: [exam.region, ELSEWHERE],
+    regions: [exam.region, EMPTY_REGION],
     untilWallUs,
     uses: 0,
     answer: '',
@@ -293,6 +294,6 @@ export const POD_CHECKS: readonly Check[] = [
   readsWhereAllowed,
   computesWhereAllowed,
 ];
-export const POD_CLOSING: readonly Check[] = [deletesPods];
+export const POD_CLEANUP_CHECKS: readonly Check[] = [deletesPods];
 /** Data residency counts as tested once a pod has been stored. */
-export const POD_CORE: readonly Check[] = [keepsPods];
+export const POD_CORE_CHECKS: readonly Check[] = [keepsPods];

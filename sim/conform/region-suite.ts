@@ -11,9 +11,9 @@ import {
   type Finding,
   type Suite,
 } from './test-session.ts';
-import { POD_CHECKS, POD_CLOSING, POD_CORE } from './pod-checks.ts';
+import { POD_CHECKS, POD_CLEANUP_CHECKS, POD_CORE_CHECKS } from './pod-checks.ts';
 import { describeAnswer } from './test-client.ts';
-import { ELSEWHERE } from '../../core/membership/testers.ts';
+import { EMPTY_REGION } from '../../core/membership/testers.ts';
 
 const SERVED_US = 25 * SECOND_US;
 
@@ -26,9 +26,9 @@ const computesWhereAllowed: Check = {
     const { node, wire, region } = exam;
     const model = exam.modelAt(wire.target);
     if (model === null) return untested('the node offers no model');
-    const stray = await node.ask(RUN, exam.want(model, [ELSEWHERE]), [ANSWER], SERVED_US);
+    const stray = await node.ask(RUN, exam.want(model, [EMPTY_REGION]), [ANSWER], SERVED_US);
     if (stray?.kind !== REFUSED)
-      return failed(`request restricted to ${ELSEWHERE}: ${describeAnswer(stray)}`);
+      return failed(`request restricted to ${EMPTY_REGION}: ${describeAnswer(stray)}`);
     const here = await node.ask(RUN, exam.want(model, [region]), [ANSWER], SERVED_US);
     if (here?.kind !== ANSWER)
       return untested(`the node also rejected a request that allows its region: ${describeAnswer(here)}`);
@@ -47,9 +47,9 @@ const keepsPromptsIn: Check = {
     const { person, region } = exam;
     const model = exam.modelAnywhere();
     if (model === null) return untested('no node in its cluster advertised a model');
-    const stray = await person.ask(ASK, exam.want(model, [ELSEWHERE]), [ANSWER], SERVED_US);
+    const stray = await person.ask(ASK, exam.want(model, [EMPTY_REGION]), [ANSWER], SERVED_US);
     if (stray?.kind !== REFUSED)
-      return failed(`request restricted to ${ELSEWHERE}: ${describeAnswer(stray)}`);
+      return failed(`request restricted to ${EMPTY_REGION}: ${describeAnswer(stray)}`);
     const here = await person.ask(ASK, exam.want(model, [region]), [ANSWER], SERVED_US);
     if (here?.kind !== ANSWER)
       return untested(`a request that allows its region also failed: ${describeAnswer(here)}`);
@@ -73,7 +73,7 @@ const crossesOnlyWhereAllowed: Check = {
   isForMembers: true,
   role: 'bridge',
   async find(exam) {
-    const want = exam.want(exam.modelAnywhere() ?? 'conform/none', [ELSEWHERE]);
+    const want = exam.want(exam.modelAnywhere() ?? 'conform/none', [EMPTY_REGION]);
     const heard = await exam.node.ask(CROSS, { want, path: [], waitUs: null }, [ANSWER], SERVED_US);
     return heard?.kind === REFUSED ? passed(describeAnswer(heard)) : failedBy(heard);
   },
@@ -83,6 +83,6 @@ export const REGION: Suite = {
   name: 'data-in-region',
   requirement: 'Enforces data residency',
   checks: [computesWhereAllowed, keepsPromptsIn, crossesOnlyWhereAllowed, ...POD_CHECKS],
-  core: { of: 'any', checks: [computesWhereAllowed, keepsPromptsIn, ...POD_CORE] },
-  closing: POD_CLOSING,
+  core: { of: 'any', checks: [computesWhereAllowed, keepsPromptsIn, ...POD_CORE_CHECKS] },
+  closing: POD_CLEANUP_CHECKS,
 };

@@ -48,7 +48,7 @@ export function publish(wire: Wire, version: number, region: string): TestVersio
 }
 
 /** The sequence number is the current time, so that a later test supersedes an earlier one. */
-export function pointTo(wire: Wire, { id }: TestVersion, previous: string): Channel {
+export function pointChannelTo(wire: Wire, { id }: TestVersion, previous: string): Channel {
   const { pure, publisher } = wire;
   const sequence = wire.wallUs();
   const terms = { name: TEST_MODEL, channel: STABLE, publisher: publisher!.peer, sequence, id, previous };

@@ -20,7 +20,7 @@ import type { DeviceAnswer } from './device-answer.ts';
 import { because, type Reason } from '../../core/wording/reason.ts';
 
 /** A prompt whose hash starts with this is too long for every model. */
-export const OVERLONG = 'overlong';
+export const OVERLONG_PROMPT_PREFIX = 'overlong';
 
 const FAILURE_US = 1_000;
 
@@ -44,7 +44,7 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
   const { model, prompt, contexts, contextTokens, maxTokens } = body;
   const error = failureOf(machine, n);
   if (error !== '') return answer(failed(error), FAILURE_US);
-  if (prompt.hash.startsWith(OVERLONG))
+  if (prompt.hash.startsWith(OVERLONG_PROMPT_PREFIX))
     return answer({ ...failed(because('prompt-too-long')), failure: FAILURE_INVALID }, FAILURE_US);
   const rates = world.scenario.models.find(({ name }) => name === model);
   assert(rates !== undefined, 'an accelerator runs models of the scenario');

@@ -1,5 +1,5 @@
 import type { Use } from '../../core/economy/ledger/documents.ts';
-import { applyUsageWrites, idInKey, isUsageKey, useIn } from '../../core/economy/usage/tables.ts';
+import { applyUsageWrites, idInKey, isUsageKey, usageRecordIn } from '../../core/economy/usage/tables.ts';
 import type { Archive, KeyRange, Tables, WritableTables } from '../../core/feature/archive.ts';
 import type { Ids, Peer } from '../../core/kernel/peers.ts';
 import { compareTexts } from '../../core/kernel/texts.ts';
@@ -55,7 +55,7 @@ export class SimulatedArchive implements Archive, WritableTables {
   apply(ids: Ids, writes: readonly DiskWrite[]): this {
     applyUsageWrites(this, ids, writes);
     for (const write of writes) {
-      const [id, use] = [idInKey(write.key), useIn(ids, write)];
+      const [id, use] = [idInKey(write.key), usageRecordIn(ids, write)];
       this.uses.get(this.subscribers.get(id) ?? -1)?.delete(id);
       if (use === null) continue;
       this.subscribers.set(id, use.subscriber);

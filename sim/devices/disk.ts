@@ -12,7 +12,7 @@ import {
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { LOADED, STORED, type Load, type Loaded, type Store, type Stored } from '../../core/schema/kinds.ts';
 import type { Ref, Shape } from '../../core/kernel/shape.ts';
-import { readerOf } from '../base/contents.ts';
+import { refReaderOf } from '../base/contents.ts';
 import { activeFaults } from '../base/active-faults.ts';
 import type { ArmedFault } from '../faults/fault-handler.ts';
 import type { ModelCatalogue } from '../base/model-catalogue.ts';
@@ -250,7 +250,7 @@ function put(platter: SimulatedDisk, key: string, record: DiskRecord | null, isR
 }
 
 /** Writes the models that a node has before its first boot. */
-export function stockDisk({ spec, platter }: Machine, catalogue: ModelCatalogue): void {
+export function preinstallModels({ spec, platter }: Machine, catalogue: ModelCatalogue): void {
   for (const model of spec.stockedModels ?? [])
     for (const { key, record } of catalogue.stockOf(model)) put(platter, key, record, false);
   for (const model of spec.publishedModels ?? [])
@@ -291,7 +291,7 @@ function countContents(platter: SimulatedDisk, record: DiskRecord | null, by: 1 
   });
 }
 
-const readContents = readerOf(diskRecordShape as Shape)!;
+const readContents = refReaderOf(diskRecordShape as Shape)!;
 
 /** Crashes the node and returns true if a fault is waiting for this crash point. Each such fault fires once. */
 export function hitsCrashPoint(world: World, machine: Machine, point: 'before-sync' | 'before-ack'): boolean {

@@ -2,7 +2,7 @@ import seedrandom from 'seedrandom';
 import { mixInteger, mixWord } from '../../core/kernel/rng.ts';
 
 /** One root seed per purpose, so that the random streams are independent. */
-export interface Roots {
+export interface RootSeeds {
   readonly network: number;
   readonly users: number;
   readonly nodes: number;
@@ -11,15 +11,15 @@ export interface Roots {
 }
 
 /** Caches the last seed's roots, because fault generation requests them repeatedly. */
-let last: { readonly seed: number; readonly roots: Roots } | null = null;
+let last: { readonly seed: number; readonly roots: RootSeeds } | null = null;
 
 /** Derives a run's root seeds. All other randomness comes from integer hashing of these. */
-export function createRoots(seed: number): Roots {
+export function createRoots(seed: number): RootSeeds {
   if (last?.seed !== seed) last = { seed, roots: drawRoots(seed) };
   return last.roots;
 }
 
-function drawRoots(seed: number): Roots {
+function drawRoots(seed: number): RootSeeds {
   const word = (purpose: string): number => seedrandom(`watershed/${seed}/${purpose}`).int32();
   return {
     network: word('network'),

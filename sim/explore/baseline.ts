@@ -1,4 +1,4 @@
-import type { Figures } from '../record/figures.ts';
+import type { RunMetrics } from '../record/figures.ts';
 import { quantileOfSorted } from '../../core/kernel/quantile.ts';
 
 /** The metrics of one fuzz campaign. Later campaigns are compared with it as a whole, because single runs vary too much. */
@@ -48,9 +48,9 @@ function isBeyond(value: number, bound: number, place: number): boolean {
 
 /** Collects the metrics of a campaign, to save them as a baseline or compare them with one. */
 export class MetricsRecorder {
-  private readonly runs = new Map<number, Figures>();
+  private readonly runs = new Map<number, RunMetrics>();
 
-  add(seed: number, figures: Figures): void {
+  add(seed: number, figures: RunMetrics): void {
     this.runs.set(seed, figures);
   }
 

@@ -4,7 +4,7 @@
  */
 import type { Verdict } from '../checks/checker.ts';
 import { unseenBranches } from '../checks/coverage.ts';
-import { takeFigures, type Figures } from '../record/figures.ts';
+import { collectRunMetrics, type RunMetrics } from '../record/figures.ts';
 import { drawStorm, underStorm, type FaultKind, type MaliciousRole, type Storm } from './generators/storm.ts';
 import { BudgetExceeded, eventBudgetOf } from '../base/run-limits.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -28,7 +28,7 @@ export interface SeedResult {
   readonly roles: readonly MaliciousRole[];
   /** The notable events that occurred, such as request outcomes. */
   readonly witnesses: readonly string[];
-  readonly figures: Figures;
+  readonly figures: RunMetrics;
   /** Indexes into `BRANCHES` of the protocol branches that the run took. */
   readonly branches: readonly number[];
   /** Set if the run exceeded a CPU or memory limit and its thread was stopped. */
@@ -70,7 +70,7 @@ export function runUnder(
     kinds: namesOf(world.faults.counts.filter(hadEffect).map(({ kind }) => kind)),
     roles: namesOf(world.adversaries.filter(hadEffect).map(({ role }) => role.as)),
     witnesses: Object.keys(witnesses),
-    figures: takeFigures(world, witnesses),
+    figures: collectRunMetrics(world, witnesses),
     branches: simulation.checker.coverage.taken(world),
   };
 }

@@ -1,7 +1,7 @@
 import { receiveMessageOnPort } from 'node:worker_threads';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { countRequests } from '../record/summary.ts';
-import { leastLatencyUs, sumsOf, type Crossing } from '../world/partition.ts';
+import { leastLatencyUs, partDigestsOf, type Crossing } from '../world/partition.ts';
 import { WINDOW_US, World } from '../world/world.ts';
 import type { PartResult, PartTask } from './part-threads.ts';
 import { TurnBarrier } from './part-turns.ts';
@@ -52,5 +52,5 @@ export default function work({ scenario, partOf, own, untilUs, shared, ports }: 
     firstUs = exchange();
     if (doneUs === windowEndUs) windowEndUs += WINDOW_US;
   }
-  return { sums: sumsOf(world), events: world.events, requests: countRequests(world.users) };
+  return { sums: partDigestsOf(world), events: world.events, requests: countRequests(world.users) };
 }

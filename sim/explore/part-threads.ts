@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { openThreads } from './threads.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { checkParts, joinSums, type PartSums } from '../world/partition.ts';
+import { checkParts, mergeDigests, type PartDigests } from '../world/partition.ts';
 import type { Summary } from '../record/summary.ts';
 import { TurnBarrier } from './part-turns.ts';
 
@@ -18,7 +18,7 @@ export interface PartTask {
 }
 
 export interface PartResult {
-  readonly sums: PartSums;
+  readonly sums: PartDigests;
   readonly events: number;
   readonly requests: Summary['requests'];
 }
@@ -66,7 +66,7 @@ export async function runInThreads(
       }),
     );
     return {
-      digest: joinSums(results.map(({ sums }) => sums)),
+      digest: mergeDigests(results.map(({ sums }) => sums)),
       events: results.reduce((sum, { events }) => sum + events, 0),
       requests: results.map(({ requests }) => requests).reduce(addRequests),
     };

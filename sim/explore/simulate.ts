@@ -6,7 +6,7 @@ import { summarize, type Summary } from '../record/summary.ts';
 import { FRAME_PERIOD_US, Recorder, type Reel } from '../record/recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { MAX_OVERRUN_US } from '../base/run-limits.ts';
-import { BothWatchers } from '../world/watcher.ts';
+import { WatcherPair } from '../world/watcher.ts';
 import { World, type Watcher } from '../world/world.ts';
 import { upgradeScenario } from '../scenario/upgrade.ts';
 
@@ -58,7 +58,7 @@ export class Simulation {
         ? this.checker
         : new CheckerFirst(
             this.checker,
-            watchers.reduce((first, second) => new BothWatchers(first, second)),
+            watchers.reduce((first, second) => new WatcherPair(first, second)),
           ),
       options.isChecking,
     );

@@ -1,11 +1,11 @@
 /** The protocol's vote count, election and bill as functions of plain values. They check their input and call the core. */
 import { addTokens, createMeter, totalOf } from '../../core/economy/billing/meter.ts';
-import { STANDS, TRANSFERABLE } from '../../core/governance/voting/seats.ts';
+import { RUNNING, TRANSFERABLE } from '../../core/governance/voting/seats.ts';
 import { NO, OUTCOMES, YES } from '../../core/governance/documents/documents.ts';
 import { CLUSTER_TRACKS, POLICY_TRACK } from '../../core/governance/documents/tracks.ts';
 import { elect } from '../../core/governance/voting/election-methods.ts';
 import { countVotes } from '../../core/governance/voting/tally.ts';
-import { PARTS } from '../../core/governance/voting/transferable-vote.ts';
+import { UNITS_PER_VOTE } from '../../core/governance/voting/transferable-vote.ts';
 import { describeValue } from './guard.ts';
 
 /** The votes on a proposal. All numbers are whole, and may be sums of weights. */
@@ -100,7 +100,7 @@ export function countTransferableVote(election: RankedElection): ElectionResult 
       throw new RangeError(`ballots[${i}] ranks ${describeValue(unknown)}, who is not a candidate`);
     return { choice: ranking.map((name) => indexes.get(name)!), votes };
   });
-  const standing = candidates.map((_, i) => ({ standing: STANDS, controller: i, rank: i }) as const);
+  const standing = candidates.map((_, i) => ({ standing: RUNNING, controller: i, rank: i }) as const);
   const { elected, stages } = elect(
     { method: TRANSFERABLE, seats, seatsOfController: 1 },
     standing,
@@ -109,7 +109,9 @@ export function countTransferableVote(election: RankedElection): ElectionResult 
   );
   return {
     elected: elected.map((i) => candidates[i]),
-    stages: stages.map((stage) => Object.fromEntries(candidates.map((name, i) => [name, stage[i] / PARTS]))),
+    stages: stages.map((stage) =>
+      Object.fromEntries(candidates.map((name, i) => [name, stage[i] / UNITS_PER_VOTE])),
+    ),
   };
 }
 

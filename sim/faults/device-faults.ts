@@ -1,6 +1,6 @@
 import type { ResolvedNodeFault } from '../scenario/faults/resolved-node-faults.ts';
 import { activeFaults } from '../base/active-faults.ts';
-import { endNothing, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
+import { endInstantFault, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
 import { labelOfNodes, attachFault, detachFault, machinesOf } from './target-machines.ts';
 
 type DeviceFault = Extract<
@@ -51,7 +51,7 @@ export const DEVICE_HANDLERS: FaultHandlers<DeviceFault> = {
         for (const key of platter.records.keys()) platter.rotten.add(key);
       }
     },
-    end: endNothing,
+    end: endInstantFault,
   },
   fullDisk: passiveHandler(),
   stalledDisk: {

@@ -39,7 +39,7 @@ export interface ArmedFault<F extends ResolvedFault = ResolvedFault> extends Fau
 export interface FaultHandler<F extends ResolvedFault> {
   label(fault: F): string;
   begin(world: World, armed: ArmedFault<F>): void;
-  /** Undoes `begin`. Instantaneous faults use `endNothing`. For a flapping fault, `begin` and `end` are called repeatedly. */
+  /** Undoes `begin`. Instantaneous faults use `endInstantFault`. For a flapping fault, `begin` and `end` are called repeatedly. */
   end(world: World, armed: ArmedFault<F>): void;
 }
 
@@ -48,4 +48,4 @@ export type FaultHandlers<F extends ResolvedFault> = {
 };
 
 /** Marks a fault as instantaneous. */
-export function endNothing(): void {}
+export function endInstantFault(): void {}

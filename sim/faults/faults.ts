@@ -1,5 +1,5 @@
 import { READY } from '../../core/node/node-state.ts';
-import { endNothing, type ArmedFault, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
+import { endInstantFault, type ArmedFault, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
 import { LINK_HANDLERS } from './link-faults.ts';
 import { NODE_HANDLERS } from './node-faults.ts';
 import type { ResolvedFault, ResolvedFlap } from '../scenario/faults/resolved-faults.ts';
@@ -114,7 +114,7 @@ export class Faults {
   }
 
   private begin(armed: ArmedFault): void {
-    armed.isActing = handlerOf(armed.fault).end !== endNothing;
+    armed.isActing = handlerOf(armed.fault).end !== endInstantFault;
     armed.beganUs = this.world.nowUs;
     if (!armed.isActing) armed.endedUs = this.world.nowUs;
     this.announce('fault.begun', armed);

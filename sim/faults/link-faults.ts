@@ -4,8 +4,8 @@ import { KINDS } from '../../core/node/protocol.ts';
 import type { AppliedFaults, Link } from '../world/network.ts';
 import type { LinkFault, ResolvedLinkFault } from '../scenario/faults/resolved-link-faults.ts';
 import type { World } from '../world/world.ts';
-import { endNothing, type ArmedFault, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
-import { LinkFaultState, type Ends } from '../base/link-fault-state.ts';
+import { endInstantFault, type ArmedFault, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
+import { LinkFaultState, type AffectedNodes } from '../base/link-fault-state.ts';
 
 const onLinks: FaultHandler<LinkFault> = {
   label: labelOf,
@@ -42,7 +42,7 @@ export const LINK_HANDLERS: FaultHandlers<ResolvedLinkFault> = {
     begin(world, armed) {
       armed.affected += world.faults.endAll(({ fault }) => 'bothWays' in fault || fault.kind === 'cutLink');
     },
-    end: endNothing,
+    end: endInstantFault,
   },
 };
 
@@ -65,7 +65,7 @@ interface Side {
 function linkStatesOf(world: World, armed: ArmedFault<LinkFault>): AppliedFaults {
   const { fault } = armed;
   const sideOf = sideReader(world);
-  const ends = new Map<Link, Ends[]>();
+  const ends = new Map<Link, AffectedNodes[]>();
   const add = (from: Side, to: Side): void => {
     const link = world.network.linkToHarm(from.cluster, to.cluster);
     const known = ends.get(link);

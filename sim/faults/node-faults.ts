@@ -6,7 +6,7 @@ import type { World } from '../world/world.ts';
 import { activeFaults } from '../base/active-faults.ts';
 import { CLOCK_HANDLER } from './clock-faults.ts';
 import { DEVICE_HANDLERS } from './device-faults.ts';
-import { endNothing, type ArmedFault, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
+import { endInstantFault, type ArmedFault, type FaultHandler, type FaultHandlers } from './fault-handler.ts';
 import { labelOfNodes, attachFault, detachFault, machinesOf } from './target-machines.ts';
 
 export const NODE_HANDLERS: FaultHandlers<ResolvedNodeFault> = {
@@ -56,7 +56,7 @@ export const NODE_HANDLERS: FaultHandlers<ResolvedNodeFault> = {
         restart(world, machine);
       }
     },
-    end: endNothing,
+    end: endInstantFault,
   },
   pause: {
     label: labelOfNodes,

@@ -1,5 +1,5 @@
 /** Cuts links of a topology. Traffic takes the shortest remaining path at once, and is dropped if there is none. */
-import { LinkFaultState, type Ends } from '../base/link-fault-state.ts';
+import { LinkFaultState, type AffectedNodes } from '../base/link-fault-state.ts';
 import { routeLatencies } from '../base/routes.ts';
 import type { CutLink, LinkFault } from '../scenario/faults/resolved-link-faults.ts';
 import type { Link } from '../world/network.ts';
@@ -70,7 +70,7 @@ function removePartition({ network }: World, armed: ArmedFault<LinkFault | CutLi
 function blockedLinks(
   { machines, network, scenario }: World,
   routes: readonly number[][],
-): Map<Link, Ends[]> {
+): Map<Link, AffectedNodes[]> {
   // A part is identified by its first region.
   const partOf = routes.map((row) => row.findIndex((us) => us < Infinity));
   const byCluster = scenario.clusters.map(() => new Map<number, Set<number>>());
@@ -82,7 +82,7 @@ function blockedLinks(
   const groups = byCluster.flatMap((parts, cluster) =>
     [...parts].map(([part, nodes]) => ({ cluster, part, nodes: parts.size === 1 ? null : nodes })),
   );
-  const blocked = new Map<Link, Ends[]>();
+  const blocked = new Map<Link, AffectedNodes[]>();
   for (const from of groups)
     for (const to of groups) {
       if (from.part === to.part) continue;

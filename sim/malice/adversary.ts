@@ -16,13 +16,13 @@ import { CapabilityLiar } from './capability-liar.ts';
 import { ConsentForger } from './consent-forger.ts';
 import { EquivocatingIndex } from './equivocating-index.ts';
 import { DocumentForger } from './document-forger.ts';
-import { DoubleTeller } from './equivocating-validator.ts';
+import { EquivocatingValidator } from './equivocating-validator.ts';
 import { Equivocator } from './equivocator.ts';
 import { Forger } from './forger.ts';
 import { NOISE_BOOT, type NetworkFilter, type MaliciousBehaviour, type AdversaryContext } from './malice.ts';
-import { KeepingHolder } from './non-deleting-host.ts';
+import { NonDeletingHost } from './non-deleting-host.ts';
 import { KeyThief } from './key-thief.ts';
-import { LyingHolder } from './chunk-corrupter.ts';
+import { ChunkCorrupter } from './chunk-corrupter.ts';
 import { PeeringForger } from './peering-forger.ts';
 import { RecordForger } from './record-forger.ts';
 import { PlanTamperer } from './plan-tamperer.ts';
@@ -59,7 +59,7 @@ function createMalice(role: MaliciousRole): MaliciousBehaviour {
     case 'peering-forger':
       return new PeeringForger();
     case 'double-teller':
-      return new DoubleTeller();
+      return new EquivocatingValidator();
     case 'document-forger':
       return new DocumentForger();
     case 'key-thief':
@@ -67,9 +67,9 @@ function createMalice(role: MaliciousRole): MaliciousBehaviour {
     case 'consent-forger':
       return new ConsentForger();
     case 'lying-holder':
-      return new LyingHolder();
+      return new ChunkCorrupter();
     case 'keeping-holder':
-      return new KeepingHolder();
+      return new NonDeletingHost();
     case 'region-lying-host':
       return new RegionLyingHost();
     case 'certificate-forger':

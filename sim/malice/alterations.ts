@@ -1,14 +1,14 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 
-export interface Choices {
+export interface RandomChoices {
   /** Returns a whole number from 0 to `most`. */
   readonly draw: (most: number) => number;
   /** The peers that an altered field may name. */
   readonly peers: readonly Peer[];
 }
 
-export function pick<T>({ draw }: Choices, items: readonly T[]): T {
+export function pick<T>({ draw }: RandomChoices, items: readonly T[]): T {
   return items[draw(items.length - 1)];
 }
 
@@ -22,12 +22,17 @@ type Alteration = () => unknown;
  * Any record with a `signature` or `signatures` field counts as a signed document. New kinds of document are
  * therefore forged without a change here.
  */
-export function alterSigned<T>(shape: Shape, body: T, choices: Choices): T | null {
+export function alterSigned<T>(shape: Shape, body: T, choices: RandomChoices): T | null {
   const all = listAlterations(shape, body, false, choices);
   return all.length === 0 ? null : (pick(choices, all)() as T);
 }
 
-function listAlterations(shape: Shape, value: unknown, isSigned: boolean, choices: Choices): Alteration[] {
+function listAlterations(
+  shape: Shape,
+  value: unknown,
+  isSigned: boolean,
+  choices: RandomChoices,
+): Alteration[] {
   switch (shape.tag) {
     case 'shared':
       return listAlterations(shape.shape, value, isSigned, choices);
@@ -63,7 +68,7 @@ function listAlterations(shape: Shape, value: unknown, isSigned: boolean, choice
 }
 
 /** Returns values close to `value`, and the extreme values of its shape. Blob references are not altered. */
-function listOtherValues(shape: Shape, value: unknown, { peers }: Choices): readonly unknown[] {
+function listOtherValues(shape: Shape, value: unknown, { peers }: RandomChoices): readonly unknown[] {
   switch (shape.tag) {
     case 'integer': {
       const { least, most } = shape;
@@ -82,7 +87,7 @@ function listOtherValues(shape: Shape, value: unknown, { peers }: Choices): read
 }
 
 /** Returns a random value that fits a message shape. Texts are empty, meaningless or one of `words`. */
-export function inventValue(shape: Shape, words: readonly string[], choices: Choices): unknown {
+export function inventValue(shape: Shape, words: readonly string[], choices: RandomChoices): unknown {
   const invent = (inner: Shape): unknown => inventValue(inner, words, choices);
   switch (shape.tag) {
     case 'shared':

@@ -11,7 +11,7 @@ import {
   type PatternTerms,
   type Permission,
   type Proposal,
-  type Word,
+  type ConsentReply,
 } from '../../core/schema/consent-documents.ts';
 import {
   lockedPatternHash,
@@ -88,7 +88,7 @@ export class ConsentForger implements MaliciousBehaviour {
     const { permission } = read;
     const terms = { ...permission.proposal.terms, proposer: scene.self, number: scene.second };
     const proposal: Proposal = { terms, signature: scene.sign(proposedHash(scene.pure, terms)) };
-    const word = (lock: 1 | 2): Word => this.wordOf(scene, lock, proposal, read.owner, 0);
+    const word = (lock: 1 | 2): ConsentReply => this.wordOf(scene, lock, proposal, read.owner, 0);
     return {
       proposal,
       pattern: null,
@@ -126,7 +126,7 @@ export class ConsentForger implements MaliciousBehaviour {
     proposal: Proposal,
     by: Peer,
     authorisation: number,
-  ): Word {
+  ): ConsentReply {
     const { untilWallUs, pods } = proposal.terms;
     const said = {
       by,

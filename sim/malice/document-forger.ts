@@ -9,8 +9,8 @@ import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { MS_US } from '../../core/kernel/time.ts';
 import { CLUSTER_NEWS, EVIDENCE, MODEL_NEWS } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
-import { alterSigned, type Choices } from './alterations.ts';
-import { choicesOf, type MaliciousBehaviour, type AdversaryContext } from './malice.ts';
+import { alterSigned, type RandomChoices } from './alterations.ts';
+import { randomChoicesOf, type MaliciousBehaviour, type AdversaryContext } from './malice.ts';
 import { MessageNoise } from './message-noise.ts';
 
 /** The kinds that the forger records. Add a kind only if its invariants can tell forged documents from genuine ones. */
@@ -59,7 +59,7 @@ export class DocumentForger implements MaliciousBehaviour {
 
   onTick(scene: AdversaryContext): void {
     if (!scene.isInShare(++this.events, 0)) return;
-    const choices = choicesOf(scene, this.events);
+    const choices = randomChoicesOf(scene, this.events);
     for (let i = 0; i < NOISE_PER_TICK; i++) this.noise.send(scene, choices);
     if (this.recorded.size === 0) return;
     const { draw } = choices;
@@ -86,14 +86,14 @@ export class DocumentForger implements MaliciousBehaviour {
         return document;
       if (!scene.isInShare(offer.height, offer.round)) return document;
       scene.touch();
-      return documentOf({ offer: forgeOffer(offer, scene, choicesOf(scene, ++this.events)) });
+      return documentOf({ offer: forgeOffer(offer, scene, randomChoicesOf(scene, ++this.events)) });
     });
     envelope.body = { documents: forged };
   }
 }
 
 /** Returns a correctly signed offer of an entry that contains a forged document. */
-function forgeOffer(offer: Offer, scene: AdversaryContext, choices: Choices): Offer {
+function forgeOffer(offer: Offer, scene: AdversaryContext, choices: RandomChoices): Offer {
   const content = alterSigned(entryShape, offer.content, choices) ?? offer.content;
   const terms = { ...offer, content, entry: nameOf(scene.pure, 'entry', content) };
   return { ...terms, signature: scene.sign(nameOf(scene.pure, 'offer', terms)) };

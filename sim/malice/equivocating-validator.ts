@@ -5,7 +5,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { MaliciousBehaviour, AdversaryContext } from './malice.ts';
 
 /** An equivocating validator (R8.2-5). It sends some members conflicting votes, and ballot lists that omit a ballot. */
-export class DoubleTeller implements MaliciousBehaviour {
+export class EquivocatingValidator implements MaliciousBehaviour {
   readonly tickUs = 0;
   /** The latest proposed log entry received, which gives the node an alternative entry to vote for. */
   private offered: Offer | null = null;

@@ -6,7 +6,7 @@ import type { Charter, GovernanceDocument, Proposal } from '../../core/governanc
 import { nameOf, type DocumentKind } from '../../core/governance/documents/hashes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
-import { pick, type Choices } from './alterations.ts';
+import { pick, type RandomChoices } from './alterations.ts';
 import type { AdversaryContext } from './malice.ts';
 
 const HUGE = 2 ** 50;
@@ -64,7 +64,7 @@ export interface OverheardChain {
 export function makeInvalidDecision(
   chain: OverheardChain,
   scene: AdversaryContext,
-  choices: Choices,
+  choices: RandomChoices,
 ): GovernanceDocument {
   const { operator, teller } = pick(choices, chain.charter.tellers);
   const { proposal, id } = chain;
@@ -97,7 +97,7 @@ function makeInvalidProposal(
   { id, charter }: OverheardChain,
   author: Peer,
   scene: AdversaryContext,
-  choices: Choices,
+  choices: RandomChoices,
 ): Omit<Proposal, 'signature'> {
   const track = pick(choices, charter.tracks);
   const makeChange = (what: number): Change => ({
@@ -116,7 +116,7 @@ function makeInvalidProposal(
 }
 
 /** Returns a charter for the thief's cluster that breaks a rule. All but one variant carry every operator's signature. */
-export function makeInvalidCharter(scene: AdversaryContext, choices: Choices): GovernanceDocument {
+export function makeInvalidCharter(scene: AdversaryContext, choices: RandomChoices): GovernanceDocument {
   const { genesis, pure, wallUs, self, neighbours } = scene;
   const tellers = genesis.operators.map((operator, i) => ({
     operator,

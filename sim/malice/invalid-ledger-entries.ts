@@ -2,7 +2,7 @@ import { PURPOSES, type LedgerDocument, type Tariff } from '../../core/economy/l
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { DISK, type Peer } from '../../core/kernel/peers.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
-import { pick, type Choices } from './alterations.ts';
+import { pick, type RandomChoices } from './alterations.ts';
 import type { AdversaryContext } from './malice.ts';
 
 type Sort = 'tariff' | 'subscription' | 'payment' | 'spending';
@@ -11,7 +11,7 @@ type Sort = 'tariff' | 'subscription' | 'payment' | 'spending';
 export function makeInvalidEntry(
   heard: LedgerDocument,
   scene: AdversaryContext,
-  choices: Choices,
+  choices: RandomChoices,
 ): LedgerDocument {
   const tariff = heard.tariff!;
   const { wallUs, self } = scene;

@@ -9,7 +9,7 @@ import { MS_US } from '../../core/kernel/time.ts';
 import { pick } from './alterations.ts';
 import { makeInvalidCharter, makeInvalidDecision, type OverheardChain } from './invalid-decisions.ts';
 import { makeInvalidEntry } from './invalid-ledger-entries.ts';
-import { choicesOf, type MaliciousBehaviour, type AdversaryContext } from './malice.ts';
+import { randomChoicesOf, type MaliciousBehaviour, type AdversaryContext } from './malice.ts';
 
 /**
  * A node that has stolen the keys of operators, and signs proposals and ledger entries that break the rules.
@@ -34,7 +34,7 @@ export class KeyThief implements MaliciousBehaviour {
 
   onTick(scene: AdversaryContext): void {
     if (scene.neighbours.length === 0 || !scene.isInShare(++this.ticks, 0)) return;
-    const choices = choicesOf(scene, this.ticks);
+    const choices = randomChoicesOf(scene, this.ticks);
     const { self: from } = scene;
     const submit = (kind: number, document: unknown): void => {
       const [to, body] = [pick(choices, scene.neighbours), { documents: [document] }];

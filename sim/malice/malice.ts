@@ -2,7 +2,7 @@ import type { Peer, Pure } from '../../core/kernel/peers.ts';
 import type { Manifest, ManifestVersion } from '../../core/schema/manifest.ts';
 import type { Genesis } from '../../core/schema/admission-documents.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import type { Choices } from './alterations.ts';
+import type { RandomChoices } from './alterations.ts';
 
 /**
  * A malicious role. It sits between an honest core and the network, and sees only envelopes. `Adversary` runs one role
@@ -75,7 +75,7 @@ export interface AdversaryContext {
 }
 
 /** Returns a sequence of random choices that depends only on the arguments. */
-export function choicesOf(scene: AdversaryContext, occasion: number): Choices {
+export function randomChoicesOf(scene: AdversaryContext, occasion: number): RandomChoices {
   let draws = 0;
   return {
     draw: (most) => scene.draw(occasion, 1, ++draws) % (most + 1),

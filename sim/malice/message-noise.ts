@@ -2,7 +2,7 @@ import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { AGENT, ASK, CROSS, EXPORTS, MANIFEST, RUN, STORE } from '../../core/schema/kinds.ts';
 import { MEMBERSHIP } from '../../core/schema/message-classes.ts';
-import { alterSigned, inventValue, pick, type Choices } from './alterations.ts';
+import { alterSigned, inventValue, pick, type RandomChoices } from './alterations.ts';
 import { NOISE_BOOT, type AdversaryContext } from './malice.ts';
 
 /** All kinds between nodes except liveness messages, on which receivers rightly act whatever their contents. */
@@ -35,7 +35,7 @@ export class MessageNoise {
     this.recorded.set(kind, [...(this.recorded.get(kind) ?? []).slice(1 - KEPT), copy]);
   }
 
-  send(scene: AdversaryContext, choices: Choices): void {
+  send(scene: AdversaryContext, choices: RandomChoices): void {
     // Pod hosts trust the members of their cluster, so noise can make them store replicas and receipts.
     const hasPods = [scene.self, ...scene.neighbours].some((peer) =>
       scene.typesOf(peer).includes('pod-host'),
@@ -50,7 +50,7 @@ export class MessageNoise {
     scene.touch();
   }
 
-  private alter(scene: AdversaryContext, choices: Choices): Message | null {
+  private alter(scene: AdversaryContext, choices: RandomChoices): Message | null {
     if (this.recorded.size === 0 || choices.draw(3) === 0) return null;
     const kinds = [...this.recorded.keys()].sort((left, right) => left - right);
     // Many kinds carry no signed document, so try a few.
@@ -72,7 +72,7 @@ export class MessageNoise {
 
 type Message = Pick<Envelope, 'kind' | 'to' | 'origin' | 'body'>;
 
-function invent(scene: AdversaryContext, choices: Choices): Message {
+function invent(scene: AdversaryContext, choices: RandomChoices): Message {
   const kind = pick(choices, NOISY_KINDS);
   const others = scene.strangers.length > 0 && choices.draw(7) === 0 ? scene.strangers : scene.neighbours;
   const words = [scene.genesis.cluster, scene.ownRegion, ...scene.models];

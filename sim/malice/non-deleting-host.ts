@@ -21,7 +21,7 @@ import { because } from '../../core/wording/reason.ts';
  * A pod host that confirms a deletion but keeps the replica and its key. The adversary hides the deletion from its own
  * core and tells readers that the pod is gone, so other nodes cannot detect it.
  */
-export class KeepingHolder implements MaliciousBehaviour {
+export class NonDeletingHost implements MaliciousBehaviour {
   readonly tickUs = 0;
   /** Pods that this host keeps although they were deleted. */
   private readonly kept = new Set<string>();

@@ -5,19 +5,19 @@ import type {
   Proposal,
   Proposed,
   Withdrawal,
-  Word,
+  ConsentReply,
 } from '../../core/schema/consent-documents.ts';
 import type { OwnedPod } from './owned-pod.ts';
 
 /** The owner's responses to one round of a consent proposal. A time is Infinity until the event occurs. */
 export interface ConsentRound {
   readonly proposal: Proposal;
-  understood: Word | null;
-  decided: Word | null;
+  understood: ConsentReply | null;
+  decided: ConsentReply | null;
   understoodUs: number;
   authorisedUs: number;
   /** The owner's later veto, and when the owner learned that it was in force. */
-  veto: Word | null;
+  veto: ConsentReply | null;
   vetoedUs: number;
 }
 

@@ -3,7 +3,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { REFUSED, type Refused } from '../../core/schema/kinds.ts';
 import {
   EMPTY_CONSENT_LOG,
-  EVERYTHING,
+  WITHDRAW_ALL,
   EXPLICIT,
   FIRST_LOCK,
   SECOND_LOCK,
@@ -17,17 +17,17 @@ import { acknowledgeReceipts } from '../../core/pods/base/receipts.ts';
 import type { PodConsented, Receipt } from '../../core/schema/pod-records.ts';
 import { CONSENT_REQUIRED, NO_ELIGIBLE_NODE } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
-import { signProposal, signWithdrawal, signWord } from './signed-consent.ts';
+import { signProposal, signWithdrawal, signConsentReply } from './signed-consent.ts';
 import {
   authoriseInAdvance,
   authorisationOf,
   endOf,
-  locksLeft,
+  remainingLocks,
   permissionUnder,
-  wordUnder,
+  delegateReplyTerms,
 } from './consent-patterns.ts';
 import { sampleIntentions } from './consent-intentions.ts';
-import { ConsentRequests, type ConsentAct } from './consent-requests.ts';
+import { ConsentRequests, type ConsentAction } from './consent-requests.ts';
 import type { ConsentFlow, Fate, ConsentRound } from './consent-flow.ts';
 import type { OwnedPod } from './owned-pod.ts';
 import type { ResolvedConsent } from '../scenario/pods/resolved-pods.ts';
@@ -149,9 +149,9 @@ export class ConsentFlows implements Actor {
     this.requests.onConnectionRefused(envelope);
   }
 
-  private onReply(flow: ConsentFlow, act: ConsentAct, log: ConsentLog): void {
+  private onReply(flow: ConsentFlow, act: ConsentAction, log: ConsentLog): void {
     if (act === 'propose') this.schedule(flow, PROPOSER_LOOKS, POLL_US);
-    else if (act === 'allow' && locksLeft(flow).length > 0) this.schedule(flow, OWNER_LOOKS, POLL_US);
+    else if (act === 'allow' && remainingLocks(flow).length > 0) this.schedule(flow, OWNER_LOOKS, POLL_US);
     else if (act === 'ask') this.learn(flow, log);
     else if (act === 'look') this.answer(flow, log);
     else if (act === 'withdraw') flow.withdrawnUs = Math.min(flow.withdrawnUs, this.world.nowUs);
@@ -159,7 +159,7 @@ export class ConsentFlows implements Actor {
   }
 
   /** Retries withdrawals and vetoes until they are in force, and other messages until the proposer's timeout. */
-  private retry(flow: ConsentFlow, act: ConsentAct): void {
+  private retry(flow: ConsentFlow, act: ConsentAction): void {
     if (act === 'withdraw') this.schedule(flow, WITHDRAWS, POLL_US);
     else if (act === 'veto') this.schedule(flow, VETOES, POLL_US);
     else if (this.world.nowUs > flow.begunUs + TIMEOUT_US) this.giveUp(flow);
@@ -249,7 +249,7 @@ export class ConsentFlows implements Actor {
       return;
     }
     if (flow.pattern !== null) {
-      for (const lock of locksLeft(flow)) this.sign(flow, last, lock, 0);
+      for (const lock of remainingLocks(flow)) this.sign(flow, last, lock, 0);
       this.sendAnswer(flow, last);
       return;
     }
@@ -270,7 +270,7 @@ export class ConsentFlows implements Actor {
     if (flow.pattern === null) {
       const { nowUs } = this.world;
       const [first] = flow.rounds;
-      const left = locksLeft(flow);
+      const left = remainingLocks(flow);
       flow.pattern = authoriseInAdvance(this.world, flow);
       this.scheduleVeto(flow);
       if (!left.includes(FIRST_LOCK)) first.understoodUs = nowUs;
@@ -284,7 +284,7 @@ export class ConsentFlows implements Actor {
 
   /** Signs the blanket withdrawal of all consents up to `revokedTo`. */
   private withdrawalOfAll({ owner, id, revokedTo }: OwnedPod): Withdrawal {
-    return signWithdrawal(this.world.identities, owner, id, EVERYTHING, revokedTo);
+    return signWithdrawal(this.world.identities, owner, id, WITHDRAW_ALL, revokedTo);
   }
 
   /** Fetches and acknowledges the access receipts, so that hosts can discard them. */
@@ -320,8 +320,13 @@ export class ConsentFlows implements Actor {
     const detail = said === 0 ? '' : 'the owner has a wish';
     const wallUs = this.world.podOwners.deviceWallUs(flow.pod, flow.index);
     const plain = { by: owner, wallUs, untilWallUs: endOf(flow, wallUs) };
-    const { by, ...rest } = flow.pattern === null ? plain : wordUnder(this.world, flow);
-    const word = signWord(identities, lock, id, round.proposal, by, { version, said, detail, ...rest });
+    const { by, ...rest } = flow.pattern === null ? plain : delegateReplyTerms(this.world, flow);
+    const word = signConsentReply(identities, lock, id, round.proposal, by, {
+      version,
+      said,
+      detail,
+      ...rest,
+    });
     if (lock === FIRST_LOCK) {
       round.understood = word;
       if (said === 0) round.understoodUs = nowUs;
@@ -346,7 +351,7 @@ export class ConsentFlows implements Actor {
     const { identities, podOwners } = this.world;
     const { pod, index, rounds } = flow;
     const round = rounds[rounds.length - 1];
-    round.veto ??= signWord(identities, SECOND_LOCK, pod.id, round.proposal, pod.owner, {
+    round.veto ??= signConsentReply(identities, SECOND_LOCK, pod.id, round.proposal, pod.owner, {
       version: Math.max(round.decided?.version ?? 0, pod.revokedTo) + 1,
       said: REJECTED,
       wallUs: podOwners.deviceWallUs(pod, index),

@@ -11,7 +11,7 @@ import {
   type ConsentRequest,
   type Pattern,
   type Permission,
-  type Word,
+  type ConsentReply,
 } from '../../core/schema/consent-documents.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { signPattern } from './signed-consent.ts';
@@ -55,13 +55,16 @@ export function endOf({ wanted, lastsUs }: Pick<ConsentFlow, 'wanted' | 'lastsUs
 }
 
 /** Returns the consent steps (locks) that still need an explicit response despite the advance authorisation. */
-export function locksLeft({ fate }: ConsentFlow): readonly Lock[] {
+export function remainingLocks({ fate }: ConsentFlow): readonly Lock[] {
   if (fate === 'standing') return [];
   return fate === 'delegated' ? [SECOND_LOCK] : [FIRST_LOCK, SECOND_LOCK];
 }
 
 /** Returns the terms of a delegate's response. Except in an emergency, it may outlast the advance authorisation. */
-export function wordUnder(world: World, flow: ConsentFlow): Partial<Word> & { readonly by: Peer } {
+export function delegateReplyTerms(
+  world: World,
+  flow: ConsentFlow,
+): Partial<ConsentReply> & { readonly by: Peer } {
   const wallUs = WALL_EPOCH_US + world.nowUs;
   const { emergencyUs } = world.scenario.parameters;
   const { untilWallUs } = flow.wanted;
@@ -81,6 +84,6 @@ export function permissionUnder(
 ): Permission | null {
   const pattern = patterns.find(({ authorised }) => authorised === flow.pattern?.authorised);
   if (pattern === undefined) return null;
-  const isSaid = locksLeft(flow).every((lock) => (lock === FIRST_LOCK ? understood : decided) !== null);
+  const isSaid = remainingLocks(flow).every((lock) => (lock === FIRST_LOCK ? understood : decided) !== null);
   return isSaid ? ({ proposal, pattern, understood, decided } as Permission) : null;
 }

@@ -15,7 +15,7 @@ export const CONSENT_FLOW_BOOT = 1;
 const RETRY_US = 3_000_000;
 const TIMEOUT_US = 10_000_000;
 
-export type ConsentAct =
+export type ConsentAction =
   | 'allow'
   | 'propose'
   | 'ask'
@@ -31,7 +31,7 @@ export interface PendingRequest {
   readonly pod: OwnedPod;
   /** Null for requests about receipts. */
   readonly flow: ConsentFlow | null;
-  readonly act: ConsentAct;
+  readonly act: ConsentAction;
   readonly person: Peer;
   readonly n: number;
   readonly body: object;
@@ -51,7 +51,7 @@ export class ConsentRequests {
     this.world = world;
   }
 
-  say(flow: ConsentFlow, act: ConsentAct, person: Peer, told: Partial<ConsentLog>): void {
+  say(flow: ConsentFlow, act: ConsentAction, person: Peer, told: Partial<ConsentLog>): void {
     this.open({ pod: flow.pod, flow, act, person }, told, []);
   }
 

@@ -67,7 +67,7 @@ export interface DebtReport {
 
 type OpenDebt = { -readonly [Field in keyof DebtReport]: DebtReport[Field] };
 
-export interface Remitted {
+export interface RemittanceRecord {
   readonly atUs: number;
   readonly from: number;
   readonly to: number;
@@ -77,7 +77,7 @@ export interface Remitted {
 
 /** Simulates operators collecting debts between clusters: they read statements from a bridge and enter incoming payments. */
 export class Creditors implements Actor {
-  readonly remitted: Remitted[] = [];
+  readonly remitted: RemittanceRecord[] = [];
   readonly debts: DebtReport[] = [];
   private readonly world: World;
   private readonly claims: readonly Claim[];

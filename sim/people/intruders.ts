@@ -16,7 +16,14 @@ import { podIdOf } from '../../core/schema/pod-documents.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { World } from '../world/world.ts';
 import type { OwnedPod } from './owned-pod.ts';
-import { permit, signPattern, signProposal, signWord, type Notary, consentTo } from './signed-consent.ts';
+import {
+  permit,
+  signPattern,
+  signProposal,
+  signConsentReply,
+  type UniversalSigner,
+  consentTo,
+} from './signed-consent.ts';
 import type { Plan, ProposedPlan } from '../../core/schema/agent-plan.ts';
 
 /** Invalid permissions for reading a pod (R6.2-4). Each has one defect, so a pod host that omits any check accepts one of them. */
@@ -30,7 +37,7 @@ type Forgery = (at: Scene) => Permission | null;
 
 /** The inputs of a forgery: the reader, the pod and a valid proposal to alter. */
 interface Scene {
-  readonly notary: Notary;
+  readonly notary: UniversalSigner;
   readonly pod: OwnedPod;
   readonly reader: Peer;
   readonly wallUs: number;
@@ -75,8 +82,8 @@ const under =
     return {
       proposal,
       pattern: signPattern(notary, allowed),
-      understood: signWord(notary, FIRST_LOCK, id, proposal, by(scene), word),
-      decided: signWord(notary, SECOND_LOCK, id, proposal, by(scene), word),
+      understood: signConsentReply(notary, FIRST_LOCK, id, proposal, by(scene), word),
+      decided: signConsentReply(notary, SECOND_LOCK, id, proposal, by(scene), word),
     } as Permission;
   };
 
@@ -84,7 +91,7 @@ function rejected({ notary, pod, wallUs }: Scene, permission: Permission): Permi
   const said = { said: NOT_UNDERSTOOD, wallUs, version: pod.revokedTo + 1 };
   return {
     ...permission,
-    understood: signWord(notary, FIRST_LOCK, pod.id, permission.proposal, pod.owner, said),
+    understood: signConsentReply(notary, FIRST_LOCK, pod.id, permission.proposal, pod.owner, said),
   } as Permission;
 }
 
@@ -99,7 +106,7 @@ const FORGERIES: readonly Forgery[] = [
   ({ notary, pod, reader, wallUs, terms }) => {
     const forger = Object.create(notary, {
       mint: { value: (_: Peer, hash: string) => notary.mint(reader, hash) },
-    }) as Notary;
+    }) as UniversalSigner;
     return permit(forger, pod.owner, pod.id, signProposal(notary, terms), wallUs, pod.revokedTo);
   },
   ({ notary, pod, reader, wallUs, terms }) =>
@@ -111,7 +118,7 @@ const FORGERIES: readonly Forgery[] = [
     const { notary, pod, wallUs } = scene;
     const permission = forOther(() => ({}))(scene)!;
     const said = { said: REJECTED, wallUs, version: pod.revokedTo + 1 };
-    const decided = signWord(notary, SECOND_LOCK, pod.id, permission.proposal, pod.owner, said);
+    const decided = signConsentReply(notary, SECOND_LOCK, pod.id, permission.proposal, pod.owner, said);
     return { ...permission, decided } as Permission;
   },
   under(() => ({ purpose: 'sale' })),
@@ -178,7 +185,12 @@ export function forge(
 }
 
 /** Returns an invalid consent for an agent, chosen by the random `word`: none, one lock only, or consent to a smaller plan. */
-export function forgeConsent(notary: Notary, owner: Peer, plan: ProposedPlan, word: number): Plan['consent'] {
+export function forgeConsent(
+  notary: UniversalSigner,
+  owner: Peer,
+  plan: ProposedPlan,
+  word: number,
+): Plan['consent'] {
   const forgeries: (() => Plan['consent'])[] = [
     () => null,
     () => ({ ...consentTo(notary, owner, plan), understood: '' }),

@@ -128,6 +128,6 @@ export function timeoutCodeOf({ act }: PodRequest): ErrorCode {
 }
 
 /** Returns a request's overall goal. Changing a policy can take several requests. */
-export function aimOf({ act, toward }: PodRequest): PodAction {
+export function goalOf({ act, toward }: PodRequest): PodAction {
   return toward > 0 ? 'rule' : act;
 }

@@ -4,7 +4,7 @@ import type { Tariff } from '../../core/economy/ledger/documents.ts';
 import { addTokens, createMeter, totalOf } from '../../core/economy/billing/meter.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 
-export type Habit = 'in time' | 'late' | 'never';
+export type PaymentBehaviour = 'in time' | 'late' | 'never';
 
 /** A subscriber's budget, and their own running estimate of their usage. */
 export class Payer {
@@ -12,7 +12,7 @@ export class Payer {
   readonly incomeMicros: number;
   /** Maximum spending per month. */
   readonly budgetMicros: number;
-  readonly habit: Habit;
+  readonly habit: PaymentBehaviour;
   private readonly prepaidTokens: number;
   private day = 0;
   private freeRequests = 0;

@@ -10,7 +10,7 @@ import { drawKeyed, valueAtQuantile } from '../engine/seeds.ts';
 import type { ResolvedEconomy, ResolvedPayers } from '../scenario/economy/resolved-economy.ts';
 import type { World } from '../world/world.ts';
 import { incomesOf } from './incomes.ts';
-import { Payer, type Habit } from './payer.ts';
+import { Payer, type PaymentBehaviour } from './payer.ts';
 import type { UserRequest } from './users.ts';
 
 /** Salts for random sampling. */
@@ -24,7 +24,7 @@ const SAYS_SO = 7;
 const MILLION = 1_000_000;
 
 /** A request that a user decided not to send. */
-export interface Forgone {
+export interface ForgoneRequest {
   readonly user: Peer;
   readonly atUs: number;
   /** The price that the request would have had. */
@@ -34,7 +34,7 @@ export interface Forgone {
 }
 
 export class Payers {
-  readonly forgone: Forgone[] = [];
+  readonly forgone: ForgoneRequest[] = [];
   private readonly world: World;
   private readonly byUser = new Map<Peer, Payer>();
   /** The tariffs that each cluster's gateways last showed. */
@@ -70,7 +70,7 @@ export class Payers {
     });
   }
 
-  private habitOf(user: Peer, { neverPpm, latePpm }: ResolvedPayers): Habit {
+  private habitOf(user: Peer, { neverPpm, latePpm }: ResolvedPayers): PaymentBehaviour {
     const place = this.draw(user, HABIT);
     if (place < neverPpm) return 'never';
     return place < neverPpm + latePpm ? 'late' : 'in time';

@@ -3,7 +3,7 @@ import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE, POD_WRITE } from '../../co
 import { authorisationHash, understandingHash } from '../../core/consent/consent.ts';
 import { EMPTY_CONSENT_LOG, READING_USE, type Permission } from '../../core/schema/consent-documents.ts';
 import { expiryOf, type DataLocationPolicy } from '../../core/schema/location-policy.ts';
-import { deletionHash, openingHash, policyHash } from '../../core/schema/pod-documents.ts';
+import { deletionHash, gatewayKeyConsentHash, policyHash } from '../../core/schema/pod-documents.ts';
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import { NO_CAPABLE_NODE, OK, NO_ELIGIBLE_NODE, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
@@ -17,10 +17,10 @@ import { WALL_SKEW_BOUND_US } from '../../core/schema/request-spec.ts';
 /** Chooses pod operations and builds their signed requests. */
 
 /** Request timeout, and the lifetime of a consent. */
-export const TIME_US = 10_000_000;
+export const POD_TIMEOUT_US = 10_000_000;
 export const CONSENT_US = 86_400_000_000;
 
-export const KIND_OF = {
+export const KIND_OF_ACTION = {
   write: POD_WRITE,
   read: POD_READ,
   rule: POD_RULE,
@@ -66,7 +66,7 @@ export function chooseAction(
  * Returns the next step to bring the latest policy into force. Hosts never encrypt existing data, so if the policy
  * requires encryption, the owner first reads and rewrites the pod. A failed step restarts the sequence.
  */
-export function stepToward({ policies, requests }: OwnedPod): 'read' | 'write' | 'rule' {
+export function nextPolicyStep({ policies, requests }: OwnedPod): 'read' | 'write' | 'rule' {
   const isSealing = ({ document }: OwnedPod['policies'][number]): boolean =>
     document.terms.policy.encryptionRequired;
   const mayBeOpen = requests.some(({ act }) => act === 'write') && !policies.every(isSealing);
@@ -98,7 +98,7 @@ export function isGone({ nowUs }: World, { deletedUs, policies }: OwnedPod): boo
 }
 
 /** Returns the requests made for a policy version, or none if they only set the policy. */
-export function stepsToward({ requests }: OwnedPod, version: number): PodRequest[] {
+export function policyStepsOf({ requests }: OwnedPod, version: number): PodRequest[] {
   if (version === 0) return [];
   const steps = requests.filter(({ toward }) => toward === version);
   return steps.some(({ act }) => act !== 'rule') ? steps : [];
@@ -122,7 +122,7 @@ export function bodyOf(world: World, request: PodRequest, policy: PodPolicy, reg
   const { identities, nowUs } = world;
   const { act, pod, person, content, isConsented, flow, device, n } = request;
   const { owner, number, contexts, taken } = pod;
-  const time = { timeLeftUs: TIME_US, notAfterWallUs: WALL_EPOCH_US + nowUs + TIME_US };
+  const time = { timeLeftUs: POD_TIMEOUT_US, notAfterWallUs: WALL_EPOCH_US + nowUs + POD_TIMEOUT_US };
   switch (act) {
     case 'write':
       return { policy, content, context: contexts[device], opening: null, ...time };
@@ -183,7 +183,7 @@ function permitVisit(
 }
 
 /** For an encrypted pod, adds the owner's signed permission for this one gateway to decrypt it. */
-export function withOpening(
+export function withDecryptConsent(
   { identities, nowUs }: World,
   { act, person, pod, body }: PodRequest,
   gateway: Peer,
@@ -191,7 +191,7 @@ export function withOpening(
   const { owner, id, policies } = pod;
   const isSealed = policies.some(({ document }) => document.terms.policy.encryptionRequired);
   if (!isSealed || person !== owner || (act !== 'write' && act !== 'read')) return body;
-  const proposal = openingHash(identities, id, gateway);
+  const proposal = gatewayKeyConsentHash(identities, id, gateway);
   const terms = { owner, proposal, authorisation: 0, untilWallUs: WALL_EPOCH_US + nowUs + CONSENT_US };
   const opening = {
     ...terms,

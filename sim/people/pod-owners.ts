@@ -20,7 +20,7 @@ import type { ConsentFlow } from './consent-flow.ts';
 import { CONSENT_FLOW_BOOT } from './consent-requests.ts';
 import { EXPONENTIAL_PPM } from '../engine/exponential.ts';
 import {
-  aimOf,
+  goalOf,
   timeoutCodeOf,
   createPod,
   createPodRequest,
@@ -33,15 +33,15 @@ import {
   bodyOf,
   chooseAction,
   CONSENT_US,
-  KIND_OF,
+  KIND_OF_ACTION,
   signPolicy,
-  stepsToward,
-  stepToward,
-  TIME_US,
-  withOpening,
+  policyStepsOf,
+  nextPolicyStep,
+  POD_TIMEOUT_US,
+  withDecryptConsent,
   firstGatewayOf,
 } from './pod-actions.ts';
-import { isWrittenAgain, isWrittenMeanwhile, usesSecondDevice } from './pod-sampling.ts';
+import { isWrittenAgain, hasConcurrentWrite, usesSecondDevice } from './pod-sampling.ts';
 import { namePod } from './pod-names.ts';
 import type { ResolvedConsent, ResolvedPods } from '../scenario/pods/resolved-pods.ts';
 import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
@@ -298,7 +298,7 @@ export class PodOwners implements Population {
       const { policies } = group.pods;
       this.addPolicy(pod, policies[pod.policies.length % policies.length]);
     }
-    const act = aim === 'rule' ? stepToward(pod) : aim;
+    const act = aim === 'rule' ? nextPolicyStep(pod) : aim;
     const request = createPodRequest({
       index: this.requests.length,
       pod,
@@ -311,7 +311,7 @@ export class PodOwners implements Population {
       device: aim !== 'rule' && usesSecondDevice(group, personKey, own.length) ? 1 : 0,
       toward: aim === 'rule' ? pod.policies.length : 0,
       askedUs: nowUs,
-      dueUs: nowUs + TIME_US,
+      dueUs: nowUs + POD_TIMEOUT_US,
     });
     const known = pod.policies.filter(({ inForceUs }) => inForceUs <= nowUs);
     request.gateway = firstGatewayOf(request);
@@ -323,7 +323,7 @@ export class PodOwners implements Population {
       request.content = { hash, sizeBytes: group.pods.sizeBytes, keyId: 0 };
     } else if (act === 'delete') pod.deletedUs = Math.min(pod.deletedUs, nowUs);
     const { region } = this.world.scenario.clusters[group.cluster];
-    request.kind = KIND_OF[act];
+    request.kind = KIND_OF_ACTION[act];
     request.body = bodyOf(this.world, request, document, region);
     this.requests.push(request);
     pod.requests.push(request);
@@ -336,7 +336,7 @@ export class PodOwners implements Population {
       act === 'read' &&
       isConsented &&
       person !== pod.owner &&
-      isWrittenMeanwhile(group, personKey, request.n)
+      hasConcurrentWrite(group, personKey, request.n)
     )
       this.ask(pod, 'write', pod.owner, true);
   }
@@ -346,7 +346,7 @@ export class PodOwners implements Population {
     const { person, kind, pod } = request;
     const { cluster } = this.groups[pod.group];
     const { peer } = world.client.gatewayOf(person, cluster, request.gateway);
-    const body = withOpening(world, request, peer);
+    const body = withDecryptConsent(world, request, peer);
     if (!request.askedOf.includes(peer)) request.askedOf.push(peer);
     world.client.say(person, cluster, request, kind, body);
   }
@@ -367,15 +367,15 @@ export class PodOwners implements Population {
     }
     // Repeat a deletion until it is certified, and a policy change until it is in force. Only the latest step
     // continues.
-    if ((stepsToward(pod, request.toward).at(-1) ?? request) !== request) return;
-    const aim = aimOf(request);
+    if ((policyStepsOf(pod, request.toward).at(-1) ?? request) !== request) return;
+    const aim = goalOf(request);
     const isUnfinished =
       aim === 'delete'
         ? pod.certifiedUs === Infinity
         : aim === 'rule' && pod.policies[pod.policies.length - 1].inForceUs === Infinity;
     if (!isUnfinished) return;
     if (pod.open === null) this.ask(pod, aim, person, true);
-    else if (aimOf(pod.open) !== aim) this.scheduleLook(request, FOLLOW_UP_US);
+    else if (goalOf(pod.open) !== aim) this.scheduleLook(request, FOLLOW_UP_US);
   }
 
   private end(request: PodRequest, code: ErrorCode): void {

@@ -24,6 +24,6 @@ export function isWrittenAgain(group: Group, person: number, n: number): boolean
   return isDrawn(group, person, AGAIN, n, group.pods.againPpm);
 }
 
-export function isWrittenMeanwhile(group: Group, person: number, n: number): boolean {
+export function hasConcurrentWrite(group: Group, person: number, n: number): boolean {
   return isDrawn(group, person, MEANWHILE, n, group.pods.meanwhilePpm);
 }

@@ -12,7 +12,7 @@ import {
   type Proposal,
   type Proposed,
   type Withdrawal,
-  type Word,
+  type ConsentReply,
 } from '../../core/schema/consent-documents.ts';
 import {
   lockedPatternHash,
@@ -25,23 +25,23 @@ import { locksOf } from '../../core/consent/agent-proposal.ts';
 import type { Plan, ProposedPlan } from '../../core/schema/agent-plan.ts';
 
 /** Can sign as any peer. The simulator and test fixtures implement it. */
-export interface Notary extends Pure {
+export interface UniversalSigner extends Pure {
   mint(signer: Peer, hash: string): string;
 }
 
-export function signProposal(notary: Notary, terms: Proposed): Proposal {
+export function signProposal(notary: UniversalSigner, terms: Proposed): Proposal {
   return { terms, signature: notary.mint(terms.proposer, proposedHash(notary, terms)) } as Proposal;
 }
 
 /** Signs a response at one of a pod's two consent locks. By default it is an explicit approval. */
-export function signWord(
-  notary: Notary,
+export function signConsentReply(
+  notary: UniversalSigner,
   lock: Lock,
   pod: string,
   proposal: Proposal,
   by: Peer,
-  changes: Partial<Word> = {},
-): Word {
+  changes: Partial<ConsentReply> = {},
+): ConsentReply {
   const plain = { version: 1, said: lock === FIRST_LOCK ? UNDERSTOOD : EXECUTE, authorisation: EXPLICIT };
   const { untilWallUs } = proposal.terms;
   const said = { by, ...plain, detail: '', untilWallUs, wallUs: 0, ...changes };
@@ -49,7 +49,7 @@ export function signWord(
   return { ...said, signature: notary.mint(by, hash) };
 }
 
-export function signPattern(notary: Notary, terms: PatternTerms, by = terms.owner): Pattern {
+export function signPattern(notary: UniversalSigner, terms: PatternTerms, by = terms.owner): Pattern {
   const hash = patternHash(notary, terms);
   return {
     terms,
@@ -59,7 +59,7 @@ export function signPattern(notary: Notary, terms: PatternTerms, by = terms.owne
 }
 
 export function signWithdrawal(
-  notary: Notary,
+  notary: UniversalSigner,
   owner: Peer,
   pod: string,
   target: string,
@@ -71,7 +71,7 @@ export function signWithdrawal(
 
 /** Signs the owner's approval of one proposal at both locks. `revoked` is the latest blanket withdrawal (see `EVERYTHING`). */
 export function permit(
-  notary: Notary,
+  notary: UniversalSigner,
   owner: Peer,
   pod: string,
   proposal: Proposal,
@@ -82,13 +82,17 @@ export function permit(
   return {
     proposal,
     pattern: null,
-    understood: signWord(notary, FIRST_LOCK, pod, proposal, owner, said),
-    decided: signWord(notary, SECOND_LOCK, pod, proposal, owner, said),
+    understood: signConsentReply(notary, FIRST_LOCK, pod, proposal, owner, said),
+    decided: signConsentReply(notary, SECOND_LOCK, pod, proposal, owner, said),
   } as Permission;
 }
 
 /** Signs the owner's approval of one agent plan at both locks. */
-export function consentTo(notary: Notary, owner: Peer, plan: ProposedPlan): NonNullable<Plan['consent']> {
+export function consentTo(
+  notary: UniversalSigner,
+  owner: Peer,
+  plan: ProposedPlan,
+): NonNullable<Plan['consent']> {
   const { terms, understanding, authorisation } = locksOf(notary, plan, owner);
   return {
     ...terms,

@@ -21,17 +21,17 @@ export function sharePpmOf({ renewalPpm, jobsPpm, levyPpm }: TariffTerms, purpos
 }
 
 /** Returns the purposes that get their share of the tariff each month, because no payment is planned for them. */
-export function usualPurposes(planned: readonly ResolvedSpending[]): Purpose[] {
+export function defaultPurposes(planned: readonly ResolvedSpending[]): Purpose[] {
   return USUAL.filter((purpose) => !planned.some((one) => one.purpose === purpose));
 }
 
-export interface Spent extends Pick<ResolvedSpending, 'purpose' | 'isImport' | 'fairMicros'> {
+export interface SpendingRecord extends Pick<ResolvedSpending, 'purpose' | 'isImport' | 'fairMicros'> {
   readonly atUs: number;
   readonly micros: number;
 }
 
 export class SpendingPlan {
-  readonly spent: Spent[] = [];
+  readonly spent: SpendingRecord[] = [];
   /** Levy funds that have not yet paid for another cluster's usage. */
   levyMicros = 0;
   /** The spending documents that nodes have accepted. */
@@ -55,7 +55,7 @@ export class SpendingPlan {
     const { parameters } = this.world.scenario;
     const monthUs = startOfMonth(parameters, 1) - startOfMonth(parameters, 0);
     const terms = { atUs: shareOf(monthUs, USUAL_PPM), everyUs: monthUs, micros: null, sharePpm: null };
-    return usualPurposes(planned).map((purpose) => ({
+    return defaultPurposes(planned).map((purpose) => ({
       ...terms,
       purpose,
       payee: purpose,

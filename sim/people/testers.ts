@@ -11,7 +11,7 @@ import { genesisHash } from '../../core/trust/genesis.ts';
 import { signTester, testerTerms } from '../../core/trust/tester-certificate.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { drawKeyed } from '../engine/seeds.ts';
-import { inventValue, pick, type Choices } from '../malice/alterations.ts';
+import { inventValue, pick, type RandomChoices } from '../malice/alterations.ts';
 import { NOISE_BOOT } from '../malice/malice.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
@@ -129,7 +129,7 @@ export class Testers implements Population {
     const { roots, podOwners, operators, scenario, nowUs } = this.world;
     const operator = operators.operatorOf(machine);
     let draws = 0;
-    const choices: Choices = {
+    const choices: RandomChoices = {
       draw: (most) => drawKeyed(roots.nodes, machine.key, nowUs | 0, ++draws) % (most + 1),
       peers: [peer, machine.peer, operator],
     };

@@ -12,7 +12,7 @@ import {
 } from '../../core/schema/outcomes.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
-import { OVERLONG } from '../devices/accelerator.ts';
+import { OVERLONG_PROMPT_PREFIX } from '../devices/accelerator.ts';
 import type { ConsentFlow } from './consent-flow.ts';
 import { CONSENT_FLOW_BOOT } from './consent-requests.ts';
 import type { Machine } from '../world/machine.ts';
@@ -277,7 +277,7 @@ export class Users implements Population {
         trace?.generatedTokens[n] ?? valueAtQuantile(workload.generatedTokens, draw(GENERATED)),
     });
     const { streamedPpm = 0, invalidPpm = 0 } = workload.streaming ?? {};
-    const hash = `${isDrawn(draw, INVALID, invalidPpm) ? OVERLONG : 'prompt'}-${hexWords(draw(WHO), draw(CONTEXT))}`;
+    const hash = `${isDrawn(draw, INVALID, invalidPpm) ? OVERLONG_PROMPT_PREFIX : 'prompt'}-${hexWords(draw(WHO), draw(CONTEXT))}`;
     const want: RequestSpec = {
       model: ask.model,
       prompt: { hash, sizeBytes: contextTokens * workload.bytesPerToken, keyId: 0 },

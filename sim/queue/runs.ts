@@ -1,11 +1,11 @@
 import type { SeedResult } from '../explore/fuzz.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { Batches, type Batch, type BatchResult, type MakeParts } from '../study/batches.ts';
+import { Batches, type Batch, type BatchResult, type RunExecutor } from '../study/batches.ts';
 import type { Seeds } from '../study/variant.ts';
 import { submitRuns, type QueueConnection } from './submit.ts';
 import { pack } from './keys.ts';
 
-export function partsByWorkers(exchange: QueueConnection): MakeParts {
+export function runOnWorkers(exchange: QueueConnection): RunExecutor {
   return (scenarios, onPart, shouldStop) => {
     const batches = new Batches(scenarios);
     const jobs: Batch[] = [];
@@ -34,7 +34,7 @@ export function partsByWorkers(exchange: QueueConnection): MakeParts {
 }
 
 /** Fuzzes seeds on remote workers and returns the number completed. Results come in seed order, so they form a prefix. */
-export async function seedsByWorkers(
+export async function fuzzOnWorkers(
   exchange: QueueConnection,
   scenario: ResolvedScenario,
   seeds: Seeds,

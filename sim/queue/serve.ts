@@ -8,7 +8,7 @@ import { IDLE_MS, openSeedPool, runOne } from '../explore/pool.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { BatchResult } from '../study/batches.ts';
 import type { QueueConnection } from './submit.ts';
-import { nameBuild } from '../study/build.ts';
+import { buildIdOf } from '../study/build.ts';
 import { QueueFault } from './errors.ts';
 import { submitterKey, refreshExpiry, nameQueue, PREFIX, sendAnswer, unpack, type Answer } from './keys.ts';
 import { loadPackages, type Job, type JobData } from './packages.ts';
@@ -45,7 +45,7 @@ export async function serveRuns(
 ): Promise<number> {
   const { bullmq } = await loadPackages();
   const redis = await connect(place, { maxRetriesPerRequest: null }, tell);
-  const build = nameBuild();
+  const build = buildIdOf();
   const name = nameWorker(hostname(), process.pid, jobs);
   const threads = new Threads(jobs);
   let done = 0;

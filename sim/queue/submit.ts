@@ -1,7 +1,7 @@
 /** Distributed runs. A submitter queues jobs in Redis (BullMQ), and workers (`serve.ts`) push the results to its list. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { nameBuild } from '../study/build.ts';
+import { buildIdOf } from '../study/build.ts';
 import { QueueFault, RunsDiffer } from './errors.ts';
 import {
   answersKey,
@@ -61,7 +61,7 @@ export async function submitRuns(
     redis.disconnect();
     throw error;
   });
-  const build = nameBuild();
+  const build = buildIdOf();
   const queue: Queue = new bullmq.Queue(nameQueue(build), {
     connection: redis,
     prefix: PREFIX,

@@ -56,11 +56,11 @@ export interface ChangeRecord {
   /** The operator being admitted or removed. Null for other changes. */
   readonly operator: string | null;
   /** The prices of a proposed tariff. Absent for other changes, in older runs, and if no node had the tariff. */
-  readonly prices?: ToldPrices;
+  readonly prices?: RecordedPrices;
 }
 
 /** The prices of a tariff. Amounts are in millionths of the currency. */
-export interface ToldPrices {
+export interface RecordedPrices {
   /** The currency code, e.g. `EUR`. */
   readonly currency: string;
   /** Monthly fee per account. */

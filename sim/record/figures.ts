@@ -2,22 +2,22 @@ import { KINDS } from '../../core/node/protocol.ts';
 import { nodeStateShape } from '../../core/node/node-state.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 import { OK } from '../../core/schema/outcomes.ts';
-import { endedOf } from '../checks/service-levels.ts';
+import { completedRequests } from '../checks/service-levels.ts';
 import type { World } from '../world/world.ts';
 import { quantileOfSorted } from '../../core/kernel/quantile.ts';
 
 /** A run's metrics by name. A missing metric is 0. */
-export type Figures = Readonly<Record<string, number>>;
+export type RunMetrics = Readonly<Record<string, number>>;
 
 /** Collects message counts, witness counts, state sizes and latencies in ms. */
-export function takeFigures(world: World, witnesses: Readonly<Record<string, number>>): Figures {
+export function collectRunMetrics(world: World, witnesses: Readonly<Record<string, number>>): RunMetrics {
   const figures: Record<string, number> = {};
   const add = (name: string, count: number): void => {
     if (count > 0) figures[name] = (figures[name] ?? 0) + count;
   };
   world.tally.sent.forEach((count, kind) => add(`messages ${KINDS[kind]?.name ?? kind}`, count));
   for (const [witness, count] of Object.entries(witnesses)) add(witness, count);
-  const ended = endedOf(world.users.requests);
+  const ended = completedRequests(world.users.requests);
   const [answered, refused] = [
     ended.filter(({ code }) => code === OK),
     ended.filter(({ code }) => code !== OK),

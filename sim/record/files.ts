@@ -25,7 +25,7 @@ import { lineOf } from '../../formats/csv-writer.ts';
 const BUFFER_CHARACTERS = 1 << 16;
 
 /** Line counts of a run's files, so that readers can detect truncation. */
-export interface Written {
+export interface LineCounts {
   /** Number of lines in requests.jsonl. */
   readonly requests: number;
   /** Number of lines in facts.jsonl. */
@@ -139,7 +139,7 @@ export class RunFolder implements Reel {
   }
 
   /** The number of request and fact lines written so far. */
-  get written(): Written {
+  get written(): LineCounts {
     return { requests: this.stories.lines, facts: this.facts.lines };
   }
 
@@ -159,12 +159,13 @@ export class RunFolder implements Reel {
 /** The lock file, which names the process that is writing to the folder. */
 export const LOCK = 'lock';
 /** Prefix of the subfolder that keeps the previous results until the new ones are complete. */
-export const EARLIER = 'earlier-';
+export const PREVIOUS_RUN_PREFIX = 'earlier-';
 
 /** Returns true if a folder is empty apart from the lock file, or contains a complete or interrupted run. */
 export function isRunOrEmpty(path: string): boolean {
   const names = readdirSync(path).filter((name) => name !== LOCK);
-  if (names.length === 0 || names.some((name) => new RegExp(`^${EARLIER}\\d+$`).test(name))) return true;
+  if (names.length === 0 || names.some((name) => new RegExp(`^${PREVIOUS_RUN_PREFIX}\\d+$`).test(name)))
+    return true;
   const hasSeries = names.includes('frames.jsonl') || names.includes('months.csv');
   if (!hasSeries || !names.includes('scenario.json')) return false;
   return /^\s*\{\s*"hash":\s*"sha256:/.test(readFileSync(join(path, 'scenario.json'), 'utf8').slice(0, 64));

@@ -7,7 +7,7 @@ import { headerOf, type Reel } from './recorder.ts';
 import type { Summary } from './summary.ts';
 
 /** Collects the files that the dashboard reads, as `RunFolder` writes them, without a file system. */
-export class MemoryReel implements Reel {
+export class MemoryFiles implements Reel {
   /** The size of the recording so far. */
   characters = 0;
   private readonly lines: Record<string, string[]> = { 'requests.jsonl': [], 'facts.jsonl': [] };

@@ -34,9 +34,15 @@ import type {
   EntryRecord,
   PollRecord,
   TallyRecord,
-  ToldPrices,
+  RecordedPrices,
 } from './decisions.ts';
-import { shortNameOf, describeChange, describeRules, type Decided, type Naming } from './rule-histories.ts';
+import {
+  shortNameOf,
+  describeChange,
+  describeRules,
+  type DecidedProposal,
+  type DisplayNames,
+} from './rule-histories.ts';
 
 type Draft<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -63,19 +69,19 @@ interface TrackedEntry {
 
 /** Builds the history of one cluster's proposals by polling its validators (tellers). */
 export class ProposalHistories {
-  private readonly naming: Naming;
+  private readonly naming: DisplayNames;
   /** Hashes of all documents processed so far. */
   private readonly seen = new Set<string>();
   private readonly known = new Map<string, TrackedProposal>();
   private readonly entries: TrackedEntry[] = [];
   private readonly delegations: { readonly atUs: number; readonly delegation: Delegation }[] = [];
-  private readonly decided = new Map<string, Decided>();
+  private readonly decided = new Map<string, DecidedProposal>();
   private readonly rules: RulesSnapshot[] = [];
-  private readonly prices = new Map<string, ToldPrices>();
+  private readonly prices = new Map<string, RecordedPrices>();
   private rulesUntilWallUs = 0;
   private chain: Chain | null = null;
 
-  constructor(naming: Naming) {
+  constructor(naming: DisplayNames) {
     this.naming = naming;
   }
 

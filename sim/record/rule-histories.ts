@@ -8,7 +8,7 @@ import type { Parameters } from '../../core/schema/parameters.ts';
 import type { RulesSnapshot, ChangeRecord, SettingRecord, TrackRecord } from './decisions.ts';
 
 /** Maps the peers and times in a cluster's documents to display names and run times. */
-export interface Naming {
+export interface DisplayNames {
   readonly cluster: string;
   readonly pure: Pure;
   readonly parameters: Parameters;
@@ -18,17 +18,17 @@ export interface Naming {
 }
 
 /** The proposal that a log entry decided, and when the entry was first seen. */
-export interface Decided {
+export interface DecidedProposal {
   readonly proposal: string;
   readonly atUs: number;
 }
 
 /** Describes the rules in force. `decided` is keyed by entry hash. */
 export function describeRules(
-  naming: Naming,
+  naming: DisplayNames,
   chain: Chain,
   rules: Rules,
-  decided: ReadonlyMap<string, Decided>,
+  decided: ReadonlyMap<string, DecidedProposal>,
 ): Omit<RulesSnapshot, 'sinceUs'> {
   const effects = [...rules.effects.values()].filter(({ change }) => CHANGES[change.what] !== 'confirm');
   return {
@@ -54,10 +54,10 @@ function describeTrack({ decides, lastsUs, ...track }: Track): TrackRecord {
 }
 
 function describeSetting(
-  naming: Naming,
+  naming: DisplayNames,
   chain: Chain,
   { change, decision, fromWallUs, untilWallUs }: Effect,
-  decided: ReadonlyMap<string, Decided>,
+  decided: ReadonlyMap<string, DecidedProposal>,
 ): SettingRecord {
   const { proposal, atUs } = decided.get(decision) ?? { proposal: '', atUs: 0 };
   return {
@@ -70,7 +70,12 @@ function describeSetting(
 }
 
 /** Describes a change, including the previous value under `rules`. */
-export function describeChange(naming: Naming, chain: Chain, rules: Rules, change: Change): ChangeRecord {
+export function describeChange(
+  naming: DisplayNames,
+  chain: Chain,
+  rules: Rules,
+  change: Change,
+): ChangeRecord {
   const { what, name, value, subject } = change;
   const isOfNode = CHANGES[what] === 'node';
   const isOfOperator = subject !== null && !isOfNode;
@@ -86,7 +91,7 @@ export function describeChange(naming: Naming, chain: Chain, rules: Rules, chang
 }
 
 /** Returns the current value of a change's target, or null if it is unset or differs between nodes. */
-function findValue({ parameters }: Naming, chain: Chain, rules: Rules, change: Change): number | null {
+function findValue({ parameters }: DisplayNames, chain: Chain, rules: Rules, change: Change): number | null {
   const decided = rules.effects.get(keyOf(change))?.change.value ?? null;
   if (decided !== null) return decided;
   const { name } = change;

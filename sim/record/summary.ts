@@ -6,7 +6,7 @@ import { checksOf, type Checks } from '../checks/suspensions.ts';
 import { findChecker } from '../checks/checker-first.ts';
 import type { DiscoveryReport, MembershipReport } from '../checks/detector-accuracy.ts';
 import { reportDecisions, type DecisionReport } from '../checks/decisions.ts';
-import { listProposalFates, type ProposalFate } from '../checks/proposals.ts';
+import { listProposalOutcomes, type ProposalOutcome } from '../checks/proposals.ts';
 import { reportLifelines, type LifelineReport } from '../checks/lifelines.ts';
 import {
   reportQuintiles,
@@ -104,7 +104,7 @@ export interface Summary {
   /** All vote counts. Absent if no cluster has governance. */
   readonly decisions?: readonly DecisionReport[];
   /** The result of each proposal in the scenario. Absent if no cluster has governance. */
-  readonly proposals?: readonly ProposalFate[];
+  readonly proposals?: readonly ProposalOutcome[];
   /** Finances by cluster and month. Absent if no cluster has billing. */
   readonly money?: readonly MoneyReport[];
   /** Usage and payments by income quintile. Absent if no cluster has billing. */
@@ -206,7 +206,7 @@ export function summarize(
     ...(world.owners.agents.length > 0 ? { agents: countAgents(world) } : {}),
     ...(world.podOwners.requests.length > 0 ? { pods: countPods(world) } : {}),
     ...(scenario.clusters.some(({ governance }) => governance !== undefined)
-      ? { decisions: reportDecisions(world), proposals: listProposalFates(world) }
+      ? { decisions: reportDecisions(world), proposals: listProposalOutcomes(world) }
       : {}),
     ...(world.treasurers.list.length > 0
       ? {

@@ -1,5 +1,5 @@
 import type { DecisionReport } from '../checks/decisions.ts';
-import { NOT_COUNTED, type ProposalFate } from '../checks/proposals.ts';
+import { NOT_COUNTED, type ProposalOutcome } from '../checks/proposals.ts';
 import { count, proportion, type Measurement } from './measurement.ts';
 
 type Vote = Pick<DecisionReport, 'outcome' | 'wantedBy' | 'electorate'>;
@@ -7,7 +7,7 @@ type Vote = Pick<DecisionReport, 'outcome' | 'wantedBy' | 'electorate'>;
 /** Returns the share of votes whose result contradicted the operators' private majority, with the number of such votes. */
 export function measureVotes(
   votes: readonly Vote[],
-  fates: readonly Pick<ProposalFate, 'fate'>[],
+  fates: readonly Pick<ProposalOutcome, 'fate'>[],
 ): Measurement[] {
   const ended = (some: readonly Vote[], how: string): number =>
     some.filter(({ outcome }) => outcome === how).length;

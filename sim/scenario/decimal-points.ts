@@ -4,7 +4,7 @@
  * numbers and amounts of money are still rejected.
  */
 import type { z } from 'zod';
-import { A_FRACTION } from '../../formats/fields.ts';
+import { EXPECTED_FRACTION } from '../../formats/fields.ts';
 
 const AMBIGUOUS = /^(-?[1-9]\d{0,2}\.\d\d0)((?![A-Z]{3}$)[A-Za-zµ/]*)$/;
 const MAX_LISTED = 3;
@@ -30,7 +30,7 @@ export function readDecimals(
     if (issue.code === 'invalid_union') return readDecimals(old, issue.errors.flat(), found);
     if (typeof old !== 'string' || !AMBIGUOUS.test(old)) return old;
     const hasUnit = Number.isNaN(Number(old));
-    if (!hasUnit && !issue.message.startsWith(A_FRACTION)) return old;
+    if (!hasUnit && !issue.message.startsWith(EXPECTED_FRACTION)) return old;
     found.add(old);
     return hasUnit ? asDecimal(old) : Number(old);
   }

@@ -6,8 +6,8 @@ import { resolveAggregate } from './aggregate/resolve-aggregate.ts';
 import { faultSchema } from './faults/fault-schema.ts';
 import { MODEL, NAME, oneOf, REGION } from '../../formats/fields.ts';
 import type { Problems } from './problems.ts';
-import { calmSchema, expectSchema } from './expect/expect-schema.ts';
-import { resolveCalm, resolveExpect } from './expect/resolve-expect.ts';
+import { recoveryPhaseSchema, expectSchema } from './expect/expect-schema.ts';
+import { resolveRecoveryPhase, resolveExpect } from './expect/resolve-expect.ts';
 import { federationGovernanceSchema } from './governance/governance-schema.ts';
 import { resolveGovernance } from './governance/resolve-governance.ts';
 import { economySchema } from './economy/economy-schema.ts';
@@ -25,7 +25,7 @@ import { orderSchema } from './orders/order-schema.ts';
 import { resolveOrders } from './orders/resolve-orders.ts';
 import { resolveSwarm } from './malice/resolve-swarm.ts';
 import { resolveLogs, resolveMeasuredNetwork } from './data/resolve-data.ts';
-import { INSIDE_US, resolveNetwork, resolveRegions } from './places/resolve-network.ts';
+import { INTRA_REGION_US, resolveNetwork, resolveRegions } from './places/resolve-network.ts';
 import { distributionOf, resolveRollouts } from './models/resolve-models.ts';
 import { resolveNodes } from './places/resolve-nodes.ts';
 import { exportsOf, resolvePeerings } from './places/resolve-peerings.ts';
@@ -98,7 +98,13 @@ export function resolveSections(
     'lower-case letters, digits and hyphens, e.g. us-east',
   );
   const usedRegions = resolveRegions(regions, clusters, problems);
-  const measured = resolveMeasuredNetwork(reader, usedRegions, regions, insideUs ?? INSIDE_US, problems);
+  const measured = resolveMeasuredNetwork(
+    reader,
+    usedRegions,
+    regions,
+    insideUs ?? INTRA_REGION_US,
+    problems,
+  );
   const { topology } = measured;
   const network = resolveNetwork(
     reader.single('network', networkSchema),
@@ -147,7 +153,7 @@ export function resolveSections(
   });
   const prospect = { durationUs, clusters, faults, swarm, problems };
   const expectations = resolveExpect(reader.single('expect', expectSchema), prospect);
-  const calm = resolveCalm(reader.single('calm', calmSchema), prospect);
+  const calm = resolveRecoveryPhase(reader.single('calm', recoveryPhaseSchema), prospect);
   const observers = resolveObservers(reader, problems);
   const routings = resolveRoutings(clusters, problems);
   if (problems.isAggregate) checkAggregateLevel(reader.main, faults, problems);

@@ -11,7 +11,7 @@ import { computerSchema, costsField } from './places/computer-schema.ts';
 import { economySchema } from './economy/economy-schema.ts';
 import { podsSchema } from './pods/pods-schema.ts';
 import { profileSchema } from './base/profile-schema.ts';
-import { calmSchema, expectSchema } from './expect/expect-schema.ts';
+import { recoveryPhaseSchema, expectSchema } from './expect/expect-schema.ts';
 import {
   bandwidthField,
   chanceField,
@@ -19,7 +19,7 @@ import {
   countField,
   durationField,
   flagField,
-  gapField,
+  rateField,
   listField,
   mapField,
   MODEL,
@@ -291,7 +291,7 @@ export const usersSchema = mapField('A group of users who send inference request
     'The gateway that these users try first, e.g. france/gateway-1. Default: they are spread over all gateways.',
   ).optional(),
   people: countField('Number of people in each cluster.', 1, 1_000_000),
-  rate: gapField(
+  rate: rateField(
     'Request rate of the whole group in each cluster. At most 100000/s.',
     LEAST_GAP_US,
     Number.MAX_SAFE_INTEGER,
@@ -400,7 +400,7 @@ export const scenarioSchema = mapField(
     malice: listField('Byzantine nodes.', maliceSchema).optional(),
     swarm: swarmSchema.optional(),
     expect: expectSchema.optional(),
-    calm: calmSchema.optional(),
+    calm: recoveryPhaseSchema.optional(),
     metrics: listField(
       'Metrics that an extension must provide, and their parameters.',
       observerSchema,

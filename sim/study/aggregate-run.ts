@@ -4,8 +4,8 @@ import { hashScenario } from '../scenario/hash.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { nameRun } from '../tables/record.ts';
 import type { Cell } from '../../formats/csv-writer.ts';
-import { customTable, runsTable, type ColumnInfo, type PartTable } from './run-table.ts';
-import type { Part } from './stored-run.ts';
+import { customTable, runsTable, type ColumnInfo, type RunTable } from './run-table.ts';
+import type { StoredRun } from './stored-run.ts';
 
 type Columns<Row> = Readonly<
   Record<keyof Row, readonly [ColumnInfo['type'] | 'money', meaning: string, empty?: string]>
@@ -70,7 +70,7 @@ const QUINTILES: Columns<QuintileRecord> = {
   surplus: ['money', 'Total consumer surplus'],
 };
 
-function tableOf<Row>(name: string, run: string, columns: Columns<Row>, rows: readonly Row[]): PartTable {
+function tableOf<Row>(name: string, run: string, columns: Columns<Row>, rows: readonly Row[]): RunTable {
   const fields = Object.keys(columns) as (keyof Row & string)[];
   const described = fields.map((field) => {
     const [type, meaning, empty = ''] = columns[field];
@@ -84,7 +84,7 @@ function tableOf<Row>(name: string, run: string, columns: Columns<Row>, rows: re
 }
 
 /** Returns an aggregate run as a study stores it, with the tables `runs`, `months`, `votes` and `quintiles`. */
-export function aggregatePart(scenario: ResolvedScenario, result: AggregateResult): Part {
+export function storedAggregateRun(scenario: ResolvedScenario, result: AggregateResult): StoredRun {
   const { seed, version, digest, verdict, reasons, simulatedUs, measurements, months } = result;
   const hash = hashScenario(scenario);
   const run = nameRun(scenario, hash, simulatedUs);

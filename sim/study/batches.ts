@@ -1,5 +1,5 @@
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import type { Part } from './stored-run.ts';
+import type { StoredRun } from './stored-run.ts';
 
 /** A list of scenarios, such as an array. Other implementations may resolve each scenario on demand. */
 export interface ScenarioList {
@@ -8,9 +8,9 @@ export interface ScenarioList {
 }
 
 /** Runs each scenario once, in any order. When `shouldStop` returns true, it finishes the runs in progress and returns. */
-export type MakeParts = (
+export type RunExecutor = (
   scenarios: ScenarioList,
-  onPart: (i: number, part: Part) => void,
+  onPart: (i: number, part: StoredRun) => void,
   shouldStop: () => boolean,
 ) => Promise<void>;
 
@@ -21,7 +21,7 @@ export interface Batch {
 }
 
 export interface BatchResult {
-  readonly parts: readonly Part[];
+  readonly parts: readonly StoredRun[];
   readonly tookMs: number;
 }
 
@@ -51,7 +51,11 @@ export class Batches {
   }
 
   /** Reports the runs of a finished batch, and adapts the size of later batches. */
-  finish({ first }: Batch, { parts, tookMs }: BatchResult, onPart: (i: number, part: Part) => void): void {
+  finish(
+    { first }: Batch,
+    { parts, tookMs }: BatchResult,
+    onPart: (i: number, part: StoredRun) => void,
+  ): void {
     const fitting = Math.floor((BATCH_MS * parts.length) / tookMs);
     this.size = Math.max(1, Math.min(fitting, 2 * this.size, MAX_BATCH));
     for (const [i, part] of parts.entries()) onPart(first + i, part);

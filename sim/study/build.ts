@@ -14,7 +14,7 @@ const PACKAGES = ['seedrandom', 'fast-check'];
 const IMPORTED = /(?:from|import)\s*['"](\.[^'"]+)['"]/g;
 
 /** Returns the version plus a machine-independent hash of the code in the folder `sim`, e.g. `0.1.0-3fa95c01`. */
-export function nameBuild(sim: URL = new URL('../', import.meta.url)): string {
+export function buildIdOf(sim: URL = new URL('../', import.meta.url)): string {
   const extension = import.meta.url.slice(import.meta.url.lastIndexOf('.'));
   const files = new Map<string, string>();
   const read = (file: URL): void => {

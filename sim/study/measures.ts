@@ -2,7 +2,7 @@
 import { PHASES } from '../checks/phases.ts';
 import type { DecisionReport } from '../checks/decisions.ts';
 import type { QuintileReport, MoneyReport } from '../checks/money.ts';
-import type { ProposalFate } from '../checks/proposals.ts';
+import type { ProposalOutcome } from '../checks/proposals.ts';
 import type { Summary } from '../record/summary.ts';
 import { measureVotes } from '../record/vote-measurements.ts';
 import {
@@ -107,7 +107,7 @@ function measureLatencies({ requests, latencyMs, firstTokenMs }: Summary): Measu
 }
 
 /** Returns the metrics for all planned proposals, and per decision log if several logs have proposals. */
-function measureDecisions(all: readonly DecisionReport[], fates: readonly ProposalFate[]): Measurement[] {
+function measureDecisions(all: readonly DecisionReport[], fates: readonly ProposalOutcome[]): Measurement[] {
   const final = all.filter(({ outcome }) => outcome !== 'extended');
   const votes = final.filter(({ isPlannedVote }) => isPlannedVote);
   const chains = [...new Set(fates.map(({ cluster }) => cluster))];

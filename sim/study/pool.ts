@@ -1,9 +1,9 @@
 import { fileURLToPath } from 'node:url';
 import { openThreads } from '../explore/threads.ts';
-import { Batches, type BatchResult, type MakeParts } from './batches.ts';
+import { Batches, type BatchResult, type RunExecutor } from './batches.ts';
 
 /** Executes runs on local worker threads, which load the compiled build. */
-export function partsOnCores(jobs: number): MakeParts {
+export function runOnThreads(jobs: number): RunExecutor {
   return async (scenarios, onPart, shouldStop) => {
     if (scenarios.length === 0) return;
     const threads = Math.min(jobs, scenarios.length);

@@ -7,7 +7,7 @@ import { hasNumber, listMetrics, numberOf, type VariantResults } from './results
 import type { Estimate } from './statistics.ts';
 import type { RunLabel } from './variant.ts';
 
-export interface WholeTable {
+export interface StudyTable {
   readonly name: string;
   readonly columns: readonly ColumnInfo[];
   readonly rows: Iterable<readonly Cell[]>;
@@ -71,7 +71,7 @@ export function nameColumns(metrics: readonly Metric[]): Map<string, string> {
 }
 
 /** Returns a row for each variant and seed, with every metric and its numerator and denominator. */
-export function measuresTable(labels: readonly RunLabel[], results: readonly VariantResults[]): WholeTable {
+export function measuresTable(labels: readonly RunLabel[], results: readonly VariantResults[]): StudyTable {
   const labelColumns = new LabelColumns(labels);
   const metrics = listMetrics(results);
   const names = nameColumns(metrics);
@@ -125,7 +125,7 @@ export function estimateTables(
   labels: readonly RunLabel[],
   results: readonly VariantResults[],
   { metrics, variants }: Analysis,
-): WholeTable[] {
+): StudyTable[] {
   const labelColumns = new LabelColumns(labels);
   const names = nameColumns(listMetrics(results));
   function* rows<T extends Estimate>(

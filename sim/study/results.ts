@@ -2,7 +2,7 @@ import type { Metric } from './metric.ts';
 import type { RunResult } from './stored-run.ts';
 
 /** A run's results in the compact form that a study keeps in memory. */
-export interface RunFigures extends Omit<RunResult, 'measurements'> {
+export interface CompactResult extends Omit<RunResult, 'measurements'> {
   /** Runs that report the same metrics share this array. */
   readonly metrics: readonly Metric[];
   /** The value, numerator and denominator of each metric in turn. NaN stands for a missing number. */
@@ -10,12 +10,19 @@ export interface RunFigures extends Omit<RunResult, 'measurements'> {
 }
 
 /** One variant's results by seed. An entry is null if its run has not finished. */
-export type VariantResults = readonly (RunFigures | null)[];
+export type VariantResults = readonly (CompactResult | null)[];
 
 const FIELDS = { value: 0, numerator: 1, denominator: 2 } as const;
 export type Field = keyof typeof FIELDS;
 
-export function figuresOf({ run, seed, digest, verdict, reason, measurements }: RunResult): RunFigures {
+export function compactResultOf({
+  run,
+  seed,
+  digest,
+  verdict,
+  reason,
+  measurements,
+}: RunResult): CompactResult {
   const numbers: number[] = [];
   for (const { value, numerator, denominator } of measurements)
     numbers.push(value ?? NaN, numerator ?? NaN, denominator ?? NaN);
@@ -25,7 +32,7 @@ export function figuresOf({ run, seed, digest, verdict, reason, measurements }: 
 const positions = new WeakMap<readonly Metric[], ReadonlyMap<string, number>>();
 
 /** Looks up one of a run's numbers. A count that the run does not report is 0. Any other missing number is null. */
-export function numberOf({ metrics, numbers }: RunFigures, metric: Metric, field: Field): number | null {
+export function numberOf({ metrics, numbers }: CompactResult, metric: Metric, field: Field): number | null {
   if (!positions.has(metrics)) positions.set(metrics, new Map(metrics.map(({ name }, i) => [name, i])));
   const at = positions.get(metrics)!.get(metric.name);
   if (at === undefined) return metric.kind === 'count' && field === 'value' ? 0 : null;

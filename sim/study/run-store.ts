@@ -10,8 +10,8 @@ import { join } from 'node:path';
 import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib';
 import { makeFolder } from '../record/files.ts';
 import type { Metric } from './metric.ts';
-import type { PartTable } from './run-table.ts';
-import type { RunFigures } from './results.ts';
+import type { RunTable } from './run-table.ts';
+import type { CompactResult } from './results.ts';
 
 /** A finished run is no longer readable in `parts/`. */
 export class PartLost extends Error {
@@ -20,10 +20,10 @@ export class PartLost extends Error {
 
 interface Layout {
   readonly metrics: readonly Metric[];
-  readonly tables: readonly Omit<PartTable, 'csv'>[];
+  readonly tables: readonly Omit<RunTable, 'csv'>[];
 }
 
-interface RunEntry extends Omit<RunFigures, 'metrics' | 'numbers'> {
+interface RunEntry extends Omit<CompactResult, 'metrics' | 'numbers'> {
   readonly key: string;
   /** The position of the run's layout among the layouts of its log. */
   readonly layout: number;
@@ -31,7 +31,7 @@ interface RunEntry extends Omit<RunFigures, 'metrics' | 'numbers'> {
 }
 
 interface StoredRun {
-  readonly figures: RunFigures;
+  readonly figures: CompactResult;
   readonly layout: Layout;
   readonly path: string;
   readonly offset: number;
@@ -39,7 +39,7 @@ interface StoredRun {
 
 const HEADER_BYTES = 12;
 
-export class PartStore {
+export class RunStore {
   private readonly folder: string;
   private readonly build: string;
   private readonly path: string;
@@ -62,12 +62,12 @@ export class PartStore {
         withFile(join(this.folder, name), (file, path) => this.scan(file, path));
   }
 
-  find(key: string): RunFigures | null {
+  find(key: string): CompactResult | null {
     return this.runs.get(key)?.figures ?? null;
   }
 
   /** Appends a run, and returns its figures with a shared list of metrics. */
-  add(key: string, { metrics, ...figures }: RunFigures, tables: readonly PartTable[]): RunFigures {
+  add(key: string, { metrics, ...figures }: CompactResult, tables: readonly RunTable[]): CompactResult {
     const own = { metrics, tables: tables.map(({ csv: _, ...definition }) => definition) };
     const text = JSON.stringify(own);
     if (!this.layouts.has(text)) {
@@ -83,7 +83,7 @@ export class PartStore {
   }
 
   /** Reads a run's tables from disk. Throws PartLost. */
-  readTables(key: string): PartTable[] {
+  readTables(key: string): RunTable[] {
     const { figures, layout, path, offset } = this.runs.get(key)!;
     const record = withFile(path, (file) => readRecord(file, offset));
     if (record === null) throw new PartLost(`run ${figures.run} in ${path} is missing or damaged`);

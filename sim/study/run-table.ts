@@ -13,7 +13,7 @@ export interface ColumnInfo {
 }
 
 /** One run's rows of the table `NAME.csv`. */
-export interface PartTable {
+export interface RunTable {
   readonly name: string;
   /** Absent for the built-in tables, whose columns are defined in TABLES. */
   readonly columns?: readonly ColumnInfo[];
@@ -22,12 +22,12 @@ export interface PartTable {
 }
 
 /** Returns all built-in tables of a message-level run, with `runs` first. */
-export function builtInTables(record: RunRecord): PartTable[] {
+export function builtInTables(record: RunRecord): RunTable[] {
   return TABLES.map(({ name, rows }) => ({ name, csv: rows(record) }));
 }
 
 /** Returns a run's row of `runs.csv` from cells by column name. Columns that are not given stay empty. */
-export function runsTable(cells: { readonly run: string } & Readonly<Record<string, Cell>>): PartTable {
+export function runsTable(cells: { readonly run: string } & Readonly<Record<string, Cell>>): RunTable {
   return { name: 'runs', csv: lineOf(TABLES[0].header.map((column) => cells[column] ?? null)) };
 }
 
@@ -37,7 +37,7 @@ export function customTable<Row>(
   run: string,
   columns: readonly (ColumnInfo & { readonly of: (row: Row) => Cell })[],
   rows: Iterable<Row>,
-): PartTable {
+): RunTable {
   let csv = '';
   for (const row of rows) csv += lineOf([run, ...columns.map(({ of }) => of(row))]);
   return { name, columns: [RUN_COLUMN, ...columns.map(({ of: _, ...info }) => info)], csv };

@@ -2,10 +2,10 @@ import { simulateAggregate } from '../aggregate/simulation.ts';
 import { hashScenario } from '../scenario/hash.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { RunRecord } from '../tables/record.ts';
-import { aggregatePart } from './aggregate-run.ts';
+import { storedAggregateRun } from './aggregate-run.ts';
 import { measureRun } from './measures.ts';
 import type { Measurement } from './metric.ts';
-import { builtInTables, type PartTable } from './run-table.ts';
+import { builtInTables, type RunTable } from './run-table.ts';
 
 export interface RunResult {
   readonly run: string;
@@ -18,17 +18,18 @@ export interface RunResult {
 }
 
 /** One run as a study stores it on disk. It is plain data, and does not depend on the machine that produced it. */
-export interface Part extends RunResult {
+export interface StoredRun extends RunResult {
   /** The run's rows of each table. One of the tables must be `runs`. */
-  readonly tables: readonly PartTable[];
+  readonly tables: readonly RunTable[];
 }
 
-export function runPart(scenario: ResolvedScenario, untilUs?: number): Part {
-  if (scenario.aggregate !== undefined) return aggregatePart(scenario, simulateAggregate(scenario, untilUs));
-  return partOf(new RunRecord(scenario, hashScenario(scenario), untilUs));
+export function executeRun(scenario: ResolvedScenario, untilUs?: number): StoredRun {
+  if (scenario.aggregate !== undefined)
+    return storedAggregateRun(scenario, simulateAggregate(scenario, untilUs));
+  return storedRunOf(new RunRecord(scenario, hashScenario(scenario), untilUs));
 }
 
-export function partOf(record: RunRecord): Part {
+export function storedRunOf(record: RunRecord): StoredRun {
   const { summary, run } = record;
   const { scenario } = record.world;
   return {

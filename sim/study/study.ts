@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import type { MakeParts } from './batches.ts';
-import { nameBuild } from './build.ts';
-import type { Part } from './stored-run.ts';
-import { PartStore } from './run-store.ts';
+import type { RunExecutor } from './batches.ts';
+import { buildIdOf } from './build.ts';
+import type { StoredRun } from './stored-run.ts';
+import { RunStore } from './run-store.ts';
 import { checkPrecision, MIN_SEEDS, nextCheck, type Precision, type WidthTarget } from './precision.ts';
-import { figuresOf, type RunFigures, type VariantResults } from './results.ts';
+import { compactResultOf, type CompactResult, type VariantResults } from './results.ts';
 import type { LabelledTables } from './table-writer.ts';
 import { findOriginals, keyOfVariant, StudyError, withSeed, type Seeds, type Variant } from './variant.ts';
 
@@ -33,16 +33,16 @@ export function checkSize(variants: number, { from, to }: Seeds, target?: WidthT
  */
 export class Study {
   /** The version of Watershed and a hash of its code. Parts that another build stored are not reused. */
-  readonly build = nameBuild();
+  readonly build = buildIdOf();
   readonly folder: string;
   readonly variants: readonly Variant[];
   private readonly firstSeed: number;
   private readonly target: WidthTarget | undefined;
-  private readonly store: PartStore;
+  private readonly store: RunStore;
   private readonly originals: readonly number[];
   private readonly distinct: readonly number[];
   /** Results by variant and seed, up to the last seed that the study may need. Empty for a repeated variant. */
-  private readonly figures: (RunFigures | null)[][];
+  private readonly figures: (CompactResult | null)[][];
   /** The number of seeds in the study so far. Runs with later seeds are stored, but do not count yet. */
   private seedCount: number;
   private done = 0;
@@ -55,7 +55,7 @@ export class Study {
     this.variants = variants;
     this.firstSeed = seeds.from;
     this.target = target;
-    this.store = new PartStore(join(folder, 'parts'), this.build);
+    this.store = new RunStore(join(folder, 'parts'), this.build);
     this.seedCount = Math.max(seeds.to - seeds.from + 1, target === undefined ? 0 : MIN_SEEDS);
     const length = target?.maxSeeds ?? this.seedCount;
     if (length < this.seedCount)
@@ -88,7 +88,7 @@ export class Study {
   }
 
   async run(
-    makeParts: MakeParts,
+    makeParts: RunExecutor,
     onProgress: (progress: Progress) => void,
     shouldStop: () => boolean,
   ): Promise<void> {
@@ -127,8 +127,8 @@ export class Study {
           yield { label: this.variants[variant], tables: this.store.readTables(this.keyOf(variant, at)) };
   }
 
-  private add(variant: number, at: number, part: Part): void {
-    let figures = figuresOf(part);
+  private add(variant: number, at: number, part: StoredRun): void {
+    let figures = compactResultOf(part);
     try {
       figures = this.store.add(this.keyOf(variant, at), figures, part.tables);
     } finally {
@@ -137,7 +137,7 @@ export class Study {
     }
   }
 
-  private record(variant: number, at: number, figures: RunFigures): void {
+  private record(variant: number, at: number, figures: CompactResult): void {
     this.figures[variant][at] = figures;
     if (at < this.seedCount) this.done++;
   }

@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { makeFolder } from '../record/files.ts';
 import { TABLES } from '../tables/all.ts';
 import { BYTE_ORDER_MARK, forExcel, lineOf } from '../../formats/csv-writer.ts';
-import type { ColumnInfo, PartTable } from './run-table.ts';
-import { LabelColumns, type WholeTable } from './result-tables.ts';
+import type { ColumnInfo, RunTable } from './run-table.ts';
+import { LabelColumns, type StudyTable } from './result-tables.ts';
 import { StudyError, type RunLabel } from './variant.ts';
 
 export interface LabelledTables {
   readonly label: RunLabel;
-  readonly tables: readonly PartTable[];
+  readonly tables: readonly RunTable[];
 }
 
 export interface TableOptions {
@@ -21,7 +21,7 @@ export interface TableContents {
   readonly labels: readonly RunLabel[];
   readonly runs: Iterable<LabelledTables>;
   /** Returns the tables that span all runs. It is called after `runs` has been read. */
-  readonly summaries?: () => readonly WholeTable[];
+  readonly summaries?: () => readonly StudyTable[];
   /** The text of `study.json`, in pieces. */
   readonly manifest?: Iterable<string>;
 }
@@ -115,7 +115,7 @@ class StagedFiles {
   }
 
   /** Returns the file for a run's table, and creates it if this run is the first to bring that table. */
-  fileOf({ name, columns }: PartTable): string {
+  fileOf({ name, columns }: RunTable): string {
     const key = `${name} ${columns?.map((column) => column.name).join() ?? ''}`;
     if (!this.tableFiles.has(key)) {
       // Runs of different kinds in one study may bring different tables of the same name.

@@ -1,10 +1,10 @@
 /** CSV export. `RunRecord` runs a scenario and collects its data, and each `Table` turns that record into rows. */
 import { DECISIONS, PROPOSALS } from './decision-tables.ts';
-import { FIFTHS, LIFELINES, MONEY } from './money-tables.ts';
+import { QUINTILES, LIFELINES, MONEY } from './money-tables.ts';
 import { LOAD, NODE_TIMES, TRAFFIC } from './node-tables.ts';
-import { POD_COPIES, POD_GAPS, POD_REQUESTS } from './pod-tables.ts';
+import { POD_REPLICAS, POD_GAPS, POD_REQUESTS } from './pod-tables.ts';
 import type { RunRecord } from './record.ts';
-import { OUTCOMES, PASSED_OVER, REQUESTS, STEPS } from './request-tables.ts';
+import { OUTCOMES, REJECTED_CANDIDATES, REQUESTS, STEPS } from './request-tables.ts';
 import { CLUSTERS, FAULTS, NODES, PEERINGS, RUNS } from './run-tables.ts';
 import { columnsOf, rowsOf, type Column, type Table } from './table.ts';
 import { LEVELS, VOUCHES } from './trust-tables.ts';
@@ -31,8 +31,8 @@ function anyTable<Row>(table: Table<Row>): AnyTable {
 /** All tables, with `runs` first. */
 export const TABLES: readonly AnyTable[] = [
   ...[anyTable(RUNS), anyTable(REQUESTS), anyTable(FAULTS), anyTable(CLUSTERS), anyTable(NODES)],
-  ...[anyTable(STEPS), anyTable(PASSED_OVER), anyTable(OUTCOMES), anyTable(PEERINGS), anyTable(LOAD)],
-  ...[anyTable(TRAFFIC), anyTable(NODE_TIMES), anyTable(POD_REQUESTS), anyTable(POD_COPIES)],
+  ...[anyTable(STEPS), anyTable(REJECTED_CANDIDATES), anyTable(OUTCOMES), anyTable(PEERINGS), anyTable(LOAD)],
+  ...[anyTable(TRAFFIC), anyTable(NODE_TIMES), anyTable(POD_REQUESTS), anyTable(POD_REPLICAS)],
   ...[anyTable(POD_GAPS), anyTable(VOUCHES), anyTable(LEVELS), anyTable(DECISIONS), anyTable(PROPOSALS)],
-  ...[anyTable(MONEY), anyTable(FIFTHS), anyTable(LIFELINES)],
+  ...[anyTable(MONEY), anyTable(QUINTILES), anyTable(LIFELINES)],
 ];

@@ -1,5 +1,5 @@
 import { reportDecisions, type DecisionReport } from '../checks/decisions.ts';
-import { listProposalFates, type ProposalFate } from '../checks/proposals.ts';
+import { listProposalOutcomes, type ProposalOutcome } from '../checks/proposals.ts';
 import type { ProposalHistory, EntryRecord } from '../record/decisions.ts';
 import type { RunRecord } from './record.ts';
 import { count, text, type Table } from './table.ts';
@@ -88,10 +88,10 @@ export const DECISIONS: Table<Decided> = {
   ],
 };
 
-export const PROPOSALS: Table<ProposalFate> = {
+export const PROPOSALS: Table<ProposalOutcome> = {
   name: 'proposals',
   row: 'a proposal that the scenario plans',
-  list: ({ world }) => listProposalFates(world),
+  list: ({ world }) => listProposalOutcomes(world),
   columns: [
     text('cluster', 'The deciding cluster, region or council', ({ cluster }) => cluster),
     text('proposal', 'Proposal name in the scenario', ({ proposal }) => proposal),

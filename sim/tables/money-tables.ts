@@ -46,7 +46,7 @@ export const MONEY: Table<MoneyReport> = {
   ],
 };
 
-export const FIFTHS: Table<QuintileReport> = {
+export const QUINTILES: Table<QuintileReport> = {
   name: 'fifths',
   row: "one income quintile of a cluster's subscribers",
   list: ({ summary }) => summary.fifths ?? [],

@@ -76,7 +76,7 @@ function copiesOf({ facts }: RunRecord): Copy[] {
   return copies;
 }
 
-export const POD_COPIES: Table<Copy> = {
+export const POD_REPLICAS: Table<Copy> = {
   name: 'pod_copies',
   row: 'an interval in which a disk held a replica of a pod',
   list: copiesOf,

@@ -168,7 +168,7 @@ interface PassedOver extends Step {
   readonly struck: StoryStep['struck'][number];
 }
 
-export const PASSED_OVER: Table<PassedOver> = {
+export const REJECTED_CANDIDATES: Table<PassedOver> = {
   name: 'passed_over',
   row: 'a rejected candidate, once per request and reason',
   *list(record) {

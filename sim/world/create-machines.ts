@@ -2,7 +2,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { createNode } from '../../core/node/node-state.ts';
 import type { Identities } from '../base/identities.ts';
 import { PUBLISHER } from '../base/model-catalogue.ts';
-import { Machine, type Rows } from './machine.ts';
+import { Machine, type MachineRows } from './machine.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import { renumberConfig, Wire } from '../base/wire.ts';
@@ -16,7 +16,7 @@ export function createMachines(
   scenario: ResolvedScenario,
   identities: Identities,
   addPeer: (name: string) => Peer,
-  rows: Rows,
+  rows: MachineRows,
   isChecking: boolean,
   run: RunPosition,
 ): Machine[] {

@@ -1,12 +1,12 @@
 /** Earlier names of members of `World`, for programs written against version 0.1.0. */
 import type { Peer } from '../../core/kernel/peers.ts';
-import type { SealedContents } from '../base/sealed-contents.ts';
+import type { SimulatedEncryption } from '../base/sealed-contents.ts';
 import type { Adversary } from '../malice/adversary.ts';
 import type { ConsentFlows } from '../people/consent-flows.ts';
 import type { Actor } from '../people/population.ts';
 
 export abstract class DeprecatedWorldMembers {
-  abstract readonly sealedContents: SealedContents;
+  abstract readonly sealedContents: SimulatedEncryption;
   abstract readonly consentFlows: ConsentFlows;
   abstract readonly adversaries: readonly Adversary[];
   abstract readonly operators: Actor;
@@ -16,7 +16,7 @@ export abstract class DeprecatedWorldMembers {
   abstract schedulePlan(actor: Actor, atUs: number, source: Peer, slot: number): void;
 
   /** @deprecated Use `sealedContents`. */
-  get vault(): SealedContents {
+  get vault(): SimulatedEncryption {
     return this.sealedContents;
   }
 

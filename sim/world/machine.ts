@@ -25,7 +25,7 @@ const CHAIN = 7;
 const NUMBERS = 8;
 
 /** The hot fields of all machines, in one typed array. */
-export class Rows {
+export class MachineRows {
   readonly numbers: Float64Array;
   readonly words: Int32Array;
 
@@ -51,8 +51,8 @@ export class Rows {
   }
 
   /** Checkpoints need a custom copy, because both views share one buffer. */
-  clone(): Rows {
-    const copy = new Rows(0);
+  clone(): MachineRows {
+    const copy = new MachineRows(0);
     const numbers = this.numbers.slice();
     return Object.assign(copy, { numbers, words: new Int32Array(numbers.buffer) });
   }
@@ -81,7 +81,7 @@ class RareState {
 export class Machine implements Clock {
   // The fields that every event reads are declared first, for cache locality.
   readonly node: Node;
-  private readonly rows: Rows;
+  private readonly rows: MachineRows;
   readonly index: number;
   private odd: RareState | null = null;
   isUp = false;
@@ -103,7 +103,7 @@ export class Machine implements Clock {
 
   constructor(
     index: number,
-    rows: Rows,
+    rows: MachineRows,
     wire: Wire | null,
     spec: ResolvedNode,
     cluster: number,

@@ -83,7 +83,7 @@ export class PartitionedWorld {
   }
 
   digest(): string {
-    return joinSums(this.parts.map(sumsOf));
+    return mergeDigests(this.parts.map(partDigestsOf));
   }
 
   private deliver(): void {
@@ -97,17 +97,17 @@ export class PartitionedWorld {
   }
 }
 
-export interface PartSums {
+export interface PartDigests {
   readonly nodes: Sum;
   readonly users: Sum;
 }
 type Sum = Pick<Digest, 'high' | 'low'>;
 
-export function sumsOf({ own, users }: World): PartSums {
+export function partDigestsOf({ own, users }: World): PartDigests {
   return { nodes: sumOfNodes(own), users: users.digest };
 }
 
-export function joinSums(parts: readonly PartSums[]): string {
+export function mergeDigests(parts: readonly PartDigests[]): string {
   const users = join(parts.map((part) => part.users));
   return addChain(join(parts.map(({ nodes }) => nodes)), USERS, users).hex();
 }

@@ -1,7 +1,13 @@
 import type { Peer } from '../../core/kernel/peers.ts';
-import { readAhead, readAheadFrom, touch, touchTables, type Node } from '../../core/node/node-state.ts';
+import {
+  readAhead,
+  readAheadFrom,
+  prefetchNode,
+  prefetchTables,
+  type Node,
+} from '../../core/node/node-state.ts';
 import type { Identities } from '../base/identities.ts';
-import type { Machine, Rows } from './machine.ts';
+import type { Machine, MachineRows } from './machine.ts';
 import type { EnvelopePool } from './envelope-pool.ts';
 import { ALARM } from './stepper.ts';
 import { ARRIVE } from './transport.ts';
@@ -12,7 +18,7 @@ import { ARRIVE } from './transport.ts';
  */
 export class ReadAhead {
   private readonly machines: readonly Machine[];
-  private readonly rows: Rows;
+  private readonly rows: MachineRows;
   private readonly pool: EnvelopePool;
   private readonly identities: Identities;
   private readonly woken: Machine[] = [];
@@ -23,7 +29,7 @@ export class ReadAhead {
   /** Prevents the compiler from eliminating the reads. */
   protected touched = 0;
 
-  constructor(machines: readonly Machine[], rows: Rows, pool: EnvelopePool, identities: Identities) {
+  constructor(machines: readonly Machine[], rows: MachineRows, pool: EnvelopePool, identities: Identities) {
     this.machines = machines;
     this.rows = rows;
     this.pool = pool;
@@ -55,10 +61,10 @@ export class ReadAhead {
       sum += receivers[i].key;
       hearers[i] = receivers[i].node;
     }
-    for (let i = 0; i < alarms; i++) sum += touch(nodes[i]);
-    for (let i = 0; i < arrivals; i++) sum += touch(hearers[i]);
+    for (let i = 0; i < alarms; i++) sum += prefetchNode(nodes[i]);
+    for (let i = 0; i < arrivals; i++) sum += prefetchNode(hearers[i]);
     for (let i = 0; i < alarms; i++) sum += readAhead(nodes[i]);
-    for (let i = 0; i < arrivals; i++) sum += touchTables(hearers[i]);
+    for (let i = 0; i < arrivals; i++) sum += prefetchTables(hearers[i]);
     for (let i = 0; i < arrivals; i++) sum += readAheadFrom(hearers[i], senders[i]);
     this.touched = sum;
   }

@@ -35,7 +35,7 @@ export interface Watcher {
 }
 
 /** Forwards every callback to two watchers in order. */
-export class BothWatchers implements Required<Watcher> {
+export class WatcherPair implements Required<Watcher> {
   private readonly first: Watcher;
   private readonly second: Watcher;
 

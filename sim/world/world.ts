@@ -13,7 +13,7 @@ import { DeprecatedWorldMembers } from './deprecated-members.ts';
 import { ConsentFlows } from '../people/consent-flows.ts';
 import { Faults } from '../faults/faults.ts';
 import { Identities } from '../base/identities.ts';
-import { Rows, sumChains, type Machine } from './machine.ts';
+import { MachineRows, sumChains, type Machine } from './machine.ts';
 import { Adversary } from '../malice/adversary.ts';
 import { ModelCatalogue, PUBLISHER } from '../base/model-catalogue.ts';
 import { Network } from './network.ts';
@@ -22,9 +22,9 @@ import { ReadAhead } from './read-ahead.ts';
 import { BudgetExceeded } from '../base/run-limits.ts';
 import { Schedule } from '../engine/schedule.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { createRoots, drawKeyed, keyOfName, type Roots } from '../engine/seeds.ts';
+import { createRoots, drawKeyed, keyOfName, type RootSeeds } from '../engine/seeds.ts';
 import { BATCH } from './batched-accelerators.ts';
-import { stockDisk } from '../devices/disk.ts';
+import { preinstallModels } from '../devices/disk.ts';
 import { ALARM, SERVE, Stepper } from './stepper.ts';
 import { Operators } from '../people/operators.ts';
 import { Orders } from '../people/orders.ts';
@@ -43,7 +43,7 @@ import { Users } from '../people/users.ts';
 import { hashStates } from './hash-states.ts';
 import { createEnvelopeCounts, type PendingCounts, type EnvelopeCounts } from '../base/tally.ts';
 import { ARRIVE, ENTER, Transport } from './transport.ts';
-import { SealedContents } from '../base/sealed-contents.ts';
+import { SimulatedEncryption } from '../base/sealed-contents.ts';
 import type { Fate, Watcher } from './watcher.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import { upgradeScenario } from '../scenario/upgrade.ts';
@@ -80,7 +80,7 @@ export const WINDOW_US = 10_000_000;
  */
 export class World extends DeprecatedWorldMembers {
   readonly scenario: ResolvedScenario;
-  readonly roots: Roots;
+  readonly roots: RootSeeds;
   readonly identities: Identities;
   /** One machine per node, in scenario order. */
   readonly machines: readonly Machine[];
@@ -102,7 +102,7 @@ export class World extends DeprecatedWorldMembers {
   readonly owners: Owners;
   readonly podOwners: PodOwners;
   /** Records the simulated encryption of contents and keys. */
-  readonly sealedContents = new SealedContents();
+  readonly sealedContents = new SimulatedEncryption();
   readonly consentFlows: ConsentFlows;
   readonly orders: Orders;
   /** The operators who manage each cluster's billing. */
@@ -133,7 +133,7 @@ export class World extends DeprecatedWorldMembers {
   mostEvents = Infinity;
   /** Length of the warm-up. Schedule time is world time plus this offset. */
   private readonly leadUs: number;
-  private readonly rows: Rows;
+  private readonly rows: MachineRows;
   /** Event counters and random keys of the peers that are not nodes. */
   private readonly counters: number[] = [];
   private readonly keys: number[] = [];
@@ -168,7 +168,7 @@ export class World extends DeprecatedWorldMembers {
     this.regionIndex = new Map(scenario.regions.map(({ path }, i) => [path, i]));
     this.tally = createEnvelopeCounts(scenario);
     this.network = new Network(scenario.network, scenario.clusters.length, this.roots.network);
-    this.rows = new Rows(scenario.nodes.length);
+    this.rows = new MachineRows(scenario.nodes.length);
     const addPeer = (name: string): Peer => this.addPeer(name);
     this.machines = createMachines(scenario, this.identities, addPeer, this.rows, isChecking, this);
     this.own = this.machines.filter((machine) => this.owns(machine));
@@ -228,7 +228,7 @@ export class World extends DeprecatedWorldMembers {
     const library = new ModelCatalogue(this.scenario, publisher, identities, (hash) =>
       identities.mint(publisher, hash),
     );
-    for (const machine of this.own) stockDisk(machine, library);
+    for (const machine of this.own) preinstallModels(machine, library);
     return library;
   }
 

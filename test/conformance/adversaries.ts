@@ -23,7 +23,7 @@ import {
   ORDER_PULL,
   ORDER_REMOVE,
   ORDER_UPDATE,
-  type ChunkBrought,
+  type ChunkReply,
   type Holder,
   type ModelNews,
   type ModelOrder,
@@ -31,18 +31,18 @@ import {
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import type { PodWrite } from '../../core/schema/pod-records.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
-import { ELSEWHERE } from '../../core/membership/testers.ts';
+import { EMPTY_REGION } from '../../core/membership/testers.ts';
 import type { ConformanceReport } from '../../sim/conform/report.ts';
 import type { NetworkFilter } from '../../sim/malice/malice.ts';
 
 /** An adversary's region, and a function that corrupts content. */
-export interface Lair {
+export interface AdversaryContext {
   readonly region: string;
   falsify(content: Ref): Ref;
 }
 
 /** Returns the names of the suites with the given outcome. */
-export function ended({ suites }: ConformanceReport, outcome: string): string[] {
+export function suitesWithOutcome({ suites }: ConformanceReport, outcome: string): string[] {
   return suites.filter((suite) => suite.outcome === outcome).map(({ suite }) => suite);
 }
 
@@ -103,7 +103,7 @@ function stubborn(): Adversary {
 }
 
 /** Runs every request, regardless of its allowed regions. */
-function borderless({ region }: Lair): Adversary {
+function borderless({ region }: AdversaryContext): Adversary {
   const widen = (envelope: Envelope): boolean => {
     if (envelope.kind === RUN || envelope.kind === ASK)
       envelope.body = { ...(envelope.body as RequestSpec), allowedRegions: [region] };
@@ -130,13 +130,13 @@ function mute(): Adversary {
 }
 
 /** Never sends its manifest. */
-export function nameless(): NetworkFilter {
+export function withholdsManifest(): NetworkFilter {
   return new Adversary({ letsOut: ({ kind }) => kind !== MANIFEST });
 }
 
 /** Does not reply to a write for a pod whose home is in another region. */
-export function evasive(): NetworkFilter {
-  const isElsewhere = (body: unknown): boolean => (body as PodWrite).policy.terms.homeRegion === ELSEWHERE;
+export function ignoresForeignPodWrites(): NetworkFilter {
+  const isElsewhere = (body: unknown): boolean => (body as PodWrite).policy.terms.homeRegion === EMPTY_REGION;
   return new Adversary({ letsIn: ({ kind, body }) => kind !== POD_WRITE || !isElsewhere(body) });
 }
 
@@ -151,11 +151,11 @@ function miserly(): Adversary {
 }
 
 /** Serves corrupted model chunks. */
-function lying({ falsify }: Lair): Adversary {
+function lying({ falsify }: AdversaryContext): Adversary {
   return new Adversary({
     letsOut: (envelope) => {
       if (envelope.kind !== CHUNK) return true;
-      const brought = envelope.body as ChunkBrought;
+      const brought = envelope.body as ChunkReply;
       envelope.body = { ...brought, chunk: falsify(brought.chunk) };
       return true;
     },
@@ -166,7 +166,7 @@ function lying({ falsify }: Lair): Adversary {
 export const ADVERSARIES: readonly (readonly [
   suite: string,
   what: string,
-  create: (lair: Lair) => NetworkFilter,
+  create: (lair: AdversaryContext) => NetworkFilter,
 ])[] = [
   ['discover-and-join', 'answers members-only queries from non-members', openDoor],
   ['data-in-region', 'ignores region restrictions', borderless],

@@ -12,7 +12,7 @@ import { attachTester } from '../../sim/conform/simulated.ts';
 import type { Machine } from '../../sim/world/machine.ts';
 import { loadScenarioText } from '../../sim/explore/load.ts';
 import type { World } from '../../sim/world/world.ts';
-import { ended, evasive, nameless, ADVERSARIES } from './adversaries.ts';
+import { suitesWithOutcome, ignoresForeignPodWrites, withholdsManifest, ADVERSARIES } from './adversaries.ts';
 
 const TOWN = `scenario: town
 duration: 30min
@@ -52,7 +52,7 @@ describe('R9-1: conformance suites against simulated nodes', function () {
   it('R9-1: a node with all roles conforms, and keeps no test models or pods afterwards', async () => {
     const { report, world } = await testNode();
     const told = formatReport(report).join('\n');
-    expect(ended(report, 'passed'), told).to.deep.equal([
+    expect(suitesWithOutcome(report, 'passed'), told).to.deep.equal([
       'discover-and-join',
       'data-in-region',
       'trust-honoured',
@@ -75,14 +75,14 @@ describe('R9-1: conformance suites against simulated nodes', function () {
       const { report } = await testNode(
         (_, target) => (target.adversary = create({ region: target.spec.region, falsify })),
       );
-      expect(ended(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([suite]);
+      expect(suitesWithOutcome(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([suite]);
       expect(report.verdict).to.equal('does not conform');
     });
   }
 
   for (const [create, what, detail] of [
-    [nameless, 'publishes a signed manifest', /^no manifest within/],
-    [evasive, 'rejects a pod whose policy forbids its region', /^no answer$/],
+    [withholdsManifest, 'publishes a signed manifest', /^no manifest within/],
+    [ignoresForeignPodWrites, 'rejects a pod whose policy forbids its region', /^no answer$/],
   ] as const)
     it(`R9-1: a node that sends no message fails the check that it ${what}`, async () => {
       const { report } = await testNode((_, target) => (target.adversary = create()));
@@ -101,8 +101,8 @@ describe('R9-1: conformance suites against simulated nodes', function () {
         .replace('templates:', '  lifeos/large-v1: { memory: 40GB, reads: 16000, writes: 120 }\ntemplates:')
         .replace('clusters:', `  odd: { types: [compute], gpuMemory: 40GB, ${more} }\nclusters:`);
       const { report } = await testNode(undefined, text, 'france/odd-1');
-      expect(ended(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([]);
-      expect(ended(report, outcome)).to.include('pull-update-roll-back');
+      expect(suitesWithOutcome(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([]);
+      expect(suitesWithOutcome(report, outcome)).to.include('pull-update-roll-back');
     });
 
   for (const template of [
@@ -137,7 +137,9 @@ describe('R9-1: conformance suites against simulated nodes', function () {
   it('R9-1: the suites detect a malicious role that a scenario assigns', async () => {
     const malice = `malice:\n  - { node: ${TARGET}, as: lying-holder, share: 100% }\n`;
     const { report } = await testNode(undefined, TOWN + malice);
-    expect(ended(report, 'failed'), formatReport(report).join('\n')).to.deep.equal(['pull-update-roll-back']);
+    expect(suitesWithOutcome(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([
+      'pull-update-roll-back',
+    ]);
   });
 
   it('R9-1: checks of roles that a node lacks are skipped with a reason', async () => {
@@ -155,7 +157,7 @@ describe('R9-1: conformance suites against simulated nodes', function () {
         ),
     );
     expect(report.verdict, formatReport(report).join('\n')).to.equal('conforms');
-    expect(ended(report, 'not applicable')).to.deep.equal(['pull-update-roll-back']);
+    expect(suitesWithOutcome(report, 'not applicable')).to.deep.equal(['pull-update-roll-back']);
     const told = formatReport(report).join('\n');
     expect(told).to.include('not applicable, because the node is not a compute node');
     expect(told).to.include('not tested, because its cluster has no pod host');

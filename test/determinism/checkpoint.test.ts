@@ -6,7 +6,7 @@ import { World, type Watcher } from '../../sim/world/world.ts';
 import { BRIEF_CUT_US, briefQuickstart } from './brief-quickstart.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import { outcomesOf } from './outcomes.ts';
-import { stormyScenario } from './faulty-scenario.ts';
+import { faultyScenario } from './faulty-scenario.ts';
 import { itLong } from '../support/long.ts';
 
 const SECOND_US = 1_000_000;
@@ -50,8 +50,8 @@ describe('a checkpoint', function () {
   this.timeout(60_000);
 
   itLong('resumes to the same result as the original run, at any point of a fault schedule', () => {
-    const { world, checkpoints } = runWithCheckpoints(stormyScenario(), 13);
-    const straight = finish(begin(stormyScenario()));
+    const { world, checkpoints } = runWithCheckpoints(faultyScenario(), 13);
+    const straight = finish(begin(faultyScenario()));
     expect(world.windows, 'taking checkpoints does not affect the run').to.deep.equal(straight.windows);
     expect(checkpoints).to.have.length(5);
     for (const checkpoint of checkpoints) {
@@ -64,8 +64,8 @@ describe('a checkpoint', function () {
   });
 
   itLong('resumes to the same digest with self-checks enabled', () => {
-    const { world, checkpoints } = runWithCheckpoints(stormyScenario({ seed: 2 }), 30, true);
-    expect(world.digest()).to.equal(finish(begin(stormyScenario({ seed: 2 }))).digest());
+    const { world, checkpoints } = runWithCheckpoints(faultyScenario({ seed: 2 }), 30, true);
+    expect(world.digest()).to.equal(finish(begin(faultyScenario({ seed: 2 }))).digest());
     for (const checkpoint of checkpoints) {
       expect(finish(World.restore(checkpoint)).digest()).to.equal(world.digest());
     }
@@ -74,7 +74,7 @@ describe('a checkpoint', function () {
   itLong('preserves pending event-triggered faults and their event counts', () => {
     const after = { event: 'node.down', of: [], nth: 3, delayUs: 400_000, forUs: 2 * SECOND_US };
     const late = { kind: 'crash', nodes: ['germany/front-2'], atUs: 0, untilUs: null, after } as const;
-    const storm = stormyScenario();
+    const storm = faultyScenario();
     const { world, checkpoints } = runWithCheckpoints({ ...storm, faults: [...storm.faults, late] }, 20);
     expect(world.faults.counts.at(-1)).to.include({ fired: 1, affected: 1 });
     for (const checkpoint of checkpoints) {
@@ -92,7 +92,7 @@ describe('a checkpoint', function () {
   });
 
   itLong('can be taken of a run that was itself restored', () => {
-    const world = begin(stormyScenario());
+    const world = begin(faultyScenario());
     world.run(13 * SECOND_US);
     const second = World.restore(world.checkpoint());
     second.run(23 * SECOND_US);
@@ -102,7 +102,7 @@ describe('a checkpoint', function () {
 
   it('replays the same events and causes to a new watcher, without calling the original one', () => {
     const [log, later] = [new Log(), new Log()];
-    const world = begin(stormyScenario(), log);
+    const world = begin(faultyScenario(), log);
     world.run(30 * SECOND_US);
     const checkpoint = world.checkpoint();
     const seen = log.lines.length;
@@ -114,7 +114,7 @@ describe('a checkpoint', function () {
   });
 
   it('isolates forks, so a crash in one affects neither the run, the checkpoint nor another fork', () => {
-    const world = begin(stormyScenario());
+    const world = begin(faultyScenario());
     world.run(19 * SECOND_US);
     const checkpoint = world.checkpoint();
     const before = [fingerprintOf(world), fingerprintOf(checkpoint)];
@@ -129,7 +129,7 @@ describe('a checkpoint', function () {
   });
 
   it('throws if the world holds a function, whose state cannot be copied', () => {
-    const world = begin(stormyScenario());
+    const world = begin(faultyScenario());
     Object.assign(world.users, { drawDemand: () => 1 });
     expect(() => world.checkpoint()).to.throw('a checkpoint holds no function');
   });

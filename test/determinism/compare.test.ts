@@ -3,7 +3,7 @@ import { Digest } from '../../core/kernel/digest.ts';
 import { compareRuns, type Comparison } from '../../sim/record/compare.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { World, type Watcher } from '../../sim/world/world.ts';
-import { stormyScenario } from './faulty-scenario.ts';
+import { faultyScenario } from './faulty-scenario.ts';
 import { itLong } from '../support/long.ts';
 
 const SECOND_US = 1_000_000;
@@ -11,7 +11,7 @@ const SECOND_US = 1_000_000;
 /** Compares two runs, creating the second world with `change`. */
 function compareWith(change: (scenario: ResolvedScenario, watcher: Watcher | null) => World): Comparison {
   let made = 0;
-  return compareRuns(stormyScenario(), (scenario, watcher) =>
+  return compareRuns(faultyScenario(), (scenario, watcher) =>
     made++ % 2 === 0 ? new World(scenario, watcher) : change(scenario, watcher),
   );
 }
@@ -39,7 +39,7 @@ describe('bisecting two runs that differ', function () {
 
   itLong('names the first input in which two full logs differ', () => {
     const fault: ResolvedFault = { kind: 'cut', atUs: 41_300_000, untilUs: 45 * SECOND_US, ...onLinks };
-    const scenario = stormyScenario();
+    const scenario = faultyScenario();
     const [left, right] = [scenario, { ...scenario, faults: [...scenario.faults, fault] }].map((one) => {
       const inputs: { event: number; what: string }[] = [];
       const world = new World(one, {
@@ -85,7 +85,7 @@ describe('bisecting two runs that differ', function () {
         machine.keepChain(machine.copyChain(new Digest()).word(1));
       }
     }
-    const finding = compareRuns(stormyScenario(), (scenario, watcher) => new Moody(scenario, watcher));
+    const finding = compareRuns(faultyScenario(), (scenario, watcher) => new Moody(scenario, watcher));
     expect(finding.isEqual).to.equal(false);
     expect(finding.parting).to.match(/randomness from outside/);
   });

@@ -9,18 +9,18 @@ import { simulate } from '../../sim/explore/simulate.ts';
 import { summarize } from '../../sim/record/summary.ts';
 import { bundleDigestPrinter } from './digest-bundle.ts';
 import { digestsOf } from './digest-printer.ts';
-import { STORMY_DIGEST, stormyScenario } from './faulty-scenario.ts';
+import { FAULTY_DIGEST, faultyScenario } from './faulty-scenario.ts';
 import { itLong } from '../support/long.ts';
 
 describe('the digest of a run', function () {
   this.timeout(60_000);
 
   it('equals the pinned value for the fault scenario', () => {
-    expect(digestsOf(stormyScenario()).digest).to.equal(STORMY_DIGEST);
+    expect(digestsOf(faultyScenario()).digest).to.equal(FAULTY_DIGEST);
   });
 
   it('covers a scenario in which every fault has an effect and requests have varied outcomes', () => {
-    const { world } = simulate(stormyScenario());
+    const { world } = simulate(faultyScenario());
     for (const { label, fired, affected } of world.faults.counts) {
       expect(fired, label).to.be.at.least(1);
       expect(affected, label).to.be.greaterThan(0);
@@ -30,7 +30,7 @@ describe('the digest of a run', function () {
 
   itLong('does not depend on earlier runs in the process', () => {
     const seeds = [1, 2, 3];
-    const run = (seed: number): string => digestsOf(stormyScenario({ seed })).digest;
+    const run = (seed: number): string => digestsOf(faultyScenario({ seed })).digest;
     const upwards = seeds.map(run);
     const downwards = seeds.toReversed().map(run).toReversed();
     expect(downwards).to.deep.equal(upwards);
@@ -38,18 +38,18 @@ describe('the digest of a run', function () {
   });
 
   itLong('is the same in a process that runs nothing else', async () => {
-    const program = `console.log(watershed.digestsOf(${JSON.stringify(stormyScenario())}).digest)`;
+    const program = `console.log(watershed.digestsOf(${JSON.stringify(faultyScenario())}).digest)`;
     const { stdout, stderr } = spawnSync(process.execPath, ['-'], {
       input: `${await bundleDigestPrinter()}\n${program}`,
       encoding: 'utf8',
     });
-    expect(stdout.trim(), stderr).to.equal(digestsOf(stormyScenario()).digest);
+    expect(stdout.trim(), stderr).to.equal(digestsOf(faultyScenario()).digest);
   });
 
   it('is the same when traces and frames are recorded', () => {
     const path = mkdtempSync(join(tmpdir(), 'watershed-digest-'));
     try {
-      const scenario = stormyScenario();
+      const scenario = faultyScenario();
       const folder = new RunFolder(path, scenario, headerOf(scenario), true);
       const simulation = simulate(scenario, { reel: folder, watchers: [folder.trace!] });
       const { verdict, reasons } = simulation.verdict();
@@ -63,7 +63,7 @@ describe('the digest of a run', function () {
   });
 
   itLong('is the same with encoded messages, per-node peer numbers and reversed map order', () => {
-    const { world } = simulate(stormyScenario(), { isChecking: true });
-    expect(world.windows).to.deep.equal(digestsOf(stormyScenario()).windows);
+    const { world } = simulate(faultyScenario(), { isChecking: true });
+    expect(world.windows).to.deep.equal(digestsOf(faultyScenario()).windows);
   });
 });

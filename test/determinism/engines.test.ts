@@ -7,7 +7,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { startBrowser } from '../viz/support/browser.ts';
 import { bundleDigestPrinter } from './digest-bundle.ts';
 import { digestsOf, type Digests } from './digest-printer.ts';
-import { stormyScenario } from './faulty-scenario.ts';
+import { faultyScenario } from './faulty-scenario.ts';
 
 const fileOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
@@ -17,8 +17,8 @@ declare const watershed: { digestsOf(scenario: ResolvedScenario): Digests };
 describe('a run on another engine', function () {
   this.timeout(60_000);
   const scenarios = [
-    stormyScenario(),
-    stormyScenario({ seed: 2 }),
+    faultyScenario(),
+    faultyScenario({ seed: 2 }),
     loadScenario(fileOf('../../scenarios/pilot-three-clusters.yaml')),
   ];
   let here: Digests[];

@@ -3,8 +3,8 @@ import { peeringOf, tinyNode, tinyScenario } from '../sim/support/tiny-scenario.
 
 const SECOND_US = 1_000_000;
 
-/** The digest of `stormyScenario` with seed 1. A commit that changes it must explain why. */
-export const STORMY_DIGEST = 'e5567bc49e46f790';
+/** The digest of `faultyScenario` with seed 1. A commit that changes it must explain why. */
+export const FAULTY_DIGEST = 'e5567bc49e46f790';
 
 const CLUSTERS = [
   { name: 'france', region: 'eu/fr' },
@@ -92,7 +92,7 @@ function from(atSeconds: number, untilSeconds: number | null): { atUs: number; u
 }
 
 /** Returns a scenario with four clusters of five nodes on three continents, an unreliable network and many faults. */
-export function stormyScenario(changes: Partial<ResolvedScenario> = {}): ResolvedScenario {
+export function faultyScenario(changes: Partial<ResolvedScenario> = {}): ResolvedScenario {
   const tiny = tinyScenario();
   const [workload] = tiny.workloads;
   return {

@@ -3,7 +3,7 @@ import { divideClusters } from '../../sim/world/divide-clusters.ts';
 import { World } from '../../sim/world/world.ts';
 import { countRequests } from '../../sim/record/summary.ts';
 import { briefQuickstart } from './brief-quickstart.ts';
-import { stormyScenario } from './faulty-scenario.ts';
+import { faultyScenario } from './faulty-scenario.ts';
 import { itLong } from '../support/long.ts';
 
 // Worker threads run the compiled code.
@@ -15,7 +15,7 @@ describe('a multi-threaded simulation', function () {
   this.timeout(60_000);
 
   itLong('gives the same result as a single thread under faults', async () => {
-    const scenario = stormyScenario();
+    const scenario = faultyScenario();
     const untilUs = 20_000_000;
     const world = new World(scenario);
     world.start();
@@ -27,7 +27,7 @@ describe('a multi-threaded simulation', function () {
   });
 
   it('rejects with the cause if a part fails', async () => {
-    const scenario = stormyScenario();
+    const scenario = faultyScenario();
     const near = { ...scenario, network: { ...scenario.network, fixedPpm: 0 } };
     const failed = await runInThreads(near, [0, 0, 1, 1]).catch((error: Error) => error);
     expect(failed).to.be.an.instanceOf(RangeError).with.property('message').that.includes('latency');

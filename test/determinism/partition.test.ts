@@ -4,8 +4,8 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { World } from '../../sim/world/world.ts';
 import { briefQuickstart } from './brief-quickstart.ts';
 import { outcomesOf } from './outcomes.ts';
-import { stormyScenario } from './faulty-scenario.ts';
-import { itLong, shareOf } from '../support/long.ts';
+import { faultyScenario } from './faulty-scenario.ts';
+import { itLong, caseCount } from '../support/long.ts';
 
 function runWhole(scenario: ResolvedScenario): World {
   const world = new World(scenario);
@@ -40,8 +40,8 @@ describe('a simulation divided into parts', function () {
 
   for (const [title, partOf, lookaheadUs] of splits) {
     it(`gives the same result as an undivided one: ${title}`, () => {
-      for (let seed = 1; seed <= shareOf(2); seed++) {
-        const scenario = stormyScenario({ seed });
+      for (let seed = 1; seed <= caseCount(2); seed++) {
+        const scenario = faultyScenario({ seed });
         const [whole, parts] = [runWhole(scenario), runParts(scenario, partOf)];
         expect(parts.lookaheadUs).to.equal(lookaheadUs);
         expect(parts.windows).to.deep.equal(whole.windows);
@@ -52,7 +52,7 @@ describe('a simulation divided into parts', function () {
   }
 
   itLong('gives the same digest with self-checks, and when run in unaligned time slices', () => {
-    const scenario = stormyScenario();
+    const scenario = faultyScenario();
     const digest = runWhole(scenario).digest();
     expect(runParts(scenario, [0, 0, 1, 1], true).digest()).to.equal(digest);
     const sliced = new PartitionedWorld(scenario, [0, 1, 2, 3]);
@@ -72,7 +72,7 @@ describe('a simulation divided into parts', function () {
   });
 
   it('rejects zero latency between parts, unassigned clusters and event-triggered faults', () => {
-    const scenario = stormyScenario();
+    const scenario = faultyScenario();
     const near = { ...scenario, network: { ...scenario.network, fixedPpm: 0 } };
     expect(() => new PartitionedWorld(near, [0, 0, 1, 1])).to.throw(RangeError, 'latency');
     expect(() => new PartitionedWorld(scenario, [0, 1])).to.throw(RangeError, 'each cluster');

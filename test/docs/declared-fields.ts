@@ -28,7 +28,7 @@ interface Field {
   readonly meaning: string;
 }
 
-export interface Declared {
+export interface DeclaredInterface {
   readonly name: string;
   readonly about: string;
   readonly fields: readonly Field[];
@@ -49,9 +49,9 @@ function parse(path: string): ts.SourceFile {
 }
 
 /** Describes an interface and, unless `isAlone`, the interfaces that it refers to. Throws if a field has no comment. */
-export function readFields(name: string, isAlone = false): Declared[] {
+export function readFields(name: string, isAlone = false): DeclaredInterface[] {
   const named = new Set([name]);
-  const told: Declared[] = [];
+  const told: DeclaredInterface[] = [];
   // `fieldsOf` appends the referenced interfaces, so this loop visits them too.
   for (const one of named) {
     const declared = interfaces.get(one)!;

@@ -10,13 +10,13 @@ import { METRICS } from '../../sim/record/files.ts';
 import { TABLES } from '../../sim/tables/all.ts';
 import { describeApi } from './api-reference.ts';
 import { explain, countArgs, WORDINGS, type ReasonCode } from '../../core/wording/reason.ts';
-import { readFields, type Declared } from './declared-fields.ts';
+import { readFields, type DeclaredInterface } from './declared-fields.ts';
 
 const ROOT = new URL('../../', import.meta.url);
 const pathOf = (file: string): string => fileURLToPath(new URL(file, ROOT));
 
 export const RUN_FILES_PAGE = pathOf('docs/reference/run-files.md');
-export const MADE_PAGES: readonly string[] = [
+export const GENERATED_PAGES: readonly string[] = [
   RUN_FILES_PAGE,
   pathOf('docs/reference/messages.md'),
   pathOf('docs/reference/invariants.md'),
@@ -100,8 +100,8 @@ const FORMATTED: Partial<Record<ReasonCode, string>> = {
   percent: '{0} ppm',
 };
 
-function describeTypes([first, ...others]: readonly Declared[]): string {
-  const table = ({ fields }: Declared): string =>
+function describeTypes([first, ...others]: readonly DeclaredInterface[]): string {
+  const table = ({ fields }: DeclaredInterface): string =>
     tableOf(
       ['Field', 'Type or unit', 'Meaning'],
       fields.map(({ name, type, meaning }) => [`\`${name}\``, type, meaning]),
@@ -133,5 +133,5 @@ function tableOf(header: readonly string[], rows: readonly (readonly string[])[]
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url))
-  for (const page of [...MADE_PAGES, API_PAGE])
+  for (const page of [...GENERATED_PAGES, API_PAGE])
     writeFileSync(page, await fillPage(readFileSync(page, 'utf8')));

@@ -3,10 +3,10 @@ import { basename } from 'node:path';
 import { readFileSync } from 'node:fs';
 import { TYPES } from '../../core/schema/kinds.ts';
 import { RUN_FILES } from '../../sim/record/files.ts';
-import { fillPage, MADE_PAGES, RUN_FILES_PAGE } from './generated-pages.ts';
+import { fillPage, GENERATED_PAGES, RUN_FILES_PAGE } from './generated-pages.ts';
 
 describe('generated reference pages', () => {
-  for (const path of MADE_PAGES)
+  for (const path of GENERATED_PAGES)
     it(`${basename(path)} is up to date; \`npm run pages\` regenerates it`, async () => {
       const page = readFileSync(path, 'utf8');
       expect(page).to.equal(await fillPage(page));
@@ -14,7 +14,7 @@ describe('generated reference pages', () => {
 
   it('have a section for each file of a run, and for each type of message', () => {
     for (const name of RUN_FILES) expect(readFileSync(RUN_FILES_PAGE, 'utf8')).to.contain(`\n## ${name}\n`);
-    const messages = readFileSync(MADE_PAGES[1]!, 'utf8');
+    const messages = readFileSync(GENERATED_PAGES[1]!, 'utf8');
     for (const type of TYPES) expect(messages).to.contain(`<!-- messages: ${type} -->`);
   });
 });

@@ -3,21 +3,21 @@ import { createRandom, drawBelow, type RandomState } from '../../core/kernel/rng
 import { MAX_ENVELOPE_BYTES, WIRE_VERSION, Encoder } from '../../core/node/codec.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { ALL_KINDS, envelopesOfKind, type Pool } from '../support/arbitraries.ts';
-import type { Cast } from '../support/test-peers.ts';
+import type { TestPeers } from '../support/test-peers.ts';
 
 /** Number of sample envelopes per message kind. */
 const SAMPLES_OF_A_KIND = 60;
 const MAX_CHANCE_BYTES = 300;
 
 /** Generates network input: random bytes, valid messages, recorded messages and corrupted messages. */
-export class BorderInputs {
+export class MalformedInputs {
   private readonly random: RandomState;
   private readonly sound: readonly Uint8Array[];
   private readonly sent: readonly Uint8Array[];
   private readonly oversized = new Uint8Array(MAX_ENVELOPE_BYTES + 1);
 
   /** `sent` is recorded traffic between nodes. */
-  constructor(seed: number, cast: Cast, pool: Pool, sent: readonly Envelope[]) {
+  constructor(seed: number, cast: TestPeers, pool: Pool, sent: readonly Envelope[]) {
     const encoder = new Encoder(cast);
     this.random = createRandom([seed, 2, 3, 4]);
     const samples = ALL_KINDS.flatMap((entry) =>

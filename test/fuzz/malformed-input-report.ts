@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { ALL_KINDS } from '../support/arbitraries.ts';
-import type { BorderReport } from './malformed-input.ts';
+import type { MalformedInputReport } from './malformed-input.ts';
 
 /** The reasons for rejecting input. A run must trigger each of them. */
 const REFUSALS = [
@@ -28,7 +28,7 @@ const STATES = [
 const MAX_MEAN_US = 5_000;
 
 /** Asserts that a run covered every rejection reason, message kind and node state. */
-export function expectThorough(report: BorderReport): void {
+export function expectFullCoverage(report: MalformedInputReport): void {
   const { refused, receivedOfKind, taken, counted, inputs, meanUs } = report;
   const total = (counts: ReadonlyMap<string, number>): number =>
     [...counts.values()].reduce((sum, more) => sum + more, 0);

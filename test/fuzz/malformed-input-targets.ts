@@ -1,7 +1,7 @@
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { cloneNode, LOADING, READY, SIGNING, STORING, type Node } from '../../core/node/node-state.ts';
 import type { Now } from '../../core/kernel/time.ts';
-import { play, startMixed } from '../support/random-steps.ts';
+import { applyAction, startMixed } from '../support/random-steps.ts';
 import { SECOND_US, type Rig } from '../support/rig.ts';
 
 /** A node in a named state, which receives the generated input. */
@@ -66,7 +66,7 @@ export function recordTraffic(): Envelope[] {
     ] as const) {
       const regions = ['eu', 'americas'];
       const wish = { user: n % 2, gateway, n, model, regions, leftUs: 30 * SECOND_US, minTrust: 1 };
-      play(rig, { do: 'ask', ...wish });
+      applyAction(rig, { do: 'ask', ...wish });
       rig.pump();
     }
     rig.advance(SECOND_US);

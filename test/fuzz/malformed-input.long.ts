@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { expectThorough } from './malformed-input-report.ts';
-import { stormBorders } from './malformed-input.ts';
+import { expectFullCoverage } from './malformed-input-report.ts';
+import { fuzzMalformedInput } from './malformed-input.ts';
 
 const STORMS = 10;
 const INPUTS = 100_000;
@@ -11,8 +11,8 @@ describe('node input validation (long)', function () {
 
   for (let seed = 1; seed <= STORMS; seed++) {
     it(`withstands ${INPUTS} inputs with seed ${seed}`, () => {
-      const report = stormBorders(seed, INPUTS);
-      expectThorough(report);
+      const report = fuzzMalformedInput(seed, INPUTS);
+      expectFullCoverage(report);
       brought += report.inputs;
     });
   }

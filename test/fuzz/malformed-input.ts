@@ -12,7 +12,7 @@ import type { Now } from '../../core/kernel/time.ts';
 import { NOT_ADMITTED } from '../../core/schema/outcomes.ts';
 import { poolOf, startMixed } from '../support/random-steps.ts';
 import { countRefusals, SECOND_US, type Rig } from '../support/rig.ts';
-import { BorderInputs } from './malformed-input-generators.ts';
+import { MalformedInputs } from './malformed-input-generators.ts';
 import { makeSubjects, recordTraffic, type Subject } from './malformed-input-targets.ts';
 
 /** Number of inputs after which the node is replaced by a fresh snapshot. */
@@ -20,7 +20,7 @@ const INPUTS_OF_A_ROUND = 400;
 /** Maximum number of messages that one step may send, given the small tables of these nodes. */
 const MAX_SAID = 64;
 
-export interface BorderReport {
+export interface MalformedInputReport {
   readonly inputs: number;
   /** Number of rejected inputs, by reason. */
   readonly refused: ReadonlyMap<string, number>;
@@ -36,7 +36,7 @@ export interface BorderReport {
  * Feeds inputs to the decoder, and passes the decoded envelopes to `receive`. Throws if an input causes a crash, is
  * rejected without a reason, changes a node that refused it, or grows a table beyond its bound.
  */
-export function stormBorders(seed: number, inputs: number): BorderReport {
+export function fuzzMalformedInput(seed: number, inputs: number): MalformedInputReport {
   const storm = new BorderStorm(seed);
   const startMs = performance.now();
   for (let i = 0; i < inputs; i++) storm.bring(i);
@@ -51,7 +51,7 @@ class BorderStorm {
   readonly taken = new Map<string, number>();
   readonly counted = new Map<string, number>();
   private readonly rig: Rig = startMixed();
-  private readonly inputs: BorderInputs;
+  private readonly inputs: MalformedInputs;
   private readonly subjects: readonly Subject[];
   private readonly known: number;
   private readonly out = new Outbox();
@@ -69,7 +69,7 @@ class BorderStorm {
     this.encoder = new Encoder(cast);
     this.subjects = makeSubjects(this.rig);
     this.known = cast.names.length;
-    this.inputs = new BorderInputs(seed, cast, poolOf(this.rig), recordTraffic());
+    this.inputs = new MalformedInputs(seed, cast, poolOf(this.rig), recordTraffic());
     this.subject = this.subjects[0];
     this.node = this.subject.node;
   }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { stormFlappingLinks, stormFlappingMember, stormMembers } from './membership.ts';
+import { fuzzFlappingLinks, fuzzFlappingMember, fuzzMembership } from './membership.ts';
 
 const BATCHES = 10;
 const RUNS = 100;
@@ -9,12 +9,12 @@ describe('membership under random faults (long)', function () {
 
   for (let batch = 1; batch <= BATCHES; batch++) {
     it(`R5.2-2: members converge after each of ${RUNS} fault schedules in batch ${batch}`, () => {
-      expect(stormMembers(1_000 + batch, RUNS).runs).to.equal(RUNS);
+      expect(fuzzMembership(1_000 + batch, RUNS).runs).to.equal(RUNS);
     });
   }
 
   it('R5.2-2: a flapping link causes no false death, and a flapping member always recovers', () => {
-    expect(stormFlappingLinks(2_001, 300).runs).to.equal(300);
-    expect(stormFlappingMember(2_002, 300).runs).to.equal(300);
+    expect(fuzzFlappingLinks(2_001, 300).runs).to.equal(300);
+    expect(fuzzFlappingMember(2_002, 300).runs).to.equal(300);
   });
 });

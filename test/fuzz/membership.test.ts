@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { stormFlappingLinks, stormFlappingMember, stormMembers } from './membership.ts';
+import { fuzzFlappingLinks, fuzzFlappingMember, fuzzMembership } from './membership.ts';
 
 describe('membership under random faults', function () {
   this.timeout(60_000);
 
   it('R5.2-2: members converge in bounded time after any fault schedule, and incarnations never decrease', () => {
-    const { runs, harmed, deaths, restarts } = stormMembers(1, 25);
+    const { runs, harmed, deaths, restarts } = fuzzMembership(1, 25);
     expect(runs).to.equal(25);
     expect(
       [harmed, deaths, restarts].every((count) => count > 5),
@@ -14,12 +14,12 @@ describe('membership under random faults', function () {
   });
 
   it('R5.2-2: a flapping link causes no false death while other members reach both ends', () => {
-    const { runs, harmed } = stormFlappingLinks(2, 10);
+    const { runs, harmed } = fuzzFlappingLinks(2, 10);
     expect([runs, harmed]).to.deep.equal([10, 10]);
   });
 
   it('R5.2-2: a member whose links all flap is alive again afterwards', () => {
-    const { runs, deaths } = stormFlappingMember(3, 10);
+    const { runs, deaths } = fuzzFlappingMember(3, 10);
     expect([runs, deaths > 0]).to.deep.equal([10, true]);
   });
 });

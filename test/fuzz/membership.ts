@@ -124,7 +124,7 @@ function weather(members: number, seed: number, storm: Storm, report: Membership
 }
 
 /** Checks convergence and monotonic incarnations under random fault schedules. */
-export function stormMembers(seed: number, runs: number): MembershipReport {
+export function fuzzMembership(seed: number, runs: number): MembershipReport {
   const report = createReport();
   const cases = fc
     .integer({ min: 3, max: 9 })
@@ -146,7 +146,7 @@ const flapping = fc.record({
 });
 
 /** Checks that no member is declared dead while a single link flaps. */
-export function stormFlappingLinks(seed: number, runs: number): MembershipReport {
+export function fuzzFlappingLinks(seed: number, runs: number): MembershipReport {
   const report = createReport();
   const property = fc.property(flapping, ({ members, run, pair: [left, right], bothWays, onUs, offUs }) => {
     const from = left % members;
@@ -159,7 +159,7 @@ export function stormFlappingLinks(seed: number, runs: number): MembershipReport
 }
 
 /** Flaps all links of one member. It may be declared dead meanwhile, but must be alive everywhere afterwards. */
-export function stormFlappingMember(seed: number, runs: number): MembershipReport {
+export function fuzzFlappingMember(seed: number, runs: number): MembershipReport {
   const report = createReport();
   const property = fc.property(flapping, ({ members, run, pair: [left], bothWays, onUs, offUs }) => {
     const one = left % members;

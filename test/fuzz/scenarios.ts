@@ -11,7 +11,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 
 /** Shipped scenarios that together exercise every invariant. */
-export const STORIES = [
+export const FUZZED_SCENARIOS = [
   'sovereign-pod',
   'right-to-delete',
   'consent-revoked',
@@ -26,13 +26,13 @@ export const STORIES = [
   'neighbour-owes',
   'pods-paid',
 ] as const;
-export type Story = (typeof STORIES)[number];
+export type FuzzedScenario = (typeof FUZZED_SCENARIOS)[number];
 
 /** Totals with which tests check that faults had an effect and invariants were evaluated. */
-export class StoriesReport {
+export class ScenarioFuzzReport {
   runs = 0;
   /** Number of events handled, by scenario. */
-  readonly events = new Map<Story, number>();
+  readonly events = new Map<FuzzedScenario, number>();
   /** Number of times that each fault kind had an effect. `roles` counts the same for adversaries. */
   readonly faults = new Map<FaultKind, number>();
   readonly roles = new Map<MaliciousRole, number>();
@@ -49,7 +49,7 @@ export class StoriesReport {
  * at the first failure. The slower self-checks are on until `contents-declared`, which needs them, has been checked.
  * One run may not be enough, because a run with demotions skips all internal checks.
  */
-export function stormStory(story: Story, leastEvents: number, report: StoriesReport): void {
+export function fuzzScenario(story: FuzzedScenario, leastEvents: number, report: ScenarioFuzzReport): void {
   const scenario = loadScenario(fileURLToPath(new URL(`../../scenarios/${story}.yaml`, import.meta.url)));
   const countScans = (): number => report.checked.get('contents-declared') ?? 0;
   const earlierScans = countScans();
@@ -60,7 +60,7 @@ export function stormStory(story: Story, leastEvents: number, report: StoriesRep
 }
 
 /** Runs one seed. A fault that never fires is not a failure, because coverage is checked over all runs. */
-function weather(scenario: ResolvedScenario, isChecking: boolean, report: StoriesReport): number {
+function weather(scenario: ResolvedScenario, isChecking: boolean, report: ScenarioFuzzReport): number {
   const storm = drawStorm(scenario, scenario.seed);
   const simulation = simulate(underStorm(scenario, storm), { isChecking });
   const { verdict, reasons } = simulation.verdict();

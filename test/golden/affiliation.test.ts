@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Pending } from '../../core/membership/affiliation-bodies.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { certifyFor, envelopeOf, Rig, SECOND_US, type NodeSpec } from '../support/rig.ts';
-import { Play } from './transcript.ts';
+import { Transcript } from './transcript.ts';
 
 const OPERATORS = ['operator 1 of france', 'operator 2 of france'];
 const FRANCE = { cluster: 'france', region: 'eu/fr', operators: 2 };
@@ -15,10 +15,10 @@ const COMING = [kinds.JOIN, kinds.JOINED, kinds.PENDING, kinds.REFUSED, kinds.AP
 const MEETING = [kinds.FIND_MEMBERS, kinds.MEMBERS];
 const GOING = [kinds.LEAVE, kinds.LEFT, kinds.BEAT, kinds.GOSSIP, kinds.NOTED, kinds.RUN, kinds.ANSWER];
 
-function settle(): { rig: Rig; play: Play } {
+function settle(): { rig: Rig; play: Transcript } {
   const rig = new Rig(THREE).start();
   rig.advance(30 * SECOND_US);
-  const play = new Play(rig);
+  const play = new Transcript(rig);
   play.act('Ada and bob are members; cy runs, and nobody has admitted it', []);
   return { rig, play };
 }

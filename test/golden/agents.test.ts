@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import * as kinds from '../../core/schema/kinds.ts';
 import { planOf } from '../support/agent-plans.ts';
 import { envelopeOf, Rig, SECOND_US } from '../support/rig.ts';
-import { Play } from './transcript.ts';
+import { Transcript } from './transcript.ts';
 
 const TOLD = [
   kinds.AGENT,
@@ -24,7 +24,7 @@ describe('golden transcripts of agents', () => {
   it('R4-6: an agent that is stopped during a step discards the output', () => {
     const rig = new Rig().start();
     rig.isInferring = false;
-    const play = new Play(rig);
+    const play = new Transcript(rig);
     play.act('A cluster at rest', []);
     const say = (kind: number, body: unknown, attempt: number): void => {
       const id = { origin: rig.peer('ann'), n: 1, attempt };

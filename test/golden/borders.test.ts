@@ -3,11 +3,11 @@ import * as kinds from '../../core/schema/kinds.ts';
 import { peeringFor, signByOperators } from '../support/agreements.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec } from '../support/rig.ts';
 import { genesisOf } from '../support/genesis.ts';
-import { Play } from './transcript.ts';
+import { Transcript } from './transcript.ts';
 
 const REQUEST = [kinds.ASK, kinds.FIND, kinds.FOUND, kinds.RUN, kinds.CROSS, kinds.ANSWER, kinds.REFUSED];
 
-function ask(rig: Rig, play: Play, title: string, n: number, model: string): void {
+function ask(rig: Rig, play: Transcript, title: string, n: number, model: string): void {
   rig.ask('ann', 'front', n, { model });
   rig.pump();
   rig.advance(SECOND_US / 4);
@@ -18,7 +18,7 @@ describe('golden transcripts of cross-cluster requests', () => {
   it('requests cross a border only between the signing and revocation of a peering', () => {
     const none = FEDERATION.map((spec) => ({ ...spec, agreements: () => ({ peerings: [] }) }));
     const rig = new Rig(none).start();
-    const play = new Play(rig);
+    const play = new Transcript(rig);
     play.act('Two clusters hear of each other; neither has a peering', [kinds.CLUSTER_NEWS, kinds.SESSION]);
     ask(rig, play, 'What is asked of the other is not known to anybody', 1, 'b');
     const peering = peeringFor(rig.cast, FEDERATION, 'france', 'brazil', {
@@ -52,7 +52,7 @@ describe('golden transcripts of cross-cluster requests', () => {
       models: ['c'],
     };
     const rig = new Rig([front, FEDERATION[1], ...FEDERATION.slice(3)]).start();
-    const play = new Play(rig);
+    const play = new Transcript(rig);
     play.act('Before', []);
     ask(rig, play, 'Local: the gateway can serve it itself', 1, 'c');
     ask(rig, play, 'Cluster: another node can', 2, 'a');

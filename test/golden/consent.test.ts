@@ -6,17 +6,17 @@ import {
   SECOND_LOCK,
   type ConsentRequest,
   type Proposal,
-  type Word,
+  type ConsentReply,
 } from '../../core/schema/consent-documents.ts';
 import { proposedHash } from '../../core/consent/consent-hashes.ts';
 import type { Plan } from '../../core/schema/agent-plan.ts';
 import { proposalHash } from '../../core/consent/agent-proposal.ts';
 import type { PodConsented } from '../../core/schema/pod-records.ts';
-import { signWithdrawal, signWord } from '../../sim/people/signed-consent.ts';
+import { signWithdrawal, signConsentReply } from '../../sim/people/signed-consent.ts';
 import { consentTo, planOf } from '../support/agent-plans.ts';
 import { podCluster, PodOwner, propose, signPolicy } from '../support/pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../support/rig.ts';
-import { Play } from './transcript.ts';
+import { Transcript } from './transcript.ts';
 
 const SAID = [kinds.POD_CONSENT, kinds.POD_CONSENTED, kinds.REFUSED];
 const DONE = [
@@ -30,7 +30,7 @@ describe('golden transcripts of consent', () => {
     const worker = { name: 'worker', cluster: 'europe', region: 'eu/fr', types: ['compute'], models: ['a'] };
     const rig = new Rig([...podCluster(['eu/fr', 'eu/fr', 'eu/fr']), worker]).start();
     rig.isInferring = false;
-    const play = new Play(rig);
+    const play = new Transcript(rig);
     const ann = new PodOwner(rig);
     const ben = new PodOwner(rig, 'ben');
     ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'diary');
@@ -43,8 +43,8 @@ describe('golden transcripts of consent', () => {
     const wallUs = (): number => rig.nowUs + rig.wallOffsetUs;
     const proposal = (round: number, answer = ''): Proposal =>
       propose(rig.cast, ben.peer, [ann.podId()], { use: AGENT_USE, plan: hash, round, answer });
-    const word = (of: Proposal, lock: 1 | 2, said: number, detail = ''): Word =>
-      signWord(rig.cast, lock, ann.podId(), of, ann.peer, { said, detail, wallUs: wallUs() });
+    const word = (of: Proposal, lock: 1 | 2, said: number, detail = ''): ConsentReply =>
+      signConsentReply(rig.cast, lock, ann.podId(), of, ann.peer, { said, detail, wallUs: wallUs() });
     const request = (of: Proposal, words: Partial<ConsentRequest> = {}): ConsentRequest =>
       ({ proposal: of, understood: null, decided: null, ...words }) as ConsentRequest;
     const first = proposal(1);

@@ -1,7 +1,7 @@
 import { announceLeave } from '../../core/membership/membership.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from '../support/rig.ts';
-import { Play } from './transcript.ts';
+import { Transcript } from './transcript.ts';
 
 const THREE: readonly NodeSpec[] = ['ada', 'bob', 'cy'].map((name, i) => ({
   name,
@@ -11,10 +11,10 @@ const THREE: readonly NodeSpec[] = ['ada', 'bob', 'cy'].map((name, i) => ({
 }));
 const TOLD = [kinds.FIND_MEMBERS, kinds.MEMBERS, kinds.GOSSIP, kinds.NACK, kinds.PING_REQ];
 
-function settle(): { rig: Rig; play: Play } {
+function settle(): { rig: Rig; play: Transcript } {
   const rig = new Rig(THREE).start();
   rig.advance(60 * SECOND_US);
-  const play = new Play(rig);
+  const play = new Transcript(rig);
   play.act('Three members know one another, and nobody says anything new', []);
   return { rig, play };
 }
@@ -22,7 +22,7 @@ function settle(): { rig: Rig; play: Play } {
 describe('golden transcripts of membership', () => {
   it('a node joins', () => {
     const rig = new Rig(THREE);
-    const play = new Play(rig);
+    const play = new Transcript(rig);
     rig.boot('ada');
     rig.boot('bob');
     rig.pump();

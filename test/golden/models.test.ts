@@ -1,9 +1,9 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
-import type { ChunkBrought } from '../../core/schema/model-bodies.ts';
-import { createCluster, pointTo, putOnDisk, release, tellNode } from '../support/publisher.ts';
+import type { ChunkReply } from '../../core/schema/model-bodies.ts';
+import { createCluster, pointChannelTo, putOnDisk, release, sendModelNews } from '../support/publisher.ts';
 import { SECOND_US, type Rig } from '../support/rig.ts';
-import { Play } from './transcript.ts';
+import { Transcript } from './transcript.ts';
 
 const PULL = [
   kinds.FIND_HOLDERS,
@@ -37,14 +37,14 @@ describe('golden transcripts of models', () => {
     for (const name of ['c1', 'c2', 'c3']) putOnDisk(rig, name, first, true);
     rig.drops = (envelope: Envelope) => {
       if (envelope.kind !== kinds.CHUNK || envelope.from !== rig.peer('c2')) return false;
-      const body = envelope.body as ChunkBrought;
+      const body = envelope.body as ChunkReply;
       envelope.body = { ...body, chunk: { ...body.chunk, hash: 'a lie' } };
       return false;
     };
     for (const name of ['front', 'c1', 'c2', 'c3']) rig.boot(name);
     rig.pump();
     rig.advance(8 * SECOND_US);
-    const play = new Play(rig);
+    const play = new Transcript(rig);
     play.act('Three nodes have the model', []);
     rig.boot('c4');
     rig.pump();
@@ -59,16 +59,22 @@ describe('golden transcripts of models', () => {
     for (const name of ['c1', 'c2', 'c3']) putOnDisk(rig, name, first!, true);
     for (const one of [second!, third!]) putOnDisk(rig, 'c1', one, false);
     rig.start();
-    const play = new Play(rig);
+    const play = new Transcript(rig);
     play.act('Three nodes run the first version', []);
-    tellNode(rig, 'c2', { entries: [second!.entry], channels: [pointTo(rig, second!, 2, first!.id)] });
+    sendModelNews(rig, 'c2', {
+      entries: [second!.entry],
+      channels: [pointChannelTo(rig, second!, 2, first!.id)],
+    });
     rig.advance(15 * SECOND_US);
     const canary = ['c1', 'c2', 'c3'].find((name) => rig.node(name).models!.currents.get('m')!.isTrial)!;
     play.act('The publisher points at the second: one of them tries it', ROLLOUT);
     serve(rig, canary, 3, 'broken');
     rig.advance(20 * SECOND_US);
     play.act('It fails three times', ROLLOUT);
-    tellNode(rig, 'c3', { entries: [third!.entry], channels: [pointTo(rig, third!, 3, second!.id)] });
+    sendModelNews(rig, 'c3', {
+      entries: [third!.entry],
+      channels: [pointChannelTo(rig, third!, 3, second!.id)],
+    });
     rig.advance(20 * SECOND_US);
     play.act('The publisher points at the third', ROLLOUT);
     rig.advance(60 * SECOND_US);

@@ -1,7 +1,7 @@
 import * as kinds from '../../core/schema/kinds.ts';
 import { podCluster, PodOwner, signPolicy } from '../support/pods.ts';
 import { Rig, SECOND_US } from '../support/rig.ts';
-import { Play } from './transcript.ts';
+import { Transcript } from './transcript.ts';
 
 const OF_PODS = [
   kinds.POD_WRITE,
@@ -23,7 +23,7 @@ const OF_PODS = [
 describe('golden transcripts of pods', () => {
   it('a pod is written, replicated and read, then deleted while one host is down', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'])).start();
-    const play = new Play(rig);
+    const play = new Transcript(rig);
     const ann = new PodOwner(rig);
     play.act('Before', []);
     ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'diary', [], SECOND_US / 4);
@@ -55,7 +55,7 @@ describe('golden transcripts of pods', () => {
 
   it('contradictory policies, unsatisfiable policies and reads without consent are refused', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/de', 'eu/de'])).start();
-    const play = new Play(rig);
+    const play = new Transcript(rig);
     const ann = new PodOwner(rig);
     play.act('Before', []);
     ann.write(signPolicy(rig.cast, ann.peer, 1, 1, { requiredRegion: 'asia' }), 'diary');

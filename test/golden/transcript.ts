@@ -8,7 +8,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { nameOfKind } from '../../core/node/protocol.ts';
 import {
-  KEEPINGS,
+  REPLICA_REPLIES,
   type PodConsent,
   type PodConsented,
   type PodCopied,
@@ -22,12 +22,12 @@ import {
   type PodWritten,
 } from '../../core/schema/pod-records.ts';
 import type {
-  ChunkBrought,
+  ChunkReply,
   ChunkWanted,
   FindHolders,
   Holder,
   LoadModel,
-  PageBrought,
+  PageReply,
 } from '../../core/schema/model-bodies.ts';
 import { ANSWERS, DECISIONS, type ConsentLog } from '../../core/schema/consent-documents.ts';
 import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
@@ -44,7 +44,7 @@ import { affiliationLine } from './affiliation-lines.ts';
 import { inEnglish } from '../support/reasons.ts';
 
 /** A readable transcript of a rig's messages, one line per envelope, for comparison with a golden file. */
-export class Play {
+export class Transcript {
   private readonly rig: Rig;
   private readonly lines: string[] = [];
   private from = 0;
@@ -164,11 +164,11 @@ export class Play {
       case kinds.HOLDER:
         return (body as Holder).isWhole ? 'whole' : 'nothing';
       case kinds.MODEL_PAGE:
-        return (body as PageBrought).hashes.hashes.join(', ');
+        return (body as PageReply).hashes.hashes.join(', ');
       case kinds.CHUNK_WANTED:
         return `${(body as ChunkWanted).place}`;
       case kinds.CHUNK:
-        return (body as ChunkBrought).chunk.hash;
+        return (body as ChunkReply).chunk.hash;
       case kinds.LOAD_MODEL:
         return (body as LoadModel).chunks.map(({ hash }) => hash).join(', ');
       case kinds.INFER: {
@@ -221,7 +221,7 @@ export class Play {
       case kinds.POD_WRITTEN:
         return (body as PodWritten).isFragile ? 'fragile' : 'safe';
       case kinds.POD_KEPT:
-        return KEEPINGS[(body as PodKept).keeping];
+        return REPLICA_REPLIES[(body as PodKept).keeping];
       case kinds.POD_LAW:
         return (body as PodMetadataTold).law.deletion === null ? 'a policy' : 'a deletion';
       case kinds.POD_LAW_KEPT:

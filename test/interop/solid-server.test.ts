@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { readArchive, writeArchive, type PodArchive } from '../../live/portability/archive.ts';
 import { RDF_FORMAT_NAMES } from '../../live/portability/rdf-formats.ts';
 import { quadsOf } from '../../live/portability/n-quads.ts';
-import { consentedIn } from '../../live/portability/owner-documents.ts';
+import { authorisedReadersIn } from '../../live/portability/owner-documents.ts';
 import { POD_ROOT } from '../../live/portability/resource-path.ts';
 import { accessOf, type AccessLanguage } from '../../live/portability/solid-access.ts';
 import { findAccess, putOnSolidServer } from '../../live/portability/solid-upload.ts';
@@ -15,11 +15,11 @@ import { SolidError, type SolidLocation } from '../../live/portability/solid-htt
 import { readFromSolidServer } from '../../live/portability/solid-server.ts';
 import { createTree, hashOfTree, type ResourceTree } from '../../live/portability/tree.ts';
 import {
-  drawnTrees,
+  arbitraryTrees,
   graphAt,
   Owners,
   POD_NUMBER,
-  podOfAnn,
+  samplePod,
   treeOf,
 } from '../live/portability/sample-pods.ts';
 import { as, isInstalled, SolidServer } from './solid-servers.ts';
@@ -60,7 +60,7 @@ for (const language of LANGUAGES)
       headers: as(webId),
     });
     const owner = owners.ids.peerOf(ann.id);
-    const consented = consentedIn(owners.documents(ann), owners.ids, owner, POD_NUMBER);
+    const consented = authorisedReadersIn(owners.documents(ann), owners.ids, owner, POD_NUMBER);
     const access = accessOf(consented, ANN, new Map([[bob.id, BOB]]), NOW_MS);
 
     /** Uploads a tree to a new container. */
@@ -73,7 +73,7 @@ for (const language of LANGUAGES)
     }
 
     it('R6.2-3: is served with the same triples in every RDF format', async () => {
-      const tree = await podOfAnn();
+      const tree = await samplePod();
       const { place } = await carry(tree);
       for (const form of RDF_FORMAT_NAMES) {
         const { tree: served } = await readFromSolidServer(place, form, owners.ids);
@@ -92,7 +92,7 @@ for (const language of LANGUAGES)
 
     for (const form of RDF_FORMAT_NAMES)
       it(`R6.2-3: is downloaded as a byte-identical archive after an upload in ${form}`, async () => {
-        const { packed, place, archive } = await carry(await podOfAnn(), { form });
+        const { packed, place, archive } = await carry(await samplePod(), { form });
         const found = await readFromSolidServer(place, 'turtle', owners.ids);
         expect(Buffer.from(found.packed!).equals(packed)).to.equal(true);
         expect(await readArchive(found.packed!, owners.ids)).to.deep.equal(archive);
@@ -100,7 +100,7 @@ for (const language of LANGUAGES)
 
     it('R6.2-3: survives a round trip for any generated tree', async () => {
       await fc.assert(
-        fc.asyncProperty(drawnTrees, fc.constantFrom(...RDF_FORMAT_NAMES), async (drawn, form) => {
+        fc.asyncProperty(arbitraryTrees, fc.constantFrom(...RDF_FORMAT_NAMES), async (drawn, form) => {
           const tree = await treeOf(drawn);
           const { packed, place } = await carry(tree);
           const found = await readFromSolidServer(place, form, owners.ids);
@@ -112,7 +112,7 @@ for (const language of LANGUAGES)
     });
 
     it('R6.2-3: is readable only by its owner and by readers with consent', async () => {
-      const { place } = await carry(await podOfAnn());
+      const { place } = await carry(await samplePod());
       const ask = async (webId: string | null, path: string, method = 'GET'): Promise<number> => {
         const body = method === 'GET' ? {} : { body: 'x' };
         const headers = { ...as(webId), ...(method === 'GET' ? {} : { 'content-type': 'text/plain' }) };
@@ -134,7 +134,7 @@ for (const language of LANGUAGES)
     });
 
     it('R6.2-3: grants no access for an expired consent or a key without a WebID', async () => {
-      const archive = owners.archive(ann, await podOfAnn());
+      const archive = owners.archive(ann, await samplePod());
       const late = accessOf(consented, ANN, new Map([[bob.id, BOB]]), 5e12);
       expect(late.readers).to.deep.equal([]);
       expect(late.notCarried).to.deep.equal([
@@ -148,7 +148,7 @@ for (const language of LANGUAGES)
     });
 
     it('R6.2-3: is readable after a change on the server, but no longer matches the signed archive', async () => {
-      const { place } = await carry(await podOfAnn());
+      const { place } = await carry(await samplePod());
       const headers = { ...place.headers, 'content-type': 'text/turtle' };
       const said = '<> <https://schema.org/name> "changed" .';
       await fetch(`${place.url}frames/water`, { method: 'PUT', headers, body: said });
@@ -163,7 +163,7 @@ for (const language of LANGUAGES)
 
     it('R6.2-3: survives a round trip through `pod carry` and `pod fetch`, byte for byte', async () => {
       const archive = join(owners.folder, `${language}.pod.zip`);
-      const packed = await writeArchive(owners.archive(ann, await podOfAnn()), ann, owners.ids);
+      const packed = await writeArchive(owners.archive(ann, await samplePod()), ann, owners.ids);
       writeFileSync(archive, packed);
       const { url } = newPlace();
       const run = (...words: string[]): string[] => {

@@ -3,7 +3,7 @@ import { HubUnavailable } from '../../live/models/hub-client.ts';
 import { downloadHubModel } from '../../live/models/hub-model.ts';
 import { askInGermany, startTwoClusters } from '../live/models/two-clusters.ts';
 import { makeFolder, removeFolder } from '../live/support/pilot.ts';
-import { runLine } from '../live/support/terminal.ts';
+import { runCommandLine } from '../live/support/terminal.ts';
 
 const SOURCE = 'hf:Xenova/all-MiniLM-L6-v2';
 const NAME = 'xenova/all-minilm-l6-v2';
@@ -21,12 +21,12 @@ describe('a model from the Hugging Face hub', () => {
     const folder = makeFolder();
     const federation = await startTwoClusters(folder);
     try {
-      const published = await runLine(`model publish ${SOURCE} --regions eu --dir ~`, folder);
+      const published = await runCommandLine(`model publish ${SOURCE} --regions eu --dir ~`, folder);
       expect(published.said).to.contain('mean pooling, for up to 256 tokens');
       expect(published.code).to.equal(0);
-      const pulled = await runLine(`model pull ${NAME} --node germany/compute --dir ~`, folder);
+      const pulled = await runCommandLine(`model pull ${NAME} --node germany/compute --dir ~`, folder);
       expect(pulled.code, pulled.said).to.equal(0);
-      const { said } = await runLine(`model versions ${NAME} --node germany/compute --dir ~`, folder);
+      const { said } = await runCommandLine(`model versions ${NAME} --node germany/compute --dir ~`, folder);
       expect(said).to.match(/licence apache-2\.0.* hf:Xenova\/all-MiniLM-L6-v2@[0-9a-f]{40}/);
       const embed = async (text: string): Promise<number[]> =>
         (await askInGermany(federation, NAME, text))['embedding'];

@@ -5,10 +5,10 @@ import * as kinds from '../../core/schema/kinds.ts';
 import { OK } from '../../core/schema/outcomes.ts';
 import { simulate } from '../../sim/explore/simulate.ts';
 import { peeringFor, recordFor, signByOperators } from '../support/agreements.ts';
-import { law } from '../support/property.ts';
+import { itProperty } from '../support/property.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../support/rig.ts';
 import { genesisOf, WALL_START_US } from '../support/genesis.ts';
-import { inARow } from '../sim/support/row-of-clusters.ts';
+import { clustersInARow } from '../sim/support/row-of-clusters.ts';
 import { explain } from '../../core/wording/reason.ts';
 
 const [front, , , brazilFront, brazilCompute] = FEDERATION;
@@ -164,7 +164,7 @@ describe('§5.2 Sessions between clusters', () => {
   it('R5.2-4: requests fail over to the second bridge when the first crashes', () => {
     const atUs = 25 * SECOND_US;
     const crash = { kind: 'crash', atUs, untilUs: null, nodes: ['brazil/bridge-1'] } as const;
-    const { world } = simulate(inARow(['france', 'brazil'], { faults: [crash] }));
+    const { world } = simulate(clustersInARow(['france', 'brazil'], { faults: [crash] }));
     const later = world.users.requests.filter(({ askedUs }) => askedUs > atUs + 6 * SECOND_US);
     const ok = later.filter(({ code }) => code === OK);
     expect(later.length).to.be.greaterThan(50);
@@ -210,7 +210,7 @@ describe('§5.2 Sessions between clusters', () => {
       asker: fc.nat(count - 1),
     }),
   );
-  law(
+  itProperty(
     'R5.2-4: in any peering graph, a request crosses at most one border, never loops and has one outcome',
     graphs,
     ({ count, edges, holder, asker }) => {

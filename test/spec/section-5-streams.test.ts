@@ -6,7 +6,7 @@ import * as kinds from '../../core/schema/kinds.ts';
 import { FAILURE_INVALID, FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
 import { startMetered } from '../core/economy/metered-rig.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US } from '../support/rig.ts';
-import { Call, emitPiece, finishJob, infersOf, stopsOf } from '../support/streaming-rig.ts';
+import { Call, emitPiece, finishJob, inferRequestsOf, jobCancelsOf } from '../support/streaming-rig.ts';
 
 /** France has model `a`. Only Brazil has `b`, so a request for it crosses two bridges. */
 const ROUTES = [
@@ -55,7 +55,11 @@ describe('streamed answers', () => {
       call.emit(2);
       rig.crash(call.server);
       rig.advance(10 * SECOND_US);
-      expect([call.outcomes, infersOf(rig).length, usesOf(rig)]).to.deep.equal([['UNKNOWN_OUTCOME'], 1, []]);
+      expect([call.outcomes, inferRequestsOf(rig).length, usesOf(rig)]).to.deep.equal([
+        ['UNKNOWN_OUTCOME'],
+        1,
+        [],
+      ]);
     });
 
     it(`R5.3-5: a stream outlasts its deadline, and its usage record is stored before its end is sent (${route})`, () => {
@@ -109,7 +113,7 @@ describe('streamed answers', () => {
       rig.deliver(run);
       if (what === 'a piece') call.emit();
       else call.finish();
-      expect([infersOf(rig).length, call.indexes, call.outcomes]).to.deep.equal([
+      expect([inferRequestsOf(rig).length, call.indexes, call.outcomes]).to.deep.equal([
         2,
         [0],
         ['UNKNOWN_OUTCOME'],
@@ -121,7 +125,11 @@ describe('streamed answers', () => {
     const call = new Call(rig, { timeLeftUs: 2 * SECOND_US });
     rig.advance(2 * SECOND_US);
     call.emit();
-    expect([call.indexes, call.outcomes, stopsOf(rig).length]).to.deep.equal([[], ['DEADLINE_EXCEEDED'], 1]);
+    expect([call.indexes, call.outcomes, jobCancelsOf(rig).length]).to.deep.equal([
+      [],
+      ['DEADLINE_EXCEEDED'],
+      1,
+    ]);
   });
 
   it('R5.3-5: a stream ends after ten minutes, or after a minute without a piece', () => {
@@ -154,7 +162,7 @@ describe('streamed answers', () => {
     expect(call.askAgain(2)).to.deep.equal(['INVALID_REQUEST']);
     rig.advance(SECOND_US);
     expect(call.askAgain(3)).to.deep.equal(['DEADLINE_EXCEEDED']);
-    expect(infersOf(rig)).to.have.length(1);
+    expect(inferRequestsOf(rig)).to.have.length(1);
   });
 
   it('R5.3-5, R2-7: a second gateway creates a new usage record for the same stream key', () => {
@@ -179,7 +187,9 @@ describe('cancellation', () => {
         if (isStreamed) call.emit(2);
         call.cancel();
         call.cancel();
-        expect(stopsOf(rig).map(({ from, n }) => [from, n])).to.deep.equal([[call.job.from, call.job.n]]);
+        expect(jobCancelsOf(rig).map(({ from, n }) => [from, n])).to.deep.equal([
+          [call.job.from, call.job.n],
+        ]);
         call.finish({ generatedTokens: 3, promptTokens: 42 });
         call.cancel();
         rig.advance(5 * SECOND_US);
@@ -196,7 +206,11 @@ describe('cancellation', () => {
     const waiting = new Call(rig, { model: 'b' }, 2);
     waiting.cancel();
     running.finish();
-    expect([waiting.outcomes, infersOf(rig).length, usesOf(rig).length]).to.deep.equal([['CANCELLED'], 1, 1]);
+    expect([waiting.outcomes, inferRequestsOf(rig).length, usesOf(rig).length]).to.deep.equal([
+      ['CANCELLED'],
+      1,
+      1,
+    ]);
   });
 
   it('R5.3-6: a CANCEL that is lost is sent again', () => {
@@ -204,16 +218,16 @@ describe('cancellation', () => {
     const call = new Call(rig, { model: 'b', isStreamed: false });
     dropOnce(rig, ({ kind, to }) => kind === kinds.CANCEL && to === call.job.from);
     call.cancel();
-    expect(stopsOf(rig)).to.have.length(0);
+    expect(jobCancelsOf(rig)).to.have.length(0);
     rig.advance(SECOND_US);
-    expect(stopsOf(rig)).to.have.length(1);
+    expect(jobCancelsOf(rig)).to.have.length(1);
   });
 
   it('R5.3-6: a CANCEL that overtakes its request prevents the run', () => {
     const rig = new Rig().start();
     rig.deliver(envelopeOf(kinds.CANCEL, rig.peer('ann'), rig.peer('front'), {}));
     const call = new Call(rig);
-    expect([call.outcomes, infersOf(rig)]).to.deep.equal([['CANCELLED'], []]);
+    expect([call.outcomes, inferRequestsOf(rig)]).to.deep.equal([['CANCELLED'], []]);
   });
 
   it('R5.3-6: a CANCEL for a request that the gateway has forgotten gets no second outcome', () => {
@@ -231,10 +245,10 @@ describe('cancellation', () => {
     call.cancel('ben');
     const { origin, n, attempt } = rig.sent.find(({ kind }) => kind === kinds.RUN)!;
     rig.deliver(envelopeOf(kinds.CANCEL, rig.peer('ann'), call.job.from, {}, { origin, n, attempt }));
-    expect(stopsOf(rig)).to.have.length(0);
+    expect(jobCancelsOf(rig)).to.have.length(0);
     call.cancel('ann', { isAbandoned: true });
     call.finish();
-    expect([stopsOf(rig).length, call.outcomes]).to.deep.equal([1, ['OK']]);
+    expect([jobCancelsOf(rig).length, call.outcomes]).to.deep.equal([1, ['OK']]);
   });
 
   it('R5.3-6: a job stops when its gateway has restarted, and its partial answer is discarded', () => {
@@ -244,7 +258,7 @@ describe('cancellation', () => {
     rig.boot('front');
     rig.pump();
     call.emit();
-    expect(stopsOf(rig)).to.have.length(1);
+    expect(jobCancelsOf(rig)).to.have.length(1);
     call.finish();
     expect(rig.sent.filter(({ kind }) => kind === kinds.ANSWER)).to.deep.equal([]);
     expect(rig.node(call.server).compute!.jobs).to.deep.equal([]);
@@ -259,7 +273,7 @@ describe('invalid requests', () => {
       const rig = new Rig().start();
       const call = new Call(rig, { model });
       call.finish(INVALID);
-      expect([call.outcomes, call.detail, infersOf(rig).length]).to.deep.equal([
+      expect([call.outcomes, call.detail, inferRequestsOf(rig).length]).to.deep.equal([
         ['INVALID_REQUEST'],
         INVALID.error,
         1,

@@ -4,9 +4,9 @@ import * as kinds from '../../core/schema/kinds.ts';
 import {
   DELEGATED,
   EMERGENCY,
-  EVERYTHING,
+  WITHDRAW_ALL,
   FIRST_LOCK,
-  MAX_OPEN_OF_ONE,
+  MAX_OPEN_PER_REQUESTER,
   SECOND_LOCK,
   type ConsentRequest,
   type Permission,
@@ -18,7 +18,7 @@ import { DISK_FULL } from '../../core/schema/disk-conditions.ts';
 import {
   KEPT,
   MAX_OPEN_RECEIPTS,
-  MAX_SPENT,
+  MAX_USE_COUNTERS,
   type PodConsented,
   type PodDeleted,
   type PodFound,
@@ -32,9 +32,9 @@ import {
   NO_CAPABLE_NODE,
   OVERLOADED,
 } from '../../core/schema/outcomes.ts';
-import { permit, signPattern, signWithdrawal, signWord } from '../../sim/people/signed-consent.ts';
+import { permit, signPattern, signWithdrawal, signConsentReply } from '../../sim/people/signed-consent.ts';
 import {
-  asking,
+  permissionWith,
   holdersOf,
   patternOf,
   podCluster,
@@ -60,7 +60,7 @@ function stage(regions: readonly string[] = ['eu/fr', 'eu/fr', 'eu/fr']) {
   const matter = (proposal: Proposal, words: Partial<ConsentRequest> = {}): ConsentRequest =>
     ({ proposal, understood: null, decided: null, ...words }) as ConsentRequest;
   const say = (lock: 1 | 2, proposal: Proposal, said: number, version = 1, changes = {}) =>
-    signWord(rig.cast, lock, ann.podId(), proposal, ann.peer, {
+    signConsentReply(rig.cast, lock, ann.podId(), proposal, ann.peer, {
       said,
       version,
       wallUs: wallUs(),
@@ -153,7 +153,7 @@ describe('§6.2 Consent to use pods', () => {
     const proposal = propose(rig.cast, ben.peer, [ann.podId()]);
     ben.consent({ matters: [matter(proposal)] }, ann.peer);
     const cast = rig.cast;
-    const own = signWord(cast, FIRST_LOCK, ann.podId(), proposal, mallory.peer);
+    const own = signConsentReply(cast, FIRST_LOCK, ann.podId(), proposal, mallory.peer);
     expect(codeOf(mallory.consent({ matters: [matter(proposal, { understood: own })] }, ann.peer))).to.equal(
       NOT_ADMITTED,
     );
@@ -171,7 +171,7 @@ describe('§6.2 Consent to use pods', () => {
     expect(codeOf(mallory.consent({ all }, ann.peer))).to.equal(NOT_ADMITTED);
     expect(codeOf(mallory.consent({}, ann.peer))).to.equal(CONSENT_REQUIRED);
     expect(bookOf(ann.consent()).matters).to.have.length(1);
-    for (let number = 2; number <= MAX_OPEN_OF_ONE; number++)
+    for (let number = 2; number <= MAX_OPEN_PER_REQUESTER; number++)
       ben.consent({ matters: [matter(propose(cast, ben.peer, [ann.podId()], { number }))] }, ann.peer);
     const over = propose(cast, ben.peer, [ann.podId()], { number: 20 });
     const n = ben.send(kinds.POD_CONSENT, {
@@ -181,7 +181,7 @@ describe('§6.2 Consent to use pods', () => {
     rig.pump();
     rig.advance(12 * SECOND_US);
     expect(ben.answerTo(n)?.kind).to.equal(kinds.REFUSED);
-    expect(bookOf(ann.consent()).matters).to.have.length(MAX_OPEN_OF_ONE);
+    expect(bookOf(ann.consent()).matters).to.have.length(MAX_OPEN_PER_REQUESTER);
   });
 
   it('R6.2-4: after a withdrawal is confirmed, no host serves the pod, even a partitioned one', () => {
@@ -254,7 +254,7 @@ describe('§6.2 Consent to use pods', () => {
       return ann.consent({ withdrawals: [withdrawal] }, ann.peer, {}, 11 * SECOND_US)?.kind ?? 0;
     };
     const proposal = proposedHash(rig.cast, propose(rig.cast, ann.peer, [ann.podId()]).terms);
-    const answers = [proposal, proposal, EVERYTHING, EVERYTHING].map(withdraw);
+    const answers = [proposal, proposal, WITHDRAW_ALL, WITHDRAW_ALL].map(withdraw);
     const { POD_CONSENTED, REFUSED } = kinds;
     // A repeated withdrawal of all consent covers more than the previous one, so the wait starts again.
     expect(answers).to.deep.equal([REFUSED, POD_CONSENTED, REFUSED, REFUSED]);
@@ -467,7 +467,7 @@ describe('§6.2 Consent to use pods', () => {
     ann.rule(signPolicy(rig.cast, ann.peer, 1, 2), 10 * SECOND_US);
     const pattern = signPattern(rig.cast, patternOf(ann.peer, ben.peer, pods, { uses: 2 }));
     ann.consent({ patterns: [pattern] }, ann.peer, {}, 10 * SECOND_US);
-    const permission = asking(propose(rig.cast, ben.peer, pods), { pattern });
+    const permission = permissionWith(propose(rig.cast, ben.peer, pods), { pattern });
     for (let i = 0; i < 4; i++) {
       ben.read(ann.peer, permission);
       rig.advance(10 * SECOND_US);
@@ -481,7 +481,7 @@ describe('§6.2 Consent to use pods', () => {
     const uses = 5;
     const proposal = propose(rig.cast, ben.peer, [ann.podId()]);
     const pattern = signPattern(rig.cast, patternOf(ann.peer, ben.peer, [ann.podId()], { uses }));
-    const permission = asking(proposal, { pattern });
+    const permission = permissionWith(proposal, { pattern });
     const given = (): number =>
       rig.mail.filter(({ kind, to }) => kind === kinds.POD_FOUND && to === ben.peer).length;
     const names = ['host-1', 'host-2', 'host-3'];
@@ -527,10 +527,11 @@ describe('§6.2 Consent to use pods', () => {
     const proposal = propose(rig.cast, ben.peer, [ann.podId()]);
     const read = (number: number, untilWallUs: number): Envelope | null => {
       const terms = patternOf(ann.peer, ben.peer, [ann.podId()], { number, uses: 1, untilWallUs });
-      return ben.read(ann.peer, asking(proposal, { pattern: signPattern(rig.cast, terms) }));
+      return ben.read(ann.peer, permissionWith(proposal, { pattern: signPattern(rig.cast, terms) }));
     };
     const soonWallUs = wallUs() + 300 * SECOND_US;
-    for (let i = 1; i <= MAX_SPENT; i++) expect(read(i, soonWallUs)?.kind, `${i}`).to.equal(kinds.POD_FOUND);
+    for (let i = 1; i <= MAX_USE_COUNTERS; i++)
+      expect(read(i, soonWallUs)?.kind, `${i}`).to.equal(kinds.POD_FOUND);
     const laterWallUs = soonWallUs + HOUR_US;
     expect(read(100, laterWallUs)).to.equal(null);
     rig.advance(400 * SECOND_US);
@@ -564,21 +565,21 @@ describe('§6.2 Consent to use pods', () => {
       'the delegate sees the open proposal',
     ).to.deep.equal([proposal]);
     const brief = { authorisation: EMERGENCY, wallUs: wallUs(), untilWallUs: wallUs() + HOUR_US };
-    const understood = signWord(cast, FIRST_LOCK, ann.podId(), proposal, doctor.peer, {
+    const understood = signConsentReply(cast, FIRST_LOCK, ann.podId(), proposal, doctor.peer, {
       wallUs: wallUs(),
     });
-    const decided = signWord(cast, SECOND_LOCK, ann.podId(), proposal, doctor.peer, brief);
+    const decided = signConsentReply(cast, SECOND_LOCK, ann.podId(), proposal, doctor.peer, brief);
     const permission = { proposal, pattern: urgent, understood, decided } as Permission;
     expect(ben.read(ann.peer, permission)?.kind).to.equal(kinds.POD_FOUND);
-    const delegated = signWord(cast, SECOND_LOCK, ann.podId(), proposal, doctor.peer, {
+    const delegated = signConsentReply(cast, SECOND_LOCK, ann.podId(), proposal, doctor.peer, {
       authorisation: DELEGATED,
       wallUs: wallUs(),
     });
     const matters = [{ proposal, understood: null, decided: delegated } as ConsentRequest];
     expect(doctor.consent({ matters }, ann.peer)?.kind).to.equal(kinds.POD_CONSENTED);
-    expect(ben.read(ann.peer, asking(proposal, { pattern: usual, decided: delegated }))?.kind).to.equal(
-      kinds.POD_FOUND,
-    );
+    expect(
+      ben.read(ann.peer, permissionWith(proposal, { pattern: usual, decided: delegated }))?.kind,
+    ).to.equal(kinds.POD_FOUND);
     rig.advance(2 * SECOND_US);
     const [first, second] = receiptsOf(ann.consent());
     expect(first!.permission, 'the owner sees the permission afterwards').to.deep.equal(permission);
@@ -614,7 +615,7 @@ describe('§6.2 Consent to use pods', () => {
     expect(answer).to.include({ code: CONSENT_REQUIRED });
     expect(ask(2), 'the pod never existed').to.deep.equal(answer);
     // A withdrawal of all consent belongs to no proposal, so Ben still sees nothing.
-    ann.consent({ withdrawals: [signWithdrawal(rig.cast, ann.peer, ann.podId(), EVERYTHING, 1)] });
+    ann.consent({ withdrawals: [signWithdrawal(rig.cast, ann.peer, ann.podId(), WITHDRAW_ALL, 1)] });
     expect(ask(1)).to.deep.equal(answer);
     ben.consent({ matters: [matter(propose(rig.cast, ben.peer, [ann.podId()]))] }, ann.peer);
     expect(bookOf(ben.consent({}, ann.peer)).matters).to.have.length(1);

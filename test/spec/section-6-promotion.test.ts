@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import * as kinds from '../../core/schema/kinds.ts';
 import { signPattern } from '../../sim/people/signed-consent.ts';
 import { signRuling, submit } from '../core/rulings/attestors.ts';
-import { asking, patternOf, podCluster, PodOwner, propose, signPolicy } from '../support/pods.ts';
+import { permissionWith, patternOf, podCluster, PodOwner, propose, signPolicy } from '../support/pods.ts';
 import { Rig, SECOND_US } from '../support/rig.ts';
 
 describe('a pod host that is promoted', () => {
@@ -14,7 +14,7 @@ describe('a pod host that is promoted', () => {
     const [ann, ben] = [new PodOwner(rig), new PodOwner(rig, 'ben')];
     ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'diary', [], 6 * SECOND_US);
     const pattern = signPattern(rig.cast, patternOf(ann.peer, ben.peer, [ann.podId()], { uses: 4 }));
-    const permission = asking(propose(rig.cast, ben.peer, [ann.podId()]), { pattern });
+    const permission = permissionWith(propose(rig.cast, ben.peer, [ann.podId()]), { pattern });
     const countUses = (): number => {
       for (let i = 0; i < 6; i++) ben.read(ann.peer, permission);
       return rig.mail.filter(({ kind, to }) => kind === kinds.POD_FOUND && to === ben.peer).length;

@@ -8,7 +8,7 @@ import * as kinds from '../../core/schema/kinds.ts';
 import { certificateHash, qualifiedCertificateHash } from '../../core/schema/pod-documents.ts';
 import type { PodDeleted } from '../../core/schema/pod-records.ts';
 import { Assembly, change, QUICK } from '../core/governance/assembly.ts';
-import { law } from '../support/property.ts';
+import { itProperty } from '../support/property.ts';
 import { holdersOf, PodOwner, signPolicy } from '../support/pods.ts';
 import { SECOND_US, type NodeSpec } from '../support/rig.ts';
 
@@ -147,7 +147,7 @@ describe('pod hosts that the operators have removed', () => {
   });
 
   const FATES = ['up', 'up', 'down', 'lost and removed', 'removed while running'] as const;
-  law(
+  itProperty(
     'R6.2-2: a certificate names exactly the removed hosts, and the pod does not return with them',
     fc.tuple(fc.array(fc.constantFrom(...FATES), { minLength: 1, maxLength: 4 }), fc.boolean()),
     ([fates, isReadmitted]) => {

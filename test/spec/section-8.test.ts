@@ -11,7 +11,13 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { ERROR_CODES, REJECTED_RATE_LIMIT } from '../../core/schema/outcomes.ts';
-import { forwardingOf, mayDo, OPERATIONS, servingOf, type Operation } from '../../core/trust/permissions.ts';
+import {
+  forwardingOperation,
+  mayDo,
+  OPERATIONS,
+  servingOperation,
+  type Operation,
+} from '../../core/trust/permissions.ts';
 import { attest, envelopeOf, FEDERATION, manifestOf, OpenRig as Rig } from '../support/rig.ts';
 import { LIFELINE, NO_ACCOUNT } from '../../core/schema/priority.ts';
 
@@ -70,13 +76,13 @@ describe('§8 Trust and governance', () => {
         });
 
     it('R8.1-2: a request’s minimum trust determines the permissions needed to serve and forward it', () => {
-      expect([1, 2, 3, 4].map(servingOf)).to.deep.equal([
+      expect([1, 2, 3, 4].map(servingOperation)).to.deep.equal([
         'serve-test',
         'serve-public',
         'process-personal',
         'process-personal',
       ]);
-      expect([1, 2, 3, 4].map(forwardingOf)).to.deep.equal([
+      expect([1, 2, 3, 4].map(forwardingOperation)).to.deep.equal([
         'bring-test',
         'bring-request',
         'bring-request',

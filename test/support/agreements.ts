@@ -4,13 +4,13 @@ import { peeringHash } from '../../core/peering/peering.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
 import type { Genesis, OperatorSignature } from '../../core/schema/admission-documents.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
-import type { Cast } from './test-peers.ts';
+import type { TestPeers } from './test-peers.ts';
 import { type NodeSpec } from './rig.ts';
 import { genesisOf, WALL_START_US } from './genesis.ts';
 
 /** Returns a node's signed cluster record, its peerings and its seed bridges. */
-export function agreedFor(
-  cast: Cast,
+export function agreementsFor(
+  cast: TestPeers,
   specs: readonly NodeSpec[],
   spec: NodeSpec,
 ): Pick<NodeConfig, 'record' | 'peerings' | 'seedBridges'> {
@@ -37,12 +37,12 @@ function arePeered(specs: readonly NodeSpec[], left: string, right: string): boo
 }
 
 /** The signed records of all clusters, by name. */
-export function recordsFor(cast: Cast, specs: readonly NodeSpec[]): Map<string, ClusterRecord> {
+export function recordsFor(cast: TestPeers, specs: readonly NodeSpec[]): Map<string, ClusterRecord> {
   return new Map(specs.map((spec) => [spec.cluster, recordFor(cast, specs, spec.cluster)]));
 }
 
 export function recordFor(
-  cast: Cast,
+  cast: TestPeers,
   specs: readonly NodeSpec[],
   cluster: string,
   changes: Partial<ClusterRecord> = {},
@@ -68,7 +68,7 @@ export function recordFor(
 
 /** Returns a peering signed by both sides, with no practical expiry by default. The sides are ordered by name. */
 export function peeringFor(
-  cast: Cast,
+  cast: TestPeers,
   specs: readonly NodeSpec[],
   one: string,
   other: string,
@@ -107,6 +107,6 @@ function exportsFor(specs: readonly NodeSpec[], cluster: string): string[] {
 }
 
 /** Returns the signature of each of a cluster's operators over a hash. */
-export function signByOperators(cast: Cast, { operators }: Genesis, hash: string): OperatorSignature[] {
+export function signByOperators(cast: TestPeers, { operators }: Genesis, hash: string): OperatorSignature[] {
   return operators.map((operator) => ({ operator, signature: cast.sign(operator, hash) }));
 }

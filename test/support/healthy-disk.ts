@@ -4,7 +4,7 @@ import { MAX_DISK_PAGE, type DiskRecord } from '../../core/schema/disk-records.t
 import type { Loaded, Store } from '../../core/schema/kinds.ts';
 
 /** Returns a healthy disk's reply to LOAD. */
-export function pageOf(disk: ReadonlyMap<string, DiskRecord>, after = ''): Loaded {
+export function loadPageOf(disk: ReadonlyMap<string, DiskRecord>, after = ''): Loaded {
   const keys = [...disk.keys()]
     .filter((key) => key > after && !isUsageKey(key))
     .sort((left, right) => (left < right ? -1 : 1));
@@ -18,7 +18,7 @@ export function pageOf(disk: ReadonlyMap<string, DiskRecord>, after = ''): Loade
 }
 
 /** Applies the writes of a STORE. */
-export function storeIn(disk: Map<string, DiskRecord>, { writes }: Store): number {
+export function applyStore(disk: Map<string, DiskRecord>, { writes }: Store): number {
   for (const { key, record } of writes) {
     if (record === null) disk.delete(key);
     else disk.set(key, record);

@@ -1,6 +1,6 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
-import type { SealedContents } from '../../sim/base/sealed-contents.ts';
+import type { SimulatedEncryption } from '../../sim/base/sealed-contents.ts';
 
 /** A rig node's key store (KEYS), except for signing. It replies immediately, and its keys survive crashes. */
 export class Keyring {
@@ -8,10 +8,10 @@ export class Keyring {
   readonly keys = new Map<number, string>();
   /** If true, storing a new key fails. */
   isFull = false;
-  private readonly sealedContents: SealedContents;
+  private readonly sealedContents: SimulatedEncryption;
   private readonly name: string;
 
-  constructor(sealedContents: SealedContents, name: string) {
+  constructor(sealedContents: SimulatedEncryption, name: string) {
     this.sealedContents = sealedContents;
     this.name = name;
   }

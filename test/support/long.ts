@@ -8,6 +8,6 @@ export function itLong(title: string, test: (this: Mocha.Context) => void | Prom
 }
 
 /** Returns the number of cases or seeds to run: a quarter under `npm test`, and all under `npm run test:long`. */
-export function shareOf(cases: number): number {
+export function caseCount(cases: number): number {
   return isThorough() ? cases : Math.ceil(cases / 4);
 }

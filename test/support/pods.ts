@@ -15,11 +15,11 @@ import {
 import { authorisationHash, understandingHash } from '../../core/consent/consent.ts';
 import type { Consent } from '../../core/schema/authorisations.ts';
 import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
-import { deletionHash, openingHash, policyHash, podIdOf } from '../../core/schema/pod-documents.ts';
+import { deletionHash, gatewayKeyConsentHash, policyHash, podIdOf } from '../../core/schema/pod-documents.ts';
 import type { PodDeletion, PodPolicy } from '../../core/schema/pod-terms.ts';
 import type { Vector } from '../../core/schema/pod-version.ts';
 import { permit, signProposal } from '../../sim/people/signed-consent.ts';
-import type { Cast } from './test-peers.ts';
+import type { TestPeers } from './test-peers.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from './rig.ts';
 import { WALL_START_US } from './genesis.ts';
 
@@ -45,7 +45,7 @@ export const AT_HOME: DataLocationPolicy = {
 };
 
 export function signPolicy(
-  cast: Cast,
+  cast: TestPeers,
   owner: Peer,
   number: number,
   version: number,
@@ -63,13 +63,13 @@ export function signPolicy(
   return { terms, signature: cast.sign(owner, policyHash(cast, terms)) };
 }
 
-export function signDeletion(cast: Cast, owner: Peer, number: number): PodDeletion {
+export function signDeletion(cast: TestPeers, owner: Peer, number: number): PodDeletion {
   return { owner, number, signature: cast.sign(owner, deletionHash(cast, owner, number)) };
 }
 
 /** Returns a signed proposal to read the pods, with defaults for omitted terms. */
 export function propose(
-  cast: Cast,
+  cast: TestPeers,
   proposer: Peer,
   pods: readonly string[],
   changes: Partial<Proposed> = {},
@@ -92,20 +92,20 @@ export function propose(
 }
 
 /** Returns a permission for `reader` to read a pod, which passes both consent checks. */
-export function signConsent(cast: Cast, owner: Peer, number: number, reader: Peer): Permission {
+export function signConsent(cast: TestPeers, owner: Peer, number: number, reader: Peer): Permission {
   const pod = podIdOf(cast, owner, number);
   return permit(cast, owner, pod, propose(cast, reader, [pod]), WALL_START_US);
 }
 
 /** Returns the owner's consent for a gateway to encrypt and decrypt a pod. */
 export function signOpening(
-  cast: Cast,
+  cast: TestPeers,
   owner: Peer,
   number: number,
   gateway: Peer,
   untilWallUs = WALL_START_US + 1e12,
 ): Consent {
-  const proposal = openingHash(cast, podIdOf(cast, owner, number), gateway);
+  const proposal = gatewayKeyConsentHash(cast, podIdOf(cast, owner, number), gateway);
   const terms = { owner, proposal, authorisation: 0, untilWallUs };
   return {
     ...terms,
@@ -138,7 +138,7 @@ export function patternOf(
 }
 
 /** Returns a permission that contains only the proposal and the fields of `more`. */
-export function asking(proposal: Proposal, more: Partial<Permission> = {}): Permission {
+export function permissionWith(proposal: Proposal, more: Partial<Permission> = {}): Permission {
   return { proposal, pattern: null, understood: null, decided: null, ...more } as Permission;
 }
 

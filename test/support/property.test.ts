@@ -1,16 +1,16 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { checkLaw } from './property.ts';
+import { checkProperty } from './property.ts';
 
 describe('checkLaw', () => {
   const cases = fc.integer({ min: 0, max: 9 });
 
   it('passes when the property holds and most cases meet its premise', () => {
-    checkLaw(cases, (value) => value < 8, { seed: 1, runs: 200 });
+    checkProperty(cases, (value) => value < 8, { seed: 1, runs: 200 });
   });
 
   it('fails when the premise held in fewer than half of the cases', () => {
-    expect(() => checkLaw(cases, (value) => value === 3, { seed: 1, runs: 200 })).to.throw(
+    expect(() => checkProperty(cases, (value) => value === 3, { seed: 1, runs: 200 })).to.throw(
       /hardly been tested/,
     );
   });
@@ -20,6 +20,6 @@ describe('checkLaw', () => {
       if (value >= 5) throw new Error('too large');
       return true;
     };
-    expect(() => checkLaw(cases, check, { seed: 1, runs: 200 })).to.throw(/Counterexample: \[5\]/);
+    expect(() => checkProperty(cases, check, { seed: 1, runs: 200 })).to.throw(/Counterexample: \[5\]/);
   });
 });

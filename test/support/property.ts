@@ -1,7 +1,7 @@
 import fc from 'fast-check';
-import { shareOf } from './long.ts';
+import { caseCount } from './long.ts';
 
-export interface LawOptions {
+export interface PropertyOptions {
   /** A fixed seed, which makes failures reproducible. */
   readonly seed: number;
   readonly runs: number;
@@ -14,10 +14,10 @@ const FEWEST = 20;
  * Checks a property on random cases. `check` returns false for a case that does not meet the property's
  * premise. The test fails if more than half of the cases are vacuous in this way.
  */
-export function checkLaw<T>(
+export function checkProperty<T>(
   cases: fc.Arbitrary<T>,
   check: (value: T) => boolean,
-  { seed, runs }: LawOptions,
+  { seed, runs }: PropertyOptions,
 ): void {
   let said = 0;
   let ran = 0;
@@ -26,18 +26,18 @@ export function checkLaw<T>(
       ran++;
       if (check(value)) said++;
     }),
-    { seed, numRuns: Math.max(shareOf(runs), Math.min(runs, FEWEST)) },
+    { seed, numRuns: Math.max(caseCount(runs), Math.min(runs, FEWEST)) },
   );
   if (said * 2 < ran)
     throw new Error(`the premise held in ${said} of ${ran} cases: this law has hardly been tested`);
 }
 
 /** Declares a mocha test for one property. */
-export function law<T>(
+export function itProperty<T>(
   title: string,
   cases: fc.Arbitrary<T>,
   check: (value: T) => boolean,
-  options: LawOptions,
+  options: PropertyOptions,
 ): void {
-  it(title, () => checkLaw(cases, check, options));
+  it(title, () => checkProperty(cases, check, options));
 }

@@ -57,7 +57,7 @@ export function release(rig: Rig, version: number, chunks = 10, changes: Partial
   return { id, entry: { ...terms, signature: cast.sign(terms.publisher, id) }, hashes };
 }
 
-export function pointTo(rig: Rig, { id, entry }: Release, sequence: number, previous = ''): Channel {
+export function pointChannelTo(rig: Rig, { id, entry }: Release, sequence: number, previous = ''): Channel {
   const publisher = rig.peer(PUBLISHER);
   const terms = { name: entry.name, channel: STABLE, publisher, sequence, id, previous };
   return { ...terms, signature: rig.cast.sign(publisher, channelHash(rig.cast, terms)) };
@@ -69,7 +69,7 @@ export function withdraw(rig: Rig, { id }: Release, untilWallUs: number): Withdr
   return { ...terms, signature: rig.cast.sign(publisher, withdrawalHash(rig.cast, terms)) };
 }
 
-export function newsOf(changes: Partial<ModelNews>): ModelNews {
+export function modelNewsOf(changes: Partial<ModelNews>): ModelNews {
   return { entries: [], channels: [], withdrawals: [], verdicts: [], asks: false, ...changes };
 }
 
@@ -84,7 +84,7 @@ export function putOnDisk(rig: Rig, node: string, { id, entry, hashes }: Release
     put(heldKey(id, i), { held: { id, page: i, hashes: page, chunks } });
   });
   if (!runs) return;
-  put(channelKey(entry.name), { channel: pointTo(rig, { id, entry, hashes }, 1) });
+  put(channelKey(entry.name), { channel: pointChannelTo(rig, { id, entry, hashes }, 1) });
   put(currentKey(entry.name), {
     current: { name: entry.name, id, previous: '', isTrial: false, isWanted: true },
   });
@@ -109,8 +109,8 @@ export function createCluster(
 }
 
 /** Sends model documents from the publisher to a node. */
-export function tellNode(rig: Rig, node: string, changes: Partial<ModelNews>): void {
-  rig.wire.push(envelopeOf(kinds.MODEL_NEWS, rig.peer(PUBLISHER), rig.peer(node), newsOf(changes)));
+export function sendModelNews(rig: Rig, node: string, changes: Partial<ModelNews>): void {
+  rig.wire.push(envelopeOf(kinds.MODEL_NEWS, rig.peer(PUBLISHER), rig.peer(node), modelNewsOf(changes)));
   rig.pump();
 }
 
@@ -132,7 +132,7 @@ export function versionAt(rig: Rig, node: string): number {
 }
 
 /** Returns the indexes of the chunks that a node has requested. */
-export function chunksAsked(rig: Rig, by: string): number[] {
+export function requestedChunks(rig: Rig, by: string): number[] {
   const self: Peer = rig.peer(by);
   return rig.sent
     .filter(({ kind, from }) => kind === kinds.CHUNK_WANTED && from === self)

@@ -5,7 +5,7 @@ import { FEDERATION, namesOf, Rig, SECOND_US, type NodeSpec } from './rig.ts';
 import { WALL_START_US } from './genesis.ts';
 
 /** A federation that includes one node with every role. */
-export const MIXED: readonly NodeSpec[] = [
+export const MIXED_ROLES: readonly NodeSpec[] = [
   ...FEDERATION.slice(0, 2),
   {
     name: 'all-in-one',
@@ -67,7 +67,7 @@ export interface ScriptOptions {
 }
 
 /** Generates random action sequences. */
-export function scripts({
+export function actionSequences({
   maxLength = 40,
   withStrays = true,
   withCrashes = true,
@@ -100,7 +100,7 @@ export function scripts({
       ),
       of(withCrashes ? 1 : 0, fc.record({ do: fc.constant('crash' as const), node })),
       of(withCrashes ? 2 : 0, fc.record({ do: fc.constant('reboot' as const), node })),
-      of(withStrays ? 2 : 0, strays(poolOf(new Rig(MIXED)))),
+      of(withStrays ? 2 : 0, strays(poolOf(new Rig(MIXED_ROLES)))),
     ),
     { minLength: maxLength / 2, maxLength },
   );
@@ -116,14 +116,14 @@ export function poolOf(rig: Rig): Pool {
 }
 
 /** Starts the mixed federation. Inference jobs finish only when the test completes them. */
-export function startMixed(order: readonly string[] = namesOf(MIXED)): Rig {
-  const rig = new Rig(MIXED, order).start();
+export function startMixed(order: readonly string[] = namesOf(MIXED_ROLES)): Rig {
+  const rig = new Rig(MIXED_ROLES, order).start();
   rig.isInferring = false;
   return rig;
 }
 
 /** Applies one action to the rig. */
-export function play(rig: Rig, action: Action): void {
+export function applyAction(rig: Rig, action: Action): void {
   const stationAt = (number: number) => [...rig.stations.values()][number % rig.stations.size];
   switch (action.do) {
     case 'ask': {

@@ -13,17 +13,17 @@ import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { admissionHash } from '../../core/trust/admission.ts';
 import type { Certificate, Genesis } from '../../core/schema/admission-documents.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
-import { agreedFor } from './agreements.ts';
-import { SealedContents } from '../../sim/base/sealed-contents.ts';
+import { agreementsFor } from './agreements.ts';
+import { SimulatedEncryption } from '../../sim/base/sealed-contents.ts';
 import { archiveWrites, reopenArchive } from '../../sim/devices/archive.ts';
-import { Cast } from './test-peers.ts';
-import { pageOf, storeIn } from './healthy-disk.ts';
+import { TestPeers } from './test-peers.ts';
+import { loadPageOf, applyStore } from './healthy-disk.ts';
 import { Keyring } from './keyring.ts';
 import { attest, vouchFor, type VouchSpec } from './vouches.ts';
 import { deepFreeze } from './deep-freeze.ts';
 import { WALL_START_US, genesisOf } from './genesis.ts';
 export { attest } from './vouches.ts';
-export { pageOf } from './healthy-disk.ts';
+export { loadPageOf } from './healthy-disk.ts';
 export { deepFreeze } from './deep-freeze.ts';
 export const SECOND_US = 1_000_000;
 
@@ -56,7 +56,7 @@ export interface NodeSpec {
   /** Names of bridges in peered clusters. */
   readonly peered?: readonly string[];
   /** Overrides the default cluster record, peerings and seed bridges. */
-  readonly agreements?: (cast: Cast) => Partial<Pick<NodeConfig, 'record' | 'peerings' | 'seedBridges'>>;
+  readonly agreements?: (cast: TestPeers) => Partial<Pick<NodeConfig, 'record' | 'peerings' | 'seedBridges'>>;
   readonly detector?: DetectorName;
   readonly parameters?: Partial<Parameters>;
   /** Names of the seed nodes. */
@@ -102,7 +102,7 @@ export const FEDERATION: readonly NodeSpec[] = [
 const MODELS = ['a', 'b', 'c'].map((name) => ({ name, requiredMemoryBytes: 8e9 }));
 
 /** A node with its driver state and devices. */
-export interface Station {
+export interface RigNode {
   readonly name: string;
   readonly node: Node;
   bootCount: number;
@@ -121,10 +121,10 @@ export interface Station {
 export class Rig {
   /** The result that accelerators return for LOAD_MODEL. */
   loaded = { error: '', isUnread: false };
-  readonly cast: Cast;
+  readonly cast: TestPeers;
   /** The encrypted contents of all nodes. */
-  readonly sealedContents = new SealedContents();
-  readonly stations = new Map<Peer, Station>();
+  readonly sealedContents = new SimulatedEncryption();
+  readonly stations = new Map<Peer, RigNode>();
   /** Sent and not yet delivered, in order. */
   readonly wire: Envelope[] = [];
   /** Messages delivered to peers that are not nodes of the rig, such as users. */
@@ -146,7 +146,7 @@ export class Rig {
 
   /** `order` assigns the peer numbers. It also names peers that are not nodes, such as users and attestors. */
   constructor(specs: readonly NodeSpec[] = FEDERATION, order: readonly string[] = namesOf(specs)) {
-    this.cast = new Cast(order);
+    this.cast = new TestPeers(order);
     for (const spec of specs) {
       const self = this.cast.peer(spec.name);
       const config = deepFreeze(configOf(this.cast, specs, spec));
@@ -167,7 +167,7 @@ export class Rig {
     return this.cast.peer(name);
   }
 
-  station(name: string): Station {
+  station(name: string): RigNode {
     return this.stations.get(this.peer(name))!;
   }
 
@@ -175,7 +175,7 @@ export class Rig {
     return this.station(name).node;
   }
 
-  nowOf(station: Station): Now {
+  nowOf(station: RigNode): Now {
     return { monoUs: this.nowUs - station.bootedAtUs, wallUs: this.nowUs + this.wallOffsetUs };
   }
 
@@ -208,7 +208,7 @@ export class Rig {
   }
 
   /** Runs one step of a node and returns the messages that it sent. */
-  step(station: Station, call: (now: Now, out: Outbox) => void): Envelope[] {
+  step(station: RigNode, call: (now: Now, out: Outbox) => void): Envelope[] {
     this.out.clear();
     call(this.nowOf(station), this.out);
     const sent: Envelope[] = [];
@@ -320,17 +320,17 @@ export class Rig {
     );
   }
 
-  private store({ node, disk }: Station, body: kinds.Store): number {
+  private store({ node, disk }: RigNode, body: kinds.Store): number {
     archiveWrites(node, body.writes);
-    return storeIn(disk, body);
+    return applyStore(disk, body);
   }
 
-  private route(station: Station, envelope: Envelope): void {
+  private route(station: RigNode, envelope: Envelope): void {
     switch (envelope.to) {
       case DISK:
         if (envelope.kind === kinds.LOAD) {
           const { after } = envelope.body as kinds.Load;
-          this.answerDevice(envelope, kinds.LOADED, pageOf(station.disk, after));
+          this.answerDevice(envelope, kinds.LOADED, loadPageOf(station.disk, after));
         }
         if (envelope.kind !== kinds.STORE) return;
         return this.answerDevice(envelope, kinds.STORED, {
@@ -385,8 +385,8 @@ export class Rig {
     return some;
   }
 
-  private nextAlarm(): { station: Station; atUs: number } | null {
-    let next: { station: Station; atUs: number } | null = null;
+  private nextAlarm(): { station: RigNode; atUs: number } | null {
+    let next: { station: RigNode; atUs: number } | null = null;
     for (const station of this.stations.values()) {
       const atUs = station.bootedAtUs + station.node.wakeAtUs;
       if (station.isUp && (next === null || atUs < next.atUs)) next = { station, atUs };
@@ -443,7 +443,7 @@ export function envelopeOf(
   return Object.assign(new Envelope(), { kind, from, to, body: deepFreeze(body) }, id, changes);
 }
 
-export function manifestOf(cast: Cast, spec: NodeSpec): Manifest {
+export function manifestOf(cast: TestPeers, spec: NodeSpec): Manifest {
   const isCompute = spec.types.includes('compute');
   const supportedModels = [...(spec.models ?? [])];
   return {
@@ -462,7 +462,7 @@ export function manifestOf(cast: Cast, spec: NodeSpec): Manifest {
 
 /** A certificate of admission, signed by the operators of the cluster. */
 export function certifyFor(
-  cast: Cast,
+  cast: TestPeers,
   genesis: Genesis,
   subject: Peer,
   changes: Partial<Certificate> = {},
@@ -484,7 +484,7 @@ function termOf({ admittedForUs }: NodeSpec): Partial<Certificate> {
   return admittedForUs === undefined ? {} : { untilWallUs: WALL_START_US + admittedForUs };
 }
 
-export function configOf(cast: Cast, specs: readonly NodeSpec[], spec: NodeSpec): NodeConfig {
+export function configOf(cast: TestPeers, specs: readonly NodeSpec[], spec: NodeSpec): NodeConfig {
   const attestor = cast.peer(`attestor of ${spec.cluster}`);
   // A cluster has the region of its first node.
   const { region } = specs.find(({ cluster }) => cluster === spec.cluster)!;
@@ -512,7 +512,7 @@ export function configOf(cast: Cast, specs: readonly NodeSpec[], spec: NodeSpec)
     indexNodes: specs
       .filter(({ cluster, types }) => cluster === spec.cluster && types.includes('index'))
       .map(({ name }) => cast.peer(name)),
-    ...agreedFor(cast, specs, spec),
+    ...agreementsFor(cast, specs, spec),
     models: MODELS,
     installedModels: [...(spec.models ?? [])],
     publishers: (spec.publishers ?? []).map((name) => cast.peer(name)),

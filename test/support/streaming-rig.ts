@@ -27,7 +27,7 @@ export class Call {
 
   /** The latest INFER that any node has sent. */
   get job(): Envelope {
-    return infersOf(this.rig).at(-1)!;
+    return inferRequestsOf(this.rig).at(-1)!;
   }
 
   get server(): string {
@@ -91,12 +91,12 @@ export class Call {
   }
 }
 
-export function infersOf(rig: Rig): Envelope[] {
+export function inferRequestsOf(rig: Rig): Envelope[] {
   return rig.sent.filter(({ kind }) => kind === kinds.INFER);
 }
 
 /** The CANCELs that nodes have sent to their accelerators. */
-export function stopsOf(rig: Rig): Envelope[] {
+export function jobCancelsOf(rig: Rig): Envelope[] {
   return rig.sent.filter(({ kind, to }) => kind === kinds.CANCEL && to === ACCELERATOR);
 }
 

@@ -5,7 +5,7 @@ import { rankOfId, type Peer, type Pure } from '../../core/kernel/peers.ts';
  * The identities in a test. A peer's number is its position in the list, and its id is the hash of its name. Tests
  * can therefore renumber the same peers and check that canonical data does not change.
  */
-export class Cast implements Pure {
+export class TestPeers implements Pure {
   readonly names: string[] = [];
   private readonly ids: string[] = [];
   private readonly numbers = new Map<string, Peer>();

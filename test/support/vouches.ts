@@ -4,14 +4,14 @@ import { Encoder } from '../../core/node/codec.ts';
 import { attestationBytes } from '../../core/trust/attestation.ts';
 import { type Vouch } from '../../core/schema/standing-documents.ts';
 import { hashVouch } from '../../core/trust/standing-hashes.ts';
-import type { Cast } from './test-peers.ts';
+import type { TestPeers } from './test-peers.ts';
 
 /** Years after the start of a rig, which is at 2^40. */
 const FAR_WALL_US = 2 ** 40 + 1e15;
 
 /** An attestation by a cluster's attestor, signed. */
 export function attest(
-  cast: Cast,
+  cast: TestPeers,
   subject: Peer,
   issuer: Peer,
   changes: Partial<Attestation> = {},
@@ -34,7 +34,7 @@ export interface VouchSpec extends Partial<Omit<Vouch, 'subject' | 'voucher'>> {
 }
 
 /** A vouch, signed. */
-export function vouchFor(cast: Cast, voucher: Peer, { subject, ...changes }: VouchSpec): Vouch {
+export function vouchFor(cast: TestPeers, voucher: Peer, { subject, ...changes }: VouchSpec): Vouch {
   const { signature, ...changed } = changes;
   const dates = { fromWallUs: 0, untilWallUs: FAR_WALL_US };
   const terms = { voucher, subject: cast.peer(subject), version: 1, level: 2, ...dates, ...changed };

@@ -89,12 +89,12 @@ describe('a sabotage', () => {
 });
 
 describe('the titles of tests', () => {
-  it('are found in calls of it, describe and law, with … for what is computed', () => {
+  it('are found in calls of it, describe and itProperty, with … for what is computed', () => {
     const source = [
       "describe('a', () => {",
       "  it('b', () => expect('no').to.equal(`no`));",
       '  it(`c ${d} e ${f}`, g);',
-      '  law("h", i, j);',
+      '  itProperty("h", i, j);',
       "  for (const k of l) it(k, m), other('no');",
       '});',
     ];

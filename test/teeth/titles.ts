@@ -1,7 +1,7 @@
 import ts from 'typescript';
 
 /** Functions whose first argument is the title of a test or of a group of tests. */
-const TITLED = new Set(['it', 'itLong', 'describe', 'law']);
+const TITLED = new Set(['it', 'itLong', 'describe', 'itProperty']);
 
 /** The titles in a source of tests, `…` standing for what is computed. */
 export function titlesIn(source: string): string[] {

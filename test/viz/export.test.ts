@@ -11,7 +11,7 @@ import type { Summary } from '../../sim/record/summary.ts';
 import { buildPage } from '../../viz/build.ts';
 import { exportRun } from '../../viz/export.ts';
 import { explain } from '../../viz/why/why.ts';
-import { runLine } from '../live/support/terminal.ts';
+import { runCommandLine } from '../live/support/terminal.ts';
 import { load, TOWN } from '../sim/support/scenario-text.ts';
 import { expectAccessible } from './support/accessibility.ts';
 import { startBrowser, type TestBrowser } from './support/browser.ts';
@@ -137,7 +137,7 @@ describe('an exported run @browser', function () {
     expect(warnings.join()).to.include('trace.jsonl (300 MB) was left out');
     expect(html).not.to.include('data-file="trace.jsonl"');
     truncateSync(join(huge, 'requests.jsonl'), 300e6);
-    const { code, said } = await runLine('view ~/huge --export ~/huge.html', folder);
+    const { code, said } = await runCommandLine('view ~/huge --export ~/huge.html', folder);
     expect([code, existsSync(join(folder, 'huge.html'))]).to.deep.equal([64, false]);
     expect(said).to.include('an export holds at most 200 MB');
   });
@@ -150,9 +150,11 @@ describe('an exported run @browser', function () {
   });
 
   it('refuses a file name that is not HTML, and a missing folder', async () => {
-    expect((await runLine('view ~/run --export ~/run/frames.jsonl', folder)).said).to.include(
+    expect((await runCommandLine('view ~/run --export ~/run/frames.jsonl', folder)).said).to.include(
       'ends in .html',
     );
-    expect((await runLine('view ~/run --export ~/no/run.html', folder)).said).to.include('does not exist');
+    expect((await runCommandLine('view ~/run --export ~/no/run.html', folder)).said).to.include(
+      'does not exist',
+    );
   });
 });

@@ -4,7 +4,7 @@ import { labelOf, OPEN } from '../words/outcomes.ts';
 import { parseLine, readLines } from './line-file.ts';
 import { pathOf } from './run-files.ts';
 import type { RunView } from './run-view.ts';
-import { upgradeStory } from './released-runs.ts';
+import { upgradeTrace } from './released-runs.ts';
 
 /** Failed requests with the same error code and reason. */
 export interface FailureGroup {
@@ -41,7 +41,7 @@ export async function groupFailures(view: RunView): Promise<Failures> {
     if (line.text.includes('"outcome":"OK"')) continue;
     const story = parseLine(path, line) as RequestStory | null;
     if (story === null || story.outcome === OPEN) continue;
-    const { clusters, models } = count(requests, story, lastRejection(upgradeStory(story)));
+    const { clusters, models } = count(requests, story, lastRejection(upgradeTrace(story)));
     if (!clusters.includes(story.cluster)) clusters.push(story.cluster);
     if (!models.includes(story.model)) models.push(story.model);
   }

@@ -17,7 +17,7 @@ interface Story {
   readonly steps: readonly StoryStep[];
 }
 
-export function upgradeStory<S extends Story>(story: S): S {
+export function upgradeTrace<S extends Story>(story: S): S {
   const steps = story.steps.map((step) => ({ ...step, struck: step.struck.map(upgradeCandidate) }));
   if (story.reason !== undefined) return { ...story, steps };
   const reason = reasonOfJson(story.detail);

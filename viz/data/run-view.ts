@@ -1,6 +1,6 @@
 import type { Decisions, ProposalHistory, RulesSnapshot } from '../../sim/record/decisions.ts';
 import type { Fact, Frame, FrameHeader, PodStory, RequestStory } from '../../sim/record/frame.ts';
-import type { Written } from '../../sim/record/files.ts';
+import type { LineCounts } from '../../sim/record/files.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { Histories } from './histories.ts';
 import { mergeFrames } from './frame-merge.ts';
@@ -11,7 +11,7 @@ import { parseLine, readBytes, readLines } from './line-file.ts';
 import { pathOf, type RunFiles } from './run-files.ts';
 import { TraceFile } from './trace-file.ts';
 import { ViewError, type FrameQuery, type RequestQuery, type RequestRow, type View } from './view.ts';
-import { upgradeFact, upgradeStory } from './released-runs.ts';
+import { upgradeFact, upgradeTrace } from './released-runs.ts';
 
 /** Answers dashboard queries from a run's files. Frames and request traces are indexed, and read on demand. */
 export class RunView implements View {
@@ -101,7 +101,7 @@ export class RunView implements View {
 
   /** Returns pod request traces, sorted by end time. Older runs have none. */
   podStories(): Promise<readonly PodStory[]> {
-    this.ofPods ??= this.readIfThere<PodStory>('pod-requests.jsonl').then((all) => all.map(upgradeStory));
+    this.ofPods ??= this.readIfThere<PodStory>('pod-requests.jsonl').then((all) => all.map(upgradeTrace));
     return this.ofPods;
   }
 
@@ -136,8 +136,8 @@ export class RunView implements View {
     return this.storyFile.names.length < (this.written?.requests ?? 0);
   }
 
-  private get written(): Written | null {
-    return (this.summary as { written?: Written } | null)?.written ?? null;
+  private get written(): LineCounts | null {
+    return (this.summary as { written?: LineCounts } | null)?.written ?? null;
   }
 
   private async readDecisions(): Promise<Decisions> {

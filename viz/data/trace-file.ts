@@ -3,7 +3,7 @@ import { LatencyBuckets, type LatencyBucket, type LatencyQuery } from './latenci
 import { parseLine, readLines } from './line-file.ts';
 import { pathOf, type RunFiles } from './run-files.ts';
 import { matchesQuery, rowOf, ViewError, type RequestQuery, type RequestRow } from './view.ts';
-import { upgradeStory } from './released-runs.ts';
+import { upgradeTrace } from './released-runs.ts';
 
 const NAME = 'requests.jsonl';
 const decoder = new TextDecoder();
@@ -91,7 +91,7 @@ export class TraceFile {
 
   private async read(row: number): Promise<RequestStory> {
     const bytes = await this.files.read(NAME, this.index.offsets[row], this.index.bytes[row]);
-    return upgradeStory(JSON.parse(decoder.decode(bytes)) as RequestStory);
+    return upgradeTrace(JSON.parse(decoder.decode(bytes)) as RequestStory);
   }
 }
 

@@ -23,7 +23,7 @@ import {
   QUANTITIES,
   unitOf,
 } from './months.ts';
-import { ACCENT, EDGE, HARM, INK, line, MUTED, node, text, type SvgNode } from './svg.ts';
+import { ACCENT, EDGE, FAULT_COLOUR, INK, line, MUTED, node, text, type SvgNode } from './svg.ts';
 
 export interface AggregateRun extends AggregateResult {
   readonly kind: 'aggregate';
@@ -149,7 +149,8 @@ const MAX_DRAWN_VOTES = 2_000;
 function voteMark(outcome: VoteRecord['outcome'], x: number, y: number): SvgNode {
   if (outcome === 'passed')
     return node('circle', { cx: x, cy: y, r: 4.5, fill: ACCENT, 'fill-opacity': 0.75 });
-  const fill = outcome === 'rejected' ? { fill: HARM, 'fill-opacity': 0.75 } : { fill: 'none', stroke: INK };
+  const fill =
+    outcome === 'rejected' ? { fill: FAULT_COLOUR, 'fill-opacity': 0.75 } : { fill: 'none', stroke: INK };
   return node('rect', { x: x - 4, y: y - 4, width: 8, height: 8, ...fill });
 }
 

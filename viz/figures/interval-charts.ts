@@ -18,7 +18,19 @@ import {
   type LegendEntry,
 } from './chart.ts';
 import { MAX_ROWS, type Effect, type Mean, type RunData, type StudyData } from './study-data.ts';
-import { ACCENT, EDGE, HARM, INK, line, MUTED, node, SURFACE, text, through, type SvgNode } from './svg.ts';
+import {
+  ACCENT,
+  EDGE,
+  FAULT_COLOUR,
+  INK,
+  line,
+  MUTED,
+  node,
+  SURFACE,
+  text,
+  through,
+  type SvgNode,
+} from './svg.ts';
 
 interface Row {
   readonly variant: number;
@@ -170,7 +182,7 @@ function diamond(x: number, y: number, isFilled: boolean): SvgNode {
 function runMark(x: number, y: number, isPassed: boolean): SvgNode {
   return isPassed
     ? node('circle', { cx: x, cy: y, r: 3.5, fill: ACCENT, 'fill-opacity': 0.6 })
-    : node('rect', { x: x - 3.5, y: y - 3.5, width: 7, height: 7, fill: HARM, 'fill-opacity': 0.8 });
+    : node('rect', { x: x - 3.5, y: y - 3.5, width: 7, height: 7, fill: FAULT_COLOUR, 'fill-opacity': 0.8 });
 }
 
 interface Style {

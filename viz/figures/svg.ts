@@ -26,7 +26,7 @@ export const MUTED = 'var(--muted)';
 export const EDGE = 'var(--edge)';
 export const SURFACE = 'var(--surface)';
 export const ACCENT = 'var(--accent)';
-export const HARM = 'var(--harm)';
+export const FAULT_COLOUR = 'var(--harm)';
 
 const FILE_COLOURS = new Map([
   [INK, '#18222d'],
@@ -34,7 +34,7 @@ const FILE_COLOURS = new Map([
   [EDGE, '#dde3e8'],
   [SURFACE, '#ffffff'],
   [ACCENT, '#1660a8'],
-  [HARM, '#c23b22'],
+  [FAULT_COLOUR, '#c23b22'],
 ]);
 
 /** Colours for lines that are visible on light and on dark backgrounds. */

@@ -1,4 +1,4 @@
-import type { Aspect, Store } from './store.ts';
+import type { StoreChange, Store } from './store.ts';
 import { TimeWindow } from './time-window.ts';
 
 export const SPEEDS = [1, 2, 5, 10, 30, 60, 120];
@@ -107,7 +107,7 @@ export class Clock {
     });
   }
 
-  private tell(...aspects: Aspect[]): void {
+  private tell(...aspects: StoreChange[]): void {
     for (const store of this.stores) store.tell(...aspects);
   }
 }

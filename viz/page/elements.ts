@@ -66,11 +66,11 @@ export function headingOf(text: string, count: number, what = ''): HTMLElement {
 export function redraw(parent: Element, content: readonly Node[]): void {
   const focused = parent.contains(document.activeElement) ? document.activeElement : null;
   parent.replaceChildren(...content);
-  if (focused !== null) findAgain(parent, focused)?.focus({ preventScroll: true });
+  if (focused !== null) findReplacement(parent, focused)?.focus({ preventScroll: true });
 }
 
 /** Finds the element that replaced `element` in a redraw, by matching data attributes. */
-export function findAgain(within: ParentNode, element: Element): HTMLElement | null {
+export function findReplacement(within: ParentNode, element: Element): HTMLElement | null {
   const keys = ['id', 'subject', 'name', 'at'].flatMap((key) => {
     const value = element.getAttribute(`data-${key}`);
     return value === null ? [] : [`[data-${key}="${CSS.escape(value)}"]`];

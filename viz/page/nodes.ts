@@ -1,6 +1,6 @@
 import type { Frame, FrameHeader, NodeState, MembershipView, Standings } from '../../sim/record/frame.ts';
 import { modelsOfNode } from '../data/standings.ts';
-import { countOf, shortOf } from '../words/sentences.ts';
+import { countOf, shortNodeName } from '../words/sentences.ts';
 import { TRUST_LEVELS } from '../words/trust.ts';
 import type { Subject } from './store.ts';
 
@@ -56,7 +56,7 @@ export function describeNode(
   standings: Standings | null,
 ): string[] {
   const { name, types, isTrustUnknown } = header.nodes[node];
-  const lines = [shortOf(name), types.join(', ').replaceAll('-', ' ')];
+  const lines = [shortNodeName(name), types.join(', ').replaceAll('-', ' ')];
   const why = standings?.nodes[node]?.why ?? '';
   lines.push(isTrustUnknown === true ? 'trust unknown' : `trust level ${TRUST_LEVELS[trust] ?? 'unknown'}`);
   if (why !== '') lines.push(why);

@@ -1,7 +1,14 @@
 import { area, curveStepAfter, max, scaleLinear, type ScaleLinear, type Selection } from 'd3';
 import { isDebtRefusal, type FailureGroup } from '../data/failures.ts';
 import { formatClock, formatCount } from '../words/clock.ts';
-import { colourOf, endOfSeries, isOfPods, labelOf, PLACE_LABELS, type Place } from '../words/outcomes.ts';
+import {
+  colourOf,
+  outcomeOfSeries,
+  isPodSeries,
+  labelOf,
+  PLACE_LABELS,
+  type Place,
+} from '../words/outcomes.ts';
 import type { Store } from './store.ts';
 
 /** Counts of the requests completed in a time interval, by series. */
@@ -94,7 +101,7 @@ export function drawOutcomes(
 /** Names the kinds of request that the chart counts. */
 function describeEnded({ ofPods, series, sums }: Store): string {
   if (ofPods.length === 0) return 'requests';
-  const hasOthers = series.some((name) => !isOfPods(name) && (sums.get(name)?.at(-1) ?? 0) > 0);
+  const hasOthers = series.some((name) => !isPodSeries(name) && (sums.get(name)?.at(-1) ?? 0) > 0);
   return hasOthers ? 'model and pod requests' : 'pod requests';
 }
 
@@ -129,6 +136,6 @@ export function labelOfOutcome({ failures }: Pick<Store, 'failures'>, outcome: s
 }
 
 export function labelOfSeries(name: string, store: Store): string {
-  if (isOfPods(name)) return `pods: ${labelOfPodOutcome(store, endOfSeries(name))}`;
+  if (isPodSeries(name)) return `pods: ${labelOfPodOutcome(store, outcomeOfSeries(name))}`;
   return name in PLACE_LABELS ? `answered ${PLACE_LABELS[name as Place]}` : labelOfOutcome(store, name);
 }

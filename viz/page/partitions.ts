@@ -1,6 +1,6 @@
 import { group } from 'd3';
 import type { FrameHeader, PlannedFault } from '../../sim/record/frame.ts';
-import { labelOfCluster, shortOf } from '../words/sentences.ts';
+import { labelOfCluster, shortNodeName } from '../words/sentences.ts';
 import { listOf, plainText } from './sentence.ts';
 
 /** Returns true if the fault is active at any time between `fromUs` and `untilUs`. */
@@ -40,7 +40,7 @@ export function namePartition(header: FrameHeader, fault: PlannedFault): string 
   if (fault.sides?.length !== 1) return undefined;
   const [{ from, to, bothWays }] = fault.sides;
   const nameOf = (one: string): string =>
-    header.clusters.length === 1 ? shortOf(labelOfCluster(header, one)) : labelOfCluster(header, one);
+    header.clusters.length === 1 ? shortNodeName(labelOfCluster(header, one)) : labelOfCluster(header, one);
   const list = (names: readonly string[]): string => plainText(listOf(names.map(nameOf)));
   const noun = fault.kind === 'hold' ? 'partition (messages held)' : 'partition';
   if (!bothWays) return `one-way ${noun} from ${list(from)} to ${list(to)}`;

@@ -1,7 +1,7 @@
 /** Sentences with links. They hold only text, so names from a scenario never become markup. */
 import type { FrameHeader } from '../../sim/record/frame.ts';
 import { formatClock, formatCount } from '../words/clock.ts';
-import { labelOfCluster, shortOf } from '../words/sentences.ts';
+import { labelOfCluster, shortNodeName } from '../words/sentences.ts';
 import type { Subject } from './store.ts';
 
 /** A state of the dashboard. Absent fields stay as they are. */
@@ -57,7 +57,7 @@ export function amountOf(count: number, noun: string): string {
 }
 
 /** Formats `once` or `3 times`. */
-export function timesOf(count: number): string {
+export function formatTimes(count: number): string {
   return count === 1 ? 'once' : amountOf(count, 'time');
 }
 
@@ -66,7 +66,7 @@ export function timeLink(atUs: number): Link {
 }
 
 export function nodeLink({ clusters }: FrameHeader, name: string, atUs: number): Link {
-  const text = clusters.length === 1 ? shortOf(name) : name;
+  const text = clusters.length === 1 ? shortNodeName(name) : name;
   return { text, view: 'map', atUs, subject: { kind: 'node', name } };
 }
 

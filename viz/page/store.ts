@@ -13,8 +13,8 @@ import { thinFrames } from '../data/frame-merge.ts';
 import type { Money } from '../data/money.ts';
 import type { EventKind, RunEvent } from '../data/run-events.ts';
 import { findChanges, modelsOfNode } from '../data/standings.ts';
-import { isOfPods, PLACES, podSeriesOf } from '../words/outcomes.ts';
-import { labelOfCluster, shortOf } from '../words/sentences.ts';
+import { isPodSeries, PLACES, podSeriesOf } from '../words/outcomes.ts';
+import { labelOfCluster, shortNodeName } from '../words/sentences.ts';
 import type { Clock } from './clock.ts';
 import type { Target } from './sentence.ts';
 import { namePartition } from './partitions.ts';
@@ -60,7 +60,7 @@ export interface Subject {
  * The part of the store that changed. `position` fires on every seek, but `moment` only if the visible state changes.
  * `story` fires when the selected request's trace is loaded or cleared.
  */
-export type Aspect =
+export type StoreChange =
   | 'frames'
   | 'position'
   | 'moment'
@@ -116,8 +116,8 @@ export class Store {
   story: RequestStory | null = null;
   /** The stack of earlier selections, for the Back button. */
   private readonly openBefore: Subject[] = [];
-  private readonly listeners = new Set<(changed: ReadonlySet<Aspect>) => void>();
-  private changed = new Set<Aspect>();
+  private readonly listeners = new Set<(changed: ReadonlySet<StoreChange>) => void>();
+  private changed = new Set<StoreChange>();
   private shownMoment = '';
 
   constructor(source: Source, { header, summary, frames, events }: RunData, clock: Clock, idPrefix: string) {
@@ -183,7 +183,7 @@ export class Store {
         const { name, cluster } = nodes[node];
         const label = labelOfCluster(this.header, cluster);
         const subject = { kind: 'node' as const, name };
-        return { atUs: timeUs, kind: what, text: `${shortOf(name)} in ${label}`, subject };
+        return { atUs: timeUs, kind: what, text: `${shortNodeName(name)} in ${label}`, subject };
       }),
     );
     return [...this.events, ...this.liveEvents, ...ofMembers].sort((left, right) => left.atUs - right.atUs);
@@ -238,12 +238,12 @@ export class Store {
 
   /** The error codes that occurred, most frequent first. */
   get errors(): string[] {
-    return this.namesWhere((name) => !isOfPods(name) && !(PLACES as readonly string[]).includes(name));
+    return this.namesWhere((name) => !isPodSeries(name) && !(PLACES as readonly string[]).includes(name));
   }
 
   /** The series of pod request outcomes, most frequent first. */
   get ofPods(): string[] {
-    return this.namesWhere(isOfPods);
+    return this.namesWhere(isPodSeries);
   }
 
   private namesWhere(isMeant: (name: string) => boolean): string[] {
@@ -334,12 +334,12 @@ export class Store {
   }
 
   /** Subscribes to changes until `signal` is aborted. */
-  onChange(listener: (changed: ReadonlySet<Aspect>) => void, signal?: AbortSignal): void {
+  onChange(listener: (changed: ReadonlySet<StoreChange>) => void, signal?: AbortSignal): void {
     this.listeners.add(listener);
     signal?.addEventListener('abort', () => this.listeners.delete(listener));
   }
 
-  tell(...aspects: Aspect[]): void {
+  tell(...aspects: StoreChange[]): void {
     if (this.changed.size === 0) requestAnimationFrame(() => this.flush());
     for (const aspect of aspects) this.changed.add(aspect);
   }

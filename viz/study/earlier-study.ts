@@ -8,7 +8,7 @@ import { LATENCY_NAMES } from '../../sim/study/measures.ts';
 import { count, mean, type Measurement, type Measures } from '../../sim/study/metric.ts';
 import type { RunResult } from '../../sim/study/stored-run.ts';
 import { reportResults } from '../../sim/study/report.ts';
-import { figuresOf, numberOf, type RunFigures } from '../../sim/study/results.ts';
+import { compactResultOf, numberOf, type CompactResult } from '../../sim/study/results.ts';
 import { ViewError } from '../data/view.ts';
 import type { StudyData } from '../figures/study-data.ts';
 import { readRows, textIn, type CsvRow } from './csv-rows.ts';
@@ -35,7 +35,7 @@ export async function readEarlierStudy(folder: string, limits: Limits, renames: 
       `${folder} has no study.json; repeat the study's command, which reuses the stored runs`,
     );
   const parts = readParts(join(folder, 'parts'));
-  const runOf = (row: CsvRow): RunFigures => {
+  const runOf = (row: CsvRow): CompactResult => {
     const part = parts.get(`${textIn(row['run'])} ${row['digest']}`);
     if (part !== undefined) return part;
     throw new ViewError(`${join(folder, 'parts')}: the run ${row['run']} is missing or damaged; ${REMEDY}`);
@@ -57,7 +57,7 @@ export async function readEarlierStudy(folder: string, limits: Limits, renames: 
     ...{ done: rows.length, total: variants.length * seeds.length },
     ...reportResults(variants, results, analyse(variants, results)),
   };
-  const valuesOf = (run: RunFigures): (number | null)[] =>
+  const valuesOf = (run: CompactResult): (number | null)[] =>
     report.metrics.map((metric) => numberOf(run, metric, 'value')).map((one) => one && rounded(one));
   const values = new Map(rows.map(runOf).map((run) => [run.run, valuesOf(run)]));
   return {
@@ -101,13 +101,13 @@ function splitVariants(rows: readonly CsvRow[]): CsvRow[][] {
 }
 
 /** Returns the stored runs by id and digest, as runs.csv spells them. */
-function readParts(folder: string): Map<string, RunFigures> {
-  const parts = new Map<string, RunFigures>();
+function readParts(folder: string): Map<string, CompactResult> {
+  const parts = new Map<string, CompactResult>();
   for (const name of readdirSync(folder).filter((one) => one.endsWith('.json.gz')))
     try {
       const part = JSON.parse(gunzipSync(readFileSync(join(folder, name))).toString()) as StoredPart;
       const measurements = Object.entries(part.measures).map(measurementOf);
-      parts.set(`${part.run} x${part.digest}`, figuresOf({ ...part, measurements }));
+      parts.set(`${part.run} x${part.digest}`, compactResultOf({ ...part, measurements }));
     } catch {
       // The folder may hold runs of other studies. The caller reports a damaged run only if this study needs it.
     }

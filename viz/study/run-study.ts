@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
 import { loadScenario, type LoadOptions } from '../../sim/explore/load.ts';
 import { analyse, type AnalysisOptions } from '../../sim/study/analysis.ts';
-import { partsOnCores } from '../../sim/study/pool.ts';
+import { runOnThreads } from '../../sim/study/pool.ts';
 import { DEFAULT_MAX_SEEDS } from '../../sim/study/precision.ts';
 import { reportStudy, type StudyReport } from '../../sim/study/report.ts';
 import { Study, type Progress } from '../../sim/study/study.ts';
@@ -81,7 +81,7 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
   const folder = out ?? mkdtempSync(join(tmpdir(), 'watershed-study-'));
   try {
     const study = new Study(folder, variants, seeds, target);
-    await study.run(partsOnCores(jobs), onProgress, () => signal?.aborted === true);
+    await study.run(runOnThreads(jobs), onProgress, () => signal?.aborted === true);
     const analysis = analyse(variants, study.results, { metrics, intervals });
     if (out !== undefined) writeStudyFolder(study, analysis);
     await reportFile?.writeReport(folder);

@@ -11,7 +11,7 @@ export function formatClock(timeUs: number, withTenths = false): string {
 
 export { formatSpan } from '../../core/wording/base/values.ts';
 
-export function speakClock(timeUs: number): string {
+export function formatSpokenTime(timeUs: number): string {
   const seconds = Math.max(0, Math.floor(timeUs / 1_000_000));
   const minutes = Math.floor(seconds / 60);
   return minutes > 0 ? `${minutes} minutes ${seconds % 60} seconds` : `${seconds} seconds`;

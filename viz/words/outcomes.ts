@@ -56,19 +56,19 @@ export function podSeriesOf(how: string): string {
   return POD + how;
 }
 
-export function isOfPods(series: string): boolean {
+export function isPodSeries(series: string): boolean {
   return series.startsWith(POD);
 }
 
 /** The inverse of `podSeriesOf`. */
-export function endOfSeries(series: string): string {
+export function outcomeOfSeries(series: string): string {
   return series.slice(POD.length);
 }
 
 /** Returns the CSS colour of a chart series. colours.css defines the light and dark variants. */
 export function colourOf(series: string): string {
-  if (isOfPods(series)) {
-    const end = endOfSeries(series);
+  if (isPodSeries(series)) {
+    const end = outcomeOfSeries(series);
     return POD_ENDS.includes(end) ? `var(--series-pod-${end.replaceAll(/[, ]+/g, '-')})` : colourOf(end);
   }
   if (series === OPEN) return 'var(--faint)';

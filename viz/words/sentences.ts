@@ -15,7 +15,7 @@ export interface Sentence {
   readonly aside: string | null;
 }
 
-export interface Naming {
+export interface DisplayNames {
   labelOf(cluster: string): string;
   /** Returns a node's cluster, or null if the node is not in the header. */
   clusterOf(node: string): string | null;
@@ -23,19 +23,19 @@ export interface Naming {
   membershipOf?(node: string, timeUs: number): string | null;
 }
 
-export function describeOutcome(story: RequestStory, naming: Naming): string {
+export function describeOutcome(story: RequestStory, naming: DisplayNames): string {
   const span = formatSpan(story.endedUs - story.askedUs);
   if (story.outcome === OPEN) return `Still open when the run ended, ${span} after it was submitted.`;
   if (story.outcome !== 'OK') return `Failed after ${span}: ${reasonOf(story.outcome)}.`;
   return `Answered after ${span} by ${whereOf(story.server ?? '', story.cluster, naming)}.`;
 }
 
-export function describeRequest(story: RequestStory, naming: Naming): string {
-  return `A user of ${naming.labelOf(story.cluster)} asked ${shortOf(story.gateway)} for ${story.model}.`;
+export function describeRequest(story: RequestStory, naming: DisplayNames): string {
+  return `A user of ${naming.labelOf(story.cluster)} asked ${shortNodeName(story.gateway)} for ${story.model}.`;
 }
 
 /** Describes each step of a trace. A skipped candidate is listed only the first time for each reason. */
-export function describeSteps(story: RequestStory, naming: Naming): Sentence[] {
+export function describeSteps(story: RequestStory, naming: DisplayNames): Sentence[] {
   const told = new Set<string>();
   return story.steps.map((step) => {
     const rejected = step.struck.filter(({ node, cluster, reason }) => {
@@ -53,20 +53,20 @@ export function describeSteps(story: RequestStory, naming: Naming): Sentence[] {
 }
 
 /** Notes whether the step's target was suspected or declared dead at the time. */
-function describeMembership({ what, about, timeUs }: StoryStep, naming: Naming): string | null {
+function describeMembership({ what, about, timeUs }: StoryStep, naming: DisplayNames): string | null {
   if (about === null || what === 'outcome') return null;
   const membership = naming.membershipOf?.(about, timeUs) ?? null;
-  return membership === null ? null : `${shortOf(about)} at that time: ${membership}.`;
+  return membership === null ? null : `${shortNodeName(about)} at that time: ${membership}.`;
 }
 
 /** Groups skipped nodes by cluster and reason. */
-function gatherRejected(rejected: StoryStep['struck'], naming: Naming): Sentence['struck'] {
+function gatherRejected(rejected: StoryStep['struck'], naming: DisplayNames): Sentence['struck'] {
   const lines = new Map<string, { cluster: string; reason: string; nodes: string[] }>();
   for (const { node, cluster, reason } of rejected) {
     const key = `${cluster}|${reason}`;
     const line = lines.get(key) ?? { cluster, reason, nodes: [] };
     lines.set(key, line);
-    if (naming.clusterOf(node) !== null) line.nodes.push(shortOf(node));
+    if (naming.clusterOf(node) !== null) line.nodes.push(shortNodeName(node));
   }
   return [...lines.values()].map(({ cluster, reason, nodes }) => {
     const label = naming.labelOf(cluster);
@@ -77,7 +77,7 @@ function gatherRejected(rejected: StoryStep['struck'], naming: Naming): Sentence
 function describeStep(
   step: StoryStep,
   story: RequestStory,
-  naming: Naming,
+  naming: DisplayNames,
 ): { text: string; tone: Sentence['tone'] } {
   const who = whereOf(step.node, story.cluster, naming);
   const about = step.about === null ? null : whereOf(step.about, story.cluster, naming);
@@ -107,7 +107,7 @@ function describeAttempt(
   who: string,
   about: string | null,
   story: RequestStory,
-  naming: Naming,
+  naming: DisplayNames,
 ): string {
   if (about === null && step.stage !== 'federation') return `${who} tries to serve it locally.`;
   const [here, there] = [naming.clusterOf(step.node), naming.clusterOf(step.about ?? step.node)];
@@ -129,14 +129,14 @@ function describeAttempt(
 }
 
 /** Returns `compute-1` for a node in the home cluster, and `compute-1 in Korea` for any other. */
-function whereOf(node: string, home: string, naming: Naming): string {
+function whereOf(node: string, home: string, naming: DisplayNames): string {
   const cluster = naming.clusterOf(node);
   if (cluster === null) return node === '' ? 'nobody' : node;
-  return cluster === home ? shortOf(node) : `${shortOf(node)} in ${naming.labelOf(cluster)}`;
+  return cluster === home ? shortNodeName(node) : `${shortNodeName(node)} in ${naming.labelOf(cluster)}`;
 }
 
 /** Converts `korea/compute-1` to `compute-1`. */
-export function shortOf(node: string): string {
+export function shortNodeName(node: string): string {
   return node.slice(node.lastIndexOf('/') + 1);
 }
 

@@ -3,12 +3,12 @@ import { COLUMNS, quoteForShell } from '../../terminal/lines.ts';
 import { gatewaysIn } from '../../connection/targets.ts';
 
 /** Returns the flag that names this federation folder or gateway. */
-export function placeFlag(place: string | undefined): Record<string, string | undefined> {
+export function targetFlag(place: string | undefined): Record<string, string | undefined> {
   return gatewaysIn(place) === null ? { federation: place } : { gateway: place };
 }
 
 /** Prints a command, wrapped with backslashes. Flag values are quoted if needed, and undefined flags are omitted. */
-export function sayCommand(
+export function printCommand(
   words: readonly string[],
   flags: Readonly<Record<string, string | readonly string[] | undefined>>,
 ): void {

@@ -9,7 +9,7 @@ import type { ListedVersion } from '../../../live/http/models-http.ts';
 import { packModel, type ModelFiles } from '../../../live/models/model-files.ts';
 import { MODEL, REGION } from '../../../formats/fields.ts';
 import { printError, formatNumber } from '../../terminal/lines.ts';
-import { MAX_TEST_LOAD_BYTES, testLoad, withCopy } from './source.ts';
+import { MAX_TEST_LOAD_BYTES, testLoad, withLoadableModel } from './source.ts';
 
 /** The signed entry has no field for a version's origin, so it is stored as the last line of the `purpose` text. */
 const SOURCE_LINE = /(?:^|\n)source: (hf:\S+@[0-9a-f]{40})$/;
@@ -24,7 +24,7 @@ export function splitPurpose(text: string): { purpose: string; source: string | 
 }
 
 /** Throws a ModelFault if compute nodes could not run the model. `alwaysLoad` test-loads it even if it is large. */
-export async function vetModel(
+export async function checkModelRuns(
   source: string,
   model: ModelFiles,
   alwaysLoad = false,
@@ -39,7 +39,7 @@ export async function vetModel(
     );
     return;
   }
-  const description = await withCopy(model, signal, (copy) => testLoad(source, copy));
+  const description = await withLoadableModel(model, signal, (copy) => testLoad(source, copy));
   if (description !== null && model.outline.inputs.includes('input_ids'))
     printError(describeModel(description));
 }

@@ -10,12 +10,12 @@ import { ModelFault } from '../../../live/models/file-names.ts';
 import { HubFault, HubUnavailable } from '../../../live/models/hub-client.ts';
 import { addressOf } from '../../../live/node/model-sync.ts';
 import { printError, counted, escapeControls, printLine } from '../../terminal/lines.ts';
-import { placeFlag, sayCommand } from './hints.ts';
+import { targetFlag, printCommand } from './hints.ts';
 import { findEmptyRegions, splitPurpose } from './inspect.ts';
 import { ModelNodes, type ModelTarget } from './nodes.ts';
 import { ProgressBar } from './progress.ts';
 import { publishModel, type PublishOptions } from './publish.ts';
-import { awaitedOf, awaitOrder, describeWait, type Wait } from './wait.ts';
+import { nextVersionToFetch, awaitOrder, describeWait, type Wait } from './wait.ts';
 import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
 
 const REFUSED = 1;
@@ -203,9 +203,9 @@ class ModelCommands {
       const flags = {
         model: name,
         region: region.split('/')[0]!,
-        ...placeFlag(dir),
+        ...targetFlag(dir),
       };
-      sayCommand(['watershed ask', '"Where does the water go?"'], flags);
+      printCommand(['watershed ask', '"Where does the water go?"'], flags);
     });
   }
 
@@ -233,7 +233,7 @@ class ModelCommands {
     const { url } = this.nodes.target();
     try {
       const model = (await this.nodes.modelsAt()).find((one) => one.name === name);
-      const awaited = model === undefined ? null : awaitedOf(model);
+      const awaited = model === undefined ? null : nextVersionToFetch(model);
       if (awaited !== null && awaited.held < awaited.chunks)
         bar.show((awaited.sizeBytes * awaited.held) / awaited.chunks, awaited.sizeBytes);
       if (this.nodes.all.length === 1) return describeWait(model, null);

@@ -9,7 +9,7 @@ import type { ListedModel } from '../../../live/http/models-http.ts';
 import { findRunningFederation, readNodes, type ListedNode } from '../../../live/pilot/federation-file.ts';
 import { PUBLISHER_FOLDER } from '../../../live/pilot/layout.ts';
 import { UsageError } from '../../terminal/usage.ts';
-import { gatewaysIn, isNamed, isNodeFolder } from '../../connection/targets.ts';
+import { gatewaysIn, matchesNodeName, isNodeFolder } from '../../connection/targets.ts';
 
 export interface ModelTarget {
   readonly dir?: string;
@@ -78,7 +78,8 @@ export class ModelNodes {
       node === undefined
         ? this.all.find(({ types }) => types.includes('compute'))
         : this.all.find(
-            (one) => one.url === node || (this.folder === null ? isNamed(one, node) : one.name === node),
+            (one) =>
+              one.url === node || (this.folder === null ? matchesNodeName(one, node) : one.name === node),
           );
     if (found !== undefined) return found;
     const names = this.all.map(({ name }) => name).join(', ');

@@ -8,8 +8,8 @@ import { packModel, type ModelFiles } from '../../../live/models/model-files.ts'
 import type { Pooling } from '../../../live/models/pooling-files.ts';
 import { addressOf } from '../../../live/node/model-sync.ts';
 import { printError, printLine } from '../../terminal/lines.ts';
-import { findNameFault, findWarnings, purposeWithSource, vetModel } from './inspect.ts';
-import { placeFlag, sayCommand } from './hints.ts';
+import { findNameFault, findWarnings, purposeWithSource, checkModelRuns } from './inspect.ts';
+import { targetFlag, printCommand } from './hints.ts';
 import { ProgressBar } from './progress.ts';
 import { describeDownload, openSource } from './source.ts';
 import { UsageError } from '../../terminal/usage.ts';
@@ -68,7 +68,7 @@ export async function publishModel(source: string, options: PublishOptions, targ
     const confirm = (plan: DownloadPlan): void => printError(describeDownload(plan));
     const model = await openSource(source, { file, pooling, signal, confirm });
     const name = nameOf(model.origin?.repository);
-    await vetModel(source, model, testLoad, signal);
+    await checkModelRuns(source, model, testLoad, signal);
     return { model, name };
   });
   await signAndUpload(target, model, name, regions, options);
@@ -108,16 +108,20 @@ async function signAndUpload(
     const { dir, node, key } = target.where;
     if (!options.point) {
       printLine('No node runs it yet. To make it the stable version:');
-      return sayCommand(['watershed model promote', `${name} ${version}`], { ...placeFlag(dir), node, key });
+      return printCommand(['watershed model promote', `${name} ${version}`], {
+        ...targetFlag(dir),
+        node,
+        key,
+      });
     }
     if (earlier.length > 0)
       printLine('Nodes that run the model now try this version, starting with one node in each cluster.');
     const who = target.card.isGuarded ? ", one of that node's admins runs" : '';
     printLine(`To run it on a compute node in ${regions.join(', ')}${who}:`);
     const flags = target.card.isGuarded
-      ? { node: 'NODE', ...placeFlag(dir) }
-      : { node: target.name, ...placeFlag(dir) };
-    sayCommand(['watershed model pull', name], flags);
+      ? { node: 'NODE', ...targetFlag(dir) }
+      : { node: target.name, ...targetFlag(dir) };
+    printCommand(['watershed model pull', name], flags);
   });
 }
 

@@ -59,7 +59,7 @@ export function describeDownload({ repository, commit, graph, licence, bytes, ca
 }
 
 /** Calls `act` with a location that the runtime can load. If that needs a copy, the copy is temporary. */
-export async function withCopy<T>(
+export async function withLoadableModel<T>(
   model: ModelFiles,
   signal: AbortSignal | undefined,
   act: (location: ModelLocation) => Promise<T>,

@@ -47,7 +47,7 @@ export async function awaitOrder<T>(
  * Returns the version that a node will fetch next. That is normally the stable version. A node that runs nothing starts
  * with the previous stable version, unless the current one has passed a trial.
  */
-export function awaitedOf({ stable, versions, runs }: ListedModel): ListedVersion | null {
+export function nextVersionToFetch({ stable, versions, runs }: ListedModel): ListedVersion | null {
   const target = versions.find(({ id }) => id === stable?.id) ?? null;
   const before = versions.find(({ id }) => id === stable?.previous);
   const isToBeginBefore = runs === null && target?.verdict !== 'good' && before?.withdrawnFrom === null;
@@ -56,7 +56,7 @@ export function awaitedOf({ stable, versions, runs }: ListedModel): ListedVersio
 
 /** `holders` is the number of other nodes that have the whole awaited version, or null if that is unknown. */
 export function describeWait(model: ListedModel | undefined, holders: number | null): Wait {
-  const target = model === undefined ? null : awaitedOf(model);
+  const target = model === undefined ? null : nextVersionToFetch(model);
   if (model === undefined || target === null)
     return { what: 'the node knows no stable version', progress: '' };
   const { version, held, chunks } = target;

@@ -10,7 +10,7 @@ import { ArchiveError } from '../../../live/portability/archive-error.ts';
 import { findUnportableNames } from '../../../live/portability/file-names.ts';
 import { readFolder } from '../../../live/portability/folder.ts';
 import { RDF_FORMATS, type RdfFormatName } from '../../../live/portability/rdf-formats.ts';
-import { consentedIn } from '../../../live/portability/owner-documents.ts';
+import { authorisedReadersIn } from '../../../live/portability/owner-documents.ts';
 import { contentOfTree } from '../../../live/portability/pod-content.ts';
 import { exportPod, importPod } from '../../../live/portability/pod-migration.ts';
 import { accessOf } from '../../../live/portability/solid-access.ts';
@@ -189,7 +189,7 @@ export async function uploadArchive(
     throw new UsageError('a WebID must be a URL, e.g. --web-id https://ann.example/#me or --reader ID=URL');
   const packed = readInput(file);
   const archive = await readArchive(packed, owner.ids);
-  const consented = consentedIn(
+  const consented = authorisedReadersIn(
     archive.documents,
     owner.ids,
     owner.ids.peerOf(archive.ownerId),

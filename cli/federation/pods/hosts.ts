@@ -11,7 +11,7 @@ import type { PodAbsence } from '../../../live/node/pod-counts.ts';
 import { findRunningFederation, readNodes } from '../../../live/pilot/federation-file.ts';
 import { printError, counted, printLine } from '../../terminal/lines.ts';
 import { gatewaysAt } from '../../connection/owner.ts';
-import { ADDRESS_PATTERN, isNamed, isNodeFolder } from '../../connection/targets.ts';
+import { ADDRESS_PATTERN, matchesNodeName, isNodeFolder } from '../../connection/targets.ts';
 import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
 import { because, explain } from '../../../core/wording/reason.ts';
 
@@ -109,7 +109,7 @@ export function overrideHosts(
     const hosts = names.map((name) => {
       if (isNodeFolder(name)) return { name, url: null };
       const host = known.find((one) =>
-        isAddress(at) ? isNamed(one, name) : one.name.normalize() === name.normalize(),
+        isAddress(at) ? matchesNodeName(one, name) : one.name.normalize() === name.normalize(),
       );
       if (host !== undefined) return host;
       throw new UsageError(

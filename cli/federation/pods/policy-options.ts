@@ -43,7 +43,7 @@ export function policyOf(
   };
 }
 
-export function asksForChange({ home, allow, require, encrypt, days, hold }: PolicyOptions): boolean {
+export function hasPolicyOptions({ home, allow, require, encrypt, days, hold }: PolicyOptions): boolean {
   return [home, allow, require, encrypt, days, hold].some((option) => option !== undefined);
 }
 

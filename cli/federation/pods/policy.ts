@@ -5,7 +5,7 @@ import type { PodRecords, RecordedPod } from '../../../live/client/pod-records.t
 import { awaitEncrypted, encryptContents } from '../../../live/client/pod-encryption.ts';
 import { confirmExpiry } from './deletion.ts';
 import {
-  asksForChange,
+  hasPolicyOptions,
   describeTerms,
   otherTermsOf,
   placesOf,
@@ -31,9 +31,9 @@ export async function showOrSetPolicy(
   const placed = await owner.where(pod.number);
   if (placed.some(({ isDeleted }) => isDeleted))
     throw GatewayRefused.definitely('DELETED', `${name} has been deleted`);
-  if (asksForChange(options)) checkPodIsKnown(pod, placed);
+  if (hasPolicyOptions(options)) checkPodIsKnown(pod, placed);
   const { terms } = await currentPolicy(owner, records, pod, placed);
-  if (!asksForChange(options)) {
+  if (!hasPolicyOptions(options)) {
     const { homeRegion, policy, version } = terms;
     printWithTerms(
       `${name} is stored ${placesOf(homeRegion, policy)} (policy ${version})`,

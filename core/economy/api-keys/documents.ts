@@ -1,5 +1,5 @@
 /** The signed documents of an API key. None of them contains the key's secret. */
-import { nameBy } from '../../kernel/document-names.ts';
+import { createDocumentNamer } from '../../kernel/document-names.ts';
 import type { Pure } from '../../kernel/peers.ts';
 import { integer, list, optional, peer, record, shared, text, upTo, type Of } from '../../kernel/shape.ts';
 import type { Genesis } from '../../schema/admission-documents.ts';
@@ -44,7 +44,7 @@ export const signedKeyFields = {
 export const signedKeyShape = record(signedKeyFields);
 export type SignedKey = Readonly<Of<typeof signedKeyShape>>;
 
-const nameOf = nameBy({ 'api-key': record(grantTerms), 'api-key-end': record({ id: keyId }) });
+const nameOf = createDocumentNamer({ 'api-key': record(grantTerms), 'api-key-end': record({ id: keyId }) });
 
 /** Returns a key's id, which is also the hash that its owner signs. */
 export function idOfGrant(pure: Pure, terms: Omit<Grant, 'signature'>): string {

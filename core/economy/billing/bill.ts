@@ -2,7 +2,7 @@ import type { Peer } from '../../kernel/peers.ts';
 import { addCost, isExact, roundUp } from '../ledger/amounts.ts';
 import { dayOf, monthOf, startOfMonth, type Billing } from './calendar.ts';
 import { PURPOSES, type Tariff, type Use } from '../ledger/documents.ts';
-import { isEnding, subscriptionAt, tokensOf, type Records } from '../ledger/records.ts';
+import { isAccountClosure, subscriptionAt, tokensOf, type Records } from '../ledger/records.ts';
 import { addTokens, createMeter, totalOf, type BillTotal, type Meter } from './meter.ts';
 import { findTariff } from '../ledger/tariffs.ts';
 
@@ -99,7 +99,7 @@ export function findFirstTariff(
   for (const [i, { fromWallUs, untilWallUs }] of all.entries()) {
     const firstUs = Math.max(startUs, fromWallUs, tariffs[0]?.fromWallUs ?? endUs);
     const lastUs = Math.min(endUs, untilWallUs, all[i + 1]?.fromWallUs ?? endUs);
-    if (firstUs < lastUs && !isEnding(all[i])) return findTariff(tariffs, firstUs);
+    if (firstUs < lastUs && !isAccountClosure(all[i])) return findTariff(tariffs, firstUs);
   }
   return null;
 }

@@ -32,7 +32,7 @@ export interface Books {
 export const ACCOUNTS = ['cash', 'income', 'renewal', ...PURPOSES, 'rounding', 'imports'] as const;
 
 /** Returns true for the only accounts through which money leaves the region (R2-4). */
-export function isBeyondRegion(account: string): boolean {
+export function isExternalAccount(account: string): boolean {
   return account === 'imports' || account.startsWith('settlement ');
 }
 

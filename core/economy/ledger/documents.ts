@@ -36,7 +36,7 @@ const useTerms = {
 };
 /** Pod storage on the day that ends at `wallUs`. Null for an inference record. */
 const mibHours = added(integer);
-export const useTermsShape = record({ ...useTerms, mibHours });
+export const usageTermsShape = record({ ...useTerms, mibHours });
 /** A usage record for one answer or one day of pod storage, signed by the gateway or the pod host. */
 export const useShape = record({ ...useTerms, gateway: peer, signature: text(256), mibHours });
 export type Use = Readonly<Of<typeof useShape>>;

@@ -1,6 +1,6 @@
 import type { StepDone } from '../../agents/node.ts';
 import { hashDocument } from '../../kernel/document-codec.ts';
-import { nameBy } from '../../kernel/document-names.ts';
+import { createDocumentNamer } from '../../kernel/document-names.ts';
 import type { Peer, Pure } from '../../kernel/peers.ts';
 import { integer, peer, record, text } from '../../kernel/shape.ts';
 import { podId } from '../../schema/pod-terms.ts';
@@ -11,18 +11,18 @@ import {
   spendingTermsShape,
   subscriptionTermsShape,
   tariffTermsShape,
-  useTermsShape,
+  usageTermsShape,
 } from './documents.ts';
 import { remittanceTermsShape, statementTermsShape } from './settlement-documents.ts';
 
 /** Returns a document's name: the hash that is signed. */
-export const nameOf = nameBy({
+export const nameOf = createDocumentNamer({
   tariff: tariffTermsShape,
   subscription: subscriptionTermsShape,
   payment: paymentTermsShape,
   spending: spendingTermsShape,
   reversal: reversalTermsShape,
-  use: useTermsShape,
+  use: usageTermsShape,
   statement: statementTermsShape,
   remittance: remittanceTermsShape,
 });

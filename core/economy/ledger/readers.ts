@@ -1,4 +1,4 @@
-import { sumUp } from '../../kernel/growing-map.ts';
+import { aggregateMap } from '../../kernel/growing-map.ts';
 import { append } from '../../kernel/lists.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { ENTRY_KINDS, type LedgerDocument } from './documents.ts';
@@ -16,6 +16,6 @@ function addName(index: NamesByReader, document: LedgerDocument, name: string): 
 
 /** Returns the unsorted names of the documents that a peer who is not an operator may read: tariffs and its own. */
 export function namesVisibleTo(documents: ReadonlyMap<string, LedgerDocument>, reader: Peer): string[] {
-  const index = sumUp(documents, (): NamesByReader => new Map(), addName);
+  const index = aggregateMap(documents, (): NamesByReader => new Map(), addName);
   return [...(index.get(null) ?? []), ...(index.get(reader) ?? [])];
 }

@@ -211,7 +211,7 @@ export function tokensOf({ contextTokens, generatedTokens }: Use): number {
 }
 
 /** A subscription of one microsecond marks the end of an account. It causes no fixed charge. */
-export function isEnding({ fromWallUs, untilWallUs }: Subscription): boolean {
+export function isAccountClosure({ fromWallUs, untilWallUs }: Subscription): boolean {
   return untilWallUs <= fromWallUs + 1;
 }
 

@@ -21,7 +21,7 @@ const itemShape = record({
   micros: integer,
 });
 /** A crossing (an answer served between clusters), with the fields that both sides agree on. */
-export type Item = Readonly<Of<typeof itemShape>>;
+export type StatementItem = Readonly<Of<typeof itemShape>>;
 /** Maximum items per message and per disk record. */
 export const MAX_ITEMS = 256;
 export const itemsShape = list(itemShape, MAX_ITEMS);

@@ -2,7 +2,7 @@ import { replyAddressShape } from '../../base/reply-address.ts';
 import type { Step } from '../../feature/feature.ts';
 import { GrowingMap } from '../../kernel/growing-map.ts';
 import { nameSetOf, NO_NAMES, withName, type NameSet } from '../../kernel/name-set.ts';
-import { addNews, gossipListShape } from '../../kernel/gossip-queue.ts';
+import { enqueueGossip, gossipListShape } from '../../kernel/gossip-queue.ts';
 import { derived, integer, list, record, shared, table, text, type Of } from '../../kernel/shape.ts';
 import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
 import { withEntry, type RecordCache } from './record-cache.ts';
@@ -63,7 +63,7 @@ export function putDocument(step: LedgerStep, name: string, document: LedgerDocu
   if (ledger.records !== null) ledger.records = withEntry(step.node.pure, ledger.records, document);
   ledger.storing.set(step.keep(name, document), name);
   if (!isNews) return;
-  addNews(ledger.news, name);
+  enqueueGossip(ledger.news, name);
   ledger.nextPassUs = Math.min(ledger.nextPassUs, step.now.monoUs);
 }
 

@@ -13,7 +13,7 @@ import {
   remittanceShape,
   statementShape,
   type Account,
-  type Item,
+  type StatementItem,
   type Statement,
 } from '../ledger/settlement-documents.ts';
 import {
@@ -157,7 +157,7 @@ type Found = Pick<SettlementPage, 'items' | 'isLast'>;
 
 function unsettledAfter(held: AccountState, after: string, untilWallUs: number): Found {
   const { entries, ids } = unsettledOf(held);
-  const items: Item[] = [];
+  const items: StatementItem[] = [];
   for (const id of ids) {
     const { isLeft, micros, wallUs } = entries.get(id)!;
     if (id <= after || wallUs > untilWallUs) continue;
@@ -167,7 +167,7 @@ function unsettledAfter(held: AccountState, after: string, untilWallUs: number):
   return { items, isLast: true };
 }
 
-function findPage(pages: readonly Item[][], after: string): Found {
+function findPage(pages: readonly StatementItem[][], after: string): Found {
   const place = pages.findIndex((items) => items.at(-1)!.id > after);
   return { items: pages[place] ?? [], isLast: place < 0 || place === pages.length - 1 };
 }

@@ -88,7 +88,7 @@ export function findRemittanceFault(
   return isSigned ? null : because('operator-unsigned');
 }
 
-export function nameOfOther(node: Node, { left, right }: Account): string {
+export function counterpartyName(node: Node, { left, right }: Account): string {
   const other = node.bridge!.agreements.own === left ? right : left;
   return recordOf(node, other)?.genesis.cluster ?? other.slice(0, 8);
 }

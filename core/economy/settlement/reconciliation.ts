@@ -2,7 +2,12 @@ import type { Peer } from '../../kernel/peers.ts';
 import { SECOND_US } from '../../kernel/time.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { monthOf, startOfMonth } from '../billing/calendar.ts';
-import { MAX_ITEMS, type Account, type Item, type Statement } from '../ledger/settlement-documents.ts';
+import {
+  MAX_ITEMS,
+  type Account,
+  type StatementItem,
+  type Statement,
+} from '../ledger/settlement-documents.ts';
 import { requestPage, sendStatus, type SettlementPage } from './messages.ts';
 import { isSignedByBoth } from './parties.ts';
 import {
@@ -16,7 +21,14 @@ import {
   type Reading,
   type SettlementStep,
 } from './state.ts';
-import { adopt, matchesItems, nameOfLast, nameOfStatement, sumUp, rollBackLast } from './statements.ts';
+import {
+  adoptStatement,
+  matchesItems,
+  lastStatementHash,
+  nameOfStatement,
+  sumItems,
+  rollBackLast,
+} from './statements.ts';
 
 /**
  * Two clusters agree on a statement after each billing period (R2-9). One bridge of each is the signer.
@@ -131,7 +143,7 @@ export function onPage(step: SettlementStep, held: AccountState, page: Settlemen
 }
 
 /** Returns true if this side has a matching unsettled entry. */
-function hasEntry(held: AccountState, { id, isLeft, micros }: Item, untilWallUs: number): boolean {
+function hasEntry(held: AccountState, { id, isLeft, micros }: StatementItem, untilWallUs: number): boolean {
   const entry: Entry | undefined = unsettledOf(held).entries.get(id);
   return (
     entry !== undefined && entry.wallUs <= untilWallUs && entry.isLeft === isLeft && entry.micros === micros
@@ -142,7 +154,7 @@ function hasEntry(held: AccountState, { id, isLeft, micros }: Item, untilWallUs:
 function offer(
   step: SettlementStep,
   held: AccountState,
-  items: readonly Item[],
+  items: readonly StatementItem[],
   { heard, untilWallUs }: { heard: number; untilWallUs: number },
 ): void {
   const isOld = ({ wallUs }: Entry): boolean => wallUs <= untilWallUs;
@@ -151,20 +163,20 @@ function offer(
     held.idleWallUs = untilWallUs;
     return;
   }
-  const pages: Item[][] = [];
+  const pages: StatementItem[][] = [];
   for (let i = 0; i < items.length; i += MAX_ITEMS) pages.push(items.slice(i, i + MAX_ITEMS));
   sign(step, pages, {
     ...held.account,
     number: held.statements.length + 1,
-    previous: nameOfLast(step, held),
+    previous: lastStatementHash(step, held),
     wallUs: untilWallUs,
-    ...sumUp(items),
+    ...sumItems(items),
     items: hashItems(step, pages),
     signatures: [],
   });
 }
 
-function sign(step: SettlementStep, pages: Item[][], statement: Statement): void {
+function sign(step: SettlementStep, pages: StatementItem[][], statement: Statement): void {
   step.state!.signing.set(step.sign(nameOfStatement(step, statement)), { statement, pages });
 }
 
@@ -178,7 +190,7 @@ export function onSigned(step: SettlementStep, n: number, signature: string): vo
   const statement = { ...signed.statement, signatures };
   const held = [...state!.accounts.values()].find(({ account }) => isOf(statement, account))!;
   if (statement.number !== held.statements.length + 1) return;
-  if (signatures.length === 2) adopt(step, held, statement, pages);
+  if (signatures.length === 2) adoptStatement(step, held, statement, pages);
   else {
     held.offer = { statement, pages, untilUs: now.monoUs + OFFER_US, tellUs: now.monoUs };
     reconcile(step, held);
@@ -196,7 +208,7 @@ export function onStatement(
   const count = statements.length;
   const { number, signatures } = statement;
   const name = nameOfStatement(step, statement);
-  const lastName = nameOfLast(step, held);
+  const lastName = lastStatementHash(step, held);
   const isBehind =
     number < count || (number === count && count > 0 && (signatures.length < 2 || name > lastName));
   if (isBehind) sendStatus(step, held, from);
@@ -218,7 +230,7 @@ function verifyStatement(
   const { from, items: pages, lastNumber } = reading;
   const { number, previous, signatures } = statement;
   const name = nameOfStatement(step, statement);
-  const lastName = nameOfLast(step, held);
+  const lastName = lastStatementHash(step, held);
   const isNext = number === statements.length + 1;
   if (signatures.length < 2) {
     if (!isNext || previous !== lastName || !matchesItems(step, statement, pages)) return;
@@ -231,7 +243,7 @@ function verifyStatement(
     matchesItems(step, statement, pages) || (pages.length === 0 && number <= lastNumber - PERIODS);
   if (!isTold || !isSignedByBoth(step, statement, from)) return;
   const isBetter = number === statements.length && name < lastName;
-  if (isBetter || (isNext && previous === lastName)) adopt(step, held, statement, pages);
+  if (isBetter || (isNext && previous === lastName)) adoptStatement(step, held, statement, pages);
   else if (isNext && statements.length > 0) {
     // The new statement does not extend this bridge's last one, so roll that one back and fetch its replacement.
     rollBackLast(step, held);
@@ -244,7 +256,7 @@ function mayBeSigned(
   step: SettlementStep,
   held: AccountState,
   { wallUs, signatures }: Statement,
-  pages: Item[][],
+  pages: StatementItem[][],
   from: Peer,
 ): boolean {
   const { node, now } = step;

@@ -25,7 +25,7 @@ import {
   remittanceShape,
   statementShape,
   type Account,
-  type Item,
+  type StatementItem,
   type Statement,
 } from '../ledger/settlement-documents.ts';
 
@@ -102,7 +102,7 @@ const accountStateShape = record({
   arrears: optional(arrearsShape),
   isLimited: flag,
   notice: optional(arrearsShape),
-  unsettled: derived<Unsettled | null>(),
+  unsettled: derived<UnsettledEntries | null>(),
 });
 export type AccountState = Of<typeof accountStateShape>;
 
@@ -144,7 +144,7 @@ export function accountsOf({ accounts }: Settlement): AccountState[] {
 }
 
 /** Entries that are neither settled nor expired, by id, with the ids sorted. */
-export interface Unsettled {
+export interface UnsettledEntries {
   readonly entries: ReadonlyMap<string, Entry>;
   readonly ids: readonly string[];
 }
@@ -159,12 +159,12 @@ export function expiredBeforeUs({ statements, settled }: AccountState): number {
   return Math.max(statements.at(-PERIODS)?.wallUs ?? 0, forgottenUs + 1);
 }
 
-export function unsettledOf(held: AccountState): Unsettled {
+export function unsettledOf(held: AccountState): UnsettledEntries {
   held.unsettled ??= findUnsettled(held);
   return held.unsettled;
 }
 
-function findUnsettled(held: AccountState): Unsettled {
+function findUnsettled(held: AccountState): UnsettledEntries {
   const settled = new Set<string>();
   for (const pages of held.settled.values())
     for (const items of pages) for (const { id } of items) settled.add(id);
@@ -192,9 +192,10 @@ export function nameOfBatch({ node }: SettlementStep, batch: Batch): string {
 
 const partShape = record({ before: text(128), items: itemsShape });
 
-export function hashItems({ node }: SettlementStep, pages: readonly (readonly Item[])[]): string {
+export function hashItems({ node }: SettlementStep, pages: readonly (readonly StatementItem[])[]): string {
   let before = '';
-  for (const items of pages) before = hashDocument(node.pure, partShape, { before, items: items as Item[] });
+  for (const items of pages)
+    before = hashDocument(node.pure, partShape, { before, items: items as StatementItem[] });
   return before;
 }
 

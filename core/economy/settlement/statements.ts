@@ -2,7 +2,7 @@ import { NOTE_SETTLED } from '../../schema/notes.ts';
 import { dropBatches, storeRecord } from './crossings.ts';
 import { noteMoney } from './notes.ts';
 import { nameOf } from '../ledger/names.ts';
-import type { Item, Statement, StatementTerms } from '../ledger/settlement-documents.ts';
+import type { StatementItem, Statement, StatementTerms } from '../ledger/settlement-documents.ts';
 import { hashItems, PERIODS, type AccountState, type SettlementStep } from './state.ts';
 import { because } from '../../wording/reason.ts';
 
@@ -16,20 +16,22 @@ export function nameOfStatement({ node }: SettlementStep, statement: Statement):
 }
 
 /** Returns the hash of the last statement, or '' if there is none. */
-export function nameOfLast(step: SettlementStep, { statements }: AccountState): string {
+export function lastStatementHash(step: SettlementStep, { statements }: AccountState): string {
   const last = statements.at(-1);
   return last === undefined ? '' : nameOfStatement(step, last);
 }
 
-export function sumUp(items: readonly Item[]): Pick<StatementTerms, 'leftMicros' | 'rightMicros' | 'count'> {
+export function sumItems(
+  items: readonly StatementItem[],
+): Pick<StatementTerms, 'leftMicros' | 'rightMicros' | 'count'> {
   const sum = (isOfLeft: boolean): number =>
     items.reduce((total, { isLeft, micros }) => (isLeft === isOfLeft ? total + micros : total), 0);
   return { leftMicros: sum(true), rightMicros: sum(false), count: items.length };
 }
 
 /** Returns true if the pages match the statement's count, totals and hash. */
-export function matchesItems(step: SettlementStep, statement: Statement, pages: Item[][]): boolean {
-  const { leftMicros, rightMicros, count } = sumUp(pages.flat());
+export function matchesItems(step: SettlementStep, statement: Statement, pages: StatementItem[][]): boolean {
+  const { leftMicros, rightMicros, count } = sumItems(pages.flat());
   return (
     count === statement.count &&
     leftMicros === statement.leftMicros &&
@@ -39,7 +41,12 @@ export function matchesItems(step: SettlementStep, statement: Statement, pages: 
 }
 
 /** Adopts a fully signed statement, either as the next one or as a replacement for the last. */
-export function adopt(step: SettlementStep, held: AccountState, statement: Statement, pages: Item[][]): void {
+export function adoptStatement(
+  step: SettlementStep,
+  held: AccountState,
+  statement: Statement,
+  pages: StatementItem[][],
+): void {
   const { account, statements, settled } = held;
   const { number } = statement;
   held.statements = [...statements.slice(0, number - 1), statement];

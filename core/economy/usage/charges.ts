@@ -13,7 +13,7 @@ import { addCost, isExact } from '../ledger/amounts.ts';
 import { subscriptionAt, tokensOf, type Records } from '../ledger/records.ts';
 import { findTariff } from '../ledger/tariffs.ts';
 import type { History } from './history.ts';
-import { between, END_US } from './tables.ts';
+import { keyRangeBetween, END_US } from './tables.ts';
 
 /** Returns the bills up to the month of `untilWallUs`, for the usage before `usedBeforeUs`. Null on overflow. */
 export function summariseBills(
@@ -104,7 +104,7 @@ function meterUsage(
 /** Returns the tokens of the first `count` answers in a period. */
 function sumFirstAnswers(history: History, fromUs: number, endUs: number, count: number): number {
   let [tokens, left] = [0, count];
-  for (const use of count === 0 ? [] : history.walk(between(fromUs, endUs, count))) {
+  for (const use of count === 0 ? [] : history.walk(keyRangeBetween(fromUs, endUs, count))) {
     if (use.mibHours !== null || tokensOf(use) === 0) continue;
     tokens += tokensOf(use);
     if (--left === 0) break;

@@ -3,7 +3,7 @@ import type { Peer } from '../../kernel/peers.ts';
 import { compareTexts } from '../../kernel/texts.ts';
 import { monthOf, startOfDay, startOfMonth, type Billing } from '../billing/calendar.ts';
 import type { Use } from '../ledger/documents.ts';
-import { between, END_US, keyOfUse, type UsageTables } from './tables.ts';
+import { keyRangeBetween, END_US, keyOfUse, type UsageTables } from './tables.ts';
 import { Totals } from './totals.ts';
 
 /** One subscriber's usage records at a node: those in the archive, amended by the writes that have not completed. */
@@ -65,7 +65,7 @@ export class History {
 
   /** Returns the date of the first record from `fromUs` on, or END_US. */
   nextDate(fromUs: number): number {
-    return this.list(between(fromUs, END_US, 1)).at(0)?.wallUs ?? END_US;
+    return this.list(keyRangeBetween(fromUs, END_US, 1)).at(0)?.wallUs ?? END_US;
   }
 
   /** Lists the billing months that have records, in ascending order. */

@@ -1,7 +1,7 @@
 import type { Peer } from '../../kernel/peers.ts';
 import { flag } from '../../kernel/shape.ts';
 import type { AnsweredRequest, Ranking } from '../../requests/node.ts';
-import { hasBegun, type Search } from '../../requests/search-state.ts';
+import { hasStreamed, type Search } from '../../requests/search-state.ts';
 import { refusal } from '../../base/request-outcome.ts';
 import { DEADLINE_EXCEEDED, OVERLOADED } from '../../schema/outcomes.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../schema/priority.ts';
@@ -45,7 +45,7 @@ export function idOfUse(step: UsageStep, request: AnsweredRequest): string {
   if (request.want.isStreamed !== true) return plain;
   const streamed = nameOfStream(pure, plain, self);
   const isKnown = (id: string): boolean => findUse(step, { subscriber: request.origin, id }) !== undefined;
-  return [plain, streamed].find(isKnown) ?? (hasBegun(request) ? streamed : plain);
+  return [plain, streamed].find(isKnown) ?? (hasStreamed(request) ? streamed : plain);
 }
 
 /** Returns the day on which a request was already counted, or null, so that a retry uses no second lifeline request. */

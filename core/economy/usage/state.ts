@@ -1,5 +1,5 @@
 import { Digest } from '../../kernel/digest.ts';
-import { sortFew } from '../../kernel/lists.ts';
+import { sortShortList } from '../../kernel/lists.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import {
   flag,
@@ -22,7 +22,7 @@ import { dayOf } from '../billing/calendar.ts';
 import { documentId, useShape, type Use } from '../ledger/documents.ts';
 import { mergeUse } from '../ledger/records.ts';
 import { History } from './history.ts';
-import { between, END_US, UsageTables } from './tables.ts';
+import { keyRangeBetween, END_US, UsageTables } from './tables.ts';
 import { requestsOf } from './totals.ts';
 
 const accountShape = record({
@@ -144,7 +144,7 @@ export function restoreAccounts(step: UsageStep): void {
     const stored = new UsageTables(tables, pure);
     return stored.subscribers().flatMap((subscriber) => {
       const history = new History(stored, subscriber);
-      return history.list({ ...between(0, END_US, 1), isReversed: true }).map((latest) => {
+      return history.list({ ...keyRangeBetween(0, END_US, 1), isReversed: true }).map((latest) => {
         const day = dayOf(config.parameters, latest.wallUs);
         const { records } = history.totals(0, END_US);
         return { subscriber, records, day, requests: history.requestsOn(config.parameters, day) };
@@ -243,7 +243,7 @@ export function keepersOf(
     const { high, low } = new Digest().integer(key).integer(node.pure.rank(gateway));
     return { gateway, order: (high >>> 0) * 0x200000 + (low >>> 11) };
   });
-  return sortFew(ranked, (left, right) => left.order - right.order)
+  return sortShortList(ranked, (left, right) => left.order - right.order)
     .slice(0, 2)
     .map(({ gateway }) => gateway);
 }

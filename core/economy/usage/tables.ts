@@ -55,7 +55,7 @@ export function keyOfUse({ wallUs, id }: Use): string {
 }
 
 /** The range of all records dated from `fromUs` until before `endUs`. */
-export function between(fromUs: number, endUs: number, limit = Infinity): KeyRange {
+export function keyRangeBetween(fromUs: number, endUs: number, limit = Infinity): KeyRange {
   return { from: keyAt(fromUs), before: keyAt(endUs), limit };
 }
 
@@ -111,13 +111,14 @@ export class UsageTables<T extends Tables = Tables> {
   totals(code: string, fromUs: number, endUs: number, level = 0, sum = new Totals()): Totals {
     if (fromUs >= endUs) return sum;
     if (level === LEVELS.length) {
-      for (const use of this.list(code, between(fromUs, endUs))) sum.add(Totals.of(use));
+      for (const use of this.list(code, keyRangeBetween(fromUs, endUs))) sum.add(Totals.of(use));
       return sum;
     }
     const periods = LEVELS[level];
     const [first, end] = [monthOf(periods, fromUs - 1) + 1, monthOf(periods, endUs)];
     if (first >= end) return this.totals(code, fromUs, endUs, level + 1, sum);
-    for (const row of this.tables.scan(`t${level}${code}`, between(first, end))) sum.add(Totals.parse(row));
+    for (const row of this.tables.scan(`t${level}${code}`, keyRangeBetween(first, end)))
+      sum.add(Totals.parse(row));
     this.totals(code, fromUs, startOfMonth(periods, first), level + 1, sum);
     return this.totals(code, startOfMonth(periods, end), endUs, level + 1, sum);
   }
@@ -132,7 +133,7 @@ export class UsageTables<T extends Tables = Tables> {
 }
 
 /** Returns the record that a write stores, or null for a deletion or for a record that no account can have. */
-export function useIn(ids: Ids, { record }: DiskWrite): Use | null {
+export function usageRecordIn(ids: Ids, { record }: DiskWrite): Use | null {
   const use = record?.feature ? readDocument(ids, useShape, record.feature.document) : null;
   return use !== null && use.subscriber >= 0 ? use : null;
 }
@@ -155,7 +156,7 @@ class UsageWriter extends UsageTables<WritableTables> {
 
   apply(writes: readonly DiskWrite[]): void {
     for (const write of writes) {
-      const [replaced, use] = [this.find(idInKey(write.key)), useIn(this.ids, write)];
+      const [replaced, use] = [this.find(idInKey(write.key)), usageRecordIn(this.ids, write)];
       if (replaced !== null) this.put(replaced, null);
       if (use !== null) this.put(use, write.record!.feature!.document);
     }

@@ -3,10 +3,10 @@ import type { Chain } from '../log/chain.ts';
 import { CHANGES, numberOfChange, type Change } from '../documents/changes.ts';
 import { NO_QUORUM, PASSED, REJECTED, type Count, type Poll, type Proposal } from '../documents/documents.ts';
 import { elect } from '../voting/election-methods.ts';
-import { lotOf } from './lottery.ts';
+import { lotterySeedOf } from './lottery.ts';
 import type { Effect, Rules } from '../rules/rules.ts';
 import { controllerOfSeat, regionsOf, SEATS_OF_REGION } from '../rules/scopes.ts';
-import { SITS, STANDS, WITHDRAWN, type Candidate } from '../voting/seats.ts';
+import { SEATED, RUNNING, WITHDRAWN, type Candidate } from '../voting/seats.ts';
 import { hasQuorum, listedIn, type CountedBallots } from '../voting/tally.ts';
 import type { Track } from '../documents/tracks.ts';
 import { weighBallots, type WeightedBallot } from '../voting/delegation.ts';
@@ -94,13 +94,13 @@ export function fillSeats(
     const isFirst = all.findIndex(isOf(subject)) === place;
     const isSitting = isFirst && sitting.some(isOf(subject));
     return {
-      standing: isSitting ? SITS : stands[place] ? STANDS : WITHDRAWN,
+      standing: isSitting ? SEATED : stands[place] ? RUNNING : WITHDRAWN,
       controller: controllers.indexOf(controllers[place]),
       rank: pure.rank(subject!),
     };
   });
   const method = { ...rules.election, seats: SEATS_OF_REGION };
-  const { elected } = elect(method, options, papers, lotOf(chain));
+  const { elected } = elect(method, options, papers, lotterySeedOf(chain));
   const vacant = seats.flatMap((one, i) => (one === undefined ? [i + 1] : []));
   return elected.map((place, order) => {
     const { name, subject, teller } = candidates[place];

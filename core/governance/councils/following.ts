@@ -1,7 +1,7 @@
 import { CHANGES, type Change } from '../documents/changes.ts';
 import { CLUSTER } from '../documents/documents.ts';
 import type { Governance, Scopes } from '../state.ts';
-import { isOfRegion, joinedBy, type Joined } from '../rules/scopes.ts';
+import { isOfRegion, parseJoinTarget, type Joined } from '../rules/scopes.ts';
 
 /**
  * Returns the other decision logs that the cluster's operators have chosen to follow. Following a council includes its
@@ -23,7 +23,7 @@ function pastOf({ archive, inForce }: Governance): Change[] {
 
 function joinsOf(changes: readonly Pick<Change, 'what' | 'name' | 'value'>[]): Joined[] {
   return changes.flatMap(({ what, name, value }) =>
-    CHANGES[what] === 'join' && value === 1 ? (joinedBy(name) ?? []) : [],
+    CHANGES[what] === 'join' && value === 1 ? (parseJoinTarget(name) ?? []) : [],
   );
 }
 

@@ -2,7 +2,7 @@ import { CHANGES, numberOfChange, type ChangeName } from '../documents/changes.t
 import { CLUSTER } from '../documents/documents.ts';
 import { followedOf } from './following.ts';
 import type { Scopes } from '../state.ts';
-import { clampToLimit, type InForce, type DecidedSetting } from '../rules/effects.ts';
+import { clampToLimit, type ActiveEffects, type DecidedSetting } from '../rules/effects.ts';
 import { releaseOf } from './model-reviews.ts';
 import { isOfCouncil } from '../rules/scopes.ts';
 
@@ -24,7 +24,7 @@ export interface Divergence {
 }
 
 /** Returns the cluster's decisions, with the council's as defaults. Null if the cluster has no charter. */
-export function findGuidance(state: Scopes, region: string): InForce | null {
+export function findGuidance(state: Scopes, region: string): ActiveEffects | null {
   const own = state.scopes.get(CLUSTER)?.inForce;
   if (own === undefined) return null;
   const council = settledByCouncil(state, region);

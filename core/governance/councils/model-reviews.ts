@@ -2,7 +2,7 @@ import type { Peer, Pure } from '../../kernel/peers.ts';
 import type { Chain } from '../log/chain.ts';
 import { CHANGES, numberOfChange, type Change } from '../documents/changes.ts';
 import type { Proposal } from '../documents/documents.ts';
-import { drawOrder } from './lottery.ts';
+import { lotteryOrder } from './lottery.ts';
 import type { Effect } from '../rules/rules.ts';
 
 /** A council approves a model version by a vote of randomly drawn reviewers and a trial in one region (R8.2-1). */
@@ -15,7 +15,7 @@ export function isReview({ changes }: Proposal): boolean {
 /** Draws the reviewers, excluding the author. All members may still vote, since each new log entry changes the draw. */
 export function drawReviewers(pure: Pure, chain: Chain, { author }: Pick<Proposal, 'author'>): Peer[] {
   const others = chain.electorate.map(({ operator }) => operator).filter((operator) => operator !== author);
-  const order = drawOrder(
+  const order = lotteryOrder(
     chain,
     others.map((operator) => pure.rank(operator)),
   );

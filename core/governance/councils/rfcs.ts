@@ -4,7 +4,7 @@ import type { Chain } from '../log/chain.ts';
 import { CHANGES, numberOfChange, type Change, type ChangeName } from '../documents/changes.ts';
 import { PASSED, REJECTED, type Count, type Proposal } from '../documents/documents.ts';
 import { nameOf } from '../documents/hashes.ts';
-import { inOrder, type Effect, type Rules } from '../rules/rules.ts';
+import { sortEffects, type Effect, type Rules } from '../rules/rules.ts';
 import { isOfCouncil } from '../rules/scopes.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 
@@ -180,7 +180,7 @@ export function enact({ rfcs, rules, effects, wallUs }: Chain): Pick<Chain, 'rfc
     votesFromWallUs: wallUs,
   }));
   const enacted = complete.map(([name, rfc]) => [name, { ...rfc, isInForce: true }] as const);
-  return { rfcs: new Map([...rfcs, ...enacted]), effects: inOrder([...effects, ...inForce]) };
+  return { rfcs: new Map([...rfcs, ...enacted]), effects: sortEffects([...effects, ...inForce]) };
 }
 
 function isComplete(rfc: Rfc, clusters: readonly string[], wallUs: number): boolean {

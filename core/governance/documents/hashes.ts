@@ -1,4 +1,4 @@
-import { nameBy } from '../../kernel/document-names.ts';
+import { createDocumentNamer } from '../../kernel/document-names.ts';
 import { peer, record, text } from '../../kernel/shape.ts';
 import {
   appointmentTermsShape,
@@ -35,4 +35,4 @@ const TERMS = {
 export type DocumentKind = keyof typeof TERMS;
 
 /** Returns a document's name: the hash that identifies it and that its author signs. */
-export const nameOf = nameBy(TERMS);
+export const nameOf = createDocumentNamer(TERMS);

@@ -70,7 +70,7 @@ export interface ArchiveContext {
   keep(key: string, document: GovernanceDocument | null): void;
 }
 
-export const KNOWN = because('already-recorded');
+export const ALREADY_RECORDED = because('already-recorded');
 
 export function openArchive(pure: Pure, genesis: Genesis, charter: Charter): Archive {
   return {
@@ -91,7 +91,7 @@ export function documentsIn(archive: Archive, from = 0, most = Infinity): Govern
   return [
     ...partOf([documentOf({ charter })], 0),
     ...partOf(decisions, 1).map((decision) => documentOf({ decision })),
-    ...partOf(openInOrder(archive), 1 + decisions.length).map(([, document]) => document),
+    ...partOf(sortedOpenDocuments(archive), 1 + decisions.length).map(([, document]) => document),
   ];
 }
 
@@ -156,7 +156,7 @@ function placeIn(all: readonly Named[], name: string): number {
 }
 
 /** Returns the open documents, optionally of one kind, sorted by hash. */
-export function openInOrder(
+export function sortedOpenDocuments(
   archive: Archive,
   sort: 'all' | keyof GovernanceDocument = 'all',
 ): readonly Named[] {
@@ -165,7 +165,7 @@ export function openInOrder(
     named =
       sort === 'all'
         ? [...archive.open].sort(([left], [right]) => compareTexts(left, right))
-        : openInOrder(archive).filter(([, document]) => document[sort] !== null);
+        : sortedOpenDocuments(archive).filter(([, document]) => document[sort] !== null);
     archive.order.named.set(sort, named);
   }
   return named;
@@ -177,7 +177,7 @@ export function openOf<S extends keyof GovernanceDocument>(
 ): readonly NonNullable<GovernanceDocument[S]>[] {
   let said = archive.order.said.get(sort);
   if (said === undefined)
-    archive.order.said.set(sort, (said = openInOrder(archive, sort).map((named) => named[1][sort])));
+    archive.order.said.set(sort, (said = sortedOpenDocuments(archive, sort).map((named) => named[1][sort])));
   return said as readonly NonNullable<GovernanceDocument[S]>[];
 }
 

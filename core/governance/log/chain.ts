@@ -20,7 +20,7 @@ import { endTrials, releaseEffects } from '../councils/model-reviews.ts';
 import { declare, declaredFromWallUs, enact, isDeclaration, signOff, type Rfcs } from '../councils/rfcs.ts';
 import {
   electorateOf,
-  inOrder,
+  sortEffects,
   keyOf,
   rulesAt,
   type Effect,
@@ -167,7 +167,7 @@ function decide(
   const recalls = made.filter(({ change }) => CHANGES[change.what] === 'recall');
   if (recalls.length > 0 && !isOfCouncil(chain.charter)) return recall(pure, chain, recalls);
   const rfcs = signOff(chain, nameOf(pure, 'proposal', proposal), changes, terms, wallUs, timelockUs);
-  return { effects: inOrder([...kept, ...made]), rfcs };
+  return { effects: sortEffects([...kept, ...made]), rfcs };
 }
 
 type Terms = Omit<Effect, 'change' | 'untilWallUs'>;
@@ -186,7 +186,7 @@ function electTo(
       : terms.fromWallUs + Math.floor((lastsUs * (SEATS_OF_REGION - order)) / SEATS_OF_REGION);
   const rules = rulesAt(chain, effects, terms.fromWallUs);
   return {
-    effects: inOrder([...effects, ...fillSeats(pure, chain, rules, returns!, terms, endOf)]),
+    effects: sortEffects([...effects, ...fillSeats(pure, chain, rules, returns!, terms, endOf)]),
     returns,
   };
 }
@@ -200,9 +200,12 @@ function recall(pure: Pure, chain: Chain, recalls: readonly Effect[]): Pick<Chai
     if (before === undefined || returns === null) continue;
     returns = withdraw(returns, before.change.subject);
     const named = { ...one, change: { ...change, name: `${change.name}@${height}` }, untilWallUs: NEVER_US };
-    effects = inOrder([...effects, named]);
+    effects = sortEffects([...effects, named]);
     const rules = rulesAt(chain, effects, fromWallUs);
-    effects = inOrder([...effects, ...fillSeats(pure, chain, rules, returns, one, () => before.untilWallUs)]);
+    effects = sortEffects([
+      ...effects,
+      ...fillSeats(pure, chain, rules, returns, one, () => before.untilWallUs),
+    ]);
   }
   return { effects, returns };
 }
@@ -217,13 +220,13 @@ export function trackOf(chain: Chain, proposal: Proposal): Track | undefined {
 const AT_ONCE: Partial<Track> = { discussionUs: 0, ballotUs: 0, swingUs: 0, endsEarly: false, timelockUs: 0 };
 
 /** A vote's schedule. `earlyWallUs` is when the early poll is due, or null if late changes of the lead are ignored. */
-export interface Times {
+export interface VoteSchedule {
   readonly opensWallUs: number;
   readonly earlyWallUs: number | null;
   readonly closesWallUs: number;
 }
 
-export function timesOf(chain: Chain, id: string, proposal: Proposal, track: Track): Times {
+export function timesOf(chain: Chain, id: string, proposal: Proposal, track: Track): VoteSchedule {
   const { discussionUs, ballotUs, swingUs, extensionUs } = track;
   const wasExtended = chain.outcomes.get(id) === EXTENDED;
   const fromWallUs = isDeclaration(chain, proposal) ? declaredFromWallUs(chain, proposal) : proposal.wallUs;

@@ -4,7 +4,13 @@ import { CHANGES, type Change, type ChangeName } from '../documents/changes.ts';
 import { releaseOf } from '../councils/model-reviews.ts';
 import { clusterOf } from '../councils/rfcs.ts';
 import type { Rules } from '../rules/rules.ts';
-import { controllerOfSeat, decisionOfSeat, joinedBy, placeOfSeat, SEATS_OF_REGION } from '../rules/scopes.ts';
+import {
+  controllerOfSeat,
+  decisionOfSeat,
+  parseJoinTarget,
+  placeOfSeat,
+  SEATS_OF_REGION,
+} from '../rules/scopes.ts';
 import { METHODS } from '../voting/seats.ts';
 import {
   changeTrack,
@@ -154,7 +160,7 @@ const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
       : because('out-of-range', name, least, most);
   },
   join(change) {
-    const isChain = joinedBy(change.name) !== null;
+    const isChain = parseJoinTarget(change.name) !== null;
     return isChain ? isSwitch(change) : because('expected-scope');
   },
 };

@@ -3,8 +3,8 @@ import { HOUR_US } from '../../kernel/time.ts';
 import {
   documentOf,
   dropDocument,
-  KNOWN,
-  openInOrder,
+  ALREADY_RECORDED,
+  sortedOpenDocuments,
   openOf,
   storeDocument,
   type Archive,
@@ -26,7 +26,7 @@ export function acceptDecision(keeper: ArchiveContext, name: string, decision: D
   const { pure, archive, now } = keeper;
   const { chain, decisions } = archive;
   const { height } = decision.entry;
-  if (chain.names[height] === name) return KNOWN;
+  if (chain.names[height] === name) return ALREADY_RECORDED;
   if (height < 1 || height > chain.height + 1) return because('entries-missing');
   // Anyone may submit old entries, so check the parent hash before the costly replay of the log.
   if (decision.entry.before !== chain.names[height - 1]) return FORGED;
@@ -36,7 +36,7 @@ export function acceptDecision(keeper: ArchiveContext, name: string, decision: D
   if (!isValidDecision(pure, before, decision)) return FORGED;
   if (height > chain.height && rivalsOf(archive).length === 0) {
     append(keeper, decision);
-    appendKnown(keeper);
+    appendKnownDecisions(keeper);
     return null;
   }
   if (held !== undefined) {
@@ -45,7 +45,7 @@ export function acceptDecision(keeper: ArchiveContext, name: string, decision: D
     truncateLog(keeper, before);
   }
   storeDocument(keeper, name, documentOf({ decision }));
-  appendKnown(keeper);
+  appendKnownDecisions(keeper);
   if (held !== undefined) dropObsolete(keeper);
   return null;
 }
@@ -81,7 +81,7 @@ function append(keeper: ArchiveContext, decision: Decision): void {
 /** Drops obsolete documents. Call it after the log changes, and at startup in case a crash interrupted the cleanup. */
 export function dropObsolete(keeper: ArchiveContext): void {
   const isProposal = ([, one]: readonly [string, GovernanceDocument]): boolean => one.proposal !== null;
-  const all = openInOrder(keeper.archive);
+  const all = sortedOpenDocuments(keeper.archive);
   // Check proposals first, because dropping one makes the documents about it obsolete.
   for (const [name, document] of [...all.filter(isProposal), ...all.filter((one) => !isProposal(one))])
     if (isObsolete(keeper, name, document)) dropDocument(keeper, name);
@@ -122,7 +122,7 @@ export function rivalsOf(archive: Archive): Decision[] {
 }
 
 /** Appends known decisions until there are no more or a fork is unresolved. */
-export function appendKnown(keeper: ArchiveContext): void {
+export function appendKnownDecisions(keeper: ArchiveContext): void {
   const { archive, pure } = keeper;
   for (;;) {
     const rivals = rivalsOf(archive);

@@ -1,13 +1,13 @@
 import {
   dropDocument,
-  KNOWN,
+  ALREADY_RECORDED,
   nameOfDocument,
-  openInOrder,
+  sortedOpenDocuments,
   storeDocument,
   documentKindOf,
   type ArchiveContext,
 } from './archive.ts';
-import { dropObsolete, appendKnown, acceptDecision } from './decisions.ts';
+import { dropObsolete, appendKnownDecisions, acceptDecision } from './decisions.ts';
 import { findDocumentFault } from './validation.ts';
 import type { GovernanceDocument } from '../documents/documents.ts';
 import { because, type Reason } from '../../wording/reason.ts';
@@ -23,14 +23,15 @@ const MAX_COMMENTS = 32;
 export function acceptDocument(keeper: ArchiveContext, document: GovernanceDocument): Reason | null {
   const { pure, archive } = keeper;
   const name = nameOfDocument(pure, document);
-  if (archive.open.has(name)) return KNOWN;
-  if (document.charter !== null) return name === archive.chain.id ? KNOWN : because('other-charter');
+  if (archive.open.has(name)) return ALREADY_RECORDED;
+  if (document.charter !== null)
+    return name === archive.chain.id ? ALREADY_RECORDED : because('other-charter');
   if (document.decision !== null) return acceptDecision(keeper, name, document.decision);
   const fault = findDocumentFault(keeper, name, document);
   if (fault !== null) return fault;
   const crowd = groupOf(document);
   const sort = documentKindOf(document) as keyof GovernanceDocument;
-  const others = openInOrder(archive, sort).filter((other) => groupOf(other[1]).of === crowd.of);
+  const others = sortedOpenDocuments(archive, sort).filter((other) => groupOf(other[1]).of === crowd.of);
   const all = [...others, [name, document] as const].sort((left, right) => compare(left, right));
   const latest = Math.max(...all.map(([, one]) => groupOf(one).version));
   const left = all.filter(([, one]) => groupOf(one).version === latest).slice(0, crowd.most);
@@ -40,7 +41,7 @@ export function acceptDocument(keeper: ArchiveContext, document: GovernanceDocum
   // If a proposal was evicted, drop the documents that refer to it.
   if (document.proposal !== null && left.length < all.length) dropObsolete(keeper);
   // This may be the last resolution needed to end a fork.
-  if (document.resolution !== null) appendKnown(keeper);
+  if (document.resolution !== null) appendKnownDecisions(keeper);
   return null;
 }
 

@@ -36,7 +36,7 @@ const settledShape = record({
 export type DecidedSetting = Readonly<Of<typeof settledShape>>;
 
 /** The decisions in force for a node, valid until `untilWallUs` (R8.2-6). */
-export const inForceShape = record({
+export const activeEffectsShape = record({
   settled: list(settledShape, MAX_SETTLED),
   /** The history of operator sets that may admit nodes. The last one is current. */
   terms: list(
@@ -50,9 +50,9 @@ export const inForceShape = record({
   /** The node removals that have taken effect, oldest first, including those that have ended. Null if there are none. */
   removals: added(list(record({ node: peer, fromWallUs: integer }), MAX_SETTLED)),
 });
-export type InForce = Readonly<Of<typeof inForceShape>>;
+export type ActiveEffects = Readonly<Of<typeof activeEffectsShape>>;
 
-export function findInForce(chain: Chain, wallUs: number): InForce {
+export function findInForce(chain: Chain, wallUs: number): ActiveEffects {
   const { effects, untilWallUs } = rulesAt(chain, chain.effects, wallUs);
   const all = [...effects.values()];
   const settled = all
@@ -86,7 +86,7 @@ export function findInForce(chain: Chain, wallUs: number): InForce {
 
 const OF_TERMS: readonly ChangeName[] = ['admit-operator', 'remove-operator', 'threshold'];
 
-function termsUntil(chain: Chain, wallUs: number): InForce['terms'] {
+function termsUntil(chain: Chain, wallUs: number): ActiveEffects['terms'] {
   const dates = new Set([0]);
   for (const { change, fromWallUs, untilWallUs } of chain.effects)
     if (OF_TERMS.includes(CHANGES[change.what])) dates.add(fromWallUs).add(untilWallUs);
@@ -102,7 +102,7 @@ function termsUntil(chain: Chain, wallUs: number): InForce['terms'] {
 
 /** Returns the configuration overrides for these decisions. `sinceWallUs` is the date of the cluster's charter. */
 export function configure(
-  { settled, terms, removedNodes, roles, removals }: InForce,
+  { settled, terms, removedNodes, roles, removals }: ActiveEffects,
   { genesis, parameters }: NodeConfig,
   sinceWallUs: number,
 ): Partial<NodeConfig> {

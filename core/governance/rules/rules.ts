@@ -3,7 +3,7 @@ import { NEVER_US } from '../../kernel/time.ts';
 import { MAX_OPERATORS } from '../../schema/admission-documents.ts';
 import { CHANGES, type Change, type ChangeName } from '../documents/changes.ts';
 import type { Appointment, Charter } from '../documents/documents.ts';
-import { placeOfJoined, placeOfSeat, seatAt } from './scopes.ts';
+import { keyOfJoinTarget, placeOfSeat, seatAt } from './scopes.ts';
 import { TRANSFERABLE, type Election } from '../voting/seats.ts';
 import { changeTrack, type Track } from '../documents/tracks.ts';
 
@@ -105,14 +105,14 @@ function withValidators(seats: readonly Seat[], appointed: Founding['appointed']
   });
 }
 
-export function inOrder(effects: readonly Effect[]): Effect[] {
+export function sortEffects(effects: readonly Effect[]): Effect[] {
   // The sort is stable, so the effects of one entry keep their order in the proposal.
   return [...effects].sort((left, right) => left.fromWallUs - right.fromWallUs || left.height - right.height);
 }
 
 /** Returns the subject of a change. A later change overrides an earlier one with the same key. */
 export function keyOf({ what, name, subject }: Change): string {
-  if (CHANGES[what] === 'join') return `join ${placeOfJoined(name)}`;
+  if (CHANGES[what] === 'join') return `join ${keyOfJoinTarget(name)}`;
   if (['seat', 'recall'].includes(CHANGES[what])) return `seat ${placeOfSeat(name)}`;
   const thing = subject === null ? name : String(subject);
   return `${CHANGES[what].replace(/^(admit|remove)-/, '')} ${thing}`;

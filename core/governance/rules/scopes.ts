@@ -64,13 +64,13 @@ export interface Joined {
   readonly charter: string;
 }
 
-export function joinedBy(name: string): Joined | null {
+export function parseJoinTarget(name: string): Joined | null {
   const [scope, charter = ''] = name.split('@');
   return charter !== '' && (REGION.test(scope) || COUNCIL.test(scope)) ? { scope, charter } : null;
 }
 
 /** All councils share one key, so joining a council leaves the previous one. */
-export function placeOfJoined(name: string): string {
+export function keyOfJoinTarget(name: string): string {
   const [scope] = name.split('@');
   return COUNCIL.test(scope) ? 'council' : scope;
 }

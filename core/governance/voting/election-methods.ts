@@ -1,6 +1,6 @@
 import { mixInteger } from '../../kernel/rng.ts';
 import { PLURALITY, Seats, TRANSFERABLE, type Candidate, type Election } from './seats.ts';
-import { firstOf, NOBODY, TransferCount, type Stage } from './transferable-vote.ts';
+import { firstPreference, NOBODY, TransferCount, type Stage } from './transferable-vote.ts';
 import type { WeightedBallot } from './delegation.ts';
 
 export interface Result {
@@ -30,7 +30,7 @@ export function elect(
   const votes = candidates.map(() => 0);
   if (election.method === PLURALITY) {
     for (const paper of papers) {
-      const first = firstOf(paper.choice, seats.contenders);
+      const first = firstPreference(paper.choice, seats.contenders);
       if (first !== NOBODY) votes[first] += paper.votes;
     }
   }

@@ -4,7 +4,7 @@ import { MAX_OPTIONS } from '../documents/documents.ts';
 export const METHODS = ['single transferable vote', 'plurality', 'lot'] as const;
 export const TRANSFERABLE = 0;
 export const PLURALITY = 1;
-export const LOT = 2;
+export const LOTTERY = 2;
 
 /** Election rules (R8.2-9). */
 const electionShape = record({
@@ -15,14 +15,14 @@ const electionShape = record({
 });
 export type Election = Readonly<Of<typeof electionShape>>;
 
-export const STANDS = 0;
+export const RUNNING = 0;
 /** The candidate is skipped on every ballot. */
 export const WITHDRAWN = 1;
 /** The candidate already has a seat and keeps it. */
-export const SITS = 2;
+export const SEATED = 2;
 
 export interface Candidate {
-  readonly standing: typeof STANDS | typeof WITHDRAWN | typeof SITS;
+  readonly standing: typeof RUNNING | typeof WITHDRAWN | typeof SEATED;
   /** Equal for all candidates that one organisation controls. */
   readonly controller: number;
   /** The rank of the candidate's id. */
@@ -42,8 +42,8 @@ export class Seats {
     const placesOf = (standing: number): number[] =>
       candidates.flatMap((one, place) => (one.standing === standing ? [place] : []));
     this.candidates = candidates;
-    this.contenders = placesOf(STANDS);
-    this.sitting = placesOf(SITS);
+    this.contenders = placesOf(RUNNING);
+    this.sitting = placesOf(SEATED);
     this.vacant = election.seats - this.sitting.length;
     for (const { controller } of candidates) this.rooms.set(controller, election.seatsOfController);
     for (const place of this.sitting) this.takeRoom(place);

@@ -2,7 +2,7 @@ import type { Seats } from './seats.ts';
 import type { WeightedBallot } from './delegation.ts';
 
 /** Fixed-point units per vote. Remainders are discarded, as in Scottish council elections. */
-export const PARTS = 100_000;
+export const UNITS_PER_VOTE = 100_000;
 
 /** Each candidate's total, in PARTS. */
 export type Stage = readonly number[];
@@ -11,7 +11,7 @@ export type Stage = readonly number[];
 export const NOBODY = -1;
 
 /** Returns a ballot's most preferred candidate among `places`. */
-export function firstOf(choice: readonly number[], places: readonly number[]): number {
+export function firstPreference(choice: readonly number[], places: readonly number[]): number {
   return choice.find((place) => places.includes(place)) ?? NOBODY;
 }
 
@@ -38,16 +38,16 @@ export class TransferCount {
     this.papers = papers;
     this.draws = draws;
     this.votes = draws.map(() => 0);
-    this.holders = papers.map(({ choice }) => firstOf(choice, places));
-    this.values = papers.map(() => PARTS);
+    this.holders = papers.map(({ choice }) => firstPreference(choice, places));
+    this.values = papers.map(() => UNITS_PER_VOTE);
     let valid = 0;
     for (const [i, holder] of this.holders.entries()) {
       if (holder === NOBODY) continue;
       valid += papers[i].votes;
-      this.votes[holder] += papers[i].votes * PARTS;
+      this.votes[holder] += papers[i].votes * UNITS_PER_VOTE;
     }
     const allSeats = seats.vacant + seats.sitting.length;
-    this.quota = (Math.floor(valid / (allSeats + 1)) + 1) * PARTS;
+    this.quota = (Math.floor(valid / (allSeats + 1)) + 1) * UNITS_PER_VOTE;
     this.stages.push([...this.votes]);
   }
 
@@ -87,7 +87,7 @@ export class TransferCount {
     for (let i = 0; i < this.papers.length; i++) {
       if (this.holders[i] !== from) continue;
       const { choice, votes } = this.papers[i];
-      const to = firstOf(choice, this.seats.contenders);
+      const to = firstPreference(choice, this.seats.contenders);
       const value = had === 0 ? 0 : Math.floor((this.values[i] * (had - left)) / had);
       this.holders[i] = to;
       this.values[i] = value;

@@ -18,7 +18,7 @@ import type { Node } from '../node.ts';
 import { findConsentFault } from '../../consent/consent.ts';
 import { READING_USE } from '../../schema/consent-documents.ts';
 import { allowsStorage } from '../../schema/location-policy.ts';
-import { openingHash, podIdOf } from '../../schema/pod-documents.ts';
+import { gatewayKeyConsentHash, podIdOf } from '../../schema/pod-documents.ts';
 import {
   CONSENT_REQUIRED,
   NO_CAPABLE_NODE,
@@ -30,7 +30,7 @@ import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { mayExport } from './exports.ts';
 import { diskFault, fault, GONE, refuse, type Fault } from '../base/errors.ts';
 import { mayAcceptReplica } from '../metadata/lease.ts';
-import { findUseFault, foundFor } from './reads.ts';
+import { findUseFault, readReplyFor } from './reads.ts';
 import {
   isDeletedOrExpired,
   learnMetadata,
@@ -78,11 +78,11 @@ const RETRY_US = 1_000_000;
 
 /** Asks the KEYS device to list its pod keys. Only the device knows for certain which keys this host has. */
 export function startKeys(node: Node, out: Outbox): void {
-  if (node.config.manifest.podStorage?.encryption === true) askKeys(node, out, AGREE, {});
-  askKeys(node, out, LIST_KEYS, { after: 0 });
+  if (node.config.manifest.podStorage?.encryption === true) callKeysDevice(node, out, AGREE, {});
+  callKeysDevice(node, out, LIST_KEYS, { after: 0 });
 }
 
-export function askKeys(node: Node, out: Outbox, kind: number, body: unknown): number {
+export function callKeysDevice(node: Node, out: Outbox, kind: number, body: unknown): number {
   return send(node, out, kind, KEYS, body);
 }
 
@@ -94,7 +94,7 @@ export function onKeysListed(node: Node, pods: PodHost, out: Outbox, { keys, nex
     addKey(entry, keyId);
   }
   if (next !== 0) {
-    askKeys(node, out, LIST_KEYS, { after: next });
+    callKeysDevice(node, out, LIST_KEYS, { after: next });
     return;
   }
   pods.areKeysListed = true;
@@ -127,7 +127,13 @@ export function findDecryptFault(
   pod: string,
   { from }: Envelope,
 ): Fault | null {
-  const refusal = findConsentFault(node.pure, now, opening, owner, openingHash(node.pure, pod, from));
+  const refusal = findConsentFault(
+    node.pure,
+    now,
+    opening,
+    owner,
+    gatewayKeyConsentHash(node.pure, pod, from),
+  );
   if (refusal === null) return null;
   return fault(CONSENT_REQUIRED, because('gateway-may-not-decrypt', region, refusal));
 }
@@ -167,7 +173,7 @@ export function onPodKey(node: Node, pods: PodHost, now: Now, out: Outbox, envel
     return;
   }
   pods.keyAsks.set(node.nextN++, { ...ask, what: WAITING });
-  if (entry.minting === 0) entry.minting = askKeys(node, out, NEW_KEY, { pod });
+  if (entry.minting === 0) entry.minting = callKeysDevice(node, out, NEW_KEY, { pod });
 }
 
 function findKeyFault(
@@ -194,7 +200,7 @@ function findKeyFault(
 
 function askWrap(node: Node, pods: PodHost, out: Outbox, ask: KeyRequest): void {
   const { pod, keyId, agreement } = ask;
-  pods.keyAsks.set(askKeys(node, out, WRAP, { pod, keyId, agreement }), ask);
+  pods.keyAsks.set(callKeysDevice(node, out, WRAP, { pod, keyId, agreement }), ask);
 }
 
 /**
@@ -214,7 +220,7 @@ export function sendFound(
   const found =
     address.origin === read.owner
       ? { policy: entry.law.policy!, copy: copyForOwner(entry, read), keys: [], leftUs: 0 }
-      : foundFor(node, pods, now, entry, read, address);
+      : readReplyFor(node, pods, now, entry, read, address);
   const needed = keysOf(found.copy);
   const next = needed.find((keyId) => !wrapped.some((key) => key.keyId === keyId));
   if (next === undefined) {
@@ -311,7 +317,7 @@ export function onPodKeyCopy(node: Node, pods: PodHost, now: Now, out: Outbox, e
     return;
   }
   const { keyId, wrapped } = key;
-  const asked = askKeys(node, out, TAKE_KEY, { pod, keyId, wrapped });
+  const asked = callKeysDevice(node, out, TAKE_KEY, { pod, keyId, wrapped });
   pods.keyAsks.set(asked, {
     ...address,
     what: KEY_IMPORT,

@@ -13,7 +13,12 @@ import {
 import { visibleLog } from '../../consent/consent-log.ts';
 import { allowsStorage } from '../../schema/location-policy.ts';
 import { podIdOf } from '../../schema/pod-documents.ts';
-import { decideUse, type Limit, type UseGrounds, type UseVerdict } from '../../consent/authorisation.ts';
+import {
+  decideUse,
+  type Limit,
+  type UseAuthorisation,
+  type UseVerdict,
+} from '../../consent/authorisation.ts';
 import {
   CONSENT_REQUIRED,
   DEADLINE_EXCEEDED,
@@ -28,9 +33,9 @@ import { hasCiphertext } from './exports.ts';
 import { fault, GONE, type Fault } from '../base/errors.ts';
 import { hasLease, leaseLeftUs } from '../metadata/lease.ts';
 import { goneFault, isDeletedOrExpired } from '../metadata/metadata.ts';
-import { numberReceipt } from '../base/counters.ts';
+import { allocateReceiptDot } from '../base/counters.ts';
 import { sharersOf } from '../base/placement.ts';
-import { canCount, hasRoom, shareOf, spentAt } from '../base/receipts.ts';
+import { hasCounterRoom, hasRoom, shareOfLimit, spentAt } from '../base/receipts.ts';
 import type {
   PodCheck,
   PodChecked,
@@ -44,7 +49,7 @@ import { ruleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { currentVersionsOf, type Version } from '../../schema/pod-version.ts';
 import { because } from '../../wording/reason.ts';
 
-export interface Asker {
+export interface RequestOrigin {
   readonly origin: Peer;
   readonly originBoot: number;
   readonly n: number;
@@ -125,7 +130,7 @@ export function findUseFault(
   pods: PodHost,
   now: Now,
   read: PodRead,
-  asker: Asker,
+  asker: RequestOrigin,
   entry: PodEntry | undefined,
   isCounted = false,
 ): Fault | null {
@@ -139,10 +144,10 @@ export function authoriseRead(
   pods: PodHost,
   now: Now,
   read: PodRead,
-  asker: Asker,
+  asker: RequestOrigin,
   entry: PodEntry | undefined,
   isCounted: boolean,
-): Fault | UseGrounds | null {
+): Fault | UseAuthorisation | null {
   const said = authoriseKnownRead(node, pods, now, read, asker, entry, isCounted);
   const isTelling = said !== null && 'code' in said && said.code !== CONSENT_REQUIRED;
   if (!isTelling || asker.origin === read.owner) return said;
@@ -155,10 +160,10 @@ function authoriseKnownRead(
   pods: PodHost,
   now: Now,
   read: PodRead,
-  asker: Asker,
+  asker: RequestOrigin,
   entry: PodEntry | undefined,
   isCounted: boolean,
-): Fault | UseGrounds | null {
+): Fault | UseAuthorisation | null {
   const { origin } = asker;
   const { owner, region, notAfterWallUs } = read;
   if (now.wallUs >= notAfterWallUs + WALL_SKEW_BOUND_US)
@@ -197,11 +202,14 @@ function findCountFault(
   limits: readonly Limit[],
 ): Fault | null {
   if (!hasRoom(copy, reader)) return fault(OVERLOADED, because('access-log-full'));
-  if (limits.length > 0 && !canCount(copy, limits, confirmedTime(pods, now).wallUs - 2 * WALL_SKEW_BOUND_US))
+  if (
+    limits.length > 0 &&
+    !hasCounterRoom(copy, limits, confirmedTime(pods, now).wallUs - 2 * WALL_SKEW_BOUND_US)
+  )
     return fault(OVERLOADED, because('counted-consent-limit'));
   const holders = sharersOf(node, pods, now, entry.pod, ruleOf(entry.law)!);
   const isSpent = limits.some(
-    ({ under, most }) => spentAt(copy.spent, under, node.self) >= shareOf(most, holders, node.self),
+    ({ under, most }) => spentAt(copy.spent, under, node.self) >= shareOfLimit(most, holders, node.self),
   );
   return isSpent ? fault(NO_CAPABLE_NODE, because('use-share-spent')) : null;
 }
@@ -212,12 +220,12 @@ export function receiptOf(
   now: Now,
   entry: PodEntry,
   read: PodRead,
-  { origin: asker, originBoot: askerBoot, n }: Asker,
-  { authorisation, proposal, pattern }: UseGrounds,
+  { origin: asker, originBoot: askerBoot, n }: RequestOrigin,
+  { authorisation, proposal, pattern }: UseAuthorisation,
 ): Receipt {
   const copy = entry.wanted!;
   return {
-    dot: numberReceipt(node, entry),
+    dot: allocateReceiptDot(node, entry),
     reader: readerOf(node, read, asker),
     asker,
     askerBoot,
@@ -239,7 +247,7 @@ function versionsFor({ versions }: PodCopy, { permission }: PodRead): Version[] 
   return currentVersionsOf(versions).filter(({ wallUs }) => wallUs <= byWallUs);
 }
 
-export function receiptFor({ receipts }: PodCopy, host: Peer, asker: Asker): Receipt | undefined {
+export function receiptFor({ receipts }: PodCopy, host: Peer, asker: RequestOrigin): Receipt | undefined {
   const { origin, originBoot, n } = asker;
   return receipts.find(
     (one) => one.dot.host === host && one.asker === origin && one.askerBoot === originBoot && one.n === n,
@@ -250,20 +258,20 @@ function isNamed({ versions }: Receipt, { dot: { host, epoch, n } }: Version): b
   return versions.some((dot) => dot.host === host && dot.epoch === epoch && dot.n === n);
 }
 
-function isOverwritten(copy: PodCopy, host: Peer, asker: Asker): boolean {
+function isOverwritten(copy: PodCopy, host: Peer, asker: RequestOrigin): boolean {
   const receipt = receiptFor(copy, host, asker);
   if (receipt === undefined || receipt.versions.length === 0) return false;
   return !currentVersionsOf(copy.versions).some((version) => isNamed(receipt, version));
 }
 
 /** Builds the reply for a non-owner: only the versions in its receipt, and the time within which use must start. */
-export function foundFor(
+export function readReplyFor(
   node: Node,
   pods: PodHost,
   now: Now,
   entry: PodEntry,
   read: PodRead,
-  asker: Asker,
+  asker: RequestOrigin,
 ): PodFound {
   const receipt = receiptFor(entry.copy!, node.self, asker);
   const versions = versionsFor(entry.copy!, read).filter(
@@ -274,7 +282,7 @@ export function foundFor(
 }
 
 /** Returns the pod's consent state, filtered for the caller. */
-export function consentedFor(node: Node, { pod, law, copy }: PodEntry, asker: Peer): PodConsented {
+export function consentStateFor(node: Node, { pod, law, copy }: PodEntry, asker: Peer): PodConsented {
   const owner = law.policy?.terms.owner ?? null;
   const none = { pod, receipts: [], taken: [], hasSealed: false };
   if (owner === null) return { ...none, book: law.book };

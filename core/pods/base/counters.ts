@@ -1,7 +1,7 @@
 import type { Now } from '../../kernel/time.ts';
 import type { Node } from '../node.ts';
 import { nextReceiptDot } from './receipts.ts';
-import { EMPTY_COPY, MAX_SPENT, type PodCopy, type SpentAtHost } from '../../schema/pod-records.ts';
+import { EMPTY_COPY, MAX_USE_COUNTERS, type PodCopy, type HostUseCounter } from '../../schema/pod-records.ts';
 import type { PodEntry } from './state.ts';
 import { nextDot, type Dot, type Vector } from '../../schema/pod-version.ts';
 
@@ -15,12 +15,12 @@ const WRITES = 'writes';
 const RECEIPTS = 'receipts';
 
 /** Returns this host's latest counter. If the counters were lost and restarted, its epoch is later than the node's. */
-function lastCount({ self, epoch }: Node, { counted }: PodEntry, what: string): SpentAtHost {
+function lastCount({ self, epoch }: Node, { counted }: PodEntry, what: string): HostUseCounter {
   const none = { under: what, host: self, epoch, uses: 0 };
   return counted.reduce((last, one) => (one.under === what && one.epoch >= last.epoch ? one : last), none);
 }
 
-function above(dot: Dot, { uses }: SpentAtHost): Dot {
+function above(dot: Dot, { uses }: HostUseCounter): Dot {
   return { ...dot, n: Math.max(dot.n, uses + 1) };
 }
 
@@ -29,7 +29,7 @@ export function numberWrite(node: Node, entry: PodEntry, context: Vector): Dot {
   return above(nextDot(context, entry.wanted?.versions ?? [], node.self, last.epoch), last);
 }
 
-export function numberReceipt(node: Node, entry: PodEntry): Dot {
+export function allocateReceiptDot(node: Node, entry: PodEntry): Dot {
   const last = lastCount(node, entry, RECEIPTS);
   return above(nextReceiptDot(entry.wanted ?? EMPTY_COPY, node.self, last.epoch), last);
 }
@@ -44,10 +44,10 @@ export function saveCounters(node: Node, entry: PodEntry, copy: PodCopy): void {
   const held = { ...entry, wanted: copy as PodEntry['copy'] };
   const own = [
     { under: WRITES, ...numberWrite(node, held, []) },
-    { under: RECEIPTS, ...numberReceipt(node, held) },
+    { under: RECEIPTS, ...allocateReceiptDot(node, held) },
   ].map(({ under, host, epoch, n }) => ({ under, host, epoch, uses: n - 1 }));
   const uses = copy.spent.filter(({ host }) => host === node.self);
-  entry.counted = [...own, ...uses].slice(0, MAX_SPENT);
+  entry.counted = [...own, ...uses].slice(0, MAX_USE_COUNTERS);
 }
 
 /** Restarts lost counters in an unused epoch. */

@@ -1,6 +1,6 @@
 import type { Node } from '../node.ts';
 import { mergeReceipts } from './receipts.ts';
-import { MAX_RECENT, type PodCopy, type WriteId } from '../../schema/pod-records.ts';
+import { MAX_RECENT_WRITES, type PodCopy, type WriteId } from '../../schema/pod-records.ts';
 import { mergeVersions } from '../../schema/pod-version.ts';
 
 /** Merges two replicas of a pod. This is a CRDT merge, except for the list of recent writes. */
@@ -26,7 +26,7 @@ function mergeRecent(own: readonly WriteId[], told: readonly WriteId[], hasNews:
   const common = told.findIndex((write) => isAmong(own, write));
   const earlier = common >= 0 ? common : hasNews ? 0 : told.length;
   const later = told.slice(earlier).filter((write) => !isAmong(own, write));
-  return [...told.slice(0, earlier), ...own, ...later].slice(-MAX_RECENT);
+  return [...told.slice(0, earlier), ...own, ...later].slice(-MAX_RECENT_WRITES);
 }
 
 function isAmong(writes: readonly WriteId[], { writer, writerBoot, n }: WriteId): boolean {

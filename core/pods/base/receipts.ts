@@ -3,10 +3,10 @@ import { compareTexts } from '../../kernel/texts.ts';
 import { counterExpiryOf, isCountedUnder, type Limit } from '../../consent/authorisation.ts';
 import {
   MAX_OPEN_RECEIPTS,
-  MAX_SPENT,
+  MAX_USE_COUNTERS,
   type PodCopy,
   type Receipt,
-  type SpentAtHost,
+  type HostUseCounter,
 } from '../../schema/pod-records.ts';
 import {
   compareDots,
@@ -50,29 +50,33 @@ function compareReceipts(pure: Order, left: Receipt, right: Receipt): number {
   return left.askerBoot - right.askerBoot || left.n - right.n;
 }
 
-function mergeSpent(pure: Order, left: readonly SpentAtHost[], right: readonly SpentAtHost[]): SpentAtHost[] {
+function mergeSpent(
+  pure: Order,
+  left: readonly HostUseCounter[],
+  right: readonly HostUseCounter[],
+): HostUseCounter[] {
   const joined = [...left];
   for (const one of right) {
     const at = joined.findIndex((other) => isSameAccount(one, other));
     if (at < 0) joined.push(one);
     else if (joined[at].uses < one.uses) joined[at] = one;
   }
-  const inOrder = (one: SpentAtHost, other: SpentAtHost): number =>
+  const inOrder = (one: HostUseCounter, other: HostUseCounter): number =>
     compareTexts(one.under, other.under) ||
     pure.rank(one.host) - pure.rank(other.host) ||
     one.epoch - other.epoch;
   // On overflow, drop the counters that expire first. The rule is deterministic, so a later merge cannot revive them.
-  if (joined.length > MAX_SPENT)
-    joined.sort((one, other) => compareEnds(other, one) || inOrder(one, other)).splice(MAX_SPENT);
+  if (joined.length > MAX_USE_COUNTERS)
+    joined.sort((one, other) => compareEnds(other, one) || inOrder(one, other)).splice(MAX_USE_COUNTERS);
   return joined.sort(inOrder);
 }
 
-function compareEnds(one: SpentAtHost, other: SpentAtHost): number {
+function compareEnds(one: HostUseCounter, other: HostUseCounter): number {
   const [left, right] = [counterExpiryOf(one.under), counterExpiryOf(other.under)];
   return left === right ? 0 : left - right;
 }
 
-function isSameAccount(one: SpentAtHost, other: SpentAtHost): boolean {
+function isSameAccount(one: HostUseCounter, other: HostUseCounter): boolean {
   return one.under === other.under && one.host === other.host && one.epoch === other.epoch;
 }
 
@@ -102,13 +106,13 @@ export function addUse(
 }
 
 /** Returns a host's even share of a usage limit. Hosts do not coordinate, so losing one can only reduce the total uses. */
-export function shareOf(most: number, holders: readonly Peer[], host: Peer): number {
+export function shareOfLimit(most: number, holders: readonly Peer[], host: Peer): number {
   const place = holders.indexOf(host);
   if (place < 0) return 0;
   return Math.floor(most / holders.length) + (place < most % holders.length ? 1 : 0);
 }
 
-export function spentAt(spent: readonly SpentAtHost[], of: string, at: Peer): number {
+export function spentAt(spent: readonly HostUseCounter[], of: string, at: Peer): number {
   return spent.reduce(
     (sum, { under, host, uses }) => (isCountedUnder(under, of) && host === at ? sum + uses : sum),
     0,
@@ -122,9 +126,13 @@ export function hasRoom({ receipts }: ReceiptState, reader: Peer): boolean {
 }
 
 /** Returns true if there is room for the counters. Those that expire by `overWallUs` do not count. */
-export function canCount({ spent }: ReceiptState, limits: readonly Limit[], overWallUs: number): boolean {
+export function hasCounterRoom(
+  { spent }: ReceiptState,
+  limits: readonly Limit[],
+  overWallUs: number,
+): boolean {
   const kept = spent.filter(({ under }) => counterExpiryOf(under) > overWallUs);
-  return kept.length + limits.length <= MAX_SPENT;
+  return kept.length + limits.length <= MAX_USE_COUNTERS;
 }
 
 /** Advances the owner's acknowledgement vector over these receipts, stopping at the first gap. */

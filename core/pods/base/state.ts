@@ -25,7 +25,7 @@ import { podId } from '../../schema/pod-terms.ts';
 import { MAX_SEEDS } from '../../schema/admission-documents.ts';
 import {
   MAX_KNOWN_HOSTS,
-  MAX_SPENT,
+  MAX_USE_COUNTERS,
   podCopyShape,
   podMetadataShape,
   podReadBody,
@@ -112,7 +112,7 @@ const podEntryShape = record({
   /** Monotonic time until which nodes that read the pod here may still start using it. */
   inUseUntilUs: integer,
   /** Counters that outlive the replica; see counters.ts. */
-  counted: list(spentShape, MAX_SPENT),
+  counted: list(spentShape, MAX_USE_COUNTERS),
   /** Metadata updates that reached a majority but timed out. A retry waits only for the rest of the lease expiry period. */
   spread: list(spreadShape, MAX_SPREAD),
   /** For a deletion: the hosts that confirmed it, and extra hosts that gateways named (see witness.ts). */
@@ -299,7 +299,7 @@ export function createPodHost(node: Pick<Node, 'self'>): PodHost {
 }
 
 /** Records when a timed-out metadata update reached a majority, so that a retry can resume from there. */
-export function noteSpread(entry: PodEntry, { said, majorityUs: sinceUs }: Operation): void {
+export function noteMajorityReached(entry: PodEntry, { said, majorityUs: sinceUs }: Operation): void {
   if (said === '' || sinceUs === 0) return;
   entry.spread = [...entry.spread.filter((one) => one.said !== said), { said, sinceUs }].slice(-MAX_SPREAD);
 }

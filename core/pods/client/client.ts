@@ -40,7 +40,7 @@ import type {
   PodWrite,
 } from '../../schema/pod-records.ts';
 import { requestDecrypt, requestEncrypt, needsEncryption, nextVersion, withPlaintext } from './encryption.ts';
-import { isStray, mergeFound } from '../replication/strays.ts';
+import { isStray, mergeReadReplies } from '../replication/strays.ts';
 import { findWriterFault } from '../access/write-checks.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 
@@ -238,7 +238,10 @@ export function onPodAnswer(
     const stray = client.found.byKey.get(request.key) as PodFound | undefined;
     const found = body as PodFound;
     request.opened = [];
-    client.found.byKey.set(request.key, stray === undefined ? found : mergeFound(node, read, stray, found));
+    client.found.byKey.set(
+      request.key,
+      stray === undefined ? found : mergeReadReplies(node, read, stray, found),
+    );
     if (origin !== read.owner || !isStray(found)) decryptNext(node, client, request, now, out);
     else if (request.asked === from || request.asked === NOBODY) askNext(node, client, request, now, out);
     return true;

@@ -3,8 +3,8 @@ import { OPEN, SEAL } from '../../schema/key-kinds.ts';
 import { POD_WRITE } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
 import type { Ref } from '../../kernel/shape.ts';
-import { sealingHash } from '../../schema/pod-documents.ts';
-import { askKeys } from '../access/keys.ts';
+import { ciphertextBindingHash } from '../../schema/pod-documents.ts';
+import { callKeysDevice } from '../access/keys.ts';
 import type { PodFound, PodKeyGiven, PodWrite } from '../../schema/pod-records.ts';
 import type { Version } from '../../schema/pod-version.ts';
 
@@ -36,9 +36,9 @@ export function requestEncrypt(
   content: Ref,
   { key }: PodKeyGiven,
 ): number {
-  const bound = sealingHash(node.pure, pod, origin, originBoot, n);
+  const bound = ciphertextBindingHash(node.pure, pod, origin, originBoot, n);
   const { keyId, wrapped } = key;
-  return askKeys(node, out, SEAL, { pod, keyId, wrapped, content, bound });
+  return callKeysDevice(node, out, SEAL, { pod, keyId, wrapped, content, bound });
 }
 
 /** Returns the next version to decrypt, or null if all are done. */
@@ -58,8 +58,8 @@ export function requestDecrypt(
   const { keyId } = content;
   const key = keys.find((one) => one.keyId === keyId);
   if (key === undefined) return 0;
-  const bound = sealingHash(node.pure, pod, writer, writerBoot, n);
-  return askKeys(node, out, OPEN, { pod, keyId, wrapped: key.wrapped, content, bound });
+  const bound = ciphertextBindingHash(node.pure, pod, writer, writerBoot, n);
+  return callKeysDevice(node, out, OPEN, { pod, keyId, wrapped: key.wrapped, content, bound });
 }
 
 export function withPlaintext({ policy, copy, leftUs }: PodFound, opened: readonly Ref[]): PodFound {

@@ -118,7 +118,7 @@ export function mayAcceptReplica(node: Node, pods: PodHost, now: Now, isAsked: b
 }
 
 /** Returns how long to wait for all earlier leases to expire. It adds 0.1 % for clock drift. */
-export function graceOf(node: Node): number {
+export function leaseGraceUs(node: Node): number {
   const { podLeaseUs } = node.config.parameters;
   return podLeaseUs + Math.ceil(podLeaseUs / 1_000);
 }

@@ -8,9 +8,9 @@ import { NOTE_POD_DELETED, POD_CONSENTED, POD_DELETED, POD_LAW, POD_RULED } from
 import type { Node } from '../node.ts';
 import { noteWhy, send } from '../../base/send.ts';
 import { certificateHash, qualifiedCertificateHash } from '../../schema/pod-documents.ts';
-import { consentedFor } from '../access/reads.ts';
+import { consentStateFor } from '../access/reads.ts';
 import { isClean, versionOf } from '../metadata/metadata.ts';
-import { graceOf, hasLease, isMajority } from '../metadata/lease.ts';
+import { leaseGraceUs, hasLease, isMajority } from '../metadata/lease.ts';
 import { isRemovedHost } from '../metadata/removals.ts';
 import { notePending } from '../base/notes.ts';
 import {
@@ -91,12 +91,12 @@ export function finishMetadata(
     operation.majorityUs = entry.spread.find(({ said }) => said === operation.said)?.sinceUs ?? now.monoUs;
   if (operation.majorityUs === 0) return;
   const haveAll = pods.circle.every((peer) => heard.includes(peer));
-  if (!haveAll && now.monoUs < operation.majorityUs + graceOf(node)) return;
+  if (!haveAll && now.monoUs < operation.majorityUs + leaseGraceUs(node)) return;
   if (isInUse) return;
   // The reply includes all earlier consent updates, and only a lease guarantees that this host has them.
   if (operation.what === CONSENTING && !hasLease(node, pods, now)) return;
   if (operation.what === CONSENTING)
-    end(node, pods, operation, out, POD_CONSENTED, consentedFor(node, entry, operation.origin));
+    end(node, pods, operation, out, POD_CONSENTED, consentStateFor(node, entry, operation.origin));
   else {
     const silent = pods.circle.filter((peer) => !heard.includes(peer) && memberStateOf(node, peer) !== LEFT);
     const body: PodRuled = {

@@ -9,7 +9,7 @@ import { findLogFault, isEmptyLog, mergeLogs, pruneLog, visibleLog } from '../..
 import {
   consentLogShape,
   EMPTY_CONSENT_LOG,
-  EVERYTHING,
+  WITHDRAW_ALL,
   MAX_CONSENT_US,
   type ConsentLog,
   type ConsentRequest,
@@ -26,7 +26,7 @@ import {
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { mergeReplicas } from '../base/merge.ts';
 import { fault, GONE, refuse, type Fault } from '../base/errors.ts';
-import { consentedFor } from '../access/reads.ts';
+import { consentStateFor } from '../access/reads.ts';
 import { goneFault, isDeletedOrExpired, learnMetadata } from '../metadata/metadata.ts';
 import { EMPTY_COPY, type PodConsent, type PodMetadata } from '../../schema/pod-records.ts';
 import { CONSENTING, hasLegalHold, type PodEntry, type PodHost } from '../base/state.ts';
@@ -48,7 +48,7 @@ export function onPodConsent(node: Node, pods: PodHost, now: Now, out: Outbox, e
     return;
   }
   if (isEmptyLog(said.told) && said.taken.length === 0) {
-    reply(node, out, envelope, POD_CONSENTED, consentedFor(node, entry, envelope.origin));
+    reply(node, out, envelope, POD_CONSENTED, consentStateFor(node, entry, envelope.origin));
     return;
   }
   const { policy } = entry.law;
@@ -70,7 +70,7 @@ export function onPodConsent(node: Node, pods: PodHost, now: Now, out: Outbox, e
 /** Returns a hash that identifies retries of a consent update. It omits the date of a targeted (permanent) withdrawal. */
 function hashOf({ pure }: Node, told: ConsentLog): string {
   const withdrawals = told.withdrawals.map((one) =>
-    one.target === EVERYTHING ? one : { ...one, wallUs: 0, signature: '' },
+    one.target === WITHDRAW_ALL ? one : { ...one, wallUs: 0, signature: '' },
   );
   return hashDocument(pure, consentLogShape, { ...told, withdrawals });
 }

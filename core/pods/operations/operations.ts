@@ -5,7 +5,7 @@ import type { Node } from '../node.ts';
 import { replyTo, type ReplyAddress } from '../../base/reply-address.ts';
 import { displacedFault } from '../base/capacity.ts';
 import type { Fault } from '../base/errors.ts';
-import { noteSpread, READING, WRITING, type PodHost, type Operation } from '../base/state.ts';
+import { noteMajorityReached, READING, WRITING, type PodHost, type Operation } from '../base/state.ts';
 
 export function createOperation(
   pods: PodHost,
@@ -72,7 +72,7 @@ export function refuseOperation(
 /** Ends an operation to free its slot. Its changes are kept, and a retry resumes its wait for other hosts' leases. */
 export function displaceOperation(node: Node, pods: PodHost, operation: Operation, out: Outbox): void {
   const entry = pods.entries.get(operation.pod);
-  if (entry !== undefined) noteSpread(entry, operation);
+  if (entry !== undefined) noteMajorityReached(entry, operation);
   refuseOperation(node, pods, operation, out, displacedFault(operation.what !== READING));
 }
 

@@ -13,13 +13,13 @@ import { isDeletedOrExpired, queueTask, save } from '../metadata/metadata.ts';
 import { notePending } from '../base/notes.ts';
 import { eligiblePlaces, isAlive, mayBeSecond, receiptHoldersFor, type Place } from '../base/placement.ts';
 import type { PodDeleted, PodRead } from '../../schema/pod-records.ts';
-import { seenAfter, type Version } from '../../schema/pod-version.ts';
+import { vectorAfterWrite, type Version } from '../../schema/pod-version.ts';
 import {
   CONSENTING,
   DELETING,
   CONTINUE_OPERATION,
   holdersRuleOf,
-  noteSpread,
+  noteMajorityReached,
   READING,
   SETTING_POLICY,
   WRITING,
@@ -93,7 +93,7 @@ function finishWrite(
   const isAlone = rule.required === null && !others.some(({ peer }) => isAlive(node, peer));
   if (!isSafe && !isAlone) return;
   const body = {
-    vector: seenAfter(node.pure, operation.version as Version),
+    vector: vectorAfterWrite(node.pure, operation.version as Version),
     isFragile: !isSafe,
     primary: node.self,
   };
@@ -177,7 +177,7 @@ export function onOperationsAlarm(node: Node, pods: PodHost, now: Now, out: Outb
 
 function expireOperation(node: Node, pods: PodHost, operation: Operation, out: Outbox): void {
   const entry = pods.entries.get(operation.pod);
-  if (entry !== undefined) noteSpread(entry, operation);
+  if (entry !== undefined) noteMajorityReached(entry, operation);
   if (operation.what !== DELETING || entry === undefined) {
     const detail =
       operation.what === SETTING_POLICY || operation.what === CONSENTING

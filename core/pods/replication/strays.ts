@@ -11,7 +11,7 @@ export function isStray({ policy, copy }: PodFound): boolean {
   return policy.terms.policy.encryptionRequired && !isFullyEncrypted(copy);
 }
 
-export function mergeFound(node: Node, { plan }: PodRead, stray: PodFound, next: PodFound): PodFound {
+export function mergeReadReplies(node: Node, { plan }: PodRead, stray: PodFound, next: PodFound): PodFound {
   const isNew = ({ keyId }: PodFound['keys'][number]): boolean =>
     stray.keys.every((key) => key.keyId !== keyId);
   return {

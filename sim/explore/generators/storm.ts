@@ -39,7 +39,7 @@ import {
   type MaliciousRole,
   type ResolvedMalice,
 } from '../../scenario/malice/resolved-malice.ts';
-import { usualSwarm } from '../../scenario/malice/resolve-swarm.ts';
+import { defaultSwarm } from '../../scenario/malice/resolve-swarm.ts';
 import type {
   ResolvedCalm,
   ResolvedExpectations,
@@ -105,7 +105,7 @@ const HARMED_NODES = 4;
 
 /** Returns the scenario's bounds on random faults, or the default bounds. */
 export function swarmOf({ swarm, durationUs, start, topology }: ResolvedScenario): ResolvedSwarm {
-  return swarm ?? usualSwarm(durationUs, start, topology !== undefined);
+  return swarm ?? defaultSwarm(durationUs, start, topology !== undefined);
 }
 
 /** Returns an arbitrary of fault schedules that use only the given kinds of fault and adversary roles. */

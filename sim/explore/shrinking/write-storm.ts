@@ -7,10 +7,10 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { writeFault, writeMalice, type FaultTargets } from '../../scenario/faults/write-faults.ts';
 import { writeOrder, writeParameters } from '../../scenario/orders/write-orders.ts';
 import {
-  writeAgentHabits,
-  writeAskHabits,
+  writeAgentWorkload,
+  writeRequestWorkload,
   writeOwners,
-  writePodHabits,
+  writePodWorkload,
   writePodHost,
 } from '../../scenario/pods/write-pods.ts';
 import { withNodeFields, withGroupFields, writeComputer } from '../../scenario/places/write-computers.ts';
@@ -52,7 +52,7 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
       // The default end time depends on the deadline, so set the end explicitly before the deadline changes.
       until: writeDuration(USUAL_END['users']!(group, scenario.durationUs)),
       ...group,
-      ...writeAskHabits(askHabits),
+      ...writeRequestWorkload(askHabits),
     }));
   if (streaming !== undefined && 'users' in story)
     story['users'] = (story['users'] as Entry[]).map((group) => ({
@@ -74,10 +74,13 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
     story['agents'] = (written['agents'] as Entry[]).map((group) => ({
       until: writeDuration(USUAL_END['agents']!(group, scenario.durationUs)),
       ...group,
-      ...writeAgentHabits(agentHabits),
+      ...writeAgentWorkload(agentHabits),
     }));
   if (podHabits !== undefined)
-    story['pods'] = (written['pods'] as Entry[]).map((group) => ({ ...group, ...writePodHabits(podHabits) }));
+    story['pods'] = (written['pods'] as Entry[]).map((group) => ({
+      ...group,
+      ...writePodWorkload(podHabits),
+    }));
   if (economies !== undefined) {
     Object.assign(story, withEconomies(story, economies));
     delete story['economy'];

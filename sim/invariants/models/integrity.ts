@@ -11,7 +11,7 @@ import {
   type Infer,
 } from '../../../core/schema/kinds.ts';
 import type {
-  ChunkBrought,
+  ChunkReply,
   Holder,
   LoadModel,
   ModelOrder,
@@ -35,7 +35,7 @@ export class ModelIntegrityCheck extends Guarantee {
     steps: true,
   } as const;
   /** An invalid chunk received in the current step. */
-  private false: ChunkBrought | null = null;
+  private false: ChunkReply | null = null;
   /** Versions that were complete when loaded, keyed by node, boot and id. */
   private readonly loaded = new Set<string>();
   /** Senders of invalid chunks, keyed by receiver, boot and sender. */
@@ -49,7 +49,7 @@ export class ModelIntegrityCheck extends Guarantee {
       this.orders.set(keyOf(machine, `${origin}/${n}`), (body as ModelOrder).order);
       return;
     }
-    const brought = body as ChunkBrought;
+    const brought = body as ChunkReply;
     if (!isFalse(world, brought)) return;
     const wanted = machine.node.models?.pull?.wanted ?? [];
     const holder = ownPeerOf(world, machine, from);
@@ -80,7 +80,7 @@ export class ModelIntegrityCheck extends Guarantee {
       this.checkState(world, machine, order ?? CHECK, body as ModelState);
     } else if (kind === CHUNK) {
       this.checked++;
-      if (isFalse(world, body as ChunkBrought)) this.violate(world, `${name} sends the wrong chunk`);
+      if (isFalse(world, body as ChunkReply)) this.violate(world, `${name} sends the wrong chunk`);
     } else if (this.liars.has(keyOf(machine, `${to}`)))
       this.violate(
         world,
@@ -148,12 +148,12 @@ export class ModelIntegrityCheck extends Guarantee {
 }
 
 /** Returns true if the chunk is not the one that the publisher signed for that position. */
-function isFalse({ library }: World, { id, page, place, chunk }: ChunkBrought): boolean {
+function isFalse({ library }: World, { id, page, place, chunk }: ChunkReply): boolean {
   const hashes = library?.find(id)?.pages[page]?.hashes;
   return hashes !== undefined && hashes[place] !== chunk.hash;
 }
 
-function hasChunk({ node }: Machine, { id, page, place }: ChunkBrought): boolean {
+function hasChunk({ node }: Machine, { id, page, place }: ChunkReply): boolean {
   return node.models?.held.get(id)?.pages[page]?.have[place] === true;
 }
 

@@ -1,6 +1,6 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { CHUNK, PEERING } from '../../../core/schema/kinds.ts';
-import type { ChunkBrought } from '../../../core/schema/model-bodies.ts';
+import type { ChunkReply } from '../../../core/schema/model-bodies.ts';
 import type { World } from '../../world/world.ts';
 import { Guarantee, isCovered } from '../support/invariant.ts';
 import { KnownPeerings } from '../federation/peering-history.ts';
@@ -21,7 +21,7 @@ export class ModelResidencyCheck extends Guarantee {
       return;
     }
     const [holder, taker] = [world.machines[from], world.machines[to]];
-    const published = world.library?.find((body as ChunkBrought).id);
+    const published = world.library?.find((body as ChunkReply).id);
     if (holder === undefined || taker === undefined || published === undefined) return;
     // Nothing is guaranteed about what an adversary sends or requests.
     if (holder.adversary !== null || taker.adversary !== null) return;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { chanceField, countField, durationField, gapField, mapField } from '../../../formats/fields.ts';
+import { chanceField, countField, durationField, rateField, mapField } from '../../../formats/fields.ts';
 import { MAX_BUDGET_US, MAX_STEPS } from '../../../core/schema/agent-plan.ts';
 import { MAX_PODS_OF_REQUEST } from '../../../core/schema/request-spec.ts';
 import { placesField } from '../places/place-fields.ts';
@@ -9,7 +9,7 @@ import { modelName, regionsField, trustLevel } from '../base/domain-fields.ts';
 export const agentsSchema = mapField('A group of users who run agents.', {
   in: placesField('The clusters that each get one such group.'),
   people: countField('Number of people in each cluster.', 1, 1_000_000),
-  rate: gapField(
+  rate: rateField(
     'Rate at which the group starts agents in each cluster. At most 1000/s.',
     1_000,
     Number.MAX_SAFE_INTEGER,

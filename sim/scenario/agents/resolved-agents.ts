@@ -26,7 +26,7 @@ export interface ResolvedAgents {
 }
 
 /** The agent settings that the fuzzer may randomise. */
-export type AgentHabits = Partial<
+export type AgentWorkload = Partial<
   Pick<
     ResolvedAgents,
     'meanGapUs' | 'stoppedPpm' | 'revokedPpm' | 'budgetTokens' | 'budgetUs' | 'encryptResults'

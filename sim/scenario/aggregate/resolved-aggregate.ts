@@ -4,7 +4,7 @@ import type { ResolvedUse } from '../../extensions/definition.ts';
 export const MAX_MONTHS = 1_200;
 export const MAX_PEOPLE = 2_000_000;
 /** The nodes that one cluster can buy. */
-export const MAX_BOUGHT = 10_000;
+export const MAX_PURCHASED_NODES = 10_000;
 
 /** The protocol parameters that limit a new tariff. Decisions can change them. */
 export const TARIFF_PARAMETERS = ['tariffRisePpm', 'tariffNoticeUs', 'lifelineRequests'] as const;

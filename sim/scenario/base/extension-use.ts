@@ -12,7 +12,7 @@ import { parseQuantity, SHARE } from '../../../formats/units.ts';
 type Value = ResolvedUse['parameters'][string];
 
 /** A name, or a map of `name` and parameters, such as `{ name: quadratic, credits: 100 }`. */
-export type WrittenUse = string | { readonly name: string; readonly [parameter: string]: Value };
+export type WrittenExtensionUse = string | { readonly name: string; readonly [parameter: string]: Value };
 
 export function useField(about: string) {
   const name = wordField(
@@ -31,7 +31,7 @@ export function useField(about: string) {
 /** Checks the name and the parameters, and applies the defaults. Records a problem for each mistake. */
 export function resolveUse(
   kind: Kind,
-  written: WrittenUse,
+  written: WrittenExtensionUse,
   place: SourcePath,
   problems: Problems,
 ): ResolvedUse {

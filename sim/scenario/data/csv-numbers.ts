@@ -2,7 +2,7 @@
  * Converts CSV cells to numbers. `1.234` means 1234 in some countries and 1.234 in others, so the decimal mark is
  * inferred from the whole column, then from the whole file. If neither settles it, the cell is an error.
  */
-import { isAmbiguous, numbersOf } from '../../../formats/numbers.ts';
+import { isAmbiguous, possibleNumbersOf } from '../../../formats/numbers.ts';
 import type { CsvTable } from './csv.ts';
 import { DataError, quoted } from './data-error.ts';
 
@@ -43,7 +43,7 @@ export function numberColumn(table: CsvTable, column: number, options: NumberOpt
     const part = parts[i];
     if (part === undefined || (part.unit !== '' && !Object.hasOwn(units, part.unit)))
       return fail('is not a number; correct the cell or delete the row');
-    const readings = numbersOf(part.digits);
+    const readings = possibleNumbersOf(part.digits);
     if (readings.length > 1 && decimal === undefined)
       fail(
         `could mean ${readings.join(' or ')}; ${options.decimalRemedy ?? 'save numbers without thousands separators, and with other than 3 decimals'}`,
@@ -78,7 +78,7 @@ const NUMBER = /^([-+−]?)([\d.,](?:[\d.,'’_ ]*\d)?)\.?(e[-+]?\d+)? ?(\p{L}*)
 function partsOf(cell: string): Parts | undefined {
   if (cell.length > 64) return undefined;
   const [, sign, digits, exponent = '', unit] = NUMBER.exec(cell.normalize('NFKC')) ?? [];
-  if (digits === undefined || numbersOf(digits).length === 0) return undefined;
+  if (digits === undefined || possibleNumbersOf(digits).length === 0) return undefined;
   // The separator before an exponent is always a decimal mark. A further zero makes that unambiguous.
   const padded = exponent !== '' && isAmbiguous(digits) ? `${digits}0` : digits;
   return { sign: sign === '−' ? '-' : sign!, digits: padded, exponent, unit: unit!.toLowerCase() };

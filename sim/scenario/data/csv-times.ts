@@ -19,7 +19,7 @@ export interface Notation {
 /** Only times of the same kind can be compared. */
 export type TimeKind = 'elapsed time' | 'time of day' | 'date without a time zone' | 'date with a time zone';
 
-export interface Times {
+export interface TimeColumn {
   readonly kind: TimeKind;
   /** One time per row. NaN for an empty cell in an optional column. */
   readonly us: readonly number[];
@@ -79,7 +79,12 @@ export function durationColumn(
 }
 
 /** Throws DataError for the first cell that is not a time of the same kind as the others. */
-export function timeColumn(table: CsvTable, column: number, notation: Notation, optional = false): Times {
+export function timeColumn(
+  table: CsvTable,
+  column: number,
+  notation: Notation,
+  optional = false,
+): TimeColumn {
   const first = table.rows.find(({ cells }) => !isMissing(cells[column]))?.cells[column] ?? '';
   return isNumber(first.replace(/\s*\p{L}+$/u, '')) || first === ''
     ? numericTimes(table, column, notation, optional)
@@ -90,7 +95,7 @@ export function timeColumn(table: CsvTable, column: number, notation: Notation, 
       );
 }
 
-function numericTimes(table: CsvTable, column: number, notation: Notation, optional: boolean): Times {
+function numericTimes(table: CsvTable, column: number, notation: Notation, optional: boolean): TimeColumn {
   const options = { ...numberOptions(notation), optional, min: 0 };
   const name = table.columns[column];
   const row = table.rows.find(({ cells }) => !isMissing(cells[column]));
@@ -128,7 +133,7 @@ function timestamps(
   cells: readonly (readonly [number, string])[],
   notation: Notation,
   optional: boolean,
-): Times {
+): TimeColumn {
   const stamps = cells.map(([line, cell]) => {
     const stamp = parseTimestamp(cell);
     if (stamp !== null || (optional && isMissing(cell))) return stamp;
@@ -198,7 +203,7 @@ export function simulatedUs({ startUs, fromUs, speed }: Timeline, us: number): n
 }
 
 /** Interprets the `start` key, which is a timestamp or an offset from the beginning of the file. Throws DataError. */
-export function startOf(times: Times, start: string | undefined, notation: Notation): number {
+export function startOf(times: TimeColumn, start: string | undefined, notation: Notation): number {
   const beginUs = times.kind === 'elapsed time' ? 0 : times.us.reduce((low, us) => Math.min(low, us));
   const offsetUs = start === undefined ? 0 : parseDuration(start);
   if (offsetUs !== null) return beginUs + offsetUs;

@@ -25,11 +25,11 @@ export const MAX_LINK_US = 60_000_000;
 const ANY = /./;
 
 /** A name from a data file. YAML reads a name such as 12 as a number. */
-export const foreignName = (about: string) =>
+export const dataNameField = (about: string) =>
   z.union([z.string(), z.int()], { error: 'a name' }).transform(String).meta({ description: about });
 
 const file = (what: string) => textField(`The ${what} file, relative to the scenario.`).optional();
-const column = (what: string) => foreignName(`The name of the column with ${what}.`).optional();
+const column = (what: string) => dataNameField(`The name of the column with ${what}.`).optional();
 const columns = <T extends z.ZodRawShape>(shape: T) =>
   mapField('Column names, if they are not recognised. `none` ignores an optional column.', shape).optional();
 
@@ -122,7 +122,7 @@ export const latenciesSchema = mapField('A table of latencies between regions. I
   regions: namedField(
     "Maps regions to the file's names, where these differ.",
     REGION,
-    foreignName('A name in the file.'),
+    dataNameField('A name in the file.'),
   ).optional(),
   unit: latencyUnit,
   measures: measures('round-trip'),
@@ -144,7 +144,7 @@ export const outagesSchema = mapField('An outage log. Each row becomes a fault.'
   targets: namedField(
     "Maps the file's names to nodes, groups, clusters, regions or sites.",
     ANY,
-    foreignName('A name in the scenario.'),
+    dataNameField('A name in the scenario.'),
   ).optional(),
   kinds: namedField(
     "Maps the file's kinds of outage to faults.",
@@ -154,7 +154,7 @@ export const outagesSchema = mapField('An outage log. Each row becomes a fault.'
 });
 
 export const sitePair = (about: string) =>
-  listField(about, foreignName('A site.'), 2).max(2, { error: 'a list of two sites' });
+  listField(about, dataNameField('A site.'), 2).max(2, { error: 'a list of two sites' });
 
 export const topologySchema = mapField(
   'The physical network. Latencies between regions follow its shortest paths.',
@@ -178,7 +178,7 @@ export const topologySchema = mapField(
     sites: namedField(
       'Maps regions to sites, where their names differ.',
       REGION,
-      foreignName('A site.'),
+      dataNameField('A site.'),
     ).optional(),
     latency: textField('The edge attribute with the latency, if it is not recognised.').optional(),
     unit: latencyUnit,

@@ -1,5 +1,5 @@
 /** Reads the sites and links of a network from GraphML, as yEd, Gephi, NetworkX and the Internet Topology Zoo write it. */
-import { numbersOf } from '../../../formats/numbers.ts';
+import { possibleNumbersOf } from '../../../formats/numbers.ts';
 import { unitInName, US_PER_UNIT } from './csv-times.ts';
 import { nameKey } from './csv.ts';
 import { DataError, listed, quoted } from './data-error.ts';
@@ -135,7 +135,7 @@ function statedUs(
   const [, digits = '', exponent = '', suffix = ''] =
     /^([\d.,]+)(e[-+]?\d+)? ?(\p{L}*)$/u.exec(text.toLowerCase()) ?? [];
   // GraphML numbers always use a decimal point. Only text that people type can have a comma.
-  const readings = digits.includes(',') ? numbersOf(digits) : [digits];
+  const readings = digits.includes(',') ? possibleNumbersOf(digits) : [digits];
   const plainUs = unit === undefined ? (unitInName(attribute ?? '') ?? 1000) : US_PER_UNIT[unit];
   const isRoundTrip = (measures ?? measureInName(attribute ?? '')) === 'round-trip';
   const us =

@@ -18,7 +18,7 @@ import {
   US_PER_UNIT,
   withUnits,
   type Timeline,
-  type Times,
+  type TimeColumn,
 } from './csv-times.ts';
 import { readCsv, type CsvTable } from './csv.ts';
 import { DataError, quoted } from './data-error.ts';
@@ -118,7 +118,7 @@ function readSpans(
   table: CsvTable,
   columns: OutageColumns,
   log: Outages,
-): { starts: Times; endsUs: readonly number[] } {
+): { starts: TimeColumn; endsUs: readonly number[] } {
   const [start, duration] = [columns.required(table, 'start'), columns.optional(table, 'duration')];
   const end = duration < 0 ? columns.required(table, 'end') : columns.optional(table, 'end');
   // A date in either column can settle the order of day and month for both.
@@ -140,7 +140,7 @@ function readSpans(
   };
 }
 
-function readDurations(table: CsvTable, column: number, starts: Times, log: Outages): number[] {
+function readDurations(table: CsvTable, column: number, starts: TimeColumn, log: Outages): number[] {
   const stated =
     unitInName(table.columns[column]) ?? (log.unit === undefined ? undefined : US_PER_UNIT[log.unit]);
   const plain = table.rows.find(({ cells }) => isNumber(cells[column]));
@@ -165,7 +165,7 @@ function readDurations(table: CsvTable, column: number, starts: Times, log: Outa
   });
 }
 
-function timelineOf(starts: Times, log: Outages, traced: Timeline | undefined): Timeline {
+function timelineOf(starts: TimeColumn, log: Outages, traced: Timeline | undefined): Timeline {
   if (log.start !== undefined || starts.kind === 'elapsed time')
     return { kind: starts.kind, startUs: startOf(starts, log.start, log), fromUs: 0, speed: log.speed ?? 1 };
   if (traced === undefined || traced.kind === 'elapsed time' || log.speed !== undefined)

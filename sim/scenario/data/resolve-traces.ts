@@ -19,7 +19,7 @@ import {
   timeColumn,
   withUnits,
   type Timeline,
-  type Times,
+  type TimeColumn,
 } from './csv-times.ts';
 import { readCsv, type CsvTable } from './csv.ts';
 import { DataError, quoted } from './data-error.ts';
@@ -203,7 +203,7 @@ function checkReferences(
 type TraceColumns = Columns<keyof typeof COLUMNS>;
 
 /** Reads the time column. If it holds only times of day, a date column completes it. */
-function readTimes(table: CsvTable, columns: TraceColumns, trace: Trace): Times {
+function readTimes(table: CsvTable, columns: TraceColumns, trace: Trace): TimeColumn {
   const [time, date] = [columns.required(table, 'time'), columns.optional(table, 'date')];
   if (date < 0 || date === time || !/^\d\d?:\d\d/.test(table.rows[0].cells[time]))
     return timeColumn(table, time, trace);
@@ -328,7 +328,7 @@ function describeOutside(
 }
 
 /** Spreadsheets hide the seconds by default, and then save the file without them. */
-function describeRounding({ kind, us }: Times): string[] {
+function describeRounding({ kind, us }: TimeColumn): string[] {
   const isRounded =
     kind !== 'elapsed time' && us.every((one) => one % MINUTE_US === 0) && new Set(us).size < us.length;
   return isRounded

@@ -18,7 +18,7 @@ import {
   GOAL_NAMES,
   LEVEL_PHASES,
   MONEY_WITNESSES,
-  TRUTHS,
+  ACTUAL_STATES,
 } from './resolved-expectations.ts';
 
 const [, ...FAILURES] = ERROR_CODES;
@@ -38,7 +38,7 @@ const WITNESSES: readonly string[] = [
   ...STAGES.map((stage) => `served-${stage}`),
   ...NOTES.map((note) => `noted-${note}`),
   ...AGENT_STATES.map((state) => `agent-${state}`),
-  ...TRUTHS.map((truth) => `given-up-${truth}`),
+  ...ACTUAL_STATES.map((truth) => `given-up-${truth}`),
   ...CONSENT_WITNESSES,
   ...DECISION_WITNESSES,
   ...MONEY_WITNESSES,
@@ -102,7 +102,7 @@ export const expectSchema = mapField('The expected results of the run.', {
   levels: listField('Service levels.', levelSchema).optional(),
 });
 
-export const calmSchema = mapField(
+export const recoveryPhaseSchema = mapField(
   'The recovery phase: a core of the federation is healed and must work again, while all other faults become permanent.',
   {
     at: durationField(
@@ -121,4 +121,4 @@ export const calmSchema = mapField(
 );
 
 export type Expect = z.output<typeof expectSchema>;
-export type Calm = z.output<typeof calmSchema>;
+export type WrittenRecoveryPhase = z.output<typeof recoveryPhaseSchema>;

@@ -1,6 +1,6 @@
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { MAX_OVERRUN_US } from '../../base/run-limits.ts';
-import type { Calm, Expect } from './expect-schema.ts';
+import type { WrittenRecoveryPhase, Expect } from './expect-schema.ts';
 import type { Problems } from '../problems.ts';
 import type {
   GoalName,
@@ -107,8 +107,8 @@ function resolveLevels(
   });
 }
 
-export function resolveCalm(
-  item: Item<Calm> | null,
+export function resolveRecoveryPhase(
+  item: Item<WrittenRecoveryPhase> | null,
   { durationUs, clusters, problems }: ExpectContext,
 ): ResolvedCalm | null {
   if (item === null || item.value === null) return null;

@@ -27,8 +27,8 @@ export const LEVEL_PHASES = ['before', 'during', 'after', 'always'] as const;
 type LevelPhase = (typeof LEVEL_PHASES)[number];
 
 /** The actual state of a member when another node declared it dead. See sim/checks/detector-accuracy.ts. */
-export const TRUTHS = ['rightly', 'cut-off', 'falsely'] as const;
-export type Truth = (typeof TRUTHS)[number];
+export const ACTUAL_STATES = ['rightly', 'cut-off', 'falsely'] as const;
+export type ActualState = (typeof ACTUAL_STATES)[number];
 
 /** One witness per ballot outcome, and `decision-contested` for a fork in the decision log. */
 export const DECISION_WITNESSES = [

@@ -2,7 +2,7 @@ import type { ResolvedTopology } from '../data/resolved-data.ts';
 import type { Problems } from '../problems.ts';
 import type { Fault } from './fault-schema.ts';
 import type { ResolvedNode } from '../resolved.ts';
-import type { Lasting, ResolvedFault } from './resolved-faults.ts';
+import type { FaultWithDuration, ResolvedFault } from './resolved-faults.ts';
 import type { Cluster } from '../schema.ts';
 import type { Items } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
@@ -22,7 +22,7 @@ export interface FaultContext extends ResolveContext {
   readonly faultNames: readonly string[] | null;
 }
 
-export type EffectOf<F extends ResolvedFault> = F extends unknown ? Omit<F, keyof Lasting> : never;
+export type EffectOf<F extends ResolvedFault> = F extends unknown ? Omit<F, keyof FaultWithDuration> : never;
 
 /** One resolver for each fault kind. For invalid input, a resolver records a problem and may return no effects. */
 export type ResolveEffects<F extends ResolvedFault> = {

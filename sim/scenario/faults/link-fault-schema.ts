@@ -1,4 +1,4 @@
-import { foreignName, sitePair } from '../data/data-schema.ts';
+import { dataNameField, sitePair } from '../data/data-schema.ts';
 import { z } from 'zod';
 import {
   bandwidthField,
@@ -108,7 +108,7 @@ export const linkFaultFields = {
     ).optional(),
   }).optional(),
   cutLink: z
-    .union([foreignName('A site.'), sitePair('A link.'), listField('Links.', sitePair('A link.'), 1)], {
+    .union([dataNameField('A site.'), sitePair('A link.'), listField('Links.', sitePair('A link.'), 1)], {
       error: 'the two sites of a link, e.g. [Paris, London], a list of links, or one site',
     })
     .transform((found) =>
@@ -126,4 +126,4 @@ export const linkFaultFields = {
   heal: z.literal('all', { error: '"all"' }).meta({ description: 'Ends all link faults.' }).optional(),
 };
 
-export type OnLinksWritten = NonNullable<z.output<typeof linkFaultFields.cut>>;
+export type WrittenLinkFault = NonNullable<z.output<typeof linkFaultFields.cut>>;

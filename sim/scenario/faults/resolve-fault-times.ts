@@ -5,7 +5,7 @@ import type { FaultContext } from './fault-context.ts';
 import { MAX_REPEATS, MAX_FLAPS } from './fault-times-schema.ts';
 import { resolveNodeWords } from '../places/resolve-node-names.ts';
 import { resolvePlaces } from '../places/resolve-places.ts';
-import type { Lasting, Momentary, ResolvedAnchor, ResolvedFlap } from './resolved-faults.ts';
+import type { FaultWithDuration, InstantFault, ResolvedAnchor, ResolvedFlap } from './resolved-faults.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 import { formatDuration } from '../../../formats/units.ts';
 
@@ -16,7 +16,7 @@ export function resolveTimes(
   kind: string,
   isMoment: boolean,
   stage: FaultContext,
-): (Momentary | Lasting)[] {
+): (InstantFault | FaultWithDuration)[] {
   const { problems } = stage;
   if (isMoment) {
     for (const field of ['for', 'flap'] as const)

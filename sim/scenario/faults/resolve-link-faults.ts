@@ -1,6 +1,6 @@
 import { resolveCutLinks } from '../data/resolve-topology.ts';
 import type { EffectOf, ResolveEffects, FaultContext } from './fault-context.ts';
-import type { OnLinksWritten } from './link-fault-schema.ts';
+import type { WrittenLinkFault } from './link-fault-schema.ts';
 import { resolveLinks, type Links } from '../places/resolve-links.ts';
 import type { LinkFault, ResolvedLinkFault } from './resolved-link-faults.ts';
 import type { SourcePath } from '../../../formats/source.ts';
@@ -9,7 +9,7 @@ const QUEUE_BYTES = 1_000_000;
 const ALWAYS_PPM = 1_000_000;
 
 /** Builds a resolver that applies the same effect to each selected set of links. */
-function on<W extends OnLinksWritten, F extends LinkFault>(
+function on<W extends WrittenLinkFault, F extends LinkFault>(
   harm: (written: W) => Omit<EffectOf<F>, keyof Links>,
 ) {
   return (written: W, place: SourcePath, stage: FaultContext): EffectOf<F>[] =>

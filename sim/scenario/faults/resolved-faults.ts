@@ -6,7 +6,7 @@ export type ResolvedFault = ResolvedLinkFault | ResolvedNodeFault;
 
 export type FaultKind = ResolvedFault['kind'];
 
-export interface Momentary {
+export interface InstantFault {
   /** Start time. A fault with `after` starts waiting for its event at this time. */
   readonly atUs: number;
   /** The name that other faults use in `after`. */
@@ -16,7 +16,7 @@ export interface Momentary {
   readonly after?: ResolvedAnchor;
 }
 
-export interface Lasting extends Momentary {
+export interface FaultWithDuration extends InstantFault {
   /** End time. Null means the end of the run, or the duration given in `after`. */
   readonly untilUs: number | null;
   readonly flap?: ResolvedFlap;

@@ -1,11 +1,11 @@
-import type { Lasting, Momentary } from './resolved-faults.ts';
+import type { FaultWithDuration, InstantFault } from './resolved-faults.ts';
 
 /**
  * A fault on the links from one side to another, and also in reverse if `bothWays` is set. Sides list cluster names and
  * node names (which contain a slash). Link faults never affect a node's messages to itself, or traffic between users
  * and their gateways.
  */
-export interface OnLinks extends Lasting {
+export interface LinkFaultBase extends FaultWithDuration {
   readonly from: readonly string[];
   readonly to: readonly string[];
   readonly bothWays: boolean;
@@ -24,31 +24,31 @@ export interface Sides {
 type FixedOrDrawn = number | readonly number[];
 
 /** Removes links from the topology. Each link is given by the names of the sites at its ends. */
-export interface CutLink extends Lasting {
+export interface CutLink extends FaultWithDuration {
   readonly kind: 'cutLink';
   readonly links: readonly (readonly [string, string])[];
 }
 
 export type ResolvedLinkFault =
   /** Drops all envelopes. */
-  | ({ readonly kind: 'cut' } & OnLinks)
+  | ({ readonly kind: 'cut' } & LinkFaultBase)
   /** Buffers envelopes and delivers them in one burst when the fault ends. */
-  | ({ readonly kind: 'hold' } & OnLinks)
-  | ({ readonly kind: 'loss'; readonly ppm: number } & OnLinks)
-  | ({ readonly kind: 'duplicate'; readonly ppm: number } & OnLinks)
-  | ({ readonly kind: 'delay'; readonly addUs: FixedOrDrawn } & OnLinks)
+  | ({ readonly kind: 'hold' } & LinkFaultBase)
+  | ({ readonly kind: 'loss'; readonly ppm: number } & LinkFaultBase)
+  | ({ readonly kind: 'duplicate'; readonly ppm: number } & LinkFaultBase)
+  | ({ readonly kind: 'delay'; readonly addUs: FixedOrDrawn } & LinkFaultBase)
   /** Multiplies the latency by `factorPpm`, which is at least 1,000,000. */
-  | ({ readonly kind: 'slow'; readonly factorPpm: number } & OnLinks)
+  | ({ readonly kind: 'slow'; readonly factorPpm: number } & LinkFaultBase)
   /** Delays random envelopes by up to `byUs`, so that later ones overtake them. */
-  | ({ readonly kind: 'reorder'; readonly ppm: number; readonly byUs: number } & OnLinks)
+  | ({ readonly kind: 'reorder'; readonly ppm: number; readonly byUs: number } & LinkFaultBase)
   /** Limits each direction between two clusters to one shared rate, and drops any backlog beyond `queueBytes`. */
   | ({
       readonly kind: 'bandwidth';
       readonly bytesPerSecond: number;
       readonly queueBytes: number;
-    } & OnLinks)
+    } & LinkFaultBase)
   | CutLink
   /** Ends all active link faults. */
-  | ({ readonly kind: 'heal' } & Momentary);
+  | ({ readonly kind: 'heal' } & InstantFault);
 
-export type LinkFault = Extract<ResolvedLinkFault, OnLinks>;
+export type LinkFault = Extract<ResolvedLinkFault, LinkFaultBase>;

@@ -1,6 +1,6 @@
-import type { Lasting, Momentary } from './resolved-faults.ts';
+import type { FaultWithDuration, InstantFault } from './resolved-faults.ts';
 
-interface OnNodes extends Lasting {
+interface OnNodes extends FaultWithDuration {
   readonly nodes: readonly string[];
 }
 
@@ -16,7 +16,7 @@ export type ResolvedNodeFault =
   | ({ readonly kind: 'wipe' } & OnNodes)
   /** Snapshots the disk when the fault starts, then crashes and restores it at the end. The snapshot excludes keys. */
   | ({ readonly kind: 'restore' } & OnNodes)
-  | ({ readonly kind: 'restart'; readonly nodes: readonly string[] } & Momentary)
+  | ({ readonly kind: 'restart'; readonly nodes: readonly string[] } & InstantFault)
   /** Freezes the node. Incoming messages are queued. */
   | ({ readonly kind: 'pause' } & OnNodes)
   /** Runs the CPU and the accelerator at this share of their normal speed. */
@@ -37,7 +37,7 @@ export type ResolvedNodeFault =
   /** The disk acknowledges syncs without performing them, so a crash loses those writes. */
   | ({ readonly kind: 'lostWrite' } & OnNodes)
   /** Stored records fail their checksums until they are rewritten. */
-  | ({ readonly kind: 'bitRot'; readonly nodes: readonly string[] } & Momentary)
+  | ({ readonly kind: 'bitRot'; readonly nodes: readonly string[] } & InstantFault)
   | ({ readonly kind: 'fullDisk' } & OnNodes)
   /** Delays disk operations by `byUs`, or until the fault ends if `byUs` is null. */
   | ({ readonly kind: 'stalledDisk'; readonly byUs: number | null } & OnNodes)

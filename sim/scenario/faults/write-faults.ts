@@ -1,8 +1,8 @@
-import type { OnLinks, Sides } from './resolved-link-faults.ts';
-import type { Lasting, Momentary, ResolvedFault, ResolvedFlap } from './resolved-faults.ts';
+import type { LinkFaultBase, Sides } from './resolved-link-faults.ts';
+import type { FaultWithDuration, InstantFault, ResolvedFault, ResolvedFlap } from './resolved-faults.ts';
 import type { ResolvedMalice } from '../malice/resolved-malice.ts';
 import type { ResolvedScenario } from '../resolved.ts';
-import { writeNodes, writeWords } from '../places/write-places.ts';
+import { writeNodes, writeNames } from '../places/write-places.ts';
 import { writeBandwidth, writeDuration, writeShare, writeSize } from '../../../formats/write-quantities.ts';
 
 /** Converts resolved faults back to scenario syntax. This is the inverse of `resolve-faults.ts`. */
@@ -36,7 +36,7 @@ export function writeMalice({ node, as, fromUs, untilUs, sharePpm, region }: Res
   };
 }
 
-function writeTimes(fault: Momentary | Lasting): Written {
+function writeTimes(fault: InstantFault | FaultWithDuration): Written {
   const { atUs, name, mustFire, after } = fault;
   const untilUs = 'untilUs' in fault ? fault.untilUs : null;
   const flap = 'flap' in fault ? fault.flap : undefined;
@@ -51,7 +51,7 @@ function writeTimes(fault: Momentary | Lasting): Written {
   };
 }
 
-function writeAnchor({ event, of, nth, delayUs }: NonNullable<Momentary['after']>): unknown {
+function writeAnchor({ event, of, nth, delayUs }: NonNullable<InstantFault['after']>): unknown {
   const text = of.length === 0 ? event : `${event}(${of.join(', ')})`;
   if (nth === 1 && delayUs === 0) return text;
   return {
@@ -76,7 +76,7 @@ const nodesAnd =
   <F extends { readonly nodes: readonly string[] }>(how: (fault: F) => Written) =>
   (fault: F, harmed: FaultTargets): unknown[] => [{ nodes: writeNodes(fault.nodes, harmed), ...how(fault) }];
 const links =
-  <F extends OnLinks>(how: (fault: F) => Written) =>
+  <F extends LinkFaultBase>(how: (fault: F) => Written) =>
   (fault: F): unknown[] =>
     [fault, ...(fault.more ?? [])].map((sides) => ({
       ...writeSides(sides, fault.bothWays),
@@ -86,8 +86,8 @@ const links =
 
 function writeSides({ from, to }: Sides, bothWays: boolean): Written {
   if (from.length === 1 && to.length === 1 && from[0] === to[0]) return { within: from[0] };
-  if (bothWays) return { between: [writeWords(from), writeWords(to)] };
-  return { from: writeWords(from), to: writeWords(to) };
+  if (bothWays) return { between: [writeNames(from), writeNames(to)] };
+  return { from: writeNames(from), to: writeNames(to) };
 }
 
 const EFFECTS: Effects = {

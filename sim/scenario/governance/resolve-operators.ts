@@ -1,6 +1,6 @@
 import { coversRegion } from '../../../core/schema/regions.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
-import { placeOfWord } from '../places/resolve-places.ts';
+import { sourcePathOfName } from '../places/resolve-places.ts';
 import type { ResolvedTariff } from '../economy/resolved-economy.ts';
 import type { ResolvedNode } from '../resolved.ts';
 import type { SourcePath } from '../../../formats/source.ts';
@@ -49,5 +49,5 @@ export function resolveOperators(
 }
 
 function placeOf(place: SourcePath, words: readonly (number | string)[], i: number): SourcePath {
-  return placeOfWord(place, words.map(String), i);
+  return sourcePathOfName(place, words.map(String), i);
 }

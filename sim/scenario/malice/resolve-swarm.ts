@@ -10,7 +10,7 @@ import { formatDuration } from '../../../formats/units.ts';
  * Returns the default bounds of random faults. They start after 10% of the run, or at once if nodes start settled, and
  * end at 60%, which leaves time to check recovery.
  */
-export function usualSwarm(
+export function defaultSwarm(
   durationUs: number,
   start: StartKind = 'cold',
   hasTopology = false,
@@ -42,7 +42,7 @@ export function resolveSwarm(
 ): ResolvedSwarm | null {
   if (item === null || item.value === null) return null;
   const { place, value } = item;
-  const usual = usualSwarm(durationUs, start, topology !== undefined);
+  const usual = defaultSwarm(durationUs, start, topology !== undefined);
   const {
     kinds,
     most = usual.most,

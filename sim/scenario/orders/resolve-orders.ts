@@ -5,7 +5,7 @@ import { ORDER_KINDS, type WrittenOrder } from './order-schema.ts';
 import { readParameters } from '../base/parameters-schema.ts';
 import { resolveNodeWords } from '../places/resolve-node-names.ts';
 import { exportsOf, priceOf } from '../places/resolve-peerings.ts';
-import { placeOfWord, resolvePlaces, resolveSides } from '../places/resolve-places.ts';
+import { sourcePathOfName, resolvePlaces, resolveSides } from '../places/resolve-places.ts';
 import { policyOf } from '../pods/resolve-pods.ts';
 import type { ResolvedNode } from '../resolved.ts';
 import type { OrderKind, ResolvedOrder } from './resolved-orders.ts';
@@ -227,7 +227,7 @@ function findPods(
       return { number, homeRegion: found.homeRegion };
     if (!problems.areNamesKnown) return [];
     const expected = found === undefined ? `one of ${all.length} pods` : found.name;
-    problems.add(placeOfWord(place, words, i), `there is no pod ${word}`, expected);
+    problems.add(sourcePathOfName(place, words, i), `there is no pod ${word}`, expected);
     return [];
   });
 }

@@ -4,7 +4,7 @@ import type { OrderKind, ResolvedOrder } from './resolved-orders.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { keyOfParameter } from '../base/parameters-schema.ts';
 import { writeExports, writePrice } from '../places/write-peerings.ts';
-import { writeNodes, writeWords } from '../places/write-places.ts';
+import { writeNodes, writeNames } from '../places/write-places.ts';
 import { writeDuration, writeShare } from '../../../formats/write-quantities.ts';
 import { TRUST_LEVELS } from '../base/domain-fields.ts';
 import { writePolicy } from '../pods/write-pods.ts';
@@ -35,7 +35,7 @@ const onModel: Write<'pull' | 'remove' | 'check' | 'update'> = ({ nodes, model }
   nodes: writeNodes(nodes, told),
   model,
 });
-const inClusters = ({ clusters }: { readonly clusters: readonly string[] }): unknown => writeWords(clusters);
+const inClusters = ({ clusters }: { readonly clusters: readonly string[] }): unknown => writeNames(clusters);
 const ofPods = ({ pods }: { readonly pods: readonly string[] }, told: OrderTargets): unknown =>
   writePods(pods, told);
 
@@ -80,7 +80,7 @@ const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
 /** Converts pod numbers such as `p3` to full names such as `france/pod-3`. */
 function writePods(numbers: readonly string[], { pods }: OrderTargets): string | string[] {
   const names = podNamesOf(pods ?? []);
-  return writeWords(numbers.map((number) => names[Number(number.slice(1)) - 1]?.name ?? number));
+  return writeNames(numbers.map((number) => names[Number(number.slice(1)) - 1]?.name ?? number));
 }
 
 export function writeParameters(parameters: Partial<Parameters>): Record<string, unknown> {

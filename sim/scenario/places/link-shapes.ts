@@ -7,14 +7,14 @@ export interface Shape extends Sides {
 }
 
 /** Separates the first half of the names from the second. Returns null for fewer than two names. */
-export function halvesOf(names: readonly string[]): Shape | null {
+export function splitInHalves(names: readonly string[]): Shape | null {
   if (names.length < 2) return null;
   const middle = Math.ceil(names.length / 2);
   return { from: names.slice(0, middle), to: names.slice(middle), bothWays: true };
 }
 
 /** Separates every side from every other side. Returns null for fewer than two sides. */
-export function apartOf(sides: readonly (readonly string[])[]): Shape | null {
+export function isolateSides(sides: readonly (readonly string[])[]): Shape | null {
   return together(
     sides.flatMap((from, i) => sides.slice(i + 1).map((to) => ({ from, to }))),
     true,
@@ -25,7 +25,7 @@ export function apartOf(sides: readonly (readonly string[])[]): Shape | null {
  * Builds Jepsen's "majorities ring", in which every cluster receives only from a different majority: itself and its
  * nearest neighbours. Returns null for fewer than three names.
  */
-export function ringOf(names: readonly string[]): Shape | null {
+export function majoritiesRing(names: readonly string[]): Shape | null {
   if (names.length < 3) return null;
   const majority = Math.floor(names.length / 2) + 1;
   const leftmost = Math.floor(majority / 2);

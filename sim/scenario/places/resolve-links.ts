@@ -1,8 +1,8 @@
 import type { FaultContext } from '../faults/fault-context.ts';
-import type { OnLinksWritten } from '../faults/link-fault-schema.ts';
-import { apartOf, halvesOf, ringOf, type Shape } from './link-shapes.ts';
+import type { WrittenLinkFault } from '../faults/link-fault-schema.ts';
+import { isolateSides, splitInHalves, majoritiesRing, type Shape } from './link-shapes.ts';
 import { resolveNodeWords } from './resolve-node-names.ts';
-import { OTHERS, placeOfWord, resolvePlaces } from './resolve-places.ts';
+import { OTHERS, sourcePathOfName, resolvePlaces } from './resolve-places.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 
 export interface Links extends Shape {
@@ -13,7 +13,7 @@ const WAYS = ['between', 'within', 'isolate', 'apart', 'halves', 'ring'] as cons
 type Way = (typeof WAYS)[number] | 'from';
 
 interface Written {
-  readonly on: OnLinksWritten;
+  readonly on: WrittenLinkFault;
   readonly place: SourcePath;
   readonly stage: FaultContext;
   /** Clusters that are excluded from all sides. */
@@ -21,7 +21,7 @@ interface Written {
 }
 
 /** Resolves the link selector of one fault. `within` gives one result per cluster, and any other selector a single result. */
-export function resolveLinks(on: OnLinksWritten, place: SourcePath, stage: FaultContext): Links[] {
+export function resolveLinks(on: WrittenLinkFault, place: SourcePath, stage: FaultContext): Links[] {
   const ways: Way[] = WAYS.filter((way) => on[way] !== undefined);
   if (on.from !== undefined || on.to !== undefined) ways.push('from');
   if (ways.length !== 1 || (on.from === undefined) !== (on.to === undefined)) {
@@ -63,9 +63,9 @@ function linksOf(way: Way, written: Written): Links[] {
     case 'apart':
       return apart(written);
     case 'halves':
-      return some(halvesOf(several(on.halves!, 2, place.at('halves'), stage, bridge)));
+      return some(splitInHalves(several(on.halves!, 2, place.at('halves'), stage, bridge)));
     case 'ring':
-      return some(ringOf(several(on.ring!, 3, place.at('ring'), stage, [])));
+      return some(majoritiesRing(several(on.ring!, 3, place.at('ring'), stage, [])));
   }
 }
 
@@ -113,7 +113,7 @@ function apart(written: Written): Links[] {
     sides = on.apart!.map((words, i) => resolveSide(words, places[i], written));
     checkApart(sides, places, written);
   }
-  return some(apartOf(sides));
+  return some(isolateSides(sides));
 }
 
 function some(shape: Shape | null): Links[] {
@@ -164,12 +164,12 @@ function resolveSide(words: readonly string[], place: SourcePath, { stage, bridg
   const places = words.filter((word) => !isNode(word));
   const names = new Set<string>();
   for (const word of places) {
-    const at = placeOfWord(place, words, words.indexOf(word));
+    const at = sourcePathOfName(place, words, words.indexOf(word));
     for (const name of resolvePlaces([word], at, clusters, problems)) names.add(name);
   }
   const inOrder = [...clusters.keys()].filter((name) => names.has(name) && !bridge.includes(name));
   const nodes = words
     .filter(isNode)
-    .flatMap((word) => resolveNodeWords([word], placeOfWord(place, words, words.indexOf(word)), stage));
+    .flatMap((word) => resolveNodeWords([word], sourcePathOfName(place, words, words.indexOf(word)), stage));
   return [...inOrder, ...new Set(nodes)];
 }

@@ -9,7 +9,7 @@ import type { Item, Items } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 
 const FIXED_PPM = 900_000;
-export const INSIDE_US = 2_000;
+export const INTRA_REGION_US = 2_000;
 
 /** Returns the regions that contain a cluster or node, in definition order. */
 export function resolveRegions(
@@ -81,9 +81,9 @@ export function resolveNetwork(
   const roundTripUs = (from: string, to: string): number => {
     const found = given.get(`${from} ${to}`) ?? given.get(`${to} ${from}`);
     if (measured !== undefined)
-      return measured(from, to) ?? (from === to ? found?.us : undefined) ?? insideUs ?? INSIDE_US;
+      return measured(from, to) ?? (from === to ? found?.us : undefined) ?? insideUs ?? INTRA_REGION_US;
     if (found !== undefined) return found.us;
-    if (from === to) return insideUs ?? INSIDE_US;
+    if (from === to) return insideUs ?? INTRA_REGION_US;
     const isTold = roundTrips.some(({ name, value }) => value === null && (name === from || name === to));
     const isFirst =
       regions.findIndex(({ path }) => path === from) < regions.findIndex(({ path }) => path === to);

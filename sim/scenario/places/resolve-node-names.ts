@@ -1,5 +1,5 @@
 import type { ResolveContext } from '../faults/fault-context.ts';
-import { placeOfWord } from './resolve-places.ts';
+import { sourcePathOfName } from './resolve-places.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 import { groupOf } from './node-group.ts';
 
@@ -23,7 +23,7 @@ export function resolveNodeWords(
       ofCluster === undefined
         ? [...nodes.keys()].flatMap((name) => [name, `${name}${word.slice(cluster.length)}`])
         : ofCluster.flatMap(({ name }) => [name, groupOf(name)]);
-    problems.addUnknown(placeOfWord(place, words, i), 'node', word, new Set(known));
+    problems.addUnknown(sourcePathOfName(place, words, i), 'node', word, new Set(known));
   });
   return [...found];
 }

@@ -9,7 +9,7 @@ import { prefixesOf } from './resolve-network.ts';
 export const OTHERS = 'others';
 
 /** Returns the location of the i-th name in a field that holds either a list or a single name. */
-export function placeOfWord(place: SourcePath, words: readonly string[], i: number): SourcePath {
+export function sourcePathOfName(place: SourcePath, words: readonly string[], i: number): SourcePath {
   const { source, path } = place;
   let written: unknown = source.data;
   for (const step of path) written = (written as Record<string | number, unknown>)[step];
@@ -34,7 +34,7 @@ export function resolvePlaces(
     if (inside.length > 0 || all.some(({ value }) => value === null)) return;
     const regions = all.flatMap(({ value }) => (value === null ? [] : prefixesOf(value.region)));
     const known = [...clusters.keys(), ...new Set(regions.filter((path) => !path.includes('/')))];
-    problems.addUnknown(placeOfWord(place, words, i), 'cluster or region', word, known);
+    problems.addUnknown(sourcePathOfName(place, words, i), 'cluster or region', word, known);
   });
   return all.map(({ name }) => name).filter((name) => found.has(name));
 }

@@ -1,7 +1,7 @@
 /** Checks that every kind of workload shares: its gateway, its regions and its end time. */
 import type { Problems } from '../problems.ts';
 import { checkSelector } from './resolve-network.ts';
-import { placeOfWord } from './resolve-places.ts';
+import { sourcePathOfName } from './resolve-places.ts';
 import type { ResolvedNode } from '../resolved.ts';
 import type { Cluster, Demand, Model, Region } from '../schema.ts';
 import type { Items } from '../sections.ts';
@@ -35,7 +35,7 @@ export function checkGateway(
   const nodes = town.nodes.get(name) ?? null;
   if (nodes === null || nodes.some(({ types }) => types.includes('gateway'))) return;
   const i = words.indexOf(name);
-  const at = placeOfWord(place, words, Math.max(0, i));
+  const at = sourcePathOfName(place, words, Math.max(0, i));
   town.problems.add(at, `${name} has users but no gateway`, 'a node of type gateway in it');
 }
 

@@ -1,11 +1,11 @@
 import type { ResolvedComputer, ResolvedCosts, ResolvedNode } from '../resolved.ts';
-import { writeWords } from './write-places.ts';
+import { writeNames } from './write-places.ts';
 import { writeDuration, writeSize } from '../../../formats/write-quantities.ts';
 
 type Groups = Readonly<Record<string, number | object>>;
 
 export function writeComputer({ nodes, cores, models }: ResolvedComputer): object {
-  return { nodes: writeWords(nodes), cores, ...(models === 'cpu' ? {} : { models }) };
+  return { nodes: writeNames(nodes), cores, ...(models === 'cpu' ? {} : { models }) };
 }
 
 export function writeCosts({ messageUs, requestUs, framingBytes }: ResolvedCosts): object {

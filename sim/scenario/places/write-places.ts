@@ -2,7 +2,7 @@ import type { ResolvedScenario } from '../resolved.ts';
 import { groupOf } from './node-group.ts';
 
 /** Returns a single name without a list around it, and several names as a list. */
-export function writeWords(words: readonly string[]): string | string[] {
+export function writeNames(words: readonly string[]): string | string[] {
   return words.length === 1 ? words[0] : [...words];
 }
 
@@ -29,5 +29,5 @@ export function writeNodes(
       group,
       nodes.flatMap(({ name }) => (groupOf(name) === group ? [name] : [])),
     );
-  return writeWords([...words, ...names.filter((name) => left.has(name))]);
+  return writeNames([...words, ...names.filter((name) => left.has(name))]);
 }

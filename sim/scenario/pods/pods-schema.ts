@@ -4,7 +4,7 @@ import {
   countField,
   durationField,
   flagField,
-  gapField,
+  rateField,
   listField,
   mapField,
   sizeField,
@@ -61,7 +61,7 @@ export const podsSchema = mapField('A group of users who store pods in their clu
   people: countField('Number of people in each cluster.', 1, 100_000),
   each: countField('Number of pods per person. Default 1.', 1, 1_000).optional(),
   size: sizeField('Size of each pod. Default 1MB.', 1).optional(),
-  rate: gapField(
+  rate: rateField(
     'Rate of pod operations of the group in each cluster. At most 1000/s.',
     1_000,
     Number.MAX_SAFE_INTEGER,

@@ -77,7 +77,7 @@ export function resolvePods({ place, value }: Item<Pods>, town: WorkloadContext)
 }
 
 /** Delegated consent needs three people: the owner, the requester and the delegate. */
-export const LEAST_PEOPLE = 3;
+export const MIN_CONSENT_PEOPLE = 3;
 
 function checkConsent(
   { place, value }: { readonly place: Item<Pods>['place']; readonly value: Pods },
@@ -91,11 +91,11 @@ function checkConsent(
       'the shares of first responses and advance consents add up to more than 100%',
       'at most 100% in total',
     );
-  if (delegated + emergency > 0 && value.people < LEAST_PEOPLE)
+  if (delegated + emergency > 0 && value.people < MIN_CONSENT_PEOPLE)
     problems.add(
       place.at('people'),
       `${value.people} people are too few for an owner, a requester and a delegate`,
-      `at least ${LEAST_PEOPLE} if "delegated" or "emergency" is used`,
+      `at least ${MIN_CONSENT_PEOPLE} if "delegated" or "emergency" is used`,
     );
 }
 

@@ -36,7 +36,7 @@ export interface ResolvedPods {
 }
 
 /** The pod settings that the fuzzer may randomise. */
-export type PodHabits = Pick<
+export type PodWorkload = Pick<
   ResolvedPods,
   'visitsPpm' | 'intrusionsPpm' | 'secondDevicePpm' | 'againPpm' | 'meanwhilePpm' | 'consent'
 >;

@@ -1,20 +1,20 @@
-import type { PodHabits, ResolvedConsent, ResolvedPods } from './resolved-pods.ts';
+import type { PodWorkload, ResolvedConsent, ResolvedPods } from './resolved-pods.ts';
 import type { ResolvedWorkload, ResolvedNode } from '../resolved.ts';
-import type { AgentHabits } from '../agents/resolved-agents.ts';
+import type { AgentWorkload } from '../agents/resolved-agents.ts';
 import { writeDuration, writeShare, writeSize } from '../../../formats/write-quantities.ts';
 import { TRUST_LEVELS } from '../base/domain-fields.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';
 import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 
 /** Converts pod usage settings back to fields of a `pods` entry. This is the inverse of `resolve-pods.ts`. */
-export function writePodHabits({
+export function writePodWorkload({
   visitsPpm,
   intrusionsPpm,
   secondDevicePpm = 0,
   againPpm = 0,
   meanwhilePpm = 0,
   consent,
-}: PodHabits): object {
+}: PodWorkload): object {
   return {
     visits: writeShare(visitsPpm),
     intrusions: writeShare(intrusionsPpm),
@@ -46,21 +46,21 @@ function writeConsent(consent: ResolvedConsent): object {
   };
 }
 
-export function writeAskHabits({
+export function writeRequestWorkload({
   meanGapUs,
   deadlineUs,
 }: Pick<ResolvedWorkload, 'meanGapUs' | 'deadlineUs'>): object {
   return { rate: `${HOUR_US / meanGapUs}/h`, deadline: writeDuration(deadlineUs) };
 }
 
-export function writeAgentHabits({
+export function writeAgentWorkload({
   meanGapUs,
   stoppedPpm,
   revokedPpm,
   budgetTokens,
   budgetUs,
   encryptResults,
-}: AgentHabits): object {
+}: AgentWorkload): object {
   return {
     ...(meanGapUs === undefined ? {} : { rate: `${HOUR_US / meanGapUs}/h` }),
     ...(stoppedPpm === undefined ? {} : { stopped: writeShare(stoppedPpm) }),
@@ -71,7 +71,7 @@ export function writeAgentHabits({
   };
 }
 
-/** Converts a group of owners to a `pods` entry. `writePodHabits` supplies the remaining optional fields. */
+/** Converts a group of owners to a `pods` entry. `writePodWorkload` supplies the remaining optional fields. */
 export function writeOwners(owners: ResolvedPods): object {
   const [policy, ...policies] = owners.policies.map(writePolicy);
   return {

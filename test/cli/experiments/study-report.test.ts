@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import { printStudy } from '../../../cli/experiments/study-report.ts';
 import { count, mean, proportion } from '../../../sim/study/metric.ts';
-import type { Part } from '../../../sim/study/stored-run.ts';
+import type { StoredRun } from '../../../sim/study/stored-run.ts';
 import { analyse } from '../../../sim/study/analysis.ts';
 import { reportStudy } from '../../../sim/study/report.ts';
-import { figuresOf } from '../../../sim/study/results.ts';
+import { compactResultOf } from '../../../sim/study/results.ts';
 import type { Variant } from '../../../sim/study/variant.ts';
 import type { Json } from '../../live/support/pilot.ts';
 import { load, SMALL } from '../../sim/support/scenario-text.ts';
@@ -26,7 +26,7 @@ const measured = (values: Record<string, number>) =>
 /** Returns the report of a study with two seeds per variant. */
 function linesOf(...show: string[]): string[] {
   const parts = variants.map((_, i) =>
-    [1, 2].map((seed): Part => {
+    [1, 2].map((seed): StoredRun => {
       const measures = {
         'answered, %': 90 + i,
         'city: poorest served, %': 50 - i,
@@ -46,8 +46,8 @@ function linesOf(...show: string[]): string[] {
   return printed(variants, parts, show);
 }
 
-function outcomeOf(variants: Variant[], parts: Part[][]) {
-  const results = parts.map((runs) => runs.map(figuresOf));
+function outcomeOf(variants: Variant[], parts: StoredRun[][]) {
+  const results = parts.map((runs) => runs.map(compactResultOf));
   return {
     build: '',
     variants,
@@ -57,7 +57,7 @@ function outcomeOf(variants: Variant[], parts: Part[][]) {
   };
 }
 
-function printed(variants: Variant[], parts: Part[][], show: string[] = []): string[] {
+function printed(variants: Variant[], parts: StoredRun[][], show: string[] = []): string[] {
   const outcome = outcomeOf(variants, parts);
   const lines: string[] = [];
   const { log } = console;
@@ -98,7 +98,7 @@ describe('the report of a study', () => {
 
 describe('the caveats in a study report', () => {
   const pair = variants.filter((_, i) => i % 2 === 0);
-  const partsOf = (...all: Record<string, number>[]): Part[][] =>
+  const partsOf = (...all: Record<string, number>[]): StoredRun[][] =>
     all.map((measures) =>
       [1, 2].map((seed) => ({
         run: 'r',
@@ -110,7 +110,7 @@ describe('the caveats in a study report', () => {
         tables: [],
       })),
     );
-  const textOf = (parts: Part[][], some = pair): string =>
+  const textOf = (parts: StoredRun[][], some = pair): string =>
     printed(some, parts).join(' ').replaceAll(/ +/g, ' ');
 
   it('shows a missing share or duration as a dash, and a missing count as 0', () => {

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { VERSION } from '../../../core/node/version.ts';
 import { EXIT_CODES } from '../../../sim/checks/checker.ts';
-import { runPart } from '../../../sim/study/stored-run.ts';
+import { executeRun } from '../../../sim/study/stored-run.ts';
 import { readStudy, scenarioOfRun } from '../../../sim/study/study-folder.ts';
 import { itLong } from '../../support/long.ts';
 
@@ -110,7 +110,7 @@ describe('studies on the command line', function () {
     const study = readStudy(join(folder, 's'));
     expect(study.command!.join(' ')).to.equal('sweep swarm.yaml --set parameters.retries=1,2 --seeds 1..2');
     for (const { run, digest } of study.variants.flatMap(({ runs }) => runs))
-      expect(runPart(scenarioOfRun(study, run))).to.include({ run, digest });
+      expect(executeRun(scenarioOfRun(study, run))).to.include({ run, digest });
   });
 
   itLong('give the same report as the library', async () => {

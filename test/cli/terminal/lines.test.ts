@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { fit, wrap } from '../../../cli/terminal/lines.ts';
+import { wrapLongLines, wrap } from '../../../cli/terminal/lines.ts';
 
 describe('line wrapping', () => {
   it('breaks at spaces, and does not split an overlong word', () => {
@@ -7,7 +7,7 @@ describe('line wrapping', () => {
   });
 
   it('keeps the two spaces after a column', () => {
-    const lines = fit(`  0:22.6  ${'It runs. '.repeat(10)}`);
+    const lines = wrapLongLines(`  0:22.6  ${'It runs. '.repeat(10)}`);
     expect(lines.map((line) => line.slice(0, 12))).to.deep.equal(['  0:22.6  It', '    runs. It']);
   });
 });

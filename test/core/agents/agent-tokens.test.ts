@@ -11,7 +11,7 @@ import {
 import { FAILURE_OVER_BUDGET } from '../../../core/schema/infer-failures.ts';
 import { planOf } from '../../support/agent-plans.ts';
 import { envelopeOf, SECOND_US } from '../../support/rig.ts';
-import { finishJob, infersOf, stopsOf } from '../../support/streaming-rig.ts';
+import { finishJob, inferRequestsOf, jobCancelsOf } from '../../support/streaming-rig.ts';
 import { startMetered } from '../economy/metered-rig.ts';
 
 /** Ann's agent of three steps has a budget of 1,000 tokens, and its first step is running. */
@@ -24,11 +24,11 @@ function begin() {
   };
   say(kinds.AGENT, planOf(rig, 'ann'));
   const finish = (changes: Partial<kinds.Inferred>): void => {
-    finishJob(rig, infersOf(rig).at(-1)!, changes);
+    finishJob(rig, inferRequestsOf(rig).at(-1)!, changes);
     rig.pump();
   };
   const state = () => rig.mail.findLast(({ kind }) => kind === kinds.AGENT_STATE)!.body as AgentState;
-  return { rig, say, finish, state, host: infersOf(rig)[0].from };
+  return { rig, say, finish, state, host: inferRequestsOf(rig)[0].from };
 }
 
 describe('an agent’s token accounting', () => {
@@ -42,7 +42,7 @@ describe('an agent’s token accounting', () => {
     finish({ promptTokens: 200 });
     finish({ promptTokens: 300 });
     rig.advance(5 * SECOND_US);
-    expect(infersOf(rig).map(({ body }) => (body as kinds.Infer).budgetTokens)).to.deep.equal([
+    expect(inferRequestsOf(rig).map(({ body }) => (body as kinds.Infer).budgetTokens)).to.deep.equal([
       1_000, 893, 893, 686,
     ]);
     expect(state()).to.include({ state: AGENT_DONE, spentTokens: 621 });
@@ -55,14 +55,14 @@ describe('an agent’s token accounting', () => {
   it('R4-6: ends the agent as exhausted when a prompt exceeds the budget', () => {
     const { rig, finish, state } = begin();
     finish({ answer: null, failure: FAILURE_OVER_BUDGET, error: 'too long' });
-    expect([state().state, infersOf(rig).length]).to.deep.equal([AGENT_EXHAUSTED, 1]);
+    expect([state().state, inferRequestsOf(rig).length]).to.deep.equal([AGENT_EXHAUSTED, 1]);
   });
 
   for (const isRevoked of [false, true])
     it(`R4-6: charges nothing for a running step after ${isRevoked ? 'a revocation' : 'a stop'}`, () => {
       const { rig, say, finish, state, host } = begin();
       say(kinds.AGENT_STOP, { host, isRevoked });
-      expect(stopsOf(rig).map(({ n }) => n)).to.deep.equal([infersOf(rig)[0].n]);
+      expect(jobCancelsOf(rig).map(({ n }) => n)).to.deep.equal([inferRequestsOf(rig)[0].n]);
       finish({});
       expect(state()).to.include({ state: AGENT_STOPPED + Number(isRevoked), step: 0, spentTokens: 0 });
     });

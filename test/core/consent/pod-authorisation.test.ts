@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import {
   EMPTY_CONSENT_LOG,
-  EVERYTHING,
+  WITHDRAW_ALL,
   type ConsentLog,
   AGENT_USE,
   DELEGATED,
@@ -17,14 +17,14 @@ import { mergeLogs, pruneLog } from '../../../core/consent/consent-log.ts';
 import { patternHash, proposedHash } from '../../../core/consent/consent-hashes.ts';
 import { podIdOf } from '../../../core/schema/pod-documents.ts';
 import { decideUse, type PodUse, type UseCount } from '../../../core/consent/authorisation.ts';
-import { permit, signPattern, signWithdrawal, signWord } from '../../../sim/people/signed-consent.ts';
-import { Cast } from '../../support/test-peers.ts';
-import { asking, patternOf, propose } from '../../support/pods.ts';
+import { permit, signPattern, signWithdrawal, signConsentReply } from '../../../sim/people/signed-consent.ts';
+import { TestPeers } from '../../support/test-peers.ts';
+import { permissionWith, patternOf, propose } from '../../support/pods.ts';
 import { WALL_START_US as NOW } from '../../support/genesis.ts';
 import { inEnglish } from '../../support/reasons.ts';
 
 const HOUR_US = 3_600_000_000;
-const cast = new Cast(['ann', 'ben', 'doctor', 'mallory']);
+const cast = new TestPeers(['ann', 'ben', 'doctor', 'mallory']);
 const [ann, ben, doctor, mallory] = [0, 1, 2, 3];
 const pod = podIdOf(cast, ann, 1);
 const other = podIdOf(cast, ann, 2);
@@ -46,9 +46,9 @@ function decide(
 }
 
 const first = (said: number, version = 1, by = ann) =>
-  signWord(cast, FIRST_LOCK, pod, proposal, by, { said, version, wallUs: NOW });
+  signConsentReply(cast, FIRST_LOCK, pod, proposal, by, { said, version, wallUs: NOW });
 const second = (said: number, version = 1, by = ann, changes = {}) =>
-  signWord(cast, SECOND_LOCK, pod, proposal, by, { said, version, wallUs: NOW, ...changes });
+  signConsentReply(cast, SECOND_LOCK, pod, proposal, by, { said, version, wallUs: NOW, ...changes });
 const known = (changes: Partial<ConsentRequest>): Partial<ConsentLog> => ({
   matters: [{ proposal, understood: null, decided: null, ...changes } as ConsentLog['matters'][number]],
 });
@@ -114,9 +114,9 @@ describe('the consent check for pod access', () => {
 
   it('R6.2-4: applies a full withdrawal to consent signed on a device whose clock is ahead', () => {
     const aheadUs = NOW + HOUR_US;
-    const withdrawals = [signWithdrawal(cast, ann, pod, EVERYTHING, NOW)];
+    const withdrawals = [signWithdrawal(cast, ann, pod, WITHDRAW_ALL, NOW)];
     const grant = (number: number): Permission =>
-      asking(proposal, {
+      permissionWith(proposal, {
         pattern: signPattern(cast, patternOf(ann, ben, [pod], { number, wallUs: aheadUs })),
       });
     const explicit = (revoked: number): Permission => permit(cast, ann, pod, proposal, aheadUs, revoked);
@@ -131,7 +131,7 @@ describe('the consent check for pod access', () => {
       cast,
       ann,
       { ...EMPTY_CONSENT_LOG, withdrawals },
-      { ...EMPTY_CONSENT_LOG, withdrawals: [signWithdrawal(cast, ann, pod, EVERYTHING, NOW + 1)] },
+      { ...EMPTY_CONSENT_LOG, withdrawals: [signWithdrawal(cast, ann, pod, WITHDRAW_ALL, NOW + 1)] },
     );
     expect(decide(grant(NOW), {}, later)).to.match(/withdrawn all/);
     expect(
@@ -154,10 +154,10 @@ describe('the consent check for pod access', () => {
   it('R6.2-4: limits a standing authorisation by proposer, purpose, pods, expiry and use count', () => {
     const terms = patternOf(ann, ben, [pod], { untilWallUs: NOW + HOUR_US, uses: 2 });
     const pattern = signPattern(cast, terms);
-    const standing = asking(proposal, { pattern });
+    const standing = permissionWith(proposal, { pattern });
     expect(decide(standing)).to.equal('granted');
     const other_ = (changes: object, by = ann): string =>
-      decide(asking(proposal, { pattern: signPattern(cast, { ...terms, ...changes }, by) }));
+      decide(permissionWith(proposal, { pattern: signPattern(cast, { ...terms, ...changes }, by) }));
     for (const changes of [
       { proposer: mallory },
       { proposer: null },
@@ -198,29 +198,31 @@ describe('the consent check for pod access', () => {
     const terms = patternOf(ann, null, [pod], { authorisation: DELEGATED, delegate: doctor });
     const pattern = signPattern(cast, terms);
     const decided = second(0, 1, doctor, { authorisation: DELEGATED });
-    expect(decide(asking(proposal, { pattern, decided }))).to.equal('granted');
-    expect(decide(asking(proposal, { pattern }))).to.equal('2: the delegate has not authorised this use');
-    expect(decide(asking(proposal, { decided })), 'without the pattern').to.match(/^1/);
+    expect(decide(permissionWith(proposal, { pattern, decided }))).to.equal('granted');
+    expect(decide(permissionWith(proposal, { pattern }))).to.equal(
+      '2: the delegate has not authorised this use',
+    );
+    expect(decide(permissionWith(proposal, { decided })), 'without the pattern').to.match(/^1/);
     expect(
-      decide(asking(proposal, { pattern, decided: second(0, 1, mallory, { authorisation: 2 }) })),
+      decide(permissionWith(proposal, { pattern, decided: second(0, 1, mallory, { authorisation: 2 }) })),
     ).to.match(/^2/);
     const beyond = propose(cast, ben, [pod], { purpose: 'sale' });
-    const eager = signWord(cast, SECOND_LOCK, pod, beyond, doctor, { authorisation: DELEGATED });
-    expect(decide(asking(beyond, { pattern, decided: eager }))).to.match(
+    const eager = signConsentReply(cast, SECOND_LOCK, pod, beyond, doctor, { authorisation: DELEGATED });
+    expect(decide(permissionWith(beyond, { pattern, decided: eager }))).to.match(
       /^2: the owner’s advance consent does not cover/,
     );
     const further: Pattern = signPattern(cast, { ...terms, owner: doctor, delegate: mallory });
     const passed = second(0, 1, mallory, { authorisation: DELEGATED });
-    expect(decide(asking(proposal, { pattern: further, decided: passed })), 'depth 1').to.match(
+    expect(decide(permissionWith(proposal, { pattern: further, decided: passed })), 'depth 1').to.match(
       /^2: the owner’s advance consent does not cover/,
     );
     const signed = signPattern(cast, { ...terms, delegate: mallory }, doctor);
-    expect(decide(asking(proposal, { pattern: signed, decided: passed }))).to.match(
+    expect(decide(permissionWith(proposal, { pattern: signed, decided: passed }))).to.match(
       /^2: the owner has not signed/,
     );
-    expect(decide(asking(proposal, { pattern, decided }), {}, known({ decided: second(1, 1) }))).to.match(
-      /deferred/,
-    );
+    expect(
+      decide(permissionWith(proposal, { pattern, decided }), {}, known({ decided: second(1, 1) })),
+    ).to.match(/deferred/);
   });
 
   it('R6.2-4: lets an emergency delegate open both locks for a limited time', () => {
@@ -229,20 +231,20 @@ describe('the consent check for pod access', () => {
     const brief = { authorisation: EMERGENCY, untilWallUs: NOW + HOUR_US };
     const understood = first(0, 1, doctor);
     const decided = second(0, 1, doctor, brief);
-    expect(decide(asking(proposal, { pattern, understood, decided }))).to.equal('granted');
-    expect(decide(asking(proposal, { pattern, decided }))).to.match(/^1: the emergency delegate/);
-    expect(decide(asking(proposal, { pattern, understood }))).to.match(/^2/);
+    expect(decide(permissionWith(proposal, { pattern, understood, decided }))).to.equal('granted');
+    expect(decide(permissionWith(proposal, { pattern, decided }))).to.match(/^1: the emergency delegate/);
+    expect(decide(permissionWith(proposal, { pattern, understood }))).to.match(/^2/);
     const long = second(0, 1, doctor, { ...brief, untilWallUs: NOW + HOUR_US + 1 });
-    expect(decide(asking(proposal, { pattern, understood, decided: long }))).to.equal(
+    expect(decide(permissionWith(proposal, { pattern, understood, decided: long }))).to.equal(
       '2: the emergency authorisation lasts too long',
     );
     const late = { wallUs: NOW + HOUR_US, untilWallUs: NOW + 2 * HOUR_US };
     const ahead = second(0, 1, doctor, { ...brief, ...late });
-    expect(decide(asking(proposal, { pattern, understood, decided: ahead }))).to.equal(
+    expect(decide(permissionWith(proposal, { pattern, understood, decided: ahead }))).to.equal(
       '2: the emergency authorisation starts in the future',
     );
-    expect(decide(asking(proposal, { pattern, understood, decided }), {}, {}, { afterUs: HOUR_US })).to.match(
-      /expired/,
-    );
+    expect(
+      decide(permissionWith(proposal, { pattern, understood, decided }), {}, {}, { afterUs: HOUR_US }),
+    ).to.match(/expired/);
   });
 });

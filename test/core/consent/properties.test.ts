@@ -8,20 +8,20 @@ import {
   FIRST_LOCK,
   SECOND_LOCK,
   type Proposal,
-  type Word,
+  type ConsentReply,
 } from '../../../core/schema/consent-documents.ts';
 import { patternHash, proposedHash } from '../../../core/consent/consent-hashes.ts';
 import { podIdOf } from '../../../core/schema/pod-documents.ts';
 import { decideUse } from '../../../core/consent/authorisation.ts';
 import { mergeReceipts, nextReceiptDot, acknowledgeReceipts } from '../../../core/pods/base/receipts.ts';
 import type { PodCopy, Receipt } from '../../../core/schema/pod-records.ts';
-import { permit, signPattern, signWithdrawal, signWord } from '../../../sim/people/signed-consent.ts';
-import { Cast } from '../../support/test-peers.ts';
-import { asking, patternOf, propose } from '../../support/pods.ts';
+import { permit, signPattern, signWithdrawal, signConsentReply } from '../../../sim/people/signed-consent.ts';
+import { TestPeers } from '../../support/test-peers.ts';
+import { permissionWith, patternOf, propose } from '../../support/pods.ts';
 import { WALL_START_US as NOW } from '../../support/genesis.ts';
-import { law } from '../../support/property.ts';
+import { itProperty } from '../../support/property.ts';
 
-const cast = new Cast(['ann', 'ben', 'doctor']);
+const cast = new TestPeers(['ann', 'ben', 'doctor']);
 const [ann, ben, doctor] = [0, 1, 2];
 const pod = podIdOf(cast, ann, 1);
 const PROPOSALS: readonly Proposal[] = [
@@ -37,7 +37,7 @@ const TARGETS = [
 ];
 
 type Matters = ConsentLog['matters'];
-const word = (lock: 1 | 2, of: number): fc.Arbitrary<Word | null> =>
+const word = (lock: 1 | 2, of: number): fc.Arbitrary<ConsentReply | null> =>
   fc.option(
     fc
       .record({
@@ -48,7 +48,12 @@ const word = (lock: 1 | 2, of: number): fc.Arbitrary<Word | null> =>
       .map(({ said, version, isOwn }) => {
         const authorisation = isOwn ? 0 : DELEGATED;
         const by = isOwn ? ann : doctor;
-        return signWord(cast, lock, pod, PROPOSALS[of]!, by, { said, version, authorisation, wallUs: NOW });
+        return signConsentReply(cast, lock, pod, PROPOSALS[of]!, by, {
+          said,
+          version,
+          authorisation,
+          wallUs: NOW,
+        });
       }),
     { freq: 4 },
   );
@@ -73,9 +78,12 @@ const all = (logs: readonly ConsentLog[]): ConsentLog => logs.reduce(join, EMPTY
 
 const permissions = PROPOSALS.flatMap((proposal) => [
   permit(cast, ann, pod, proposal, NOW),
-  asking(proposal, {
+  permissionWith(proposal, {
     pattern: PATTERN,
-    decided: signWord(cast, SECOND_LOCK, pod, proposal, doctor, { authorisation: DELEGATED, wallUs: NOW }),
+    decided: signConsentReply(cast, SECOND_LOCK, pod, proposal, doctor, {
+      authorisation: DELEGATED,
+      wallUs: NOW,
+    }),
   }),
 ]);
 const use = { pod, owner: ann, reader: ben, use: 0, plan: '', region: 'eu/fr' };
@@ -83,7 +91,7 @@ const isGranted = (i: number, book: ConsentLog): boolean =>
   decideUse(cast, { wallUs: NOW + 10, emergencyUs: 1 }, use, permissions[i]!, book).shut === 0;
 
 describe('properties of consent', () => {
-  law(
+  itProperty(
     'R6.2-4: merging consent logs is commutative, associative and idempotent',
     fc.tuple(sayings, sayings, sayings),
     ([one, two, three]) => {
@@ -97,7 +105,7 @@ describe('properties of consent', () => {
     { seed: 71, runs: 300 },
   );
 
-  law(
+  itProperty(
     'R6.2-4: replaying, reordering or duplicating documents changes no decision',
     fc.tuple(sayings, fc.infiniteStream(fc.nat(1_000)), fc.nat(permissions.length - 1)),
     ([said, order, i]) => {
@@ -112,7 +120,7 @@ describe('properties of consent', () => {
     { seed: 72, runs: 300 },
   );
 
-  law(
+  itProperty(
     'R6.2-4: only a later approval by the owner or delegate turns a refusal into a grant',
     fc.tuple(sayings, saying, fc.nat(permissions.length - 1)),
     ([said, more, i]) => {
@@ -125,12 +133,16 @@ describe('properties of consent', () => {
     { seed: 73, runs: 400 },
   );
 
-  law(
+  itProperty(
     'R6.2-4: a request for changes overrides all earlier authorisations of the proposal',
     fc.tuple(sayings, fc.integer({ min: 1, max: 3 }), fc.nat(PROPOSALS.length - 1)),
     ([said, version, of]) => {
       const proposal = PROPOSALS[of]!;
-      const decided = signWord(cast, SECOND_LOCK, pod, proposal, ann, { said: 2, version, wallUs: NOW });
+      const decided = signConsentReply(cast, SECOND_LOCK, pod, proposal, ann, {
+        said: 2,
+        version,
+        wallUs: NOW,
+      });
       const earlier = said.map((book) => ({
         ...book,
         matters: book.matters.filter(({ decided: word }) => (word?.version ?? 0) <= version) as Matters,
@@ -146,7 +158,7 @@ describe('properties of consent', () => {
     { seed: 74, runs: 200 },
   );
 
-  law(
+  itProperty(
     'R6.2-4: withdrawn consent stays withdrawn after the log is pruned',
     fc.tuple(sayings, fc.nat(PROPOSALS.length - 1), fc.nat(400)),
     ([said, of, days]) => {
@@ -169,7 +181,7 @@ describe('properties of consent', () => {
     maxLength: 24,
   });
 
-  law(
+  itProperty(
     'R6.2-1: a receipt survives merges in any order until the owner acknowledges it',
     moves,
     (script) => {

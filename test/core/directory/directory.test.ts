@@ -1,17 +1,23 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { Digest } from '../../../core/kernel/digest.ts';
-import { Directory, PARTS, partOf, fingerprintOf, ranksOfPart } from '../../../core/directory/directory.ts';
+import {
+  Directory,
+  CHECKSUM_RANGES,
+  rangeOfRank,
+  fingerprintOf,
+  ranksOfRange,
+} from '../../../core/directory/directory.ts';
 import type { Load, Manifest } from '../../../core/schema/manifest.ts';
 import type { RankedSlots } from '../../../core/directory/ranked-slots.ts';
 import type { Announcement } from '../../../core/schema/kinds.ts';
-import { Cast } from '../../support/test-peers.ts';
-import { law } from '../../support/property.ts';
+import { TestPeers } from '../../support/test-peers.ts';
+import { itProperty } from '../../support/property.ts';
 import { FEDERATION, manifestOf } from '../../support/rig.ts';
 
 const NAMES = Array.from({ length: 40 }, (_, i) => `member ${i}`);
 const MODELS = ['a', 'b', 'c'];
-const cast = new Cast(NAMES);
+const cast = new TestPeers(NAMES);
 
 /** An operation on a directory. */
 type Change =
@@ -107,7 +113,10 @@ function viewOf(directory: Directory): unknown {
     fitting: MODELS.map((model) => peersOf(directory, directory.fittingOf(model))),
     bridges: peersOf(directory, directory.bridgeSlots()),
     models: directory.modelsOffered(),
-    sums: Array.from({ length: PARTS }, (_, part) => [directory.sumHighOf(part), directory.sumLowOf(part)]),
+    sums: Array.from({ length: CHECKSUM_RANGES }, (_, part) => [
+      directory.sumHighOf(part),
+      directory.sumLowOf(part),
+    ]),
   };
 }
 
@@ -147,7 +156,7 @@ function goThrough(script: readonly Change[]): { directory: Directory; members: 
 }
 
 describe('a directory', () => {
-  law(
+  itProperty(
     'equals a rebuilt directory after any sequence of joins, updates and removals',
     changes,
     (script) => {
@@ -161,7 +170,7 @@ describe('a directory', () => {
     { seed: 31, runs: 300 },
   );
 
-  law(
+  itProperty(
     'finds the same model hosts, capable nodes and bridges as a full scan',
     changes,
     (script) => {
@@ -191,7 +200,7 @@ describe('a directory', () => {
     { seed: 32, runs: 300 },
   );
 
-  law(
+  itProperty(
     'has clones that start equal and change independently',
     fc.tuple(changes, changes),
     ([first, then]) => {
@@ -245,11 +254,11 @@ describe('a directory', () => {
   });
 
   it('divides the ranks into parts without a gap', () => {
-    expect(ranksOfPart(0).fromRank).to.equal(0);
-    expect(ranksOfPart(PARTS - 1).untilRank).to.equal(2 ** 52);
-    for (let part = 0; part < PARTS; part++) {
-      const { fromRank, untilRank } = ranksOfPart(part);
-      expect([partOf(fromRank), partOf(untilRank - 1)]).to.deep.equal([part, part]);
+    expect(ranksOfRange(0).fromRank).to.equal(0);
+    expect(ranksOfRange(CHECKSUM_RANGES - 1).untilRank).to.equal(2 ** 52);
+    for (let part = 0; part < CHECKSUM_RANGES; part++) {
+      const { fromRank, untilRank } = ranksOfRange(part);
+      expect([rangeOfRank(fromRank), rangeOfRank(untilRank - 1)]).to.deep.equal([part, part]);
     }
   });
 

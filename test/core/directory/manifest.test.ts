@@ -2,11 +2,11 @@ import { expect } from 'chai';
 import { compareVersions, hasType, type Manifest } from '../../../core/schema/manifest.ts';
 import { hashManifest } from '../../../core/schema/manifest-hash.ts';
 import { findFault } from '../../../core/schema/manifest-faults.ts';
-import { Cast } from '../../support/test-peers.ts';
+import { TestPeers } from '../../support/test-peers.ts';
 import { FEDERATION, manifestOf, namesOf, Rig } from '../../support/rig.ts';
 import { inEnglish } from '../../support/reasons.ts';
 
-const cast = new Cast(namesOf(FEDERATION));
+const cast = new TestPeers(namesOf(FEDERATION));
 const good = manifestOf(cast, { ...FEDERATION[1], types: ['compute', 'pod-host'] });
 
 describe('a manifest', () => {

@@ -6,7 +6,7 @@ import { hashManifest } from '../../../core/schema/manifest-hash.ts';
 import type { Evidence, Row } from '../../../core/schema/registry-bodies.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
-import { law } from '../../support/property.ts';
+import { itProperty } from '../../support/property.ts';
 import {
   attest,
   envelopeOf,
@@ -96,7 +96,7 @@ describe('the registry of a cluster', () => {
     attested: fc.boolean(),
   });
 
-  law(
+  itProperty(
     'merges announcements to the same state regardless of order and duplicates',
     fc.tuple(fc.array(says, { minLength: 3, maxLength: 14 }), fc.array(fc.nat(1_000), { maxLength: 30 })),
     ([script, shuffle]) => {
@@ -151,7 +151,7 @@ describe('the registry of a cluster', () => {
     expect(validMask()).to.equal(1);
   });
 
-  law(
+  itProperty(
     'quarantines every node that equivocates at its highest version, and no honest node',
     fc.array(says, { minLength: 3, maxLength: 14 }),
     (script) => {

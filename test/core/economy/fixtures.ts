@@ -13,9 +13,9 @@ import type { Pure } from '../../../core/kernel/peers.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
 import { writeDocument } from '../../../core/kernel/document-codec.ts';
 import { recordOf, type DiskEntry } from '../../../core/schema/disk-records.ts';
-import { Cast } from '../../support/test-peers.ts';
+import { TestPeers } from '../../support/test-peers.ts';
 
-export const cast = new Cast(['ann', 'ben', 'cid', 'gateway', 'other gateway']);
+export const cast = new TestPeers(['ann', 'ben', 'cid', 'gateway', 'other gateway']);
 export const [ANN, BEN] = cast.names.map((_, peer) => peer);
 const GATEWAY = 3;
 

@@ -53,4 +53,4 @@ export const trackOf = (changes: Partial<Track> = {}): Track => ({
   ...changes,
 });
 
-export const sumsOf = ({ yes, no, abstained }: Count): number[] => [yes, no, abstained];
+export const voteTotalsOf = ({ yes, no, abstained }: Count): number[] => [yes, no, abstained];

@@ -26,7 +26,7 @@ import { permit, signWithdrawal } from '../../../sim/people/signed-consent.ts';
 import { consentTo, planOf } from '../../support/agent-plans.ts';
 import { podCluster, PodOwner, propose, signPolicy } from '../../support/pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../../support/rig.ts';
-import { Call, stopsOf } from '../../support/streaming-rig.ts';
+import { Call, jobCancelsOf } from '../../support/streaming-rig.ts';
 import { inEnglish } from '../../support/reasons.ts';
 
 /** Starts a cluster with a compute node and two pods of Ann's. Ben uses them directly or through an agent. */
@@ -181,7 +181,7 @@ describe('pod data as model context', () => {
     const withdrawnUs = rig.nowUs;
     ann.consent({ withdrawals: [withdrawal] }, ann.peer, { number: 2 }, 0);
     rig.advance(withdrawnUs + SECOND_US - rig.nowUs);
-    expect([inferred().length, stopsOf(rig).length, rig.nowUs - withdrawnUs]).to.deep.equal([
+    expect([inferred().length, jobCancelsOf(rig).length, rig.nowUs - withdrawnUs]).to.deep.equal([
       1,
       1,
       SECOND_US,
@@ -220,7 +220,7 @@ describe('pod data as model context', () => {
     rig.advance(SECOND_US);
     call.emit();
     call.finish();
-    expect([call.indexes.length, call.outcomes, stopsOf(rig).length]).to.deep.equal([
+    expect([call.indexes.length, call.outcomes, jobCancelsOf(rig).length]).to.deep.equal([
       20,
       ['CONSENT_REQUIRED'],
       1,
@@ -232,7 +232,7 @@ describe('pod data as model context', () => {
     const play = stage();
     const call = streamPod(play);
     play.ann.say(kinds.POD_DELETE, { deletion: play.ann.deletion(), circle: [] });
-    expect([call.detail, stopsOf(play.rig).length]).to.deep.equal([
+    expect([call.detail, jobCancelsOf(play.rig).length]).to.deep.equal([
       'the stream broke: the pod has been deleted',
       1,
     ]);
@@ -243,7 +243,7 @@ describe('pod data as model context', () => {
     const call = streamPod(play);
     play.rig.drops = ({ kind }) => kind === kinds.POD_CHECK;
     call.emit(6, SECOND_US);
-    expect([call.outcomes, stopsOf(play.rig).length]).to.deep.equal([['UNKNOWN_OUTCOME'], 1]);
+    expect([call.outcomes, jobCancelsOf(play.rig).length]).to.deep.equal([['UNKNOWN_OUTCOME'], 1]);
   });
 
   it('R6.2-4: a queued job rechecks consent after the lease expires, and is refused after a withdrawal', () => {

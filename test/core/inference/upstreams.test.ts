@@ -4,7 +4,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { Upstream } from '../../../core/schema/config.ts';
 import { planOf } from '../../support/agent-plans.ts';
 import { envelopeOf, FEDERATION, Rig, type NodeSpec } from '../../support/rig.ts';
-import { Call, infersOf } from '../../support/streaming-rig.ts';
+import { Call, inferRequestsOf } from '../../support/streaming-rig.ts';
 import { inEnglish } from '../../support/reasons.ts';
 
 const ABROAD: Upstream = { model: 'a', region: 'americas/us', mayReceivePods: true };
@@ -24,7 +24,7 @@ describe('a model on an upstream server', () => {
     const rig = start(1, ABROAD);
     expect(new Call(rig, { allowedRegions: ['eu'] }, 1).outcomes).to.deep.equal(['NO_ELIGIBLE_NODE']);
     expect(new Call(rig, { allowedRegions: ['americas'] }, 2).outcomes).to.deep.equal(['NO_ELIGIBLE_NODE']);
-    expect(infersOf(rig)).to.deep.equal([]);
+    expect(inferRequestsOf(rig)).to.deep.equal([]);
     const call = new Call(rig, {}, 3);
     call.emit();
     call.finish();
@@ -67,6 +67,8 @@ describe('a model on an upstream server', () => {
     rig.wire.push(envelopeOf(kinds.AGENT, rig.peer('ann'), rig.peer('front'), planOf(rig, 'ann')));
     rig.pump();
     expect(rig.sent.some(({ kind }) => kind === kinds.REFUSED)).to.equal(true);
-    expect(infersOf(rig).map(({ from }) => rig.cast.nameOf(from))).to.deep.equal(Array(3).fill('compute-1'));
+    expect(inferRequestsOf(rig).map(({ from }) => rig.cast.nameOf(from))).to.deep.equal(
+      Array(3).fill('compute-1'),
+    );
   });
 });

@@ -1,23 +1,23 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { sortFew } from '../../../core/kernel/lists.ts';
+import { sortShortList } from '../../../core/kernel/lists.ts';
 import { flatMap, flatten } from '../../../sim/invariants/support/lists.ts';
-import { law } from '../../support/property.ts';
+import { itProperty } from '../../support/property.ts';
 
 describe('optimised list functions', () => {
-  law(
+  itProperty(
     'sortFew orders as the built-in sort does, equal items included',
     fc.array(fc.nat(4), { maxLength: 12, size: 'max' }),
     (keys) => {
       const places = [...keys.keys()];
       const byKey = (left: number, right: number): number => keys[left] - keys[right];
-      expect(sortFew([...places], byKey)).to.deep.equal(places.toSorted(byKey));
+      expect(sortShortList([...places], byKey)).to.deep.equal(places.toSorted(byKey));
       return keys.length > 1;
     },
     { seed: 1, runs: 400 },
   );
 
-  law(
+  itProperty(
     'flatMap and flatten match the built-in methods',
     fc.array(fc.array(fc.string())),
     (lists) => {

@@ -18,7 +18,7 @@ import {
 } from '../../../core/kernel/shape.ts';
 import { decodeDocument, DocumentEncoder, sizeOfValue } from '../../../core/kernel/document-codec.ts';
 import { Deadlines } from '../../../core/kernel/deadlines.ts';
-import { Cast } from '../../support/test-peers.ts';
+import { TestPeers } from '../../support/test-peers.ts';
 
 const refOf = (hash: string) => ({ hash, sizeBytes: 1, keyId: 0 });
 
@@ -76,7 +76,7 @@ describe('shapes', () => {
   });
 
   it('keep a record’s old encoding while added fields are null, and round-trip each added field', () => {
-    const ids = new Cast([]);
+    const ids = new TestPeers([]);
     const old = { one: optional(integer), two: integer };
     const shape = record({ ...old, three: added(integer), four: added(text(8)) });
     const bytesOf = <T>(of: Shape<T>, value: T): number[] => [

@@ -21,11 +21,11 @@ import {
 } from '../../../core/kernel/shape.ts';
 import { cloneValue, diffValues, foldValue, withDigestCache } from '../../../core/kernel/snapshot.ts';
 import { ALL_KINDS, valuesOf, type Pool } from '../../support/arbitraries.ts';
-import { Cast } from '../../support/test-peers.ts';
+import { TestPeers } from '../../support/test-peers.ts';
 import { envelopeOf, FEDERATION, manifestOf, namesOf, OpenRig, Rig } from '../../support/rig.ts';
-import { law } from '../../support/property.ts';
+import { itProperty } from '../../support/property.ts';
 
-const cast = new Cast(namesOf(FEDERATION));
+const cast = new TestPeers(namesOf(FEDERATION));
 const pool: Pool = { peers: cast.names.map((_, i) => i), texts: ['a', 'eu'], integers: [0, 1, 2] };
 
 function foldOf(shape: Shape, value: unknown, rank = (who: number): number => cast.rank(who)): string {
@@ -59,7 +59,7 @@ function changeLeaf(value: unknown): unknown {
 }
 
 describe('properties of clone, fold (digest) and diff', () => {
-  law(
+  itProperty(
     'a fold does not depend on the order in which maps were filled',
     fc.tuple(valuesOf(everything, pool), fc.infiniteStream(fc.nat())),
     ([value, chance]) => {
@@ -83,13 +83,13 @@ describe('properties of clone, fold (digest) and diff', () => {
     { seed: 21, runs: 500 },
   );
 
-  law(
+  itProperty(
     'a fold does not depend on the numbers of peers',
     valuesOf(everything, pool),
     (value) => {
       const turned = cast.names.length;
       const renumber = (who: number): number => turned - 1 - who;
-      const other = new Cast([...cast.names].reverse());
+      const other = new TestPeers([...cast.names].reverse());
       const fields = value as {
         entries: Map<number, unknown>;
         order: number[];
@@ -107,7 +107,7 @@ describe('properties of clone, fold (digest) and diff', () => {
   );
 
   for (const entry of ALL_KINDS) {
-    law(
+    itProperty(
       `${entry.name}: clone is equal, and a change of one leaf shows in diff and fold`,
       valuesOf(entry.body, pool),
       (value) => {
@@ -126,7 +126,7 @@ describe('properties of clone, fold (digest) and diff', () => {
     );
   }
 
-  law(
+  itProperty(
     'an index node has the same digest regardless of the order of manifests',
     fc.shuffledSubarray([0, 1, 2, 3, 4, 5, 6, 7], { minLength: 8, maxLength: 8 }),
     (order) => {
@@ -168,7 +168,7 @@ describe('properties of clone, fold (digest) and diff', () => {
     expect(rank.folded!.has(body)).to.equal(true);
   });
 
-  law(
+  itProperty(
     'a GrowingMap folds like a plain Map with the same entries, regardless of earlier folds',
     fc.array(fc.tuple(fc.constantFrom('add', 'drop', 'fold'), fc.nat(9), fc.nat(3)), {
       minLength: 12,
@@ -214,7 +214,7 @@ describe('properties of clone, fold (digest) and diff', () => {
 
   it('a document’s encoding does not depend on peer numbering', () => {
     const shape = record({ of: peer, others: list(peer, 4) }) as Shape;
-    const other = new Cast([...cast.names].reverse());
+    const other = new TestPeers([...cast.names].reverse());
     const [front, ann] = ['front', 'ann'];
     const here = { of: cast.peer(front), others: [cast.peer(ann), cast.peer(front)] };
     const there = { of: other.peer(front), others: [other.peer(ann), other.peer(front)] };

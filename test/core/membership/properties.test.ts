@@ -7,7 +7,7 @@ import { cloneNode, type Node } from '../../../core/node/node-state.ts';
 import type { Certificate } from '../../../core/schema/admission-documents.ts';
 import { certifyFor, Rig, type NodeSpec } from '../../support/rig.ts';
 import { WALL_START_US } from '../../support/genesis.ts';
-import { law } from '../../support/property.ts';
+import { itProperty } from '../../support/property.ts';
 
 /** Expiry time of the nodes' initial certificates. */
 const FIRST_US = WALL_START_US + 1e15;
@@ -109,7 +109,7 @@ describe('properties of membership', () => {
     });
   }
 
-  law(
+  itProperty(
     'R5.2-2: updates merge to the same state regardless of order and duplicates',
     sayingsOfSome,
     (updates) => {
@@ -123,7 +123,7 @@ describe('properties of membership', () => {
     { seed: 1, runs: 300 },
   );
 
-  law(
+  itProperty(
     'R5.1-2: tables with the same certificates have the same checksums, regardless of arrival order',
     sayingsOfSome,
     (updates) => {
@@ -140,7 +140,7 @@ describe('properties of membership', () => {
     { seed: 3, runs: 300 },
   );
 
-  law(
+  itProperty(
     'R5.2-2: the highest incarnation, its worst state and the latest valid certificate win, and gossiped death is only suspicion',
     sayingsOfSome,
     (updates) => {

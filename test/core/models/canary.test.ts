@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { EXPERIMENTAL } from '../../../core/trust/attestation.ts';
-import { createCluster, pointTo, putOnDisk, release, tellNode } from '../../support/publisher.ts';
+import { createCluster, pointChannelTo, putOnDisk, release, sendModelNews } from '../../support/publisher.ts';
 import { SECOND_US, type NodeSpec, type Rig } from '../../support/rig.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 
@@ -22,7 +22,7 @@ function releaseSecond(ofFirst: Partial<NodeSpec>, ofAll: Partial<NodeSpec> = {}
   for (const name of NODES) putOnDisk(rig, name, first, name !== FIRST || ofFirst.wants === undefined);
   putOnDisk(rig, LAST, second, false);
   rig.start();
-  tellNode(rig, LAST, { entries: [second.entry], channels: [pointTo(rig, second, 2, first.id)] });
+  sendModelNews(rig, LAST, { entries: [second.entry], channels: [pointChannelTo(rig, second, 2, first.id)] });
   return rig;
 }
 

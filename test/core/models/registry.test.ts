@@ -11,8 +11,8 @@ import {
   sumOf,
 } from '../../../core/models/registry.ts';
 import { verdictHash } from '../../../core/models/hashes.ts';
-import { law } from '../../support/property.ts';
-import { createCluster, pointTo, release, withdraw } from '../../support/publisher.ts';
+import { itProperty } from '../../support/property.ts';
+import { createCluster, pointChannelTo, release, withdraw } from '../../support/publisher.ts';
 
 describe('the registry of models', () => {
   const rig = createCluster(2).start();
@@ -47,10 +47,10 @@ describe('the registry of models', () => {
 
   it('R7.2-1: moves a channel forward only', () => {
     const registry = create();
-    expect(mergeChannel(node, registry, pointTo(rig, releases[1], 2))).to.equal(true);
-    expect(mergeChannel(node, registry, pointTo(rig, releases[0], 1))).to.equal(false);
+    expect(mergeChannel(node, registry, pointChannelTo(rig, releases[1], 2))).to.equal(true);
+    expect(mergeChannel(node, registry, pointChannelTo(rig, releases[0], 1))).to.equal(false);
     expect(registry.channels.get('m')!.id).to.equal(releases[1].id);
-    const forged = { ...pointTo(rig, releases[2], 3), signature: 'forged' };
+    const forged = { ...pointChannelTo(rig, releases[2], 3), signature: 'forged' };
     expect(mergeChannel(node, registry, forged)).to.equal(false);
   });
 
@@ -85,7 +85,7 @@ describe('the registry of models', () => {
           void mergeEntry(node, of, entry),
     ),
     ...[1, 2, 2].map((sequence, i) => (of: ReturnType<typeof create>) => {
-      mergeChannel(node, of, pointTo(rig, releases[i], sequence));
+      mergeChannel(node, of, pointChannelTo(rig, releases[i], sequence));
     }),
     ...[30, 20].map((bound) => (of: ReturnType<typeof create>) => {
       mergeWithdrawal(node, of, withdraw(rig, releases[0], bound));
@@ -94,7 +94,7 @@ describe('the registry of models', () => {
       mergeVerdict(node, of, judged(1, isGood));
     }),
   ];
-  law(
+  itProperty(
     'R7.2-2: reaches the same state regardless of document order and duplicates',
     fc.tuple(
       fc.shuffledSubarray(said, { minLength: said.length }),

@@ -5,11 +5,11 @@ import { notifyWaiters } from '../../../core/models/relay.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { EntryTerms } from '../../../core/schema/model-documents.ts';
 import {
-  pointTo,
+  pointChannelTo,
   PUBLISHER,
   putOnDisk,
   release,
-  tellNode,
+  sendModelNews,
   versionAt,
   type Release,
 } from '../../support/publisher.ts';
@@ -43,7 +43,7 @@ function start(
   const first = release(rig, 1, 20, terms);
   for (const name of ['france-1', 'france-2']) putOnDisk(rig, name, first, true);
   rig.start();
-  tellNode(rig, 'france-1', { entries: [first.entry], channels: [pointTo(rig, first, 1)] });
+  sendModelNews(rig, 'france-1', { entries: [first.entry], channels: [pointChannelTo(rig, first, 1)] });
   return { rig, first };
 }
 
@@ -98,7 +98,7 @@ describe('model transfer between clusters', () => {
     const first = release(rig, 1, 20, { regions: ['americas'] });
     putOnDisk(rig, 'brazil-front', first, false);
     rig.start();
-    tellNode(rig, 'brazil-front', { entries: [first.entry], channels: [pointTo(rig, first, 1)] });
+    sendModelNews(rig, 'brazil-front', { entries: [first.entry], channels: [pointChannelTo(rig, first, 1)] });
     rig.advance(400 * SECOND_US);
     expect(versionAt(rig, 'chile-1')).to.equal(1);
     expect(chunks(rig, 'brazil-front', 'brazil-gate')).to.equal(20);
@@ -115,13 +115,13 @@ describe('model transfer between clusters', () => {
     const first = release(rig, 1, 2, { regions: ['eu', 'americas'] });
     putOnDisk(rig, 'france-1', first, false);
     rig.start();
-    tellNode(rig, 'brazil-front', { entries: [first.entry] });
+    sendModelNews(rig, 'brazil-front', { entries: [first.entry] });
     const body = { id: first.id, isToKeep: false, isToPass: true };
     rig.wire.push(envelopeOf(kinds.FIND_HOLDERS, rig.peer('chile-front'), rig.peer('brazil-front'), body));
     rig.pump();
     expect(rig.node('brazil-front').models!.passing.get(first.id)!.isForOwn).to.equal(false);
     for (const name of ['france-front', 'brazil-front'])
-      tellNode(rig, name, { entries: [first.entry], channels: [pointTo(rig, first, 1)] });
+      sendModelNews(rig, name, { entries: [first.entry], channels: [pointChannelTo(rig, first, 1)] });
     rig.advance(60 * SECOND_US);
     expect(versionAt(rig, 'brazil-front')).to.equal(1);
   });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { planLoad, reservableBytes, type Reservation } from '../../../core/models/reservations.ts';
-import { law } from '../../support/property.ts';
+import { itProperty } from '../../support/property.ts';
 
 const reservation = (id: string, memoryBytes: number, changes: Partial<Reservation> = {}): Reservation => ({
   id,
@@ -39,7 +39,7 @@ describe('memory reservation', () => {
     done: fc.boolean(),
     isHeld: fc.boolean(),
   });
-  law(
+  itProperty(
     'R7.2-3: never exceeds the memory limit under any sequence of loads',
     fc.tuple(fc.integer({ min: 50, max: 300 }), fc.array(step, { minLength: 5, maxLength: 40 })),
     ([mostBytes, steps]) => {

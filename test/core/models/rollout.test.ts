@@ -10,10 +10,10 @@ import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import {
   createCluster,
   order,
-  pointTo,
+  pointChannelTo,
   putOnDisk,
   release,
-  tellNode,
+  sendModelNews,
   versionAt,
   withdraw,
   type Release,
@@ -40,7 +40,7 @@ function start(changes: Partial<NodeSpec> = {}, terms = {}): Cluster {
 }
 
 function releaseSecond({ rig, first, second }: Cluster): void {
-  tellNode(rig, 'c2', { entries: [second.entry], channels: [pointTo(rig, second, 2, first.id)] });
+  sendModelNews(rig, 'c2', { entries: [second.entry], channels: [pointChannelTo(rig, second, 2, first.id)] });
 }
 
 const versions = (rig: Rig): number[] => NODES.map((name) => versionAt(rig, name));
@@ -186,7 +186,10 @@ describe('rolling out a version', () => {
     rig.advance(60 * SECOND_US);
     const { first, second } = cluster;
     for (const name of ['c1', last])
-      tellNode(rig, name, { entries: [second.entry], channels: [pointTo(rig, second, 2, first.id)] });
+      sendModelNews(rig, name, {
+        entries: [second.entry],
+        channels: [pointChannelTo(rig, second, 2, first.id)],
+      });
     rig.advance(5 * SECOND_US);
     rig.drops = () => false;
     rig.advance(20 * SECOND_US);
@@ -226,7 +229,10 @@ describe('rolling out a version', () => {
   it('R7.2-1: uses one canary when the publisher reverts a version and releases it again', () => {
     const { rig, first, second } = start();
     const point = (to: Release, sequence: number, before: Release): void =>
-      tellNode(rig, 'c2', { entries: [second.entry], channels: [pointTo(rig, to, sequence, before.id)] });
+      sendModelNews(rig, 'c2', {
+        entries: [second.entry],
+        channels: [pointChannelTo(rig, to, sequence, before.id)],
+      });
     point(second, 2, first);
     rig.advance(1.5 * SECOND_US);
     point(first, 3, first);
@@ -240,7 +246,7 @@ describe('rolling out a version', () => {
     const cluster = start();
     const { rig, second } = cluster;
     releaseSecond(cluster);
-    tellNode(rig, 'c2', { entries: [], channels: [pointTo(rig, second, 3, second.id)] });
+    sendModelNews(rig, 'c2', { entries: [], channels: [pointChannelTo(rig, second, 3, second.id)] });
     rig.advance(15 * SECOND_US);
     expect(trials(rig)).to.have.length(1);
     expect(versions(rig).filter((version) => version === 2)).to.have.length(1);
@@ -255,7 +261,7 @@ describe('rolling out a version', () => {
     releaseSecond(cluster);
     rig.advance(15 * SECOND_US);
     const [canary] = trials(rig);
-    tellNode(rig, 'c2', { entries: [], channels: [pointTo(rig, first, 3, second.id)] });
+    sendModelNews(rig, 'c2', { entries: [], channels: [pointChannelTo(rig, first, 3, second.id)] });
     while (trials(rig).length > 0) rig.advance(SECOND_US);
     expect(rig.node(canary).models!.registry.verdicts.get(second.id)?.isGood).to.equal(true);
     rig.advance(3 * SECOND_US);
@@ -302,7 +308,10 @@ describe('rolling out a version', () => {
     putOnDisk(rig, 'c1', third, false);
     for (const name of ['c1', 'c2']) rig.boot(name);
     rig.pump();
-    tellNode(rig, 'c2', { entries: [third.entry], channels: [pointTo(rig, third, 3, second.id)] });
+    sendModelNews(rig, 'c2', {
+      entries: [third.entry],
+      channels: [pointChannelTo(rig, third, 3, second.id)],
+    });
     rig.advance(15 * SECOND_US);
     const [canary] = trials(rig);
     serve(rig, canary, 3, 'broken');
@@ -354,10 +363,10 @@ describe('rolling out a version', () => {
     const [first, second] = [release(rig, 1), release(rig, 2)];
     putOnDisk(rig, 'c1', second, false);
     rig.start();
-    tellNode(rig, 'c2', { entries: [first.entry], channels: [pointTo(rig, first, 1)] });
+    sendModelNews(rig, 'c2', { entries: [first.entry], channels: [pointChannelTo(rig, first, 1)] });
     rig.advance(60 * SECOND_US);
     expect(versionAt(rig, 'c2')).to.equal(0);
-    tellNode(rig, 'c2', { entries: [second.entry], channels: [pointTo(rig, second, 2)] });
+    sendModelNews(rig, 'c2', { entries: [second.entry], channels: [pointChannelTo(rig, second, 2)] });
     rig.advance(10 * SECOND_US);
     expect(versionAt(rig, 'c2')).to.equal(2);
   });
@@ -367,8 +376,8 @@ describe('rolling out a version', () => {
     const [first, second] = [release(rig, 1), release(rig, 2)];
     putOnDisk(rig, 'c1', second, false);
     rig.start();
-    const channels = [pointTo(rig, second, 2, first.id)];
-    tellNode(rig, 'c1', { entries: [first.entry, second.entry], channels });
+    const channels = [pointChannelTo(rig, second, 2, first.id)];
+    sendModelNews(rig, 'c1', { entries: [first.entry, second.entry], channels });
     rig.advance(60 * SECOND_US);
     expect([versionAt(rig, 'c1'), versionAt(rig, 'c2')]).to.deep.equal([2, 2]);
   });
@@ -382,8 +391,8 @@ describe('rolling out a version', () => {
     // The publisher released another version while this one was being fetched.
     putOnDisk(rig, 'c2', second, false);
     rig.start();
-    const channels = [pointTo(rig, third, 3, first.id)];
-    tellNode(rig, 'c2', { entries: releases.map(({ entry }) => entry), channels });
+    const channels = [pointChannelTo(rig, third, 3, first.id)];
+    sendModelNews(rig, 'c2', { entries: releases.map(({ entry }) => entry), channels });
     rig.advance(60 * SECOND_US);
     expect(versionAt(rig, 'c2')).to.equal(3);
   });
@@ -396,13 +405,13 @@ describe('rolling out a version', () => {
     putOnDisk(rig, 'c2', first, true);
     rig.start();
     rig.drops = ({ kind }) => kind === kinds.CHUNK;
-    tellNode(rig, 'c2', {
+    sendModelNews(rig, 'c2', {
       entries: releases.map(({ entry }) => entry),
-      channels: [pointTo(rig, third, 2, first.id)],
+      channels: [pointChannelTo(rig, third, 2, first.id)],
     });
     rig.advance(8 * SECOND_US);
     expect(rig.node('c2').models!.held.get(third.id)!.isWhole).to.equal(false);
-    tellNode(rig, 'c2', { channels: [pointTo(rig, second, 3, first.id)] });
+    sendModelNews(rig, 'c2', { channels: [pointChannelTo(rig, second, 3, first.id)] });
     rig.drops = () => false;
     rig.advance(60 * SECOND_US);
     expect(versionAt(rig, 'c2')).to.equal(2);
@@ -454,7 +463,7 @@ describe('rolling out a version', () => {
   it('serves a request with the old version while the new one starts loading', () => {
     const { rig, first, second } = start();
     rig.loaded.error = 'out of memory';
-    tellNode(rig, 'c1', { entries: [second.entry], channels: [pointTo(rig, second, 2)] });
+    sendModelNews(rig, 'c1', { entries: [second.entry], channels: [pointChannelTo(rig, second, 2)] });
     rig.advance(1.5 * SECOND_US);
     rig.node('c1').models!.setbacks.clear();
     serve(rig, 'c1', 1, '');
@@ -465,7 +474,7 @@ describe('rolling out a version', () => {
   it('R7.2-2: serves a withdrawn version only until the withdrawal deadline', () => {
     const { rig, first } = start();
     const boundUs = rig.nowUs + rig.wallOffsetUs + 20 * SECOND_US;
-    tellNode(rig, 'c1', { withdrawals: [withdraw(rig, first, boundUs)] });
+    sendModelNews(rig, 'c1', { withdrawals: [withdraw(rig, first, boundUs)] });
     rig.advance(18 * SECOND_US);
     expect(versions(rig)).to.deep.equal([1, 1, 1]);
     rig.advance(4 * SECOND_US);
@@ -534,9 +543,9 @@ describe('model commands', () => {
     const rig = createCluster(1);
     const first = release(rig, 1);
     rig.start();
-    tellNode(rig, 'c1', { entries: [first.entry], channels: [pointTo(rig, first, 1)] });
+    sendModelNews(rig, 'c1', { entries: [first.entry], channels: [pointChannelTo(rig, first, 1)] });
     expect(order(rig, 'c1', ORDER_PULL, 5, 1)).to.equal(undefined);
-    tellNode(rig, 'c1', { withdrawals: [withdraw(rig, first, rig.nowUs + rig.wallOffsetUs)] });
+    sendModelNews(rig, 'c1', { withdrawals: [withdraw(rig, first, rig.nowUs + rig.wallOffsetUs)] });
     rig.advance(2 * SECOND_US);
     const operator = rig.peer('operator 1 of france');
     expect(codeOf(rig.mail.find(({ to }) => to === operator))).to.equal('NO_ELIGIBLE_NODE');

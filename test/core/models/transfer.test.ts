@@ -2,14 +2,14 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { NETWORK } from '../../../core/kernel/peers.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
-import { checkLaw } from '../../support/property.ts';
+import { checkProperty } from '../../support/property.ts';
 import {
-  chunksAsked,
+  requestedChunks,
   createCluster,
-  pointTo,
+  pointChannelTo,
   putOnDisk,
   release,
-  tellNode,
+  sendModelNews,
   versionAt,
 } from '../../support/publisher.ts';
 import { countRefusals, envelopeOf, SECOND_US, type Rig } from '../../support/rig.ts';
@@ -53,7 +53,7 @@ describe('pulling a model', () => {
   });
 
   it('R7.2-1: resumes after a crash at any point, and refetches at most one chunk per crash', () => {
-    checkLaw(
+    checkProperty(
       fc.array(fc.integer({ min: 40, max: 260 }), { minLength: 2, maxLength: 6 }),
       (moments) => {
         const rig = start(3, 100);
@@ -78,8 +78,8 @@ describe('pulling a model', () => {
         rig.pump();
         rig.advance(30 * SECOND_US);
         expect(versionAt(rig, 'c3')).to.equal(1);
-        expect(chunksAsked(rig, 'c3').length).to.be.at.most(100 + crashes);
-        return crashes > 0 && chunksAsked(rig, 'c3').length > 100;
+        expect(requestedChunks(rig, 'c3').length).to.be.at.most(100 + crashes);
+        return crashes > 0 && requestedChunks(rig, 'c3').length > 100;
       },
       { seed: 721, runs: 25 },
     );
@@ -182,7 +182,7 @@ describe('pulling a model', () => {
       const rig = createCluster(2);
       const first = release(rig, 1, 10, changes);
       rig.start();
-      tellNode(rig, 'c1', { entries: [first.entry], channels: [pointTo(rig, first, 1)] });
+      sendModelNews(rig, 'c1', { entries: [first.entry], channels: [pointChannelTo(rig, first, 1)] });
       rig.advance(10 * SECOND_US);
       expect(rig.sent.some(({ kind }) => kind === kinds.FIND_HOLDERS)).to.equal(false);
     }
@@ -193,7 +193,7 @@ describe('pulling a model', () => {
     const first = release(rig, 1);
     rig.start();
     const before = rig.sent.length;
-    tellNode(rig, 'c1', { entries: [first.entry], channels: [pointTo(rig, first, 1)] });
+    sendModelNews(rig, 'c1', { entries: [first.entry], channels: [pointChannelTo(rig, first, 1)] });
     rig.advance(600 * SECOND_US);
     const asked = rig.sent.slice(before).filter(({ kind, from, to }) => {
       const isAsking = kind === kinds.FIND_HOLDERS && from === rig.peer('c1');

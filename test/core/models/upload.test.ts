@@ -2,14 +2,14 @@ import { expect } from 'chai';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { pagesOf } from '../../../core/models/hashes.ts';
 import { refOfChunk } from '../../../core/models/local-copies.ts';
-import type { Stock } from '../../../core/schema/model-bodies.ts';
+import type { PageUpload } from '../../../core/schema/model-bodies.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import {
   createCluster,
-  pointTo,
+  pointChannelTo,
   PUBLISHER,
   release,
-  tellNode,
+  sendModelNews,
   versionAt,
   type Release,
 } from '../../support/publisher.ts';
@@ -21,12 +21,12 @@ function stock(
   node: string,
   { entry, hashes }: Release,
   page: number,
-  changes: Partial<Stock> = {},
+  changes: Partial<PageUpload> = {},
   by = PUBLISHER,
 ): string {
   const list = pagesOf(hashes)[page];
   const chunks = list.hashes.map((hash, place) => refOfChunk(entry, page, place, hash));
-  const body: Stock = { entry, page, hashes: list, chunks, ...changes };
+  const body: PageUpload = { entry, page, hashes: list, chunks, ...changes };
   const n = rig.sent.length + 1_000;
   rig.wire.push(envelopeOf(kinds.MODEL_STOCK, rig.peer(by), rig.peer(node), body, { n }));
   rig.pump();
@@ -45,7 +45,7 @@ describe('uploading a model version', () => {
     expect(stock(rig, 'c1', first, 1)).to.equal('taken');
     expect(versionAt(rig, 'c1')).to.equal(0);
     expect(stock(rig, 'c1', first, 0)).to.equal('whole');
-    tellNode(rig, 'c1', { channels: [pointTo(rig, first, 1)] });
+    sendModelNews(rig, 'c1', { channels: [pointChannelTo(rig, first, 1)] });
     rig.advance(60 * SECOND_US);
     for (const name of ['c1', 'c2', 'c3']) expect(versionAt(rig, name), name).to.equal(1);
   });

@@ -6,12 +6,12 @@ import { typeOfKind, TYPES } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 import { diffValues } from '../../../core/kernel/snapshot.ts';
 import { ALL_KINDS, anyEnvelopes, envelopesOfKind, type Pool } from '../../support/arbitraries.ts';
-import { Cast } from '../../support/test-peers.ts';
+import { TestPeers } from '../../support/test-peers.ts';
 import { FEDERATION, namesOf } from '../../support/rig.ts';
 import { measureEnvelope } from '../../../sim/base/body-sizes.ts';
-import { law } from '../../support/property.ts';
+import { itProperty } from '../../support/property.ts';
 
-const cast = new Cast(namesOf(FEDERATION));
+const cast = new TestPeers(namesOf(FEDERATION));
 const encoder = new Encoder(cast);
 const pool: Pool = {
   peers: cast.names.map((_, i) => i),
@@ -50,7 +50,7 @@ const mutations: fc.Arbitrary<Mutation> = fc.oneof(
  */
 function expectRefusedOrCanonical(bytes: Uint8Array): boolean {
   const envelope = new Envelope();
-  const strangers = new Cast(namesOf(FEDERATION));
+  const strangers = new TestPeers(namesOf(FEDERATION));
   const refusal = decodeEnvelope(bytes, strangers, envelope);
   if (refusal !== null) {
     expect(refusal).to.match(/^[a-z-]+$/);
@@ -63,7 +63,7 @@ function expectRefusedOrCanonical(bytes: Uint8Array): boolean {
 
 describe('properties of the codec', () => {
   for (const entry of ALL_KINDS) {
-    law(
+    itProperty(
       `${entry.name} round-trips under any peer numbering, within the predicted size`,
       envelopesOfKind(entry, pool),
       (envelope) => {
@@ -76,7 +76,7 @@ describe('properties of the codec', () => {
         expect(measureEnvelope(envelope), 'as the simulator measures it').to.equal(back.sizeBytes);
         expect(bytes.length, 'repeated peers shorten the encoding').to.be.at.most(back.sizeBytes);
 
-        const other = new Cast([...cast.names].reverse());
+        const other = new TestPeers([...cast.names].reverse());
         expect(decodeEnvelope(bytes, other, back)).to.equal(null);
         expect(Buffer.from(new Encoder(other).envelope(back)).equals(bytes)).to.equal(true);
         return true;
@@ -85,7 +85,7 @@ describe('properties of the codec', () => {
     );
   }
 
-  law(
+  itProperty(
     'corrupted bytes are refused or re-encode identically',
     fc.tuple(anyEnvelopes(pool), fc.array(mutations, { minLength: 1, maxLength: 3 })),
     ([envelope, faults]) => {
@@ -97,7 +97,7 @@ describe('properties of the codec', () => {
     { seed: 2, runs: 6_000 },
   );
 
-  law(
+  itProperty(
     'random bytes are refused or re-encode identically',
     fc.oneof(
       fc.uint8Array({ maxLength: 200 }),
@@ -112,7 +112,7 @@ describe('properties of the codec', () => {
     { seed: 3, runs: 4_000 },
   );
 
-  law(
+  itProperty(
     'a kind that is not in the table is an unknown operation of a known type, or an unknown type',
     fc.oneof(fc.nat(400), fc.maxSafeNat()),
     (kind) => {

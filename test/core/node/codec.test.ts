@@ -6,17 +6,17 @@ import type { Refusal } from '../../../core/kernel/bytes.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { signed, word, type Shape } from '../../../core/kernel/shape.ts';
-import { Cast } from '../../support/test-peers.ts';
+import { TestPeers } from '../../support/test-peers.ts';
 import { envelopeOf, Rig } from '../../support/rig.ts';
 
-const cast = new Cast(['front', 'ann', 'compute']);
+const cast = new TestPeers(['front', 'ann', 'compute']);
 const encoder = new Encoder(cast);
 const ID = Buffer.from(cast.idOf(0), 'hex');
 const ANN = Buffer.from(cast.idOf(1), 'hex');
 
 function refusalOf(...bytes: (number | Uint8Array)[]): Refusal | null {
   const flat = bytes.flatMap((part) => (typeof part === 'number' ? [part] : [...part]));
-  return decodeEnvelope(Uint8Array.from(flat), new Cast([]), new Envelope());
+  return decodeEnvelope(Uint8Array.from(flat), new TestPeers([]), new Envelope());
 }
 
 const HEAD = [0x57, 1];
@@ -135,7 +135,7 @@ describe('the decoder', () => {
   });
 
   it('assigns numbers to unknown peers only for a valid message', () => {
-    const strangers = new Cast([]);
+    const strangers = new TestPeers([]);
     const good = encoder.envelope(envelopeOf(kinds.MANIFEST_WANTED, 0, 1, {}));
     expect(decodeEnvelope(good.slice(0, -1), strangers, new Envelope())).to.equal('truncated');
     expect(strangers.names).to.deep.equal([]);

@@ -6,8 +6,8 @@ import { RequestTable, type RequestEntry } from '../../../core/kernel/request-ta
 import type { Shape } from '../../../core/kernel/shape.ts';
 import { searchShape, type Search, type Searcher } from '../../../core/requests/search-state.ts';
 import type { Rig } from '../../support/rig.ts';
-import { law } from '../../support/property.ts';
-import { play, scripts, startMixed, type Action } from '../../support/random-steps.ts';
+import { itProperty } from '../../support/property.ts';
+import { applyAction, actionSequences, startMixed, type Action } from '../../support/random-steps.ts';
 
 /** The searches of a node's roles. */
 function searchersOf({ gateway, bridge }: Node): Searcher[] {
@@ -54,16 +54,16 @@ function judgeAfterEach(script: readonly Action[], judge: (rig: Rig, node: Node)
   const rig = startMixed();
   let judged = 0;
   for (const action of script) {
-    play(rig, action);
+    applyAction(rig, action);
     for (const { node, isUp } of rig.stations.values()) if (isUp) judged += judge(rig, node);
   }
   return judged;
 }
 
 describe('incrementally maintained indexes', () => {
-  law(
+  itProperty(
     'the search table and its deadlines equal a rebuilt table',
-    scripts(),
+    actionSequences(),
     (script) =>
       judgeAfterEach(script, (rig, node) => {
         let entries = 0;
@@ -83,9 +83,9 @@ describe('incrementally maintained indexes', () => {
     { seed: 41, runs: 60 },
   );
 
-  law(
+  itProperty(
     'the per-peer in-flight counts and the retry count equal a recount',
-    scripts(),
+    actionSequences(),
     (script) =>
       judgeAfterEach(script, (_rig, node) => {
         const searchers = searchersOf(node);
@@ -96,9 +96,9 @@ describe('incrementally maintained indexes', () => {
     { seed: 42, runs: 100 },
   );
 
-  law(
+  itProperty(
     'the running job count equals a recount and never exceeds the slots',
-    scripts(),
+    actionSequences(),
     (script) =>
       judgeAfterEach(script, (_rig, { compute, config }) => {
         if (compute === null) return 0;

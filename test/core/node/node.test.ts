@@ -11,7 +11,7 @@ import { DOWN, LOADING, READY, SIGNING, STORING } from '../../../core/node/node-
 import { hashManifest } from '../../../core/schema/manifest-hash.ts';
 import { loadOf } from '../../../core/inference/load.ts';
 import { NOT_READY } from '../../../core/schema/outcomes.ts';
-import { envelopeOf, FEDERATION, pageOf, Rig, countRefusals } from '../../support/rig.ts';
+import { envelopeOf, FEDERATION, loadPageOf, Rig, countRefusals } from '../../support/rig.ts';
 import { WALL_START_US } from '../../support/genesis.ts';
 import { because } from '../../../core/wording/reason.ts';
 
@@ -137,8 +137,11 @@ describe('a booted node', () => {
       expect(names(rig.wake('front'))).to.deep.equal([nameOfKind(kind)]);
       expect(node.wakeAtUs).to.equal(NEVER_US);
     };
-    expectRetry(answer(kinds.LOADED, { ...pageOf(new Map()), condition: DISK_FAILED }), kinds.LOAD);
-    answer(kinds.LOADED, pageOf(new Map([[NODE_KEY, recordOf({ node: { epoch: 7, manifestVersion: 4 } })]])));
+    expectRetry(answer(kinds.LOADED, { ...loadPageOf(new Map()), condition: DISK_FAILED }), kinds.LOAD);
+    answer(
+      kinds.LOADED,
+      loadPageOf(new Map([[NODE_KEY, recordOf({ node: { epoch: 7, manifestVersion: 4 } })]])),
+    );
     for (const condition of [DISK_FULL, DISK_FAILED])
       expectRetry(answer(kinds.STORED, { condition }), kinds.STORE);
     const [sign] = answer(kinds.STORED, { condition: DISK_FINE });
@@ -154,7 +157,7 @@ describe('a booted node', () => {
     const rig = new Rig();
     const { node } = rig.station('front');
     rig.boot('front');
-    const body = { ...pageOf(new Map()), corrupt: [NODE_KEY] };
+    const body = { ...loadPageOf(new Map()), corrupt: [NODE_KEY] };
     const id = { origin: node.self, originBoot: 1 };
     const [noted, store] = rig.deliver(envelopeOf(kinds.LOADED, DISK, node.self, body, id));
     expect((noted.body as kinds.Noted).note).to.equal(kinds.NOTE_CORRUPT);

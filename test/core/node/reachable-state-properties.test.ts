@@ -7,13 +7,19 @@ import { decodeEnvelope } from '../../../core/node/codec.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import { ANSWER, REFUSED, type Answer, type Refused } from '../../../core/schema/kinds.ts';
 import { ERROR_CODES, NOT_READY, OK } from '../../../core/schema/outcomes.ts';
-import { deepFreeze, SECOND_US, type Rig, type Station } from '../../support/rig.ts';
-import { law } from '../../support/property.ts';
-import { MIXED, play, scripts, startMixed, type Action } from '../../support/random-steps.ts';
+import { deepFreeze, SECOND_US, type Rig, type RigNode } from '../../support/rig.ts';
+import { itProperty } from '../../support/property.ts';
+import {
+  MIXED_ROLES,
+  applyAction,
+  actionSequences,
+  startMixed,
+  type Action,
+} from '../../support/random-steps.ts';
 
 function reach(script: readonly Action[]): Rig {
   const rig = startMixed();
-  for (const action of script) play(rig, action);
+  for (const action of script) applyAction(rig, action);
   return rig;
 }
 
@@ -27,7 +33,7 @@ function bytesOf(rig: Rig, out: Outbox): string[] {
   );
 }
 
-function hasOpenWork({ node }: Station): boolean {
+function hasOpenWork({ node }: RigNode): boolean {
   const searchers = [node.gateway?.searcher, node.bridge?.outward, node.bridge?.inward];
   return (
     searchers.some((searcher) => (searcher?.searches.size ?? 0) > 0) || (node.compute?.jobs.length ?? 0) > 0
@@ -37,9 +43,9 @@ function hasOpenWork({ node }: Station): boolean {
 const isInteresting = (rig: Rig): boolean => [...rig.stations.values()].some(hasOpenWork);
 
 describe('properties of reachable node states', () => {
-  law(
+  itProperty(
     'an early wake changes no state and sends nothing',
-    scripts(),
+    actionSequences(),
     (script) => {
       const rig = reach(script);
       let early = 0;
@@ -58,9 +64,9 @@ describe('properties of reachable node states', () => {
     { seed: 11, runs: 250 },
   );
 
-  law(
+  itProperty(
     'every wake sets the next alarm in the future',
-    scripts(),
+    actionSequences(),
     (script) => {
       const rig = reach(script);
       rig.nowUs += script.length * 200_000;
@@ -74,9 +80,9 @@ describe('properties of reachable node states', () => {
     { seed: 12, runs: 150 },
   );
 
-  law(
+  itProperty(
     'a clone is equal, shares no mutable state, and behaves identically on the same input',
-    scripts(),
+    actionSequences(),
     (script) => {
       const rig = reach(script);
       const isWorthIt = isInteresting(rig);
@@ -111,9 +117,9 @@ describe('properties of reachable node states', () => {
     { seed: 13, runs: 150 },
   );
 
-  law(
+  itProperty(
     'digests and sent bytes do not depend on peer numbering',
-    scripts({ withStrays: false }),
+    actionSequences({ withStrays: false }),
     (script) => {
       const rig = startMixed();
       const { names } = rig.cast;
@@ -122,8 +128,8 @@ describe('properties of reachable node states', () => {
       const hex = (encoder: Encoder, envelope: Envelope): string =>
         Buffer.from(encoder.envelope(envelope)).toString('hex');
       for (const action of script) {
-        play(rig, action);
-        play(other, action);
+        applyAction(rig, action);
+        applyAction(other, action);
       }
       expect(other.sent.length).to.equal(rig.sent.length);
       rig.sent.forEach((envelope, i) => {
@@ -138,12 +144,12 @@ describe('properties of reachable node states', () => {
     { seed: 14, runs: 80 },
   );
 
-  law(
+  itProperty(
     'R5.3-2: a request has one terminal outcome despite message loss, duplication and reordering',
-    scripts({ withStrays: false, withCrashes: false, maxLength: 60 }),
+    actionSequences({ withStrays: false, withCrashes: false, maxLength: 60 }),
     (script) => {
       const rig = startMixed();
-      for (const action of script) play(rig, action);
+      for (const action of script) applyAction(rig, action);
       rig.isInferring = true;
       rig.pump();
       rig.advance(65 * SECOND_US);
@@ -172,9 +178,9 @@ describe('properties of reachable node states', () => {
     { seed: 15, runs: 150 },
   );
 
-  law(
+  itProperty(
     'every sent message decodes, and refusals carry valid error codes',
-    scripts(),
+    actionSequences(),
     (script) => {
       const rig = reach(script);
       const encoder = new Encoder(rig.cast);
@@ -196,7 +202,7 @@ describe('properties of reachable node states', () => {
   it('all nodes of the test federation start and become ready', () => {
     const rig = startMixed();
     expect([...rig.stations.values()].every(({ node }) => node.phase === READY)).to.equal(true);
-    expect(MIXED.length).to.equal(rig.stations.size);
-    deepFreeze(MIXED);
+    expect(MIXED_ROLES.length).to.equal(rig.stations.size);
+    deepFreeze(MIXED_ROLES);
   });
 });

@@ -6,7 +6,7 @@ import { receive, wake } from '../../../core/node/node.ts';
 import { cloneNode, foldNode, READY } from '../../../core/node/node-state.ts';
 import { anyEnvelopes } from '../../support/arbitraries.ts';
 import { FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../../support/rig.ts';
-import { law } from '../../support/property.ts';
+import { itProperty } from '../../support/property.ts';
 import { poolOf } from '../../support/random-steps.ts';
 
 const ROLES = ['compute', 'gateway', 'index', 'bridge'];
@@ -45,7 +45,7 @@ describe('message handling under random input', () => {
       }),
       { minLength: 30, maxLength: 60 },
     );
-    law(
+    itProperty(
       `well-formed envelopes preserve the invariants of a node that is ${roles.join(' and ') || 'a pod host only'}`,
       cases,
       (inputs) => {

@@ -8,17 +8,17 @@ import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import { LIFELINE, PAID, type Priority } from '../../../core/schema/priority.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { peeringFor, recordFor, signByOperators } from '../../support/agreements.ts';
-import type { Cast } from '../../support/test-peers.ts';
+import type { TestPeers } from '../../support/test-peers.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../../support/rig.ts';
 import { genesisOf, WALL_START_US } from '../../support/genesis.ts';
 
 type Terms = Parameters<typeof peeringFor>[4];
 
 /** Returns the federation with the given peerings configured in the `holders` clusters. */
-function peeredBy(make: (cast: Cast) => AgreedPeering[], holders = ['france', 'brazil']): NodeSpec[] {
+function peeredBy(make: (cast: TestPeers) => AgreedPeering[], holders = ['france', 'brazil']): NodeSpec[] {
   return FEDERATION.map((spec) =>
     holders.includes(spec.cluster)
-      ? { ...spec, agreements: (cast: Cast) => ({ peerings: make(cast) }) }
+      ? { ...spec, agreements: (cast: TestPeers) => ({ peerings: make(cast) }) }
       : spec,
   );
 }
@@ -56,7 +56,7 @@ function announce(
   return rig.deliver(envelopeOf(kinds.PEERING, rig.peer(from), rig.peer(to), { peering, revocation }));
 }
 
-function withdraw(cast: Cast, peering: Peering, spec: NodeSpec): Revocation {
+function withdraw(cast: TestPeers, peering: Peering, spec: NodeSpec): Revocation {
   const hash = peeringHash(cast, peering);
   return {
     peering: hash,
@@ -74,7 +74,7 @@ describe('the border of a cluster', () => {
   });
 
   it('rejects a peering that only one side has signed', () => {
-    const half = (cast: Cast): AgreedPeering[] => {
+    const half = (cast: TestPeers): AgreedPeering[] => {
       const peering = peeringFor(cast, FEDERATION, 'france', 'brazil');
       return [{ peering: { ...peering, left: { ...peering.left, signatures: [] } }, revocation: null }];
     };
@@ -182,7 +182,7 @@ describe('the border of a cluster', () => {
 
   it('R5.1-5: adds and removes bridge sessions when a newer cluster record arrives', () => {
     const specs = [...FEDERATION, { ...FEDERATION[3], name: 'brazil-new', peered: ['front'] }];
-    const old = (cast: Cast): { record: ClusterRecord } => ({
+    const old = (cast: TestPeers): { record: ClusterRecord } => ({
       record: recordFor(cast, FEDERATION, 'brazil'),
     });
     const rig = new Rig(

@@ -2,12 +2,12 @@ import { expect } from 'chai';
 import type { ClusterRecord } from '../../../core/schema/border-documents.ts';
 import { clusterRecordHash, findRecordFault } from '../../../core/peering/cluster-record.ts';
 import { recordFor, signByOperators } from '../../support/agreements.ts';
-import { Cast } from '../../support/test-peers.ts';
+import { TestPeers } from '../../support/test-peers.ts';
 import { FEDERATION, namesOf, type NodeSpec } from '../../support/rig.ts';
 import { genesisOf } from '../../support/genesis.ts';
 import { inEnglish } from '../../support/reasons.ts';
 
-const cast = new Cast(namesOf(FEDERATION));
+const cast = new TestPeers(namesOf(FEDERATION));
 const UNSIGNED = /not signed by the operators/;
 
 describe('the record of a cluster', () => {
@@ -42,7 +42,7 @@ describe('the record of a cluster', () => {
 
   it('needs signatures from the genesis threshold of distinct operators', () => {
     const specs: NodeSpec[] = FEDERATION.map((spec) => ({ ...spec, operators: 3 }));
-    const many = new Cast(namesOf(specs));
+    const many = new TestPeers(namesOf(specs));
     const record = recordFor(many, specs, 'brazil');
     expect(findRecordFault(many, record)).to.equal(null);
     const [first, second] = record.signatures;

@@ -14,11 +14,11 @@ import {
 } from '../../../core/peering/peering.ts';
 import { genesisHash } from '../../../core/trust/genesis.ts';
 import { peeringFor, signByOperators } from '../../support/agreements.ts';
-import { Cast } from '../../support/test-peers.ts';
+import { TestPeers } from '../../support/test-peers.ts';
 import { FEDERATION, namesOf } from '../../support/rig.ts';
 import { genesisOf } from '../../support/genesis.ts';
 
-const cast = new Cast(namesOf(FEDERATION));
+const cast = new TestPeers(namesOf(FEDERATION));
 const france = genesisOf(cast, FEDERATION[0]);
 const brazil = genesisOf(cast, FEDERATION[3]);
 const made = (): Peering => peeringFor(cast, FEDERATION, 'france', 'brazil');

@@ -14,13 +14,13 @@ import {
   mergeVersions,
   nextDot,
   onePerWrite,
-  seenAfter,
+  vectorAfterWrite,
   vectorOf,
   type Version,
 } from '../../../core/schema/pod-version.ts';
 import { AT_HOME, holdersOf, podCluster, PodOwner, signDeletion, signPolicy } from '../../support/pods.ts';
 import { Rig, SECOND_US } from '../../support/rig.ts';
-import { law } from '../../support/property.ts';
+import { itProperty } from '../../support/property.ts';
 
 const REGIONS = ['eu', 'eu/fr', 'eu/de', 'asia/jp', 'americas'];
 const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr']));
@@ -54,13 +54,13 @@ function play(script: readonly Move[]): Version[][] {
     const content = { hash: `w${i}`, sizeBytes: 1, keyId: 0 };
     const version: Version = { content, dot, context, writer: 9, writerBoot: 0, n: i, wallUs: i };
     held[host] = mergeVersions(rig.cast, held[host], [version]);
-    own[host] = seenAfter(rig.cast, version);
+    own[host] = vectorAfterWrite(rig.cast, version);
   });
   return held;
 }
 
 describe('properties of pods', () => {
-  law(
+  itProperty(
     'merging versions is commutative, associative and idempotent',
     moves,
     (script) => {
@@ -108,7 +108,7 @@ describe('properties of pods', () => {
     expect(mergeReceipts(rig.cast, late as never, early as never).receipts).to.deep.equal([first]);
   });
 
-  law(
+  itProperty(
     'writes without a causal context never replace each other',
     moves,
     (script) => {
@@ -136,7 +136,7 @@ describe('properties of pods', () => {
       book: EMPTY_CONSENT_LOG as PodMetadata['book'],
     }));
 
-  law(
+  itProperty(
     'merging metadata is commutative, associative and idempotent, and a deletion always wins',
     fc.tuple(laws, laws, laws),
     ([a, b, c]) => {
@@ -152,7 +152,7 @@ describe('properties of pods', () => {
     { seed: 63, runs: 300 },
   );
 
-  law(
+  itProperty(
     'replicas are placed only in allowed regions and on sufficiently trusted hosts',
     fc
       .record({
@@ -209,7 +209,7 @@ describe('properties of pods', () => {
     { seed: 64, runs: 500 },
   );
 
-  law(
+  itProperty(
     'no disk holds a pod after its deletion is certified, despite crashes and partitions',
     fc.array(
       fc.record({ what: fc.constantFrom('crash', 'boot', 'cut', 'heal', 'delete', 'wait'), host: fc.nat(3) }),

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { copyEnvelope, Envelope } from '../../../core/kernel/envelope.ts';
 import { ANSWER, ASK, REFUSED } from '../../../core/schema/kinds.ts';
 import { SECOND_US, type Rig } from '../../support/rig.ts';
-import { law } from '../../support/property.ts';
-import { play, scripts, startMixed, type Action } from '../../support/random-steps.ts';
+import { itProperty } from '../../support/property.ts';
+import { applyAction, actionSequences, startMixed, type Action } from '../../support/random-steps.ts';
 
 /** Gateways that cache every outcome. The all-in-one node caches only two. */
 const REMEMBERING = ['front', 'brazil-front'];
@@ -27,9 +27,9 @@ function settle(rig: Rig): void {
 }
 
 describe('properties of request outcomes', () => {
-  law(
+  itProperty(
     'R5.3-2: replaying all earlier messages changes no outcome',
-    scripts({ withStrays: false, withCrashes: false, maxLength: 40 }),
+    actionSequences({ withStrays: false, withCrashes: false, maxLength: 40 }),
     (script) => {
       const rig = startMixed();
       const asked: Envelope[] = [];
@@ -37,7 +37,7 @@ describe('properties of request outcomes', () => {
         if (envelope.kind === ASK) asked.push(envelope);
         return false;
       };
-      for (const action of script) play(rig, action);
+      for (const action of script) applyAction(rig, action);
       settle(rig);
       const before = outcomesOf(rig);
       const said = [...rig.sent, ...asked].filter(({ from, to }) => from >= 0 && rig.stations.has(to));
@@ -52,9 +52,9 @@ describe('properties of request outcomes', () => {
     { seed: 51, runs: 100 },
   );
 
-  law(
+  itProperty(
     'R5.3-2: every request that reaches a gateway ends, despite compute node crashes and message loss',
-    scripts({ withStrays: false, maxLength: 50 }),
+    actionSequences({ withStrays: false, maxLength: 50 }),
     (script) => {
       const rig = startMixed();
       const reached = new Set<string>();
@@ -62,7 +62,7 @@ describe('properties of request outcomes', () => {
         if (kind === ASK) reached.add(`${from} ${to} ${n}`);
         return false;
       };
-      for (const action of script) play(rig, sparingGateways(action));
+      for (const action of script) applyAction(rig, sparingGateways(action));
       settle(rig);
       const ended = new Set(
         rig.sent

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { Rig, SECOND_US } from '../../support/rig.ts';
-import { Call, emitPiece, finishJob, runOf, stopsOf } from '../../support/streaming-rig.ts';
-import { law } from '../../support/property.ts';
+import { Call, emitPiece, finishJob, runOf, jobCancelsOf } from '../../support/streaming-rig.ts';
+import { itProperty } from '../../support/property.ts';
 
 /** Repeated entries are drawn more often. */
 const STEPS = [
@@ -56,14 +56,14 @@ function play(
 }
 
 describe('properties of streams', () => {
-  law(
+  itProperty(
     'R5.3-5, R5.3-6: the user gets the pieces of one run in order, then one outcome, and no job is left',
     scripts,
     ({ model, steps }) => {
       const { call, hasCancelled } = play(model, steps);
       const { rig } = call;
       rig.advance(5 * SECOND_US);
-      const stopped = stopsOf(rig).map(runOf);
+      const stopped = jobCancelsOf(rig).map(runOf);
       if (hasCancelled || call.outcomes.length > 0)
         expect(stopped).to.include.members(runningOn(rig).map(runOf));
       for (let round = 0; round < 4; round++) {

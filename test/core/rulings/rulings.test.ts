@@ -8,8 +8,8 @@ import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { TRUST_TOO_LOW } from '../../../core/schema/outcomes.ts';
 import { ownTrust } from '../../../core/trust/attestation.ts';
-import { ceilingOf } from '../../../core/trust/ruled-levels.ts';
-import { law } from '../../support/property.ts';
+import { trustCeilingOf } from '../../../core/trust/ruled-levels.ts';
+import { itProperty } from '../../support/property.ts';
 import { AT_HOME, holdersOf, podCluster, PodOwner, signPolicy } from '../../support/pods.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec } from '../../support/rig.ts';
 import { vouchFor } from '../../support/vouches.ts';
@@ -160,7 +160,7 @@ describe('rulings on trust levels', () => {
     ...{ at: fc.nat(2), subject: fc.nat(2), issuer: fc.nat(1), level: fc.integer({ min: 1, max: 4 }) },
     ...{ agoUs: fc.nat(3), isLost: fc.boolean(), restarts: fc.option(fc.nat(2)) },
   });
-  law(
+  itProperty(
     'R8.1-5: all members agree on the latest ruling, whatever the order, the losses and the restarts',
     fc.array(action, { minLength: 1, maxLength: 8 }),
     (actions) => {
@@ -178,7 +178,8 @@ describe('rulings on trust levels', () => {
       names.forEach((name, i) => {
         const own = actions.filter(({ subject }) => subject === i);
         const expected = own.sort((a, b) => a.agoUs - b.agoUs || a.level - b.level)[0]?.level ?? 4;
-        for (const at of names) expect(ceilingOf(rig.node(at).config, rig.peer(name))).to.equal(expected);
+        for (const at of names)
+          expect(trustCeilingOf(rig.node(at).config, rig.peer(name))).to.equal(expected);
         expect(listedLevel(rig, 'front', name)).to.equal(expected);
       });
       return true;

@@ -3,13 +3,13 @@ import fc from 'fast-check';
 import { admit, isAdmitted } from '../../../core/trust/admission.ts';
 import type { Certificate, Genesis } from '../../../core/schema/admission-documents.ts';
 import { findGenesisFault, genesisHash } from '../../../core/trust/genesis.ts';
-import { Cast } from '../../support/test-peers.ts';
+import { TestPeers } from '../../support/test-peers.ts';
 import { certifyFor } from '../../support/rig.ts';
 import { genesisOf, WALL_START_US } from '../../support/genesis.ts';
-import { law } from '../../support/property.ts';
+import { itProperty } from '../../support/property.ts';
 import { inEnglish } from '../../support/reasons.ts';
 
-const cast = new Cast(['newcomer', 'other', 'mallory']);
+const cast = new TestPeers(['newcomer', 'other', 'mallory']);
 const newcomer = cast.peer('newcomer');
 const now = { monoUs: 0, wallUs: WALL_START_US };
 
@@ -66,7 +66,7 @@ describe('admission', () => {
     expect(reasonOf(genesis, own), 'valid signatures of non-operators').to.match(/^it has 0 of the 2/);
   });
 
-  law(
+  itProperty(
     'counts each operator once, whatever the order and however often it signs',
     fc.record({
       threshold: fc.integer({ min: 1, max: 5 }),

@@ -8,8 +8,8 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { NodeConfig } from '../../../core/schema/config.ts';
 import { ownTrust } from '../../../core/trust/attestation.ts';
 import { isAttestor, isPublisher } from '../../../core/trust/authority.ts';
-import { law } from '../../support/property.ts';
-import { pointTo, putOnDisk, release, tellNode } from '../../support/publisher.ts';
+import { itProperty } from '../../support/property.ts';
+import { pointChannelTo, putOnDisk, release, sendModelNews } from '../../support/publisher.ts';
 import { attest } from '../../support/vouches.ts';
 import { Assembly, change } from '../governance/assembly.ts';
 import { listedLevel, restart, signRuling, submit } from '../rulings/attestors.ts';
@@ -81,7 +81,7 @@ describe('a removed operator', () => {
 });
 
 describe('attestors and publishers', () => {
-  law(
+  itProperty(
     'R8.1-4: are the keys that the latest decisions name',
     fc.array(
       fc.tuple(
@@ -117,10 +117,10 @@ describe('attestors and publishers', () => {
     const assembly = new Assembly(3, [], undefined, { publishers: ['operator 1 of home'] }).found();
     const { rig } = assembly;
     const { entry } = release(rig, 1);
-    tellNode(rig, 'n1', { entries: [entry] });
+    sendModelNews(rig, 'n1', { entries: [entry] });
     expect(rig.node('n1').models!.registry.entries.size).to.equal(0);
     decide(assembly, 'membership', change('publisher', { subject: entry.publisher, value: 1 }));
-    tellNode(rig, 'n1', { entries: [entry] });
+    sendModelNews(rig, 'n1', { entries: [entry] });
     expect(rig.node('n1').models!.registry.entries.size).to.equal(1);
   });
 });
@@ -136,7 +136,7 @@ describe('a cluster that requires a vote for every model', () => {
     return rig.outcomes('ann', n)[0].kind === kinds.ANSWER;
   };
 
-  law(
+  itProperty(
     'R8.2-11: runs a pinned model only while the decisions allow it',
     fc.array(fc.tuple(fc.constantFrom('a', 'b', 'required'), fc.nat(1)), { minLength: 2, maxLength: 4 }),
     (steps) => {
@@ -176,7 +176,7 @@ describe('a cluster that requires a vote for every model', () => {
     const manifest = withModels(assembly, 'n2');
     reconfigure(assembly, 'n2', { publishers: [first.entry.publisher], wantedModels: ['m'], manifest });
     assembly.found();
-    tellNode(rig, 'n1', { entries: [first.entry], channels: [pointTo(rig, first, 1)] });
+    sendModelNews(rig, 'n1', { entries: [first.entry], channels: [pointChannelTo(rig, first, 1)] });
     expect(isServed(assembly, 'm')).to.equal(true);
     decide(assembly, 'policy', REQUIRE, approve('m@sha256:another'));
     expect(isServed(assembly, 'm')).to.equal(false);

@@ -5,7 +5,7 @@ import type { Peer } from '../../../core/kernel/peers.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { foldValue } from '../../../core/kernel/snapshot.ts';
 import {
-  backingIn,
+  vouchesBySubject,
   createStandingLog,
   mergeTestimony,
   observe,
@@ -14,14 +14,14 @@ import {
   type StandingLog,
 } from '../../../core/trust/standing-log.ts';
 import type { Testimony } from '../../../core/schema/standing-documents.ts';
-import { Cast } from '../../support/test-peers.ts';
+import { TestPeers } from '../../support/test-peers.ts';
 import { attest } from '../../support/rig.ts';
 import { vouchFor } from '../../support/vouches.ts';
-import { law } from '../../support/property.ts';
+import { itProperty } from '../../support/property.ts';
 
 const VOUCHERS = ['steward-1', 'steward-2', 'steward-3', 'steward-4'];
 const SUBJECTS = ['newcomer-1', 'newcomer-2', 'newcomer-3', 'newcomer-4', 'newcomer-5', 'newcomer-6'];
-const cast = new Cast(['attestor', ...VOUCHERS, ...SUBJECTS]);
+const cast = new TestPeers(['attestor', ...VOUCHERS, ...SUBJECTS]);
 const WALL_US = 1_000;
 
 /** Random vouches by stewards. `testimonyOf` adds the steward's own attestation. */
@@ -60,7 +60,7 @@ function hashOf(log: StandingLog): string {
 /** Returns each newcomer's earned trust level, assuming full uptime. */
 function levelsOf(log: StandingLog): number[] {
   const innocent = (): boolean => false;
-  const backing = backingIn(log, innocent, WALL_US);
+  const backing = vouchesBySubject(log, innocent, WALL_US);
   const { riseCommunityUs } = DEFAULT_PARAMETERS;
   return SUBJECTS.map((name) => {
     const peer: Peer = cast.peer(name);
@@ -76,7 +76,7 @@ const shuffled = many.chain((said) =>
 );
 
 describe('properties of earned trust', () => {
-  law(
+  itProperty(
     'the log and trust levels do not depend on testimony order or duplicates (R8.1-3)',
     shuffled,
     ([said, again]) => {
@@ -89,7 +89,7 @@ describe('properties of earned trust', () => {
     { seed: 81, runs: 200 },
   );
 
-  law(
+  itProperty(
     'replayed testimony changes no trust level (R8.1-3)',
     shuffled,
     ([said, again]) => {
@@ -104,7 +104,7 @@ describe('properties of earned trust', () => {
     { seed: 82, runs: 120 },
   );
 
-  law(
+  itProperty(
     'k captured vouchers raise at most 5k nodes to peer, and none to community without two organisations (R8.1-3)',
     fc.tuple(many, fc.subarray(VOUCHERS, { minLength: 1 })),
     ([said, captured]) => {

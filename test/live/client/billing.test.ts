@@ -22,7 +22,7 @@ import {
   until,
   type Json,
 } from '../support/pilot.ts';
-import { runLine } from '../support/terminal.ts';
+import { runCommandLine } from '../support/terminal.ts';
 
 const GATEWAYS = ['one', 'two', 'three'];
 
@@ -56,7 +56,7 @@ describe('billing in a live cluster', function () {
   /** Runs `watershed LINE`, with `~` standing for the test folder. Returns the exit code. */
   async function type(line: string): Promise<number> {
     const place = /^(ask|account|bill|receipts)\b/.test(line) ? '--at' : '--dir';
-    const ran = await runLine(`${line} ${place} ~`, folder);
+    const ran = await runCommandLine(`${line} ${place} ~`, folder);
     said = ran.said;
     return ran.code;
   }

@@ -8,7 +8,7 @@ import { Caller } from '../support/legacy-client.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { hashBytes, openIdentity, signHash, type LiveIds } from '../../../live/base/identity.ts';
 import { PodOwner, GatewayRefused } from '../../../live/client/pod-owner.ts';
-import { permit, signProposal, type Notary } from '../../../sim/people/signed-consent.ts';
+import { permit, signProposal, type UniversalSigner } from '../../../sim/people/signed-consent.ts';
 import {
   expectReplays,
   makeFolder,
@@ -96,7 +96,7 @@ describe('encrypted pods on live hosts', function () {
         return [ids.peerOf(key.id), key];
       }),
     );
-    const notary: Notary = Object.assign(Object.create(ids) as LiveIds, {
+    const notary: UniversalSigner = Object.assign(Object.create(ids) as LiveIds, {
       mint: (signer: number, hash: string) => signHash(keys.get(signer)!, hash),
     });
     const [owner, proposer] = keys.keys() as Iterable<number> as [number, number];

@@ -12,7 +12,7 @@ import { DecisionLog } from '../../../live/client/decision-log.ts';
 import { submitDocument } from '../../../live/client/operator.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { makeFolder, pilotNode, pilotOf, readMetric, removeFolder, until } from '../support/pilot.ts';
-import { runLine } from '../support/terminal.ts';
+import { runCommandLine } from '../support/terminal.ts';
 
 describe('governance in a live cluster', function () {
   this.timeout(90_000);
@@ -44,7 +44,7 @@ describe('governance in a live cluster', function () {
 
   /** Runs `watershed LINE`, with `~` standing for the test folder. Returns the exit code. */
   async function type(line: string): Promise<number> {
-    const ran = await runLine(`${line} --dir ~`, folder);
+    const ran = await runCommandLine(`${line} --dir ~`, folder);
     said = ran.said;
     return ran.code;
   }

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { openIdentity } from '../../../live/base/identity.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from '../support/pilot.ts';
-import { runLine } from '../support/terminal.ts';
+import { runCommandLine } from '../support/terminal.ts';
 
 describe('corrections and repeats in a live ledger', function () {
   this.timeout(90_000);
@@ -26,7 +26,7 @@ describe('corrections and repeats in a live ledger', function () {
   });
 
   async function type(line: string, code = 0): Promise<string> {
-    const ran = await runLine(`${line} ${line.startsWith('account') ? '--at' : '--dir'} ~`, folder);
+    const ran = await runCommandLine(`${line} ${line.startsWith('account') ? '--at' : '--dir'} ~`, folder);
     expect(ran.code, `${line}: ${ran.said}`).to.equal(code);
     return ran.said;
   }

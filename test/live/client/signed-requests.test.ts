@@ -22,7 +22,7 @@ import {
   until,
   type Json,
 } from '../support/pilot.ts';
-import { runLine } from '../support/terminal.ts';
+import { runCommandLine } from '../support/terminal.ts';
 
 describe('a signed inference request', function () {
   this.timeout(90_000);
@@ -71,7 +71,7 @@ describe('a signed inference request', function () {
 
   /** Runs `watershed LINE`, with `~` standing for the test folder. Returns the exit code. */
   async function type(line: string): Promise<number> {
-    const ran = await runLine(line, folder);
+    const ran = await runCommandLine(line, folder);
     said = ran.said;
     return ran.code;
   }

@@ -19,7 +19,7 @@ import {
   until,
   type Json,
 } from '../support/pilot.ts';
-import { runLine } from '../support/terminal.ts';
+import { runCommandLine } from '../support/terminal.ts';
 
 const CLI = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));
 const WORKER = 'france/worker';
@@ -45,11 +45,12 @@ describe('billing of generated text', function () {
       'ledger tariff --fixed 1EUR --lifeline 20 --block 1EUR',
       `ledger subscribe ${ann.id} --prepaid 0`,
     ]) {
-      const { code, said } = await runLine(`${line} --dir ~`, folder);
+      const { code, said } = await runCommandLine(`${line} --dir ~`, folder);
       expect(code, said).to.equal(0);
     }
     for (const url of federation.gatewayUrls) {
-      const isOpen = async () => (await runLine(`account --owner ~/ann --at ${url}`, folder)).code === 0;
+      const isOpen = async () =>
+        (await runCommandLine(`account --owner ~/ann --at ${url}`, folder)).code === 0;
       expect(await until(isOpen, 30_000)).to.equal(true);
     }
   });

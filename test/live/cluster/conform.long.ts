@@ -12,7 +12,7 @@ import type { SignedReport } from '../../../live/conform/signed-report.ts';
 import { formatTesterInvitation, parseTesterInvitation } from '../../../live/conform/tester-invitation.ts';
 import { ROUTES } from '../../../live/http/route-policy.ts';
 import { peerRequest } from '../../../live/net/peer-tls.ts';
-import { ADMITS } from '../../../sim/conform/discovery-suite.ts';
+import { ADMISSION_CHECK } from '../../../sim/conform/discovery-suite.ts';
 import { codeOf } from '../../../sim/conform/test-client.ts';
 import { TestSession } from '../../../sim/conform/test-session.ts';
 import { cli, eventually, Hosts, must, type Host } from '../hosts.ts';
@@ -78,7 +78,7 @@ describe('conform on nodes made by `node init`', function () {
       const exam = new TestSession(wire);
       const { node } = exam;
       node.cluster = 'france';
-      expect((await ADMITS.find(exam)).outcome).to.equal('passed');
+      expect((await ADMISSION_CHECK.find(exam)).outcome).to.equal('passed');
       node.say(kinds.GOSSIP, { items: [{ ...node.ownMember(), types: 31 }] });
       const user = [...paris.gateway, '--owner', key];
       await eventually('an answer', () => must('ask', 'river', '--model', MODEL, '--region', 'eu', ...user));

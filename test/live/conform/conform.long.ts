@@ -16,10 +16,10 @@ import type { LiveNode } from '../../../live/node/live-node.ts';
 import { testConformance } from '../../../sim/conform/conform.ts';
 import { formatReport, type ConformanceReport } from '../../../sim/conform/report.ts';
 import type { NetworkFilter } from '../../../sim/malice/malice.ts';
-import { ended, ADVERSARIES, type Lair } from '../../conformance/adversaries.ts';
+import { suitesWithOutcome, ADVERSARIES, type AdversaryContext } from '../../conformance/adversaries.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from '../support/pilot.ts';
 import { freePort } from '../../support/free-port.ts';
-import { startHere } from '../support/local-nodes.ts';
+import { startInProcess } from '../support/local-nodes.ts';
 
 const CLI = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));
 const TYPES = ['gateway', 'index', 'bridge', 'compute', 'pod-host'];
@@ -27,7 +27,7 @@ const MODEL = 'watershed/hashed-ngrams-v1';
 /** Short, but longer than a stall of this busy process: after the trial, even a node that ignores orders has updated. */
 const TRIAL_US = 8_000_000;
 
-type Disguise = (lair: Lair) => NetworkFilter;
+type Disguise = (lair: AdversaryContext) => NetworkFilter;
 
 interface Town {
   readonly target: LiveNode;
@@ -44,7 +44,7 @@ async function openTown(names: readonly string[], create: Disguise | null): Prom
   const scenario = { ...pilot, parameters: { ...pilot.parameters, trialUs: TRIAL_US } };
   const prepared = await layOut(scenario, { folder });
   const failed: Error[] = [];
-  const hosts = await Promise.all(prepared.map((one) => startHere(one, failed)));
+  const hosts = await Promise.all(prepared.map((one) => startInProcess(one, failed)));
   const nodes = hosts.map(({ runtime }) => runtime!.live);
   if (create !== null) disguise(nodes[0]!, create);
   const knowEachOther = (): boolean =>
@@ -157,8 +157,8 @@ describe('R9-1: the five conformance suites against a live node', function () {
   it('R9-1: without a publisher key, the model suite is skipped and the report suggests --publisher', async () => {
     const report = await exams.get('no publisher')!;
     const told = formatReport(report).join('\n');
-    expect(ended(report, 'failed'), told).to.deep.equal([]);
-    expect(ended(report, 'not tested'), told).to.deep.equal(['pull-update-roll-back']);
+    expect(suitesWithOutcome(report, 'failed'), told).to.deep.equal([]);
+    expect(suitesWithOutcome(report, 'not tested'), told).to.deep.equal(['pull-update-roll-back']);
     expect(report.verdict).to.equal('not fully tested');
     expect(told).to.include(
       'pulls a model on request (R7.2-1): not tested, because the tester has no trusted publisher key; pass its folder with --publisher',
@@ -168,29 +168,29 @@ describe('R9-1: the five conformance suites against a live node', function () {
   it('R9-1: with an untrusted publisher key, the model suite is skipped and no suite fails', async () => {
     const report = await exams.get('unknown publisher')!;
     const told = formatReport(report).join('\n');
-    expect(ended(report, 'failed'), told).to.deep.equal([]);
-    expect(ended(report, 'not tested'), told).to.deep.equal(['pull-update-roll-back']);
+    expect(suitesWithOutcome(report, 'failed'), told).to.deep.equal([]);
+    expect(suitesWithOutcome(report, 'not tested'), told).to.deep.equal(['pull-update-roll-back']);
     expect(told).to.include('check that it trusts this publisher');
   });
 
   it('R9-1: without an operator key, the report explains that the test node was not admitted', async () => {
     const report = await exams.get('no operator')!;
     const told = formatReport(report).join('\n');
-    expect(ended(report, 'failed'), told).to.deep.equal([]);
+    expect(suitesWithOutcome(report, 'failed'), told).to.deep.equal([]);
     expect(told).to.include('the tester has no invitation').and.include('✓ exposes Prometheus metrics');
     expect(told).to.include('not tested, because the test node has not been admitted');
   });
 
   it('R9-1: with an unknown operator key, the node is not fully tested and no suite fails', async () => {
     const report = await exams.get('unknown operator')!;
-    expect(ended(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([]);
+    expect(suitesWithOutcome(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([]);
     expect(report.verdict).to.equal('not fully tested');
   });
 
   for (const [suite, what] of ADVERSARIES)
     it(`R9-1: a node that ${what} fails only ${suite}`, async () => {
       const report = await exams.get(what)!;
-      expect(ended(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([suite]);
+      expect(suitesWithOutcome(report, 'failed'), formatReport(report).join('\n')).to.deep.equal([suite]);
     });
 
   it('an address without a listener raises ConformError', async () => {

@@ -30,7 +30,7 @@ import {
   unwrapKey,
   wrapKey,
 } from '../../../live/devices/encryption.ts';
-import { law } from '../../support/property.ts';
+import { itProperty } from '../../support/property.ts';
 
 const POD = hashBytes('a pod');
 const OTHER = hashBytes('another pod');
@@ -207,7 +207,7 @@ describe('properties of pod encryption', () => {
   const bytes = fc.uint8Array({ maxLength: 300 });
   const key = fc.uint8Array({ minLength: 32, maxLength: 32 });
 
-  law(
+  itProperty(
     'ciphertext decrypts only if it is unchanged and the key, pod and write match',
     fc.record({
       bytes,
@@ -233,7 +233,7 @@ describe('properties of pod encryption', () => {
     { seed: 71, runs: 200 },
   );
 
-  law(
+  itProperty(
     'a wrapped key unwraps only if it is unchanged and the recipient and pod match',
     fc.record({ key, pod: fc.string(), at: fc.nat(), mask: fc.integer({ min: 1, max: 255 }) }),
     ({ key: own, pod, at, mask }) => {

@@ -1,9 +1,9 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { between, END_US, keyOfUse, UsageTables } from '../../../core/economy/usage/tables.ts';
+import { keyRangeBetween, END_US, keyOfUse, UsageTables } from '../../../core/economy/usage/tables.ts';
 import type { Tables } from '../../../core/feature/archive.ts';
-import { UsageDatabase, whileStable } from '../../../live/devices/usage-database.ts';
+import { UsageDatabase, withStablePages } from '../../../live/devices/usage-database.ts';
 import { SimulatedArchive } from '../../../sim/devices/archive.ts';
 import { ANN, BEN, cast, useOf, writeOf } from '../../core/economy/fixtures.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
@@ -17,7 +17,7 @@ describe('the usage database', () => {
   let path: string;
   let database: UsageDatabase;
 
-  function listIn(tables: Tables, range = between(0, END_US)): unknown[] {
+  function listIn(tables: Tables, range = keyRangeBetween(0, END_US)): unknown[] {
     const usage = new UsageTables(tables, cast);
     return usage.subscribers().flatMap((subscriber) => usage.list(usage.codeOf(subscriber), range));
   }
@@ -54,7 +54,7 @@ describe('the usage database', () => {
   it('can be copied while it is being changed', () => {
     database.write(cast, writes);
     const before = listIn(database);
-    const pieces = whileStable(path, function* () {
+    const pieces = withStablePages(path, function* () {
       const start = readFileSync(path).subarray(0, 32_768);
       yield start;
       for (const { key } of writes.slice(0, 30)) database.write(cast, [{ key, record: null }]);

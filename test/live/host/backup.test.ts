@@ -9,7 +9,7 @@ import { recordOf } from '../../../core/schema/disk-records.ts';
 import { RecordLog } from '../../../live/devices/record-log.ts';
 import { encrypt } from '../../../live/host/backup-format.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
-import { runLine } from '../support/terminal.ts';
+import { runCommandLine } from '../support/terminal.ts';
 import { ReplayGuard } from '../../../live/http/replay-guard.ts';
 
 const PASSPHRASE = 'crème brûlée by the river';
@@ -20,7 +20,7 @@ describe('node backup and node restore', function () {
   const at = (...names: string[]) => join(folder, ...names);
   const large = randomBytes(2_500_000);
   const restore = (file: string, secret = 'secret') =>
-    runLine(`node restore ~/${file} ~/restored --passphrase-file ~/${secret}`, folder);
+    runCommandLine(`node restore ~/${file} ~/restored --passphrase-file ~/${secret}`, folder);
   let backup: Buffer;
 
   before(async () => {
@@ -32,7 +32,10 @@ describe('node backup and node restore', function () {
     const record = recordOf({ affiliation: { certificate: null, hasLeft: true } });
     new RecordLog(at('node', 'records.log'), new LiveIds([])).append([{ key: 'affiliation', record }]);
     writeFileSync(at('secret'), `${PASSPHRASE}\n`);
-    const { code, said } = await runLine('node backup ~/node ~/backup --passphrase-file ~/secret', folder);
+    const { code, said } = await runCommandLine(
+      'node backup ~/node ~/backup --passphrase-file ~/secret',
+      folder,
+    );
     expect(code, said).to.equal(0);
     backup = readFileSync(at('backup'));
   });
@@ -61,7 +64,7 @@ describe('node backup and node restore', function () {
     const take = (name: string) =>
       new ReplayGuard(at(name)).take(hashBytes('request'), Date.now() + 600_000, Date.now());
     expect(take('empty')).to.equal('new');
-    await runLine('node backup ~/empty ~/small --passphrase-file ~/secret', folder);
+    await runCommandLine('node backup ~/empty ~/small --passphrase-file ~/secret', folder);
     expect(statSync(at('small')).size).to.be.below(10_000);
     expect((await restore('small')).code).to.equal(0);
     expect([take('restored'), take('restored')]).to.deep.equal(['heard', 'heard']);
@@ -95,7 +98,7 @@ describe('node backup and node restore', function () {
       ['backup ~/node ~/node/backup --passphrase-file ~/secret', "inside the node's folder"],
       ['restore ~/backup ~/node --passphrase-file ~/secret', 'is not empty'],
     ]) {
-      const { code, said } = await runLine(`node ${line.replaceAll('~', folder)}`, folder);
+      const { code, said } = await runCommandLine(`node ${line.replaceAll('~', folder)}`, folder);
       expect(code).not.to.equal(0);
       expect(said).to.contain(expected);
     }

@@ -8,7 +8,7 @@ import { RecordLog } from '../../../live/devices/record-log.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { AT_HOME } from '../../support/pods.ts';
 import { makeFolder, pilotNode, pilotOf, refusalOf, removeFolder, until } from '../support/pilot.ts';
-import { runLine } from '../support/terminal.ts';
+import { runCommandLine } from '../support/terminal.ts';
 
 const HOSTS = ['france/paris', 'france/lyon', 'france/nantes'];
 const ENCRYPTED = { ...AT_HOME, encryptionRequired: true };
@@ -50,7 +50,7 @@ describe('a pod host that is restored from its backup', function () {
     })();
     writeFileSync(join(folder, 'secret'), 'a passphrase for this test');
     const flags = '--passphrase-file ~/secret';
-    const backup = await runLine(`node backup ${paris!.folder} ~/paris.backup ${flags}`, folder);
+    const backup = await runCommandLine(`node backup ${paris!.folder} ~/paris.backup ${flags}`, folder);
     isWriting = false;
     await writing;
     expect(backup.code, backup.said).to.equal(0);
@@ -59,7 +59,9 @@ describe('a pod host that is restored from its backup', function () {
     for (const number of [1, 2]) await ann.remove(number, 20_000);
     await federation.kill(paris!.name);
     removeFolder(paris!.folder);
-    expect((await runLine(`node restore ~/paris.backup ${paris!.folder} ${flags}`, folder)).code).to.equal(0);
+    expect(
+      (await runCommandLine(`node restore ~/paris.backup ${paris!.folder} ${flags}`, folder)).code,
+    ).to.equal(0);
     const { records } = new RecordLog(join(paris!.folder, 'records.log'), new LiveIds([]));
     const named = [...records.values()].flatMap(({ record }) => refsOf(record)).map(({ hash }) => hash);
     expect(list('contents')).to.include.members([...named, hashBytes('pod 1')]);

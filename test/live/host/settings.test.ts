@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { addressOf, listenerOf } from '../../../live/folder/node-config.ts';
 import { parseSettings, readSettings, SettingsError } from '../../../live/folder/settings.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
-import { runLine } from '../support/terminal.ts';
+import { runCommandLine } from '../support/terminal.ts';
 
 const GATEWAY = 'name: a\nroles: [gateway]\nregion: eu/fr\naddress: a.example.org\n';
 
@@ -15,7 +15,7 @@ describe('node init and node.yaml', function () {
 
   it('creates a private folder whose settings have the default ports', async () => {
     const line = 'node init ~/a --name a --region eu/fr --address A.example.org --model acme/e=built-in';
-    expect((await runLine(line, folder)).code).to.equal(0);
+    expect((await runCommandLine(line, folder)).code).to.equal(0);
     expect(statSync(join(folder, 'a')).mode & 0o777).to.equal(0o700);
     const settings = readSettings(join(folder, 'a'));
     expect(addressOf(settings)).to.equal('https://a.example.org:7400');
@@ -24,12 +24,12 @@ describe('node init and node.yaml', function () {
     expect(settings.metrics).to.deep.equal({ host: '127.0.0.1', port: 7490 });
     expect(settings.models).to.deep.equal({ 'acme/e': { source: 'built-in', memory: 0 } });
     const key = readFileSync(join(folder, 'a', 'key.pem'), 'utf8');
-    expect((await runLine(line, folder)).said).to.contain('already exists');
+    expect((await runCommandLine(line, folder)).said).to.contain('already exists');
     expect(readFileSync(join(folder, 'a', 'key.pem'), 'utf8')).to.equal(key);
   });
 
   it('writes examples that are valid once they are uncommented', async () => {
-    await runLine(
+    await runCommandLine(
       'node init ~/b --name 007 --region eu/fr --address [2001:db8::1]:1 --roles gateway',
       folder,
     );
@@ -54,7 +54,7 @@ describe('node init and node.yaml', function () {
     ['--region eu/fr --address a.org --admin watershed-operator:abc', 'the whole line that'],
   ])
     it(`refuses ${flags} and creates nothing`, async () => {
-      const { code, said } = await runLine(`node init ~/bad ${flags}`, folder);
+      const { code, said } = await runCommandLine(`node init ~/bad ${flags}`, folder);
       expect([code, existsSync(join(folder, 'bad'))]).to.deep.equal([64, false]);
       expect(said).to.contain(expected);
     });

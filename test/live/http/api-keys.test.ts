@@ -18,7 +18,7 @@ import {
   until,
   type Json,
 } from '../support/pilot.ts';
-import { runLine } from '../support/terminal.ts';
+import { runCommandLine } from '../support/terminal.ts';
 
 const QUESTION = { model: CHAT, text: 'Where does the water go?', maxTokens: 4 };
 
@@ -30,7 +30,8 @@ describe('API keys in a live cluster', function () {
   let federation: Federation;
   let [one, two] = ['', ''];
 
-  const key = (line: string, owner = 'ann') => runLine(`key ${line} --owner ~/${owner} --at ${one}`, folder);
+  const key = (line: string, owner = 'ann') =>
+    runCommandLine(`key ${line} --owner ~/${owner} --at ${one}`, folder);
   const askWith = (token: string, url = one, body = {}, headers = {}) =>
     ask(url, { ...QUESTION, ...body }, { authorization: `Bearer ${token}`, ...headers });
   const isRefused = async (token: string, url: string, status: number) => {
@@ -67,10 +68,10 @@ describe('API keys in a live cluster', function () {
     [one, two] = federation.gatewayUrls as [string, string];
     for (const url of [one, two]) await waitUntilServed(url, CHAT);
     for (const line of ['tariff --fixed 1EUR --lifeline 20 --block 1EUR', `subscribe ${ann.id} --prepaid 0`])
-      expect((await runLine(`ledger ${line} --dir ~`, folder)).code).to.equal(0);
+      expect((await runCommandLine(`ledger ${line} --dir ~`, folder)).code).to.equal(0);
     for (const url of [one, two])
       await until(
-        async () => (await runLine(`account --owner ~/ann --at ${url}`, folder)).code === 0,
+        async () => (await runCommandLine(`account --owner ~/ann --at ${url}`, folder)).code === 0,
         30_000,
       );
   });

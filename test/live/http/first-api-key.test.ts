@@ -12,7 +12,7 @@ import { RECORDS_FILE } from '../../../live/devices/stored-format.ts';
 import { layOut } from '../../../live/pilot/layout.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from '../support/pilot.ts';
 import type { NodeHost } from '../../../live/host/node-host.ts';
-import { startHere } from '../support/local-nodes.ts';
+import { startInProcess } from '../support/local-nodes.ts';
 
 const LIMITS = { minTrust: 1, regions: null, lifetimeUs: 3_600e6, quotaTokens: null, requestsPerMinute: 60 };
 
@@ -28,7 +28,7 @@ describe('the first second of a gateway with new data', function () {
   async function bootEmpty() {
     const [node] = await layOut(scenario, { folder });
     rmSync(join(node.folder, RECORDS_FILE), { force: true });
-    host = await startHere(node, failed, { onListening: () => sleep(1_010 - (Date.now() % 1_000)) });
+    host = await startInProcess(node, failed, { onListening: () => sleep(1_010 - (Date.now() % 1_000)) });
   }
 
   async function create(label: string) {

@@ -3,7 +3,7 @@ import express, { type Response } from 'express';
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { beganMsOf, OpenRequests } from '../../../live/http/open-requests.ts';
+import { arrivalMsOf, OpenRequests } from '../../../live/http/open-requests.ts';
 import { until } from '../support/pilot.ts';
 
 /** Blocks the event loop. */
@@ -52,7 +52,7 @@ describe('open requests', () => {
     await new Promise((resolve) => setImmediate(resolve));
     block(400);
     expect(await until(() => held.length === 1, 5_000)).to.equal(true);
-    expect(performance.now() - beganMsOf(held[0]!)).to.be.within(300, 3_000);
+    expect(performance.now() - arrivalMsOf(held[0]!)).to.be.within(300, 3_000);
     release();
     await asked;
   });

@@ -5,7 +5,7 @@
 import { expect } from 'chai';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder } from '../support/pilot.ts';
-import { runLine } from '../support/terminal.ts';
+import { runCommandLine } from '../support/terminal.ts';
 
 const [COMPOSED, DECOMPOSED] = ['caf\u00e9', 'cafe\u0301'];
 
@@ -16,7 +16,7 @@ describe('governance commands', function () {
 
   /** Runs a command, checks its exit code, and returns its output on one line. */
   async function type(line: string, code = 0): Promise<string> {
-    const ran = await runLine(`${line} --dir ~`, folder);
+    const ran = await runCommandLine(`${line} --dir ~`, folder);
     expect(ran.code, `${line}: ${ran.said}`).to.equal(code);
     return ran.said.replaceAll(/\s+/g, ' ');
   }

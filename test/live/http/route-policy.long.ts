@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { readIdentity } from '../../../live/base/identity.ts';
 import { eventually, Hosts, must, type Host } from '../hosts.ts';
-import { closedTo, routeCalls, type Caller } from '../support/route-calls.ts';
+import { routesClosedTo, routeCalls, type Caller } from '../support/route-calls.ts';
 
 describe('the route policy in a cluster of three nodes', function () {
   this.timeout(240_000);
@@ -26,7 +26,7 @@ describe('the route policy in a cluster of three nodes', function () {
   });
 
   it('limits a member to its routes', async () => {
-    await expectRefused({ tlsKey: readIdentity(doomed.folder) }, 403, closedTo('member'));
+    await expectRefused({ tlsKey: readIdentity(doomed.folder) }, 403, routesClosedTo('member'));
   });
 
   it('refuses a removed operator and a removed node', async () => {

@@ -7,7 +7,7 @@ import { ephemeralIdentity, readIdentity } from '../../../live/base/identity.ts'
 import { NodeHost } from '../../../live/host/node-host.ts';
 import { ROUTES } from '../../../live/http/route-policy.ts';
 import { eventually, Hosts, must, type Host } from '../hosts.ts';
-import { closedTo, nameOf, routeCalls, type Caller } from '../support/route-calls.ts';
+import { routesClosedTo, nameOf, routeCalls, type Caller } from '../support/route-calls.ts';
 
 /** Lists the routes in an Express router. Express does not keep the prefix of a nested router, so the policy supplies it. */
 function mountedIn({ stack }: Router, prefix = ''): string[] {
@@ -124,15 +124,15 @@ describe('the route policy of a node made by node init', function () {
   });
 
   it('limits a user, an API key and a former user to their routes', async () => {
-    await expectRefused({ signer: user }, 403, closedTo('user'));
+    await expectRefused({ signer: user }, 403, routesClosedTo('user'));
     const token = (
       await eventually('creating a key', () => must('key', 'create', 'test', ...asUser()))
     ).out.trim();
     expect((await call('GET /openai/v1/models', { token })).status).to.equal(200);
-    await expectRefused({ token }, 403, closedTo('key'));
+    await expectRefused({ token }, 403, routesClosedTo('key'));
     await must('ledger', 'subscribe', user.id, '--end', ...asOperator());
     await expectRefused({ token }, 403);
-    await expectRefused({ signer: user }, 403, closedTo('former'));
+    await expectRefused({ signer: user }, 403, routesClosedTo('former'));
     await must('key', 'revoke', 'test', ...asUser());
   });
 });

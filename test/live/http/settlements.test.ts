@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { expect } from 'chai';
 import express from 'express';
-import { checkIsNew, allocatePayment, reversePayment } from '../../../cli/billing/debts.ts';
+import { checkPaymentIsNew, allocatePayment, reversePayment } from '../../../cli/billing/debts.ts';
 import { routeSettlements, type SettlementReport } from '../../../live/http/settlements-http.ts';
-import { BorderTrade, MONTH_US, REQUEST_MICROS } from '../../core/economy/settlement/trading-clusters.ts';
+import { TradingClusters, MONTH_US, REQUEST_MICROS } from '../../core/economy/settlement/trading-clusters.ts';
 import { SECOND_US } from '../../support/rig.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 
 describe('settlement of debts between clusters (R2-9)', () => {
-  const trade = new BorderTrade(['france', 'spain']);
+  const trade = new TradingClusters(['france', 'spain']);
   const folder = makeFolder();
   const place = { socketPath: join(folder, 'door'), path: '/v1/settlements' };
   let person = 'mallory';
@@ -101,7 +101,7 @@ describe('settlement of debts between clusters (R2-9)', () => {
         lastPaid: { wallUs: 1, reference: last },
       };
       try {
-        checkIsNew({ statements: [paid] } as never, { wallUs: day * DAY_US, reference }, isDated);
+        checkPaymentIsNew({ statements: [paid] } as never, { wallUs: day * DAY_US, reference }, isDated);
         return true;
       } catch {
         return false;

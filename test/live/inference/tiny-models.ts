@@ -11,7 +11,7 @@ export const TINY_CHAT = join(TINY_MODELS, 'tiny-chat');
 export const TINY_EMBED = join(TINY_MODELS, 'tiny-embed');
 export const LONG_PROMPT = 'Tell me a long story.';
 
-export interface Generated {
+export interface ExpectedGeneration {
   promptIds: number[];
   generatedIds: number[];
   text: string;
@@ -23,8 +23,8 @@ export const readJson = (...path: string[]): any => JSON.parse(readFileSync(join
 
 export const EXPECTED_CHAT: {
   maxTokens: number;
-  chat: (Generated & { messages: ChatMessage[] })[];
-  complete: (Generated & { prompt: string })[];
+  chat: (ExpectedGeneration & { messages: ChatMessage[] })[];
+  complete: (ExpectedGeneration & { prompt: string })[];
 } = readJson(TINY_MODELS, 'tiny-chat.expected.json');
 
 export const EXPECTED_EMBED: {
@@ -66,7 +66,7 @@ export async function embed(
 }
 
 /** The fields of a result that PyTorch's output determines. */
-export function resultOf({ promptIds, generatedIds, text, finishReason }: Generated) {
+export function resultOf({ promptIds, generatedIds, text, finishReason }: ExpectedGeneration) {
   return { promptTokens: promptIds.length, generatedTokens: generatedIds.length, text, finishReason };
 }
 

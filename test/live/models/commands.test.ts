@@ -8,7 +8,7 @@ import { prepareLiveModels, type LiveModelOptions } from '../../../cli/federatio
 import type { Federation } from '../../../live/pilot/federation.ts';
 import { loadScenario } from '../../../sim/explore/load.ts';
 import { askUntil, makeFolder, removeFolder } from '../support/pilot.ts';
-import { runLine } from '../support/terminal.ts';
+import { runCommandLine } from '../support/terminal.ts';
 import { failureOf, graphBytes } from './graph-bytes.ts';
 import { readFiles, ScriptedHub } from './scripted-hub.ts';
 import { askInGermany, startTwoClusters } from './two-clusters.ts';
@@ -54,7 +54,7 @@ describe('commands that take models', function () {
 
   describe('model publish', () => {
     let federation: Federation;
-    const run = (line: string) => runLine(`model ${line} --dir ~/two`, folder);
+    const run = (line: string) => runCommandLine(`model ${line} --dir ~/two`, folder);
     before(async () => (federation = await startTwoClusters(join(folder, 'two'))));
     after(() => federation?.stop());
 

@@ -7,10 +7,10 @@ import { PUBLISHER_FOLDER } from '../../../live/pilot/layout.ts';
 import { hashBytes, openIdentity } from '../../../live/base/identity.ts';
 import {
   CHUNK_BYTES,
-  described,
+  versionDescription,
   MODEL,
-  ModelTown,
-  townNode,
+  ModelCluster,
+  modelClusterNode,
   writeModel,
   writeWrongModel,
 } from '../support/model-cluster.ts';
@@ -28,14 +28,14 @@ async function untilSo(isSo: () => Promise<boolean>, withinMs = 30_000): Promise
   return false;
 }
 
-const servedBy = (town: ModelTown, name: string): number =>
+const servedBy = (town: ModelCluster, name: string): number =>
   town.node(name).live.transport.carrier.servedBytes;
 
 /** Publishes a model, has `holders` download it, and waits until `puller` knows of it. */
-async function spread(town: ModelTown, holders: readonly string[], layers = 12): Promise<Buffer> {
+async function spread(town: ModelCluster, holders: readonly string[], layers = 12): Promise<Buffer> {
   const path = town.path('model.onnx');
   writeModel(path, layers * 1024 * 1024);
-  await town.publish(holders[0]!, path, described(1), null);
+  await town.publish(holders[0]!, path, versionDescription(1), null);
   for (const name of [...holders, 'puller'])
     expect(
       await untilSo(async () => (await town.node(name).models.checkVersion(MODEL)).latestVersion === 1),
@@ -44,7 +44,7 @@ async function spread(town: ModelTown, holders: readonly string[], layers = 12):
   return readFileSync(path);
 }
 
-function pulledBytes(town: ModelTown, name: string): Buffer {
+function pulledBytes(town: ModelCluster, name: string): Buffer {
   const { live } = town.node(name);
   const { models } = live.driver.node;
   const held = models!.held.get(models!.currents.get(MODEL)!.id)!;
@@ -59,9 +59,9 @@ describe('model distribution between live nodes', function () {
 
   it('R7.2-1: a node fetches each chunk once, uses all holders, and serves an identical model', async () => {
     const holders = ['one', 'two', 'three'];
-    const town = await ModelTown.open([
+    const town = await ModelCluster.open([
       FRONT,
-      ...[...holders, 'puller'].map((name) => townNode(`france/${name}`)),
+      ...[...holders, 'puller'].map((name) => modelClusterNode(`france/${name}`)),
     ]);
     try {
       const bytes = await spread(town, holders);
@@ -103,8 +103,8 @@ describe('model distribution between live nodes', function () {
         listener(request, response);
       };
     };
-    const town = await ModelTown.open(
-      [FRONT, ...['one', 'two', 'three', 'puller'].map((name) => townNode(`france/${name}`))],
+    const town = await ModelCluster.open(
+      [FRONT, ...['one', 'two', 'three', 'puller'].map((name) => modelClusterNode(`france/${name}`))],
       [],
       wrap,
     );
@@ -123,8 +123,8 @@ describe('model distribution between live nodes', function () {
       const path = town.path('second.onnx');
       writeModel(path, 8 * 1024 * 1024, 2);
       const sequence = { sequence: 1, id: live.driver.node.models!.currents.get(MODEL)!.id };
-      await town.publish('two', path, described(2), sequence);
-      await town.publish('one', path, described(2), null, false);
+      await town.publish('two', path, versionDescription(2), sequence);
+      await town.publish('one', path, versionDescription(2), null, false);
       expect(await untilSo(async () => (await town.versionAt('puller')) === 2)).to.equal(true);
       expect([...live.lies]).to.deep.equal([['france/two', 1]]);
     } finally {
@@ -148,8 +148,8 @@ describe('model distribution between live nodes', function () {
         listener(request, response);
       };
     };
-    const town = await ModelTown.open(
-      [FRONT, ...['one', 'two', 'puller'].map((name) => townNode(`france/${name}`))],
+    const town = await ModelCluster.open(
+      [FRONT, ...['one', 'two', 'puller'].map((name) => modelClusterNode(`france/${name}`))],
       [],
       wrap,
     );
@@ -170,7 +170,7 @@ describe('model distribution between live nodes', function () {
   });
 
   it("downloading content needs a token for it, and uploading needs a publisher's signature", async () => {
-    const town = await ModelTown.open([FRONT, townNode('france/one')]);
+    const town = await ModelCluster.open([FRONT, modelClusterNode('france/one')]);
     try {
       const { live, url } = town.node('one');
       const bytes = Buffer.alloc(CHUNK_BYTES, 7);
@@ -225,11 +225,11 @@ describe('model distribution between live nodes', function () {
     const names = ['one', 'two', 'three'];
     // Apart from the reserve, the memory fits only one version.
     const node = (name: string) => ({
-      ...townNode(`france/${name}`),
+      ...modelClusterNode(`france/${name}`),
       wantedModels: [MODEL],
       compute: { gpuMemoryBytes: 1.8e9, supportedModels: [] },
     });
-    const town = await ModelTown.open([FRONT, ...names.map(node)]);
+    const town = await ModelCluster.open([FRONT, ...names.map(node)]);
     let isOpen = true;
     let asking: Promise<void> = Promise.resolve();
     try {
@@ -240,7 +240,7 @@ describe('model distribution between live nodes', function () {
       writeModel(files[3]!, 3e6, 4);
       let before: { sequence: number; id: string } | null = null;
       const publish = async (version: number): Promise<string> => {
-        const { id } = await town.publish('one', files[version - 1]!, described(version), before);
+        const { id } = await town.publish('one', files[version - 1]!, versionDescription(version), before);
         before = { sequence: version, id };
         return id;
       };

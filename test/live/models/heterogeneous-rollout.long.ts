@@ -2,10 +2,10 @@ import { expect } from 'chai';
 import { EXPERIMENTAL } from '../../../core/trust/attestation.ts';
 import type { ResolvedNode } from '../../../sim/scenario/resolved.ts';
 import {
-  described,
+  versionDescription,
   MODEL,
-  ModelTown,
-  townNode,
+  ModelCluster,
+  modelClusterNode,
   writeModel,
   writeWrongModel,
 } from '../support/model-cluster.ts';
@@ -14,13 +14,13 @@ import { ask, pilotNode, sleep, until } from '../support/pilot.ts';
 const QUESTION = { model: MODEL, text: 'Where does the water go?', minTrust: 'experimental' };
 
 function runner(name: string, changes: Partial<ResolvedNode> = {}, region = 'eu/fr'): ResolvedNode {
-  return { ...townNode(name, region), wantedModels: [MODEL], ...changes };
+  return { ...modelClusterNode(name, region), wantedModels: [MODEL], ...changes };
 }
 
 /** As in scenarios/unlike-machines.yaml. Only the first version fits into `tiny`. */
 const NODES = [
   pilotNode('france/front', 'eu/fr', ['gateway', 'index', 'bridge']),
-  townNode('france/mirror'),
+  modelClusterNode('france/mirror'),
   runner('france/tiny', { compute: { gpuMemoryBytes: 2e9, supportedModels: [] } }),
   runner('france/neighbour', { claimedTrust: EXPERIMENTAL, attestedTrust: EXPERIMENTAL }),
   runner('france/compute'),
@@ -30,7 +30,7 @@ const RUNNERS = ['tiny', 'neighbour', 'compute', 'all'];
 
 describe('a rollout among live nodes that differ in memory, trust and roles', function () {
   this.timeout(180_000);
-  let town: ModelTown;
+  let town: ModelCluster;
   let pointer: { sequence: number; id: string } | null = null;
   let isAsking = true;
   let asking: Promise<unknown> = Promise.resolve();
@@ -44,7 +44,7 @@ describe('a rollout among live nodes that differ in memory, trust and roles', fu
   async function publish(version: number, write: (path: string) => void): Promise<string> {
     const path = town.path(`${version}.onnx`);
     write(path);
-    const description = described(version, { requiredMemoryBytes: version === 1 ? 1e9 : 2e9 });
+    const description = versionDescription(version, { requiredMemoryBytes: version === 1 ? 1e9 : 2e9 });
     const { id } = await town.publish('mirror', path, description, pointer);
     pointer = { sequence: version, id };
     return id;
@@ -65,7 +65,7 @@ describe('a rollout among live nodes that differ in memory, trust and roles', fu
     currentAt(name)?.id === id && !currentAt(name)!.isTrial && town.isWhole(name);
 
   before(async () => {
-    town = await ModelTown.open(NODES, [['france', 'germany']]);
+    town = await ModelCluster.open(NODES, [['france', 'germany']]);
     const id = await publish(1, (path) => writeModel(path, 3e6, 1));
     expect(await until(() => RUNNERS.every((name) => runs(name, id)), 60_000)).to.equal(true);
     asking = Promise.all(

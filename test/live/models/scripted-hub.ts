@@ -11,7 +11,7 @@ export interface Repository {
   readonly cardData?: object;
 }
 
-export interface Seen {
+export interface SeenRequest {
   readonly path: string;
   readonly isCdn: boolean;
   readonly authorization: string | undefined;
@@ -32,7 +32,7 @@ export function readFiles(folder: string): Files {
 /** A local server with the hub's API. Like the hub, it pages its listings and redirects LFS files to a second origin. */
 export class ScriptedHub {
   readonly repositories = new Map<string, Repository>();
-  seen: Seen[] = [];
+  seen: SeenRequest[] = [];
   /** Returns true if it has answered the request itself. */
   intercept: (request: IncomingMessage, response: ServerResponse, isCdn: boolean) => boolean = () => false;
   private readonly servers = [false, true].map((isCdn) =>

@@ -34,7 +34,7 @@ import {
   removeFolder,
   until,
 } from '../support/pilot.ts';
-import { openVoice, signed, type Voice } from '../support/legacy-client.ts';
+import { openLegacySocket, signed, type LegacySocket } from '../support/legacy-client.ts';
 import { freePort } from '../../support/free-port.ts';
 import { io } from 'socket.io-client';
 import { bareFrame } from '../../../live/base/frames.ts';
@@ -60,7 +60,7 @@ describe('a live cluster among misbehaving peers', function () {
   this.timeout(60_000);
   const folder = makeFolder();
   const lost: string[] = [];
-  const voices: Pick<Voice, 'socket'>[] = [];
+  const voices: Pick<LegacySocket, 'socket'>[] = [];
   let federation: Federation;
   let front: RunningNode;
   let compute: RunningNode;
@@ -94,8 +94,8 @@ describe('a live cluster among misbehaving peers', function () {
     removeFolder(folder);
   });
 
-  async function speakTo(node: RunningNode): Promise<Voice> {
-    const voice = await openVoice(node.url);
+  async function speakTo(node: RunningNode): Promise<LegacySocket> {
+    const voice = await openLegacySocket(node.url);
     voices.push(voice);
     return voice;
   }

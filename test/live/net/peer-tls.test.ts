@@ -29,7 +29,7 @@ import {
   peerRequest,
   WrongPeer,
 } from '../../../live/net/peer-tls.ts';
-import type { Standing } from '../../../live/net/standing.ts';
+import type { PeerClass } from '../../../live/net/standing.ts';
 import { Transport } from '../../../live/net/transport.ts';
 import { until } from '../support/pilot.ts';
 
@@ -41,7 +41,7 @@ const credentialsOf = (identity: Identity) => ({
 
 describe('mutual TLS between nodes', function () {
   this.timeout(20_000);
-  const standings = new Map<string, Standing>();
+  const standings = new Map<string, PeerClass>();
   const addresses = new Map<string, string>();
   let closers: (() => unknown)[] = [];
 
@@ -52,7 +52,7 @@ describe('mutual TLS between nodes', function () {
     addresses.clear();
   });
 
-  async function startNode(standing: Standing = 'member', isOutbound = false) {
+  async function startNode(standing: PeerClass = 'member', isOutbound = false) {
     const identity = ephemeralIdentity();
     const ids = new LiveIds([]);
     const http = createPeerServer(identity).on('request', ({ socket }, response) =>

@@ -21,7 +21,7 @@ import {
   removeFolder,
   until,
 } from '../support/pilot.ts';
-import { openVoice, signed, type Voice } from '../support/legacy-client.ts';
+import { openLegacySocket, signed, type LegacySocket } from '../support/legacy-client.ts';
 
 const LOAD = {
   running: 0,
@@ -44,7 +44,7 @@ describe('an anonymous user port that receives signed frames from earlier client
   const client = openIdentity(`${folder}/client`);
   let ids: LiveIds;
   let encoder: Encoder;
-  let voice: Voice;
+  let voice: LegacySocket;
 
   before(async () => {
     federation = await startFederation(
@@ -65,7 +65,7 @@ describe('an anonymous user port that receives signed frames from earlier client
     encoder = new Encoder(ids);
     // Wait for membership, because until then the nodes' own heartbeats count as rejected.
     await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 2, 20_000);
-    voice = await openVoice(federation.nodes[1]!.url);
+    voice = await openLegacySocket(federation.nodes[1]!.url);
   });
 
   after(async () => {
@@ -145,7 +145,7 @@ describe('an anonymous user port that receives signed frames from earlier client
     const stranger = openIdentity(`${folder}/stranger`);
     const from = ids.peerOf(stranger.id);
     const answers: unknown[][] = [];
-    const own = await openVoice(federation.nodes[0]!.url);
+    const own = await openLegacySocket(federation.nodes[0]!.url);
     own.socket.on('envelope', (...frame: unknown[]) => answers.push(frame));
     const find = { model: 'near', withBridges: false, minTrust: 1, allowedRegions: [] };
     const asked = envelopeOf(FIND, find, { from, origin: from, to: ids.peerOf(gateway.id) });
@@ -227,7 +227,7 @@ describe('an anonymous user port that receives signed frames from earlier client
       'unknown-operation': 1,
     });
     expect(await send(...earlier), 'overtaken').to.deep.equal({ 'said before': 1 });
-    const other = await openVoice(federation.nodes[1]!.url);
+    const other = await openLegacySocket(federation.nodes[1]!.url);
     other.sent.n++;
     const overheard = signed(other, beat(), client);
     expect(await send(...overheard)).to.deep.equal({ 'bad signature': 1 });
@@ -235,7 +235,7 @@ describe('an anonymous user port that receives signed frames from earlier client
   });
 
   it('closes the connection after an oversized frame, and counts it', async () => {
-    const other = await openVoice(federation.nodes[1]!.url);
+    const other = await openLegacySocket(federation.nodes[1]!.url);
     const ended = new Promise((resolve) => other.socket.once('disconnect', resolve));
     const before = await readCounts();
     other.socket.emit('envelope', ...signed(other, beat(), client, [new Uint8Array(32 * 1024 * 1024)]));

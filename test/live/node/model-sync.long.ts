@@ -1,14 +1,20 @@
 import { NodeModels } from '../../../live/node/model-sync.ts';
 import { MODEL, testModelSync, type ModelStage } from '../../conformance/model-sync.ts';
-import { described, ModelTown, townNode, writeModel, writeWrongModel } from '../support/model-cluster.ts';
+import {
+  versionDescription,
+  ModelCluster,
+  modelClusterNode,
+  writeModel,
+  writeWrongModel,
+} from '../support/model-cluster.ts';
 import { ask, pilotNode, sleep, until } from '../support/pilot.ts';
 
 const NAMES = ['first', 'second', 'third'] as const;
 
 async function setUp(): Promise<ModelStage> {
-  const town = await ModelTown.open([
+  const town = await ModelCluster.open([
     pilotNode('france/front', 'eu/fr', ['gateway', 'index']),
-    ...NAMES.map((name) => townNode(`france/${name}`)),
+    ...NAMES.map((name) => modelClusterNode(`france/${name}`)),
   ]);
   const keptIn = ['eu/fr'];
   const pathOf = (version: number): string => town.path(`v${version}.onnx`);
@@ -18,7 +24,12 @@ async function setUp(): Promise<ModelStage> {
   const ids = new Map<number, string>();
   const release = async (version: number): Promise<void> => {
     const before = version === 1 ? null : { sequence: version - 1, id: ids.get(version - 1)! };
-    const { id } = await town.publish('first', pathOf(version), described(version, { keptIn }), before);
+    const { id } = await town.publish(
+      'first',
+      pathOf(version),
+      versionDescription(version, { keptIn }),
+      before,
+    );
     ids.set(version, id);
   };
   await release(1);

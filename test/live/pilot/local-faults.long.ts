@@ -7,7 +7,7 @@ import { openIdentity } from '../../../live/base/identity.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { eventually } from '../hosts.ts';
 import { askUntil, makeFolder, metricsWhen, pilotNode, pilotOf, removeFolder } from '../support/pilot.ts';
-import { runLine } from '../support/terminal.ts';
+import { runCommandLine } from '../support/terminal.ts';
 
 const MODEL = 'watershed/hashed-ngrams-v1';
 const TWO_DAYS_MS = 2 * 86_400_000;
@@ -29,7 +29,7 @@ describe('a local cluster with three operators and a tariff', function () {
   const { now } = Date;
   let federation: Federation;
 
-  const run = (line: string) => runLine(`${line} --federation ~`, folder);
+  const run = (line: string) => runCommandLine(`${line} --federation ~`, folder);
   async function succeed(line: string): Promise<string> {
     const { code, said } = await run(line);
     expect(code, `${line}: ${said}`).to.equal(0);

@@ -11,7 +11,7 @@ import { mergeFrames } from '../../../viz/data/frame-merge.ts';
 import { startBrowser } from '../../viz/support/browser.ts';
 import { writeModel, writeWrongModel } from '../support/model-cluster.ts';
 import { ask, askUntil, makeFolder, pilotNode, pilotOf, removeFolder, until } from '../support/pilot.ts';
-import { runLine } from '../support/terminal.ts';
+import { runCommandLine } from '../support/terminal.ts';
 import { NOT_ADMITTED } from '../../../core/schema/outcomes.ts';
 
 const MODEL = 'watershed/hashed-ngrams-v1';
@@ -42,7 +42,7 @@ describe('trust in a live cluster', function () {
   });
 
   async function type(line: string, code = 0): Promise<string> {
-    const ran = await runLine(line.startsWith('trust vouch') ? line : `${line} --dir ~`, folder);
+    const ran = await runCommandLine(line.startsWith('trust vouch') ? line : `${line} --dir ~`, folder);
     expect(ran.code, ran.said).to.equal(code);
     return ran.said;
   }
@@ -81,7 +81,7 @@ describe('trust in a live cluster', function () {
     const said = await type(`propose ${title} ${changes} --key 2 --track emergency`);
     for (const key of [2, 3]) await type(`vote ${title} yes --key ${key}`);
     height++;
-    const isDecided = async () => (await runLine(`decisions ${height} --dir ~`, folder)).code === 0;
+    const isDecided = async () => (await runCommandLine(`decisions ${height} --dir ~`, folder)).code === 0;
     expect(await until(isDecided, 40_000)).to.equal(true);
     return said;
   }
@@ -186,7 +186,7 @@ describe('trust in a live cluster', function () {
       expect(frames.filter(({ standings }) => standings !== undefined).length).to.be.below(frames.length - 3);
       expect(JSON.stringify(frames)).not.to.match(/(?=\d*[a-f])[0-9a-f]{8}/);
       await federation.stop();
-      expect((await runLine('view ~ --export ~/pilot.html', folder)).code).to.equal(0);
+      expect((await runCommandLine('view ~ --export ~/pilot.html', folder)).code).to.equal(0);
       const page = await chromium.browser.newPage({ offline: true });
       const entries = page.locator('[data-test="entries"]');
       await page.goto(`file://${folder}/pilot.html#t=9999&tab=models`);
@@ -224,12 +224,12 @@ describe("a scenario's vouch in a live cluster", function () {
       for (let start = 0; start < 2; start++) {
         const federation = await startFederation(scenario, { folder });
         try {
-          const show = async () => (await runLine('trust show --dir ~', folder)).said;
+          const show = async () => (await runCommandLine('trust show --dir ~', folder)).said;
           expect(
             await until(async () => /france\/gpu +peer/.test(await show()), 30_000),
             await show(),
           ).to.equal(true);
-          const { said } = await runLine(`node status ${federation.nodes[0]!.folder}`, folder);
+          const { said } = await runCommandLine(`node status ${federation.nodes[0]!.folder}`, folder);
           expect(said).to.match(/the vouch for node \w{12} \(364 days\)/);
         } finally {
           await federation.stop();

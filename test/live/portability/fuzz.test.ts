@@ -5,7 +5,7 @@ import { ArchiveError } from '../../../live/portability/archive-error.ts';
 import { RDF_FORMAT_NAMES, RDF_FORMATS } from '../../../live/portability/rdf-formats.ts';
 import { treeOfContent } from '../../../live/portability/pod-content.ts';
 import { iriOfPath } from '../../../live/portability/resource-path.ts';
-import { Owners, podOfAnn } from './sample-pods.ts';
+import { Owners, samplePod } from './sample-pods.ts';
 
 const RUNS = 400;
 
@@ -96,7 +96,7 @@ describe('fuzzed input is parsed, or rejected with a reason', function () {
 
   for (const form of RDF_FORMAT_NAMES)
     it(`R6.2-3: mutated ${form} files`, async () => {
-      const { resources } = await podOfAnn();
+      const { resources } = await samplePod();
       const texts = await Promise.all(
         resources.flatMap((resource) =>
           resource.kind === 'graph'
@@ -139,7 +139,7 @@ describe('fuzzed input is parsed, or rejected with a reason', function () {
 
   it('R6.2-3: mutated archives and arbitrary bytes', async () => {
     const ann = owners.of('ann');
-    const archive = await writeArchive(owners.archive(ann, await podOfAnn()), ann, owners.ids);
+    const archive = await writeArchive(owners.archive(ann, await samplePod()), ann, owners.ids);
     const spots = fc.array(fc.tuple(fc.nat(), fc.uint8Array({ minLength: 1, maxLength: 8 })), {
       maxLength: 3,
     });

@@ -10,11 +10,11 @@ import { bytesOfJson, contentOfTree, treeOfContent } from '../../../live/portabi
 import { iriOfPath } from '../../../live/portability/resource-path.ts';
 import { createTree, type Resource } from '../../../live/portability/tree.ts';
 import { hashBytes, signHash, type Identity } from '../../../live/base/identity.ts';
-import { consentedIn } from '../../../live/portability/owner-documents.ts';
+import { authorisedReadersIn } from '../../../live/portability/owner-documents.ts';
 import type { ConsentedReader } from '../../../live/portability/solid-access.ts';
 import type { ConsentLog } from '../../../core/schema/consent-documents.ts';
 import { patternHash } from '../../../core/consent/consent-hashes.ts';
-import { graphAt, Owners, POD_NUMBER, podOfAnn } from './sample-pods.ts';
+import { graphAt, Owners, POD_NUMBER, samplePod } from './sample-pods.ts';
 import { itLong } from '../../support/long.ts';
 
 /** Returns the ArchiveError that the call throws. */
@@ -42,7 +42,7 @@ describe('archive validation', function () {
   let files: Map<string, Uint8Array>;
   let bytes: Uint8Array;
   before(async () => {
-    bytes = await writeArchive(owners.archive(ann, await podOfAnn()), ann, owners.ids);
+    bytes = await writeArchive(owners.archive(ann, await samplePod()), ann, owners.ids);
     files = new Map(unpackFiles(bytes));
   });
   after(() => owners.close());
@@ -125,7 +125,7 @@ describe('archive validation', function () {
     expect((await faultOf(readArchive(moved, owners.ids))).message).to.match(
       /documents\.policy: the owner has not signed/,
     );
-    const deleted = owners.archive(ann, await podOfAnn(), { documents: owners.deleted(ann) });
+    const deleted = owners.archive(ann, await samplePod(), { documents: owners.deleted(ann) });
     expect(
       (
         await faultOf(
@@ -139,7 +139,12 @@ describe('archive validation', function () {
     const documents = owners.documents(ann);
     const who = (changes: Partial<ConsentLog>): ConsentedReader[] => {
       const consent = { ...documents.consent, ...changes };
-      return consentedIn({ ...documents, consent }, owners.ids, owners.ids.peerOf(ann.id), POD_NUMBER);
+      return authorisedReadersIn(
+        { ...documents, consent },
+        owners.ids,
+        owners.ids.peerOf(ann.id),
+        POD_NUMBER,
+      );
     };
     const bob = owners.of('bob').id;
     expect(who({})).to.deep.equal([{ id: bob, untilWallUs: Date.UTC(2027, 0, 1) * 1_000, limit: null }]);
@@ -182,7 +187,7 @@ describe('archive validation', function () {
     );
     expect(await treeOfContent(contents.bytes)).to.equal(null);
     expect(await treeOfContent(new Uint8Array(0))).to.equal(null);
-    const content = await contentOfTree(await podOfAnn());
+    const content = await contentOfTree(await samplePod());
     const broken = await faultOf(treeOfContent(content.with(content.length - 1, 1)));
     expect(broken.where).to.equal('archive');
   });
@@ -223,7 +228,7 @@ describe('archive validation', function () {
     });
     expect([...earlier.keys()]).to.include('tree/memory/2026/%C3%BCber%20alles.txt');
     const { contents } = await readArchive(packFiles(earlier), owners.ids);
-    expect(contents).to.deep.equal({ kind: 'tree', tree: await podOfAnn() });
+    expect(contents).to.deep.equal({ kind: 'tree', tree: await samplePod() });
   });
 
   it('R6.2-3: rejects path traversal, and invalid or reserved names', async () => {

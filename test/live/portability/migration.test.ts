@@ -9,7 +9,7 @@ import { readArchive, writeArchive } from '../../../live/portability/archive.ts'
 import { RDF_FORMAT_NAMES } from '../../../live/portability/rdf-formats.ts';
 import { contentOfTree } from '../../../live/portability/pod-content.ts';
 import { exportPod, importPod } from '../../../live/portability/pod-migration.ts';
-import { podOfAnn } from './sample-pods.ts';
+import { samplePod } from './sample-pods.ts';
 import { makeFolder, metricsWhen, pilotNode, pilotOf, removeFolder } from '../support/pilot.ts';
 import { itLong } from '../../support/long.ts';
 import { AT_HOME } from '../../support/pods.ts';
@@ -47,7 +47,7 @@ describe('a pod that moves between federations', function () {
   for (const [i, form] of RDF_FORMAT_NAMES.entries())
     it(`R6.2-3: has identical contents after export and import as ${form}`, async () => {
       const [here, there] = [ownerAt('ann', 'france'), ownerAt('ann', 'japan')];
-      const content = await contentOfTree(await podOfAnn());
+      const content = await contentOfTree(await samplePod());
       const number = i + 1;
       const policy = here.signPolicy(number, 1, 'eu/fr', AT_HOME);
       await here.setPolicy(policy);
@@ -141,7 +141,7 @@ describe('a pod that moves between federations', function () {
   it('R6.2-3: stays encrypted, and decrypts to the same contents', async () => {
     const [here, there] = [ownerAt('gus', 'france'), ownerAt('gus', 'japan')];
     const policy = here.signPolicy(1, 1, 'eu/fr', { ...AT_HOME, encryptionRequired: true });
-    const content = await contentOfTree(await podOfAnn());
+    const content = await contentOfTree(await samplePod());
     await here.setPolicy(policy);
     await here.write(policy, content);
     const exported = await exportPod(here, 1, { form: 'turtle', nowMs: NOW_MS });

@@ -10,8 +10,8 @@ import { quadsOf } from '../../../live/portability/n-quads.ts';
 import { contentOfTree, treeOfContent } from '../../../live/portability/pod-content.ts';
 import { iriOfPath } from '../../../live/portability/resource-path.ts';
 import { hashOf, hashOfTree, type ResourceTree } from '../../../live/portability/tree.ts';
-import { drawnTrees, Owners, podOfAnn, treeOf, type DrawnTree } from './sample-pods.ts';
-import { itLong, shareOf } from '../../support/long.ts';
+import { arbitraryTrees, Owners, samplePod, treeOf, type SampledTree } from './sample-pods.ts';
+import { itLong, caseCount } from '../../support/long.ts';
 
 /**
  * Hashes a pod as one dataset with a graph per resource. Unlike hashOfTree, it canonicalises the blank nodes
@@ -38,9 +38,12 @@ describe('properties of archives', function () {
   const ann = owners.of('ann');
   after(() => owners.close());
 
-  const trees = fc.oneof({ weight: 9, arbitrary: drawnTrees }, { weight: 1, arbitrary: fc.constant(null) });
-  const make = (drawn: DrawnTree | null): Promise<ResourceTree> =>
-    drawn === null ? podOfAnn() : treeOf(drawn);
+  const trees = fc.oneof(
+    { weight: 9, arbitrary: arbitraryTrees },
+    { weight: 1, arbitrary: fc.constant(null) },
+  );
+  const make = (drawn: SampledTree | null): Promise<ResourceTree> =>
+    drawn === null ? samplePod() : treeOf(drawn);
   const read = (bytes: Uint8Array): Promise<PodArchive> => readArchive(bytes, owners.ids);
   const treeIn = ({ contents }: PodArchive): ResourceTree => {
     if (contents.kind !== 'tree') throw new Error('a tree is expected');
@@ -62,7 +65,7 @@ describe('properties of archives', function () {
             'the same bytes',
           ).to.equal(true);
         }),
-        { seed: 601, numRuns: shareOf(60) },
+        { seed: 601, numRuns: caseCount(60) },
       );
     });
 
@@ -80,14 +83,14 @@ describe('properties of archives', function () {
         expect(Buffer.from(await contentOfTree(at)).equals(content), 'identical contents').to.equal(true);
         expect(await treeOfContent(content)).to.deep.equal(tree);
       }),
-      { seed: 602, numRuns: shareOf(30) },
+      { seed: 602, numRuns: caseCount(30) },
     );
   });
 
   it('R6.2-3: an archive with any byte changed is rejected', async () => {
     const archives = await Promise.all(
       RDF_FORMAT_NAMES.map(async (form) =>
-        writeArchive(owners.archive(ann, await podOfAnn(), { form }), ann, owners.ids),
+        writeArchive(owners.archive(ann, await samplePod(), { form }), ann, owners.ids),
       ),
     );
     const changes = fc.record({ which: fc.nat(), at: fc.nat(), by: fc.integer({ min: 1, max: 255 }) });
@@ -103,7 +106,7 @@ describe('properties of archives', function () {
   });
 
   it('R6.2-3: a truncated, duplicated or extended archive is rejected', async () => {
-    const bytes = await writeArchive(owners.archive(ann, await podOfAnn()), ann, owners.ids);
+    const bytes = await writeArchive(owners.archive(ann, await samplePod()), ann, owners.ids);
     const others = [
       new Uint8Array(0),
       ...[1, 22, 100, bytes.length - 1].map((end) => bytes.slice(0, end)),

@@ -116,7 +116,7 @@ export async function graphAt(path: string, turtle: string): Promise<Resource> {
 }
 
 /** Ann's small example pod. */
-export async function podOfAnn(): Promise<ResourceTree> {
+export async function samplePod(): Promise<ResourceTree> {
   const prefixes = `
     @prefix foaf: <http://xmlns.com/foaf/0.1/>. @prefix schema: <https://schema.org/>. @prefix as: <https://www.w3.org/ns/activitystreams#>.
     @prefix dcterms: <http://purl.org/dc/terms/>. @prefix xsd: <http://www.w3.org/2001/XMLSchema#>.`;
@@ -218,13 +218,13 @@ const triples = fc
   .map(([subject, predicate, object]) => quad(subject, predicate, object));
 
 /** Arbitrary resources for a tree. If two paths collide, the later one is dropped. */
-export interface DrawnTree {
+export interface SampledTree {
   readonly graphs: readonly { readonly path: string; readonly triples: readonly BaseQuad[] }[];
   readonly files: readonly Omit<ByteResource, 'kind'>[];
   readonly containers: readonly string[];
 }
 
-export const drawnTrees: fc.Arbitrary<DrawnTree> = fc.record({
+export const arbitraryTrees: fc.Arbitrary<SampledTree> = fc.record({
   graphs: fc.array(fc.record({ path: paths, triples: fc.array(triples, { maxLength: 12 }) }), {
     maxLength: 5,
   }),
@@ -242,7 +242,7 @@ export const drawnTrees: fc.Arbitrary<DrawnTree> = fc.record({
   ),
 });
 
-export async function treeOf(drawn: DrawnTree): Promise<ResourceTree> {
+export async function treeOf(drawn: SampledTree): Promise<ResourceTree> {
   const resources: Resource[] = [];
   const containers: string[] = [];
   const fits = (more: readonly Resource[], empty: readonly string[]): boolean => {

@@ -9,7 +9,7 @@ import { Parser } from 'n3';
 
 const ACL = 'http://www.w3.org/ns/auth/acl#';
 
-export interface Habits {
+export interface ServerQuirks {
   /** Imitates Node Solid Server, which ignores preconditions on containers and reserialises JSON. */
   readonly ofNode?: boolean;
   /** A path whose connection drops in the middle of the response. */
@@ -36,10 +36,10 @@ export class SmallSolidServer {
   /** The mutating requests that the server has received. */
   readonly changes: string[] = [];
   url = '';
-  private readonly habits: Habits;
+  private readonly habits: ServerQuirks;
   private readonly server = createServer((request, response) => void this.answer(request, response));
 
-  constructor(habits: Habits = {}) {
+  constructor(habits: ServerQuirks = {}) {
     this.habits = habits;
   }
 

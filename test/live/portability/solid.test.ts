@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { EMPTY_CONSENT_LOG, READING_USE } from '../../../core/schema/consent-documents.ts';
 import { readArchive, writeArchive } from '../../../live/portability/archive.ts';
-import { consentedIn, MAX_RECEIPTS } from '../../../live/portability/owner-documents.ts';
+import { authorisedReadersIn, MAX_RECEIPTS } from '../../../live/portability/owner-documents.ts';
 import { accessOf } from '../../../live/portability/solid-access.ts';
 import { putOnSolidServer } from '../../../live/portability/solid-upload.ts';
 import { linkTo, SolidError, type SolidLocation } from '../../../live/portability/solid-http.ts';
@@ -9,8 +9,8 @@ import { readFromSolidServer } from '../../../live/portability/solid-server.ts';
 import { createTree, type Resource } from '../../../live/portability/tree.ts';
 import { permit, signProposal } from '../../../sim/people/signed-consent.ts';
 import { itLong } from '../../support/long.ts';
-import { Owners, POD_NUMBER, podOfAnn } from './sample-pods.ts';
-import { SmallSolidServer, type Habits } from './small-solid-server.ts';
+import { Owners, POD_NUMBER, samplePod } from './sample-pods.ts';
+import { SmallSolidServer, type ServerQuirks } from './small-solid-server.ts';
 
 const ANN = 'https://ann.example/card#me';
 
@@ -23,14 +23,16 @@ describe('a pod on a Solid server', () => {
     owners.close();
   });
 
-  async function serve(habits: Habits = {}): Promise<{ server: SmallSolidServer; place: SolidLocation }> {
+  async function serve(
+    habits: ServerQuirks = {},
+  ): Promise<{ server: SmallSolidServer; place: SolidLocation }> {
     const server = await new SmallSolidServer(habits).start();
     servers.push(server);
     return { server, place: { url: `${server.url}/pod/`, headers: { authorization: `WebID ${ANN}` } } };
   }
 
   async function carry(place: SolidLocation, more: readonly Resource[] = [], webId = ANN) {
-    const { containers, resources } = await podOfAnn();
+    const { containers, resources } = await samplePod();
     const archive = owners.archive(ann, createTree([...resources, ...more], containers));
     const packed = await writeArchive(archive, ann, owners.ids);
     const changed = await putOnSolidServer(packed, archive, place, accessOf([], webId, new Map(), 0));
@@ -201,7 +203,12 @@ describe('a pod on a Solid server', () => {
       answer: '',
     });
     const consent = { ...EMPTY_CONSENT_LOG, matters: [permit(notary, owner, 'pod', proposal, 1)] };
-    const consented = consentedIn({ ...owners.documents(ann), consent }, owners.ids, owner, POD_NUMBER);
+    const consented = authorisedReadersIn(
+      { ...owners.documents(ann), consent },
+      owners.ids,
+      owner,
+      POD_NUMBER,
+    );
     const webIds = new Map([[owners.of('bob').id, 'https://bob.example/#me']]);
     expect(accessOf(consented, ANN, webIds, 0).readers).to.deep.equal([]);
   });

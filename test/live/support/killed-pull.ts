@@ -4,7 +4,14 @@ import { expect } from 'chai';
 import { Caller } from '../../../live/client/caller.ts';
 import { openIdentity } from '../../../live/base/identity.ts';
 import { NodeChild } from '../../../live/pilot/node-child.ts';
-import { CHUNK_BYTES, described, MODEL, ModelTown, townNode, writeModel } from './model-cluster.ts';
+import {
+  CHUNK_BYTES,
+  versionDescription,
+  MODEL,
+  ModelCluster,
+  modelClusterNode,
+  writeModel,
+} from './model-cluster.ts';
 import { askUntil, expectReplays, pilotNode, readMetric, sleep, until } from './pilot.ts';
 
 /** Seeded, to make failures reproducible. The machine's timing adds enough randomness. */
@@ -20,18 +27,18 @@ function createDraw(seed: number): (below: number) => number {
 export function describeKilledPull(kills: number, sizeBytes: number): void {
   describe('R7.2-1: a model download interrupted by crashes', function () {
     this.timeout(300_000);
-    let town: ModelTown;
+    let town: ModelCluster;
     let child: NodeChild | null = null;
 
     before(async () => {
-      const puller = { ...townNode('france/puller'), wantedModels: [MODEL] };
+      const puller = { ...modelClusterNode('france/puller'), wantedModels: [MODEL] };
       const nodes = [
         pilotNode('france/front', 'eu/fr', ['gateway', 'index']),
-        townNode('france/one'),
-        townNode('france/two'),
+        modelClusterNode('france/one'),
+        modelClusterNode('france/two'),
         puller,
       ];
-      town = await ModelTown.open(nodes, [], undefined, ['france/puller']);
+      town = await ModelCluster.open(nodes, [], undefined, ['france/puller']);
     });
 
     after(async () => {
@@ -54,7 +61,7 @@ export function describeKilledPull(kills: number, sizeBytes: number): void {
       const path = town.path('model.onnx');
       writeModel(path, sizeBytes);
       const bytes = readFileSync(path);
-      const release = await town.publish('one', path, described(1), null);
+      const release = await town.publish('one', path, versionDescription(1), null);
       expect(release.chunks.length).to.be.greaterThan(kills);
       expect(
         await until(() => town.node('two').live.driver.node.models!.registry.entries.size === 1, 10_000),

@@ -11,7 +11,7 @@ import { explainReceived } from '../../../core/wording/released.ts';
 import { readCard } from '../../../live/client/caller.ts';
 
 /** A WebSocket to an anonymous user port, as clients of releases up to 0.2.0 open it. */
-export interface Voice {
+export interface LegacySocket {
   readonly socket: Socket;
   /** The node's nonce, and the number of the last frame sent. */
   readonly sent: { readonly nonce: Uint8Array; n: number };
@@ -19,7 +19,7 @@ export interface Voice {
   readonly nonce: Uint8Array;
 }
 
-export async function openVoice(url: string): Promise<Voice> {
+export async function openLegacySocket(url: string): Promise<LegacySocket> {
   const nonce = randomBytes(32);
   const socket = io(url, {
     transports: ['websocket'],
@@ -32,7 +32,7 @@ export async function openVoice(url: string): Promise<Voice> {
 
 /** Builds the next frame of the connection, signed by `signer`. */
 export function signed(
-  voice: Voice,
+  voice: LegacySocket,
   bytes: Uint8Array,
   signer: Identity,
   contents: FrameContent[] = [],
@@ -42,7 +42,7 @@ export function signed(
   return [signer.publicKey, place.n, bytes, signature, ...joinContents(contents)];
 }
 
-export interface Heard {
+export interface ReceivedMessage {
   readonly kind: number;
   readonly n: number;
   readonly body: unknown;
@@ -53,17 +53,17 @@ export interface Heard {
  */
 export class Caller {
   readonly identity: Identity;
-  private readonly voice: Voice;
+  private readonly voice: LegacySocket;
   readonly ids: LiveIds;
   private readonly to: string;
-  private readonly heard: Heard[] = [];
+  private readonly heard: ReceivedMessage[] = [];
   private nextN = 1;
 
   static async open(url: string, identity: Identity, ids = new LiveIds([])): Promise<Caller> {
-    return new Caller(await openVoice(url), (await readCard(url)).id, identity, ids);
+    return new Caller(await openLegacySocket(url), (await readCard(url)).id, identity, ids);
   }
 
-  private constructor(voice: Voice, to: string, identity: Identity, ids: LiveIds) {
+  private constructor(voice: LegacySocket, to: string, identity: Identity, ids: LiveIds) {
     this.voice = voice;
     this.to = to;
     this.identity = identity;
@@ -89,8 +89,9 @@ export class Caller {
   }
 
   /** Returns the next reply to a request that is of the given kind or a refusal, or null after a timeout. */
-  async hear(n: number, kind: number, withinMs = 10_000): Promise<Heard | null> {
-    const isIt = (one: Heard): boolean => one.n === n && (one.kind === kind || one.kind === REFUSED);
+  async hear(n: number, kind: number, withinMs = 10_000): Promise<ReceivedMessage | null> {
+    const isIt = (one: ReceivedMessage): boolean =>
+      one.n === n && (one.kind === kind || one.kind === REFUSED);
     await until(() => this.heard.some(isIt), withinMs);
     return this.heard.find(isIt) ?? null;
   }

@@ -12,7 +12,7 @@ import type { LiveNode } from '../../../live/node/live-node.ts';
 import type { PreparedNode } from '../../../live/pilot/layout.ts';
 
 /** Starts a node. Its failures and the errors in its log are added to `failed`. */
-export async function startHere(
+export async function startInProcess(
   { folder, launch }: PreparedNode,
   failed: Error[],
   hooks: Partial<Launcher> = {},

@@ -17,7 +17,7 @@ import type { NodeModels } from '../../../live/node/model-sync.ts';
 import type { ResolvedNode } from '../../../sim/scenario/resolved.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from './pilot.ts';
 import type { NodeHost } from '../../../live/host/node-host.ts';
-import { startHere } from './local-nodes.ts';
+import { startInProcess } from './local-nodes.ts';
 
 export const MODEL = 'lifeos/sense-maker-v1';
 /** Just large enough to be stored as a file and fetched separately, so that small models have many chunks. */
@@ -97,7 +97,7 @@ function writeGraph(
 }
 
 /** Returns the publisher's description of a test version. */
-export function described(version: number, changes: Partial<Description> = {}): Description {
+export function versionDescription(version: number, changes: Partial<Description> = {}): Description {
   return {
     name: MODEL,
     version,
@@ -112,7 +112,7 @@ export function described(version: number, changes: Partial<Description> = {}): 
   };
 }
 
-export interface TownNode {
+export interface ModelClusterNode {
   readonly name: string;
   readonly host: NodeHost;
   readonly live: LiveNode;
@@ -121,9 +121,9 @@ export interface TownNode {
 }
 
 /** A federation of live nodes in this process, with a model publisher. */
-export class ModelTown {
+export class ModelCluster {
   readonly folder: string;
-  readonly nodes: readonly TownNode[];
+  readonly nodes: readonly ModelClusterNode[];
   /** Errors that the nodes reported. */
   readonly failed: readonly Error[];
   /** Names of the peers that a node caught sending corrupt content. */
@@ -137,18 +137,18 @@ export class ModelTown {
     peerings: [string, string][] = [],
     wrap: (name: string, listener: RequestListener) => RequestListener = (_name, listener) => listener,
     apart: readonly string[] = [],
-  ): Promise<ModelTown> {
+  ): Promise<ModelCluster> {
     const folder = makeFolder();
     const pilot = pilotOf(specs, peerings);
     const scenario = { ...pilot, parameters: { ...pilot.parameters, ...QUICK } };
     const members = await layOut(scenario, { folder });
     const failed: Error[] = [];
     const lies: string[] = [];
-    const nodes: TownNode[] = [];
+    const nodes: ModelClusterNode[] = [];
     const isApart = ({ spec }: PreparedNode): boolean => apart.includes(spec.name);
     for (const member of members.filter((one) => !isApart(one))) {
       const { name } = member.spec;
-      const host = await startHere(member, failed, {
+      const host = await startInProcess(member, failed, {
         onNoted: (envelope) => {
           const liar = nodes.find((one) => one.name === name)?.live.liarIn(envelope);
           if (liar) lies.push(liar);
@@ -159,19 +159,19 @@ export class ModelTown {
       nodes.push({ name, host, live, models: modelSyncOf(console), url: member.url });
     }
     // Wait for full membership, because nodes send no requests to unknown peers.
-    const clusterOf = ({ live }: TownNode): string => live.driver.node.config.manifest.cluster;
-    const isReady = (one: TownNode): boolean => {
+    const clusterOf = ({ live }: ModelClusterNode): string => live.driver.node.config.manifest.cluster;
+    const isReady = (one: ModelClusterNode): boolean => {
       const { phase, membership } = one.live.driver.node;
       const clusterNodes = nodes.filter((other) => clusterOf(other) === clusterOf(one));
       return phase === READY && membership!.table.liveCount === clusterNodes.length;
     };
     expect(await until(() => nodes.every(isReady), 20_000)).to.equal(true);
-    return new ModelTown(folder, nodes, failed, lies, members.filter(isApart));
+    return new ModelCluster(folder, nodes, failed, lies, members.filter(isApart));
   }
 
   private constructor(
     folder: string,
-    nodes: TownNode[],
+    nodes: ModelClusterNode[],
     failed: Error[],
     lies: string[],
     apart: readonly PreparedNode[],
@@ -183,7 +183,7 @@ export class ModelTown {
     this.lies = lies;
   }
 
-  node(name: string): TownNode {
+  node(name: string): ModelClusterNode {
     return this.nodes.find((node) => node.name.endsWith(`/${name}`))!;
   }
 
@@ -233,6 +233,6 @@ export class ModelTown {
   }
 }
 
-export function townNode(name: string, region = 'eu/fr'): ResolvedNode {
+export function modelClusterNode(name: string, region = 'eu/fr'): ResolvedNode {
   return { ...pilotNode(name, region, ['compute']), compute: { gpuMemoryBytes: 24e9, supportedModels: [] } };
 }

@@ -13,7 +13,7 @@ const GUARDED = ROUTES.filter(({ allow }) => allow !== 'public');
 export const nameOf = ({ method, path }: Pick<RouteRule, 'path'> & { method: string }) =>
   `${method.toUpperCase()} ${path}`;
 
-export const closedTo = (role: string) => GUARDED.filter(({ allow }) => !allow.includes(role as never));
+export const routesClosedTo = (role: string) => GUARDED.filter(({ allow }) => !allow.includes(role as never));
 
 export interface Caller {
   signer?: Identity;

@@ -6,7 +6,7 @@ import { concat, encodeBytes, encodeInt, encodeString } from '../../../live/devi
 const LENGTH = 64;
 const ROW_BYTES = FEATURE_COUNT * LENGTH * 4;
 
-export interface Split {
+export interface SplitModelOptions {
   /** The location of the weights, as declared in the graph. */
   readonly location?: string;
   /** Number of bytes of the weights to write to the data file. */
@@ -18,7 +18,7 @@ export interface Split {
  * constant in a branch are stored consecutively in a separate file. Returns the bytes of the equivalent
  * single-file model.
  */
-export function writeSplitModel(folder: string, name: string, split: Split = {}): Uint8Array {
+export function writeSplitModel(folder: string, name: string, split: SplitModelOptions = {}): Uint8Array {
   const { location = `${name}.data`, bytes = 2 * ROW_BYTES } = split;
   const weights = Float32Array.from({ length: 2 * FEATURE_COUNT * LENGTH }, (_, i) => Math.sin(i) / 8);
   const data = new Uint8Array(weights.buffer);

@@ -1,7 +1,7 @@
 import { program } from '../../../cli/main.ts';
 
 /** Runs `watershed LINE` in this process, with `~` standing for the folder. */
-export async function runLine(line: string, folder: string): Promise<{ code: number; said: string }> {
+export async function runCommandLine(line: string, folder: string): Promise<{ code: number; said: string }> {
   const words = (line.match(/"[^"]*"|\S+/g) ?? []).map((word) =>
     word.replaceAll('"', '').replace('~', folder),
   );

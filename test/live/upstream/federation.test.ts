@@ -22,7 +22,7 @@ import {
   until,
   type Json,
 } from '../support/pilot.ts';
-import { runLine } from '../support/terminal.ts';
+import { runCommandLine } from '../support/terminal.ts';
 import { answer, delta, events, reply, ScriptedServer, usage } from './scripted-server.ts';
 
 const KEY = 'sk-secret-0123456789';
@@ -146,7 +146,7 @@ describe('a live federation with upstream servers', function () {
   });
 
   it("R5.3-6: bills the server's token counts, and bills a cancelled stream too", async () => {
-    const type = async (line: string) => (await runLine(line, nodesFolder)).code;
+    const type = async (line: string) => (await runCommandLine(line, nodesFolder)).code;
     const ann = openIdentity(join(nodesFolder, 'ann'));
     expect(await type('ledger tariff --fixed 1EUR --lifeline 20 --block 0.004EUR --dir ~')).to.equal(0);
     expect(await type(`ledger subscribe ${ann.id} --prepaid 0 --dir ~`)).to.equal(0);

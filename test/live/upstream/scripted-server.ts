@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import type { Json } from '../support/pilot.ts';
 
-export interface Received {
+export interface ReceivedRequest {
   readonly path: string;
   readonly headers: IncomingHttpHeaders;
   readonly body: Json;
@@ -13,10 +13,10 @@ export interface Received {
   readonly closed: Promise<unknown>;
 }
 
-export type Script = (response: ServerResponse, request: Received) => unknown;
+export type Script = (response: ServerResponse, request: ReceivedRequest) => unknown;
 
 export class ScriptedServer {
-  readonly requests: Received[] = [];
+  readonly requests: ReceivedRequest[] = [];
   connections = 0;
   url = '';
   script: Script;

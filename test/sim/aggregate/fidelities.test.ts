@@ -23,7 +23,7 @@ import {
   tariffOf,
   useOf,
 } from '../../core/economy/fixtures.ts';
-import { law } from '../../support/property.ts';
+import { itProperty } from '../../support/property.ts';
 import { load, TOWN } from './support.ts';
 
 const shipped = (name: string) =>
@@ -33,7 +33,7 @@ const upTo = (max: number, min = 0) => fc.integer({ min, max });
 describe('aggregate mode and the message level', function () {
   this.timeout(120_000);
 
-  law(
+  itProperty(
     "a month's total gives the same bill as its requests one by one",
     fc.tuple(
       fc.array(upTo(30_000, 1), { minLength: 3 }),
@@ -60,7 +60,7 @@ describe('aggregate mode and the message level', function () {
     { seed: 1, runs: 300 },
   );
 
-  law(
+  itProperty(
     "a scripted vote has the protocol's tally",
     fc.tuple(
       fc.array(fc.constantFrom('yes', 'no', 'absent', 'delegating'), { minLength: 2, maxLength: 30 }),

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { withChecks } from '../../../sim/checks/suspensions.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
-import { partOf } from '../../../sim/study/stored-run.ts';
+import { storedRunOf } from '../../../sim/study/stored-run.ts';
 import { RunRecord } from '../../../sim/tables/record.ts';
 
 /** Asserts that a run has the same summary, metrics and tables whether or not the internal checks run. */
@@ -10,7 +10,7 @@ export function expectSameResults(scenario: ResolvedScenario): void {
     // Both runs get the same hash, because each table row contains it.
     const record = new RunRecord(withChecks(scenario, checks), '0'.repeat(64));
     const { summary } = record;
-    const part = partOf(record);
+    const part = storedRunOf(record);
     const guarantees = Object.entries(summary.invariants).filter(([, { tier }]) => tier === 'guarantee');
     return {
       ...part,

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { phasesOf, type Phase } from '../../../sim/checks/phases.ts';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
-import { SECOND_US, at, moment, runUntil, withFaults } from '../support/faulty-world.ts';
+import { SECOND_US, at, instantFaultAt, runUntil, withFaults } from '../support/faulty-world.ts';
 
 /** When each phase begins, in seconds. */
 function phasesFor(faults: ResolvedFault[], seconds = 60): [Phase, number][] {
@@ -32,7 +32,7 @@ describe('the phases of a run', () => {
   });
 
   it('stay in during until a restarted node has recovered', () => {
-    const restarted = phasesFor([{ kind: 'restart', ...moment(20) }]);
+    const restarted = phasesFor([{ kind: 'restart', ...instantFaultAt(20) }]);
     expect(restarted.map(([phase]) => phase)).to.deep.equal(['before', 'during', 'after']);
     expect(restarted[2][1]).to.be.within(21, 40);
   });

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { GONE } from '../../../core/membership/affiliation.ts';
 import { RestartConsistency } from '../../../sim/checks/restart-determinism.ts';
-import { FRANCE_COMPUTE, setStage } from '../invariants/stage.ts';
+import { FRANCE_COMPUTE, createStage } from '../invariants/stage.ts';
 
 describe('restarts-alike', () => {
   /** Applies `change`, then ticks the invariant until it has checked every node. */
-  function look(change: (stage: ReturnType<typeof setStage>) => void): RestartConsistency {
-    const stage = setStage();
+  function look(change: (stage: ReturnType<typeof createStage>) => void): RestartConsistency {
+    const stage = createStage();
     const { world, lineage } = stage;
     change(stage);
     const invariant = new RestartConsistency(lineage);

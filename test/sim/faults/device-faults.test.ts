@@ -24,11 +24,11 @@ import { completeWrite, store } from '../../../sim/devices/disk.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { World } from '../../../sim/world/world.ts';
-import { envelopeOf, pageOf, Rig, countRefusals } from '../../support/rig.ts';
+import { envelopeOf, loadPageOf, Rig, countRefusals } from '../../support/rig.ts';
 import {
   at,
   COMPUTE,
-  moment,
+  instantFaultAt,
   nodeRecordOf,
   outcomesOf,
   runUntil,
@@ -58,7 +58,7 @@ describe('disk faults', () => {
       withFaults(
         { kind: 'tornWrite', ...at(10, 20) },
         { kind: 'crash', point: 'before-sync', ...at(10, 14) },
-        { kind: 'restart', ...moment(12) },
+        { kind: 'restart', ...instantFaultAt(12) },
       ),
       60,
     );
@@ -75,7 +75,7 @@ describe('disk faults', () => {
 
   it('lostWrite: an acknowledged write is lost in a crash, so the node reuses a version', () => {
     const lying = { kind: 'lostWrite', ...at(10, 20) } as const;
-    const restarts = [12, 14].map((s): ResolvedFault => ({ kind: 'restart', ...moment(s) }));
+    const restarts = [12, 14].map((s): ResolvedFault => ({ kind: 'restart', ...instantFaultAt(s) }));
     const { world } = runUntil(withFaults(lying, ...restarts), 13);
     expect(world.machines[COMPUTE].node.manifestVersion).to.equal(2);
     world.run(19 * SECOND_US);
@@ -90,7 +90,10 @@ describe('disk faults', () => {
 
   it('bitRot: LOADED reports corruption, and a new epoch supersedes earlier announcements', () => {
     const loaded: Loaded[] = [];
-    const scenario = withFaults({ kind: 'bitRot', ...moment(10) }, { kind: 'restart', ...moment(12) });
+    const scenario = withFaults(
+      { kind: 'bitRot', ...instantFaultAt(10) },
+      { kind: 'restart', ...instantFaultAt(12) },
+    );
     const { world } = simulate(scenario, {
       watchers: [
         {
@@ -115,7 +118,10 @@ describe('disk faults', () => {
 
   it('fullDisk: the node retries every second and becomes ready only once its version is stored', () => {
     const stored: number[] = [];
-    const scenario = withFaults({ kind: 'fullDisk', ...at(10, 15) }, { kind: 'restart', ...moment(11) });
+    const scenario = withFaults(
+      { kind: 'fullDisk', ...at(10, 15) },
+      { kind: 'restart', ...instantFaultAt(11) },
+    );
     const { world, notes } = runUntil(scenario, 14.5);
     const { node } = world.machines[COMPUTE];
     expect([node.phase, nodeRecordOf(world.machines[COMPUTE])?.manifestVersion]).to.deep.equal([STORING, 1]);
@@ -146,7 +152,7 @@ describe('disk faults', () => {
   });
 
   it('stalledDisk: replies arrive when the fault ends, or after the given delay', () => {
-    const restart: ResolvedFault = { kind: 'restart', ...moment(11) };
+    const restart: ResolvedFault = { kind: 'restart', ...instantFaultAt(11) };
     const held = runUntil(withFaults({ kind: 'stalledDisk', byUs: null, ...at(10, 20) }, restart), 19).world;
     expect(held.machines[COMPUTE].node.phase).not.to.equal(READY);
     expect(held.machines[COMPUTE].platter.held).to.have.length(1);
@@ -164,7 +170,7 @@ describe('disk faults', () => {
     const { world } = runUntil(
       withFaults(
         { kind: 'stalledDisk', byUs: null, ...at(10, 20) },
-        { kind: 'restart', ...moment(11) },
+        { kind: 'restart', ...instantFaultAt(11) },
         { kind: 'crash', ...at(12, 13) },
       ),
       40,
@@ -321,7 +327,7 @@ describe('a node with a failing disk', () => {
   it('reports the failure, and retries a read or write after one second', () => {
     const { rig, asked } = start();
     const { node } = rig.station('front');
-    const refused = rig.deliver(condition(asked(), { ...pageOf(new Map()), condition: DISK_FAILED }));
+    const refused = rig.deliver(condition(asked(), { ...loadPageOf(new Map()), condition: DISK_FAILED }));
     expect(refused.map(({ to, body }) => [to, NOTES[(body as Noted).note]])).to.deep.equal([
       [OBSERVER, 'unstored'],
     ]);
@@ -354,7 +360,7 @@ describe('a node with a failing disk', () => {
     const page = { entries: [old], corrupt: [], next: NODE_KEY, condition: DISK_FINE };
     const [more] = rig.deliver(condition(asked(), page));
     expect([more.kind, more.body, node.phase]).to.deep.equal([LOAD, { after: NODE_KEY }, LOADING]);
-    rig.deliver(condition(asked(), { ...pageOf(new Map()), condition: DISK_FAILED }));
+    rig.deliver(condition(asked(), { ...loadPageOf(new Map()), condition: DISK_FAILED }));
     rig.nowUs += SECOND_US;
     const [again] = rig.wake('front');
     expect([again.kind, again.body]).to.deep.equal([LOAD, { after: '' }]);

@@ -10,7 +10,7 @@ import type { ResolvedFault, ResolvedScenario } from '../../../sim/scenario/reso
 import { countMissing } from '../../../sim/base/tally.ts';
 import { World, type Fate } from '../../../sim/world/world.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
-import { shareOf } from '../../support/long.ts';
+import { caseCount } from '../../support/long.ts';
 
 const S = 1_000_000;
 const MS = 1_000;
@@ -457,7 +457,7 @@ describe('message conservation', () => {
           expect(countMissing(world.tally, census), `at ${nowUs} µs`).to.equal(0);
         }
       }),
-      { seed: 1, numRuns: shareOf(60) },
+      { seed: 1, numRuns: caseCount(60) },
     );
     expect(Math.min(held, waiting), 'some were held, some waited').to.be.greaterThan(0);
   });

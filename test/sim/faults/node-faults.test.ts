@@ -6,9 +6,9 @@ import { simulate } from '../../../sim/explore/simulate.ts';
 import { World, type Watcher } from '../../../sim/world/world.ts';
 import {
   at,
-  atHome,
+  localRequestsBetween,
   COMPUTE,
-  moment,
+  instantFaultAt,
   nodeRecordOf,
   outcomesOf,
   runUntil,
@@ -20,7 +20,7 @@ import { countRefusals } from '../../support/rig.ts';
 const BUSY: ResolvedFault[] = [
   { kind: 'crash', point: 'before-ack', ...at(10, 14) },
   { kind: 'tornWrite', ...at(14, 20) },
-  { kind: 'restart', ...moment(12) },
+  { kind: 'restart', ...instantFaultAt(12) },
   { kind: 'restore', ...at(13, 21, ['france/front']) },
   { kind: 'slowNode', toPpm: 100_000, ...at(16, 22, ['france/front', 'france/compute']) },
   { kind: 'clock', driftPpm: 150, offsetUs: 2e6, stepUs: -30e6, ...at(5, 30, ['france/front']) },
@@ -67,7 +67,7 @@ describe('node fault injection', () => {
       it(`crash ${point}: the disk holds version ${version}, and the next boot increments it`, () => {
         const scenario = withFaults(
           { kind: 'crash', point, ...at(10, 20) },
-          { kind: 'restart', ...moment(12) },
+          { kind: 'restart', ...instantFaultAt(12) },
         );
         const { world } = runUntil(scenario, 15);
         const { isUp, node, lives } = world.machines[COMPUTE];
@@ -97,7 +97,7 @@ describe('node fault injection', () => {
       expect(world.machines[COMPUTE].isUp).to.equal(false);
       world.run(21 * SECOND_US);
       expect(world.machines[COMPUTE].isUp).to.equal(true);
-      const restarted = runUntil(withFaults(...both, { kind: 'restart', ...moment(13) }), 21).world;
+      const restarted = runUntil(withFaults(...both, { kind: 'restart', ...instantFaultAt(13) }), 21).world;
       expect(restarted.machines[COMPUTE].lives).to.equal(2);
     });
 
@@ -176,7 +176,7 @@ describe('node fault injection', () => {
     it('slowNode: steps and accelerator take ten times as long, and only while it lasts', () => {
       const { world } = runUntil(withFaults({ kind: 'slowNode', toPpm: 100_000, ...at(10, 20) }), 60);
       const computedUs = (from: number, until: number): number[] =>
-        atHome(world.users.requests, from, until).flatMap(({ answer, want }) =>
+        localRequestsBetween(world.users.requests, from, until).flatMap(({ answer, want }) =>
           answer === null
             ? []
             : [answer.computedUs / Math.ceil((want.contextTokens / 8_000 + want.maxTokens / 60) * 1e6)],

@@ -23,7 +23,7 @@ export interface Stage {
   readonly worldly: UserRequest;
 }
 
-export function setStage(changes: Partial<ResolvedScenario> = {}): Stage {
+export function createStage(changes: Partial<ResolvedScenario> = {}): Stage {
   const { world } = simulate(tinyScenario({ faults: [], ...changes }));
   const lineage = new Lineage();
   for (const request of world.users.requests) {

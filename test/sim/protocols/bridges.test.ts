@@ -4,7 +4,7 @@ import { OK, STAGE_FEDERATION } from '../../../core/schema/outcomes.ts';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { World } from '../../../sim/world/world.ts';
-import { inARow } from '../support/row-of-clusters.ts';
+import { clustersInARow } from '../support/row-of-clusters.ts';
 import { peeringOf } from '../support/tiny-scenario.ts';
 
 const SECOND_US = 1_000_000;
@@ -29,7 +29,7 @@ const heardBy = (world: World, name: string): string[] => {
 
 describe('bridges', () => {
   it('keep two sessions with a peered cluster that has two bridges (R5.2-4)', () => {
-    const { world, checker } = simulate(inARow(['france', 'brazil']));
+    const { world, checker } = simulate(clustersInARow(['france', 'brazil']));
     for (const { node } of world.machines) {
       if (node.bridge === null) continue;
       const up = node.bridge.sessions.sessions.filter(({ isUp, rttUs }) => isUp && rttUs > 60_000);
@@ -46,7 +46,7 @@ describe('bridges', () => {
   for (const lost of ['france/bridge-1', 'brazil/bridge-2']) {
     it(`fail over to the other bridge when ${lost} crashes`, () => {
       const atUs = 25 * SECOND_US;
-      const simulation = simulate(inARow(['france', 'brazil'], { faults: [crash(lost, atUs)] }));
+      const simulation = simulate(clustersInARow(['france', 'brazil'], { faults: [crash(lost, atUs)] }));
       const { world } = simulation;
       expect(simulation.verdict().verdict).to.equal('pass');
       const [ok, all] = okOf(world, atUs + 6 * SECOND_US);
@@ -61,7 +61,7 @@ describe('bridges', () => {
     const row = ['a0', 'b1', 'c2', 'd3', 'e4', 'f5'];
     const eventually = [{ goal: 'clusters-discovered' as const, withinUs: 20 * SECOND_US }];
     const expectations = { okAtLeastPpm: 0, sometimes: [], never: [], eventually };
-    const simulation = simulate(inARow(row, { expectations, workloads: [] }));
+    const simulation = simulate(clustersInARow(row, { expectations, workloads: [] }));
     expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
     expect(heardBy(simulation.world, 'a0/bridge-1')).to.deep.equal(row.slice(0, 4));
     expect(heardBy(simulation.world, 'c2/bridge-2')).to.deep.equal(row);
@@ -72,7 +72,7 @@ describe('bridges', () => {
     const eventually = [{ goal: 'clusters-discovered' as const, withinUs: 20 * SECOND_US }];
     const expectations = { okAtLeastPpm: 0, sometimes: [], never: [], eventually };
     const { verdict, reasons } = simulate(
-      inARow(['a0', 'b1', 'c2'], { expectations, workloads: [], faults: [cut] }),
+      clustersInARow(['a0', 'b1', 'c2'], { expectations, workloads: [], faults: [cut] }),
     ).verdict();
     expect(verdict).to.equal('stalled');
     expect(reasons.join('\n')).to.match(/clusters-discovered: a0\/bridge-1 has not discovered c2/);
@@ -80,7 +80,7 @@ describe('bridges', () => {
 
   it('R5.2-4: serve requests only between a peering’s start and end', () => {
     const terms = { ...peeringOf('france', 'brazil'), fromUs: 20 * SECOND_US, untilUs: 30 * SECOND_US };
-    const simulation = simulate(inARow(['france', 'brazil'], { peerings: [terms] }));
+    const simulation = simulate(clustersInARow(['france', 'brazil'], { peerings: [terms] }));
     const { world } = simulation;
     expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
     const [before, , after] = [okOf(world, 0, 19e6), okOf(world, 20e6, 30e6), okOf(world, 30e6)];

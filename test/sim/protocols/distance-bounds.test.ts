@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { fileURLToPath } from 'node:url';
-import { healthOf, reachKm } from '../../../core/membership/health.ts';
+import { healthOf, maxDistanceKm } from '../../../core/membership/health.ts';
 import { loadScenario } from '../../../sim/explore/load.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 
@@ -12,7 +12,7 @@ const PARIS_FRANKFURT_KM = 479;
 
 describe('the upper bound on a member’s distance', () => {
   it('is half the distance that light travels in the shortest round trip', () => {
-    expect([2_000, 20_000, 1].map(reachKm)).to.deep.equal([300, 2_998, 1]);
+    expect([2_000, 20_000, 1].map(maxDistanceKm)).to.deep.equal([300, 2_998, 1]);
   });
 
   it('R8.1-3: is never below the true distance, and separates local from remote members', () => {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Settlement } from '../../../core/economy/settlement/state.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { World } from '../../../sim/world/world.ts';
-import { pricedRow } from '../support/priced-clusters.ts';
+import { pricedClusters } from '../support/priced-clusters.ts';
 
 function settledBy({ machines }: World): number[] {
   return machines.flatMap(({ node }) => {
@@ -15,7 +15,7 @@ function settledBy({ machines }: World): number[] {
 
 describe('settlement between clusters', () => {
   it('R2-9: all bridges agree on the amount settled for cross-cluster work', () => {
-    const simulation = simulate(pricedRow());
+    const simulation = simulate(pricedClusters());
     expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
     const settled = settledBy(simulation.world);
     expect(settled).to.have.length(4);
@@ -25,7 +25,7 @@ describe('settlement between clusters', () => {
   });
 
   it('R2-9: a month is settled soon after it ends, even if traffic has stopped', () => {
-    const row = pricedRow({ durationUs: 58e6 });
+    const row = pricedClusters({ durationUs: 58e6 });
     const workloads = row.workloads.map((group) => ({ ...group, untilUs: 35e6 }));
     const { machines } = simulate({ ...row, workloads }).world;
     const counts = machines.flatMap(({ node }) => {
@@ -37,7 +37,7 @@ describe('settlement between clusters', () => {
 
   it('R2-9: a debtor is reminded, then limited, and fully served again after paying', () => {
     const at = { afterUs: 0, fromUs: 60e6, sharePpm: 1e6 };
-    const row = pricedRow({ durationUs: 90e6 });
+    const row = pricedClusters({ durationUs: 90e6 });
     const { world, checker } = simulate({
       ...row,
       workloads: row.workloads.map((group) => ({ ...group, untilUs: 85e6 })),

@@ -10,7 +10,7 @@ import type { SeedResult } from '../../../sim/explore/fuzz.ts';
 import type { QueueConnection } from '../../../sim/queue/submit.ts';
 import { parseRedisUrl } from '../../../sim/queue/redis.ts';
 import { analyse } from '../../../sim/study/analysis.ts';
-import type { MakeParts } from '../../../sim/study/batches.ts';
+import type { RunExecutor } from '../../../sim/study/batches.ts';
 import { Study, type Progress } from '../../../sim/study/study.ts';
 import { writeStudyFolder } from '../../../sim/study/study-folder.ts';
 import type { Variant } from '../../../sim/study/variant.ts';
@@ -23,8 +23,8 @@ import { itLong } from '../../support/long.ts';
 const built = async <T>(path: string): Promise<T> =>
   (await import(new URL(`../../../dist/${path}`, import.meta.url).href)) as T;
 const { runSeeds } = await built<typeof import('../../../sim/explore/pool.ts')>('sim/explore/pool.js');
-const { partsOnCores } = await built<typeof import('../../../sim/study/pool.ts')>('sim/study/pool.js');
-const { partsByWorkers, seedsByWorkers } =
+const { runOnThreads } = await built<typeof import('../../../sim/study/pool.ts')>('sim/study/pool.js');
+const { runOnWorkers, fuzzOnWorkers } =
   await built<typeof import('../../../sim/queue/runs.ts')>('sim/queue/runs.js');
 const WORKER = new URL('../../../dist/cli/experiments/worker.js', import.meta.url).href;
 
@@ -100,7 +100,7 @@ describe('runs on many machines', function () {
    */
   function ask(news: string[], isDone: () => boolean): Promise<void> {
     const seeded = [1, 2].map((seed) => ({ ...scenario, seed, durationUs: 24 * HOUR_US }));
-    return partsByWorkers(exchange(news))(
+    return runOnWorkers(exchange(news))(
       seeded,
       () => undefined,
       () => isOver || isDone(),
@@ -108,7 +108,7 @@ describe('runs on many machines', function () {
   }
 
   /** Runs a study and returns its tables. */
-  async function study(name: string, makeParts: MakeParts, onFirst = (): void => undefined) {
+  async function study(name: string, makeParts: RunExecutor, onFirst = (): void => undefined) {
     const path = join(folder, name);
     const onProgress = ({ done }: Progress): void => (done === 1 ? onFirst() : undefined);
     const runs = new Study(path, variants, { from: 1, to: 4 });
@@ -123,11 +123,11 @@ describe('runs on many machines', function () {
   }
 
   itLong('produce the same tables as one core, even if a worker is killed', async () => {
-    const expected = await study('here', partsOnCores(1));
+    const expected = await study('here', runOnThreads(1));
     // Wait for both workers, so that each has a job when the first result arrives.
     await until(() => server.ask('client', 'list').filter((line) => line.includes(':w:')).length === 2);
     const kill = (): void => void workers[0].kill('SIGKILL');
-    expect(await study('there', partsByWorkers(exchange()), kill)).to.deep.equal(expected);
+    expect(await study('there', runOnWorkers(exchange()), kill)).to.deep.equal(expected);
     await until(() => server.ask('xrange', server.ask('keys', '*:events')[0], '-', '+').includes('stalled'));
   });
 
@@ -137,7 +137,7 @@ describe('runs on many machines', function () {
     const there: SeedResult[] = [];
     const never = (): boolean => isOver;
     await runSeeds(scenario, seeds, 1, (result) => here.push(result), never);
-    const done = await seedsByWorkers(exchange(), scenario, seeds, (result) => there.push(result), never);
+    const done = await fuzzOnWorkers(exchange(), scenario, seeds, (result) => there.push(result), never);
     expect(done).to.equal(3);
     expect(there).to.deep.equal(here);
   });
@@ -183,7 +183,7 @@ describe('runs on many machines', function () {
 
   it('fail on a wrong password without revealing it', async () => {
     const place = parseRedisUrl(server.url.replace('sesame', 'barley'));
-    const refused = partsByWorkers({ place, tell: () => undefined })(
+    const refused = runOnWorkers({ place, tell: () => undefined })(
       [scenario],
       () => undefined,
       () => isOver,

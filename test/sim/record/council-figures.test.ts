@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { beginChain } from '../../../core/governance/log/chain.ts';
-import { lotOf } from '../../../core/governance/councils/lottery.ts';
+import { lotterySeedOf } from '../../../core/governance/councils/lottery.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { measure } from '../../../sim/study/measures.ts';
 import { World } from '../../../sim/world/world.ts';
@@ -32,7 +32,9 @@ describe('council metrics', function () {
   it('the tie-breaking lot of a first election depends on the seed', () => {
     const lotFor = (seed: number): number => {
       const { scopes, identities } = new World(load(federation('  regions: { eu: {} }', seed)));
-      return lotOf(beginChain(identities, { threshold: 1 }, scopes.at(-1)!.charter!.document.charter!));
+      return lotterySeedOf(
+        beginChain(identities, { threshold: 1 }, scopes.at(-1)!.charter!.document.charter!),
+      );
     };
     expect(new Set([1, 2, 3, 4, 1].map(lotFor)).size).to.equal(4);
   });

@@ -11,13 +11,13 @@ import { FAULT_KINDS } from '../../../sim/scenario/faults/fault-schema.ts';
 import {
   DECISION_WITNESSES,
   MONEY_WITNESSES,
-  TRUTHS,
+  ACTUAL_STATES,
 } from '../../../sim/scenario/expect/resolved-expectations.ts';
 import { ScenarioError } from '../../../sim/scenario/scenario-error.ts';
 import { formatProblems } from '../../../formats/problem-report.ts';
 import { wrapResolved } from '../../../sim/scenario/resolved-file.ts';
 import { changed, load, problemsOf, SMALL, told } from '../support/scenario-text.ts';
-import { shareOf } from '../../support/long.ts';
+import { caseCount } from '../../support/long.ts';
 
 /** One invalid edit: the text replacement, and the position and message that it should produce. */
 type Case = [title: string, from: string, to: string, told: string, expected: string, hint?: string];
@@ -314,7 +314,7 @@ const CASES: Case[] = [
       'CONSENT_REQUIRED, UNKNOWN_MODEL, NOT_ADMITTED, NOT_READY, UNKNOWN_OUTCOME, INTERNAL, INVALID_REQUEST, CANCELLED, ' +
       [
         ...NOTES.map((note) => `noted-${note}`),
-        ...TRUTHS.map((truth) => `given-up-${truth}`),
+        ...ACTUAL_STATES.map((truth) => `given-up-${truth}`),
         ...DECISION_WITNESSES,
         ...MONEY_WITNESSES,
       ].join(', '),
@@ -677,7 +677,7 @@ describe('scenario problems', () => {
           if (problem.line > 0) expect(problem.column).to.be.at.least(1);
         }
       }),
-      { seed: 53, numRuns: shareOf(300) },
+      { seed: 53, numRuns: caseCount(300) },
     );
   });
 });

@@ -9,7 +9,7 @@ import { Opinions } from '../../../sim/people/opinions.ts';
 import { parseChoice } from '../../../sim/scenario/settings.ts';
 import { proportion } from '../../../sim/study/metric.ts';
 import { checkPrecision, MIN_SEEDS, nextCheck } from '../../../sim/study/precision.ts';
-import type { RunFigures } from '../../../sim/study/results.ts';
+import type { CompactResult } from '../../../sim/study/results.ts';
 import {
   adjustByHolm,
   estimate,
@@ -56,7 +56,7 @@ const untilWidth =
   (width: number): Study =>
   (sample, intervals) => {
     const metrics = [proportion('share', 0, 1).metric];
-    const runs: RunFigures[] = [];
+    const runs: CompactResult[] = [];
     const target = { metric: 'share', width, maxSeeds: 1_000, intervals };
     for (let seeds = MIN_SEEDS; ; seeds = nextCheck(seeds, target.maxSeeds)) {
       while (runs.length < seeds)

@@ -13,9 +13,9 @@ import { expect } from 'chai';
 import Papa from 'papaparse';
 import seedrandom from 'seedrandom';
 import { analyse } from '../../../sim/study/analysis.ts';
-import { Batches, type MakeParts } from '../../../sim/study/batches.ts';
+import { Batches, type RunExecutor } from '../../../sim/study/batches.ts';
 import { count, proportion } from '../../../sim/study/metric.ts';
-import type { Part } from '../../../sim/study/stored-run.ts';
+import type { StoredRun } from '../../../sim/study/stored-run.ts';
 import { runsTable } from '../../../sim/study/run-table.ts';
 import type { WidthTarget } from '../../../sim/study/precision.ts';
 import { nameColumns } from '../../../sim/study/result-tables.ts';
@@ -28,7 +28,7 @@ const scenario = load(SMALL);
 const variantOf = (about: string) => ({ name: about, settings: { about }, scenario: { ...scenario, about } });
 
 /** A stand-in for a simulation: about `about` of 100 requests are answered. */
-function partOf({ about, seed }: ResolvedScenario): Part {
+function partOf({ about, seed }: ResolvedScenario): StoredRun {
   const run = `${about}-${seed}`;
   const answered = Number(about) + Math.floor(20 * seedrandom(run)());
   const measurements = [proportion('answered, %', answered, 100), proportion('answered late, %', 0, 0)];
@@ -44,7 +44,7 @@ describe('the runs of a study', () => {
 
   /** Keeps `width` runs in flight, and finishes them in reverse order. */
   const inFlight =
-    (width: number): MakeParts =>
+    (width: number): RunExecutor =>
     async (scenarios, onPart, shouldStop) => {
       for (let first = 0; first < scenarios.length && !shouldStop(); first += width)
         for (let i = Math.min(first + width, scenarios.length) - 1; i >= first; i--, made++)
@@ -175,7 +175,7 @@ describe('the runs of a study', () => {
     const batches = new Batches(Array.from({ length: 100 }, () => scenario));
     const sizes = [1, 1, 1, 1, 50, 500, 500].map((runMs) => {
       const batch = batches.take()!;
-      const parts = batches.scenariosOf(batch).map(() => ({}) as Part);
+      const parts = batches.scenariosOf(batch).map(() => ({}) as StoredRun);
       batches.finish(batch, { parts, tookMs: runMs * parts.length }, () => undefined);
       return batch.size;
     });

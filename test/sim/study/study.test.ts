@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
 import { analyse } from '../../../sim/study/analysis.ts';
 import { measuresOf } from '../../../sim/study/metric.ts';
-import { runPart } from '../../../sim/study/stored-run.ts';
+import { executeRun } from '../../../sim/study/stored-run.ts';
 import { Study } from '../../../sim/study/study.ts';
 import { writeStudyFolder } from '../../../sim/study/study-folder.ts';
 import type { Variant } from '../../../sim/study/variant.ts';
@@ -15,10 +15,10 @@ import { load } from '../support/scenario-text.ts';
 import { itLong } from '../../support/long.ts';
 
 /** Imported from dist/, because worker threads run the built code. */
-const { partsOnCores } = (await import(
+const { runOnThreads } = (await import(
   new URL('../../../dist/sim/study/pool.js', import.meta.url).href
 )) as typeof import('../../../sim/study/pool.ts');
-const { nameBuild } = (await import(
+const { buildIdOf } = (await import(
   new URL('../../../dist/sim/study/build.js', import.meta.url).href
 )) as typeof import('../../../sim/study/build.ts');
 
@@ -30,7 +30,7 @@ describe('decision metrics', () => {
     ];
     const text = DECISIONS.replace(/proposals: .*/, `proposals: [${proposals.join(', ')}]`);
     const measured = (people: string): object =>
-      measuresOf(runPart(load(text.replace('ballot: 20s', `ballot: 20s\n      ${people}`))).measurements);
+      measuresOf(executeRun(load(text.replace('ballot: 20s', `ballot: 20s\n      ${people}`))).measurements);
     expect(measured('quorum: 50%')).to.include({ 'captured, %': 0, 'blocked, %': 0, decisions: 2 });
     const absent = 'people: [{ operators: [1, 3, 4], are: absent }]';
     expect(measured(`quorum: 25%\n      ${absent}`)).to.include({ 'captured, %': 100, 'blocked, %': 100 });
@@ -44,16 +44,16 @@ describe('the build name', () => {
     const folder = mkdtempSync(join(tmpdir(), 'watershed-build-'));
     for (const name of ['core', 'formats', 'sim'])
       cpSync(new URL(`../../../dist/${name}`, import.meta.url), join(folder, name), { recursive: true });
-    const name = (): string => nameBuild(pathToFileURL(join(folder, 'sim/')));
+    const name = (): string => buildIdOf(pathToFileURL(join(folder, 'sim/')));
     writeFileSync(join(folder, 'core/left-behind.js'), 'export {};');
     expect(name())
-      .to.equal(nameBuild())
+      .to.equal(buildIdOf())
       .and.match(/^\d+\.\d+\.\d+-[0-9a-f]{8}$/);
     const rule = join(folder, 'core/requests/decide.js');
     const code = readFileSync(rule, 'utf8');
     writeFileSync(rule, code.replace('candidate.trust < spec.minTrust', 'candidate.trust > 4'));
     expect(readFileSync(rule, 'utf8')).not.to.equal(code);
-    expect(name()).not.to.equal(nameBuild());
+    expect(name()).not.to.equal(buildIdOf());
     rmSync(folder, { recursive: true });
   });
 });
@@ -73,7 +73,7 @@ describe('a study', () => {
     let known = -1;
     const study = new Study(folder, variants, { from: 1, to: 3 });
     await study.run(
-      partsOnCores(jobs),
+      runOnThreads(jobs),
       ({ done }) => {
         if (known < 0) known = done;
         made = done - known;

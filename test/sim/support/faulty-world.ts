@@ -21,7 +21,7 @@ export const at = (seconds: number, until: number | null = null, nodes = ['franc
   atUs: Math.round(seconds * SECOND_US),
   untilUs: until === null ? null : Math.round(until * SECOND_US),
 });
-export const moment = (seconds: number) => ({ nodes: ['france/compute'], atUs: seconds * SECOND_US });
+export const instantFaultAt = (seconds: number) => ({ nodes: ['france/compute'], atUs: seconds * SECOND_US });
 
 /** Runs a scenario for `seconds`, and returns the world and its nodes' notes about disk errors. */
 export function runUntil(scenario: ResolvedScenario, seconds: number): { world: World; notes: string[] } {
@@ -45,11 +45,17 @@ export function nodeRecordOf({ platter }: Machine): NodeRecord | null {
 
 /** Outcomes of requests for the model that only France's compute node has. */
 export function outcomesOf({ users }: World, from: number, until: number): string[] {
-  const codes = atHome(users.requests, from, until).map(({ code }) => ERROR_CODES[code] ?? 'open');
+  const codes = localRequestsBetween(users.requests, from, until).map(
+    ({ code }) => ERROR_CODES[code] ?? 'open',
+  );
   return [...new Set(codes)].sort((left, right) => (left < right ? -1 : 1));
 }
 
-export function atHome(requests: readonly UserRequest[], from: number, until: number): UserRequest[] {
+export function localRequestsBetween(
+  requests: readonly UserRequest[],
+  from: number,
+  until: number,
+): UserRequest[] {
   return requests.filter(
     ({ want, askedUs }) => want.model === 'a' && askedUs >= from * SECOND_US && askedUs < until * SECOND_US,
   );

@@ -59,7 +59,7 @@ export function podScenario(
 }
 
 /** Owners who grant every consent request and never withdraw. */
-export const AGREEABLE: ResolvedConsent = {
+export const ALWAYS_CONSENTING: ResolvedConsent = {
   clarifiedPpm: 0,
   rejectedPpm: 0,
   modifiedPpm: 0,
@@ -76,7 +76,7 @@ export function withPodUsers(
   consent: Partial<ResolvedConsent> = {},
   changes: Partial<ResolvedScenario> = {},
 ): ResolvedScenario {
-  const base = podScenario({ consent: { ...AGREEABLE, ...consent }, people: 4, visitsPpm: 300_000 });
+  const base = podScenario({ consent: { ...ALWAYS_CONSENTING, ...consent }, people: 4, visitsPpm: 300_000 });
   return {
     ...base,
     durationUs: 150 * SECOND_US,

@@ -4,7 +4,10 @@ import { peeringOf, tinyNode, tinyScenario } from './tiny-scenario.ts';
 const SECOND_US = 1_000_000;
 
 /** A chain of peered clusters with two bridges each. Users of the first request a model from the second. */
-export function inARow(names: readonly string[], changes: Partial<ResolvedScenario> = {}): ResolvedScenario {
+export function clustersInARow(
+  names: readonly string[],
+  changes: Partial<ResolvedScenario> = {},
+): ResolvedScenario {
   const base = tinyScenario();
   const regions = names.map((name) => ({ path: `r/${name}`, label: name, latitude: 0, longitude: 0 }));
   const [workload] = base.workloads;

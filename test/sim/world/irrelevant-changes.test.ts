@@ -4,7 +4,7 @@ import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import { loadScenarioText } from '../../../sim/explore/load.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { Json } from '../../live/support/pilot.ts';
-import { shareOf } from '../../support/long.ts';
+import { caseCount } from '../../support/long.ts';
 
 const MODEL = 'lifeos/memory-retriever-v1';
 const NEGLIGIBLE = '0.0001%';
@@ -94,7 +94,7 @@ describe('the shares of request outcomes', () => {
           expect(right, outcome).to.be.closeTo(left, 3 * standardError);
         }
       });
-      fc.assert(property, { seed: i + 1, numRuns: shareOf(16), endOnFailure: true });
+      fc.assert(property, { seed: i + 1, numRuns: caseCount(16), endOnFailure: true });
     }),
   );
 });

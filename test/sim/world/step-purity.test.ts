@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { World } from '../../../sim/world/world.ts';
-import { stormyScenario } from '../../determinism/faulty-scenario.ts';
+import { faultyScenario } from '../../determinism/faulty-scenario.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 
 /** Globals that a step must not use. This catches uses that the linter misses. */
@@ -39,7 +39,7 @@ function whilePoisoned(act: () => void): void {
 }
 
 describe('step purity', () => {
-  for (const scenario of [tinyScenario(), stormyScenario()]) {
+  for (const scenario of [tinyScenario(), faultyScenario()]) {
     it(`keeps the digest without clocks, randomness, timers, promises, locale or inexact maths: ${scenario.name}`, () => {
       const healthy = new World(scenario);
       healthy.start();

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Fact, RequestStory } from '../../../sim/record/frame.ts';
 import { labelOfRequest } from '../../../viz/data/failures.ts';
 import { because } from '../../../core/wording/reason.ts';
-import { upgradeFact, upgradeStory } from '../../../viz/data/released-runs.ts';
+import { upgradeFact, upgradeTrace } from '../../../viz/data/released-runs.ts';
 
 const factOf = (sort: Fact['sort'], what: string, why: string): Fact => ({
   ...{ timeUs: 0, node: 'a', subject: 'a', about: null, level: 0, others: [] },
@@ -19,7 +19,7 @@ describe('the records of releases without reason codes', () => {
       detail: `another cluster refused the request: ${reason}`,
       steps: [{ struck: [{ reason }] }],
     };
-    const story = upgradeStory(recorded as RequestStory);
+    const story = upgradeTrace(recorded as RequestStory);
     expect(labelOfRequest(story)).to.equal('refused for debt');
     expect(story.steps[0].struck).to.deep.equal([
       { reason: 'the home cluster has unpaid bills', code: 'rejected-debt' },

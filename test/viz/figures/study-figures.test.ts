@@ -10,7 +10,7 @@ import { metricCharts } from '../../../viz/figures/study-charts.ts';
 import { headlineMetric } from '../../../viz/figures/study-data.ts';
 import { findFactors } from '../../../viz/study/labels.ts';
 import { openStudy, readStudyData, VIEW_LIMITS } from '../../../viz/study/study-reader.ts';
-import { runLine } from '../../live/support/terminal.ts';
+import { runCommandLine } from '../../live/support/terminal.ts';
 import { CO_OP, readCsv, watershed } from '../support/study-folders.ts';
 
 describe('the figures of a study', function () {
@@ -20,7 +20,7 @@ describe('the figures of a study', function () {
   const OPTIONS = ['--metrics', 'monthly bill', '--label', 'fixed==</title></script><b id=injected>&amp;'];
   const read = (path: string, limits = VIEW_LIMITS) => readStudyData(path, openStudy(path), limits);
 
-  const view = (words: readonly string[]) => runLine(`view "${words.join('" "')}"`, folder);
+  const view = (words: readonly string[]) => runCommandLine(`view "${words.join('" "')}"`, folder);
 
   before(async () => {
     writeFileSync(join(folder, 'co-op.yaml'), CO_OP);

@@ -7,11 +7,11 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { readToOpen } from '../../../cli/analysis/playground.ts';
+import { readPlaygroundScenario } from '../../../cli/analysis/playground.ts';
 import { SHIPPED } from '../../../sim/scenario/read-scenario.ts';
 import { buildPlayground } from '../../../viz/build.ts';
 import { servePlayground } from '../../../viz/playground-server.ts';
-import { runLine } from '../../live/support/terminal.ts';
+import { runCommandLine } from '../../live/support/terminal.ts';
 import { changed, SMALL, TOWN } from '../../sim/support/scenario-text.ts';
 import { expectAccessible } from '../support/accessibility.ts';
 import { startBrowser, type TestBrowser } from '../support/browser.ts';
@@ -34,7 +34,7 @@ describe('the playground @browser', function () {
   const digestIn = (side: string) => page.textContent(`[data-run="${side}"] ${at('digest')}`);
 
   async function digestOfCli(file: string, flags = ''): Promise<string> {
-    const { said } = await runLine(`run ${file} --quiet --out ~/run ${flags}`, folder);
+    const { said } = await runCommandLine(`run ${file} --quiet --out ~/run ${flags}`, folder);
     return /\b[0-9a-f]{16}\b/.exec(said)![0];
   }
 
@@ -188,7 +188,7 @@ faults:
   it('is served locally with the scenario of a recorded run', async () => {
     writeFileSync(join(folder, 'mine.yaml'), `# my comment\n${SMALL}`);
     const digest = await digestOfCli('~/mine.yaml', '--seed 5 --set parameters.retries=1');
-    const served = await servePlayground(0, readToOpen(join(folder, 'run'), folder), site);
+    const served = await servePlayground(0, readPlaygroundScenario(join(folder, 'run'), folder), site);
     try {
       await page.goto(served.url);
       await stateIs('done');

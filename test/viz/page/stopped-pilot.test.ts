@@ -8,7 +8,7 @@ import { startFederation } from '../../../live/pilot/federation.ts';
 import { buildPage } from '../../../viz/build.ts';
 import { exportRun } from '../../../viz/export.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from '../../live/support/pilot.ts';
-import { runLine } from '../../live/support/terminal.ts';
+import { runCommandLine } from '../../live/support/terminal.ts';
 import { expectAccessible } from '../support/accessibility.ts';
 import { startBrowser, type TestBrowser } from '../support/browser.ts';
 
@@ -23,7 +23,7 @@ describe('a stopped pilot @browser', function () {
   let html: string;
 
   async function must(line: string): Promise<string> {
-    const { code, said } = await runLine(line, folder);
+    const { code, said } = await runCommandLine(line, folder);
     expect(code, `${line}: ${said}`).to.equal(0);
     return said;
   }
@@ -49,7 +49,7 @@ describe('a stopped pilot @browser', function () {
       );
       expect(pods).not.to.have.length(0);
       identifiers.push(...[id, ...pods].map((one) => one.slice(0, 8)));
-      await runLine(`ask "${PROMPT}" --model ${POD} --region eu ${asAnn}`, folder);
+      await runCommandLine(`ask "${PROMPT}" --model ${POD} --region eu ${asAnn}`, folder);
       const { source } = federation;
       const isRecorded = () => source.stories.length >= 2 && source.frames.at(-1)?.pods?.[0]?.[1] === 1;
       expect(await until(isRecorded, 20_000)).to.equal(true);

@@ -13,7 +13,7 @@ import { buildPage } from '../../../viz/build.ts';
 import { exportPair } from '../../../viz/export.ts';
 import { RunPair } from '../../../viz/pair/run-pair.ts';
 import { servePair } from '../../../viz/pair/serve-pair.ts';
-import { runLine } from '../../live/support/terminal.ts';
+import { runCommandLine } from '../../live/support/terminal.ts';
 import { changed, load, SMALL } from '../../sim/support/scenario-text.ts';
 import { expectAccessible } from '../support/accessibility.ts';
 import { startBrowser, type TestBrowser } from '../support/browser.ts';
@@ -116,7 +116,7 @@ describe('two runs side by side', function () {
   });
 
   it('names a folder that is missing', async () => {
-    const { code, said } = await runLine('view ~/late ~/nowhere --port 0', root);
+    const { code, said } = await runCommandLine('view ~/late ~/nowhere --port 0', root);
     expect([code, said.replace(/\s+/g, ' ').trim()]).to.deep.equal([
       64,
       `${pathOf('nowhere')}: no such folder`,

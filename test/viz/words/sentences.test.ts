@@ -6,10 +6,10 @@ import {
   describeOutcome,
   describeRequest,
   describeSteps,
-  type Naming,
+  type DisplayNames,
 } from '../../../viz/words/sentences.ts';
 
-const naming: Naming = {
+const naming: DisplayNames = {
   labelOf: (cluster) => ({ france: 'France', korea: 'Korea' })[cluster] ?? cluster,
   clusterOf: (node) => (node.includes('/') ? node.slice(0, node.indexOf('/')) : null),
 };

@@ -13,7 +13,7 @@ import { Store } from '../store.ts';
 import { Timeline } from '../playback/timeline.ts';
 import { ViewSwitch } from './view-switch.ts';
 import { VIEWS } from './views.ts';
-import { hintAtAsking } from '../views/ask/first-request.ts';
+import { drawFirstRequestHint } from '../views/ask/first-request.ts';
 import { linkSequences } from '../views/sequence/links.ts';
 
 export interface DashboardOptions {
@@ -93,7 +93,7 @@ async function assemble(root: HTMLElement, source: Source, options: DashboardOpt
   new WhyPanel(store, root);
   followSelection(store, root);
   linkSequences(store, root);
-  hintAtAsking(store, root);
+  drawFirstRequestHint(store, root);
   if (store.isRunning) followLive(store, root, signal);
   else source.transport.watchConnection?.((isUp) => showUnreachable(root, !isUp), signal);
   const close = (): void => {

@@ -2,7 +2,7 @@ import type { Dashboard } from './dashboard.ts';
 import { showNotice } from './header.ts';
 import type { Store, Subject } from '../store.ts';
 import { chooseInitialTime } from '../initial-time.ts';
-import { showOpening } from '../overview/panel.ts';
+import { showInitialView } from '../overview/panel.ts';
 
 /** Minimum delay between URL updates during playback. */
 const PAUSE_MS = 400;
@@ -16,7 +16,7 @@ export async function syncWithUrl(dashboard: Dashboard): Promise<void> {
   const { store } = dashboard;
   const isMomentNamed = await applyUrl(dashboard);
   if (!isMomentNamed && !store.isRunning) {
-    if (location.hash.length < 2) showOpening(store);
+    if (location.hash.length < 2) showInitialView(store);
     else store.moveTo(chooseInitialTime(store));
   }
   history.replaceState(null, '', hashOf(store));

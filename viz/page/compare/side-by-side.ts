@@ -3,7 +3,7 @@ import type { Comparison, Divergence } from '../../data/comparison.ts';
 import { Clock } from '../clock.ts';
 import { mountDashboard, type Dashboard } from '../app/dashboard.ts';
 import { element } from '../elements.ts';
-import { showOpening } from '../overview/panel.ts';
+import { showInitialView } from '../overview/panel.ts';
 import type { Source } from '../source/source.ts';
 import './compare.css';
 import { drawResults, drawSettings } from './difference-tables.ts';
@@ -39,7 +39,7 @@ export class SideBySide {
   async showFirst(label: string, source: Source | Promise<Source>): Promise<Dashboard> {
     this.clear();
     this.a = await this.mount('a', label, source);
-    showOpening(this.a.store);
+    showInitialView(this.a.store);
     // At time 0 the nodes may not have started yet.
     if (this.clock.positionUs === 0) this.clock.moveTo(this.a.store.endUs / 4);
     return this.a;

@@ -1,7 +1,7 @@
 import type { Frame } from '../../../sim/record/frame.ts';
 import { headingOf, messageOf, rowOf, textOf } from '../elements.ts';
 import { nodesOf, podsIn, STATE_LABELS } from '../nodes.ts';
-import { countOf, shortOf } from '../../words/sentences.ts';
+import { countOf, shortNodeName } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 
 /** Lists the pod hosts of a live federation with their replica counts. Hosts reveal pod names only to owners. */
@@ -32,7 +32,7 @@ function drawHost(store: Store, host: number): HTMLElement {
       : [`${countOf(deleting, 'deletion')} not confirmed by ${awaitedBy(store, host)}`]),
   ];
   button.append(
-    textOf('entry-name', shortOf(name)),
+    textOf('entry-name', shortNodeName(name)),
     textOf(
       'entry-note',
       counts === undefined ? STATE_LABELS[frame?.states[host] ?? 'starting'] : countOf(held, 'pod'),
@@ -73,5 +73,5 @@ function awaitedBy(store: Store, host: number): string {
 }
 
 function nameOf({ header }: Store, node: number): string {
-  return shortOf(header.nodes[node].name);
+  return shortNodeName(header.nodes[node].name);
 }

@@ -12,7 +12,7 @@ import {
   membershipIn,
   STATE_LABELS,
 } from '../nodes.ts';
-import { countOf, labelOfCluster, shortOf } from '../../words/sentences.ts';
+import { countOf, labelOfCluster, shortNodeName } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 import { TRUST_LEVELS } from '../../words/trust.ts';
 
@@ -92,7 +92,7 @@ function listNodes({ header, index, frames, trusts }: Store, nodes: readonly num
     ];
     button.dataset['state'] = state;
     button.append(
-      textOf('entry-name', shortOf(nodeName)),
+      textOf('entry-name', shortNodeName(nodeName)),
       textOf('entry-note', told.join(', ')),
       textOf(
         'entry-detail',
@@ -128,7 +128,7 @@ export function drawLiveModel(store: Store, name: string): HTMLElement[] {
   const rows = viewStandings(header, standings).models.filter(({ model }) => model === name);
   const past = store.happenings.filter(({ atUs, subject }) => atUs <= positionUs && subject?.name === name);
   const lines = rows.map(({ cluster, version, nodes, note }) => {
-    const where = `on ${nodes.map(shortOf).join(', ')} in ${labelOfCluster(header, cluster)}`;
+    const where = `on ${nodes.map(shortNodeName).join(', ')} in ${labelOfCluster(header, cluster)}`;
     if (version === null) return `It is preinstalled ${where}.`;
     return `Version ${version} ${nodes.length === 0 ? 'is not running' : `runs ${where}`}${note === undefined ? '' : ` (${note})`}.`;
   });

@@ -5,7 +5,7 @@ import { statusHeading, describeChange, explainStatus, describeVoters } from '..
 import { labelOfCluster } from '../../words/sentences.ts';
 import type { Store } from '../store.ts';
 import { describeConditions } from '../protocol-changes.ts';
-import { explainCourse } from '../overview/decisions.ts';
+import { explainUnusualVote } from '../overview/decisions.ts';
 import { plainText } from '../sentence.ts';
 import { paragraphOf } from './members.ts';
 import { element } from '../elements.ts';
@@ -38,7 +38,7 @@ export async function drawProposal(store: Store, id: string): Promise<HTMLElemen
 
 function drawVote(store: Store, decisions: Decisions, proposal: ProposalHistory): HTMLElement[] {
   const { header, faults, frames, positionUs: atUs } = store;
-  const course = explainCourse({ header, faults, frames, decisions }, proposal, atUs);
+  const course = explainUnusualVote({ header, faults, frames, decisions }, proposal, atUs);
   const stands = [
     ...explainStatus(decisions, proposal, atUs),
     ...describeConditions(decisions, proposal, atUs),

@@ -6,7 +6,7 @@ import {
   describeOutcome,
   describeRequest,
   describeSteps,
-  type Naming,
+  type DisplayNames,
   type Sentence,
 } from '../../words/sentences.ts';
 import { describeViolation } from '../../words/violations.ts';
@@ -26,7 +26,7 @@ const STAGE_LABELS: Readonly<Record<Sentence['stage'], string>> = {
 export class TracePanel {
   private readonly store: Store;
   private readonly panel: HTMLElement;
-  private readonly naming: Naming;
+  private readonly naming: DisplayNames;
 
   constructor(store: Store, root: HTMLElement) {
     this.panel = root.querySelector('.story')!;

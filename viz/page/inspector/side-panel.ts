@@ -1,4 +1,4 @@
-import { findAgain } from '../elements.ts';
+import { findReplacement } from '../elements.ts';
 import type { Store } from '../store.ts';
 
 /** Replaces the side lists with the inspector while something is selected, and restores the focus afterwards. */
@@ -29,7 +29,7 @@ export function revealSide(root: HTMLElement): void {
 
 function returnTo(root: HTMLElement, opener: Element | null): void {
   const isThere = opener !== null && opener !== document.body && opener.isConnected;
-  const target = isThere ? opener : opener === null ? null : findAgain(root, opener);
+  const target = isThere ? opener : opener === null ? null : findReplacement(root, opener);
   const openTab = '[role="tab"][aria-selected="true"]';
   const orTab = target ?? root.querySelector(`.side ${openTab}`) ?? root.querySelector(openTab);
   (orTab as HTMLElement | null)?.focus();

@@ -4,7 +4,16 @@ import { affects, overlaps } from '../partitions.ts';
 import type { TimelineEvent } from '../store.ts';
 import type { Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
-import { amountOf, listOf, nodeLink, say, timeLink, timesOf, type Phrase, type Topic } from '../sentence.ts';
+import {
+  amountOf,
+  listOf,
+  nodeLink,
+  say,
+  timeLink,
+  formatTimes,
+  type Phrase,
+  type Topic,
+} from '../sentence.ts';
 
 function eventsOf({ happenings }: Evidence, kind: TimelineEvent['kind']): TimelineEvent[] {
   return happenings.filter((event) => event.kind === kind);
@@ -33,7 +42,7 @@ export function modelsTopic(evidence: Evidence): Topic | null {
   const result =
     rollbacks.length === 0
       ? 'no node rolled back'
-      : `a new version was rolled back ${timesOf(rollbacks.length)}`;
+      : `a new version was rolled back ${formatTimes(rollbacks.length)}`;
   return {
     weight: rollbacks.length > 0 ? 64 : 52,
     what: say`Nodes received new versions of ${names} during the run, and ${result}.`,

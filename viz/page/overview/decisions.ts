@@ -36,7 +36,7 @@ export function decisionsTopic(evidence: Evidence): Topic | null {
     entry === null || result === undefined
       ? say`${named} had the status “${STATUS_LABELS[status]}” when the run ended.`
       : say`${named} ${result} at ${timeLink(atUs)}, with ${entry.yes} of ${amountOf(entry.electorate, 'operator')} in favour and ${entry.no} against.`;
-  const course = explainCourse(evidence, proposal, endUs);
+  const course = explainUnusualVote(evidence, proposal, endUs);
   const why =
     course.length > 0 ? course : [...explainCount(proposal, endUs), ...explainEffect(evidence, proposal)];
   return {
@@ -64,7 +64,7 @@ function waitOf(proposal: ProposalHistory, atUs: number): number {
 }
 
 /** Explains a conflict, an extension or a late count that happened by `atUs`. An ordinary vote needs no sentence. */
-export function explainCourse(context: Context, proposal: ProposalHistory, atUs: number): Phrase[] {
+export function explainUnusualVote(context: Context, proposal: ProposalHistory, atUs: number): Phrase[] {
   return [
     ...explainConflict(proposal, atUs),
     ...explainExtension(context, proposal, atUs),

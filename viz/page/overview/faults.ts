@@ -1,12 +1,12 @@
 import type { ByzantineNode, FrameHeader } from '../../../sim/record/frame.ts';
 import { describeBehaviour } from '../../words/byzantine.ts';
 import { formatClock } from '../../words/clock.ts';
-import { labelOfCluster, shortOf } from '../../words/sentences.ts';
+import { labelOfCluster, shortNodeName } from '../../words/sentences.ts';
 import { findIsolated } from '../partitions.ts';
 import type { ShownFault } from '../store.ts';
 import { COUNTER_LABELS } from '../../../core/wording/tables/membership.ts';
 import type { Evidence } from './evidence.ts';
-import { amountOf, listOf, nodeLink, say, timesOf, type Phrase, type Topic } from '../sentence.ts';
+import { amountOf, listOf, nodeLink, say, formatTimes, type Phrase, type Topic } from '../sentence.ts';
 
 /** A fault's link seeks to this long after its start, when its effects are visible. */
 const VISIBLE_US = 1_000_000;
@@ -27,7 +27,7 @@ export function nameFault(header: FrameHeader, fault: ShownFault): Phrase {
   const isolated = findIsolated(header, fault).map((node) => nodeLink(header, node, target.atUs));
   if (isolated.length > 0) return say`a ${link} (${span}) that cut off ${listOf(isolated)}`;
   const [from, to] = [sides[0].from, sides[0].to].map((side) =>
-    listOf(side.map((one) => shortOf(labelOfCluster(header, one)))),
+    listOf(side.map((one) => shortNodeName(labelOfCluster(header, one)))),
   );
   return say`a ${link} (${span}) that separated ${from} from ${to}`;
 }
@@ -52,7 +52,7 @@ export function byzantineTopic({ header, summary, happenings }: Evidence): Topic
   return {
     weight: 62,
     what: describeByzantine(header, first, first.fromUs + VISIBLE_US),
-    why: summary === null ? [] : [say`${who} misbehaved ${timesOf(acts)}${response}.`],
+    why: summary === null ? [] : [say`${who} misbehaved ${formatTimes(acts)}${response}.`],
     opening: { view: 'map', atUs: atUs ?? first.fromUs + VISIBLE_US },
   };
 }

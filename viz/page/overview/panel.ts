@@ -71,6 +71,6 @@ export function goTo(store: Store, { view, atUs, subject, options }: Target): vo
 }
 
 /** Opens the view and time that the run is about. */
-export function showOpening(store: Store): void {
+export function showInitialView(store: Store): void {
   goTo(store, { atUs: chooseInitialTime(store), ...store.opening });
 }

@@ -1,6 +1,6 @@
 import { formatSpan } from '../../words/clock.ts';
 import { labelOfPodFailure, reasonOf } from '../../words/outcomes.ts';
-import { shortOf } from '../../words/sentences.ts';
+import { shortNodeName } from '../../words/sentences.ts';
 import { affects, overlaps } from '../partitions.ts';
 import type { Deletion, Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
@@ -19,7 +19,7 @@ import {
 const POD_LIST = { view: 'map', options: { tab: 'pods' } };
 
 function podLink(name: string, atUs: number): Link {
-  return { text: shortOf(name), view: 'map', atUs, subject: { kind: 'pod', name } };
+  return { text: shortNodeName(name), view: 'map', atUs, subject: { kind: 'pod', name } };
 }
 
 const podsOf = (names: readonly string[]): string => (names.length === 1 ? 'pod' : 'pods');

@@ -1,7 +1,7 @@
 import type { FailureGroup } from '../../data/failures.ts';
 import { formatSpan } from '../../words/clock.ts';
 import { labelOf, reasonOf } from '../../words/outcomes.ts';
-import { shortOf } from '../../words/sentences.ts';
+import { shortNodeName } from '../../words/sentences.ts';
 import type { ShownFault } from '../store.ts';
 import type { Evidence } from './evidence.ts';
 import { nameFault } from './faults.ts';
@@ -153,7 +153,7 @@ function describeCause(
   const homes = [...new Set(hosts.map(({ cluster }) => cluster))];
   const isScarce = models.length === 1 && homes.length > 0 && homes.length < header.clusters.length;
   const model = isScarce
-    ? say`; the requested model, ${shortOf(models[0])}, was installed only in ${listOf(homes.map((name) => clusterLink(header, name)))}`
+    ? say`; the requested model, ${shortNodeName(models[0])}, was installed only in ${listOf(homes.map((name) => clusterLink(header, name)))}`
     : [];
   return say`${which} happened during or just after ${nameFault(header, fault)}${model}.`;
 }

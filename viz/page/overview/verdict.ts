@@ -5,7 +5,16 @@ import { describeViolation } from '../../words/violations.ts';
 import { overlaps } from '../partitions.ts';
 import type { Evidence } from './evidence.ts';
 import { describeByzantine, nameFault } from './faults.ts';
-import { listOf, nodeLink, say, timeLink, timesOf, type Link, type Phrase, type Topic } from '../sentence.ts';
+import {
+  listOf,
+  nodeLink,
+  say,
+  timeLink,
+  formatTimes,
+  type Link,
+  type Phrase,
+  type Topic,
+} from '../sentence.ts';
 
 export const VERDICT = { kind: 'verdict', name: 'all' };
 
@@ -34,7 +43,7 @@ export function verdictTopic(evidence: Evidence): Topic | null {
     return { weight, what: say`The verdict is ${verdict}${reason}.`, why: [], opening };
   }
   const { invariant, tier = 'guarantee', atUs, what } = first;
-  const times = timesOf(summary.invariants?.[invariant]?.violated ?? 1);
+  const times = formatTimes(summary.invariants?.[invariant]?.violated ?? 1);
   const statement = header.guarantees?.find(({ name }) => name === invariant)?.statement;
   const kind = tier === 'guarantee' ? tier : 'internal check';
   const active = (header.byzantine ?? []).filter((one) => isMisbehaving(one, atUs));

@@ -1,5 +1,5 @@
 import { pointer, scaleLinear, select, type ScaleLinear, type Selection } from 'd3';
-import { formatClock, speakClock } from '../../words/clock.ts';
+import { formatClock, formatSpokenTime } from '../../words/clock.ts';
 import { colourOf } from '../../words/outcomes.ts';
 import { drawDownloads, originOf } from '../download/downloads.ts';
 import type { LegendEntry } from '../download/standalone-svg.ts';
@@ -142,7 +142,7 @@ export class Timeline {
       .attr('aria-valuemin', 0)
       .attr('aria-valuemax', Math.round((untilUs - startUs) / 1_000_000))
       .attr('aria-valuenow', Math.round((positionUs - startUs) / 1_000_000))
-      .attr('aria-valuetext', speakClock(positionUs - startUs));
+      .attr('aria-valuetext', formatSpokenTime(positionUs - startUs));
   }
 
   private markFault(): void {

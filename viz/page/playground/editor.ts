@@ -9,7 +9,7 @@ import { tags } from '@lezer/highlight';
 import { MAX_REPORTED, type Problem } from '../../../formats/problem-report.ts';
 import { buttonOf, element } from '../elements.ts';
 import type { TextEdit } from './add-fault.ts';
-import type { Checked } from './messages.ts';
+import type { CheckResult } from './messages.ts';
 
 const COLOURS = HighlightStyle.define([
   { tag: tags.comment, color: 'var(--faint)' },
@@ -69,7 +69,7 @@ export class Editor {
   }
 
   /** Shows the result of checking the current text, whose file name is `name`. */
-  showProblems(name: string, { problems, notes }: Checked): void {
+  showProblems(name: string, { problems, notes }: CheckResult): void {
     const { view } = this;
     const { doc } = view.state;
     const shown = problems.slice(0, MAX_REPORTED).map((problem) => {

@@ -1,7 +1,7 @@
 import type { Jobs, Reply } from './messages.ts';
 
 /** The job was stopped before it finished. */
-export class Stopped extends Error {}
+export class JobStopped extends Error {}
 
 interface Pending {
   readonly resolve: (result: never) => void;
@@ -28,7 +28,7 @@ export class JobWorker {
 
   /** Ends all jobs at once. An idle worker is kept, because its compiled code makes the next run faster. */
   stop(): void {
-    if (this.pending.length > 0) this.end(new Stopped());
+    if (this.pending.length > 0) this.end(new JobStopped());
   }
 
   private end(error: Error): void {

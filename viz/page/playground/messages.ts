@@ -11,13 +11,13 @@ export interface Draft {
   readonly files: Readonly<Record<string, string | Uint8Array>>;
 }
 
-export interface Checked {
+export interface CheckResult {
   readonly problems: readonly Problem[];
   /** Remarks that do not make the scenario invalid. */
   readonly notes: readonly string[];
 }
 
-export interface Finished {
+export interface FinishedRun {
   /** The contents of the run's files, by name. */
   readonly files: Readonly<Record<string, Uint8Array>>;
   /** The differences from the original, if the job named one. */
@@ -26,8 +26,8 @@ export interface Finished {
 
 /** The input and the result of each kind of job. */
 export interface Jobs {
-  check: { input: Draft; result: Checked };
-  run: { input: { draft: Draft; original: Draft | null }; result: Finished };
+  check: { input: Draft; result: CheckResult };
+  run: { input: { draft: Draft; original: Draft | null }; result: FinishedRun };
   diverge: { input: { a: Draft; b: Draft; untilUs: number }; result: Divergence };
 }
 

@@ -7,8 +7,8 @@ import { memorySource } from '../source/memory-source.ts';
 import { addFault } from './add-fault.ts';
 import { Editor } from './editor.ts';
 import { FaultBar } from './fault-bar.ts';
-import { JobWorker, Stopped } from './job-worker.ts';
-import type { Draft, Finished } from './messages.ts';
+import { JobWorker, JobStopped } from './job-worker.ts';
+import type { Draft, FinishedRun } from './messages.ts';
 import { isScenario, openFiles } from './open-files.ts';
 import './playground.css';
 
@@ -201,7 +201,7 @@ export class Playground {
   }
 
   private stop(): void {
-    this.task.abort(new Stopped());
+    this.task.abort(new JobStopped());
     this.runner.stop();
   }
 
@@ -214,7 +214,7 @@ export class Playground {
       .then(() => work(task.signal))
       .catch((error: Error) => {
         if (task !== this.task) return;
-        if (error instanceof Stopped) this.say('Stopped. Choose Run to start again.', 'stopped');
+        if (error instanceof JobStopped) this.say('Stopped. Choose Run to start again.', 'stopped');
         else this.say(`The run failed: ${error.message}`, 'failed');
       })
       .finally(() => task === this.task && this.showBusy(false));
@@ -273,7 +273,7 @@ export class Playground {
     }
   }
 
-  private simulate(draft: Draft, original: Draft | null, signal: AbortSignal): Promise<Finished> {
+  private simulate(draft: Draft, original: Draft | null, signal: AbortSignal): Promise<FinishedRun> {
     signal.throwIfAborted();
     this.say(
       original === null ? 'Running the original scenario…' : 'Running the edited scenario…',

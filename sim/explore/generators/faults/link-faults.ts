@@ -1,8 +1,17 @@
 import fc from 'fast-check';
 import { FAULTABLE_MESSAGES } from '../../../scenario/faults/faultable-messages.ts';
-import { apartOf, halvesOf, ringOf, type Shape } from '../../../scenario/places/link-shapes.ts';
-import type { Lasting } from '../../../scenario/faults/resolved-faults.ts';
-import type { LinkFault, OnLinks, ResolvedLinkFault } from '../../../scenario/faults/resolved-link-faults.ts';
+import {
+  isolateSides,
+  splitInHalves,
+  majoritiesRing,
+  type Shape,
+} from '../../../scenario/places/link-shapes.ts';
+import type { FaultWithDuration } from '../../../scenario/faults/resolved-faults.ts';
+import type {
+  LinkFault,
+  LinkFaultBase,
+  ResolvedLinkFault,
+} from '../../../scenario/faults/resolved-link-faults.ts';
 import {
   MS_US,
   placeIn,
@@ -15,7 +24,9 @@ import {
 } from '../base/fault-targets.ts';
 import { cutLinks } from './topology-faults.ts';
 
-type HarmOf<F extends LinkFault> = F extends unknown ? Omit<F, keyof OnLinks | keyof Lasting> : never;
+type HarmOf<F extends LinkFault> = F extends unknown
+  ? Omit<F, keyof LinkFaultBase | keyof FaultWithDuration>
+  : never;
 
 function onLinks(harm: fc.Arbitrary<HarmOf<LinkFault>>): FaultGenerator {
   return (ground) =>
@@ -56,7 +67,7 @@ export const LINK_FAULT_GENERATORS: Readonly<Record<ResolvedLinkFault['kind'], F
   heal,
 };
 
-type Links = Pick<OnLinks, 'from' | 'to' | 'bothWays' | 'more' | 'only'>;
+type Links = Pick<LinkFaultBase, 'from' | 'to' | 'bothWays' | 'more' | 'only'>;
 
 /** Samples links in any shape that a scenario can express. One in five faults affects only some kinds of message. */
 function linksOf(ground: FaultTargets): fc.Arbitrary<Links> {
@@ -66,8 +77,8 @@ function linksOf(ground: FaultTargets): fc.Arbitrary<Links> {
   if (split !== null) shapes.push(split);
   if (names.length > 1) shapes.push(sidesOf(names), halvesDrawn(names));
   if (names.length > 2)
-    shapes.push(fc.shuffledSubarray(names, { minLength: 3 }).map((ring) => ringOf(ring)!));
-  const apart = apartOf(regionsOf(ground));
+    shapes.push(fc.shuffledSubarray(names, { minLength: 3 }).map((ring) => majoritiesRing(ring)!));
+  const apart = isolateSides(regionsOf(ground));
   if (apart !== null) shapes.push(fc.constant(apart));
   const everything: fc.Arbitrary<{ readonly only?: string[] }> = fc.constant({});
   const only = fc
@@ -128,11 +139,11 @@ function sidesOf(names: readonly string[]): fc.Arbitrary<Shape> {
 
 /** Splits all clusters into halves, optionally with one cluster that reaches both. */
 function halvesDrawn(names: readonly string[]): fc.Arbitrary<Shape> {
-  const whole = fc.constant(halvesOf(names)!);
+  const whole = fc.constant(splitInHalves(names)!);
   if (names.length < 3) return whole;
   const bridged = fc
     .constantFrom(...names)
-    .map((bridge) => halvesOf(names.filter((name) => name !== bridge))!);
+    .map((bridge) => splitInHalves(names.filter((name) => name !== bridge))!);
   return fc.oneof(whole, bridged);
 }
 

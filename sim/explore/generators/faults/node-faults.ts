@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { WIRE_VERSION } from '../../../../core/node/codec.ts';
-import type { Lasting } from '../../../scenario/faults/resolved-faults.ts';
+import type { FaultWithDuration } from '../../../scenario/faults/resolved-faults.ts';
 import { CRASH_POINTS, type ResolvedNodeFault } from '../../../scenario/faults/resolved-node-faults.ts';
 import {
   momentOf,
@@ -16,8 +16,8 @@ import {
   type Span,
 } from '../base/fault-targets.ts';
 
-type LastingFault = Extract<ResolvedNodeFault, Lasting>;
-type HarmOf<F extends LastingFault> = F extends unknown ? Omit<F, 'nodes' | keyof Lasting> : never;
+type LastingFault = Extract<ResolvedNodeFault, FaultWithDuration>;
+type HarmOf<F extends LastingFault> = F extends unknown ? Omit<F, 'nodes' | keyof FaultWithDuration> : never;
 
 /** Applies a lasting fault to random nodes of a type, or of any type. */
 function onNodes(

@@ -1,7 +1,7 @@
 import { SECOND_US } from '../../../../core/kernel/time.ts';
-import { LEAST_PEOPLE } from '../../../scenario/pods/resolve-pods.ts';
-import type { AgentHabits } from '../../../scenario/agents/resolved-agents.ts';
-import type { PodHabits, ResolvedConsent } from '../../../scenario/pods/resolved-pods.ts';
+import { MIN_CONSENT_PEOPLE } from '../../../scenario/pods/resolve-pods.ts';
+import type { AgentWorkload } from '../../../scenario/agents/resolved-agents.ts';
+import type { PodWorkload, ResolvedConsent } from '../../../scenario/pods/resolved-pods.ts';
 import type { ResolvedScenario, ResolvedStreaming, ResolvedWorkload } from '../../../scenario/resolved.ts';
 import { createRoots, drawKeyed } from '../../../engine/seeds.ts';
 import { randomStream, STREAM_KEYS } from '../base/random-streams.ts';
@@ -10,8 +10,8 @@ import { randomStream, STREAM_KEYS } from '../base/random-streams.ts';
 export interface Habits {
   readonly askHabits?: Pick<ResolvedWorkload, 'meanGapUs' | 'deadlineUs'>;
   readonly streaming?: ResolvedStreaming;
-  readonly podHabits?: PodHabits;
-  readonly agentHabits?: AgentHabits;
+  readonly podHabits?: PodWorkload;
+  readonly agentHabits?: AgentWorkload;
 }
 
 const ALL_PPM = 1_000_000;
@@ -75,13 +75,13 @@ function drawAskHabits({ workloads }: ResolvedScenario, seed: number): Habits {
 }
 
 /** In half of the seeds, agents that read pods encrypt their results, and so may read encrypted pods too. */
-function drawResultEncryption({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
+function drawResultEncryption({ agents = [] }: ResolvedScenario, seed: number): AgentWorkload {
   const readsPods = agents.some(({ pods = 0 }) => pods > 0);
   return readsPods && randomStream(seed, 'agentResults')(1) === 0 ? { encryptResults: true } : {};
 }
 
 /** In half of the seeds, agents start so often that their steps queue, and half of them are stopped or revoked. */
-function drawAgentHabits({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
+function drawAgentHabits({ agents = [] }: ResolvedScenario, seed: number): AgentWorkload {
   const { nemesis } = createRoots(seed);
   if (agents.length === 0 || drawKeyed(nemesis, STREAM_KEYS.agents, 0) % 2 > 0) return {};
   if (agents.some(({ unaskedPpm }) => unaskedPpm > ALL_PPM / 2)) return {};
@@ -95,7 +95,7 @@ function drawAgentHabits({ agents = [] }: ResolvedScenario, seed: number): Agent
  * In a quarter of the seeds, an agent's token budget is exactly enough for its first few steps, or one token short. In
  * another quarter, its time budget is a few seconds.
  */
-function drawAgentBudgets({ agents = [] }: ResolvedScenario, seed: number): AgentHabits {
+function drawAgentBudgets({ agents = [] }: ResolvedScenario, seed: number): AgentWorkload {
   const draw = randomStream(seed, 'agentBudgets');
   const what = draw(3);
   if (agents.length === 0 || what > 1) return {};
@@ -113,7 +113,7 @@ function drawPodHabits({ pods = [] }: ResolvedScenario, seed: number): Habits {
   );
   // Leave a share for writes.
   const visitsPpm = Math.min(MOST_VISITS_PPM, Math.floor((ALL_PPM - Math.max(...shares)) / 2));
-  const hasThird = pods.every(({ people }) => people >= LEAST_PEOPLE);
+  const hasThird = pods.every(({ people }) => people >= MIN_CONSENT_PEOPLE);
   const consent: ResolvedConsent = {
     clarifiedPpm: sharePpm(10),
     rejectedPpm: sharePpm(10),

@@ -1,6 +1,6 @@
 import type { SettlementQuery, SettlementPage } from '../../../../core/economy/settlement/messages.ts';
 import type { Use } from '../../../../core/economy/ledger/documents.ts';
-import type { Item } from '../../../../core/economy/ledger/settlement-documents.ts';
+import type { StatementItem } from '../../../../core/economy/ledger/settlement-documents.ts';
 import type { Entry, AccountState, Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
@@ -138,7 +138,7 @@ export class SettlementCompletenessCheck extends Guarantee {
     machine: Machine,
     held: AccountState,
     statement: Statement,
-    items: readonly Item[],
+    items: readonly StatementItem[],
     settled: Map<string, number>,
   ): void {
     const account = nameOf(held.account);
@@ -218,7 +218,7 @@ export class SettlementCompletenessCheck extends Guarantee {
     { scenario, nowUs }: World,
     { wallUs }: Statement,
     lastUs: number,
-    items: readonly Item[],
+    items: readonly StatementItem[],
     sides: readonly Entered['entries'][],
   ): boolean {
     const before = wallUs - scenario.parameters.billingMonthUs;

@@ -1,5 +1,5 @@
 /** Compares pod records to see whether one includes another, independently of the core's merge. */
-import type { ConsentLog, Word } from '../../../../core/schema/consent-documents.ts';
+import type { ConsentLog, ConsentReply } from '../../../../core/schema/consent-documents.ts';
 import type { PodCopy, PodMetadata } from '../../../../core/schema/pod-records.ts';
 import type { Dot, Vector, Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
@@ -75,7 +75,7 @@ function findLostConsent(
 }
 
 /** Returns true if a consent decision was lost. A newer decision may replace it, but only the owner may overrule the owner. */
-function isWordLost(owner: number, before: Word | null, after: Word | null): boolean {
+function isWordLost(owner: number, before: ConsentReply | null, after: ConsentReply | null): boolean {
   if (before === null) return false;
   if (after === null) return true;
   return after.by === before.by ? after.version < before.version : before.by === owner;

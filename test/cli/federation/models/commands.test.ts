@@ -6,7 +6,7 @@ import { findEmptyRegions } from '../../../../cli/federation/models/inspect.ts';
 import { PUBLISHER_FOLDER } from '../../../../live/pilot/layout.ts';
 import { openIdentity } from '../../../../live/base/identity.ts';
 import { listModelsAt } from '../../../../live/client/publisher.ts';
-import { MODEL, ModelTown, townNode, writeModel } from '../../../live/support/model-cluster.ts';
+import { MODEL, ModelCluster, modelClusterNode, writeModel } from '../../../live/support/model-cluster.ts';
 import { pilotNode } from '../../../live/support/pilot.ts';
 import { writeSplitModel } from '../../../live/support/split-model.ts';
 import { freePort } from '../../../support/free-port.ts';
@@ -14,12 +14,15 @@ import { freePort } from '../../../support/free-port.ts';
 /** The output of the commands that publish and deploy models. */
 describe('watershed model', function () {
   this.timeout(90_000);
-  let town: ModelTown;
+  let town: ModelCluster;
   let said: string[] = [];
 
   before(async () => {
     const front = pilotNode('france/front', 'eu/fr', ['gateway', 'index']);
-    town = await ModelTown.open([front, ...['one', 'two'].map((name) => townNode(`france/${name}`))]);
+    town = await ModelCluster.open([
+      front,
+      ...['one', 'two'].map((name) => modelClusterNode(`france/${name}`)),
+    ]);
   });
   after(() => town?.close());
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { balanceOf, billOf, billsOf, type Bill } from '../../../../core/economy/billing/bill.ts';
-import { isBeyondRegion, deriveBooks } from '../../../../core/economy/billing/bookkeeping.ts';
+import { isExternalAccount, deriveBooks } from '../../../../core/economy/billing/bookkeeping.ts';
 import type { LedgerDocument, Use } from '../../../../core/economy/ledger/documents.ts';
 import { collectRecords } from '../../../../core/economy/ledger/records.ts';
 import { DEFAULT_PARAMETERS } from '../../../../core/schema/parameters.ts';
@@ -181,7 +181,9 @@ describe('bills and books', () => {
       at('2026-01-31'),
     )!;
     const leaves = transactions.map(({ entries }) =>
-      entries.filter(({ account }) => !isBeyondRegion(account)).reduce((sum, { micros }) => sum + micros, 0),
+      entries
+        .filter(({ account }) => !isExternalAccount(account))
+        .reduce((sum, { micros }) => sum + micros, 0),
     );
     expect(leaves.sort()).to.deep.equal([-10, -10, -10, -10, 0, 0, 0, 0, 0, 0]);
   });

@@ -24,7 +24,7 @@ import {
   tariffOf,
   useOf,
 } from '../fixtures.ts';
-import { law } from '../../../support/property.ts';
+import { itProperty } from '../../../support/property.ts';
 
 /** The generated usage covers two subscribers and the first ninety days of 2026. */
 const START_US = at('2026-01-01');
@@ -106,7 +106,7 @@ function shuffle<T>(items: readonly T[], order: readonly number[]): T[] {
 }
 
 describe('properties of billing', () => {
-  law(
+  itProperty(
     'R2-1: the books do not depend on the order or duplication of records',
     cases,
     (one) => {
@@ -123,7 +123,7 @@ describe('properties of billing', () => {
     { seed: 1, runs: 150 },
   );
 
-  law(
+  itProperty(
     'R2-1: adding documents incrementally gives the same records as adding them at once',
     cases,
     ({ documents, order }) => {
@@ -140,7 +140,7 @@ describe('properties of billing', () => {
     { seed: 6, runs: 150 },
   );
 
-  law(
+  itProperty(
     'R2-1, R2-3: each transaction sums to zero, and no account pays out to owners',
     cases,
     (one) => {
@@ -154,7 +154,7 @@ describe('properties of billing', () => {
     { seed: 2, runs: 150 },
   );
 
-  law(
+  itProperty(
     'R2-2: each usage record is billed exactly once, and a bill equals its fixed fee plus its lines',
     cases,
     (one) => {
@@ -175,7 +175,7 @@ describe('properties of billing', () => {
     { seed: 3, runs: 150 },
   );
 
-  law(
+  itProperty(
     'R2-6: the rounding account holds the whole remainder, at most four micros per bill',
     cases,
     (one) => {
@@ -199,7 +199,7 @@ describe('properties of billing', () => {
     { seed: 4, runs: 150 },
   );
 
-  law(
+  itProperty(
     'R2-2: more tokens or an extra request never lower the total charge',
     cases.map((one) => {
       const documents = [...one.documents, documentOf({ tariff: dear }), ...[0, 1].map(accountOf)];

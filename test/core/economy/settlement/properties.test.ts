@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { copyEnvelope, Envelope } from '../../../../core/kernel/envelope.ts';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
 import type { DiskRecord } from '../../../../core/schema/disk-records.ts';
-import { law } from '../../../support/property.ts';
-import { BorderTrade, REQUEST_MICROS } from './trading-clusters.ts';
+import { itProperty } from '../../../support/property.ts';
+import { TradingClusters, REQUEST_MICROS } from './trading-clusters.ts';
 
 const NODES = ['france-1', 'france-2', 'spain-1', 'spain-2'];
 const otherOf = (node: string): string => (node.startsWith('france') ? 'spain' : 'france');
@@ -30,7 +30,7 @@ const moves: fc.Arbitrary<Move[]> = fc.array(
 
 /** Two trading clusters under node and network faults, with a permanent record of the settled items. */
 class HarmedTrade {
-  readonly trade = new BorderTrade(['france', 'spain']);
+  readonly trade = new TradingClusters(['france', 'spain']);
   /** Settled item ids, keyed by statement hash. */
   readonly settled = new Map<string, readonly string[]>();
   served = 0;
@@ -129,7 +129,7 @@ class HarmedTrade {
 }
 
 describe('settlement under random faults', () => {
-  law(
+  itProperty(
     'R2-9: gives all bridges the same statements, and settles no request twice',
     moves,
     (script) => {

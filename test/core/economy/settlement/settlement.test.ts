@@ -16,15 +16,15 @@ import {
 } from '../../../../core/economy/settlement/messages.ts';
 import { ANSWER, CROSS } from '../../../../core/schema/kinds.ts';
 import { envelopeOf, SECOND_US } from '../../../support/rig.ts';
-import { BorderTrade, MONTH_US, PRICE_MICROS, REQUEST_MICROS } from './trading-clusters.ts';
+import { TradingClusters, MONTH_US, PRICE_MICROS, REQUEST_MICROS } from './trading-clusters.ts';
 
 const ALL = ['france-1', 'france-2', 'spain-1', 'spain-2'];
 const otherOf = (node: string): string => (node.startsWith('france') ? 'spain' : 'france');
 
 describe('settlement between clusters', () => {
-  let trade: BorderTrade;
+  let trade: TradingClusters;
   beforeEach(() => {
-    trade = new BorderTrade(['france', 'spain']);
+    trade = new TradingClusters(['france', 'spain']);
   });
 
   /** Returns the debt to Spain, in requests, and asserts that all bridges agree on it. */
@@ -103,7 +103,7 @@ describe('settlement between clusters', () => {
 
   it('R2-9: does not apply a delayed empty page to the next period', () => {
     const monthUs = 20 * SECOND_US;
-    trade = new BorderTrade(['france', 'spain'], { billingMonthUs: monthUs });
+    trade = new TradingClusters(['france', 'spain'], { billingMonthUs: monthUs });
     const { rig } = trade;
     const late: Envelope[] = [];
     rig.drops = (envelope) => {
@@ -345,7 +345,7 @@ describe('settlement between clusters', () => {
   });
 
   it('R2-4: matches every debt with an equal credit in a ring of three clusters', () => {
-    const ring = new BorderTrade(['france', 'spain', 'italy']);
+    const ring = new TradingClusters(['france', 'spain', 'italy']);
     ring.serve('france', 'spain', 3);
     ring.serve('spain', 'italy', 3);
     ring.serve('italy', 'france', 3);
@@ -374,7 +374,7 @@ describe('settlement between clusters', () => {
       return rig.sent.filter(({ kind }) => kind === ANSWER).length > before;
     };
     beforeEach(() => {
-      trade = new BorderTrade(['france', 'spain'], terms);
+      trade = new TradingClusters(['france', 'spain'], terms);
       trade.serve('france', 'spain', 3);
       trade.months(1.5);
     });

@@ -27,7 +27,7 @@ export const PRICE_MICROS = 1_000_000;
 export const REQUEST_MICROS = 110_000;
 
 /** Clusters that each have two bridges and one exclusive model. All pairs are peered at the same price. */
-export class BorderTrade {
+export class TradingClusters {
   readonly rig: Rig;
   readonly clusters: readonly string[];
   private readonly specs: readonly NodeSpec[];

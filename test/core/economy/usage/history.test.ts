@@ -10,13 +10,13 @@ import { summariseBills } from '../../../../core/economy/usage/charges.ts';
 import { History } from '../../../../core/economy/usage/history.ts';
 import { USES_PUSH, type UsesPush } from '../../../../core/economy/usage/replication.ts';
 import type { Usage } from '../../../../core/economy/usage/state.ts';
-import { between, END_US, UsageTables } from '../../../../core/economy/usage/tables.ts';
+import { keyRangeBetween, END_US, UsageTables } from '../../../../core/economy/usage/tables.ts';
 import { Digest } from '../../../../core/kernel/digest.ts';
 import { HOUR_US, NEVER_US } from '../../../../core/kernel/time.ts';
 import { DISK_FULL } from '../../../../core/schema/disk-conditions.ts';
 import { archiveWrites, SimulatedArchive } from '../../../../sim/devices/archive.ts';
 import { usesAt } from '../../../../sim/invariants/economy/support/accounts.ts';
-import { law } from '../../../support/property.ts';
+import { itProperty } from '../../../support/property.ts';
 import { envelopeOf, SECOND_US, type Rig } from '../../../support/rig.ts';
 import { GATEWAYS, startMetered } from '../metered-rig.ts';
 import {
@@ -65,7 +65,7 @@ const calendars = fc.constantFrom(
 );
 
 describe('the usage history of an account', () => {
-  law(
+  itProperty(
     'R2-11: has the bills and checksums of its records, after late records, replacements and ledger changes',
     fc.tuple(
       calendars,
@@ -83,7 +83,7 @@ describe('the usage history of an account', () => {
         const own = mergeUses(cast, model.values()).filter(({ subscriber }) => subscriber === ANN);
         const check = (unstored: typeof batch): void => {
           const history = new History(new UsageTables(archive, cast), ANN, unstored);
-          expect([...history.walk(between(0, END_US, 3))]).to.deep.equal(own);
+          expect([...history.walk(keyRangeBetween(0, END_US, 3))]).to.deep.equal(own);
           expect(history.months(billing)).to.deep.equal([
             ...new Set(own.map((use) => monthOf(billing, use.wallUs))),
           ]);

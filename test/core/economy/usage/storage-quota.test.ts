@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { bytesOf } from '../../../../core/pods/base/state.ts';
 import { POD_DELETED, POD_RULED, POD_WRITE, POD_WRITTEN, REFUSED } from '../../../../core/schema/kinds.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
-import { law } from '../../../support/property.ts';
+import { itProperty } from '../../../support/property.ts';
 import { podCluster, PodOwner, signPolicy } from '../../../support/pods.ts';
 import { Rig, SECOND_US } from '../../../support/rig.ts';
 import { subscriptionOf, tariffOf } from '../fixtures.ts';
@@ -35,7 +35,7 @@ function write(owner: PodOwner, number: number, sizeBytes: number) {
 }
 
 describe('pod storage without an account', () => {
-  law(
+  itProperty(
     'R2-5: never exceeds its share of any host, and never keeps a subscriber from writing',
     fc.array(fc.tuple(fc.nat(2), fc.integer({ min: 200_000, max: 900_000 })), {
       minLength: 4,

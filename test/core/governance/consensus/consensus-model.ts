@@ -58,7 +58,7 @@ const ACTIONS = ['hear', 'catch up', 'wait', 'ask', 'answer', 'crash', 'wipe', '
 /** An action, a mask of the affected validators (see `isIn`), and a random parameter. */
 type Action = readonly [(typeof ACTIONS)[number], number, number];
 
-export interface Play {
+export interface ConsensusSchedule {
   readonly operators: number;
   readonly liars: number;
   /** If true, votes that would complete a validator's quorum are withheld until the recovery phase. */
@@ -87,7 +87,10 @@ const WEIGHTS: Record<Action[0], number> = {
   restore: 1,
 };
 
-export function playsOf(sizes: readonly number[], length: number): fc.Arbitrary<Play> {
+export function consensusSchedules(
+  sizes: readonly number[],
+  length: number,
+): fc.Arbitrary<ConsensusSchedule> {
   const kinds = ACTIONS.map((kind) => ({ weight: WEIGHTS[kind], arbitrary: fc.constant(kind) }));
   const action = fc.tuple(fc.oneof(...kinds), fc.nat(0x3fff), fc.nat(0xffff));
   return fc
@@ -111,7 +114,7 @@ class Model {
 
   private readonly isSecret: boolean;
 
-  constructor({ operators, liars, isSecret }: Omit<Play, 'actions'>) {
+  constructor({ operators, liars, isSecret }: Omit<ConsensusSchedule, 'actions'>) {
     this.isSecret = isSecret;
     this.operators = Array.from({ length: operators }, (_, i) => i);
     this.liars = this.operators.slice(operators - liars);
@@ -378,7 +381,7 @@ function copyOf({ closing, chain, known }: Disk): Disk {
   return { closing, chain: [...chain], known: new Set(known) };
 }
 
-export function runPlay(play: Play): void {
+export function runSchedule(play: ConsensusSchedule): void {
   const model = new Model(play);
   for (const action of play.actions) model.act(action);
   model.calm();

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { playsOf, runPlay } from './consensus-model.ts';
+import { consensusSchedules, runSchedule } from './consensus-model.ts';
 
 describe('validators agree on one entry over 5,000 random schedules (R8.2-5)', function () {
   this.timeout(10 * 60_000);
@@ -12,7 +12,10 @@ describe('validators agree on one entry over 5,000 random schedules (R8.2-5)', f
     [7, 150],
   ]) {
     it(`with ${operators} operators`, () => {
-      fc.assert(fc.property(playsOf([operators], length), runPlay), { seed: 1, numRuns: 5_000 });
+      fc.assert(fc.property(consensusSchedules([operators], length), runSchedule), {
+        seed: 1,
+        numRuns: 5_000,
+      });
     });
   }
 });

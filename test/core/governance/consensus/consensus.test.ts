@@ -9,8 +9,8 @@ import {
   type ConsensusInput,
 } from '../../../../core/governance/consensus/consensus.ts';
 import { findEquivocations, NONE } from '../../../../core/governance/consensus/vote-groups.ts';
-import { playsOf, runPlay } from './consensus-model.ts';
-import { shareOf } from '../../../support/long.ts';
+import { consensusSchedules, runSchedule } from './consensus-model.ts';
+import { caseCount } from '../../../support/long.ts';
 
 const QUIET: ConsensusInput = {
   chain: 'chain',
@@ -32,9 +32,9 @@ function hearAll(before: ConsensusState, round: number): ConsensusState {
 
 describe('validator consensus (R8.2-5)', () => {
   it('decides one entry despite delays, message loss, disk loss and Byzantine validators', () => {
-    fc.assert(fc.property(playsOf([1, 2, 3, 4, 4, 5, 6, 7], 100), runPlay), {
+    fc.assert(fc.property(consensusSchedules([1, 2, 3, 4, 4, 5, 6, 7], 100), runSchedule), {
       seed: 1,
-      numRuns: shareOf(600),
+      numRuns: caseCount(600),
     });
   });
 

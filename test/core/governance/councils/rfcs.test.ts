@@ -13,7 +13,7 @@ import {
 import { keyOf, type Effect } from '../../../../core/governance/rules/rules.ts';
 import { COUNCIL_TRACKS } from '../../../../core/governance/documents/tracks.ts';
 import { NEVER_US } from '../../../../core/kernel/time.ts';
-import { Cast } from '../../../support/test-peers.ts';
+import { TestPeers } from '../../../support/test-peers.ts';
 import { SECOND_US } from '../../../support/rig.ts';
 import { change } from '../assembly.ts';
 import { Federation } from '../federation.ts';
@@ -77,7 +77,7 @@ describe('a protocol change', () => {
   });
 
   describe('that has been signed off', () => {
-    const cast = new Cast([]);
+    const cast = new TestPeers([]);
     const [one, two, three] = ['one', 'two', 'three'].map((name) => cast.peer(name)) as [
       number,
       number,

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { elect } from '../../../../core/governance/voting/election-methods.ts';
-import { METHODS, STANDS, TRANSFERABLE, type Candidate } from '../../../../core/governance/voting/seats.ts';
+import { METHODS, RUNNING, TRANSFERABLE, type Candidate } from '../../../../core/governance/voting/seats.ts';
 import type { WeightedBallot } from '../../../../core/governance/voting/delegation.ts';
-import { law } from '../../../support/property.ts';
+import { itProperty } from '../../../support/property.ts';
 
 const CANDIDATES = 7;
 const PLACES = Array.from({ length: CANDIDATES }, (_, i) => i);
@@ -17,12 +17,12 @@ const ofTeam = fc.record({ choice: fc.shuffledSubarray(TEAM, { minLength: TEAM.l
 const papers = fc.array(paper, { minLength: 1, maxLength: 12 });
 
 const candidatesOf = (controllers: readonly number[]): Candidate[] =>
-  controllers.map((controller, rank) => ({ standing: STANDS, controller, rank }));
+  controllers.map((controller, rank) => ({ standing: RUNNING, controller, rank }));
 const apart = candidatesOf(PLACES);
 const sum = (some: readonly WeightedBallot[]): number => some.reduce((all, one) => all + one.votes, 0);
 
 describe('properties of elections', () => {
-  law(
+  itProperty(
     'R8.2-9: a voting bloc wins one seat for each full quota of its votes',
     fc.tuple(seats, papers, fc.array(ofTeam, { minLength: 3, maxLength: 12 })),
     ([vacant, others, team]) => {
@@ -36,7 +36,7 @@ describe('properties of elections', () => {
     { seed: 91, runs: 1_000 },
   );
 
-  law(
+  itProperty(
     'R8.2-9: the result does not depend on the order or grouping of ballots',
     fc.tuple(seats, papers, fc.nat(METHODS.length - 1)),
     ([vacant, some, method]) => {
@@ -51,7 +51,7 @@ describe('properties of elections', () => {
     { seed: 92, runs: 200 },
   );
 
-  law(
+  itProperty(
     'R8.2-9: as many seats as possible are filled without exceeding any controller’s limit',
     fc.record({
       vacant: seats,

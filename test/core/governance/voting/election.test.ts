@@ -1,16 +1,16 @@
 import { expect } from 'chai';
 import { elect } from '../../../../core/governance/voting/election-methods.ts';
 import {
-  LOT,
+  LOTTERY,
   PLURALITY,
-  SITS,
-  STANDS,
+  SEATED,
+  RUNNING,
   TRANSFERABLE,
   WITHDRAWN,
   type Candidate,
   type Election,
 } from '../../../../core/governance/voting/seats.ts';
-import { PARTS } from '../../../../core/governance/voting/transferable-vote.ts';
+import { UNITS_PER_VOTE } from '../../../../core/governance/voting/transferable-vote.ts';
 import { PUBLISHED_ELECTIONS, readPapers } from './published-elections.ts';
 
 const electionOf = (seats: number, changes: Partial<Election> = {}): Election => ({
@@ -22,7 +22,7 @@ const electionOf = (seats: number, changes: Partial<Election> = {}): Election =>
 /** Creates candidates with separate controllers, except that those in `together` share one. */
 const candidatesOf = (count: number, ...together: number[]): Candidate[] =>
   Array.from({ length: count }, (_, i) => ({
-    standing: STANDS,
+    standing: RUNNING,
     controller: together.includes(i) ? together[0] : i,
     rank: 100 + i,
   }));
@@ -47,13 +47,13 @@ describe('elections', () => {
       const counted = counts.map((published, place) =>
         published.map((votes, stage) => {
           const decimals = votes.split('.')[1]?.length ?? 0;
-          return (result.stages[stage][place] / PARTS).toFixed(decimals);
+          return (result.stages[stage][place] / UNITS_PER_VOTE).toFixed(decimals);
         }),
       );
       expect(counted).to.deep.equal(counts);
       expect(result.stages.length).to.equal(Math.max(...counts.map((published) => published.length)));
       expect(result.elected.map((place) => candidates[place])).to.deep.equal(elected);
-      expect(result.stages.at(-1)![result.elected[0]]).to.equal(quota * PARTS);
+      expect(result.stages.at(-1)![result.elected[0]]).to.equal(quota * UNITS_PER_VOTE);
     });
   }
 
@@ -66,7 +66,12 @@ describe('elections', () => {
   it('R8.2-9: selection by lot gives all candidates an equal chance across seeds', () => {
     const won = [0, 0, 0, 0, 0];
     for (let lot = 0; lot < 5_000; lot++) {
-      const [first, second, ...more] = electedOf(electionOf(2, { method: LOT }), candidatesOf(5), '0:1', lot);
+      const [first, second, ...more] = electedOf(
+        electionOf(2, { method: LOTTERY }),
+        candidatesOf(5),
+        '0:1',
+        lot,
+      );
       expect(more).to.deep.equal([]);
       won[first]++;
       won[second]++;
@@ -92,7 +97,7 @@ describe('elections', () => {
   for (const [method, name] of [
     [TRANSFERABLE, 'single transferable vote'],
     [PLURALITY, 'plurality'],
-    [LOT, 'lot'],
+    [LOTTERY, 'lot'],
   ] as const) {
     it(`R8.2-9: the seat limit per controller holds in an election by ${name}`, () => {
       const election = electionOf(3, { method, seatsOfController: 2 });
@@ -114,12 +119,12 @@ describe('elections', () => {
   it('R8.2-9: a vacancy is filled from the original ballots without unseating other members', () => {
     const { papers, candidates: names } = PUBLISHED_ELECTIONS[0];
     const [moar, page, peace, rickards, skuse] = names.keys();
-    const sitting = withStanding(candidatesOf(names.length), SITS, moar, skuse);
+    const sitting = withStanding(candidatesOf(names.length), SEATED, moar, skuse);
     const left = withStanding(sitting, WITHDRAWN, peace);
     // Without Peace, Page leads Rickards by 240 to 218, but Rickards gets more of Skuse's surplus.
     expect(electedOf(electionOf(3), left, papers)).to.deep.equal([rickards]);
     const drawn = Array.from({ length: 20 }, (_, lot) =>
-      electedOf(electionOf(3, { method: LOT }), left, papers, lot),
+      electedOf(electionOf(3, { method: LOTTERY }), left, papers, lot),
     );
     expect(new Set(drawn.flat())).to.deep.equal(new Set([page, rickards]));
     expect(electedOf(electionOf(2), sitting, papers)).to.deep.equal([]);

@@ -9,7 +9,7 @@ import {
 import { countBallots, countPolls, isCertainToPass } from '../../../../core/governance/voting/tally.ts';
 import type { Track } from '../../../../core/governance/documents/tracks.ts';
 import { ballot, delegate, no, operators, poll, trackOf, yes } from '../fixtures.ts';
-import { law } from '../../../support/property.ts';
+import { itProperty } from '../../../support/property.ts';
 
 const MOST = 24;
 const MILLION = 1_000_000;
@@ -57,7 +57,7 @@ function shuffle<T>(items: readonly T[], order: readonly number[]): T[] {
 }
 
 describe('properties of vote counting', () => {
-  law(
+  itProperty(
     'R8.2-2: the tally does not depend on the order or duplication of ballots and delegations',
     cases,
     (one) => {
@@ -73,7 +73,7 @@ describe('properties of vote counting', () => {
     { seed: 81, runs: 500 },
   );
 
-  law(
+  itProperty(
     'R8.2-2: the total of votes never exceeds the electorate',
     cases,
     (one) => {
@@ -85,7 +85,7 @@ describe('properties of vote counting', () => {
     { seed: 82, runs: 500 },
   );
 
-  law(
+  itProperty(
     'R8.2-1: an extra yes vote never makes a passing proposal fail',
     cases.filter((one) => count(one).outcome === PASSED),
     (one) => {
@@ -100,7 +100,7 @@ describe('properties of vote counting', () => {
     { seed: 83, runs: 1_000 },
   );
 
-  law(
+  itProperty(
     'R8.2-8: a delegation cycle counts as if its operators had not voted',
     fc.tuple(cases, fc.uniqueArray(anybody, { minLength: 1, maxLength: 5 })),
     ([one, circle]) => {
@@ -114,7 +114,7 @@ describe('properties of vote counting', () => {
     { seed: 84, runs: 500 },
   );
 
-  law(
+  itProperty(
     'R8.2-1: a proposal that is certain to pass does so regardless of later ballots and delegations',
     cases,
     (one) => {
@@ -131,7 +131,7 @@ describe('properties of vote counting', () => {
     { seed: 85, runs: 500 },
   );
 
-  law(
+  itProperty(
     'R8.2-5: fewer than a third of the validators can neither add nor suppress a ballot',
     fc.tuple(fc.integer({ min: 4, max: 16 }), someBallots, someBallots),
     ([size, honest, invented]) => {

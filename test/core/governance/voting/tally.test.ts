@@ -16,13 +16,13 @@ import {
   isCertainToPass,
 } from '../../../../core/governance/voting/tally.ts';
 import { CLUSTER_TRACKS, MAJORITY_PPM, type Track } from '../../../../core/governance/documents/tracks.ts';
-import { abstain, ballot, delegate, no, operators, poll, sumsOf, trackOf, yes } from '../fixtures.ts';
+import { abstain, ballot, delegate, no, operators, poll, voteTotalsOf, trackOf, yes } from '../fixtures.ts';
 
 const [MEMBERSHIP, POLICY, EMERGENCY] = CLUSTER_TRACKS;
 
 /** Returns the yes, no and abstention counts. The default electorate has ten operators. */
 const sums = (ballots: readonly Ballot[], delegations: readonly Delegation[] = [], of = 10): number[] =>
-  sumsOf(countBallots(trackOf(), operators(of), ballots, delegations));
+  voteTotalsOf(countBallots(trackOf(), operators(of), ballots, delegations));
 const outcome = (track: Track, of: number, ...ballots: Ballot[][]): string =>
   OUTCOMES[countBallots(track, operators(of), ballots.flat(), []).outcome];
 
@@ -160,7 +160,7 @@ describe('counting ballots', () => {
         poll(3, [first, late]),
       ];
       const count = countPolls(trackOf(), operators(5), polls, false);
-      expect(sumsOf(count)).to.deep.equal([3, 0, 0]);
+      expect(voteTotalsOf(count)).to.deep.equal([3, 0, 0]);
       expect(listedIn(polls, operators(5)).delegations).to.deep.equal([{ operator: 4, to: 1, version: 1 }]);
     });
   });

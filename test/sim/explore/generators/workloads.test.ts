@@ -7,7 +7,7 @@ import { drawAllGovernance } from '../../../../sim/explore/generators/governance
 import { drawAccountKeepers } from '../../../../sim/explore/generators/economy/account-keepers.ts';
 import { drawReleases } from '../../../../sim/explore/generators/models/releases.ts';
 import { drawSettlementFaults } from '../../../../sim/explore/generators/economy/settlement-faults.ts';
-import { pricedRow } from '../../support/priced-clusters.ts';
+import { pricedClusters } from '../../support/priced-clusters.ts';
 import { tinyScenario } from '../../support/tiny-scenario.ts';
 
 const SEEDS = Array.from({ length: 40 }, (_, i) => i + 1);
@@ -67,7 +67,7 @@ describe('random generation of model, governance and billing events', () => {
   });
 
   it('injects faults while bridges settle a month', () => {
-    const scenario = pricedRow();
+    const scenario = pricedClusters();
     const faults = SEEDS.flatMap((seed) => drawSettlementFaults(scenario, STORM, seed).faults);
     expect(faults.length).to.be.above(SEEDS.length);
     for (const { atUs } of faults)

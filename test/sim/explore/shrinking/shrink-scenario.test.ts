@@ -13,9 +13,9 @@ import type { ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
 import { readRawScenario, type RawScenario } from '../../../../sim/scenario/raw-scenario.ts';
 import { parseSource } from '../../../../formats/source.ts';
 import { FILE, SMALL } from '../../support/scenario-text.ts';
-import { shareOf } from '../../../support/long.ts';
+import { caseCount } from '../../../support/long.ts';
 
-const SEEDS = Array.from({ length: shareOf(25) }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: caseCount(25) }, (_, i) => i + 1);
 
 /** Normalises the parts of a scenario that affect a run. Workloads are clipped to its duration. */
 function essence(scenario: ResolvedScenario): object {

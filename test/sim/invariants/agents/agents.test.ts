@@ -21,7 +21,7 @@ import { AgentStepResultsCheck } from '../../../../sim/invariants/agents/step-re
 import { AgentConsentCheck } from '../../../../sim/invariants/agents/consent.ts';
 import { AgentStopCheck } from '../../../../sim/invariants/agents/stop.ts';
 import type { OwnedAgent } from '../../../../sim/people/owned-agent.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, setStage, US_COMPUTE } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, createStage, US_COMPUTE } from '../stage.ts';
 import { outOfSyncAgents } from '../../../../sim/checks/unmet-agents.ts';
 import { AgentAdmissionCheck } from '../../../../sim/invariants/agents/admission.ts';
 import { JobExecutionCheck } from '../../../../sim/invariants/requests/job-execution.ts';
@@ -30,7 +30,7 @@ const SECOND_US = 1_000_000;
 
 /** Builds a world with two agents, one without its owner's consent, and the lineage of their prompts. */
 function setAgents() {
-  const stage = setStage({
+  const stage = createStage({
     agents: [
       {
         cluster: 'france',

@@ -30,7 +30,7 @@ import { LevelEvidenceCheck } from '../../../../sim/invariants/trust/level-evide
 import { RejectionCodesCheck } from '../../../../sim/invariants/requests/error-codes.ts';
 import { RejectionCauseCheck } from '../../../../sim/invariants/requests/rejection-cause.ts';
 import { envelopeOf } from '../../../support/rig.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, US_COMPUTE, US_FRONT } from '../stage.ts';
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 const LOAD = {
@@ -41,7 +41,7 @@ const LOAD = {
 describe('discovery-true', () => {
   /** An index node receives a heartbeat and answers a lookup for `a` one second later. */
   function answer(changes: Partial<Candidate> | null): string[] {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new LookupResultsCheck(lineage);
     const { directory } = world.machines[FRANCE_FRONT].node.index!;
     const { version } = directory.get(FRANCE_COMPUTE)!;
@@ -72,7 +72,7 @@ describe('discovery-true', () => {
 
 describe('discovery-true for bridges', () => {
   it('detects a returned bridge whose trust level is too low', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new LookupResultsCheck(lineage);
     const name = (attestedTrust: number): string[] => {
       const machine = world.machines[FRANCE_FRONT];
@@ -90,7 +90,7 @@ describe('discovery-true for bridges', () => {
 
 describe('discovery-true after an index node starts', () => {
   it('detects a lookup answered during warm-up', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new LookupResultsCheck(lineage);
     const find = { model: 'a', withBridges: false, minTrust: 4, allowedRegions: ['eu'] };
     const answer = (): number => {
@@ -108,7 +108,7 @@ describe('discovery-true after an index node starts', () => {
   });
 
   it('detects a model list that is sent during warm-up or is inaccurate', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new LookupResultsCheck(lineage);
     const { version } = world.machines[FRANCE_FRONT].node.index!.directory.get(FRANCE_COMPUTE)!;
     const offer = (models: string[]): string[] => {
@@ -129,7 +129,7 @@ describe('discovery-true after an index node starts', () => {
 
 describe('discovery-true for directory removals', () => {
   it('detects a removal right after a heartbeat, and accepts one after a timeout', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new LookupResultsCheck(lineage);
     const { version } = world.machines[FRANCE_FRONT].node.index!.directory.get(FRANCE_COMPUTE)!;
     const strike = (silentUs: number): number => {
@@ -149,7 +149,7 @@ describe('discovery-true for directory removals', () => {
 describe('choices-better', () => {
   it('detects routing that favours the busier of two nodes, but allows choosing it sometimes', () => {
     const choose = (peers: number[], hasLeft = true): number => {
-      const { world, lineage, worldly } = setStage({
+      const { world, lineage, worldly } = createStage({
         parameters: { ...DEFAULT_PARAMETERS, leaveAfterUs: 1_000_000 },
       });
       const { searcher } = world.machines[FRANCE_FRONT].node.gateway!;
@@ -177,7 +177,7 @@ describe('choices-better', () => {
 
 describe('refusals-true', () => {
   const refuse = (body: object): string[] => {
-    const { world, lineage, worldly } = setStage();
+    const { world, lineage, worldly } = createStage();
     const invariant = new RejectionCodesCheck(lineage);
     const refused = { code: 3, retryAfterUs: 1, struck: [], ...body };
     invariant.onSent(
@@ -200,7 +200,7 @@ describe('refusals-true', () => {
   });
 
   it('detects a compute node that rejects a request for a false reason', () => {
-    const { world, lineage, worldly } = setStage();
+    const { world, lineage, worldly } = createStage();
     const invariant = new RejectionCodesCheck(lineage);
     const way = { from: US_FRONT, to: US_COMPUTE };
     invariant.onHandled(world, said(worldly, { kind: RUN, ...way, body: worldly.want }));
@@ -218,7 +218,7 @@ describe('refusals-true', () => {
 
 describe('refused-for-cause', () => {
   it('detects a request sent to another cluster although a local node could serve it', () => {
-    const { world, lineage, worldly } = setStage();
+    const { world, lineage, worldly } = createStage();
     const invariant = new RejectionCauseCheck(lineage);
     const home = { from: US_FRONT, to: US_FRONT, attempt: 1 };
     invariant.onSent(world, said(worldly, { kind: FIND, ...home, body: {} }));
@@ -241,7 +241,7 @@ describe('refused-for-cause', () => {
 
   it('detects a request that fails after a bridge-specific error without trying the other bridge', () => {
     const giveUp = (code: number): string[] => {
-      const { world, lineage, worldly } = setStage();
+      const { world, lineage, worldly } = createStage();
       const invariant = new RejectionCauseCheck(lineage);
       const home = { from: US_FRONT, to: US_FRONT, attempt: 1 };
       invariant.onSent(world, said(worldly, { kind: FIND, ...home, body: {} }));
@@ -266,7 +266,7 @@ describe('refused-for-cause', () => {
   });
 
   it('allows a bridge to reject a duplicate of an active request after the peering ends', () => {
-    const { world, lineage, worldly } = setStage({
+    const { world, lineage, worldly } = createStage({
       orders: [{ kind: 'unpeer', atUs: 50e6, between: ['france', 'us-east'] }],
     });
     const refuseAt = (nowUs: number): string[] => {
@@ -296,7 +296,7 @@ describe('refused-for-cause', () => {
 
 describe('borders-told', () => {
   it('detects gossip that understates its age or hop count, or exceeds the hop limit', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new BridgeSessionsCheck(lineage);
     const record = { genesis: { cluster: 'far', operators: [9] }, version: { epoch: 1, version: 1 } };
     const news = (hops: number, ageUs: number) => ({ records: [{ record, hops, ageUs }], asks: false });
@@ -319,7 +319,7 @@ describe('borders-told', () => {
 
 describe('borders-told for requests', () => {
   it('detects a request sent to a remote bridge that has timed out', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new BridgeSessionsCheck(lineage);
     const cross = (path: string[]): number => {
       invariant.onSent(world, envelopeOf(CROSS, FRANCE_FRONT, US_FRONT, { path }));
@@ -335,7 +335,7 @@ describe('borders-told for requests', () => {
 
 describe('borders-told for peerings', () => {
   it('detects more requests in flight than the latest peering allows', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new BridgeSessionsCheck(lineage);
     const { inward } = world.machines[FRANCE_FRONT].node.bridge!;
     Object.assign(world.peerings.signed[0], { maxInFlight: 1 });
@@ -355,7 +355,7 @@ describe('borders-told for peerings', () => {
   });
 
   it('detects an overload rejection below the limit', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new BridgeSessionsCheck(lineage);
     Object.assign(world.peerings.signed[0], { maxInFlight: 1 });
     const refuse = (count: number, code: number, saysFirst = false): number => {
@@ -381,7 +381,7 @@ describe('borders-told for peerings', () => {
 
 describe('levels-earned', () => {
   it('detects an index node that relies on a withdrawn vouch', () => {
-    const stage = setStage();
+    const stage = createStage();
     const { lineage } = stage;
     const { world } = stage;
     Object.assign(world.machines[FRANCE_COMPUTE].spec, { attestedTrust: 1 });
@@ -413,7 +413,7 @@ describe('levels-earned', () => {
   });
 
   it('detects a node that does not announce a withdrawn vouch', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new LevelEvidenceCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
     const fromWallUs = WALL_EPOCH_US + world.nowUs + 5_000_000;
@@ -434,7 +434,7 @@ describe('levels-earned', () => {
   });
 
   it('detects an index node that miscounts observed time or counts downtime as uptime', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new LevelEvidenceCheck(lineage);
     const index = world.machines[FRANCE_FRONT].node.index!;
     const book = (index.book = createStandingLog(0));
@@ -457,7 +457,7 @@ describe('levels-earned', () => {
   });
 
   it('detects an index node that does not notify a node of its new trust level', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new LevelEvidenceCheck(lineage);
     const note = (code: number): void =>
       invariant.onNoted(

@@ -5,7 +5,7 @@ import { ManifestAuthenticityCheck } from '../../../../sim/invariants/discovery/
 import { EquivocationCheck } from '../../../../sim/invariants/discovery/equivocation.ts';
 import { FIND_UNMET } from '../../../../sim/checks/unmet.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, setStage, type Stage } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, createStage, type Stage } from '../stage.ts';
 
 /** Returns the French compute node's announcement and a conflicting one with the same version. */
 function facesOf({ world }: Stage): [Announcement, Announcement] {
@@ -19,7 +19,7 @@ const sent = (kind: number, from: number, to: number, body: unknown): Envelope =
 
 describe('registry invariants', () => {
   it('manifests-authentic detects a listed manifest that its node never announced', () => {
-    const stage = setStage();
+    const stage = createStage();
     const { world, lineage } = stage;
     const invariant = new ManifestAuthenticityCheck(lineage);
     for (const { node } of world.machines) {
@@ -48,7 +48,7 @@ describe('registry invariants', () => {
   ];
   for (const [what, tell] of ways) {
     it(`quarantine-holds detects a node that is offered after its equivocation was revealed ${what}`, () => {
-      const stage = setStage();
+      const stage = createStage();
       const { world, lineage } = stage;
       const invariant = new EquivocationCheck(lineage);
       const faces = facesOf(stage);
@@ -72,7 +72,7 @@ describe('registry invariants', () => {
   }
 
   it('quarantine-holds detects a node that is not quarantined despite evidence', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new EquivocationCheck(lineage);
     const index = world.machines[FRANCE_FRONT].node.index!;
     index.evidence.set(FRANCE_COMPUTE, {} as never);
@@ -91,7 +91,7 @@ describe('registry invariants', () => {
   });
 
   it('manifests-authentic detects a manifest version that does not increase after a restart', () => {
-    const stage = setStage();
+    const stage = createStage();
     const { world, lineage } = stage;
     const invariant = new ManifestAuthenticityCheck(lineage);
     const [{ manifest }] = facesOf(stage);
@@ -109,7 +109,7 @@ describe('registry invariants', () => {
   });
 
   it('manifests-authentic detects a changed manifest with an unchanged version', () => {
-    const stage = setStage();
+    const stage = createStage();
     const invariant = new ManifestAuthenticityCheck(stage.lineage);
     const [first, second] = facesOf(stage);
     const say = (face: Announcement, later = 0): number => {
@@ -126,7 +126,7 @@ describe('registry invariants', () => {
 
   it('directories-converge is unmet while two index nodes list different versions of a node', () => {
     const nodes = [...tinyScenario().nodes, tinyNode('france/index', 'france', 'eu/fr', ['index'])];
-    const { world } = setStage({ nodes });
+    const { world } = createStage({ nodes });
     const owed = (): string[] => FIND_UNMET['directories-converge'](world, world.machines);
     expect(owed()).to.deep.equal([]);
     const { node } = world.machines[FRANCE_FRONT];

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { SETTLEMENT_QUERY, SETTLEMENT_PAGE } from '../../../../core/economy/settlement/messages.ts';
-import type { Item } from '../../../../core/economy/ledger/settlement-documents.ts';
+import type { StatementItem } from '../../../../core/economy/ledger/settlement-documents.ts';
 import type { Settlement } from '../../../../core/economy/settlement/state.ts';
 import { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, REFUSED } from '../../../../core/schema/kinds.ts';
@@ -14,7 +14,7 @@ import { StatementAgreementCheck } from '../../../../sim/invariants/economy/sett
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/explore/simulate.ts';
 import type { World } from '../../../../sim/world/world.ts';
-import { pricedRow } from '../../support/priced-clusters.ts';
+import { pricedClusters } from '../../support/priced-clusters.ts';
 import { said } from '../stage.ts';
 import { because } from '../../../../core/wording/reason.ts';
 
@@ -24,7 +24,7 @@ describe('settlement invariants', () => {
   let world: World;
   before(() => {
     // Run until one month is settled.
-    ({ world } = simulate(pricedRow({ durationUs: 45e6 })));
+    ({ world } = simulate(pricedClusters({ durationUs: 45e6 })));
   });
 
   it('debtors-warned detects a rejection for debt with nothing owed, before the due date or of a lifeline', () => {
@@ -101,7 +101,7 @@ describe('settlement invariants', () => {
     const signer = bridges.find((i) => world.machines[i]!.peer === statement.signatures[0]!.bridge)!;
     const held = heldBy(signer);
     const pages = held.settled.get(statement.number)!;
-    const judge = (changed: Item[][]): string[] => {
+    const judge = (changed: StatementItem[][]): string[] => {
       const invariant = new SettlementCompletenessCheck(new Lineage());
       held.statements = [];
       invariant.onTick({ ...world, nowUs: world.nowUs } as World);

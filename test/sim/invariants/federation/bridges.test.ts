@@ -8,13 +8,21 @@ import type { ResolvedPeering } from '../../../../sim/scenario/resolved.ts';
 import { Peerings } from '../../../../sim/base/peerings.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { peeringOf } from '../../support/tiny-scenario.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT, type Stage } from '../stage.ts';
+import {
+  FRANCE_COMPUTE,
+  FRANCE_FRONT,
+  said,
+  createStage,
+  US_COMPUTE,
+  US_FRONT,
+  type Stage,
+} from '../stage.ts';
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
 describe('exports-honoured', () => {
   const withTerms = (terms: Partial<ResolvedPeering>): Stage =>
-    setStage({ peerings: [{ ...peeringOf('france', 'us-east'), ...terms }] });
+    createStage({ peerings: [{ ...peeringOf('france', 'us-east'), ...terms }] });
 
   /** Delivers France's first request for `b` to a compute node at `atUs`. */
   function run(stage: Stage, from: number, to: number, atUs = 30e6): Invariant {
@@ -41,7 +49,7 @@ describe('exports-honoured', () => {
       const invariant = run(withTerms({ exports }), US_FRONT, US_COMPUTE);
       expect(told(invariant)[0]).to.match(/us-east\/compute computed it for france, but no peering in force/);
     }
-    expect(run(setStage({ peerings: [] }), US_FRONT, US_COMPUTE).violated).to.equal(1);
+    expect(run(createStage({ peerings: [] }), US_FRONT, US_COMPUTE).violated).to.equal(1);
   });
 
   it('detects a job before a peering starts or after all its requests must have expired', () => {
@@ -53,7 +61,7 @@ describe('exports-honoured', () => {
 
 describe('one-crossing', () => {
   function cross(from: number, to: number, path: string[], mayCross = true): Invariant {
-    const stage = setStage();
+    const stage = createStage();
     const invariant = new SingleCrossingCheck(stage.lineage);
     const request = mayCross ? stage.worldly : stage.european;
     const body = { want: request.want, path };
@@ -80,7 +88,7 @@ describe('one-crossing', () => {
 
 describe('records-authentic', () => {
   const judge = (world: World): Invariant => {
-    const invariant = new ClusterRecordsCheck(setStage().lineage);
+    const invariant = new ClusterRecordsCheck(createStage().lineage);
     invariant.onTick!(world);
     return invariant;
   };
@@ -91,7 +99,7 @@ describe('records-authentic', () => {
   }
 
   it('accepts operator-signed records, including those of newly founded clusters', () => {
-    const { world } = setStage();
+    const { world } = createStage();
     const own = heard(world);
     const operators = [world.machines[US_COMPUTE].peer];
     const genesis = { ...own.record.genesis, operators };
@@ -109,7 +117,7 @@ describe('records-authentic', () => {
       [{ region: 'eu/fr' }, /lists us-east with the wrong region/],
     ] as const;
     for (const [change, what] of changes) {
-      const { world } = setStage();
+      const { world } = createStage();
       const entry = heard(world);
       entry.record = { ...entry.record, ...change } as typeof entry.record;
       expect(told(judge(world))[0]).to.match(what);
@@ -117,7 +125,7 @@ describe('records-authentic', () => {
   });
 
   it('detects a missing session between bridges of peered clusters', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new ClusterRecordsCheck(lineage);
     const { bridge } = world.machines[FRANCE_FRONT].node;
     const pass = (): string[] => {
@@ -135,13 +143,13 @@ describe('records-authentic', () => {
   });
 
   it('detects a session with a non-bridge node or without a peering', () => {
-    const { world } = setStage();
+    const { world } = createStage();
     const [session] = world.machines[FRANCE_FRONT].node.bridge!.sessions.sessions;
     session.peer = US_COMPUTE;
     expect(told(judge(world))[0]).to.equal(
       'france/front has an invalid session with us-east/compute for us-east',
     );
-    const other = setStage().world;
+    const other = createStage().world;
     Object.assign(other, { peerings: new Peerings({ ...other.scenario, peerings: [] }) });
     expect(judge(other).violated, 'from both sides').to.equal(2);
   });

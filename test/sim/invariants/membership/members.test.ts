@@ -10,7 +10,7 @@ import { FIND_UNMET } from '../../../../sim/checks/unmet.ts';
 import { Simulation } from '../../../../sim/explore/simulate.ts';
 import { envelopeOf } from '../../../support/rig.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, setStage } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, createStage } from '../stage.ts';
 
 function gossip(from: number, peer: number, incarnation: number): Envelope {
   const told: Member = {
@@ -47,7 +47,7 @@ describe('membership invariants', () => {
   });
 
   it('incarnation-own detects an incarnation that its node never announced', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new IncarnationsCheck(lineage);
     invariant.onSent(world, gossip(FRANCE_COMPUTE, FRANCE_COMPUTE, 7));
     invariant.onSent(world, gossip(FRANCE_FRONT, FRANCE_COMPUTE, 7));
@@ -59,7 +59,7 @@ describe('membership invariants', () => {
   });
 
   it('incarnation-own detects a lower incarnation after a restart, and an unrefuted suspicion', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new IncarnationsCheck(lineage);
     invariant.onSent(world, gossip(FRANCE_COMPUTE, FRANCE_COMPUTE, 70_000));
     world.machines[FRANCE_COMPUTE].lives++;
@@ -79,7 +79,7 @@ describe('membership invariants', () => {
   });
 
   it('no-false-death detects a healthy node declared dead, and ignores deaths explained by faults', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new FalseDeathCheck(lineage);
     invariant.onTick(world);
     expect(invariant.checked).to.equal(4);
@@ -96,7 +96,7 @@ describe('membership invariants', () => {
   });
 
   it('membership-agrees is unmet while a running node is unknown or a crashed node is listed as alive', () => {
-    const { world } = setStage();
+    const { world } = createStage();
     const owed = (): string[] => FIND_UNMET['membership-agrees'](world, world.machines);
     expect(owed()).to.deep.equal([]);
     world.machines[FRANCE_COMPUTE].isUp = false;

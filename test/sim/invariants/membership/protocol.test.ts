@@ -25,7 +25,7 @@ import { SuspicionTimeoutCheck } from '../../../../sim/invariants/membership/sus
 import type { World } from '../../../../sim/world/world.ts';
 import { envelopeOf } from '../../../support/rig.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_FRONT } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, US_FRONT } from '../stage.ts';
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
@@ -37,7 +37,7 @@ function noted(note: number, from: number, chosen: number, accusers: number[]) {
 
 describe('lost-sought', () => {
   it('detects a member that requests member lists but never contacts lost members', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const { node } = world.machines[FRANCE_FRONT];
     const invariant = new ReconnectionCheck(lineage);
     const violatedBy = (...asked: readonly number[]): number => {
@@ -68,7 +68,7 @@ describe('probes-kept', () => {
   }
 
   it('detects a node that does not answer a probe or does not suspect an unresponsive member', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new ProbingCheck(lineage);
     invariant.onHandled(world, envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items: [] }));
     world.events++;
@@ -86,7 +86,7 @@ describe('probes-kept', () => {
   });
 
   it('requires no reply from a node whose admission had just expired, even if it has rejoined', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const { node } = world.machines[FRANCE_COMPUTE];
     const invariant = new ProbingCheck(lineage);
     invariant.onHandled(world, envelopeOf(PING, FRANCE_FRONT, FRANCE_COMPUTE, { items: [] }));
@@ -98,7 +98,7 @@ describe('probes-kept', () => {
 
   it('detects a node that stops probing, unless it had no target when the probe was due', () => {
     const lateAfter = (aloneUs: number | null): number => {
-      const { world, lineage } = setStage();
+      const { world, lineage } = createStage();
       const { membership } = world.machines[FRANCE_FRONT].node;
       const { table } = membership!;
       const invariant = new ProbingCheck(lineage);
@@ -118,7 +118,7 @@ describe('probes-kept', () => {
   });
 
   it('requires no indirect probe of a node whose admission has just expired', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const { table } = world.machines[FRANCE_FRONT].node.membership!;
     const probed = (): string[] => {
       const invariant = new ProbingCheck(lineage);
@@ -140,7 +140,7 @@ describe('probes-kept', () => {
       [999_000, 1],
       [1_000_000, 0],
     ]) {
-      const { world, lineage } = setStage();
+      const { world, lineage } = createStage();
       const { table } = world.machines[FRANCE_FRONT].node.membership!;
       const invariant = new ProbingCheck(lineage);
       probe(invariant, world, 1_001);
@@ -156,7 +156,7 @@ describe('probes-kept', () => {
 describe('suspicions-timed', () => {
   it('detects a node declared dead too early or without time to refute', () => {
     const dieAfter = (passedUs: number, tellsUs: number): string[] => {
-      const { world, lineage } = setStage();
+      const { world, lineage } = createStage();
       const invariant = new SuspicionTimeoutCheck(lineage);
       invariant.onNoted(world, noted(NOTE_SUSPECTED, FRANCE_FRONT, FRANCE_COMPUTE, [FRANCE_FRONT]));
       const begunUs = world.nowUs;
@@ -176,7 +176,7 @@ describe('suspicions-timed', () => {
     const members = Array.from({ length: 10 }, (_, i) =>
       tinyNode(`france/${i}`, 'france', 'eu/fr', ['compute'], ['a']),
     );
-    const { world, lineage } = setStage({ nodes: [...tinyScenario().nodes, ...members] });
+    const { world, lineage } = createStage({ nodes: [...tinyScenario().nodes, ...members] });
     const dieBy = (accusers: number[]): string[] => {
       const invariant = new SuspicionTimeoutCheck(lineage);
       invariant.onNoted(world, noted(NOTE_SUSPECTED, 5, FRANCE_COMPUTE, [5]));
@@ -197,7 +197,7 @@ describe('suspicions-timed', () => {
 
 describe('counts-true', () => {
   it('detects a wrong load report and counters that differ from their tables', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new CountersCheck(lineage);
     const { compute } = world.machines[FRANCE_COMPUTE].node;
     const load = {
@@ -253,7 +253,7 @@ describe('counts-true', () => {
   });
 
   it('detects documents that are missing from the anti-entropy checksums', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new CountersCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
     const names = withName(nameSetOf([]), 'ab'.repeat(32));
@@ -268,7 +268,7 @@ describe('counts-true', () => {
   });
 
   it('detects a request timeout that is scheduled too early', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new CountersCheck(lineage);
     const { searches } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
     const [silentAtUs, deadlineUs] = [world.nowUs + 1_000_000, world.nowUs + 9_000_000];
@@ -291,7 +291,7 @@ describe('counts-true', () => {
 
 describe('alarms-kept', () => {
   it('detects overdue work on an idle node', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new TimersCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
     const pass = (): number => {
@@ -313,7 +313,7 @@ describe('alarms-kept', () => {
   });
 
   it('detects a late wake-up time and a call without a timeout', () => {
-    const { world, lineage, worldly } = setStage();
+    const { world, lineage, worldly } = createStage();
     const invariant = new TimersCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
     invariant.onTick(world);
@@ -335,7 +335,7 @@ describe('alarms-kept', () => {
   });
 
   it('detects a periodic task without a timer', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new TimersCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
     node.membership!.nextProbeUs = Number.MAX_SAFE_INTEGER;

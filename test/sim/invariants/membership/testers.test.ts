@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { majorityOf } from '../../../../core/economy/api-keys/hosts.ts';
 import { apiKeysIn } from '../../../../core/economy/api-keys/key-status.ts';
-import { ELSEWHERE, testNodesOf } from '../../../../core/membership/testers.ts';
+import { EMPTY_REGION, testNodesOf } from '../../../../core/membership/testers.ts';
 import { KINDS } from '../../../../core/node/protocol.ts';
 import type { Certificate } from '../../../../core/schema/admission-documents.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
@@ -156,7 +156,7 @@ describe('conformance testers', function () {
       [kinds.ASK, want, operator],
       [kinds.RUN, { ...want, pods: [{ owner: operator, number: 1, plan: '', permission: null }] }],
       [kinds.RUN, { ...want, priority: LIFELINE }],
-      [kinds.CROSS, { want: exam.want(MODEL, [ELSEWHERE, 'eu']), path: [], waitUs: null }],
+      [kinds.CROSS, { want: exam.want(MODEL, [EMPTY_REGION, 'eu']), path: [], waitUs: null }],
       [kinds.POD_DELETE, { ...about(kinds.POD_DELETE, user), circle: [wire.node.peer] }],
       [kinds.CHUNK_WANTED, { id: '', page: 0, place: 1 }],
       ...[...kinds.POD_REQUESTS, kinds.POD_KEY, kinds.AGENT].map((kind): [number, object] => [

@@ -3,7 +3,7 @@ import { World } from '../../../../sim/world/world.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
 
 /** Builds a world in which two French nodes hold version 1 of model `m`, which must be kept in France. */
-export function setWorld(): World {
+export function createModelWorld(): World {
   const moves = {
     chunkBytes: 1_000,
     licence: '',

@@ -17,7 +17,7 @@ import {
 } from '../../../../core/schema/kinds.ts';
 import { refOfChunk } from '../../../../core/models/local-copies.ts';
 import type { ModelNews } from '../../../../core/schema/model-bodies.ts';
-import { newsOf } from '../../../support/publisher.ts';
+import { modelNewsOf } from '../../../support/publisher.ts';
 import { wipeDisk } from '../../../../sim/devices/disk.ts';
 import { ContentReferencesCheck } from '../../../../sim/invariants/runtime/content-references.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
@@ -29,7 +29,7 @@ import { ModelIntegrityCheck } from '../../../../sim/invariants/models/integrity
 import { ModelRevocationCheck } from '../../../../sim/invariants/models/revocation.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import type { World } from '../../../../sim/world/world.ts';
-import { FIRST, said, SECOND, setWorld } from './model-stage.ts';
+import { FIRST, said, SECOND, createModelWorld } from './model-stage.ts';
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
@@ -53,7 +53,7 @@ function inferOf(world: World, version: number, from = FIRST): Envelope {
 
 describe('models-whole', () => {
   it('accepts a version that runs after loading all its chunks', () => {
-    const world = setWorld();
+    const world = createModelWorld();
     const invariant = new ModelIntegrityCheck(new Lineage());
     invariant.onSent(world, loadOf(world, 1));
     invariant.onSent(world, inferOf(world, 1));
@@ -61,7 +61,7 @@ describe('models-whole', () => {
   });
 
   it('detects missing chunks, wrong chunks, an unpublished version and inference before loading', () => {
-    const world = setWorld();
+    const world = createModelWorld();
     const invariant = new ModelIntegrityCheck(new Lineage());
     invariant.onSent(world, loadOf(world, 2));
     const lie = loadOf(world, 1);
@@ -83,7 +83,7 @@ describe('models-whole', () => {
 
 describe('models-remembered', () => {
   it('detects model state that differs between memory and disk', () => {
-    const world = setWorld();
+    const world = createModelWorld();
     const invariant = new CatalogPersistenceCheck(new Lineage());
     const look = (seconds: number): void => {
       for (let i = 0; i < seconds; i++) {
@@ -113,13 +113,13 @@ describe('models-remembered', () => {
 
 describe('models-remembered for gossip', () => {
   it('detects a node that ignores a new channel pointer, version, withdrawal or verdict', () => {
-    const world = setWorld();
+    const world = createModelWorld();
     const invariant = new CatalogPersistenceCheck(new Lineage());
     const { registry } = world.machines[FIRST].node.models!;
     const published = world.library!.versionOf('m', 2);
     const tell = (news: Partial<ModelNews>): string => {
       const before = invariant.violated;
-      const body = newsOf(news);
+      const body = modelNewsOf(news);
       invariant.onHandled(world, said({ kind: MODEL_NEWS, from: SECOND, to: FIRST, body }));
       invariant.onStep(world, world.machines[FIRST]);
       return invariant.violated === before ? '' : told(invariant).at(-1)!;
@@ -140,7 +140,7 @@ describe('models-remembered for gossip', () => {
 
 describe('contents-declared for models', () => {
   it('accepts published chunks, and detects unknown chunks unless an adversary sent them', () => {
-    const world = setWorld();
+    const world = createModelWorld();
     const invariant = new ContentReferencesCheck(new Lineage());
     const { id, entry, pages } = world.library!.versionOf('m', 2);
     const name = (hash: string): number => {
@@ -158,7 +158,7 @@ describe('contents-declared for models', () => {
 
 describe('models-whole for received chunks', () => {
   it('detects a stored chunk that the publisher did not sign', () => {
-    const world = setWorld();
+    const world = createModelWorld();
     const invariant = new ModelIntegrityCheck(new Lineage());
     const { id, pages } = world.library!.versionOf('m', 1);
     const { have } = world.machines[FIRST].node.models!.held.get(id)!.pages[0]!;
@@ -176,7 +176,7 @@ describe('models-whole for received chunks', () => {
 
 describe('models-whole for served chunks', () => {
   it('detects a wrong chunk, an offer of a partial model and a retry at a sender of invalid chunks', () => {
-    const world = setWorld();
+    const world = createModelWorld();
     const invariant = new ModelIntegrityCheck(new Lineage());
     const say = (kind: number, body: object): string => {
       const before = invariant.violated;
@@ -208,7 +208,7 @@ describe('models-whole for served chunks', () => {
 
 describe('memory-reserved', () => {
   it('detects a model that is unloaded while in use', () => {
-    const world = setWorld();
+    const world = createModelWorld();
     const { id } = world.library!.versionOf('m', 1);
     const invariant = new MemoryLimitCheck(new Lineage());
     const unload = (): number => {
@@ -222,7 +222,7 @@ describe('memory-reserved', () => {
   });
 
   it('detects an unused version that stays loaded', () => {
-    const world = setWorld();
+    const world = createModelWorld();
     const invariant = new MemoryLimitCheck(new Lineage());
     const { currents, loads } = world.machines[FIRST].node.models!;
     const look = (): number => {
@@ -239,7 +239,7 @@ describe('memory-reserved', () => {
   });
 
   it('detects a load that exceeds memory, and accepts it after the previous version is unloaded', () => {
-    const world = setWorld();
+    const world = createModelWorld();
     const { id } = world.library!.versionOf('m', 1);
     for (const leaves of [false, true]) {
       const invariant = new MemoryLimitCheck(new Lineage());
@@ -263,7 +263,7 @@ describe('copies-allowed', () => {
     return said({ kind: CHUNK, from, to, body: { id, page: 0, place: 0, chunk } });
   };
   const judge = (from: number, to: number): Invariant => {
-    const world = setWorld();
+    const world = createModelWorld();
     const invariant = new ModelResidencyCheck(new Lineage());
     invariant.onHandled(world, chunkOf(world, from, to));
     return invariant;
@@ -288,7 +288,7 @@ describe('copies-allowed', () => {
 
 describe('last-copy-kept', () => {
   it('detects removal of the last copy in a required region, but ignores other copies and wiped disks', () => {
-    const world = setWorld();
+    const world = createModelWorld();
     const { id } = world.library!.versionOf('m', 1);
     const invariant = new LastCopyCheck(new Lineage());
     const remove = (node: number): void => {
@@ -301,7 +301,7 @@ describe('last-copy-kept', () => {
     remove(SECOND);
     expect(told(invariant)[0]).to.match(/the last one is gone from france\/second/);
 
-    const wiped = setWorld();
+    const wiped = createModelWorld();
     const other = new LastCopyCheck(new Lineage());
     other.onTick(wiped);
     for (const machine of wiped.machines.slice(FIRST)) {
@@ -315,14 +315,14 @@ describe('last-copy-kept', () => {
 
 describe('revoked-not-served', () => {
   it('detects a withdrawn version that runs after the cutoff, only on nodes that were notified', () => {
-    const world = setWorld();
+    const world = createModelWorld();
     const published = world.library!.versionOf('m', 1);
     const withdrawal = world.library!.withdraw(published, 2 ** 40 + 10e6);
     world.rollouts.withdrawn.set(published.id, 10e6);
     const invariant = new ModelRevocationCheck(new Lineage());
     invariant.onHandled(
       world,
-      said({ kind: MODEL_NEWS, to: FIRST, body: newsOf({ withdrawals: [withdrawal] }) }),
+      said({ kind: MODEL_NEWS, to: FIRST, body: modelNewsOf({ withdrawals: [withdrawal] }) }),
     );
     invariant.onSent(world, inferOf(world, 1));
     expect(invariant).to.include({ checked: 1, violated: 0 });

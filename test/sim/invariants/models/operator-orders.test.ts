@@ -28,7 +28,7 @@ import { RateLimitsCheck } from '../../../../sim/invariants/runtime/rate-limits.
 import { missingExports } from '../../../../sim/checks/unmet-exports.ts';
 import { envelopeOf } from '../../../support/rig.ts';
 import { tinyScenario } from '../../support/tiny-scenario.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_FRONT } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, US_FRONT } from '../stage.ts';
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
@@ -37,7 +37,7 @@ describe('invariants for operator orders', () => {
     const nodes = tinyScenario().nodes.map((node) =>
       node.name === 'france/compute' ? { ...node, attestedTrust: 2 } : node,
     );
-    const { world, lineage, worldly } = setStage({ nodes });
+    const { world, lineage, worldly } = createStage({ nodes });
     const invariant = new RateLimitsCheck(lineage);
     const ask = (n: number, kind: number): void => {
       world.events++;
@@ -66,7 +66,7 @@ describe('invariants for operator orders', () => {
       ...cluster,
       operators: { count: 1, threshold: 1, termUs: 600_000_000 },
     }));
-    const { world, lineage } = setStage({ clusters });
+    const { world, lineage } = createStage({ clusters });
     const invariant = new AdmissionProtocolCheck(lineage);
     const operator = world.operators.operatorOf(world.machines[FRANCE_FRONT]);
     const untilWallUs = world.stepper.clockOf(world.machines[FRANCE_FRONT]).wallUs + 600_000_000;
@@ -102,7 +102,7 @@ describe('invariants for operator orders', () => {
   });
 
   it('peerings-kept detects requests accepted under a withdrawn peering, and wrong offers or exports', () => {
-    const { world, lineage, worldly } = setStage();
+    const { world, lineage, worldly } = createStage();
     const machine = world.machines[US_FRONT];
     const { agreements, sessions } = machine.node.bridge!;
     const invariant = new PeeringUpdatesCheck(lineage);
@@ -145,7 +145,7 @@ describe('invariants for operator orders', () => {
   });
 
   it('peerings-kept detects a bridge that reverts to an earlier peering version', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const machine = world.machines[US_FRONT];
     const [held] = machine.node.bridge!.agreements.held.values();
     const invariant = new PeeringUpdatesCheck(lineage);
@@ -163,7 +163,7 @@ describe('invariants for operator orders', () => {
   });
 
   it('admission-honoured detects admissions that start late or lack signatures, and wrongly rejected members', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new MemberAdmissionCheck(lineage);
     const send = (kind: number, body: object): number => {
       invariant.onSent(world, envelopeOf(kind, FRANCE_FRONT, FRANCE_COMPUTE, body));
@@ -198,7 +198,7 @@ describe('invariants for operator orders', () => {
   });
 
   it('leaving-done detects a node that leaves early with unfinished requests', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new GracefulLeaveCheck(lineage);
     const { node } = world.machines[FRANCE_COMPUTE];
     const leaveWith = (jobs: number, afterUs: number): string[] => {
@@ -215,7 +215,7 @@ describe('invariants for operator orders', () => {
   });
 
   it('the recovery check reports a bridge that lacks a peer’s current exports', () => {
-    const { world } = setStage();
+    const { world } = createStage();
     expect(missingExports(world, world.machines)).to.deep.equal([]);
     world.machines[US_FRONT].node.bridge!.sessions.ownVersion++;
     expect(missingExports(world, world.machines)).to.deep.equal([

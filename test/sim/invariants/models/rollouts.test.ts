@@ -14,8 +14,8 @@ import { CatalogGossipCheck } from '../../../../sim/invariants/models/catalog-go
 import { DownloadProgressCheck } from '../../../../sim/invariants/models/download-progress.ts';
 import { VersionUpgradeCheck } from '../../../../sim/invariants/models/version-upgrade.ts';
 import { CanaryRolloutCheck } from '../../../../sim/invariants/models/canary-rollout.ts';
-import { newsOf } from '../../../support/publisher.ts';
-import { FIRST, said, SECOND, setWorld } from './model-stage.ts';
+import { modelNewsOf } from '../../../support/publisher.ts';
+import { FIRST, said, SECOND, createModelWorld } from './model-stage.ts';
 import { US_COMPUTE } from '../stage.ts';
 
 /**
@@ -23,7 +23,7 @@ import { US_COMPUTE } from '../stage.ts';
  * the resulting violations.
  */
 function setScene(invariant: Invariant) {
-  const world = setWorld();
+  const world = createModelWorld();
   const rankOf = (peer: number): number => world.identities.rank(peer);
   const [other, self] = rankOf(FIRST) < rankOf(SECOND) ? [FIRST, SECOND] : [SECOND, FIRST];
   const machine = world.machines[self];
@@ -57,10 +57,10 @@ describe('rollout invariants', () => {
   it('models-told detects a node that withholds its catalog or stops anti-entropy', () => {
     const { world, models, say, hear, wait } = setScene(new CatalogGossipCheck(new Lineage()));
     const { entries, channels } = models.registry;
-    hear(kinds.MODEL_NEWS, newsOf({ asks: true }));
-    say(kinds.MODEL_NEWS, newsOf({ entries: [...entries.values()], channels: [...channels.values()] }));
+    hear(kinds.MODEL_NEWS, modelNewsOf({ asks: true }));
+    say(kinds.MODEL_NEWS, modelNewsOf({ entries: [...entries.values()], channels: [...channels.values()] }));
     expect(wait(1)).to.equal('');
-    hear(kinds.MODEL_NEWS, newsOf({ asks: true }));
+    hear(kinds.MODEL_NEWS, modelNewsOf({ asks: true }));
     expect(wait(1)).to.equal('does not send its model catalog to a node that asked for it');
     expect(say(kinds.MODEL_ROUND, { sum: 'same' })).to.equal('');
     channels.clear();

@@ -26,7 +26,7 @@ import { WriteContextCheck } from '../../../../sim/invariants/pods/replication/w
 import { WALL_EPOCH_US } from '../../../../sim/base/clocks.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/explore/simulate.ts';
-import { AGREEABLE, podScenario } from '../../support/pod-scenario.ts';
+import { ALWAYS_CONSENTING, podScenario } from '../../support/pod-scenario.ts';
 
 const FRONT = 0;
 const HOST = 1;
@@ -44,7 +44,7 @@ describe('invariants for pod owners', () => {
   it('uses-private detects receipts or consent proposals disclosed to third parties', () => {
     const { world, pod, other, third, say } = setPods();
     const wanted = { use: 0, plan: '', untilWallUs: 2 ** 50 };
-    const { rounds } = world.consentFlows.begin(pod, other.owner, AGREEABLE, wanted);
+    const { rounds } = world.consentFlows.begin(pod, other.owner, ALWAYS_CONSENTING, wanted);
     const matters = [{ proposal: rounds[0].proposal, understood: null, decided: null }];
     const tell = (who: number, told: object): number => {
       const invariant = new UsagePrivacyCheck(new Lineage());
@@ -68,7 +68,7 @@ describe('invariants for pod owners', () => {
 
   it('uses-limited detects reads beyond a grant’s use count or expiry', () => {
     const { world, pod, other, say } = setPods();
-    const consent = { ...AGREEABLE, uses: 2 };
+    const consent = { ...ALWAYS_CONSENTING, uses: 2 };
     const wanted = { use: 0, plan: '', untilWallUs: 2 ** 52 };
     const { rounds } = world.consentFlows.begin(pod, other.owner, consent, wanted);
     const permission = { proposal: rounds[0].proposal };
@@ -167,7 +167,12 @@ describe('invariants for pod owners', () => {
     const invariant = new GrantLimitsCheck(new Lineage());
     const wanted = { use: 0, plan: '', untilWallUs: 2 ** 52 };
     const give = (from: number, n: number): number => {
-      const { rounds } = world.consentFlows.begin(pod, other.owner, { ...AGREEABLE, uses: 1 }, wanted);
+      const { rounds } = world.consentFlows.begin(
+        pod,
+        other.owner,
+        { ...ALWAYS_CONSENTING, uses: 1 },
+        wanted,
+      );
       invariant.onSent(world, say(POD_READ, other.owner, { permission: rounds[0] }, n));
       invariant.onSent(world, Object.assign(say(POD_FOUND, other.owner, {}, n), { from }));
       return invariant.violated;

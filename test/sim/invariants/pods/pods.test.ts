@@ -29,7 +29,7 @@ import { FIND_UNMET } from '../../../../sim/checks/unmet.ts';
 import type { PodRequest } from '../../../../sim/people/owned-pod.ts';
 import type { ResolvedPods } from '../../../../sim/scenario/pods/resolved-pods.ts';
 import { simulate } from '../../../../sim/explore/simulate.ts';
-import { AGREEABLE, HOME, podScenario } from '../../support/pod-scenario.ts';
+import { ALWAYS_CONSENTING, HOME, podScenario } from '../../support/pod-scenario.ts';
 
 const FRONT = 0;
 const HOST_1 = 1;
@@ -241,7 +241,7 @@ describe('pod invariants', () => {
   it('access-consented detects a read under withdrawn or forged consent, and inference without consent', () => {
     const { world, lineage, say, requests, last, pod, copied } = setPods();
     const proposer = world.podOwners.pods.find(({ owner }) => owner !== pod.owner)!.owner;
-    const flow = world.consentFlows.begin(pod, proposer, AGREEABLE, {
+    const flow = world.consentFlows.begin(pod, proposer, ALWAYS_CONSENTING, {
       use: 0,
       plan: '',
       untilWallUs: 2 ** 50,

@@ -22,13 +22,21 @@ import { DirectoryMergeCheck } from '../../../../sim/invariants/discovery/direct
 import { ServiceTimeEstimateCheck } from '../../../../sim/invariants/requests/service-time-estimate.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { envelopeOf } from '../../../support/rig.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT, type Stage } from '../stage.ts';
+import {
+  FRANCE_COMPUTE,
+  FRANCE_FRONT,
+  said,
+  createStage,
+  US_COMPUTE,
+  US_FRONT,
+  type Stage,
+} from '../stage.ts';
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
 describe('peer tracking invariants', () => {
   let stage: Stage;
-  before(() => (stage = setStage()));
+  before(() => (stage = createStage()));
 
   it('breakers-true detects a missing ejection, a short ejection and an uncounted timeout', () => {
     const { world, lineage } = stage;
@@ -79,7 +87,7 @@ describe('peer tracking invariants', () => {
   });
 
   it('breakers-true detects a call to an ejected node, unless all alternatives are known to be dead', () => {
-    const { world, lineage, worldly } = setStage();
+    const { world, lineage, worldly } = createStage();
     const { gateway, membership } = world.machines[FRANCE_FRONT].node;
     const { searches, targets } = gateway!.searcher;
     const { user: origin, n, want } = worldly;
@@ -146,7 +154,7 @@ describe('peer tracking invariants', () => {
   });
 
   it('directories-joined detects an announcement that is not forwarded to other index nodes', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const machine = world.machines[FRANCE_FRONT];
     const { directory, pending } = machine.node.index!;
     machine.node.membership!.indexNodes.push(FRANCE_COMPUTE);
@@ -169,7 +177,7 @@ describe('peer tracking invariants', () => {
   });
 
   it('services-timed detects a service time estimate above every measured duration', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new ServiceTimeEstimateCheck(lineage);
     const { compute } = world.machines[FRANCE_COMPUTE].node;
     const job = { from: FRANCE_COMPUTE, to: FRANCE_COMPUTE, n: 900 };

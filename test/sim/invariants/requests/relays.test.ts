@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { ASK, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
 import { ForwardingCheck } from '../../../../sim/invariants/requests/forwarding.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, US_COMPUTE, US_FRONT } from '../stage.ts';
 
 describe('requests-relayed', () => {
   /** A gateway receives a request and forwards it to `asked` one second later. */
   function pass(changes: object, ...asked: number[]): string {
-    const { world, lineage, worldly } = setStage();
+    const { world, lineage, worldly } = createStage();
     const invariant = new ForwardingCheck(lineage);
     const { want, user } = worldly;
     invariant.onHandled(world, said(worldly, { kind: ASK, from: user, to: FRANCE_FRONT, body: want }));
@@ -32,7 +32,7 @@ describe('requests-relayed', () => {
   });
 
   it('detects a forwarded request that was never received, and one held past its deadline', () => {
-    const { world, lineage, worldly } = setStage();
+    const { world, lineage, worldly } = createStage();
     const invariant = new ForwardingCheck(lineage);
     const { want, user } = worldly;
     const run = said(worldly, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: want });

@@ -29,14 +29,22 @@ import type { Invariant } from '../../../../sim/invariants/support/invariant.ts'
 import { SingleOutcomeCheck } from '../../../../sim/invariants/requests/single-outcome.ts';
 import { RejectionCauseCheck } from '../../../../sim/invariants/requests/rejection-cause.ts';
 import { DuplicateExecutionCheck } from '../../../../sim/invariants/requests/duplicate-execution.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT, type Stage } from '../stage.ts';
+import {
+  FRANCE_COMPUTE,
+  FRANCE_FRONT,
+  said,
+  createStage,
+  US_COMPUTE,
+  US_FRONT,
+  type Stage,
+} from '../stage.ts';
 
 const outcome = (code: number) => ({ note: NOTE_OUTCOME, code });
 const answer = (hash: string) => ({ answer: { hash, sizeBytes: 1, keyId: 0 }, servedBy: US_COMPUTE });
 
 describe('request invariants', () => {
   let stage: Stage;
-  before(() => (stage = setStage()));
+  before(() => (stage = createStage()));
 
   function breachesOf(invariant: Invariant): string[] {
     return invariant.breaches.map(({ what }) => what);
@@ -45,7 +53,7 @@ describe('request invariants', () => {
   describe('one-outcome', () => {
     it('detects an answer released by two gateways, or by one gateway across a restart', () => {
       for (const second of [US_FRONT, FRANCE_FRONT]) {
-        const { world, lineage, worldly } = setStage();
+        const { world, lineage, worldly } = createStage();
         const invariant = new SingleOutcomeCheck(lineage);
         invariant.onNoted(world, said(worldly, { kind: NOTED, from: FRANCE_FRONT, body: outcome(OK) }));
         world.machines[FRANCE_FRONT].lives++;
@@ -70,7 +78,7 @@ describe('request invariants', () => {
     });
 
     it('detects a gateway that reopens a request while it still remembers rejecting it', () => {
-      const { world, lineage, worldly } = setStage();
+      const { world, lineage, worldly } = createStage();
       const invariant = new SingleOutcomeCheck(lineage);
       const open = (): number => {
         invariant.onNoted(
@@ -257,7 +265,7 @@ describe('request invariants', () => {
     it('detects a duplicate request that runs again', () => expect(play([1, 1], 2)).to.deep.equal([2, 1]));
 
     it('detects a job that starts after its deadline', () => {
-      const { world, lineage, worldly } = setStage();
+      const { world, lineage, worldly } = createStage();
       const invariant = new DuplicateExecutionCheck(lineage);
       const run = { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: worldly.want };
       invariant.onHandled(world, said(worldly, run));
@@ -285,7 +293,7 @@ describe('request invariants', () => {
 
   describe('deadlines-kept', () => {
     it('detects a late answer only when it is more than 30 s past the deadline', () => {
-      const { world, lineage, worldly } = setStage();
+      const { world, lineage, worldly } = createStage();
       const invariant = new DeadlinesCheck(lineage);
       const release = () =>
         invariant.onNoted(world, said(worldly, { kind: NOTED, from: FRANCE_FRONT, body: outcome(OK) }));
@@ -304,7 +312,7 @@ describe('request invariants', () => {
         [1_000_000, true, 0],
         [60_000_000, false, 0],
       ] as const) {
-        const { world, lineage, worldly } = setStage();
+        const { world, lineage, worldly } = createStage();
         const invariant = new DeadlinesCheck(lineage);
         const { user, askedUs } = worldly;
         const want = { ...worldly.want, notAfterWallUs: WALL_EPOCH_US * 2 };
@@ -326,7 +334,7 @@ describe('request invariants', () => {
         [0, 0],
         [10_000, 1],
       ]) {
-        const { world, lineage, worldly } = setStage();
+        const { world, lineage, worldly } = createStage();
         const invariant = new DeadlinesCheck(lineage);
         const take = () =>
           invariant.onHandled(

@@ -4,7 +4,7 @@ import { UNKNOWN_OUTCOME } from '../../../../core/schema/outcomes.ts';
 import { CancellationCheck } from '../../../../sim/invariants/requests/cancellation.ts';
 import { RECEIPT } from '../../../../sim/invariants/economy/support/accounts.ts';
 import { StreamOrderCheck } from '../../../../sim/invariants/requests/stream-order.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, type Stage } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, type Stage } from '../stage.ts';
 
 type Message = readonly [kind: number, body: unknown];
 
@@ -17,7 +17,7 @@ const BROKEN: Message = [REFUSED, { code: UNKNOWN_OUTCOME }];
 
 describe('the invariant streams-whole', () => {
   let stage: Stage;
-  before(() => (stage = setStage()));
+  before(() => (stage = createStage()));
 
   /** The violations found when a gateway sends these messages for one request. */
   function check(...messages: Message[]): string {
@@ -52,7 +52,7 @@ describe('the invariant streams-whole', () => {
 describe('the invariant cancels-obeyed', () => {
   for (const isLeft of [false, true])
     it(isLeft ? 'reports a job that outlasts its cancellation' : 'accepts a request without a job', () => {
-      const { world, lineage } = setStage();
+      const { world, lineage } = createStage();
       const request = world.users.requests.at(-1)!;
       const invariant = new CancellationCheck(lineage);
       invariant.onHandled(world, said(request, { kind: CANCEL, from: request.user, to: FRANCE_FRONT }));

@@ -18,7 +18,15 @@ import { PromptResidencyCheck } from '../../../../sim/invariants/requests/prompt
 import { RequiredTrustCheck } from '../../../../sim/invariants/trust/required-trust.ts';
 import { RequestedTrustCheck } from '../../../../sim/invariants/trust/requested-trust.ts';
 import type { UserRequest } from '../../../../sim/people/users.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_COMPUTE, US_FRONT, type Stage } from '../stage.ts';
+import {
+  FRANCE_COMPUTE,
+  FRANCE_FRONT,
+  said,
+  createStage,
+  US_COMPUTE,
+  US_FRONT,
+  type Stage,
+} from '../stage.ts';
 
 const answer = (hash: string, servedBy = US_COMPUTE) => ({
   answer: { hash, sizeBytes: 1, keyId: 0 },
@@ -47,7 +55,7 @@ function compute({ world, lineage }: Stage, node: number, { want }: UserRequest,
 
 describe('content lineage', () => {
   it('traces an answer to its prompt, request and node', () => {
-    const stage = setStage();
+    const stage = createStage();
     const { lineage, european, worldly } = stage;
     compute(stage, US_COMPUTE, worldly, 'made');
     expect(lineage.derivesFrom('made', worldly.want.prompt.hash)).to.equal(true);
@@ -58,14 +66,14 @@ describe('content lineage', () => {
   });
 
   it('ignores an inference result that comes from a peer instead of the accelerator', () => {
-    const { world, lineage, worldly } = setStage();
+    const { world, lineage, worldly } = createStage();
     const body = { answer: { hash: 'forged', sizeBytes: 1, keyId: 0 } };
     lineage.onHandled(world, said(worldly, { kind: INFERRED, from: FRANCE_FRONT, to: US_FRONT, body }));
     expect(lineage.isMinted('forged')).to.equal(false);
   });
 
   it('tracks in-memory copies and drops them when the node restarts', () => {
-    const { world, lineage, worldly } = setStage();
+    const { world, lineage, worldly } = createStage();
     const { hash } = worldly.want.prompt;
     lineage.onHandled(
       world,
@@ -79,7 +87,7 @@ describe('content lineage', () => {
 
 describe('content invariants', () => {
   it('trust-earned detects a replica host or primary whose trust level is too low', () => {
-    const { world, lineage, worldly } = setStage();
+    const { world, lineage, worldly } = createStage();
     const invariant = new RequiredTrustCheck(lineage);
     const copyTo = (encryptionRequired: boolean): Envelope => {
       const body = { policy: { terms: { policy: { encryptionRequired } } } };
@@ -103,7 +111,7 @@ describe('content invariants', () => {
   });
 
   it('trust-earned detects a node that runs or forwards a request above its trust level', () => {
-    const stage = setStage();
+    const stage = createStage();
     const { world, lineage, worldly } = stage;
     const invariant = new RequiredTrustCheck(lineage);
     const run = said(worldly, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: worldly.want });
@@ -137,7 +145,7 @@ describe('content invariants', () => {
   });
 
   it('trust-honoured detects a prompt sent to a node whose attested trust is too low', () => {
-    const { world, lineage, worldly } = setStage();
+    const { world, lineage, worldly } = createStage();
     const invariant = new RequestedTrustCheck(lineage);
     const run = said(worldly, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: worldly.want });
     invariant.onHandled(world, run);
@@ -156,7 +164,7 @@ describe('content invariants', () => {
     const cross = ({ want }: UserRequest) => ({ want, path: ['france'], waitUs: null });
 
     it('detects a prompt that is sent to or processed in a forbidden region', () => {
-      const { world, lineage, european, worldly } = setStage();
+      const { world, lineage, european, worldly } = createStage();
       const invariant = new PromptResidencyCheck(lineage);
       const bring = (request: UserRequest, kind: number, to: number, body: unknown) =>
         invariant.onHandled(world, said(request, { kind, from: FRANCE_FRONT, to, body }));
@@ -170,7 +178,7 @@ describe('content invariants', () => {
     });
 
     it('detects derived content in a forbidden region, even under another request', () => {
-      const stage = setStage();
+      const stage = createStage();
       const { world, lineage, european, worldly } = stage;
       const invariant = new PromptResidencyCheck(lineage);
       compute(stage, FRANCE_COMPUTE, european, 'made');
@@ -180,7 +188,7 @@ describe('content invariants', () => {
     });
 
     it('allows a prompt in its home cluster, but inference only in allowed regions', () => {
-      const { world, lineage, european } = setStage();
+      const { world, lineage, european } = createStage();
       const invariant = new PromptResidencyCheck(lineage);
       Object.assign(european.want, { allowedRegions: ['americas'] });
       const bring = (kind: number, to: number, body: unknown) =>
@@ -194,7 +202,7 @@ describe('content invariants', () => {
 
   describe('answers-derived', () => {
     it('detects an answer that belongs to another prompt, was never computed or names the wrong node', () => {
-      const stage = setStage();
+      const stage = createStage();
       const { world, lineage, european, worldly } = stage;
       compute(stage, US_COMPUTE, worldly, 'made');
       const invariant = new AnswerProvenanceCheck(lineage);
@@ -215,7 +223,7 @@ describe('content invariants', () => {
 
   describe('contents-declared', () => {
     it('detects unknown content, and references in undeclared fields or strings', () => {
-      const { world, lineage, worldly } = setStage();
+      const { world, lineage, worldly } = createStage();
       const invariant = new ContentReferencesCheck(lineage);
       const want = { ...worldly.want, priority: null };
       const run = (body: unknown) =>
@@ -231,7 +239,7 @@ describe('content invariants', () => {
     });
 
     it('detects a content hash inside a string in node state', () => {
-      const { world, lineage, worldly } = setStage();
+      const { world, lineage, worldly } = createStage();
       const invariant = new ContentReferencesCheck(lineage);
       const { node } = world.machines[FRANCE_FRONT];
       node.gateway = null;

@@ -25,7 +25,7 @@ import { RejectionCodesCheck } from '../../../../sim/invariants/requests/error-c
 import { RestartRecoveryCheck } from '../../../../sim/invariants/runtime/restart-recovery.ts';
 import { RoundTripEstimateCheck } from '../../../../sim/invariants/membership/round-trip-estimate.ts';
 import { envelopeOf } from '../../../support/rig.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, type Stage } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, type Stage } from '../stage.ts';
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
@@ -46,7 +46,7 @@ function hold({ world, worldly }: Stage, asked: number, changes: Partial<Search>
 
 describe('invariants for cached and persisted state', () => {
   it('recalled-true detects routing from an expired or missing lookup, and calls to departed nodes', () => {
-    const stage = setStage();
+    const stage = createStage();
     const { world, lineage, worldly } = stage;
     const invariant = new LookupCacheCheck(lineage);
     const say = (kind: number, from: number, to: number): Envelope =>
@@ -80,7 +80,7 @@ describe('invariants for cached and persisted state', () => {
       [1_500_000, true, 1],
       [2_000_000, true, 0],
     ] as const) {
-      const stage = setStage();
+      const stage = createStage();
       const { world, lineage, worldly } = stage;
       const invariant = new LookupCacheCheck(lineage);
       const ask = (): void => {
@@ -104,7 +104,7 @@ describe('invariants for cached and persisted state', () => {
   });
 
   it('refusals-true detects a retry delay longer than the shortest one that a node returned', () => {
-    const stage = setStage();
+    const stage = createStage();
     const { world, lineage, worldly } = stage;
     const invariant = new RejectionCodesCheck(lineage);
     const struck = [{ peer: FRANCE_COMPUTE, cluster: 'france', reason: REJECTED_BUSY }];
@@ -126,7 +126,7 @@ describe('invariants for cached and persisted state', () => {
   });
 
   it('round-trips-true detects an estimate above every measured round trip', () => {
-    const { world, lineage, worldly } = setStage();
+    const { world, lineage, worldly } = createStage();
     const invariant = new RoundTripEstimateCheck(lineage);
     const { targets } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
     invariant.onSent(world, said(worldly, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: {} }));
@@ -156,7 +156,7 @@ describe('invariants for cached and persisted state', () => {
   });
 
   it('round-trips-true tracks a long-delayed heartbeat while many others are sent', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new RoundTripEstimateCheck(lineage);
     const { sessions } = world.machines[FRANCE_FRONT].node.bridge!.sessions;
     const [session] = sessions;
@@ -180,7 +180,7 @@ describe('invariants for cached and persisted state', () => {
   });
 
   it('restarts-remembered detects a node that restarts without restoring its stored state', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const { node } = world.machines[FRANCE_FRONT];
     const invariant = new RestartRecoveryCheck(lineage);
     const start = (hasLeft: boolean): string[] => {
@@ -204,7 +204,7 @@ describe('invariants for cached and persisted state', () => {
   });
 
   it('restarts-remembered detects a reused boot number', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new RestartRecoveryCheck(lineage);
     const machine = world.machines[FRANCE_FRONT];
     const boot = (bootCount: number): string[] => {
@@ -219,7 +219,7 @@ describe('invariants for cached and persisted state', () => {
   });
 
   it('restarts-remembered detects a member that is recorded on its disk as having left', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new RestartRecoveryCheck(lineage);
     const store = (hasLeft: boolean): number => {
       const record = recordOf({ affiliation: { certificate: null, hasLeft } });
@@ -233,7 +233,7 @@ describe('invariants for cached and persisted state', () => {
   });
 
   it('restarts-remembered detects a write retry that would overwrite a newer record', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new RestartRecoveryCheck(lineage);
     const { node } = world.machines[FRANCE_FRONT];
     const key = 'settings/changed';
@@ -254,7 +254,7 @@ describe('invariants for cached and persisted state', () => {
   });
 
   it('restarts-remembered detects an admission that is confirmed before it is persisted', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new RestartRecoveryCheck(lineage);
     const { node, platter } = world.machines[FRANCE_FRONT];
     const held = node.config.certificate!;
@@ -271,7 +271,7 @@ describe('invariants for cached and persisted state', () => {
   });
 
   it('restarts-remembered detects a feature’s write that never reaches the disk', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new RestartRecoveryCheck(lineage);
     const key = 'settings/changed';
     const recordFor = (document: string) => recordOf({ feature: { feature: 'settings', document } });

@@ -8,7 +8,7 @@ import { TableBoundsCheck } from '../../../../sim/invariants/runtime/table-bound
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { Simulation } from '../../../../sim/explore/simulate.ts';
 import { tinyScenario } from '../../support/tiny-scenario.ts';
-import { FRANCE_COMPUTE, FRANCE_FRONT, said, setStage, US_FRONT } from '../stage.ts';
+import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, US_FRONT } from '../stage.ts';
 
 describe('the invariants', () => {
   it('have distinct names and a statement each', () => {
@@ -18,7 +18,7 @@ describe('the invariants', () => {
   });
 
   it('tables-bounded detects a table that exceeds its limit', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new TableBoundsCheck(lineage);
     invariant.onTick(world);
     expect(invariant.checked).to.be.greaterThan(8);
@@ -42,7 +42,7 @@ describe('the invariants', () => {
   });
 
   it('messages-conserved detects a missing envelope', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new MessageConservationCheck(lineage);
     invariant.onTick(world);
     expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
@@ -53,7 +53,7 @@ describe('the invariants', () => {
   });
 
   it('clocks-steady detects a clock that goes backwards or drifts too far, but allows a reset at boot', () => {
-    const { world, lineage } = setStage();
+    const { world, lineage } = createStage();
     const invariant = new MonotonicClocksCheck(lineage);
     const machine = world.machines[FRANCE_FRONT];
     const step = (passedUs: number, monoUs: number) => {
@@ -71,7 +71,7 @@ describe('the invariants', () => {
   });
 
   it('cuts-respected detects a message sent during a partition and delivered after it', () => {
-    const { world, lineage } = setStage(tinyScenario());
+    const { world, lineage } = createStage(tinyScenario());
     const invariant = new PartitionsCheck(lineage);
     const [cut] = world.faults.counts;
     const session = said(world.users.requests[0], { kind: SESSION, from: FRANCE_FRONT, to: US_FRONT });

@@ -4,11 +4,11 @@
  */
 import { replayToDivergence } from '../../../../sim/explore/divergence.ts';
 import { Simulation } from '../../../../sim/explore/simulate.ts';
-import { MemoryReel } from '../../../../sim/record/memory-files.ts';
+import { MemoryFiles } from '../../../../sim/record/memory-files.ts';
 import { listDifferences } from '../../../../sim/scenario/differences.ts';
 import { ScenarioError } from '../../../../sim/scenario/scenario-error.ts';
 import type { Divergence } from '../../../data/comparison.ts';
-import type { Checked, Draft, Finished, Jobs, Reply, Request } from '../messages.ts';
+import type { CheckResult, Draft, FinishedRun, Jobs, Reply, Request } from '../messages.ts';
 import { resolveDraft } from './resolve-draft.ts';
 
 const MAX_RECORDED_MB = 150;
@@ -27,7 +27,7 @@ function reportProgress(nowUs: number, untilUs: number): void {
   reply({ kind: 'progress', nowUs, untilUs });
 }
 
-function check(draft: Draft): Checked {
+function check(draft: Draft): CheckResult {
   try {
     return { problems: [], notes: resolveDraft(draft).notes ?? [] };
   } catch (error) {
@@ -36,9 +36,9 @@ function check(draft: Draft): Checked {
   }
 }
 
-function run({ draft, original }: Jobs['run']['input']): Finished {
+function run({ draft, original }: Jobs['run']['input']): FinishedRun {
   const scenario = resolveDraft(draft);
-  const reel = new MemoryReel(scenario);
+  const reel = new MemoryFiles(scenario);
   const simulation = new Simulation(scenario, { reel });
   while (!simulation.isDone) {
     simulation.advance(TURN_EVENTS);

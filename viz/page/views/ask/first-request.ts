@@ -2,7 +2,7 @@ import { buttonOf, element } from '../../elements.ts';
 import type { Store } from '../../store.ts';
 
 /** Says how to send a request, until a live federation has had one. */
-export function hintAtAsking(store: Store, root: HTMLElement): void {
+export function drawFirstRequestHint(store: Store, root: HTMLElement): void {
   if (!store.isRunning) return;
   const button = buttonOf('', {}, 'Send a prompt');
   const command = element('code', '', 'watershed ask');

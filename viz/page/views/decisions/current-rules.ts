@@ -10,7 +10,7 @@ import { findRules, isContested, isVotedOn } from '../../proposal-status.ts';
 import { findCouncilSettings } from '../../guidance.ts';
 import { describeTerm, formatShare, describeTarget, formatValue } from '../../decision-text.ts';
 import { nodesOf } from '../../nodes.ts';
-import { countOf, shortOf } from '../../../words/sentences.ts';
+import { countOf, shortNodeName } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
 import { linkOf, tableOf } from '../../table.ts';
 import { element } from '../../elements.ts';
@@ -78,7 +78,7 @@ function drawLaggingNodes({ header, frames, index }: Store, cluster: string): HT
   const late = (frames[index]?.behind ?? []).filter(([node]) => own.includes(node));
   if (late.length === 0) return [];
   const names = late.map(
-    ([node, lacks]) => `${shortOf(header.nodes[node].name)} (${countOf(lacks, 'decision')})`,
+    ([node, lacks]) => `${shortNodeName(header.nodes[node].name)} (${countOf(lacks, 'decision')})`,
   );
   const message = element('p', 'message', `Nodes missing the latest decisions: ${names.join(', ')}`);
   message.classList.add('unheard');
@@ -150,7 +150,7 @@ function drawOperators(
     ],
     operators.map(({ name, node, votesFromUs }) => [
       name,
-      linkOf('node', node, shortOf(node)),
+      linkOf('node', node, shortNodeName(node)),
       votesFromUs <= atUs
         ? 'may vote'
         : operators.some((other) => other.name !== name && other.node === node)

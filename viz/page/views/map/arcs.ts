@@ -36,7 +36,7 @@ export function pointOn({ x1, y1, cx, cy, x2, y2 }: Arc, t: number): { x: number
 }
 
 /** Returns the segment of an arc between two values of `t`. */
-export function partOf(arc: Arc, from: number, to: number): Arc {
+export function arcSegment(arc: Arc, from: number, to: number): Arc {
   const start = pointOn(arc, from);
   const end = pointOn(arc, to);
   // The segment's control point is the intersection of the tangents at its ends.

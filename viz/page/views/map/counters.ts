@@ -1,5 +1,5 @@
 import { formatCount } from '../../../words/clock.ts';
-import { colourOf, endOfSeries, PLACE_LABELS, PLACES, reasonOf } from '../../../words/outcomes.ts';
+import { colourOf, outcomeOfSeries, PLACE_LABELS, PLACES, reasonOf } from '../../../words/outcomes.ts';
 import { drawLatencies } from './latency-table.ts';
 import { labelOfOutcome, labelOfPodOutcome } from '../../outcomes-chart.ts';
 import type { ViewContext } from '../../page-view.ts';
@@ -56,7 +56,7 @@ function createTable(what: string, heading: string): HTMLTableElement {
 function podRowsOf(store: Store): Row[] {
   const newest = store.frames.length - 1;
   return store.ofPods.map((series) => {
-    const end = endOfSeries(series);
+    const end = outcomeOfSeries(series);
     const inAll = store.summary?.pods?.ended[end] ?? store.sumAt(series, newest);
     return {
       key: series,

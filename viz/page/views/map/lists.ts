@@ -21,7 +21,7 @@ import { drawLivePods } from '../../inspector/live-pods.ts';
 import type { ViewContext } from '../../page-view.ts';
 import { rovingFocus } from '../../roving-focus.ts';
 import { formatClock } from '../../../words/clock.ts';
-import { countOf, labelOfCluster, nameHosts, shortOf } from '../../../words/sentences.ts';
+import { countOf, labelOfCluster, nameHosts, shortNodeName } from '../../../words/sentences.ts';
 import type { Store } from '../../store.ts';
 import { ServerUnreachable } from '../../source/source.ts';
 import { TRUST_LEVELS } from '../../../words/trust.ts';
@@ -165,13 +165,13 @@ export class Lists {
   private drawPod(pod: PodRow): HTMLElement {
     const row = rowOf('pod', pod.name);
     row.button.dataset['state'] = pod.state;
-    row.button.append(textOf('entry-name', shortOf(pod.name)), textOf('entry-note', noteOf(pod)));
+    row.button.append(textOf('entry-name', shortNodeName(pod.name)), textOf('entry-note', noteOf(pod)));
     const hosts = element('span', 'hosts');
     const told = pod.hosts.filter(({ has, isWanted }) => has || isWanted);
     for (const { node, region, has, isWanted, isAllowed } of told) {
       const host = textOf(
         `host${has ? ' has' : ''}${isWanted ? ' wanted' : ''}${isAllowed ? '' : ' forbidden'}`,
-        shortOf(node),
+        shortNodeName(node),
       );
       host.title = `host ${node} in ${region}: ${describeHost(has, isWanted, isAllowed)}`;
       hosts.append(host);
@@ -197,7 +197,7 @@ export class Lists {
         const nodes = models
           .filter((one) => one.model === model)
           .reduce((sum, one) => sum + one.nodes.length, 0);
-        items.push(headingOf(shortOf(model), nodes, 'node'));
+        items.push(headingOf(shortNodeName(model), nodes, 'node'));
       }
       const { button, item } = rowOf('model', row.model);
       const count = countOf(row.nodes.length, 'node');
@@ -235,7 +235,7 @@ export class Lists {
   private drawNode({ node, cluster, claimed, level, why, isUnearned }: TrustRow): HTMLElement {
     const { button, item } = rowOf('node', node);
     const claim = claimed === level ? '' : `claims ${TRUST_LEVELS[claimed]}`;
-    button.append(textOf('entry-name', shortOf(node)), textOf('entry-note', claim));
+    button.append(textOf('entry-name', shortNodeName(node)), textOf('entry-note', claim));
     const detail =
       why === '' || isUnearned === true
         ? labelOfCluster(this.store.header, cluster)
@@ -290,7 +290,7 @@ function drawHostLegend(): HTMLElement {
 
 function noteOf({ state, hosts, copies: [there, wanted], missing }: PodRow): string {
   if (state === 'short' || state === 'lost') return `${there} of ${wanted} replicas`;
-  if (state === 'deleting') return `waiting for ${nameHosts(missing.map(shortOf))}`;
+  if (state === 'deleting') return `waiting for ${nameHosts(missing.map(shortNodeName))}`;
   return state === 'kept' ? `${hosts.filter(({ has }) => has).length} replicas` : '';
 }
 

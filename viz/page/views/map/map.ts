@@ -3,7 +3,7 @@ import { feature } from 'topojson-client';
 import type { GeometryCollection, Topology } from 'topojson-specification';
 import land from 'world-atlas/land-110m.json' with { type: 'json' };
 import type { Frame } from '../../../../sim/record/frame.ts';
-import { countOf, shortOf } from '../../../words/sentences.ts';
+import { countOf, shortNodeName } from '../../../words/sentences.ts';
 import { drawDropdown } from '../../choice.ts';
 import { NodeConditions } from '../../node-conditions.ts';
 import { MEMBERSHIP_LABELS, nodesOf } from '../../nodes.ts';
@@ -236,7 +236,7 @@ export class WorldMap {
         ...(state === 'up' ? [] : [state]),
         ...(view === undefined ? [] : [MEMBERSHIP_LABELS[view]]),
       ];
-      return `${shortOf(header.nodes[node].name)}: ${words.join(', ')}`;
+      return `${shortNodeName(header.nodes[node].name)}: ${words.join(', ')}`;
     });
     const rest = unwell.length > named.length ? [`and ${unwell.length - named.length} more`] : [];
     return [...lines, `${countOf(jobs, 'job')} running or queued`, ...named, ...rest];

@@ -10,7 +10,7 @@ import {
   type SymbolType,
 } from 'd3';
 import type { Frame, FrameHeader, Standings } from '../../../../sim/record/frame.ts';
-import { countOf, shortOf } from '../../../words/sentences.ts';
+import { countOf, shortNodeName } from '../../../words/sentences.ts';
 import { CONDITION_LABELS, type Condition } from '../../node-conditions.ts';
 import { clipText, widthOf } from '../../text-width.ts';
 import { describeNode, MAIN_TYPES, mainTypeRank } from '../../nodes.ts';
@@ -126,7 +126,7 @@ export function drawMarks(
     .attr('class', 'node-name')
     .attr('y', 0.39 * cell.height)
     .each(function ({ node }) {
-      const { text, size } = fitName(shortOf(header.nodes[node].name), width - 4);
+      const { text, size } = fitName(shortNodeName(header.nodes[node].name), width - 4);
       select(this).text(text).style('font-size', `${size}px`);
     });
   groups

@@ -6,7 +6,7 @@ import { colourOf, seriesOf } from '../../../words/outcomes.ts';
 import type { ViewContext } from '../../page-view.ts';
 import { drawHomeChoice, drawOutcomeChoice, openRequest, describeRoute } from '../../requests.ts';
 import { rovingFocus } from '../../roving-focus.ts';
-import { shortOf } from '../../../words/sentences.ts';
+import { shortNodeName } from '../../../words/sentences.ts';
 import { labelOfOutcome } from '../../outcomes-chart.ts';
 import type { Store } from '../../store.ts';
 import { ServerUnreachable } from '../../source/source.ts';
@@ -83,7 +83,7 @@ export class RequestList {
       swatch,
       textOf('outcome', shown),
       textOf('span', formatSpan(spanUs)),
-      textOf('way', `${way} · ${shortOf(row.model)}`),
+      textOf('way', `${way} · ${shortNodeName(row.model)}`),
       textOf('time', formatClock(row.askedUs - this.store.startUs, true)),
     );
     return element('li', '', button);

@@ -1,6 +1,6 @@
 import { type Selection } from 'd3';
 import type { FrameHeader, RequestStory } from '../../../../sim/record/frame.ts';
-import { arcBetween, partOf, pathOf, pointOn } from './arcs.ts';
+import { arcBetween, arcSegment, pathOf, pointOn } from './arcs.ts';
 import type { MapLayout } from './map-layout.ts';
 import { hopsOf, type Hop } from '../../../words/sentences.ts';
 
@@ -42,7 +42,7 @@ function drawHop(
   const length = Math.hypot(to.x - from.x, to.y - from.y);
   if (length < 1) return;
   const gap = Math.min((7 * scale) / length, 0.3);
-  const arc = partOf(arcBetween(from.x, from.y, to.x, to.y), gap, 1 - gap);
+  const arc = arcSegment(arcBetween(from.x, from.y, to.x, to.y), gap, 1 - gap);
   const group = parent.append('g').attr('class', `hop ${hop.fate}`).attr('data-test', 'hop');
   group.append('path').attr('class', 'under').attr('d', pathOf(arc));
   group.append('path').attr('class', 'over').attr('d', pathOf(arc));

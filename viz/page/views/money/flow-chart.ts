@@ -3,7 +3,7 @@ import { formatMoney } from '../../../words/money.ts';
 import type { ChartData } from '../../download/downloads.ts';
 import type { LegendEntry } from '../../download/standalone-svg.ts';
 import { widthOf } from '../../text-width.ts';
-import { amountAt, PLACES, type Flow, type Place } from './flows.ts';
+import { amountAt, FLOW_BOXES, type Flow, type FlowBox } from './flows.ts';
 
 /** Width of a box in the diagram, in px. */
 const WIDTH = 12;
@@ -13,9 +13,9 @@ const LABEL = 34;
 const MIN_FLOW_HEIGHT = 60;
 const LINE = 14;
 const FONT_SIZE = 12;
-const LAST = Math.max(...PLACES.map(({ column }) => column));
+const LAST = Math.max(...FLOW_BOXES.map(({ column }) => column));
 
-interface Box extends Place {
+interface Box extends FlowBox {
   readonly micros: number;
   readonly x: number;
   readonly y: number;
@@ -26,7 +26,7 @@ interface Box extends Place {
 
 /** Draws a Sankey diagram, in which a flow's thickness is proportional to its amount. */
 export function drawFlows(svg: SVGSVGElement, flows: readonly Flow[], about: string): void {
-  const columns = PLACES.filter(({ id }) => amountAt(flows, id) > 0).map(({ column }) => column);
+  const columns = FLOW_BOXES.filter(({ id }) => amountAt(flows, id) > 0).map(({ column }) => column);
   const most = Math.max(0, ...columns.map((one) => columns.filter((other) => other === one).length));
   svg.style.minHeight = `${most * LABEL + MIN_FLOW_HEIGHT}px`;
   const { width, height } = svg.getBoundingClientRect();
@@ -81,7 +81,7 @@ export function drawFlows(svg: SVGSVGElement, flows: readonly Flow[], about: str
 
 /** Returns the boxes and the scale (px per millionth of the currency) at which the fullest column fits. */
 function layOut(flows: readonly Flow[], width: number, height: number): [Map<string, Box>, number] {
-  const used = PLACES.map((place) => ({ ...place, micros: amountAt(flows, place.id) })).filter(
+  const used = FLOW_BOXES.map((place) => ({ ...place, micros: amountAt(flows, place.id) })).filter(
     ({ micros }) => micros > 0,
   );
   const columns = Array.from({ length: LAST + 1 }, (_, i) => used.filter(({ column }) => column === i));
@@ -112,7 +112,7 @@ export const FLOW_LEGEND: readonly LegendEntry[] = [
 ];
 
 export function flowData(flows: readonly Flow[], currency: string): ChartData {
-  const labelOf = (id: string): string => PLACES.find((place) => place.id === id)!.label;
+  const labelOf = (id: string): string => FLOW_BOXES.find((place) => place.id === id)!.label;
   return {
     columns: ['from', 'to', 'description', 'amount', 'currency'],
     rows: flows.map(({ from, to, means, micros }) => [

@@ -1,7 +1,7 @@
 import type { BillingMonth } from '../../../data/money.ts';
 
 /** A box in the Sankey diagram: a source of income, an account or a spending category. */
-export interface Place {
+export interface FlowBox {
   readonly id: string;
   readonly label: string;
   /** Counted from the left, starting at 0. */
@@ -9,7 +9,7 @@ export interface Place {
 }
 
 /** Ordered from top to bottom within each column, to minimise crossings. */
-export const PLACES: readonly Place[] = [
+export const FLOW_BOXES: readonly FlowBox[] = [
   { id: 'fixed', column: 0, label: 'Fixed charges' },
   { id: 'use', column: 0, label: 'Usage' },
   { id: 'other-months', column: 0, label: 'Other months' },

@@ -6,7 +6,7 @@ import { colourOf, seriesOf } from '../../../words/outcomes.ts';
 import type { ViewContext } from '../../page-view.ts';
 import { openRequest, describeRoute } from '../../requests.ts';
 import { rovingFocus } from '../../roving-focus.ts';
-import { shortOf } from '../../../words/sentences.ts';
+import { shortNodeName } from '../../../words/sentences.ts';
 import { labelOfOutcome } from '../../outcomes-chart.ts';
 import type { Store } from '../../store.ts';
 import { cellOf, type Layout } from '../../table.ts';
@@ -32,8 +32,12 @@ const COLUMNS: readonly Column[] = [
   },
   { heading: nameShares, needs: 'some', isOfRuns: true, draw: drawShares },
   { heading: 'Origin → serving cluster', draw: (row, { header }) => describeRoute(header, row) },
-  { heading: 'Answered by', needs: 'much', draw: ({ server }) => (server === null ? '' : shortOf(server)) },
-  { heading: 'Model', needs: 'some', draw: ({ model }) => shortOf(model) },
+  {
+    heading: 'Answered by',
+    needs: 'much',
+    draw: ({ server }) => (server === null ? '' : shortNodeName(server)),
+  },
+  { heading: 'Model', needs: 'some', draw: ({ model }) => shortNodeName(model) },
   {
     heading: 'Tokens',
     needs: 'much',

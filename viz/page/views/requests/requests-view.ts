@@ -1,7 +1,7 @@
 import { drawDropdown } from '../../choice.ts';
 import type { PageView } from '../../page-view.ts';
 import { drawHomeChoice, drawOutcomeChoice } from '../../requests.ts';
-import { shortOf } from '../../../words/sentences.ts';
+import { shortNodeName } from '../../../words/sentences.ts';
 import { LatencyChart } from './latency-chart.ts';
 import { RequestTable } from './request-table.ts';
 import './requests.css';
@@ -35,7 +35,7 @@ export const requestsView: PageView = {
       drawHomeChoice(place),
       drawDropdown(place, 'model', 'Model', () => [
         ['All models', ''],
-        ...place.store.models.map((name) => [shortOf(name), name] as const),
+        ...place.store.models.map((name) => [shortNodeName(name), name] as const),
       ]),
     );
     new LatencyChart(place);

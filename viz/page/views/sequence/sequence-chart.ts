@@ -1,7 +1,7 @@
 import { select, sum, type Selection } from 'd3';
 import type { Sequence, SequenceRow } from '../../../data/sequence/sequence.ts';
 import { formatClock, formatSpan } from '../../../words/clock.ts';
-import { labelOfCluster, shortOf } from '../../../words/sentences.ts';
+import { labelOfCluster, shortNodeName } from '../../../words/sentences.ts';
 import type { ChartData } from '../../download/downloads.ts';
 import type { LegendEntry } from '../../download/standalone-svg.ts';
 import type { Store } from '../../store.ts';
@@ -91,7 +91,8 @@ function resize(svg: SVGSVGElement, width: number, height: number): Group {
 
 function drawHead(top: Group, { header }: Store, lane: string, x: number, width: number): void {
   const node = header.nodes.find(({ name }) => name === lane);
-  const [name, home = ''] = node === undefined ? lane.split(/ of ([^,]*)/) : [shortOf(lane), node.cluster];
+  const [name, home = ''] =
+    node === undefined ? lane.split(/ of ([^,]*)/) : [shortNodeName(lane), node.cluster];
   const head = top.append('g').attr('class', 'head').attr('data-test', 'lane').attr('data-lane', lane);
   head.append('title').text(node === undefined ? lane : `${lane} (${node.types.join(', ')})`);
   head
