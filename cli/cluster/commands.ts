@@ -161,9 +161,10 @@ export function addMembershipCommands(node: CliCommand): void {
     .add(
       'leave',
       'Take a running node out of its cluster',
-      'The node first finishes its open requests and hands over its pods.',
+      'The node first finishes its open requests and hands over its stored data. If no other node takes some of it, the command names that data and the node stays.',
     )
     .argument('<dir>', "the node's folder")
+    .option('--force', 'leave even if some data remains only on this node')
     .examples('node leave ./lyon')
     .action(action('leave'));
 }

@@ -1,15 +1,13 @@
-/** `watershed node join` and `watershed node leave`. */
+/** `watershed node join`. */
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Left } from '../../core/membership/affiliation-bodies.ts';
 import { LiveIds } from '../../live/base/identity.ts';
 import { applyToCluster } from '../../live/cluster/enrolment.ts';
 import { parseInvitation } from '../../live/cluster/invitations.ts';
 import { fingerprintOf } from '../../core/board/shapes.ts';
 import { readState, writeState } from '../../live/cluster/state-file.ts';
 import { AdminError, callAdmin, NodeNotRunning } from '../../live/folder/admin-socket.ts';
-import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
-import { LEAVE_MS } from '../../live/cluster/live-board.ts';
+import { escapeControls, printError, printLine } from '../terminal/lines.ts';
 
 const POLL_MS = 250;
 /** How long to wait for a node to boot. If it takes longer, e.g. to download a model, the command continues. */
@@ -64,18 +62,6 @@ async function rejoin(folder: string, sponsor: object): Promise<void> {
     const board = { cards: [], batches: [], partners: [] };
     writeState(folder, { board, invitations: [], ...readState(folder, ids), hasLeft: false }, ids);
   }
-}
-
-export async function leave(folder: string): Promise<number> {
-  await membershipOf(folder);
-  printError('Finishing open requests and handing over pods...');
-  const { stayingCount } = await callAdmin<Left>(folder, 'POST', '/v1/cluster/leave', {}, LEAVE_MS);
-  printLine('The node has left its cluster, and will not rejoin after a restart. You can stop it.');
-  if (stayingCount === 0) return 0;
-  printError(
-    `warning: no other host took ${counted(stayingCount, 'pod')}; keep ${folder}, which still holds the data`,
-  );
-  return 1;
 }
 
 /** Waits until a running node has read its new documents. Returns false if no node is running in the folder. */

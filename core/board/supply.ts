@@ -72,6 +72,7 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
     },
     certificate: grant?.certificate ?? null,
     partners: relations.filter(({ peering }) => peering !== null).map(({ record }) => record),
+    departed: [...departedOf(board.contents)],
   };
 }
 

@@ -7,7 +7,7 @@
  */
 import { sendOwnTestimony } from '../directory/trust-reports.ts';
 import type { Feature, Step } from '../feature/feature.ts';
-import { integer, list, optional, peer, record, type Of } from '../kernel/shape.ts';
+import { integer, late, list, optional, peer, record, type Of } from '../kernel/shape.ts';
 import { announceTo } from '../membership/announcing.ts';
 import { expelBackdated, isOwnAdmitted, renewOwn } from '../membership/expiry.ts';
 import { hasLeft } from '../membership/affiliation.ts';
@@ -32,7 +32,9 @@ export const MAX_KNOWN_MODELS = 1_024;
 export const knownModelShape = record({ name, requiredMemoryBytes: integer });
 /** The node admissions that this node's owner verified while the signing operators were still in office. */
 const admitted = list(record({ subject: peer, untilWallUs: integer }), MAX_ADMITTED);
-const savedShape = record({ admitted });
+/** The nodes whose cards on the board say that they have left. */
+const departed = late(list(peer, 2 * MAX_ADMITTED));
+const savedShape = record({ admitted, departed });
 
 /** Values that override the configuration fields of the same names. */
 const overridesShape = record({
@@ -42,7 +44,7 @@ const overridesShape = record({
   seeds: list(seedShape, MAX_SEEDS),
   models: list(knownModelShape, MAX_KNOWN_MODELS),
 });
-const stateShape = record({ admitted, overrides: optional(overridesShape) });
+const stateShape = record({ admitted, overrides: optional(overridesShape), departed });
 type State = Of<typeof stateShape>;
 
 const documentsBody = record({
@@ -52,6 +54,7 @@ const documentsBody = record({
   certificate: optional(certificateShape),
   /** The records of the clusters in `peerings`. */
   partners: list(clusterRecordShape, MAX_PARTNERS),
+  departed,
 });
 export type SuppliedDocuments = Of<typeof documentsBody>;
 
@@ -73,19 +76,21 @@ export const documents: Feature<State, Of<typeof savedShape>> = {
     },
   ],
   // The admission list is persisted, so that the node rejects backdated certificates even just after a restart.
-  onRestored: (step, _, saved) => void (step.state = { admitted: saved.admitted, overrides: null }),
+  onRestored: (step, _, saved) => void (step.state = { ...saved, overrides: null }),
   configure: (state, { genesis }) => ({
     ...state.overrides,
     genesis: withRecordedAdmissions(genesis, state.admitted),
     hasSuppliedDocuments: true,
+    departed: state.departed ?? [],
   }),
 };
 
 function onDocuments(step: Step<State>, body: SuppliedDocuments): void {
   const { node, now, out } = step;
   const { certificate, overrides } = body;
-  step.state = { admitted: body.admitted, overrides };
-  step.keep('admitted', { admitted: body.admitted });
+  const saved = { admitted: body.admitted, departed: body.departed };
+  step.state = { ...saved, overrides };
+  step.keep('admitted', saved);
   if (isAdmitted(node.pure, node.config.genesis, certificate, node.self, now)) {
     renewOwn(node, now, out, certificate!);
     // If every admission has expired, no member is left to sponsor the others.

@@ -116,6 +116,9 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
   nextWakeUs: ({ nextPassUs, nextRoundUs }) => Math.min(nextPassUs, nextRoundUs),
   onWake: (step) => gossipLedger(step, step.state!),
   onKept: confirm,
+  holdings: ({ documents }) => [
+    { what: because('unmoved-ledger'), claims: [...documents.keys()].map((name) => [`ledger ${name}`]) },
+  ],
 };
 
 function onSubmit(step: LedgerStep, documents: readonly LedgerDocument[], envelope: Envelope): void {

@@ -1,3 +1,4 @@
+import type { Holding } from '../base/holding.ts';
 import { sign } from '../base/device-calls.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
@@ -64,6 +65,10 @@ export interface Feature<State = unknown, Saved = unknown> {
   onWake?(step: Step<State>): void;
   /** Called when a member presents an admission certificate (its own or this node's) signed by unknown operators. */
   onUnknownOperators?(step: Step<State>, sponsor: Peer): void;
+  /** Lists the stored state that other members must have before this node leaves. It must not change the node. */
+  holdings?(state: State, node: Node, now: Now): Holding[];
+  /** Called when the node starts to leave. Send any state that regular replication would not move. */
+  onLeaving?(step: Step<State>): void;
   /** Reports the result of `keep`. A failed write is retried automatically until it succeeds or is superseded. */
   onKept?(step: Step<State>, n: number, isKept: boolean): void;
   onSigned?(step: Step<State>, n: number, signature: string): void;

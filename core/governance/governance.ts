@@ -44,6 +44,7 @@ import {
 } from './state.ts';
 import { findDivergences, findGuidance } from './councils/guidance.ts';
 import { configure, findInForce } from './rules/effects.ts';
+import { governanceHoldings } from './handover.ts';
 import { noteDivergences, noteSettings } from './notes.ts';
 import { declareReadiness } from './readiness.ts';
 import { isOfCluster, isOfCouncil, isOfRegion, type Joined } from './rules/scopes.ts';
@@ -162,6 +163,7 @@ export const governance: Feature<Scopes, GovernanceRecord> = {
   onRestored: restore,
   onUnknownOperators: requestLog,
   onReady: resume,
+  holdings: governanceHoldings,
   onWake: runDueWork,
   nextWakeUs(state) {
     let nextUs = NEVER_US;

@@ -3,7 +3,8 @@
  *
  * On its operator's command, an applicant contacts seed nodes in turn (`joining.ts`). The contacted member acts as its
  * sponsor: it dials the applicant back and collects operator signatures into a certificate (`sponsor.ts`). `leaving.ts`
- * drains a node and announces its departure. The shared state is in `core/membership/affiliation.ts`.
+ * drains a node and announces its departure, once `handover.ts` has verified that others store its data.
+ * The shared state is in `core/membership/affiliation.ts`.
  */
 import type { Join } from '../membership/affiliation-bodies.ts';
 import { NETWORK } from '../kernel/peers.ts';
@@ -13,6 +14,7 @@ import * as kinds from '../schema/kinds.ts';
 import type { Node } from '../directory/node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { retryAffiliationStore, type Affiliation } from '../membership/affiliation.ts';
+import { onClaims, onClaimsHeld } from './handover.ts';
 import { onJoiningAlarm, onJoinCommand, onSeedDialled, onSponsorAnswer } from './joining.ts';
 import { onDrainCommand, onLeaveCommand } from './leaving.ts';
 import { onApplicantDialled, onApplication, onApprove, onSponsorAlarm } from './sponsor.ts';
@@ -31,6 +33,12 @@ export function onAffiliation(node: Node, now: Now, out: Outbox, envelope: Envel
       return true;
     case kinds.DRAIN:
       onDrainCommand(node, now, envelope);
+      return true;
+    case kinds.CLAIMS:
+      onClaims(node, now, out, envelope);
+      return true;
+    case kinds.CLAIMS_HELD:
+      onClaimsHeld(node, now, out, envelope);
       return true;
     case kinds.APPROVE:
       onApprove(node, now, out, envelope);

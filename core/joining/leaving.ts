@@ -10,7 +10,7 @@ import {
   certificateOf,
   DRAINING,
   GONE,
-  ALREADY_LEFT,
+  alreadyLeft,
   mayCommand,
   storeAffiliation,
   SPREADING,
@@ -18,17 +18,21 @@ import {
   type Leaving,
 } from '../membership/affiliation.ts';
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
+import { listHeirless, reviewHandover } from './handover.ts';
 import { endJoining } from './joining.ts';
 import { movePods, hasHandedOver, noteStaying } from '../pods/replication/handover.ts';
-import { MAX_STAYING, type Left } from '../membership/affiliation-bodies.ts';
+import { MAX_STAYING, type Leave, type Left } from '../membership/affiliation-bodies.ts';
 import { isDepartureSpread, announceDeparture, stopDetector } from '../membership/detector.ts';
 import { isStarted } from '../membership/members.ts';
-import { because } from '../wording/reason.ts';
+import { because, type Reason } from '../wording/reason.ts';
+
+/** How long a node waits to hear whether another member already has state that only an operator could move. */
+const ASK_US = 2_000_000;
 
 /**
  * Handles the operator's leave command (R5.1-3).
  *
- * The node stops accepting work, finishes open requests and hands over its pods, each within a time limit. It then
+ * The node stops accepting work, finishes open requests and hands over its state, each within a time limit. It then
  * gossips the LEFT state, which overrides all other member states, so it is never suspected.
  */
 export function onLeaveCommand(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
@@ -41,21 +45,30 @@ export function onLeaveCommand(node: Node, now: Now, out: Outbox, envelope: Enve
   const affiliation = affiliationOf(node);
   const { joining, leaving } = affiliation;
   if (joining !== null) endJoining(node, out, affiliation, joining, OVERLOADED, because('told-to-leave'));
+  const { drainUs, podMoveUs, leaveUs } = node.config.parameters;
+  const isHeld = (envelope.body as Leave).isHeld === true;
   if (leaving !== null && leaving.stage !== GONE) {
     leaving.order = replyAddressOf(envelope);
+    if (!leaving.isHeld || isHeld) return;
+    // The owner has already waited for the handover.
+    leaving.isHeld = false;
+    leaving.untilUs = leaving.podsUntilUs = now.monoUs + leaveUs;
     return;
   }
   if (leaving !== null || !isStarted(node)) {
+    const remaining = leaving?.remaining.map(({ what }) => what) ?? listHeirless(node, now);
     if (leaving === null && certificateOf(node) !== null) recordDeparture(node, out, affiliation);
-    reply(node, out, envelope, LEFT, { staying: [], stayingCount: 0 } satisfies Left);
+    reply(node, out, envelope, LEFT, leftOf([], 0, remaining));
     return;
   }
-  const { drainUs, podMoveUs } = node.config.parameters;
-  const untilUs = now.monoUs + drainUs;
-  const podsUntilUs = now.monoUs + Math.max(drainUs, podMoveUs);
-  const plain = { isLate: false, staying: [], stayingCount: 0 };
-  affiliation.leaving = { order: replyAddressOf(envelope), stage: DRAINING, untilUs, podsUntilUs, ...plain };
+  affiliation.leaving = {
+    ...alreadyLeft(),
+    ...{ order: replyAddressOf(envelope), stage: DRAINING, isLate: false, isHeld, firstN: node.nextN },
+    untilUs: now.monoUs + drainUs,
+    podsUntilUs: isHeld ? NEVER_US : now.monoUs + Math.max(drainUs, podMoveUs),
+  };
   movePods(node, now);
+  node.hooks.onLeaving(node, now, out);
   affiliation.candidacies = [];
   // Send a heartbeat immediately, to report that the node is draining.
   node.presence.nextBeatUs = now.monoUs;
@@ -78,13 +91,14 @@ export function progressLeaving(node: Node, now: Now, out: Outbox): void {
   const leaving = affiliation?.leaving ?? null;
   if (affiliation === null || leaving === null) return;
   if (leaving.stage === DRAINING && !leaving.isLate && now.monoUs >= leaving.untilUs) {
-    // Stop waiting for open requests, but keep waiting for the pod handover.
+    // Stop waiting for open requests, but keep waiting for the handover.
     leaving.isLate = true;
     leaving.untilUs = leaving.podsUntilUs;
   }
+  if (leaving.stage === DRAINING && (now.monoUs >= leaving.nextAskUs || mayAnnounce(node, now, leaving)))
+    reviewHandover(node, now, out, leaving);
   const isOver = now.monoUs >= leaving.untilUs;
-  const isDone = isOver || ((leaving.isLate || isDrained(node)) && hasHandedOver(node));
-  if (leaving.stage === DRAINING && isDone && now.monoUs < node.presence.nextBeatUs) {
+  if (leaving.stage === DRAINING && mayAnnounce(node, now, leaving)) {
     const staying = noteStaying(node, out);
     leaving.staying = staying.slice(0, MAX_STAYING);
     leaving.stayingCount = staying.length;
@@ -96,6 +110,15 @@ export function progressLeaving(node: Node, now: Now, out: Outbox): void {
   }
 }
 
+function mayAnnounce(node: Node, now: Now, leaving: Leaving): boolean {
+  if (leaving.isHeld || now.monoUs >= node.presence.nextBeatUs) return false;
+  if (now.monoUs >= leaving.untilUs) return true;
+  const isAsking = now.monoUs < leaving.progressUs + ASK_US;
+  if (leaving.remaining.some(({ hasHeir, needsOperator }) => hasHeir && (isAsking || !needsOperator)))
+    return false;
+  return (leaving.isLate || isDrained(node)) && hasHandedOver(node);
+}
+
 export function isDrained({ gateway, compute, bridge, podClient }: Node): boolean {
   if (gateway !== null && gateway.searcher.searches.size > 0) return false;
   if (podClient !== null && podClient.pending.size > 0) return false;
@@ -105,7 +128,7 @@ export function isDrained({ gateway, compute, bridge, podClient }: Node): boolea
 
 /** Persists the departure, so that a node whose admission expired does not rejoin when its clock is corrected. */
 function recordDeparture(node: Node, out: Outbox, affiliation: Affiliation): void {
-  affiliation.leaving = { ...ALREADY_LEFT };
+  affiliation.leaving = alreadyLeft();
   storeAffiliation(node, out, affiliation);
 }
 
@@ -118,5 +141,10 @@ function finish(node: Node, out: Outbox, affiliation: Affiliation, leaving: Leav
   node.presence.nextBeatUs = NEVER_US;
   storeAffiliation(node, out, affiliation);
   const { staying, stayingCount } = leaving;
-  if (order !== null) replyTo(node, out, order, LEFT, { staying, stayingCount } satisfies Left);
+  const remaining = leaving.remaining.map(({ what }) => what);
+  if (order !== null) replyTo(node, out, order, LEFT, leftOf(staying, stayingCount, remaining));
+}
+
+function leftOf(staying: string[], stayingCount: number, remaining: Reason[]): Left {
+  return { staying, stayingCount, remaining: remaining.length === 0 ? null : remaining };
 }

@@ -1,5 +1,6 @@
+import { reasonShape } from '../wording/reason-shape.ts';
 import { podId } from '../schema/pod-terms.ts';
-import { integer, list, optional, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
+import { flag, integer, late, list, optional, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
 import {
   address,
   certificateShape,
@@ -45,6 +46,25 @@ export type Pending = Readonly<Of<typeof pendingShape>>;
 
 /** The maximum number of pods listed in a LEFT reply. */
 export const MAX_STAYING = 64;
-/** Confirms a departure, and lists the pods that remain on disk because no other host could take them in time. */
-export const leftShape = record({ staying: list(podId, MAX_STAYING), stayingCount: integer });
+export const MAX_REMAINING = 64;
+export const remainingShape = reasonShape(512);
+/** Confirms a departure. `remaining` names the state that no other node took in time, and `staying` lists such pods. */
+export const leftShape = record({
+  staying: list(podId, MAX_STAYING),
+  stayingCount: integer,
+  remaining: late(list(remainingShape, MAX_REMAINING)),
+});
 export type Left = Readonly<Of<typeof leftShape>>;
+
+/** With `isHeld`, the node only drains and hands over. A further LEAVE completes the departure, and a JOIN cancels it. */
+export const leaveShape = record({ isHeld: late(flag) });
+export type Leave = Readonly<Partial<Of<typeof leaveShape>>>;
+
+export const MAX_CLAIMS = 4_096;
+export const claimKey = text(16);
+/** Hashes of stored items. A leaving node sends its own, and the reply repeats those that the member has on disk. */
+export const claimsShape = record({
+  items: list(record({ key: claimKey, version: integer }), MAX_CLAIMS),
+  isLeaving: flag,
+});
+export type Claims = Readonly<Of<typeof claimsShape>>;

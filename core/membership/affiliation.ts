@@ -1,5 +1,13 @@
 import { store } from '../base/device-calls.ts';
-import { MAX_STAYING, pendingShape, type Joined } from './affiliation-bodies.ts';
+import {
+  claimKey,
+  MAX_CLAIMS,
+  MAX_REMAINING,
+  MAX_STAYING,
+  pendingShape,
+  remainingShape,
+  type Joined,
+} from './affiliation-bodies.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { NEVER_US, SECOND_US, type Now } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
@@ -9,7 +17,19 @@ import { JOINED, NOTE_UNSTORED } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { note } from '../base/send.ts';
 import { podId } from '../schema/pod-terms.ts';
-import { flag, integer, list, optional, peer, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
+import {
+  flag,
+  integer,
+  list,
+  optional,
+  peer,
+  record,
+  shared,
+  table,
+  text,
+  upTo,
+  type Of,
+} from '../kernel/shape.ts';
 import {
   address,
   certificateShape,
@@ -66,19 +86,45 @@ const leavingShape = record({
   order: optional(replyAddressShape),
   stage: upTo(GONE),
   untilUs: integer,
-  /** The deadline for handing over pods. `isLate` means that the node has stopped waiting for its open requests. */
+  /** The deadline of the handover. `isLate` means that the node has stopped waiting for its open requests. */
   podsUntilUs: integer,
   isLate: flag,
   /** The pods that could not be handed over. */
   staying: list(podId, MAX_STAYING),
   stayingCount: integer,
+  /** True while the owner has asked only for the handover, which then has no deadline. */
+  isHeld: flag,
+  /** The state that no other member has confirmed yet; see `core/joining/handover.ts`. */
+  remaining: list(record({ what: remainingShape, hasHeir: flag, needsOperator: flag }), MAX_REMAINING),
+  /** The confirmed version of each item, and the other members that are leaving too. */
+  confirmed: table(claimKey, integer),
+  leavers: list(peer, MAX_CLAIMS),
+  /** The first sequence number of this departure, and the time of its next round of questions. */
+  firstN: integer,
+  nextAskUs: integer,
+  /** The lowest number of remaining items so far, and the time at which the handover last advanced. */
+  leastCount: integer,
+  progressUs: integer,
 });
-/** The state of a node that has already left, such as after a restart. */
-export const ALREADY_LEFT: Leaving = {
-  ...{ order: null, stage: GONE, untilUs: NEVER_US, podsUntilUs: 0, isLate: true },
-  ...{ staying: [], stayingCount: 0 },
-};
 export type Leaving = Of<typeof leavingShape>;
+
+/** Returns the state of a node that has already left, such as after a restart. */
+export function alreadyLeft(): Leaving {
+  return {
+    ...{ order: null, stage: GONE, untilUs: NEVER_US, podsUntilUs: 0, isLate: true },
+    ...{ staying: [], stayingCount: 0, isHeld: false, remaining: [], confirmed: new Map(), leavers: [] },
+    ...{ firstN: 0, nextAskUs: 0, leastCount: Number.MAX_SAFE_INTEGER, progressUs: 0 },
+  };
+}
+
+/** Postpones the deadline of a handover that is advancing, so that a large one can finish. */
+export function noteHandoverProgress({ affiliation, config }: Node, now: Now): void {
+  const leaving = affiliation?.leaving;
+  if (leaving?.stage !== DRAINING) return;
+  leaving.progressUs = now.monoUs;
+  leaving.podsUntilUs = Math.max(leaving.podsUntilUs, now.monoUs + config.parameters.podMoveUs);
+  if (leaving.isLate) leaving.untilUs = leaving.podsUntilUs;
+}
 
 const MAX_CANDIDACIES = 4_096;
 /** The maximum number of join commands that await a disk write. Older ones get no reply and must be repeated. */
@@ -199,7 +245,7 @@ export function retryAffiliationStore(node: Node, now: Now, out: Outbox, affilia
 export function restoreAffiliation(node: Node, { certificate, hasLeft: isGone }: AffiliationRecord): void {
   const affiliation = affiliationOf(node);
   affiliation.certificate = certificate;
-  affiliation.leaving = isGone ? { ...ALREADY_LEFT } : null;
+  affiliation.leaving = isGone ? alreadyLeft() : null;
 }
 
 /** Returns the time of the next timer for joining, sponsoring or leaving. */
@@ -209,6 +255,7 @@ export function nextAffiliationUs({ affiliation }: Node): number {
   let nextUs = storeAtUs;
   if (joining !== null) nextUs = Math.min(nextUs, joining.dueUs);
   if (leaving !== null) nextUs = Math.min(nextUs, leaving.untilUs);
+  if (leaving?.stage === DRAINING) nextUs = Math.min(nextUs, leaving.nextAskUs);
   for (const { untilUs } of candidacies) nextUs = Math.min(nextUs, untilUs);
   return nextUs;
 }

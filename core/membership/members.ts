@@ -55,6 +55,12 @@ export function isNonMember(node: Node, peer: Peer): boolean {
   return state === null || state === LEFT;
 }
 
+/** Returns true if another node has signed its departure, and has not been seen as a member since. */
+export function hasDeparted(node: Node, peer: Peer): boolean {
+  if (peer === node.self || node.config.departed?.includes(peer) !== true) return false;
+  return (memberStateOf(node, peer) ?? LEFT) === LEFT;
+}
+
 /** Returns the live members of a type, sorted by rank. The list is empty with the `heartbeat` detector. */
 export function liveMembersOf(node: Node, type: NodeType): Peer[] {
   return membersOf(node, type).filter((peer) => isLiveState(memberStateOf(node, peer)!));

@@ -1,3 +1,4 @@
+import type { Holding } from '../base/holding.ts';
 import type * as base from '../base/node.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
@@ -30,4 +31,7 @@ export interface MembershipHooks {
   onUnknownOperators(node: Node, now: Now, out: Outbox, sponsor: Peer): void;
   /** Called when another member reports a dead or departed member that this node never knew. */
   onAbsent(node: Node, peer: Peer, types: number): void;
+  /** Called when this node starts to hand over its state. */
+  onLeaving(node: Node, now: Now, out: Outbox): void;
+  listHoldings(node: Node, now: Now): Holding[];
 }

@@ -38,7 +38,7 @@ import { isPublisher } from '../trust/authority.ts';
  */
 
 /** The node types that keep a registry. */
-const KEEPERS = ['compute', 'bridge', 'gateway'] as const;
+export const KEEPERS = ['compute', 'bridge', 'gateway'] as const;
 
 export function keepsRegistry({ config }: Node): boolean {
   return config.publishers.length > 0 && KEEPERS.some((type) => hasType(config.manifest, type));

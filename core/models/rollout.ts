@@ -181,12 +181,12 @@ function mayStoreCopy(node: Node, host: ModelHost, id: string, now: Now): boolea
 }
 
 /** Returns true from the withdrawal time that the publisher set. No node serves the version after that (R7.2-2). */
-function isWithdrawn({ registry }: ModelHost, id: string, { wallUs }: Now): boolean {
+export function isWithdrawn({ registry }: ModelHost, id: string, { wallUs }: Now): boolean {
   const withdrawal = registry.withdrawals.get(id);
   return withdrawal !== undefined && wallUs >= withdrawal.untilWallUs;
 }
 
-function isBad({ registry }: ModelHost, id: string): boolean {
+export function isBad({ registry }: ModelHost, id: string): boolean {
   return registry.verdicts.get(id)?.isGood === false;
 }
 

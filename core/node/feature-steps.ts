@@ -114,6 +114,10 @@ export function onUnknownOperators(node: Node, now: Now, out: Outbox, sponsor: P
   for (const feature of FEATURES) feature.onUnknownOperators?.(new Step(feature, node, now, out), sponsor);
 }
 
+export function onLeaving(node: Node, now: Now, out: Outbox): void {
+  for (const feature of FEATURES) feature.onLeaving?.(new Step(feature, node, now, out));
+}
+
 export function rank(node: Node, now: Now, out: Outbox, request: AnsweredRequest): Ranking | null {
   for (const feature of RANKING) {
     const ranked = feature.rank?.(new Step(feature, node, now, out), request) ?? null;

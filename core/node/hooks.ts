@@ -6,10 +6,12 @@ import {
   holdsAnswer,
   onAnswer,
   onCrossed,
+  onLeaving,
   onStepDone,
   onUnknownOperators,
   rank,
 } from './feature-steps.ts';
+import { listHoldings } from './holdings.ts';
 import { onAbsent, onMemberChanged } from './member-changes.ts';
 import { isReportedDemoted } from '../rulings/bridge-reports.ts';
 import { findAccountFault } from '../economy/usage/storage-quota.ts';
@@ -18,6 +20,8 @@ import { findAccountFault } from '../economy/usage/storage-quota.ts';
 export const HOOKS: FeatureHooks = {
   onMemberChanged,
   onAbsent,
+  onLeaving,
+  listHoldings,
   onUnknownOperators,
   rank,
   holdsAnswer,

@@ -249,6 +249,8 @@ function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): b
     case kinds.JOIN:
     case kinds.LEAVE:
     case kinds.DRAIN:
+    case kinds.CLAIMS:
+    case kinds.CLAIMS_HELD:
     case kinds.APPROVE:
     case kinds.JOINED:
     case kinds.PENDING:

@@ -6,6 +6,8 @@ import {
   approveShape,
   joinedShape,
   joinShape,
+  claimsShape,
+  leaveShape,
   leftShape,
   pendingShape,
 } from '../membership/affiliation-bodies.ts';
@@ -88,6 +90,8 @@ import {
   RUN,
   CROSS,
   JOIN,
+  CLAIMS,
+  CLAIMS_HELD,
   DRAIN,
   LEAVE,
   APPROVE,
@@ -192,7 +196,7 @@ const FOR_MEMBERS: readonly number[] = [
   ...MODELS_FOR_MEMBERS,
   ...saidBy('members'),
   ...OF_BRIDGES,
-  ...[TESTIMONY, TESTIMONY_SUM, LEVEL],
+  ...[TESTIMONY, TESTIMONY_SUM, LEVEL, CLAIMS, CLAIMS_HELD],
 ];
 
 const KIND_COUNT = TYPES.length * 32;
@@ -324,7 +328,9 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   add(SIGN, 'sign', 'node → KEYS', signBody, CONTROL, 0, 'R4-3');
   add(SIGNED, 'signed', 'KEYS → node', signedBody, DEVICES, 20, 'R4-3');
   add(JOIN, 'join', 'applicant → member; operator → own node', joinShape, CONTROL, 4 * CHECK_US, 'R5.1-2');
-  add(LEAVE, 'leave', 'operator → own node', record({}), CONTROL, CHECK_US + 5, 'R5.1-3');
+  add(LEAVE, 'leave', 'operator → own node', leaveShape, CONTROL, CHECK_US + 5, 'R5.1-3');
+  add(CLAIMS, 'handover', 'leaving member → member', claimsShape, CONTROL, 200, 'R5.1-3');
+  add(CLAIMS_HELD, 'handover', 'member → leaving member', claimsShape, CONTROL, 200, 'R5.1-3');
   add(DRAIN, 'drain', 'operator → own node', record({}), CONTROL, CHECK_US + 5, 'R5.1-3');
   add(APPROVE, 'approve', 'operator → sponsor', approveShape, CONTROL, 2 * CHECK_US, 'R5.1-2');
   add(JOINED, 'joined', 'sponsor → applicant; node → operator', joinedShape, CONTROL, 2 * CHECK_US, 'R5.1-2');

@@ -33,7 +33,7 @@ import {
   save,
   replyTask,
 } from './metadata/metadata.ts';
-import { removalsOf, watchOwnRemoval } from './metadata/removals.ts';
+import { removalsOf, retireUnknownHosts, watchOwnRemoval } from './metadata/removals.ts';
 import { resetCounters } from './base/counters.ts';
 import {
   ABSENCE_KEY,
@@ -222,6 +222,7 @@ export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelop
       const { pod, circle } = envelope.body as PodMetadataKept;
       const entry = pods.entries.get(pod);
       if (entry === undefined) return true;
+      retireUnknownHosts(node, pods, circle);
       addKnownHosts(node, pods, circle);
       onConfirmation(node, pods, entry, envelope, now, out);
       return true;

@@ -32,7 +32,7 @@ export const syncShape = record({ sum: integer, isReply: flag });
 export type Sync = Readonly<Of<typeof syncShape>>;
 
 /** Returns the rulings of current attestors in a deterministic order. Other nodes would reject the rest. */
-function currentRulings({ config, features }: Pick<Node, 'config' | 'features'>): Ruling[] {
+export function currentRulings({ config, features }: Pick<Node, 'config' | 'features'>): Ruling[] {
   const all = [...((features['rulings'] as Rulings | null)?.rulings.values() ?? [])].flat();
   return all
     .filter(({ issuer }) => isAttestor(config, issuer))

@@ -16,6 +16,7 @@ import { mayDo } from '../trust/permissions.ts';
 import { hashVouch } from '../trust/standing-hashes.ts';
 import { DEMOTED_BRIDGES, onBridgeReport, reportBridges } from './bridge-reports.ts';
 import {
+  currentRulings,
   findMergeFault,
   gossipShape,
   onGossip,
@@ -118,6 +119,12 @@ export const rulings: Feature<Rulings, RulingsRecord> = {
     const fault = isKept ? '' : because('applied-not-stored');
     replyTo(node, out, sender, TRUST_RESULT, { fault });
   },
+  holdings: (_, node) => [
+    {
+      what: because('unmoved-rulings'),
+      claims: currentRulings(node).map(({ signature }) => [`ruling ${signature}`]),
+    },
+  ],
   configure(state, config) {
     const ruled = [...state.rulings].map(([peer, all]) => [peer, resolveRulings(config, peer, all)] as const);
     const made = [...state.vouches.values()].sort((left, right) =>

@@ -113,6 +113,8 @@ export interface NodeConfig {
   readonly upstreams?: readonly Upstream[];
   /** True once the node's owner supplies its signed documents at run time; see `core/documents/`. */
   readonly hasSuppliedDocuments?: boolean;
+  /** The nodes that have signed a statement that they have left the cluster. */
+  readonly departed?: readonly Peer[];
   /** Set by governance, never by the operator. Absent until the first decision. */
   readonly decided?: Decided;
   /** The effect of trust rulings on each node. Absent until the first ruling. */

@@ -28,6 +28,7 @@ export const FIND_MEMBERS = DISCOVER * 32 + 2;
 export const DIRECTORY = DISCOVER * 32 + 3;
 export const FIND_CLUSTERS = DISCOVER * 32 + 4;
 export const AGENTS = DISCOVER * 32 + 5;
+export const CLAIMS = DISCOVER * 32 + 20;
 
 export const MANIFEST = ANNOUNCE * 32;
 export const MANIFEST_WANTED = ANNOUNCE * 32 + 1;
@@ -35,6 +36,7 @@ export const EXPORTS = ANNOUNCE * 32 + 2;
 export const EVIDENCE = ANNOUNCE * 32 + 3;
 export const CLUSTER_NEWS = ANNOUNCE * 32 + 4;
 export const PEERING = ANNOUNCE * 32 + 5;
+export const CLAIMS_HELD = ANNOUNCE * 32 + 20;
 
 export const ASK = REQUEST * 32;
 export const RUN = REQUEST * 32 + 1;

@@ -242,7 +242,7 @@ export const PARAMETERS = {
   emergencyUs: us(60 * MINUTE_US, 7 * 1_440 * MINUTE_US, 'own',
     'maximum validity period of an emergency authorisation'),
   podMoveUs: us(10 * MINUTE_US, 1_440 * MINUTE_US, 'R6.1-6',
-    'grace period after which a pod host may report a misplaced replica, leave without handing over all pods, or erase an expired pod while it has no lease'),
+    'grace period after which a pod host may report a misplaced replica, end a stalled handover, or erase an expired pod while it has no lease'),
   podSilenceUs: us(3 * SECOND_US, MINUTE_US, 'own',
     'timeout for a pod host’s reply, after which another host is tried'),
   maxPods: count(65_536, 10_000_000, 'own',

@@ -28,7 +28,7 @@ const recordsShape = record({
       isBegun: flag,
       /** When deletion from all pod hosts was certified, or 0. */
       goneWallUs: integer,
-      /** True if the certificate excepts hosts that were removed from the cluster. */
+      /** True if the certificate excepts hosts that have left the cluster or were removed. */
       isQualified: added(flag),
     }),
     MAX_PODS,

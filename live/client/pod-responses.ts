@@ -35,7 +35,7 @@ export interface PodWriteResult {
 export interface PodDeletionState {
   readonly pod: string;
   readonly isCertified: boolean;
-  /** True for a qualified certificate: the hosts in `missing` were removed from the cluster, and all others confirmed. */
+  /** True for a qualified certificate: the hosts in `missing` have left or were removed, and all others confirmed. */
   readonly isQualified: boolean;
   /** Names of pod hosts that have not confirmed. */
   readonly missing: readonly string[];

@@ -11,13 +11,22 @@ import { JOIN, JOINED, LEAVE, LEFT, type Refused } from '../../core/schema/kinds
 import { readDocuments, writeDocuments } from '../folder/documents.ts';
 import type { LiveConsole } from '../node/console.ts';
 import type { LiveNode } from '../node/live-node.ts';
+import { handOver, type Departure } from './departure.ts';
 import type { Issued } from './invitations.ts';
 import { PartnerExchange } from './partner-exchange.ts';
 import { ClusterError } from '../../core/board/shapes.ts';
 import { readState, writeState, type ClusterState } from './state-file.ts';
-import { supplyKeyOf, departedOf, displayNamesOf, suppliedDocumentsOf } from '../../core/board/supply.ts';
+import {
+  supplyKeyOf,
+  departedOf,
+  displayNamesOf,
+  isListedBridge,
+  memberCardsOf,
+  suppliedDocumentsOf,
+} from '../../core/board/supply.ts';
 import { Sync } from './sync.ts';
 import { type LiveBoard, LEAVE_MS, liveBoard, signerOf, wallUs } from './live-board.ts';
+import { because } from '../../core/wording/reason.ts';
 import { explainReceived } from '../../core/wording/released.ts';
 import { JOIN_RETRY_US, TICK_US } from '../../core/board/sync-plan.ts';
 
@@ -53,7 +62,7 @@ export class BoardReplica {
   private applied = '';
   private supplied: SuppliedDocuments | null = null;
   private joinAtMs = 0;
-  private isLeaving = false;
+  private departure: Promise<Departure> | null = null;
   private lastFault = '';
 
   /** Returns null if the node's folder has no board. Throws JsonError if the file is damaged. */
@@ -103,19 +112,39 @@ export class BoardReplica {
     this.storedRevision = board.revision;
   }
 
-  /** Announces the departure, so that the admission is not renewed, and then hands over the node's work and pods. */
-  async leave(): Promise<Left> {
-    this.hasLeft = this.isLeaving = true;
-    try {
-      this.updateCard();
-      this.store();
-      await this.sync.withAllMembers();
-      const reply = await this.console.order(LEAVE, {}, LEAVE_MS);
-      if (reply?.kind === LEFT) return reply.body as Left;
-      throw new ClusterError(`the node has not left: ${reasonOf(reply)}`);
-    } finally {
-      this.isLeaving = false;
-    }
+  /** Hands over the node's state and leaves. If some state remains, the node stays a member unless `isForced`. */
+  async leave(isForced = false): Promise<Departure> {
+    while (this.departure !== null) await this.departure.catch(() => undefined);
+    return (this.departure = this.depart(isForced).finally(() => (this.departure = null)));
+  }
+
+  private async depart(isForced: boolean): Promise<Departure> {
+    const { live, board } = this;
+    const { self } = live.driver.node;
+    const outcome = this.hasLeft && !this.isMember ? 'left-earlier' : 'left';
+    const remaining = outcome === 'left' ? await handOver(live, this.console, isForced) : [];
+    const isShared = await this.sync.withAllMembers();
+    const isNeeded = this.isMember && memberCardsOf(board).some(({ node }) => node !== self);
+    const unshared = isNeeded && !isShared ? [because('unmoved-board')] : [];
+    remaining.push(...unshared);
+    // After this return, the next tick cancels the handover.
+    if (remaining.length > 0 && !isForced)
+      return { outcome: 'stayed', remaining, staying: [], stayingCount: 0, isListedBridge: false };
+    // The new card ends the renewal of the admission, and lets the other pod hosts stop counting this one.
+    this.hasLeft = true;
+    this.updateCard();
+    this.store();
+    await this.sync.withAllMembers();
+    const reply = await this.console.order(LEAVE, {}, LEAVE_MS);
+    if (reply?.kind !== LEFT) throw new ClusterError(`the node has not left: ${reasonOf(reply)}`);
+    const left = reply.body as Left;
+    const isListed = board.partners.size > 0 && isListedBridge(board, self);
+    return {
+      ...left,
+      outcome,
+      remaining: [...(left.remaining ?? []), ...unshared],
+      isListedBridge: isListed,
+    };
   }
 
   rejoin(sponsor: Seed): void {
@@ -160,12 +189,13 @@ export class BoardReplica {
 
   /** Makes the node join or leave, according to its owner's latest command. */
   private followWish(): void {
+    if (this.departure !== null) return;
     const { node } = this.live.driver;
     const isIn = this.isMember && !isDeparting(node);
     const certificate = this.supplied?.certificate ?? null;
     if (!this.hasLeft && !isIn && certificate !== null) this.join(certificate);
-    if (this.hasLeft && isIn && !this.isLeaving)
-      this.leave().catch((error: Error) => this.log.error({ reason: error.message }, 'cannot leave'));
+    if (this.hasLeft && isIn)
+      this.leave(true).catch((error: Error) => this.log.error({ reason: error.message }, 'cannot leave'));
   }
 
   private apply(): void {

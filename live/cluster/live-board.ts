@@ -5,7 +5,7 @@ import type { Genesis } from '../../core/schema/admission-documents.ts';
 import { signHash, type Identity, type LiveIds } from '../base/identity.ts';
 
 /** The longest wait for a departure. The core's own time limits end it sooner. */
-export const LEAVE_MS = 3_600_000;
+export const LEAVE_MS = 24 * 3_600_000;
 
 export function wallUs(): number {
   return Date.now() * 1_000;

@@ -32,9 +32,13 @@ export class Sync {
       );
   }
 
-  async withAllMembers(): Promise<void> {
+  /** Returns true if at least one member now has this node's board. */
+  async withAllMembers(): Promise<boolean> {
     const { board, live } = this.replica;
-    await this.run({ route: 'sync', partner: '', contacts: liveContactsOf(board, live.driver.node) });
+    const calls = liveContactsOf(board, live.driver.node).map((contact) =>
+      this.run({ route: 'sync', partner: '', contacts: [contact] }),
+    );
+    return (await Promise.all(calls)).includes(true);
   }
 
   private run({ route, partner, contacts }: Omit<Round, 'periodUs'>): Promise<boolean> {

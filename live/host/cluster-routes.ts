@@ -1,4 +1,5 @@
 /** Mounts the cluster operations on the node's admin socket. */
+import { remainingOf } from '../cluster/departure.ts';
 import type { Express, RequestHandler } from 'express';
 import { seedShape } from '../../core/schema/admission-documents.ts';
 import { fromJson, JsonError } from '../base/json-shape.ts';
@@ -25,11 +26,15 @@ export function routeClusterAdmin(app: Express, host: AdminHost): void {
   app.post('/v1/cluster/partners', handle(operations.introduce));
   app.get(
     '/v1/cluster/membership',
-    handle(({ isMember, joinFault }) => ({ isMember, joinFault })),
+    handle(({ isMember, joinFault, live }) => ({
+      isMember,
+      joinFault,
+      remaining: remainingOf(live.driver.node),
+    })),
   );
   app.post(
     '/v1/cluster/leave',
-    handle((replica) => replica.leave()),
+    handle((replica, body) => replica.leave((body as { force?: unknown } | undefined)?.force === true)),
   );
   app.post(
     '/v1/cluster/rejoin',

@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Express } from 'express';
 import { KINDS } from '../../core/node/protocol.ts';
-import { JOIN, LEAVE, MODEL, POD_OVERRIDE } from '../../core/schema/kinds.ts';
+import { JOIN, LEAVE, LEFT, MODEL, POD_OVERRIDE, REFUSED } from '../../core/schema/kinds.ts';
+import { NOT_READY } from '../../core/schema/outcomes.ts';
 import { NodeDiscovery, OrderRefused } from '../node/cluster-discovery.ts';
 import type { NodeConsole } from '../../core/node/console.ts';
 import { fieldsOf, fromJson, toJson } from '../base/json-shape.ts';
@@ -69,7 +70,6 @@ export function routeOrders(app: Express, host: AdminHost): void {
  */
 function throughBoard(console: NodeConsole, replica: BoardReplica): NodeConsole {
   const prepare = async (kind: number): Promise<void> => {
-    if (kind === LEAVE) await replica.leave();
     if (kind !== JOIN) return;
     replica.hasLeft = false;
     replica.store();
@@ -78,6 +78,10 @@ function throughBoard(console: NodeConsole, replica: BoardReplica): NodeConsole 
   return {
     node: console.node,
     ask: (kind, body, hear) => {
+      if (kind === LEAVE) {
+        const refuse = (error: Error): boolean => hear(REFUSED, { code: NOT_READY, detail: error.message });
+        return void replica.leave().then((departure) => hear(LEFT, departure), refuse);
+      }
       const order = (): void => console.ask(kind, body, hear);
       prepare(kind).then(order, order);
     },

@@ -1,4 +1,4 @@
-import type { Join, Pending } from '../../core/membership/affiliation-bodies.ts';
+import type { Join, Left, Pending } from '../../core/membership/affiliation-bodies.ts';
 import { hasType, type Manifest, type NodeType } from '../../core/schema/manifest.ts';
 import {
   CLUSTERS,
@@ -115,7 +115,12 @@ export class NodeDiscovery implements ClusterDiscovery {
 
   async leaveCluster(clusterId: string): Promise<void> {
     this.checkCluster(clusterId);
-    await this.request(LEAVE, {}, LEFT);
+    const remaining = (await this.request<Left>(LEAVE, {}, LEFT)).remaining ?? [];
+    if (remaining.length > 0)
+      throw refusal(
+        'NO_ELIGIBLE_NODE',
+        `no other node has taken over ${remaining.map((one) => explain(one)).join('; ')}`,
+      );
   }
 
   /** Only verifies that the node offers these capabilities, because its manifest and heartbeats already announce them. */

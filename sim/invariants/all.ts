@@ -62,6 +62,7 @@ import { LevelAssignmentCheck } from './trust/level-assignment.ts';
 import { BreakerTransitionsCheck } from './requests/breaker-state.ts';
 import { DirectoryMergeCheck } from './discovery/directory-merge.ts';
 import { DirectoryAntiEntropyCheck } from './discovery/directory-anti-entropy.ts';
+import { HandoverCheck } from './membership/handover.ts';
 import { GracefulLeaveCheck } from './membership/graceful-leave.ts';
 import { JoinAndLeaveCheck } from './membership/join-and-leave.ts';
 import type { Invariant } from './support/invariant.ts';
@@ -186,6 +187,7 @@ const CLASSES = [
   AdmissionProtocolCheck,
   ServiceTimeEstimateCheck,
   GracefulLeaveCheck,
+  HandoverCheck,
   JoinAndLeaveCheck,
   PeeringUpdatesCheck,
   DataResidencyCheck,

@@ -25,6 +25,7 @@ export function supplyDocuments(world: World, machine: Machine, registrar: Regis
       peerings: [...latest.values()].map((one) => documentsOf(one, registrar, nowUs)),
     },
     certificate: null,
+    departed: null,
     partners: [...latest.keys()].flatMap(
       (name) => givenTo(machines.find(({ spec }) => spec.cluster === name)!).record ?? [],
     ),

@@ -80,7 +80,7 @@ function handsOver(encryptionRequired: boolean): void {
     const now = holdersOf(rig, ann.podId());
     expect(now.includes(leaver) || now.length === 3, now.join()).to.equal(true);
   }
-  expect(leftOf(rig, leaver)).to.deep.equal({ staying: [], stayingCount: 0 });
+  expect(leftOf(rig, leaver)).to.deep.equal({ staying: [], stayingCount: 0, remaining: null });
   expect(holdersOf(rig, ann.podId())).to.have.length(3).and.not.to.include(leaver);
   expect([...rig.station(leaver).keyring.keys.keys()]).to.deep.equal([]);
   expect(ann.read()?.kind).to.equal(kinds.POD_FOUND);
@@ -206,7 +206,11 @@ describe('pod migration', () => {
     expect(leftOf(rig, 'host-1')).to.equal(null);
     expect(ann.read()?.kind, 'the leaving host still serves reads').to.equal(kinds.POD_FOUND);
     rig.advance(2 * MINUTE_US);
-    expect(leftOf(rig, 'host-1')).to.deep.equal({ staying: [ann.podId()], stayingCount: 1 });
+    expect(leftOf(rig, 'host-1')).to.deep.equal({
+      staying: [ann.podId()],
+      stayingCount: 1,
+      remaining: [{ code: 'unmoved-pods', args: [1] }],
+    });
     expect(astrayAt(rig, 'host-1')).to.deep.equal([ann.podId()]);
     expect(holdersOf(rig, ann.podId())).to.deep.equal(['host-1']);
   });

@@ -38,7 +38,7 @@ async function sendDeletion(
   }
   if (isQualified) {
     console.log(`${name} is deleted from every pod host that is still in the cluster`);
-    console.log('These removed hosts did not confirm, and may still hold a copy:');
+    console.log('These former hosts did not confirm, and may still hold a copy:');
     for (const host of missing) console.log(`  ${host}`);
     console.log(`qualified certificate by ${by}, ${dateOf(atWallUs)}`);
     return 0;

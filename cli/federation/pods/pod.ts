@@ -197,7 +197,7 @@ class PodCommands {
     if (living.length === 0)
       console.log('You have no pods. To create one: watershed pod create NAME --home REGION');
     for (const { name, goneWallUs, isQualified } of this.records.pods) {
-      const hosts = isQualified === true ? 'all but the removed pod hosts' : 'every pod host';
+      const hosts = isQualified === true ? 'all but the former pod hosts' : 'every pod host';
       if (goneWallUs > 0) console.log(`${name}  deleted from ${hosts}, ${dateOf(goneWallUs)}`);
     }
     return heard === null ? TRY_AGAIN : 0;

@@ -7,6 +7,7 @@
  *
  * The ledger's gossip cannot carry keys, because it never tells a node that it is up to date.
  */
+import type { Claim } from '../../base/holding.ts';
 import type { Feature } from '../../feature/feature.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import { integer, record, type Of } from '../../kernel/shape.ts';
@@ -14,7 +15,7 @@ import { SECOND_US } from '../../kernel/time.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { CONTROL, REQUESTS } from '../../schema/message-classes.ts';
 import { findSignedKeyFault, idOfGrant, keyId, signedKeyShape, type SignedKey } from './documents.ts';
-import { majorityOf, otherHostsOf, updateHosts } from './hosts.ts';
+import { HOST_TYPES, majorityOf, otherHostsOf, updateHosts } from './hosts.ts';
 import { mayOwnKeys } from './key-status.ts';
 import {
   KEYS_PAGE,
@@ -104,6 +105,14 @@ export const apiKeys: Feature<ApiKeys, Saved> = {
   nextWakeUs: ({ nextRoundUs }) => nextRoundUs,
   onWake: (step) => runRound(step, step.state!),
   onKept: onKeyStored,
+  holdings({ entries, horizonWallUs }, { pure }) {
+    const claims = [...entries].flatMap(([id, { grant, revocation, spent }]): Claim[] => [
+      // A key stays usable only if its new host can also rule out a lost revocation.
+      [`key ${id}`, revocation === null ? Number(horizonWallUs <= grant.issuedWallUs) : 2],
+      ...spent.map(({ gateway, tokens }): Claim => [`spent ${id} ${pure.idOf(gateway)}`, tokens]),
+    ]);
+    return [{ what: because('unmoved-keys'), heirs: HOST_TYPES, claims }];
+  },
 };
 
 function submit(step: KeysStep, key: SignedKey): KeySubmitted {

@@ -11,7 +11,7 @@ import { hasType } from '../../schema/manifest.ts';
 import { isRemoved } from '../../trust/genesis.ts';
 import { MAX_KEY_HOSTS, writeOwnRecord, type ApiKeys, type HostList, type KeysStep } from './state.ts';
 
-const HOST_TYPES = ['gateway', 'index', 'pod-host'] as const;
+export const HOST_TYPES = ['gateway', 'index', 'pod-host'] as const;
 
 export function isKeyHost({ config }: Node): boolean {
   return HOST_TYPES.some((type) => hasType(config.manifest, type));

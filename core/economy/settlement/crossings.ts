@@ -128,7 +128,7 @@ export function writeEntries(step: SettlementStep, held: AccountState): void {
 }
 
 /** Queues a batch to be sent to another bridge immediately. */
-function planCopy(held: AccountState, name: string, to: Peer): void {
+export function planCopy(held: AccountState, name: string, to: Peer): void {
   held.uncopied = held.uncopied.filter((one) => one.name !== name || one.to !== to);
   held.uncopied.push({ name, to, againUs: 0 });
 }

@@ -51,6 +51,7 @@ import {
   type SettlementPage,
   type SettlementStatus,
 } from './messages.ts';
+import { handOverAccounts, settlementHoldings } from './handover.ts';
 import { isOwnBridge, isParty, mayRead } from './parties.ts';
 import {
   accountBetween,
@@ -175,6 +176,8 @@ export const settlement: Feature<Settlement, SettlementRecord> = {
   ],
   onRestored: restore,
   onReady: resume,
+  onLeaving: handOverAccounts,
+  holdings: settlementHoldings,
   nextWakeUs: ({ nextUs }) => nextUs,
   onWake: runDueWork,
   onKept(step, n, isKept) {

@@ -8,6 +8,7 @@ import type { Answer } from '../../schema/request-bodies.ts';
 import { useShape, type Use } from '../ledger/documents.ts';
 import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
 import { nameOf, nameOfStep } from '../ledger/names.ts';
+import { handOverUses, usageHoldings } from './handover.ts';
 import { idOfUse, rankRequest } from './quotas.ts';
 import { tokensOf } from '../ledger/records.ts';
 import {
@@ -93,6 +94,8 @@ export const usage: Feature<Usage, Use> = {
   },
   nextWakeUs: nextReplicationUs,
   onWake: replicateUses,
+  onLeaving: handOverUses,
+  holdings: usageHoldings,
   rank: rankRequest,
   holdsAnswer(step, request, answer) {
     const { origin, acceptedWallUs = step.now.wallUs } = request;

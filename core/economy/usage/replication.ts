@@ -3,6 +3,7 @@ import { append } from '../../kernel/lists.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { flag, integer, list, peer, record, shared, text, upTo, type Of } from '../../kernel/shape.ts';
 import { NEVER_US } from '../../kernel/time.ts';
+import { isDeparting, noteHandoverProgress } from '../../membership/affiliation.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { dayOf, monthOf, startOfMonth } from '../billing/calendar.ts';
 import { documentId, useShape, type Use } from '../ledger/documents.ts';
@@ -34,6 +35,9 @@ import { requestsOf } from './totals.ts';
  *
  * A month that differs is resent a page at a time, newest record first, until the checksums agree. A crash or an outage
  * leaves out recent records, so its repair does not resend the whole month (R2-11).
+ *
+ * A leaving node sends its records to the gateways that stay, and keeps its own copies. It acknowledges no more records,
+ * so no other node relies on it (R5.1-3).
  */
 export const USES_PUSH = kindOf('REPLICATE', 7);
 export const USES_ACK = kindOf('REPLICATE', 8);
@@ -111,8 +115,15 @@ export function replicateUses(step: UsageStep): void {
 }
 
 function pushFresh(step: UsageStep, usage: Usage): void {
-  const gateways = gatewaysOf(step);
-  const { self } = step.node;
+  const { self, affiliation } = step.node;
+  const leaving = affiliation?.leaving ?? null;
+  const gateways = gatewaysOf(step).filter(
+    (peer) => leaving === null || (peer !== self && !leaving.leavers.includes(peer)),
+  );
+  if (leaving !== null && gateways.length === 0) {
+    usage.nextBringUs = step.now.monoUs + RETRY_US;
+    return;
+  }
   const missing = new Map<Peer, Use[]>();
   for (const id of [...usage.fresh.keys()].sort(compareTexts)) {
     const { use, heldBy } = usage.fresh.get(id)!;
@@ -120,7 +131,8 @@ function pushFresh(step: UsageStep, usage: Usage): void {
     const lacking = keepers.filter((keeper) => !heldBy.includes(keeper));
     // A second keeper may be down and hold another version. Keep a recent record queued until anti-entropy covers it.
     const isSettled = keepers.length > 1 || use.wallUs <= step.now.wallUs - SETTLED_US;
-    if (lacking.length === 0 && isSettled) {
+    if (lacking.length === 0 && leaving !== null) usage.fresh.delete(id);
+    else if (lacking.length === 0 && isSettled) {
       usage.fresh.delete(id);
       // Both keepers have the record, so other nodes can delete it.
       if (!keepers.includes(self)) dropUse(step, use);
@@ -165,6 +177,7 @@ function resendPages(
       if (!fresh.has(use.id)) for (const keeper of others) append(missing, keeper, use);
       queueForKeepers(step, use, [node.self]);
     }
+    noteHandoverProgress(node, step.now);
     if (page.length < limit) months.delete(month);
     else months.set(month, { before: keyOfUse(page.at(-1)!), pages: pages + 1 });
   }
@@ -177,6 +190,7 @@ function rankOf({ node }: UsageStep, peer: Peer): number {
 
 /** Stores records from another member, and acknowledges them once they are on disk. */
 export function receiveUses(step: UsageStep, { uses }: UsesPush, from: Peer): void {
+  if (isDeparting(step.node)) return;
   const { pure, config } = step.node;
   const usage = usageOf(step);
   startRounds(step);
@@ -184,6 +198,10 @@ export function receiveUses(step: UsageStep, { uses }: UsesPush, from: Peer): vo
   for (const use of uses) {
     if (use.subscriber < 0) continue;
     if (!pure.verify(use.gateway, nameOf(pure, 'use', use), use.signature)) continue;
+    // The sender may be leaving, so its earlier acknowledgement must not let this node delete the record.
+    const fresh = usage.fresh.get(use.id);
+    if (fresh !== undefined && !isKeeper(step, use.subscriber))
+      fresh.heldBy = fresh.heldBy.filter((holder) => holder !== from);
     const isNew = usage.unstored.size < config.parameters.maxUses && insertUse(step, use, from);
     if (!isNew && isOnDisk(step, use)) stored.push(use);
   }
@@ -241,7 +259,8 @@ function countUnacked(step: UsageStep, subscriber: Peer, day: number, member: Pe
 export function onUsesAck(step: UsageStep, { uses, accounts }: UsesAck, from: Peer): void {
   const usage = usageOf(step);
   for (const { id, tokens } of uses) noteHolder(step, id, tokens, from);
-  if (usage.resends.size > 0) usage.nextBringUs = Math.min(usage.nextBringUs, step.now.monoUs + PAGE_US);
+  if (usage.resends.size > 0 || isDeparting(step.node))
+    usage.nextBringUs = Math.min(usage.nextBringUs, step.now.monoUs + PAGE_US);
   for (const { subscriber, day, requests, isInArrears } of accounts) {
     const account = accountOf(usage, subscriber);
     // A keeper counts its own records. Adding the other keeper's count could count some twice.
@@ -272,12 +291,14 @@ function countOwn({ node }: UsageStep, subscriber: Peer, day: number): number {
 }
 
 /** Lists the months for which this node has records of a subscriber. */
-function monthsOf({ node }: UsageStep, subscriber: Peer): number[] {
+export function monthsOf({ node }: UsageStep, subscriber: Peer): number[] {
   return readHistory(node, subscriber, monthsShape, (history) => history.months(node.config.parameters));
 }
 
 /** Runs anti-entropy for the next batch of accounts, and hands over accounts that belong to other keepers. */
 function syncAccounts(step: UsageStep, usage: Usage): void {
+  usage.nextRoundUs = step.now.monoUs + ROUND_US;
+  if (isDeparting(step.node)) return;
   const { self } = step.node;
   const gateways = gatewaysOf(step);
   const untilWallUs = step.now.wallUs - SETTLED_US;
@@ -297,7 +318,6 @@ function syncAccounts(step: UsageStep, usage: Usage): void {
   for (const keeper of [...told.keys()].sort((left, right) => rankOf(step, left) - rankOf(step, right)))
     sendChecksums(step, keeper, told.get(keeper)!, untilWallUs, 0);
   usage.roundFrom = inOrder[from + ACCOUNTS_A_ROUND] ?? null;
-  usage.nextRoundUs = step.now.monoUs + ROUND_US;
 }
 
 function sendChecksums(
@@ -313,6 +333,7 @@ function sendChecksums(
 
 /** Handles another keeper's checksums. For each month that differs, both keepers resend their records. */
 export function onUsesSync(step: UsageStep, { untilWallUs, months, step: at }: UsesSync, from: Peer): void {
+  if (isDeparting(step.node)) return;
   const replies: UsesSync['months'] = [];
   for (const { subscriber, month, sum } of months) {
     const own = sumOf(step, subscriber, month, untilWallUs);
@@ -332,7 +353,7 @@ function periodOf({ node }: UsageStep, month: number, untilWallUs: number): [fro
 }
 
 /** Starts to resend a month's records up to a date to their keepers, unless that is already in progress. */
-function resendMonth(step: UsageStep, subscriber: Peer, month: number, untilWallUs: number): void {
+export function resendMonth(step: UsageStep, subscriber: Peer, month: number, untilWallUs: number): void {
   const period = periodOf(step, month, untilWallUs);
   if (readHistory(step.node, subscriber, flag, (history) => history.totals(...period).records === 0)) return;
   const usage = usageOf(step);

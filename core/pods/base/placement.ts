@@ -2,7 +2,7 @@ import type { Peer } from '../../kernel/peers.ts';
 import { mixInteger } from '../../kernel/rng.ts';
 import type { Now } from '../../kernel/time.ts';
 import { isDeparting } from '../../membership/affiliation.ts';
-import { membersOf, memberStateOf } from '../../membership/members.ts';
+import { hasDeparted, membersOf, memberStateOf } from '../../membership/members.ts';
 import { ALIVE, LEFT } from '../../membership/member.ts';
 import type { Node } from '../node.ts';
 import { allowsStorage, isDurablePlace, type PlaceRule } from '../../schema/location-policy.ts';
@@ -120,11 +120,13 @@ export function eligiblePlaces(
 
 /**
  * Returns the hosts that share a pod's usage limits (R6.2-4): those that would hold it if every host were present.
- * Absent, departing, demoted and unknown hosts all keep a share, so that no share is assigned twice.
+ * Absent, departing, demoted and unknown hosts all keep a share, so that no share is assigned twice. A host that has
+ * left keeps none, because it has handed over its counts with its replicas.
  */
 export function sharersOf(node: Node, pods: PodHost, now: Now, pod: string, rule: PlaceRule): Peer[] {
   const heard = placesOf(node, pods.peerHosts, now).map((place) => beforeDemotion(node, pods, now, place));
   const able = pods.circle.flatMap((peer) => {
+    if (hasDeparted(node, peer)) return [];
     const place = heard.find((one) => one.peer === peer);
     if (place === undefined) return [{ peer, tier: 0 }];
     const canGive = mayHold(rule, { ...place, isLeaving: false }) && (!rule.isSealed || mayHaveKey(place));

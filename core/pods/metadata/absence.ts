@@ -3,7 +3,7 @@ import { HOUR_US, type Now } from '../../kernel/time.ts';
 import type { Envelope, Outbox } from '../../kernel/envelope.ts';
 import { noteWhy, reply } from '../../base/send.ts';
 import { mayCommand } from '../../membership/affiliation.ts';
-import { addressOf } from '../../membership/members.ts';
+import { addressOf, hasDeparted } from '../../membership/members.ts';
 import { NOTE_POD_ABSENCE, NOTE_POD_OVERRIDE, POD_OVERRIDDEN } from '../../schema/kinds.ts';
 import { NOT_ADMITTED, NOT_READY } from '../../schema/outcomes.ts';
 import type { ClockReading, PodOverride } from '../../schema/pod-records.ts';
@@ -61,11 +61,10 @@ export function beginQuarantine(node: Node, pods: PodHost, now: Now, out: Outbox
 }
 
 /** The pod hosts whose metadata this host must merge before its quarantine ends. Removed hosts cannot answer. */
-export function awaitedHosts(
-  { self, config }: Node,
-  { circle, absent, unheard, peerHosts }: PodHost,
-): Peer[] {
-  return [...new Set([...circle, ...absent, ...unheard])].filter(
+export function awaitedHosts(node: Node, { circle, absent, unheard, peerHosts }: PodHost): Peer[] {
+  const { self, config } = node;
+  const hosts = [...new Set([...circle, ...absent, ...unheard])].filter((peer) => !hasDeparted(node, peer));
+  return hosts.filter(
     (peer) => peer !== self && !isRemoved(config.genesis, peer) && peerHosts.get(peer)?.hasTold !== true,
   );
 }

@@ -5,18 +5,21 @@
  * - Deletions stop waiting for the host, and end with a qualified certificate that names it (confirmations.ts).
  * - The host is retired, which means that it no longer counts towards the size of a majority.
  * - If the host is readmitted, it stays in quarantine until it has the tombstones that it missed.
+ *
+ * The first two effects also apply to a host that has left, or a cluster could not outlive its first hosts (R5.1-3).
  */
 import type { Outbox } from '../../kernel/envelope.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
-import type { Leased } from '../../schema/pod-records.ts';
+import { hasDeparted } from '../../membership/members.ts';
+import { MAX_KNOWN_HOSTS, type Leased } from '../../schema/pod-records.ts';
 import { isRemoved } from '../../trust/genesis.ts';
 import type { Node } from '../node.ts';
 import type { PeerHosts, PodHost, Removals } from '../base/state.ts';
 import { beginQuarantine, markChanged } from './absence.ts';
 
-export function isRemovedHost({ config }: Node, peer: Peer): boolean {
-  return isRemoved(config.genesis, peer);
+export function isRemovedHost(node: Node, peer: Peer): boolean {
+  return isRemoved(node.config.genesis, peer) || hasDeparted(node, peer);
 }
 
 /** Returns when the latest removal of a node took effect, even if it was readmitted since. 0 if it was never removed. */
@@ -64,6 +67,14 @@ export function retireHosts(node: Node, pods: PodHost, now: Now): void {
   if (isAgreed || retired.length < removals.retired.length) markChanged(pods, now);
   removals.retired = isAgreed ? removed : retired;
   removals.pending = isAgreed ? [] : pending;
+}
+
+/** Retires the hosts that had left before this host learned of them. They never counted towards its majorities. */
+export function retireUnknownHosts(node: Node, pods: PodHost, told: readonly Peer[]): void {
+  const unknown = told.filter((peer) => !pods.circle.includes(peer) && hasDeparted(node, peer));
+  if (unknown.length === 0) return;
+  const removals = removalsOf(pods);
+  removals.retired = [...new Set([...removals.retired, ...unknown])].slice(0, MAX_KNOWN_HOSTS);
 }
 
 /** Counts a complete lease reply towards the retirement, if its sender knows of all pending removals. */

@@ -1,8 +1,10 @@
+import type { Claim, Holding } from '../../base/holding.ts';
 import type { Now } from '../../kernel/time.ts';
 import type { Outbox } from '../../kernel/envelope.ts';
 import { NOTE_POD_ASTRAY } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
 import { noteWhy } from '../../base/send.ts';
+import { holdersFor } from '../base/placement.ts';
 import { entriesInOrder, type PodEntry } from '../base/state.ts';
 import { because } from '../../wording/reason.ts';
 
@@ -32,4 +34,27 @@ export function noteStaying(node: Node, out: Outbox): string[] {
   for (const { pod } of staying)
     noteWhy(node, out, NOTE_POD_ASTRAY, pod, node.self, because('handover-failed'));
   return staying.map(({ pod }) => pod);
+}
+
+/** Lists the replicas and the metadata. A host confirms another host's metadata up to the position of its last lease. */
+export function podHoldings(node: Node, now: Now): Holding[] {
+  const { pods, pure } = node;
+  if (pods === null) return [];
+  const entries = [...pods.entries.values()];
+  const held = entries.filter(isHeld);
+  const needsOperator = held.every((entry) => holdersFor(node, pods, entry, now).length === 0);
+  const claims: Claim[] = [[`pods ${pure.idOf(node.self)} ${node.bootCount}`, pods.lawSeq]];
+  const merged = [...pods.peerHosts].map(([peer, { boot, seen }]): Claim => [
+    `pods ${pure.idOf(peer)} ${boot}`,
+    seen,
+  ]);
+  return [
+    { what: because('unmoved-pods', held.length), heirs: ['pod-host'], unmoved: held.length, needsOperator },
+    {
+      what: because('unmoved-pod-rules'),
+      heirs: ['pod-host'],
+      claims: entries.length === 0 ? [] : claims,
+      stored: entries.every(({ lawSeq, storedLawSeq }) => storedLawSeq >= lawSeq) ? merged : [],
+    },
+  ];
 }

@@ -43,6 +43,8 @@ export class Replica implements BoardContext {
   plan = new SyncPlan();
   /** When the node's owner first wanted it to be a member, or null before that and after an order to leave. */
   wantedUs: number | null;
+  /** True once the node has signed a card that says that it has left. */
+  hasEverLeft = false;
   private readonly world: World;
   private writer = new ReportWriter();
   /** The board on disk. After a wipe or a restore, it is the initial one again. */
@@ -126,6 +128,7 @@ export class Replica implements BoardContext {
     const { board, machine, hasLeft } = this;
     const { node } = machine;
     if (this.applied !== supplyKeyOf(board, node, hasLeft)) {
+      this.hasEverLeft ||= hasLeft;
       board.prune();
       board.updateCard(cardOf(machine, hasLeft), this.signer);
       this.applied = supplyKeyOf(board, node, hasLeft);

@@ -26,7 +26,7 @@ describe('documents that an owner supplies at run time', () => {
   ): void {
     const { attestations, record, seeds, models, manifest } = rig.node(name).given;
     const overrides = { attestations, record, seeds, models, peerings: [], ...changes };
-    const body = { admitted: [], certificate: null, partners: [], overrides, ...more };
+    const body = { admitted: [], certificate: null, partners: [], departed: null, overrides, ...more };
     const owner = rig.peer(from ?? `operator 1 of ${manifest.cluster}`);
     rig.deliver(envelopeOf(DOCUMENTS, owner, rig.peer(name), body, { n: ++n }));
     rig.pump();

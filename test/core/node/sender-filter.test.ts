@@ -26,6 +26,8 @@ const MEMBERS_ONLY = [
   'DISCOVER/models',
   'DISCOVER/holders',
   'DISCOVER/canary',
+  'DISCOVER/handover',
+  'ANNOUNCE/handover',
   'ANNOUNCE/canary',
   'ANNOUNCE/manifest',
   'ANNOUNCE/wanted',

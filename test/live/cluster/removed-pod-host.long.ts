@@ -29,7 +29,7 @@ describe('a cluster whose operator has removed a pod host', function () {
     );
     expect(printed).to.contain('may still hold a copy: france/doomed qualified certificate by france/gate');
     expect((await must('pod', 'list', ...owner)).said).to.contain(
-      'diary  deleted from all but the removed pod hosts',
+      'diary  deleted from all but the former pod hosts',
     );
   });
 });

@@ -44,6 +44,7 @@ const IDLE = [
   'admissions-told',
   'services-timed',
   'leaving-done',
+  'state-handed-over',
   'orders-followed',
   'pods-at-home',
   'pods-in-reach',

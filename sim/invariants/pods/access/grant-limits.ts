@@ -1,3 +1,4 @@
+import { LEFT } from '../../support/node-conditions.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
 import type { PodRead } from '../../../../core/schema/pod-records.ts';
@@ -60,7 +61,7 @@ export class GrantLimitsCheck extends Guarantee {
     const knowsAll = host.node.pods?.circle.length === hosts.length;
     if (uses === 0 || !knowsAll) return;
     const version = host.node.pods!.entries.get(pod.id)?.law.policy?.terms.version;
-    const key = `${pod.index} ${version} ${hosts.length} ${uses}`;
+    const key = `${pod.index} ${version} ${hosts.length} ${departedAt(host)} ${uses}`;
     const givers = this.givers.get(key) ?? new Set();
     this.givers.set(key, givers.add(host.index));
     if (givers.size > uses)
@@ -84,7 +85,7 @@ export class GrantLimitsCheck extends Guarantee {
     if (terms.uses === 0 || podHostsOf(world, host.cluster).some(({ diskLostUs }) => diskLostUs >= 0)) return;
     const uses = this.uses.get(signature) ?? new Map<string, Use>();
     const { entries, circle } = host.node.pods!;
-    const shares = `${entries.get(flow.pod.id)?.law.policy?.terms.version} ${circle.length}`;
+    const shares = `${entries.get(flow.pod.id)?.law.policy?.terms.version} ${circle.length} ${departedAt(host)}`;
     this.uses.set(signature, uses.set(use, { host, shares }));
     // A new policy or host count divides the uses afresh, and a host may not know how many uses other hosts served
     // before.
@@ -95,4 +96,16 @@ export class GrantLimitsCheck extends Guarantee {
         `${nameOf(flow.pod)}: ${host.spec.name} serves use ${known} of a grant of ${terms.uses}`,
       );
   }
+}
+
+/** Names the hosts that have left, as far as this host knows. Their shares go to the others. */
+function departedAt({ node }: Machine): string {
+  const { membership, config, pods, pure, self } = node;
+  const gone = pods!.circle.filter((peer) => {
+    const row = membership?.table.find(peer) ?? -1;
+    return (
+      peer !== self && config.departed?.includes(peer) && (row < 0 || membership!.table.stateAt(row) === LEFT)
+    );
+  });
+  return gone.map((peer) => pure.idOf(peer)).join();
 }

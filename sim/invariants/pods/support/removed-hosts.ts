@@ -9,9 +9,14 @@ export function isQualified({ isCertified, signature }: PodDeleted): boolean {
   return !isCertified && signature !== '';
 }
 
-/** Returns true if a decision has removed the node at some time, by the clock of any node. */
+/** Returns true if a decision has removed the node at some time, by the clock of any node, or if it has signed its departure. */
 export function mayBeRemoved(world: World, host: Machine | undefined): boolean {
-  return host !== undefined && world.settlements.wasRemoved(host, world.nowUs + CLOCKS_APART_US);
+  if (host === undefined) return false;
+  return hasSignedDeparture(world, host) || world.settlements.wasRemoved(host, world.nowUs + CLOCKS_APART_US);
+}
+
+function hasSignedDeparture({ boards }: World, { index }: Machine): boolean {
+  return boards?.replicas[index].hasEverLeft === true;
 }
 
 /** Returns the hosts among which a pod host must find a majority. It may leave out only hosts that were removed. */

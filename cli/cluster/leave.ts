@@ -1,0 +1,51 @@
+/** `watershed node leave`. */
+import { explain, type Reason } from '../../core/wording/reason.ts';
+import type { Departure } from '../../live/cluster/departure.ts';
+import { LEAVE_MS } from '../../live/cluster/live-board.ts';
+import { callAdmin } from '../../live/folder/admin-socket.ts';
+import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
+
+const PROGRESS_MS = 15_000;
+
+export async function leave(
+  folder: string,
+  { force = false }: { readonly force?: boolean },
+): Promise<number> {
+  let shown = '';
+  const showProgress = async (): Promise<void> => {
+    const { remaining = [] } = await callAdmin<Partial<Departure>>(folder, 'GET', '/v1/cluster/membership');
+    if (remaining.length > 0 && JSON.stringify(remaining) !== shown)
+      printList('Still waiting for:', remaining);
+    shown = JSON.stringify(remaining);
+  };
+  await callAdmin(folder, 'GET', '/v1/cluster/membership');
+  printError('Finishing open requests and handing over stored data...');
+  const timer = setInterval(() => void showProgress().catch(() => undefined), PROGRESS_MS);
+  const leaving = callAdmin<Partial<Departure>>(folder, 'POST', '/v1/cluster/leave', { force }, LEAVE_MS);
+  return report(folder, await leaving.finally(() => clearInterval(timer)));
+}
+
+/** A node of release 0.2.0 reports only its pods. */
+function report(folder: string, departure: Partial<Departure>): number {
+  const { outcome, isListedBridge, stayingCount = 0 } = departure;
+  const { remaining = stayingCount === 0 ? [] : [counted(stayingCount, 'pod')] } = departure;
+  if (outcome === 'stayed') {
+    printList('The node has not left, because no other node has taken over:', remaining);
+    printError('Fix this and repeat the command, or add --force to leave anyway.');
+    return 1;
+  }
+  if (outcome === 'left-earlier')
+    printLine('The node had already left its cluster, so it handed over nothing now.');
+  else printLine('The node has left its cluster, and will not rejoin after a restart. You can stop it.');
+  if (isListedBridge === true)
+    printLine('The operators must now update the list of bridges with: watershed cluster sign');
+  if (remaining.length === 0) return 0;
+  printList(`warning: keep ${folder}, because no other node has taken over:`, remaining);
+  printError('To hand this over later, bring the node back with `watershed node join`.');
+  return 1;
+}
+
+function printList(heading: string, reasons: readonly Reason[]): void {
+  printError(heading);
+  for (const reason of reasons) printError(`  - ${escapeControls(explain(reason))}`);
+}

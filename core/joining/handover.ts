@@ -1,0 +1,102 @@
+/**
+ * Verifies that a leaving node's stored state has reached members that stay (R5.1-3).
+ *
+ * Each subsystem lists its state as holdings, and moves it with its usual replication. The leaving node asks other
+ * members which items they have on disk. A member that is leaving too confirms nothing, so two nodes never rely on each
+ * other.
+ */
+import type { Claim, Holding } from '../base/holding.ts';
+import { reply, send } from '../base/send.ts';
+import type { Node } from '../directory/node.ts';
+import { Digest } from '../kernel/digest.ts';
+import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Peer } from '../kernel/peers.ts';
+import { drawSome } from '../kernel/rng.ts';
+import { compareTexts } from '../kernel/texts.ts';
+import type { Now } from '../kernel/time.ts';
+import { MAX_CLAIMS, MAX_REMAINING, type Claims } from '../membership/affiliation-bodies.ts';
+import { DRAINING, isDeparting, noteHandoverProgress, type Leaving } from '../membership/affiliation.ts';
+import { isLiveState, LEFT } from '../membership/member.ts';
+import { membersOf, memberStateOf } from '../membership/members.ts';
+import { CLAIMS, CLAIMS_HELD } from '../schema/kinds.ts';
+import { NODE_TYPES } from '../schema/manifest.ts';
+import type { Reason } from '../wording/reason.ts';
+
+const ROUND_US = 500_000;
+/** The number of members that are asked about one holding in a round. */
+const FANOUT = 8;
+
+type Item = Claims['items'][number];
+
+function itemOf([name, version = 0]: Claim): Item {
+  return { key: new Digest().text(name).hex(), version };
+}
+
+/** Returns the members that could take a holding over, including those that are down. */
+function heirsOf(node: Node, { heirs = NODE_TYPES }: Holding): Peer[] {
+  const leavers = node.affiliation?.leaving?.leavers ?? [];
+  return [...new Set(heirs.flatMap((type) => membersOf(node, type)))].filter(
+    (peer) => peer !== node.self && memberStateOf(node, peer) !== LEFT && !leavers.includes(peer),
+  );
+}
+
+/** Names the state that no member could take over. It does not change the node, so a driver may call it at any time. */
+export function listHeirless(node: Node, now: Now): Reason[] {
+  return node.hooks
+    .listHoldings(node, now)
+    .filter((one) => (one.claims?.length ?? 0) + (one.unmoved ?? 0) > 0 && heirsOf(node, one).length === 0)
+    .map(({ what }) => what)
+    .slice(0, MAX_REMAINING);
+}
+
+/** Updates the list of remaining state. If a round is due, it also asks other members for confirmations. */
+export function reviewHandover(node: Node, now: Now, out: Outbox, leaving: Leaving): void {
+  const isRound = now.monoUs >= leaving.nextAskUs;
+  const remaining: Leaving['remaining'] = [];
+  let count = 0;
+  for (const holding of node.hooks.listHoldings(node, now)) {
+    const { what, claims = [], unmoved = 0, needsOperator = false } = holding;
+    const open = claims
+      .map(itemOf)
+      .filter(({ key, version }) => (leaving.confirmed.get(key) ?? -1) < version);
+    if (open.length + unmoved === 0) continue;
+    count += open.length + unmoved;
+    const heirs = heirsOf(node, holding);
+    remaining.push({ what, hasHeir: heirs.length > 0, needsOperator });
+    if (!isRound) continue;
+    const items = open.sort((left, right) => compareTexts(left.key, right.key)).slice(0, MAX_CLAIMS);
+    // Leaving members are asked again, because they may have cancelled their departure.
+    const live = [...heirs, ...leaving.leavers].filter((peer) =>
+      isLiveState(memberStateOf(node, peer) ?? LEFT),
+    );
+    for (const to of drawSome(node.random, live, FANOUT))
+      send(node, out, CLAIMS, to, { items, isLeaving: true } satisfies Claims);
+  }
+  if (isRound) leaving.nextAskUs = now.monoUs + ROUND_US;
+  if (count < leaving.leastCount) noteHandoverProgress(node, now);
+  leaving.leastCount = Math.min(leaving.leastCount, count);
+  leaving.remaining = remaining.slice(0, MAX_REMAINING);
+}
+
+/** Tells a leaving member which of its items this node has on disk. */
+export function onClaims(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
+  const asked = (envelope.body as Claims).items;
+  const isLeaving = isDeparting(node);
+  const holdings = isLeaving || asked.length === 0 ? [] : node.hooks.listHoldings(node, now);
+  const own = holdings.flatMap(({ claims = [], stored = claims }) => stored.map(itemOf));
+  const versions = new Map(own.map(({ key, version }) => [key, version]));
+  const items = asked.filter(({ key, version }) => (versions.get(key) ?? -1) >= version);
+  reply(node, out, envelope, CLAIMS_HELD, { items, isLeaving } satisfies Claims);
+}
+
+export function onClaimsHeld(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
+  const { from, originBoot, n } = envelope;
+  const leaving = node.affiliation?.leaving;
+  if (leaving?.stage !== DRAINING || originBoot !== node.bootCount || n < leaving.firstN) return;
+  const { items, isLeaving } = envelope.body as Claims;
+  const others = leaving.leavers.filter((peer) => peer !== from);
+  leaving.leavers = isLeaving ? [from, ...others].slice(0, MAX_CLAIMS) : others;
+  const news = items.filter(({ key, version }) => (leaving.confirmed.get(key) ?? -1) < version);
+  for (const { key, version } of news) leaving.confirmed.set(key, version);
+  if (news.length > 0) reviewHandover(node, now, out, leaving);
+}
