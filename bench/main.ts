@@ -16,10 +16,6 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'five years in aggregate mode, compared with Mesa  [--python PATH] [--seeds N] [--service] [--requests N]',
     load: () => import('./aggregate.ts'),
   },
-  directory: {
-    summary: 'bytes per directory entry, and lookup time compared with a full scan',
-    load: () => import('./directory.ts'),
-  },
   phold: {
     summary:
       'event scheduler throughput, compared with a timing wheel in C++  [--lps N] [--per-lp M] [--events E] [--ns3]',
@@ -39,30 +35,14 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'study runs per second with `--checks guarantees`, compared with all checks  [--scenario F] [--seeds N]',
     load: () => import('./checks.ts'),
   },
-  report: {
-    summary: 'CPU time and size of report.html, compared with its study  [--scenario F] [--seeds N]',
-    load: () => import('./report.ts'),
-  },
   subscribers: {
     summary: 'CPU time of twelve billing months, compared with a quarter of the subscribers  [--people N]',
     load: () => import('./subscribers.ts'),
-  },
-  playground: {
-    summary: 'time to rerun the pilot scenario in the playground, compared with Node  [--rounds N]',
-    load: () => import('./playground.ts'),
   },
   playback: {
     summary:
       'CPU time per frame of the dashboard in Chromium, compared with 80 nodes  [--nodes N] [--frames N]',
     load: () => import('./playback.ts'),
-  },
-  idle: {
-    summary: 'memory per node before it boots  [--nodes N]',
-    load: () => import('./idle.ts'),
-  },
-  decide: {
-    summary: 'time per routing decision, compared with sorting the candidates  [--candidates N]',
-    load: () => import('./decide.ts'),
   },
   swim: {
     summary:
@@ -77,10 +57,6 @@ const BENCHMARKS: Record<string, Benchmark> = {
     summary:
       'CPU time to simulate replica repair after a region of pod hosts is lost  [--pods P] [--nodes N]',
     load: () => import('./pods.ts'),
-  },
-  policy: {
-    summary: 'time per data location check, compared with a map lookup',
-    load: () => import('./policy.ts'),
   },
   heartbeats: {
     summary:
