@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
 
-/** Bundles the fuzz worker into one file, because V8 accesses imported names slowly (see bench/README.md). */
+/** Bundles the fuzz worker into one file, because V8 accesses imported names slowly. */
 export function bundleSeeds(dist: URL): void {
   buildSync({
     entryPoints: [fileURLToPath(new URL('sim/explore/pool-worker.js', dist))],

@@ -36,7 +36,7 @@ interface Example {
   readonly text: string;
 }
 
-/** test/cli/{extension,aggregate}-guide.long.ts run the examples of these pages, which need their own folders. */
+/** test/docs/{extension,aggregate}-guide.long.ts run the examples of these pages, which need their own folders. */
 const TESTED_APART = ['docs/guides/extensions.md', 'docs/guides/aggregate.md'];
 
 const examples: Example[] = PAGES.filter(

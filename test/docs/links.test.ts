@@ -56,6 +56,12 @@ describe('documentation pages', () => {
     }
   });
 
+  it('are all listed in docs/README.md', () => {
+    const index = 'docs/README.md';
+    const listed = [index, ...links.filter(({ page }) => page === index).map(({ to }) => to)];
+    expect(pages.filter((page) => page.startsWith('docs/') && !listed.includes(page))).to.deep.equal([]);
+  });
+
   it('have a heading for each common search term', () => {
     const headings = pages
       .filter((page) => page.startsWith('docs/'))
