@@ -121,7 +121,7 @@ const ALLOWED = {
 /** The code that invariants may call. An invariant that called the code under test would repeat its mistakes. */
 const INVARIANTS_MAY_CALL = [
   ...['core/schema/kinds.ts', 'core/node/protocol.ts', 'core/wording/', 'sim/invariants/'],
-  ...['sim/base/tally.ts', 'sim/base/clocks.ts', 'sim/base/contents.ts'],
+  ...['sim/base/tally.ts', 'sim/base/clocks.ts', 'sim/base/contents.ts', 'core/kernel/check.ts'],
 ];
 
 /** Returns the reason why one file may not import another, or null. Both paths are relative to this folder. */

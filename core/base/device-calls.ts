@@ -1,3 +1,4 @@
+import { check } from '../kernel/check.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { DISK, KEYS } from '../kernel/peers.ts';
 import type { DiskWrite } from '../schema/disk-records.ts';
@@ -28,6 +29,7 @@ export function sign(node: Node, out: Outbox, asker: DeviceCaller, hash: string)
 
 function recordDeviceCaller(node: Node, asker: DeviceCaller, n: number): number {
   node.askers ??= new Map();
+  check?.('state-consistent', !node.askers.has(n), 'two pending device calls have the same number');
   node.askers.set(n, asker);
   return n;
 }

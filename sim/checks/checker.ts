@@ -14,7 +14,9 @@ import { witnessesOfConsent } from '../people/consent-intentions.ts';
 import { RecoveryWatch } from './recovery-watch.ts';
 import { selectInvariants, dispatchOf, type Dispatch, type ActiveInvariants } from './dispatch.ts';
 import { GoalWatch } from './goals.ts';
+import { resolveAlias } from '../invariants/aliases.ts';
 import { createInvariants } from '../invariants/all.ts';
+import { AssertedInvariant } from '../invariants/support/asserted.ts';
 import type { Violation, Invariant, Tier } from '../invariants/support/invariant.ts';
 import { sampleHealth } from '../invariants/support/node-conditions.ts';
 import { Lineage } from './lineage.ts';
@@ -104,6 +106,7 @@ export class Checker implements Watcher {
   private readonly goals: GoalWatch;
   private readonly judges: ActiveInvariants;
   private readonly dispatch: Dispatch;
+  private readonly asserted = new Map<string, AssertedInvariant>();
   private readonly noteCounts = new Float64Array(kinds.NOTES.length);
 
   constructor(scenario: ResolvedScenario, isChecking = false) {
@@ -113,6 +116,7 @@ export class Checker implements Watcher {
       invariants.push(new UsageTotalsCheck(this.lineage));
     invariants.push(...createExtensionInvariants(scenario, this.lineage));
     this.invariants = invariants.filter((one) => !isSuspended(scenario, one));
+    for (const one of this.invariants) if (one instanceof AssertedInvariant) this.asserted.set(one.name, one);
     this.calm = new RecoveryWatch(scenario);
     this.goals = new GoalWatch(scenario.expectations.eventually ?? []);
     this.judges = selectInvariants(invariants, scenario, isChecking);
@@ -142,6 +146,10 @@ export class Checker implements Watcher {
 
   onStep(world: World, machine: Machine, monoUs: number): void {
     this.dispatch.step(this.judges, world, machine, monoUs);
+  }
+
+  onAsserted(world: World, machine: Machine, name: string, failure: string | null): void {
+    this.asserted.get(name)?.record(world, machine, failure);
   }
 
   onNoted(world: World, envelope: Envelope): void {
@@ -286,7 +294,7 @@ export class Checker implements Watcher {
           : `${witness} never occurred, but the scenario requires it`,
       );
     for (const { name, checked } of always === undefined ? [] : this.invariants) {
-      if ((always as readonly string[]).includes(name) && checked === 0)
+      if (always!.some((one) => resolveAlias(one) === name) && checked === 0)
         reasons.push(`the invariant ${name} was never checked`);
     }
     for (const { fault, label, fired, affected, mustFire } of world.faults.counts) {

@@ -1,3 +1,4 @@
+import { resolveAlias } from '../invariants/aliases.ts';
 import type { Invariant } from '../invariants/support/invariant.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
@@ -26,6 +27,8 @@ export function checksOf({ expectations, orders = [] }: ResolvedScenario): Check
 
 /** Returns true if a run skips an invariant. */
 export function isSuspended(scenario: ResolvedScenario, { name, tier }: Invariant): boolean {
-  if (scenario.expectations.suspends?.some((one) => one === name) === true) return true;
+  // Aliases name internal checks, so suspending one never turns off a guarantee.
+  const isNamed = (one: string): boolean => (tier === 'internal' ? resolveAlias(one) : one) === name;
+  if (scenario.expectations.suspends?.some(isNamed) === true) return true;
   return tier === 'internal' && checksOf(scenario) === 'guarantees';
 }

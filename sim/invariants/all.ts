@@ -1,4 +1,6 @@
 import type { Lineage } from '../checks/lineage.ts';
+import { INVARIANT_ALIASES } from './aliases.ts';
+import { ASSERTED_NAMES, AssertedInvariant } from './support/asserted.ts';
 import { MemberAdmissionCheck } from './membership/admission.ts';
 import { AgentStepResultsCheck } from './agents/step-results.ts';
 import { AgentPlanExecutionCheck } from './agents/plan-execution.ts';
@@ -263,17 +265,25 @@ const CLASSES = [
   ContentReferencesCheck,
 ] as const;
 
-export type InvariantName = InstanceType<(typeof CLASSES)[number]>['name'];
+/** The name of an invariant that has its own class or assertions. */
+export type CheckedName = InstanceType<(typeof CLASSES)[number]>['name'] | AssertedInvariant['name'];
+
+export type InvariantName = CheckedName | keyof typeof INVARIANT_ALIASES;
 
 /** Creates the invariants for one run. `contents-declared` is slow, so it runs only if `isChecking` is set. */
 export function createInvariants(lineage: Lineage, isChecking: boolean): Invariant[] {
-  return CLASSES.filter((Class) => isChecking || Class !== ContentReferencesCheck).map(
-    (Class) => new Class(lineage),
-  );
+  const classes = CLASSES.filter((Class) => isChecking || Class !== ContentReferencesCheck);
+  return [
+    ...classes.map((Class) => new Class(lineage)),
+    ...ASSERTED_NAMES.map((name) => new AssertedInvariant(lineage, name)),
+  ];
 }
 
-/** The invariant names that a scenario may use. Constructors only store their argument, so null is safe here. */
-export const INVARIANTS = CLASSES.map((Class) => new Class(null as never).name) as [
+/** The names of all invariants. Constructors only store their argument, so null is safe here. */
+export const INVARIANTS = createInvariants(null as never, true).map(({ name }) => name as CheckedName);
+
+/** The invariant names that a scenario may use. */
+export const INVARIANTS_AND_ALIASES = [...INVARIANTS, ...Object.keys(INVARIANT_ALIASES)] as [
   InvariantName,
   ...InvariantName[],
 ];

@@ -12,6 +12,7 @@ import { boot, receive, wake } from '../../core/node/node.ts';
 import { DOWN, READY } from '../../core/node/node-state.ts';
 import { readClock, restartClock, WALL_EPOCH_US, worldUsAt } from '../base/clocks.ts';
 import { BodySizes, measureEnvelope } from '../base/body-sizes.ts';
+import { disableAssertions, enableAssertions } from './assertions.ts';
 import { BatchedAccelerators } from './batched-accelerators.ts';
 import { answerOf } from '../devices/devices.ts';
 import { completeWrite, losePower, mountDisk } from '../devices/disk.ts';
@@ -177,10 +178,13 @@ export class Stepper {
     const wasStarting = from < 0 && machine.node.phase !== READY;
     this.setClock(machine);
     machine.wire?.inward(envelope);
+    enableAssertions(world, machine);
     try {
       receive(machine.node, this.now, envelope, this.out);
     } catch (error) {
       throw this.withLocation(error, machine, envelope);
+    } finally {
+      disableAssertions();
     }
     world.transport.pool.release(slot);
     this.finishStep(machine, stepCostUs(kind, machine.speedPpm) + this.intakeUs(machine, from));
@@ -209,10 +213,13 @@ export class Stepper {
     }
     if (inbox !== null) inbox.served = 0;
     this.setClock(machine);
+    enableAssertions(world, machine);
     try {
       wake(machine.node, this.now, this.out);
     } catch (error) {
       throw this.withLocation(error, machine, null);
+    } finally {
+      disableAssertions();
     }
     this.finishStep(machine, scaleToSpeed(WAKE_COST_US, machine));
   }

@@ -28,6 +28,8 @@ export interface Watcher {
   onSent?(world: World, envelope: Envelope): void;
   /** Called after each node step. `monoUs` is the node's monotonic clock during the step. */
   onStep?(world: World, machine: Machine, monoUs: number): void;
+  /** Called during a step for each assertion of the named invariant. `failure` is null if the assertion holds. */
+  onAsserted?(world: World, machine: Machine, name: string, failure: string | null): void;
   /** Called when an envelope is dropped. `sentEvent` is the number of the event that sent it. */
   onDropped?(world: World, envelope: Envelope, fate: Fate, sentEvent: number): void;
   onNoted?(world: World, envelope: Envelope): void;
@@ -57,6 +59,11 @@ export class WatcherPair implements Required<Watcher> {
   onStep(world: World, machine: Machine, monoUs: number): void {
     this.first.onStep?.(world, machine, monoUs);
     this.second.onStep?.(world, machine, monoUs);
+  }
+
+  onAsserted(world: World, machine: Machine, name: string, failure: string | null): void {
+    this.first.onAsserted?.(world, machine, name, failure);
+    this.second.onAsserted?.(world, machine, name, failure);
   }
 
   onDropped(world: World, envelope: Envelope, fate: Fate, sentEvent: number): void {

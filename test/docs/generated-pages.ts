@@ -5,6 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { format, resolveConfig } from 'prettier';
 import { KINDS } from '../../core/node/protocol.ts';
 import { Lineage } from '../../sim/checks/lineage.ts';
+import { ASSERTED_INVARIANTS } from '../../core/kernel/check.ts';
+import { INVARIANT_ALIASES } from '../../sim/invariants/aliases.ts';
 import { createInvariants } from '../../sim/invariants/all.ts';
 import { METRICS } from '../../sim/record/files.ts';
 import { TABLES } from '../../sim/tables/all.ts';
@@ -28,7 +30,7 @@ export const API_PAGE = pathOf('docs/reference/api.md');
 
 /** Matches a generated section, from a marker such as `<!-- fields: NAME -->` to `<!-- end -->`. */
 const MADE =
-  /(<!-- (api|fields|top|columns|messages|invariants|play|reasons): (\S+) -->\n)[^]*?(<!-- end -->)/g;
+  /(<!-- (api|fields|top|columns|messages|invariants|assertions|aliases|play|reasons): (\S+) -->\n)[^]*?(<!-- end -->)/g;
 
 const MAKERS: Readonly<Record<string, (name: string) => string>> = {
   api: describeApi,
@@ -37,6 +39,16 @@ const MAKERS: Readonly<Record<string, (name: string) => string>> = {
   columns: describeColumns,
   messages: describeMessages,
   invariants: listInvariants,
+  assertions: () =>
+    tableOf(
+      ['Name', 'Statement'],
+      Object.entries(ASSERTED_INVARIANTS).map(([name, statement]) => [`\`${name}\``, asSentence(statement)]),
+    ),
+  aliases: () =>
+    tableOf(
+      ['Alias', 'Checked by'],
+      Object.entries<string>(INVARIANT_ALIASES).map((names) => names.map((name) => `\`${name}\``)),
+    ),
   reasons: listReasons,
   play: (name) => `\`\`\`\n${readFileSync(pathOf(`test/golden/${name}.txt`), 'utf8')}\`\`\`\n`,
 };
@@ -75,10 +87,14 @@ function listInvariants(tier: string): string {
       .map(({ name, promise }) => [
         `[\`${name}\`](../../sim/invariants/${file})`,
         dirname(file),
-        `${promise[0]!.toUpperCase()}${promise.slice(1)}.`,
+        asSentence(promise),
       ]);
   });
   return tableOf(['Name', 'Feature', 'Statement'], rows);
+}
+
+function asSentence(statement: string): string {
+  return `${statement[0]!.toUpperCase()}${statement.slice(1)}.`;
 }
 
 function listReasons(): string {

@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect } from 'chai';
 import { createInvariants, INVARIANTS } from '../../../sim/invariants/all.ts';
+import { ASSERTED_NAMES } from '../../../sim/invariants/support/asserted.ts';
 import { Invariant } from '../../../sim/invariants/support/invariant.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 
@@ -25,14 +26,17 @@ for (const file of readdirSync(new URL('.', import.meta.url), { recursive: true,
   if (file.endsWith('.test.ts') && dirname(file) !== '.')
     await import(new URL(`${file}?sighted`, import.meta.url).href);
 
+/** The mutation suite tests the assertions, because only a bug in the core can make them fail. */
+const CLASS_NAMES = INVARIANTS.filter((name) => !ASSERTED_NAMES.some((one) => one === name));
+
 describe('every invariant', () => {
   it('is registered in createInvariants', async () => {
     const folder = new URL('../../../sim/invariants/', import.meta.url);
     const judging = new Set<unknown>(createInvariants(new Lineage(), true).map((each) => each.constructor));
     let classes = 0;
     for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
-      // invariant.ts has only the abstract base classes.
-      if (!file.endsWith('.ts') || file.endsWith('support/invariant.ts')) continue;
+      // Skip the classes that have no name of their own.
+      if (!file.endsWith('.ts') || /support.(invariant|asserted)\.ts$/.test(file)) continue;
       const exported = (await import(new URL(file, folder).href)) as Readonly<Record<string, unknown>>;
       for (const [name, value] of Object.entries(exported)) {
         if (typeof value !== 'function' || !(value.prototype instanceof Invariant)) continue;
@@ -40,10 +44,10 @@ describe('every invariant', () => {
         classes++;
       }
     }
-    expect(classes).to.equal(INVARIANTS.length);
+    expect(classes).to.equal(CLASS_NAMES.length);
   });
 
-  for (const name of INVARIANTS) {
+  for (const name of CLASS_NAMES) {
     it(`${name} reports a violation in at least one test`, () => {
       expect(sighted.has(name)).to.equal(true);
     });
