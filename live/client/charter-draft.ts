@@ -2,12 +2,8 @@
 import { NO_DOCUMENT } from '../../core/governance/log/archive.ts';
 import { CLUSTER, documentShape, type Charter } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
-import {
-  changeTrack,
-  CLUSTER_TRACKS,
-  findTrackFault,
-  type Track,
-} from '../../core/governance/documents/tracks.ts';
+import { changeTrack, findTrackFault, type Track } from '../../core/governance/documents/tracks.ts';
+import { SAFEGUARDED_TRACKS } from '../../core/governance/rules/safeguards.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { trackFrom } from '../../formats/track-fields.ts';
@@ -108,12 +104,17 @@ export class CharterDraft {
 
 /** Returns the default tracks, with an optional ballot duration and rules such as `policy.quorum=40%`. */
 export function tracksWith(ballot: number | undefined, rules: readonly string[]): Track[] {
-  const names = CLUSTER_TRACKS.map(({ name }) => name);
+  const names = SAFEGUARDED_TRACKS.map(({ name }) => name);
   const said = rules.map(readTrackRule);
   const stray = said.find(({ track }) => !names.includes(track));
   if (stray !== undefined)
     throw new RangeError(`there is no track ${stray.track}${spellingHint(stray.track, names)}`);
-  return CLUSTER_TRACKS.map((usual) => {
+  const repeated = said.find((one) =>
+    said.some(({ track, field, value }) => track === one.track && field === one.field && value !== one.value),
+  );
+  if (repeated !== undefined)
+    throw new RangeError(`${repeated.track}.${repeated.word} is given two different values; keep one`);
+  return SAFEGUARDED_TRACKS.map((usual) => {
     const own = said
       .filter(({ track }) => track === usual.name)
       .map(({ word, value }) => [word, word === 'endsEarly' ? value === 1 : value]);

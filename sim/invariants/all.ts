@@ -18,6 +18,7 @@ import { PartitionsCheck } from './runtime/partitions.ts';
 import { DeadlinesCheck } from './requests/deadlines.ts';
 import { DeletionCertificatesCheck } from './pods/policy/deletion-certificates.ts';
 import { DataResidencyCheck } from './pods/policy/data-residency.ts';
+import { SlotSharesCheck } from './pods/replication/slot-shares.ts';
 import { StorageQuotaCheck } from './pods/replication/storage-quota.ts';
 import { AllowedReadersCheck } from './pods/policy/allowed-readers.ts';
 import { PodEncryptionCheck } from './pods/access/encryption.ts';
@@ -101,6 +102,7 @@ import { AdmissionProtocolCheck } from './membership/admission-protocol.ts';
 import { ServiceTimeEstimateCheck } from './requests/service-time-estimate.ts';
 import { PeeringUpdatesCheck } from './federation/peering-updates.ts';
 import { DecisionAgreementCheck } from './governance/agreement.ts';
+import { MajorityRuleCheck } from './governance/majority-rule.ts';
 import { BallotCountCheck } from './governance/ballot-count.ts';
 import { ValidatorSafetyCheck } from './governance/validator-safety.ts';
 import { ValidatorLivenessCheck } from './governance/validator-liveness.ts';
@@ -200,6 +202,7 @@ const CLASSES = [
   PodHostStateCheck,
   ReadResultsCheck,
   StorageQuotaCheck,
+  SlotSharesCheck,
   ReplicaRepairCheck,
   PodAcknowledgementsCheck,
   PolicyLeaseCheck,
@@ -234,6 +237,7 @@ const CLASSES = [
   ModelOperatorOrdersCheck,
   DecisionAgreementCheck,
   BallotCountCheck,
+  MajorityRuleCheck,
   ValidatorSafetyCheck,
   ValidatorLivenessCheck,
   DocumentPersistenceCheck,

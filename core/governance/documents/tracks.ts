@@ -76,6 +76,7 @@ export function doesDecide({ decides }: Pick<Track, 'decides'>, what: number): b
   return decides.includes(what) || (isLater && decides.includes(numberOfChange('join')));
 }
 
+/** The default tracks of scenarios, and of charters drafted before 0.3.0. See rules/safeguards.ts for new charters. */
 export const CLUSTER_TRACKS: readonly Track[] = [
   {
     ...PLAIN,

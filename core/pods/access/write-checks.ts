@@ -7,6 +7,7 @@ import type { PodPolicy } from '../../schema/pod-terms.ts';
 import { DEADLINE_EXCEEDED, NO_ELIGIBLE_NODE, NOT_ADMITTED } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { fault, findPrimaryFault, GONE, noRoom, type Fault } from '../base/errors.ts';
+import { exceedsPodShare } from '../base/fair-share.ts';
 import { isFullyEncrypted } from './exports.ts';
 import { goneFault, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
 import type { PodMetadata } from '../../schema/pod-records.ts';
@@ -40,10 +41,12 @@ export function findLegalHoldFault({ terms }: PodPolicy, entry: PodEntry | undef
   return fault(NO_ELIGIBLE_NODE, because('plaintext-under-hold'));
 }
 
-/** Refuses a new pod if its owner has no account and the quota that such owners share is used up (R2-5). */
+/** Refuses a new pod beyond its owner's share, or beyond the quota that owners without an account share (R2-5). */
 export function findNewPodFault(node: Node, pods: PodHost, now: Now, pod: string, owner: Peer): Fault | null {
-  const unpaid = pods.entries.has(pod) ? null : node.hooks.findAccountFault(node, now, owner, 0, 1);
-  return unpaid === null ? null : noRoom(unpaid);
+  if (pods.entries.has(pod)) return null;
+  const unpaid = node.hooks.findAccountFault(node, now, owner, 0, 1);
+  if (unpaid !== null) return noRoom(unpaid);
+  return exceedsPodShare(node, pods, owner) ? noRoom(because('owner-pod-share')) : null;
 }
 
 /** Merges a write's policy. Returns the pod's entry if this host is the primary, otherwise the error. */

@@ -53,8 +53,11 @@ export function classOfOperation({ entries }: PodHost, { what, pod, origin }: Op
  *
  * Deletions and restrictions always get a slot. Deletions take at most half of the slots, and beyond that they displace
  * each other.
+ *
+ * While one caller holds more than half of a full table, only its requests are displaced, and a request of any class
+ * from another caller displaces one of them.
  */
-export function findSlot<Request>(
+export function findSlot<Request extends OpenRequest>(
   { config }: Node,
   open: { readonly size: number; entries(): readonly Request[] },
   classOf: (request: Request) => number,
@@ -65,12 +68,28 @@ export function findSlot<Request>(
   const wanted = classOfRequest(envelope);
   if (wanted === DELETION && 2 * open.size >= maxPodRequests) {
     const deletions = open.entries().filter((one) => classOf(one) === DELETION);
-    if (2 * deletions.length >= maxPodRequests) return { displaced: deletions[0] };
+    if (2 * deletions.length >= maxPodRequests)
+      return { displaced: (ofDominantCaller(deletions) ?? deletions)[0] };
   }
   if (open.size < maxPodRequests) return { displaced: null };
-  if (wanted === OTHER) return null;
-  const lowest = open.entries().reduce((best, one) => (classOf(one) < classOf(best) ? one : best));
-  return wanted >= DELETION || classOf(lowest) < wanted ? { displaced: lowest } : null;
+  const all = open.entries();
+  const dominant = ofDominantCaller(all);
+  const lowest = (dominant ?? all).reduce((best, one) => (classOf(one) < classOf(best) ? one : best));
+  const isCrowdedOut = dominant !== null && lowest.origin !== envelope.origin;
+  return isCrowdedOut || wanted >= DELETION || classOf(lowest) < wanted ? { displaced: lowest } : null;
+}
+
+type OpenRequest = Pick<Envelope, 'origin'>;
+
+/** Returns the requests of the caller that has more than half of them, and at least two. Null if there is none. */
+function ofDominantCaller<Request extends OpenRequest>(requests: readonly Request[]): Request[] | null {
+  const counts = new Map<number, number>();
+  for (const { origin } of requests) {
+    const count = (counts.get(origin) ?? 0) + 1;
+    if (count > 1 && 2 * count > requests.length) return requests.filter((one) => one.origin === origin);
+    counts.set(origin, count);
+  }
+  return null;
 }
 
 export const DISPLACED = because('pod-request-displaced');

@@ -9,6 +9,7 @@ import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../schema/pod-
 import type { PodPolicy } from '../../schema/pod-terms.ts';
 import { NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, NOT_ADMITTED, NOT_READY } from '../../schema/outcomes.ts';
 import { HOSTS_UNKNOWN } from '../client/candidates.ts';
+import { exceedsSpaceShare } from '../base/fair-share.ts';
 import { mergeReplicas } from '../base/merge.ts';
 import { hasCiphertext, isFullyEncrypted } from '../access/exports.ts';
 import { fault, findPrimaryFault, GONE, noRoom, refuse, type Fault } from '../base/errors.ts';
@@ -126,11 +127,13 @@ function findRoomFault(node: Node, pods: PodHost, now: Now, entry: PodEntry, ver
     fault(NO_ELIGIBLE_NODE, isOld ? because('limit-with-hold', limit) : limit);
   if (bytesOf(next) > maxPodBytes) return overLimit(because('pod-size-limit', maxPodBytes));
   if (next.versions.length >= MAX_VERSIONS) return overLimit(because('pod-version-limit', MAX_VERSIONS));
-  if (usedBytes(pods) - bytesOf(entry.wanted) + bytesOf(next) > availableBytes)
-    return noRoom(because('pod-storage-full'));
   const addedBytes = bytesOf(next) - bytesOf(entry.wanted);
-  const unpaid = node.hooks.findAccountFault(node, now, entry.law.policy!.terms.owner, addedBytes, 0);
+  const freeBytes = availableBytes - usedBytes(pods) - addedBytes;
+  if (freeBytes < 0) return noRoom(because('pod-storage-full'));
+  const { owner } = entry.law.policy!.terms;
+  const unpaid = node.hooks.findAccountFault(node, now, owner, addedBytes, 0);
   if (unpaid !== null) return noRoom(unpaid);
+  if (exceedsSpaceShare(node, owner, addedBytes, freeBytes)) return noRoom(because('owner-space-share'));
   if (currentVersionsOf(next.versions).length > MAX_OPEN_SIBLINGS)
     return noRoom(because('concurrent-version-limit'));
   if (version.context.length >= MAX_VECTOR) return noRoom(because('writer-limit'));

@@ -60,6 +60,7 @@ import {
   type PodEntry,
   type PodHost,
 } from '../base/state.ts';
+import { exceedsReplicaShare } from '../base/fair-share.ts';
 import { mergeReplicas } from '../base/merge.ts';
 import { compareDots, isSeen, type Dot } from '../../schema/pod-version.ts';
 import { because, type Reason } from '../../wording/reason.ts';
@@ -175,7 +176,11 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   const { availableBytes, maxPodBytes } = node.config.manifest.podStorage!;
   const addedBytes = bytesOf(joined) - bytesOf(entry.wanted);
   const fits = bytesOf(joined) <= maxPodBytes && usedBytes(pods) + addedBytes <= availableBytes;
-  const isRoom = fits && node.hooks.findAccountFault(node, now, policy.terms.owner, addedBytes, 0) === null;
+  const { owner } = policy.terms;
+  const isRoom =
+    fits &&
+    !exceedsReplicaShare(node, owner, addedBytes) &&
+    node.hooks.findAccountFault(node, now, owner, addedBytes, 0) === null;
   const task = replyTask(ACK_REPLICA, envelope.from, envelope.originBoot, envelope.n, revision);
   if (!isRoom || !queueTask(entry, task)) {
     const why = isRoom ? because('replica-disk-busy') : because('replica-too-large', bytesOf(joined));

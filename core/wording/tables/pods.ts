@@ -17,8 +17,7 @@ export const PODS = {
   'access-log-full': 'your share of the access log is full until the owner collects it',
   'counted-consent-limit': 'the pod has too many consents with a use limit; one must expire first',
   'use-share-spent': 'this host’s share of the use limit is spent',
-  'pod-request-displaced':
-    'too many pod requests are open, and a more urgent one displaced this one; retry later',
+  'pod-request-displaced': 'too many pod requests are open, and another one displaced this one; retry later',
   'no-pod-host': 'this cluster has no pod host',
   'pod-hosts-timed-out': 'no pod host of this cluster answers',
   'primaries-timed-out': 'no host that can be the pod’s primary responds',
@@ -61,6 +60,10 @@ export const PODS = {
   'encryption-key-missing': 'this host lacks the encryption key',
   'plaintext-versions': 'the pod has plaintext versions; read and overwrite them',
   'pod-storage-full': 'the pod host’s storage is full',
+  'owner-space-share':
+    'your pods use their whole share of the pod host’s space; delete some, or ask an operator to add space',
+  'owner-pod-share':
+    'you have reached your share of the pod host’s pod limit; reuse a pod, or ask an operator to raise maxPods',
   'concurrent-version-limit': 'there are too many concurrent versions: read and overwrite them',
   'writer-limit': 'too many different hosts have accepted writes to the pod',
   'delete-owner-only': 'only the owner can delete a pod',

@@ -258,6 +258,9 @@ const clusterFields = {
   tellers: nodesField(
     'The validator (teller) node of each operator, in order. Default: the first nodes of the cluster.',
   ).optional(),
+  safeguards: flagField(
+    'Whether the cluster uses the tracks of a newly drafted charter, on which a change of control needs yes votes from more than half of all operators. Default false.',
+  ).optional(),
   ...scopeFields,
 };
 export const governanceSchema = mapField(

@@ -1,3 +1,4 @@
+import { lacksMajorityRule, SAFEGUARDED_TRACKS } from '../../../core/governance/rules/safeguards.ts';
 import { CLUSTER_TRACKS } from '../../../core/governance/documents/tracks.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
@@ -53,12 +54,29 @@ export function resolveGovernance(
       tellers: resolveTellers(all, operators, nodes, ground),
       tariffs: economies.get(name)?.tariffs.slice(1) ?? [],
     };
-    found.set(name, resolveScope(all, CLUSTER_TRACKS, FROM_US, body, followed));
+    found.set(name, resolveCluster(all, body, followed));
   }
   const assemblies = forAll?.value
     ? resolveAssemblies({ place: forAll.place, value: forAll.value }, found, common)
     : [];
   return { clusters: found, assemblies };
+}
+
+function resolveCluster(
+  all: readonly Written[],
+  body: VotingBody,
+  followed: readonly string[],
+): ResolvedGovernance {
+  const written = all.findLast(({ value }) => value.safeguards !== undefined);
+  if (written?.value.safeguards !== true) return resolveScope(all, CLUSTER_TRACKS, FROM_US, body, followed);
+  const governance = resolveScope(all, SAFEGUARDED_TRACKS, FROM_US, body, followed);
+  for (const { name } of governance.tracks.filter(lacksMajorityRule))
+    body.problems.add(
+      written.place.at('safeguards'),
+      `track ${name} lets a minority change who controls the cluster`,
+      '"yes: more than half" on that track, or no "safeguards"',
+    );
+  return { ...governance, hasSafeguards: true };
 }
 
 function resolveTellers(

@@ -2,6 +2,7 @@ import { MAX_CHANGES, MAX_TRACKS } from '../../../core/governance/documents/docu
 import {
   CLUSTER_TRACKS,
   findTrackFault,
+  MEMBERSHIP_TRACK,
   POLICY_TRACK,
   type Track,
 } from '../../../core/governance/documents/tracks.ts';
@@ -102,10 +103,10 @@ function askClusters(
   }));
 }
 
-/** Returns the time at which a cluster's first policy proposal takes effect if nothing delays it. */
-export function decidedUs({ fromUs, tracks }: ResolvedGovernance): number {
-  const { discussionUs, ballotUs, timelockUs } =
-    tracks.find(({ name }) => name === POLICY_TRACK) ?? tracks[0];
+/** Returns the time at which a cluster's proposal to follow other logs takes effect if nothing delays it. */
+export function decidedUs({ fromUs, tracks, hasSafeguards }: ResolvedGovernance): number {
+  const following = hasSafeguards === true ? MEMBERSHIP_TRACK : POLICY_TRACK;
+  const { discussionUs, ballotUs, timelockUs } = tracks.find(({ name }) => name === following) ?? tracks[0];
   return fromUs + discussionUs + ballotUs + timelockUs;
 }
 

@@ -23,6 +23,8 @@ export interface ResolvedGovernance {
   readonly people: readonly ResolvedPeople[];
   /** The voting rule in aggregate mode. Defaults to `majority`. */
   readonly rule?: ResolvedUse;
+  /** True if the tracks have the majority rule of a newly drafted charter. */
+  readonly hasSafeguards?: true;
   readonly tracks: readonly Track[];
   /** Sorted by time. */
   readonly proposals: readonly ResolvedProposal[];

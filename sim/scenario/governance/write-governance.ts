@@ -69,6 +69,7 @@ function writeGovernance(governance: ResolvedGovernance): Written {
     });
   return {
     from: writeDuration(fromUs),
+    ...(governance.hasSafeguards === true ? { safeguards: true } : {}),
     looks: writeDuration(lookUs),
     replaces: writeDuration(replaceUs),
     tires: writeShare(tiresPpm),

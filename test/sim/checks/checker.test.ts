@@ -24,7 +24,10 @@ function verdictOf(expectations: Partial<ResolvedExpectations>, changes: Partial
   return [verdict, reasons] as [Verdict, string[]];
 }
 
-/** Promises about what is not there: nobody vouches, equivocates, has agents or pods, or leaves, and no model travels. */
+/**
+ * Invariants that the tiny scenario need not exercise. It has no vouches, equivocation, agents, pods,
+ * departures or model distribution.
+ */
 const IDLE = [
   ...['streams-whole', 'cancels-obeyed'],
   'levels-earned',
@@ -54,6 +57,7 @@ const IDLE = [
   'pods-known',
   'pods-told',
   'pods-fit',
+  'pod-slots-shared',
   'copies-sought',
   'pods-confirmed',
   'leases-held',
@@ -88,6 +92,7 @@ const IDLE = [
   'model-orders-kept',
   'one-decision',
   'ballots-counted',
+  'majority-rule',
   'decisions-act',
   'tellers-true',
   'tellers-prompt',
@@ -132,7 +137,7 @@ describe('the checker', () => {
     });
   });
 
-  it('counts how often each invariant was put to the test, and tells it in the summary', () => {
+  it('reports each invariant’s check count in the summary', () => {
     const { world, checker } = expecting({});
     const { invariants, witnesses } = summarize(world, 'pass', [], 1, checker);
     expect(invariants).to.deep.equal(checker.counts());
@@ -153,7 +158,7 @@ describe('the checker', () => {
     expect(world.digest()).to.equal(simulate(tinyScenario()).world.digest());
   });
 
-  it('tells a violation with its time and event, in their order', () => {
+  it('reports violations in order, with their time and event', () => {
     const simulation = new Simulation(tinyScenario());
     simulation.world.network.isClear = () => true;
     while (!simulation.isDone) simulation.advance();
@@ -164,7 +169,7 @@ describe('the checker', () => {
     expect(reasons[20]).to.match(/^and \d+ more$/);
   });
 
-  it('does not judge what the scenario suspends', () => {
+  it('ignores invariants that the scenario suspends', () => {
     const simulation = new Simulation(
       tinyScenario({ expectations: { ...PLAIN, suspends: ['cuts-respected'] } }),
     );
@@ -173,7 +178,7 @@ describe('the checker', () => {
     expect(simulation.verdict().verdict).to.equal('pass');
   });
 
-  it('always: vacuous where a named invariant was never put to the test', () => {
+  it('always: returns vacuous if a listed invariant was never checked', () => {
     expect(verdictOf({ always: ['one-outcome', 'cuts-respected'] })).to.deep.equal(['pass', []]);
     expect(verdictOf({ always: ['one-outcome', 'cuts-respected'] }, { faults: [] })).to.deep.equal([
       'vacuous',
@@ -194,7 +199,7 @@ describe('the checker', () => {
     ]);
   });
 
-  it('mustFire: vacuous where the fault came and touched nothing', () => {
+  it('mustFire: returns vacuous if the fault affected nothing', () => {
     const idle: ResolvedFault = {
       kind: 'duplicate',
       ppm: 1,
@@ -211,7 +216,7 @@ describe('the checker', () => {
     ]);
   });
 
-  it('levels: by phase and by region, and vacuous where nobody asked', () => {
+  it('levels: filters by phase and region, and returns vacuous without requests', () => {
     const level = { phase: 'always', region: null, okAtLeastPpm: null, p95Us: null } as const;
     expect(verdictOf({ levels: [{ ...level, okAtLeastPpm: 300_000, p95Us: 20 * SECOND_US }] })[0]).to.equal(
       'pass',
@@ -236,7 +241,7 @@ describe('the checker', () => {
     ]);
   });
 
-  it('a share of no requests, and a time of no answers, show nothing', () => {
+  it('returns vacuous for a success rate without requests or a latency without answers', () => {
     expect(verdictOf({ okAtLeastPpm: 1_000_000 }, { workloads: [], faults: [] })).to.deep.equal([
       'vacuous',
       ['okAtLeast cannot be checked, because no user request completed'],
@@ -249,9 +254,9 @@ describe('the checker', () => {
     ]);
   });
 
-  it('levels: by the clock, from a time until another', () => {
+  it('levels: filters by time range', () => {
     const level = { phase: 'always', region: null, okAtLeastPpm: 800_000, p95Us: null } as const;
-    // Within the cut, and well before it.
+    // Compare a window during the partition with one well before it.
     const dark = { ...level, okAtLeastPpm: 1_000_000, fromUs: CUT.atUs, untilUs: CUT.atUs + 5 * SECOND_US };
     expect(verdictOf({ levels: [{ ...level, untilUs: CUT.atUs - 5 * SECOND_US }] })).to.deep.equal([
       'pass',
@@ -266,7 +271,7 @@ describe('the checker', () => {
     ]);
   });
 
-  it('never: notes and false deaths, too', () => {
+  it('never: also applies to notes and nodes falsely declared dead', () => {
     expect(verdictOf({ never: ['noted-removed', 'given-up-falsely'] })).to.deep.equal(['pass', []]);
     expect(verdictOf({ never: ['noted-session-down'] })).to.deep.equal([
       'violated',
@@ -274,7 +279,7 @@ describe('the checker', () => {
     ]);
   });
 
-  it('eventually: goals are reached in time after the last change of harm, or the run stalls and says on what', () => {
+  it('eventually: returns stalled and names the goal if it is not met in time after the last fault change', () => {
     const goals = (withinUs: number) =>
       (['nodes-ready', 'live-nodes-listed', 'sessions-up', 'requests-ended'] as const).map((goal) => ({
         goal,
@@ -305,7 +310,7 @@ describe('the checker', () => {
     ]);
   });
 
-  it('a stall says which request waits for whom, at which stage', () => {
+  it('reports the request, awaited node and stage of a stall', () => {
     const [verdict, reasons] = verdictOf({}, { durationUs: 20_500_000 });
     expect(verdict).to.equal('stalled');
     expect(reasons.join('\n')).to.match(
@@ -314,7 +319,7 @@ describe('the checker', () => {
   });
 });
 
-describe('the calm after the storm', () => {
+describe('the recovery phase', () => {
   const node = (name: string, cluster: string, region: string) =>
     tinyNode(name, cluster, region, ['compute'], ['a']);
   const base = tinyScenario();
@@ -328,7 +333,7 @@ describe('the calm after the storm', () => {
   const stormy = (faults: ResolvedFault[], changes: Partial<ResolvedScenario> = {}): ResolvedScenario =>
     tinyScenario({ faults, expectations: PLAIN, calm, ...changes });
 
-  it('ends harm to the core, makes all other harm last, and lets none begin', () => {
+  it('ends faults in the core, makes other active faults permanent and drops later ones', () => {
     const late = { ...CUT, atUs: 31 * SECOND_US, untilUs: 40 * SECOND_US } as ResolvedFault;
     const cut = {
       ...CUT,
@@ -351,7 +356,7 @@ describe('the calm after the storm', () => {
     expect(planRecoveryPhase(base)).to.equal(base);
   });
 
-  it('draws a majority of clusters, and of each kind of node, by the seed', () => {
+  it('samples a majority of clusters and of each node type from the seed', () => {
     const extra = ['c2', 'c3'].map((name) => node(`france/${name}`, 'france', 'eu/fr'));
     const far = { ...base.clusters[1], name: 'japan' };
     const scenario = stormy([], {
@@ -373,7 +378,7 @@ describe('the calm after the storm', () => {
     );
   });
 
-  it('has no adversary in the core, and no cluster with one while there are enough others', () => {
+  it('excludes adversaries from the core, and their clusters if enough others exist', () => {
     const far = { ...base.clusters[1], name: 'japan' };
     const front = { ...base.nodes[2], name: 'japan/front', cluster: 'japan' };
     const adversary = { node: 'us-east/front', as: 'forger', fromUs: 0, untilUs: null } as const;
@@ -387,7 +392,7 @@ describe('the calm after the storm', () => {
       expect(planRecoveryPhase({ ...scenario, seed }).calm!.clusters).to.deep.equal(['france', 'japan']);
     const named = planRecoveryPhase({ ...scenario, calm: { ...calm, clusters: ['us-east'] } }).calm!;
     expect(named.settled!.core).to.deep.equal(['us-east/compute']);
-    // What only an adversary could bring is not asked for.
+    // No probe is planned for a model that is reachable only through an adversary.
     const nodes = base.nodes.filter(({ name }) => name !== 'france/compute');
     const probesOf = (changes: Partial<ResolvedScenario>) =>
       planRecoveryPhase(
@@ -401,7 +406,7 @@ describe('the calm after the storm', () => {
     expect(asked({ malice: scenario.malice! })).to.deep.equal([]);
   });
 
-  it('passes where the core is well again, though all else is down for good', () => {
+  it('passes if the core recovers while all other nodes stay down', () => {
     const { world, ...simulation } = Object.assign(
       simulate(stormy([crash(['france/front', 'france/compute', 'us-east/front', 'us-east/compute'])])),
     );
@@ -420,7 +425,7 @@ describe('the calm after the storm', () => {
     }
   });
 
-  it('stalls where the core does not come back, and says what it waits for', () => {
+  it('stalls and lists the unmet conditions if the core does not recover', () => {
     const reasonsWith = (changes: Partial<ResolvedScenario>): readonly string[] => {
       const simulation = new Simulation(stormy([], changes));
       while (!simulation.isDone) {
@@ -435,12 +440,12 @@ describe('the calm after the storm', () => {
     const down = 'did not recover: france/compute is expected to recover but is not running';
     const unanswered = 'did not recover: no probe request from france for a was answered';
     expect(reasonsWith({})).to.deep.equal([down, unanswered]);
-    // Where models share a processor with others nobody owes an answer in time.
+    // Probes need not be answered in time if models share a CPU with other nodes.
     const nodes = ['france/front', 'france/compute'];
     expect(reasonsWith({ computers: [{ nodes, cores: 1, models: 'cpu' }] })).to.deep.equal([down]);
   });
 
-  it('owes nothing to people whose gateway is an adversary', () => {
+  it('requires no answers for users of a malicious gateway', () => {
     const nodes = [...base.nodes, tinyNode('france/back', 'france', 'eu/fr', ['gateway'])];
     const adversary = { node: 'france/back', as: 'selective-gateway', fromUs: 0, untilUs: null } as const;
     const malice = [{ ...adversary, sharePpm: 1_000_000, region: '' }];
@@ -453,7 +458,7 @@ describe('the calm after the storm', () => {
     expect(simulation.verdict()).to.deep.equal({ verdict: 'pass', reasons: [] });
   });
 
-  it('comes by default after the storm of a fuzzed run, whose result stays the same', () => {
+  it('is added to fuzz runs by default, and keeps them deterministic', () => {
     const { calm: settled } = underStorm(base, { faults: [crash(['france/compute'])], malice: [] });
     expect(settled?.settled?.core.length).to.be.greaterThan(1);
     expect(runSeed(base, 3)).to.deep.equal(runSeed(base, 3));
@@ -465,7 +470,7 @@ describe('expectations in a scenario', () => {
   const EXPECT = 'expect: { okAtLeast: 90% }';
   const expectOf = (text: string) => load(changed(EXPECT, text)).expectations;
 
-  it('are resolved, with what is not said left out', () => {
+  it('resolve without the optional keys that were omitted', () => {
     expect(expectOf(EXPECT)).to.deep.equal({ okAtLeastPpm: 900_000, sometimes: [], never: ['INTERNAL'] });
     const text = `expect:
   always: [one-outcome]
@@ -492,7 +497,7 @@ describe('expectations in a scenario', () => {
     ]);
   });
 
-  it('tells what is wrong with them', () => {
+  it('report one problem for each invalid setting', () => {
     for (const [text, found] of [
       ['expect: { always: [one-outcom] }', 'always has "one-outcom"'],
       ['expect: { eventually: [{ goal: peace }] }', 'goal is "peace"'],
@@ -508,7 +513,7 @@ describe('expectations in a scenario', () => {
     }
   });
 
-  it('calm is resolved, and drawn where nothing is said', () => {
+  it('resolve calm, and leave its omitted values to be sampled', () => {
     const calmOf = (text: string) => load(changed(EXPECT, text)).calm;
     expect(calmOf(EXPECT)).to.equal(undefined);
     expect(calmOf('calm: {}')).to.deep.equal({ fromUs: null, withinUs: 60e6, clusters: null, settled: null });

@@ -60,6 +60,7 @@ export const STREAM_KEYS = {
   standIns: 959,
   podReleases: 960,
   authority: 961,
+  safeguards: 962,
   linkCuts: 971,
 } as const;
 

@@ -19,6 +19,7 @@ import type {
 import type { ResolvedCluster, ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
 import { drawProposal, speakersOf, trackFor, type Dice, type Stage } from './proposals.ts';
 import { COUNTED_US, drawProposalSequences, drawThemes, type Themes } from './proposal-sequences.ts';
+import { withSafeguards } from './safeguards.ts';
 
 /** The voting rules, operator behaviour and proposals of each cluster, region and council. */
 export type GovernanceByScope = Readonly<Record<string, ResolvedGovernance>>;
@@ -45,17 +46,21 @@ export function drawAllGovernance(
   if (able.length === 0 || (!isPlanned && draw(1) === 0)) return {};
   const deciding: Record<string, ResolvedGovernance> = {};
   const themes = drawThemes(scenario, randomStream(scenario.seed, 'themes'));
+  const drawSafeguards = randomStream(scenario.seed, 'safeguards');
   for (const cluster of able) {
     const governance = cluster.governance ?? usualGovernance(cluster, nodes);
     if (governance === null) continue;
     const own = nodes.filter((node) => node.cluster === cluster.name);
     const members = cluster.operators?.count ?? 1;
-    deciding[cluster.name] = drawGovernance(
+    const drawn = drawGovernance(
       { scenario, governance, members, own, scope: 'cluster' },
       themes,
       { startUs: governance.fromUs, untilUs },
       draw,
     );
+    // Half of the clusters with the three default tracks get the majority rule.
+    const isEligible = drawn.hasSafeguards !== true && drawn.tracks.length === CLUSTER_TRACKS.length;
+    deciding[cluster.name] = isEligible && drawSafeguards(1) === 0 ? withSafeguards(drawn) : drawn;
   }
   const followedUs = Math.max(0, ...Object.values(deciding).map(decidedUs)) + COUNTED_US;
   for (const assembly of assemblies) {
@@ -121,7 +126,8 @@ function drawGovernance(
       ...(track.swingUs > 0 ? swing : {}),
       ...(isBrief ? { lasts: (1 + draw(2)) * ballotUs } : {}),
     };
-    return drawTrack(trackFrom(track, { ballot: ballotUs, ...times }), draw);
+    const sampled = drawTrack(trackFrom(track, { ballot: ballotUs, ...times }), draw);
+    return governance.hasSafeguards === true ? Object.assign(sampled, { yesPpm: track.yesPpm }) : sampled;
   });
   const admitted = governance.proposals.flatMap(({ changes }) =>
     changes.filter(({ what }) => what === 'admit-operator'),

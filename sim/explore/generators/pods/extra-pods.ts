@@ -115,6 +115,9 @@ function drawHost(
   const countIn = ({ region }: ResolvedNode): number => others.filter((one) => one.region === region).length;
   const [{ region }] = others.toSorted((left, right) => countIn(left) - countIn(right));
   const joinsUs = FOUND_US + draw(Math.floor(Math.min(durationUs, BUSY_US) / 4));
+  const [encryption, isLate] = [draw(3) > 0, draw(2) === 0];
+  // An owner's share always covers one pod, so it limits only a host that has room for several.
+  const maxPodBytes = availableBytes === 2 * sizeBytes ? sizeBytes : availableBytes;
   return {
     name: `${cluster}/${ODD_HOST}-1`,
     cluster,
@@ -122,14 +125,14 @@ function drawHost(
     types: ['pod-host'],
     claimedTrust: trust,
     attestedTrust: trust,
-    podStorage: { availableBytes, maxPodBytes: availableBytes, encryption: draw(3) > 0 },
+    podStorage: { availableBytes, maxPodBytes, encryption },
     compute: null,
     installedModels: [],
     slots: NODE_DEFAULTS.slots,
     queueLimit: NODE_DEFAULTS.queue,
     bandwidthBytesPerSecond: NODE_DEFAULTS.bandwidthBytesPerSecond,
     speedPpm: NODE_DEFAULTS.speedPpm,
-    ...(draw(2) === 0 && joinsUs < durationUs ? { joinsUs } : {}),
+    ...(isLate && joinsUs < durationUs ? { joinsUs } : {}),
   };
 }
 

@@ -1,13 +1,14 @@
 import type { World } from '../../../world/world.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { copyOn } from '../support/record-order.ts';
+import { OWNER_SHARE } from '../support/replica-counts.ts';
 import { nameOf } from '../support/policies.ts';
 
 /** Checks storage limits. Other hosts would reject an oversized pod, which would leave it on one disk (R6.1-6). */
 export class StorageQuotaCheck extends Guarantee {
   readonly name = 'pods-fit';
   override readonly subject = 'pods';
-  readonly promise = 'a host stores no more than its limit per pod and its total limit for all pods';
+  readonly promise = 'a host stores no more than its limits per pod, per owner and in total';
   readonly watches = { ticks: true } as const;
 
   override onTick(world: World): void {
@@ -17,6 +18,7 @@ export class StorageQuotaCheck extends Guarantee {
       const { podStorage, name } = machine.spec;
       if (podStorage === null || machine.adversary !== null) continue;
       let allBytes = 0;
+      const ownerBytes = new Map<number, number>();
       for (const pod of pods) {
         const copy = copyOn(machine, pod.id);
         if (copy === null) continue;
@@ -24,16 +26,23 @@ export class StorageQuotaCheck extends Guarantee {
         let bytes = 0;
         for (const { content } of copy.versions) bytes += content.sizeBytes;
         allBytes += bytes;
+        ownerBytes.set(pod.owner, (ownerBytes.get(pod.owner) ?? 0) + bytes);
         if (bytes > podStorage.maxPodBytes)
           this.violate(
             world,
             `${nameOf(pod)}: ${name} stores ${bytes} bytes of it, but its limit per pod is ${podStorage.maxPodBytes}`,
           );
       }
+      const mostBytes = [...ownerBytes.values()].reduce((most, bytes) => Math.max(most, bytes), 0);
       if (allBytes > podStorage.availableBytes)
         this.violate(
           world,
           `${name} stores ${allBytes} bytes of pods, but its limit is ${podStorage.availableBytes}`,
+        );
+      else if (mostBytes > Math.max(OWNER_SHARE * podStorage.availableBytes, podStorage.maxPodBytes))
+        this.violate(
+          world,
+          `${name} gives ${mostBytes} of its ${podStorage.availableBytes} bytes to one owner`,
         );
     }
   }

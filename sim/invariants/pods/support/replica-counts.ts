@@ -15,6 +15,8 @@ import type { Version } from '../../../../core/schema/pod-version.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../../support/constants.ts';
 
 const FEW_VERSIONS = 4;
+/** The largest share of a host's space that one owner can use. */
+export const OWNER_SHARE = 0.8;
 
 /** Returns the last write if it was acknowledged as safe. Definitely rejected writes are ignored. */
 export function lastSafeWrite({ requests }: OwnedPod): PodRequest | null {
@@ -159,5 +161,5 @@ export function mayFillUp({ scenario }: World, { spec }: Machine): boolean {
     ({ name, economy }) => name === spec.cluster && economy !== undefined,
   );
   const share = isBilled ? scenario.parameters.strangerStoragePpm / 1_000_000 : 1;
-  return share * spec.podStorage!.availableBytes < FEW_VERSIONS * bytes;
+  return Math.min(share, OWNER_SHARE) * spec.podStorage!.availableBytes < FEW_VERSIONS * bytes;
 }

@@ -96,6 +96,24 @@ describe('a full table of pod requests', () => {
         expect(ann.answerTo(send(ann, kinds.POD_WRITE, write))!.kind).to.equal(kinds.POD_WRITTEN);
       });
 
+      it('serves other callers while one owner repeats a policy change', () => {
+        const { rig, ann, ben } = start(small);
+        flood(() => REQUESTS['policy change'](ben));
+        const read = send(ann, kinds.POD_READ, ann.reading(ann.peer, null));
+        expect(ann.answerTo(read)!.kind).to.equal(kinds.POD_FOUND);
+        const policy = signPolicy(rig.cast, ann.peer, 1, 1);
+        const write = { policy, content: contentOf('second'), context: [], opening: null };
+        expect(ann.answerTo(send(ann, kinds.POD_WRITE, write))!.kind).to.equal(kinds.POD_WRITTEN);
+      });
+
+      it('lets a caller that holds most slots displace only its own requests', () => {
+        const { ann, ben } = start(small);
+        const asked = askForConsent(ann, ben, 1);
+        const [first] = flood(() => REQUESTS['policy change'](ben));
+        expect(errorOf(ben, first)).to.deep.equal(['UNKNOWN_OUTCOME', DISPLACED]);
+        expect(ann.answerTo(asked)).to.equal(null);
+      });
+
       it('displaces the oldest request of the lowest priority, and reports its outcome as unknown', () => {
         const { ann, ben } = start(small);
         const policy = REQUESTS['policy change'](ann);
