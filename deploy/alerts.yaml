@@ -122,6 +122,21 @@ groups:
           summary: '{{ $labels.node }} has not confirmed the deletion of a pod.'
           remedy: Start that pod host. If it is lost, see `watershed pod hosts`.
 
+      - alert: WatershedVoteOpen
+        # Every member reports the vote, so this raises one alert per proposal.
+        expr: (max by (proposal, track) (watershed_vote_deadline_timestamp_seconds) - time()) / 3600 > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'Voting on {{ $labels.track }} proposal {{ $labels.proposal }} ends in {{ $value | printf "%.0f" }} hours.'
+          remedy: Read it with `watershed decisions`, and vote with `watershed vote`.
+
+      - alert: WatershedVoteUncounted
+        expr: time() - max by (proposal, track) (watershed_vote_deadline_timestamp_seconds) > 3600
+        labels: { severity: warning }
+        annotations:
+          summary: 'Proposal {{ $labels.proposal }} has waited over an hour for its count.'
+          remedy: Run `watershed decisions`, and start the validators that it waits for.
+
       - alert: WatershedReleasesMixed
         expr: count(count by (version) (watershed_build_info)) > 1
         for: 7d

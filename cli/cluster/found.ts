@@ -8,6 +8,7 @@ import {
 } from '../../core/schema/parameters.ts';
 import { TRUST_LEVELS, VERIFIED } from '../../core/trust/attestation.ts';
 import { formatParameter, readParameter } from '../../live/client/change-text.ts';
+import { warningWithoutCharter } from '../../live/client/governance-warnings.ts';
 import { Agenda } from '../../core/board/agenda.ts';
 import { endorse } from '../../core/board/batches.ts';
 import { foundCluster } from '../../live/cluster/enrolment.ts';
@@ -60,6 +61,8 @@ export async function found(folder: string, options: FoundOptions): Promise<numb
   printLine(
     `Founded the cluster ${name} (${fingerprintOf(board.genesis)}): ${threshold} of ${counted(operators.length, 'operator')} must sign.`,
   );
+  const { message, remedy } = warningWithoutCharter(operators.length, threshold);
+  printError(`warning: ${message} ${remedy}`);
   const [waiting] = board.applications;
   if (waiting === undefined) {
     printLine(`The node is admitted, with the trust level ${TRUST_LEVELS[choices.trust]}. Next:`);

@@ -1,4 +1,5 @@
 /** `watershed cluster key`, and the options that name an operator's key. */
+import { fingerprintOf } from '../../core/board/shapes.ts';
 import { hasIdentity, openIdentity, readIdentity, type Identity } from '../../live/base/identity.ts';
 import { formatKey, idOfKeyText } from '../../live/base/key-text.ts';
 import { printError } from '../terminal/lines.ts';
@@ -6,10 +7,11 @@ import { UsageError } from '../terminal/usage.ts';
 
 export function showKey(folder: string): number {
   const isNew = !hasIdentity(folder);
-  const { publicKey } = openIdentity(folder);
+  const { id, publicKey } = openIdentity(folder);
   if (isNew)
     printError(`Created a key in ${folder}. Back the folder up, and never share it. Its public part is:`);
   console.log(formatKey(publicKey));
+  printError(`Fingerprint: ${fingerprintOf(id)}`);
   return 0;
 }
 

@@ -34,6 +34,7 @@ export function identityFor(verb: string, folder: string): Identity {
     );
   const made = openIdentity(folder);
   printError(`Created your key in ${folder}. Keep it private: anyone who has it can act as you.`);
+  printError('Back the folder up: a lost key cannot be replaced, and its pods are lost with it.');
   return made;
 }
 

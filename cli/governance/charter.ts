@@ -1,5 +1,7 @@
 /** `watershed charter`: drafts, signs and submits a cluster's voting rules. */
 import { existsSync } from 'node:fs';
+import { beginChain } from '../../core/governance/log/chain.ts';
+import { findRuleWarnings } from '../../live/client/governance-warnings.ts';
 import { LiveIds, ephemeralIdentity, readIdentity } from '../../live/base/identity.ts';
 import { Caller, type NodeCard } from '../../live/client/caller.ts';
 import { CharterDraft, tracksWith } from '../../live/client/charter-draft.ts';
@@ -80,6 +82,8 @@ function describeCharter({ log, charter, signers, isSigned }: CharterDraft, file
     printLine(`    ${describeVotesNeeded(track, charter.tellers.length)}`);
     for (const warning of findShareWarnings(track)) printLine(`    warning: ${warning}`);
   }
+  const { rules } = beginChain(log.ids, log.genesis, charter);
+  for (const { message } of findRuleWarnings(rules, charter.wallUs)) printLine(`  warning: ${message}`);
   for (const { operator, teller } of charter.tellers)
     printLine(
       `  ${log.callOperator(operator)}${signers.includes(operator) ? ' has signed' : ' has not signed'}; validator ${escapeControls(log.callNode(teller))}`,

@@ -68,6 +68,11 @@ export function addGovernanceCommands(program: CliCommand): void {
       repeatable,
     )
     .option('--remove <operator>', 'remove an operator, by name or number', repeatable)
+    .option(
+      '--replace-key <operator=key>',
+      "replace an operator's lost key with one that `cluster key` printed",
+      repeatable,
+    )
     .option('--remove-node <node>', 'expel a node, by name or id (default track: emergency)', repeatable)
     .option('--threshold <n>', 'set the number of operator signatures needed to admit a node', count)
     .option('--rule <rule>', 'change a voting rule, e.g. policy.ballot=3d', repeatable)
@@ -167,8 +172,10 @@ function duration(text: string): number {
   return us;
 }
 
-function count(text: string): number {
+function count(text: string, previous: number | undefined): number {
   if (!/^[1-9]\d?$/.test(text))
     throw new InvalidArgumentError('Expected a number of operators from 1 to 99.');
+  if (previous !== undefined && previous !== Number(text))
+    throw new InvalidArgumentError(`The threshold is already set to ${previous}.`);
   return Number(text);
 }

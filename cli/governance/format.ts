@@ -22,6 +22,8 @@ import type { DecidedStep, DecisionLog } from '../../live/client/decision-log.ts
 import { formatTime } from '../../live/client/times.ts';
 import { SHARE_NAMES } from '../../viz/words/shares.ts';
 import { escapeControls } from '../terminal/lines.ts';
+import { describeConsequences } from './consequences.ts';
+import { describeReplacement } from './key-replacement.ts';
 import { describeProposedTariff } from './tariff-proposal.ts';
 
 export { formatTime };
@@ -129,17 +131,21 @@ export function describeProposal(log: DecisionLog, name: string, proposal: Propo
     head,
     by,
     ...changes,
+    ...describeConsequences(log, proposal.changes, track.probationUs).map(escapeControls),
     window,
     ...describeVoters(chain, ballots, delegations, log, nowUs < closesWallUs),
     ...describeComments(log, name),
   ];
 }
 
-function describeChanges(log: DecisionLog, { changes }: Proposal): string[] {
-  return changes.flatMap((change) => [
-    escapeControls(describeChange(change, log)),
-    ...(CHANGES[change.what] === 'tariff' ? describeProposedTariff(log, change.name) : []),
-  ]);
+export function describeChanges(log: DecisionLog, { changes }: Proposal): string[] {
+  return changes.flatMap((change, i) => {
+    if (describeReplacement(log, change, changes[i + 1]) !== null) return [];
+    return [
+      escapeControls(describeReplacement(log, changes[i - 1], change) ?? describeChange(change, log)),
+      ...(CHANGES[change.what] === 'tariff' ? describeProposedTariff(log, change.name) : []),
+    ];
+  });
 }
 
 /** Lists the comments on a proposal, oldest first. */

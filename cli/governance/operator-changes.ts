@@ -4,6 +4,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { isSameText } from '../../live/client/name-matching.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { isReplacementKey } from './key-replacement.ts';
 
 const admissionsIn = (changes: readonly Change[]): Change[] =>
   changes.filter(({ what }) => CHANGES[what] === 'admit-operator');
@@ -27,8 +28,9 @@ export function checkNewName(log: DecisionLog, name: string, operator?: Peer): v
 
 export function checkOperatorChanges(log: DecisionLog, changes: readonly Change[]): void {
   const admitted = admissionsIn(changes);
-  for (const { name, subject, teller } of admitted) {
+  for (const { name, subject } of admitted.filter((one) => !isReplacementKey(one)))
     checkNewName(log, name, subject!);
+  for (const { name, subject, teller } of admitted) {
     const rival = [...openAdmissions(log), ...admitted].find(
       (one) => one.teller === teller && one.subject !== subject,
     );

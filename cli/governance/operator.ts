@@ -14,7 +14,6 @@ import { Caller, CallFailed } from '../../live/client/caller.ts';
 import {
   findOperator,
   readChanges,
-  describeChange,
   describeDuration,
   type Candidate,
   type ChangeOptions,
@@ -26,12 +25,14 @@ import { isSameText } from '../../live/client/name-matching.ts';
 import { findShareWarnings } from '../../formats/vote-shares.ts';
 import { gatewaysIn } from '../connection/targets.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
-import { formatTime } from './format.ts';
+import { describeConsequences, findContradiction } from './consequences.ts';
+import { describeChanges, formatTime } from './format.ts';
+import { isReplacementKey, withKeyReplacements } from './key-replacement.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
 import { printError, escapeControls, printLine } from '../terminal/lines.ts';
 import { readJsonInput, writeOutput } from '../terminal/files.ts';
 import { checkNewName, checkOperatorChanges, assignedValidators } from './operator-changes.ts';
-import { findUnknownNames } from './unknown-names.ts';
+import { findUnknownLogs, findUnknownNames } from './unknown-names.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { changedTracks, checkDelegation, currentDelegates, describeVotesNeeded } from './vote-counts.ts';
 import { warnOfDemotions } from '../trust/show.ts';
@@ -40,6 +41,7 @@ import { findNodeIds } from '../trust/session.ts';
 
 interface ProposeOptions extends ClusterOptions, Omit<ChangeOptions, 'admit'> {
   readonly admit?: readonly string[];
+  readonly replaceKey?: readonly string[];
   readonly track?: string;
 }
 
@@ -80,11 +82,15 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
       await Promise.all((options.model ?? []).map((one) => withHashes(one, url, at.reader)))
     ).flat();
     const removeNode = await findNodeIds({ at, url, log, identity }, options.removeNode ?? []);
-    const changes = readChanges({ ...options, model, removeNode, admit: admit ?? [] }, log);
+    const given = readChanges({ ...options, model, removeNode, admit: admit ?? [] }, log);
+    const changes = withKeyReplacements(given, options.replaceKey ?? [], log);
     if (changes.length === 0)
       throw new UsageError(
         'the proposal changes nothing; watershed propose --help lists the possible changes',
       );
+    const contradiction = findContradiction(log, changes);
+    if (contradiction !== null)
+      throw new UsageError(escapeControls(`the proposal contradicts itself: ${contradiction}`));
     const isUrgent =
       options.removeNode !== undefined && chain.rules.tracks.some((one) => one.name === EMERGENCY_TRACK);
     const wanted = options.track ?? (isUrgent ? EMERGENCY_TRACK : undefined);
@@ -102,20 +108,28 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
     const { closesWallUs } = timesOf(chain, name, proposal, trackOf(chain, proposal)!);
     const short = log.shortNameOf(name);
     printLine(`${short}  ${escapeControls(title)}`);
-    for (const change of changes) printLine(`  ${escapeControls(describeChange(change, log))}`);
+    for (const line of describeChanges(log, proposal)) printLine(`  ${line}`);
     for (const track of changedTracks(chain, changes)) {
       printLine(`  new rule for ${track.name}: ${describeVotesNeeded(track, chain.electorate.length)}`);
       for (const warning of findShareWarnings(track)) printError(`warning: ${warning}`);
     }
-    const { lastsUs } = trackOf(chain, proposal)!;
+    const { lastsUs, probationUs } = trackOf(chain, proposal)!;
+    if (changes.some(isReplacementKey))
+      printLine(
+        `After the vote, the new key's owner must run \`watershed appoint NODE\`.${probationUs === 0 ? '' : ` The key votes after a probation of ${describeDuration(probationUs)}.`}`,
+      );
     if (options.removeNode !== undefined && lastsUs !== NEVER_US)
       printLine(
         `The removal lapses after ${describeDuration(lastsUs)}, unless \`watershed propose --confirm\` makes it permanent.`,
       );
     if (known !== undefined) printLine('This has already been proposed, so no second proposal was made.');
     printLine(`Voting is open until ${formatTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes`);
-    for (const warning of await findUnknownNames(changes, at, log.genesis.cluster))
-      printError(escapeControls(warning));
+    const warnings = [
+      ...describeConsequences(log, changes, probationUs),
+      ...findUnknownLogs(changes, chain),
+      ...(await findUnknownNames(changes, at, log.genesis.cluster)),
+    ];
+    for (const warning of warnings) printError(escapeControls(warning));
     await warnOfDemotions({ at, url, log, identity }, changes);
     await warnOfStoppedModels(at, log, changes);
   });

@@ -1,5 +1,8 @@
-/** Warns about possible typos in a proposal's model and cluster names. Unknown names are legal: they may come later. */
+/** Warns about possible typos in a proposal's model, cluster and council names. Unknown names are legal: they may come later. */
 import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
+import { keyOf } from '../../core/governance/rules/rules.ts';
+import { parseJoinTarget } from '../../core/governance/rules/scopes.ts';
+import type { Chain } from '../../core/governance/log/chain.ts';
 import { spellingHint } from '../../live/client/change-text.ts';
 import type { ClusterClient } from '../connection/cluster-client.ts';
 
@@ -20,6 +23,25 @@ export async function findUnknownNames(
     ...warningsFor(exported, models, `no reachable node of ${cluster} has the model`),
     ...warningsFor(namesOf('peering'), others, 'no other cluster on this machine is named'),
   ];
+}
+
+/** Warns about each region or council that the cluster does not follow. A node learns of such a log only after the vote. */
+export function findUnknownLogs(changes: readonly Change[], { rules }: Chain): string[] {
+  return changes.flatMap((change) => {
+    const joined = CHANGES[change.what] === 'join' ? parseJoinTarget(change.name) : null;
+    const last = rules.effects.get(keyOf(change))?.change;
+    const followed = last?.value === 1 ? last.name : null;
+    if (joined === null || followed === change.name) return [];
+    const advice = /^[0-9a-f]{64}$/.test(joined.charter)
+      ? 'confirm its name and charter hash with its members before you vote'
+      : 'a charter hash has 64 hexadecimal digits, so it cannot exist';
+    return [
+      change.value === 1
+        ? `warning: ${joined.scope} is unknown to this cluster; ${advice}`
+        : `warning: the cluster does not follow ${change.name}`,
+      ...(followed === null ? [] : [`warning: the cluster would stop following ${followed}`]),
+    ];
+  });
 }
 
 function warningsFor(names: readonly string[], known: readonly string[], lack: string): string[] {

@@ -26,7 +26,8 @@ export function describeVotesNeeded(track: Track, electorate: number): string {
     abstained: 0,
     electorate,
   });
-  return `${Math.max(1, votes)} of ${counted(electorate, 'operator')} must vote; with no abstentions, it needs ${yes} yes`;
+  const least = Math.max(1, votes, Math.ceil((track.yesPpm * electorate) / 1_000_000));
+  return `${least} of ${counted(electorate, 'operator')} must vote; if all vote yes or no, it needs ${yes} yes`;
 }
 
 /** Returns the voting tracks that a proposal changes, with the changes applied. */

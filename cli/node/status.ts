@@ -6,6 +6,7 @@ import { statusOf, type NodeStatus } from '../../live/host/status.ts';
 import { formatBytes } from '../federation/models/progress.ts';
 import { counted, escapeControls, printError, printLine, wrap } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
+import { printGovernance } from './governance-status.ts';
 
 /** The exit codes of monitoring plugins for "warning" and "critical", and the LSB code for a service that is not running. */
 const [WARNINGS, ERRORS, DOWN] = [1, 2, 3];
@@ -72,4 +73,5 @@ function print(found: NodeStatus): void {
     else printLine(`${severity}: ${escapeControls(message)}`);
     for (const line of wrap(escapeControls(remedy), 78)) console.log(`  ${line}`);
   }
+  if (found.governance !== null) printGovernance(found.governance);
 }

@@ -5,6 +5,7 @@ import {
   type Change,
   type ChangeName,
 } from '../../core/governance/documents/changes.ts';
+import { fingerprintOf } from '../../core/board/shapes.ts';
 import { placeOfSeat } from '../../core/governance/rules/scopes.ts';
 import { METHODS } from '../../core/governance/voting/seats.ts';
 import { nearestSpelling } from '../../core/kernel/did-you-mean.ts';
@@ -87,7 +88,7 @@ export function formatParameter(name: string, value: number): string {
   return formatNumber(value, PARAMETERS[name as ParameterName]?.unit ?? 'count');
 }
 
-function changeOf(what: ChangeName, fields: Partial<Change>): Change {
+export function changeOf(what: ChangeName, fields: Partial<Change>): Change {
   return { what: numberOfChange(what), name: '', value: null, subject: null, teller: null, ...fields };
 }
 
@@ -151,7 +152,7 @@ export function readChanges(wanted: ChangeOptions, log: DecisionLog): Change[] {
 export function findOperator(log: DecisionLog, word: string): number {
   const found = log.findOperator(word);
   if (found !== undefined) return found;
-  const names = log.operators.map((one) => log.callOperator(one));
+  const names = [...new Set(log.operators.map((one) => log.callOperator(one)))];
   throw new RangeError(`there is no operator ${word}; the operators are ${names.join(', ')}`);
 }
 
@@ -202,7 +203,10 @@ export function describeChange(change: Change, log: DecisionLog): string {
   const { what, name, value, subject, teller } = change;
   const whom = subject === null ? '' : name || log.callOperator(subject);
   const phrases: Record<ChangeName, () => string> = {
-    'admit-operator': () => `${whom} becomes an operator; its validator is ${log.callNode(teller!)}`,
+    'admit-operator': () =>
+      teller === subject
+        ? `${whom} becomes an operator with the key ${fingerprintOf(log.ids.idOf(subject!))}`
+        : `${whom} becomes an operator; its validator is ${log.callNode(teller!)}`,
     'remove-operator': () => `${whom} is no longer an operator`,
     threshold: () => `${value} of the operators must sign the admission of a node`,
     node: () =>

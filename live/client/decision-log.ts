@@ -106,14 +106,16 @@ export class DecisionLog {
     return operatorLabel(this, operator);
   }
 
-  /** Finds an operator by number or name. */
+  /** Finds an operator by number or name. If the operator's key was replaced, returns the key in office. */
   findOperator(word: string): Peer | undefined {
     const { operators } = this;
     // Reversed, so that the earliest operator of that name is found.
-    return (
+    const found =
       findNamed(operators.toReversed(), word, (one) => this.callOperator(one)) ??
-      operators[Number(word.replace(/^operator /, '')) - 1]
-    );
+      operators[Number(word.replace(/^operator /, '')) - 1];
+    const current = this.authority.operators;
+    if (found === undefined || current.includes(found)) return found;
+    return current.find((one) => this.callOperator(one) === this.callOperator(found)) ?? found;
   }
 
   /** Returns a node's name, as reported by the node that supplied the log. */

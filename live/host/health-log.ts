@@ -1,10 +1,11 @@
-/** Logs changes of a node's readiness and trust level, and warns daily about documents that expire soon. */
+/** Logs changes of a node's readiness, trust level and open votes, and warns daily about documents that expire soon. */
 import type { Logger } from 'pino';
 import type { LiveNode } from '../node/live-node.ts';
 import { describeReach, readinessOf } from '../node/readiness.ts';
 import { DAY_MS, daysLeft, expiriesOfNode, WARN_DAYS } from './expiry.ts';
 import { ownTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { isStarted } from '../../core/membership/members.ts';
+import { VoteLog } from './vote-log.ts';
 
 const CHECK_MS = 1_000;
 /** Every node is alone for a moment after it boots, which deserves no warning. */
@@ -13,6 +14,7 @@ const JOIN_MS = 3_000;
 export class HealthLog {
   private readonly live: LiveNode;
   private readonly log: Logger;
+  private readonly votes: VoteLog;
   private timer: NodeJS.Timeout | undefined;
   private startedMs = 0;
   private warnedMs = -Infinity;
@@ -22,6 +24,7 @@ export class HealthLog {
   constructor(live: LiveNode, log: Logger) {
     this.live = live;
     this.log = log;
+    this.votes = new VoteLog(live, log);
   }
 
   start(): void {
@@ -38,6 +41,7 @@ export class HealthLog {
     this.live.room.look();
     this.logReadiness();
     this.logTrust();
+    this.votes.check();
     if (performance.now() - this.warnedMs < DAY_MS) return;
     this.warnedMs = performance.now();
     for (const expiry of expiriesOfNode(this.live.driver.node)) {

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { bitOfType, MEMBER_STATES } from '../../core/membership/member.ts';
 import { certificateOf } from '../../core/membership/affiliation.ts';
+import { isStarted } from '../../core/membership/members.ts';
 import { VERSION } from '../../core/node/version.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
@@ -12,6 +13,7 @@ import { LiveIds, type Identity } from '../base/identity.ts';
 import { RecordLog } from '../devices/record-log.ts';
 import { RECORDS_FILE } from '../devices/stored-format.ts';
 import { readinessOf, type Readiness } from '../node/readiness.ts';
+import { governanceWarningsOf, openVotesOf, type GovernanceReport } from '../ops/governance-report.ts';
 import type { AdminHost } from './admin-host.ts';
 import { readDocuments } from '../folder/documents.ts';
 import { expiriesOf, expiriesOfNode, type Expiry } from './expiry.ts';
@@ -48,6 +50,8 @@ export interface NodeReport {
   readonly expiries: readonly Expiry[];
   /** The hub and local models. Absent if the node is down or runs 0.2.0. */
   readonly models?: readonly ModelReport[];
+  /** Absent unless the node has started as a member and runs 0.3.0 or later. */
+  readonly governance?: GovernanceReport;
   readonly isDiskFull: boolean;
   /** The keys of node.yaml that have changed since the node read them. */
   readonly staleSettings: readonly string[];
@@ -97,6 +101,9 @@ export function reportRunning(host: AdminHost): NodeReport {
     standing: isRemoved(config.genesis, node.self) ? 'removed' : hasLeft ? 'left' : null,
     members: [...members.values()],
     expiries: expiriesOfNode(node),
+    ...(isStarted(node) && {
+      governance: { votes: openVotesOf(live), warnings: governanceWarningsOf(live) },
+    }),
     isDiskFull: live.room.isFull,
     ...own,
   };

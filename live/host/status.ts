@@ -9,6 +9,7 @@ import { diagnose, type Facts, type Problem, type ProbedMember } from './diagnos
 import type { Expiry } from './expiry.ts';
 import { addressOf, listenerOf } from '../folder/node-config.ts';
 import { reportStored, type NodeReport } from './node-report.ts';
+import type { GovernanceReport } from '../ops/governance-report.ts';
 import type { ModelReport } from './pinned-models.ts';
 import { probeNode, probePort, type Probe } from './probes.ts';
 import {
@@ -36,6 +37,8 @@ export interface NodeStatus extends Pick<NodeReport, 'pid'> {
   readonly models: readonly ModelReport[];
   readonly expiries: readonly Expiry[];
   readonly disk: Facts['disk'];
+  /** The cluster's open votes and governance warnings. Null unless the node runs as a member. */
+  readonly governance: GovernanceReport | null;
   readonly problems: readonly Problem[];
 }
 
@@ -103,6 +106,7 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     pid: report?.pid ?? null,
     ...{ address, state, members, expiries, disk },
     models: report?.models ?? [],
+    governance: report?.governance ?? null,
     problems: [...problems, ...diagnose(facts)],
   };
 }

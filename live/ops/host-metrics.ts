@@ -6,6 +6,7 @@ import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { readinessOf } from '../node/readiness.ts';
 import { membersOf, partnersOf } from './neighbours.ts';
+import { openVotesOf } from './governance-report.ts';
 import { probe } from './peer-calls.ts';
 import { median } from '../../core/kernel/quantile.ts';
 
@@ -112,6 +113,19 @@ export function addHostMetrics(
       expiring().map(({ what, untilMs }) => [
         Math.floor(untilMs / 1_000),
         { document: what.replace(/^the /, '') },
+      ]),
+  );
+  gauge('watershed_votes_open', "Proposals of the cluster's operators that have not been counted", [], () => [
+    [openVotesOf(live).length],
+  ]);
+  gauge(
+    'watershed_vote_deadline_timestamp_seconds',
+    'When voting on an open proposal ends, in seconds since 1970',
+    ['proposal', 'track'],
+    () =>
+      openVotesOf(live).map(({ id, track, closesMs }) => [
+        Math.floor(closesMs / 1_000),
+        { proposal: id.slice(0, 8), track },
       ]),
   );
   const clock = new ClockOffset(live);

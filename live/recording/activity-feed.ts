@@ -7,7 +7,7 @@ import { hashBytes } from '../base/identity.ts';
 import type { RequestOutcome } from '../http/gateway-user.ts';
 import { requestIdOf } from '../http/http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { decisionHeightOf } from './decision-height.ts';
+import { decisionHeightOf } from '../ops/decision-height.ts';
 import {
   amountSchema as amount,
   descriptionSchema,

@@ -5,7 +5,7 @@ import type { Decisions } from '../../sim/record/decisions.ts';
 import { operatorLabel } from '../client/decision-log.ts';
 import { nameOf } from '../http/http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { archiveOf, decisionHeightOf } from './decision-height.ts';
+import { archiveOf, decisionHeightOf } from '../ops/decision-height.ts';
 
 export class DecisionReports {
   private readonly live: LiveNode;

@@ -53,6 +53,16 @@ tests:
       - { series: 'watershed_pods_short{instance="good"}', values: 0x390 2x9 }
       - { series: 'watershed_pods_missing{instance="bad",node="lyon"}', values: 1x400 }
       - { series: 'watershed_pods_missing{instance="good",node="lyon"}', values: _x300 1x100 }
+      - {
+          series: 'watershed_vote_deadline_timestamp_seconds{instance="a",proposal="open"}',
+          values: 90000x400,
+        }
+      - {
+          series: 'watershed_vote_deadline_timestamp_seconds{instance="b",proposal="open"}',
+          values: 90000x400,
+        }
+      - { series: 'watershed_vote_deadline_timestamp_seconds{proposal="counting"}', values: 23900x400 }
+      - { series: 'watershed_vote_deadline_timestamp_seconds{proposal="stuck"}', values: 600x400 }
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 400m
@@ -72,6 +82,8 @@ tests:
           - { labels: '{alertname="WatershedDeletionStuck",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedKeysUnverified",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedModelUnavailable",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedVoteOpen"}', value: 1 }
+          - { labels: '{alertname="WatershedVoteUncounted"}', value: 1 }
     alert_rule_test:
       - alertname: WatershedExpiresSoon
         eval_time: 400m

@@ -29,7 +29,7 @@ describe('governance commands', function () {
     const clusters = pilot.clusters.map((one) => ({ ...one, operators: { count: 3, threshold: 2 } }));
     federation = await startFederation({ ...pilot, clusters }, { folder });
     const draft = await type('charter ~/charter --rule policy.passes=2/3 --rule policy.quorum=100%');
-    expect(draft).to.contain('3 of 3 operators must vote; with no abstentions, it needs 2 yes');
+    expect(draft).to.contain('3 of 3 operators must vote; if all vote yes or no, it needs 2 yes');
     for (const key of [1, 2, 3])
       expect(await type(`charter ~/charter --sign --key ${key}`)).not.to.contain('already');
   });

@@ -1,0 +1,89 @@
+/** Finds the states of a cluster in which a minority can take control, or in which one lost key is final. */
+import { quorumOf } from '../../core/governance/consensus/quorum.ts';
+import { numberOfChange } from '../../core/governance/documents/changes.ts';
+import { PASSED, YES } from '../../core/governance/documents/documents.ts';
+import { doesDecide, MEMBERSHIP_TRACK } from '../../core/governance/documents/tracks.ts';
+import { electorateOf, type Rules, type Seat } from '../../core/governance/rules/rules.ts';
+import { lacksMajorityRule } from '../../core/governance/rules/safeguards.ts';
+import { countVotes } from '../../core/governance/voting/tally.ts';
+
+export interface GovernanceWarning {
+  readonly code:
+    | 'minority-control'
+    | 'operator-key-final'
+    | 'validator-key-final'
+    | 'validator-missing'
+    | 'log-missing';
+  readonly message: string;
+  readonly remedy: string;
+}
+
+const SOLE_OPERATOR: GovernanceWarning = {
+  code: 'operator-key-final',
+  message: "If the only operator's key is lost, no node can be admitted or renewed again.",
+  remedy: 'Back up the key folder. Three operators with a charter can replace a lost key.',
+};
+
+/** Returns the warning for a cluster that has no charter. */
+export function warningWithoutCharter(operators: number, threshold: number): GovernanceWarning {
+  if (operators === 1) return SOLE_OPERATOR;
+  return {
+    code: 'operator-key-final',
+    message: `A charter needs every operator's signature. Until the cluster has one, a lost operator key cannot be replaced${describeLockout(operators, threshold)}.`,
+    remedy: `Back up every key folder, and adopt a charter${operators === 2 ? ' and admit a third operator' : ''}.`,
+  };
+}
+
+function describeLockout(operators: number, threshold: number): string {
+  return threshold < operators ? '' : ', and no node can be admitted or renewed without it';
+}
+
+/** Returns the warnings for a charter's rules. `wallUs` determines which operators are still on probation. */
+export function findRuleWarnings(rules: Rules, wallUs: number): GovernanceWarning[] {
+  return [...checkMajority(rules), ...checkOperatorKeys(rules), ...checkValidators(rules, wallUs)];
+}
+
+function* checkMajority({ tracks }: Rules): Generator<GovernanceWarning> {
+  const names = tracks.filter(lacksMajorityRule).map(({ name }) => name);
+  if (names.length === 0) return;
+  // Among at most 16 operators, 51% equals "more than half", and it needs no quoting.
+  const rules = names.map((name) => `--rule ${name}.yes=51%`).join(' ');
+  yield {
+    code: 'minority-control',
+    message: `The charter lets a minority of the operators change who controls the cluster (${names.length === 1 ? 'track' : 'tracks'} ${names.join(', ')}).`,
+    remedy: `Require yes votes from more than half of all operators: watershed propose Majority ${rules}`,
+  };
+}
+
+function* checkOperatorKeys({ seats: { length }, tracks, threshold }: Rules): Generator<GovernanceWarning> {
+  const others = [{ choice: [YES], votes: length - 1 }];
+  const canReplace = tracks.some(
+    (track) =>
+      doesDecide(track, numberOfChange('admit-operator')) &&
+      countVotes(track, length, others).outcome === PASSED,
+  );
+  if (length === 1) yield SOLE_OPERATOR;
+  else if (!canReplace)
+    yield {
+      code: 'operator-key-final',
+      message: `Changing the operators needs all ${length} votes, so a lost operator key cannot be replaced${describeLockout(length, threshold)}.`,
+      remedy: `Back up every key folder, and ${length === 2 ? 'admit a third operator' : `lower the shares of the ${MEMBERSHIP_TRACK} track`}.`,
+    };
+}
+
+function* checkValidators(rules: Rules, wallUs: number): Generator<GovernanceWarning> {
+  const voters = electorateOf(rules, wallUs);
+  if (voters.filter((seat) => hasValidator(rules, seat)).length > quorumOf(voters.length)) return;
+  yield {
+    code: 'validator-key-final',
+    message:
+      "Every validator is needed to count votes. If a validator node's key is lost, the cluster can never decide again.",
+    remedy:
+      'Back up those nodes with `watershed node backup`. Three voting operators with a validator each can lose one.',
+  };
+}
+
+/** Returns false if the seat's node is banned, or is the placeholder of a replaced key (see key-replacement.ts). */
+export function hasValidator({ effects }: Rules, { operator, teller }: Seat): boolean {
+  return teller !== operator && effects.get(`node ${teller}`)?.change.value !== 0;
+}
