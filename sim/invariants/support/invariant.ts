@@ -7,8 +7,8 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { ContentOrigin, Lineage } from '../../checks/lineage.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import type { FaultKind } from '../../scenario/faults/resolved-faults.ts';
 import { COMMUNITY } from './constants.ts';
+import { hadNodeFault } from './exemptions.ts';
 
 /** The wire code for success. All other codes are errors. */
 export const OK = 0;
@@ -122,46 +122,24 @@ export function isCovered(region: string, selectors: readonly string[]): boolean
   return false;
 }
 
-/** Node names, grouped by the disk faults that the scenario schedules for them. */
-type DiskFaults = Readonly<Record<'lying' | 'regressing' | 'forgetting' | 'full', ReadonlySet<string>>>;
-
-const harmedDisks = new WeakMap<World['scenario'], DiskFaults>();
-
-function diskFaultsOf({ scenario }: World): DiskFaults {
-  let harmed = harmedDisks.get(scenario);
-  if (harmed === undefined) harmedDisks.set(scenario, (harmed = findDiskFaults(scenario)));
-  return harmed;
-}
-
-function findDiskFaults({ faults }: World['scenario']): DiskFaults {
-  const harmedBy = (...kinds: FaultKind[]): Set<string> =>
-    new Set(faults.flatMap((fault) => (kinds.includes(fault.kind) && 'nodes' in fault ? fault.nodes : [])));
-  return {
-    lying: harmedBy('lostWrite'),
-    regressing: harmedBy('lostWrite', 'restore'),
-    forgetting: harmedBy('lostWrite', 'restore', 'bitRot', 'tornWrite'),
-    full: harmedBy('fullDisk'),
-  };
-}
-
-/** Returns true if the node's disk (or any disk, without `name`) loses synced writes at some point in this run. */
-export function losesSyncedWrites(world: World, name?: string): boolean {
-  const { lying } = diskFaultsOf(world);
-  return name === undefined ? lying.size > 0 : lying.has(name);
+/** Returns true if the node's disk (or any disk, without `name`) has acknowledged writes without syncing them. */
+export function losesSyncedWrites(world: World, name?: string, sinceUs = 0): boolean {
+  return hadNodeFault(world, name, ['lostWrite'], sinceUs);
 }
 
 /** Returns true if the node's disk may return old data, because of lost writes or a restored backup. */
-export function mayRegress(world: World, name: string): boolean {
-  return diskFaultsOf(world).regressing.has(name);
+export function mayRegress(world: World, name: string, sinceUs = 0): boolean {
+  return hadNodeFault(world, name, ['lostWrite', 'restore'], sinceUs);
 }
 
-/** Returns true if the node's disk is full at some point in this run, so writes may be missing after a restart. */
-export function hadFullDisk(world: World, name: string): boolean {
-  return diskFaultsOf(world).full.has(name);
+/** Returns true if the node's disk has been full, so writes may be missing after a restart. */
+export function hadFullDisk(world: World, name: string, sinceUs = 0): boolean {
+  return hadNodeFault(world, name, ['fullDisk'], sinceUs);
 }
 
-export function mayLoseData(world: World, name: string): boolean {
-  return diskFaultsOf(world).forgetting.has(name);
+/** Returns true if the node's disk has had a fault that can lose some of its records. */
+export function mayLoseData(world: World, name: string, sinceUs = 0): boolean {
+  return hadNodeFault(world, name, ['lostWrite', 'restore', 'bitRot', 'tornWrite'], sinceUs);
 }
 
 /** Returns the trust level that a request needs. Pods hold personal data, so they need at least `community` (R8.1-2). */
