@@ -8,7 +8,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { buildSync } from 'esbuild';
 import { readIdentity } from '../live/base/identity.ts';
-import { createDice } from '../sim/engine/seeds.ts';
+import { createIntegerSampler } from '../sim/engine/seeds.ts';
 import { DEFAULT_PERIODS, eventually, Hosts, must, type Host } from '../test/live/hosts.ts';
 import { wholeNumber } from './arguments.ts';
 import { PodWriter } from './crashes/pod-writer.ts';
@@ -69,7 +69,7 @@ async function run(hosts: Hosts, plan: Plan, stop: AbortController): Promise<Ben
   const user = readIdentity(hosts.key('user'));
   const nodes = await formCluster(hosts, user.id);
   const urls = nodes.map(({ url }) => url);
-  const subscriber = new Subscriber(user, urls, createDice(seed, 1), !isControl);
+  const subscriber = new Subscriber(user, urls, createIntegerSampler(seed, 1), !isControl);
   const writers = urls.map(
     (_, i) => new PodWriter(user, [...urls.slice(i), ...urls.slice(0, i)], i + 1, i === 0),
   );
@@ -103,7 +103,7 @@ async function run(hosts: Hosts, plan: Plan, stop: AbortController): Promise<Ben
     await eventually('progress after a restart', () => stop.signal.aborted || hasProgressed(), PATIENCE_MS);
   };
 
-  const dice = createDice(seed, 0);
+  const dice = createIntegerSampler(seed, 0);
   const faults = {
     processKills: 0,
     nodePowerCuts: 0,
@@ -123,7 +123,7 @@ async function run(hosts: Hosts, plan: Plan, stop: AbortController): Promise<Ben
     if (existsSync(`${state.trapOf(first.process!.pid!)}.commit`)) faults.duringUsageCommit++;
     await Promise.all(victims.map((node) => node.stop('SIGKILL')));
     // In the control run, a new name with unsynced bytes would only stop the node from starting.
-    const survival = dice(1) === 0 || isControl ? null : createDice(seed, 2 + i);
+    const survival = dice(1) === 0 || isControl ? null : createIntegerSampler(seed, 2 + i);
     for (const { folder } of kind === 'processKills' ? [] : victims) {
       faults.revertedChanges += state.cutPower(folder, survival);
       state.recordAll(folder);

@@ -7,7 +7,7 @@ import { EMPTY_CONSENT_LOG } from '../core/schema/consent-documents.ts';
 import { compilePolicy, type DataLocationPolicy } from '../core/schema/location-policy.ts';
 import { podIdOf, policyHash } from '../core/schema/pod-documents.ts';
 import type { PodPolicy } from '../core/schema/pod-terms.ts';
-import { rankPlaces } from '../core/pods/base/placement.ts';
+import { rankHosts } from '../core/pods/base/placement.ts';
 import {
   KNOWN_HOSTS_KEY,
   EMPTY_COPY,
@@ -114,7 +114,7 @@ function placePod(world: World, hosts: readonly Machine[], number: number): stri
   const metadata = recordOf({ podLaw: { pod, policy, deletion: null, book: EMPTY_CONSENT_LOG } as never });
   for (const { platter } of hosts) platter.records.set(metadataKey(pod), metadata);
   const places = hosts.map(({ peer, spec: { region } }) => ({ peer, region, level: 4, seals: true }));
-  const holders = rankPlaces(node, pod, places).slice(0, COPIES);
+  const holders = rankHosts(node, pod, places).slice(0, COPIES);
   const hash = `content of ${pod}`;
   const request = { writer: owner, writerBoot: 1, n: number };
   const version = {

@@ -55,7 +55,7 @@ export const bandwidthField = quantityField(BANDWIDTH, (text) => {
 export const rateField = quantityField(RATE, parseGap);
 
 /** A probability from 0% to 100%, parsed to ppm. */
-export function chanceField(about: string) {
+export function probabilityField(about: string) {
   return shareField(about, 0, 1_000_000, 'a share between 0% and 100%');
 }
 
@@ -85,7 +85,7 @@ export function flagField(about: string) {
   return z.boolean({ error: 'true or false' }).meta({ description: about });
 }
 
-export function wordField(about: string, pattern: RegExp, expected: string) {
+export function patternField(about: string, pattern: RegExp, expected: string) {
   return z
     .string({ error: expected })
     .regex(pattern, { error: expected })
@@ -145,4 +145,4 @@ export const REGION = /^[a-z0-9-]+(\/[a-z0-9-]+)*$/;
 export const MODEL = /^[a-z0-9][a-z0-9._-]*(\/[a-z0-9][a-z0-9._-]*)*$/;
 
 const EXACT_REGION = 'a region, e.g. eu/fr';
-export const regionPath = (about: string) => wordField(about, REGION, EXACT_REGION);
+export const regionPath = (about: string) => patternField(about, REGION, EXACT_REGION);

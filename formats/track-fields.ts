@@ -2,7 +2,7 @@ import { numberOfChange, CHANGES } from '../core/governance/documents/changes.ts
 import { NEVER_US } from '../core/kernel/time.ts';
 import type { Track } from '../core/governance/documents/tracks.ts';
 import { z } from 'zod';
-import { chanceField, choiceField, durationField, flagField, listField, mapField } from './fields.ts';
+import { probabilityField, choiceField, durationField, flagField, listField, mapField } from './fields.ts';
 import { fractionToPercent, VOTE_SHARE_PATTERN } from './vote-shares.ts';
 
 type WrittenField = Exclude<keyof WrittenTrack, 'decides'>;
@@ -56,7 +56,10 @@ export function trackFrom(usual: Track, written: WrittenTrack): Track {
 /** A share of votes, in ppm: a percentage, or a fraction such as `2/3` or `two thirds`. */
 function voteShareField(about: string) {
   return z
-    .preprocess((value) => (typeof value === 'string' ? fractionToPercent(value) : value), chanceField(about))
+    .preprocess(
+      (value) => (typeof value === 'string' ? fractionToPercent(value) : value),
+      probabilityField(about),
+    )
     .meta({ description: about, pattern: VOTE_SHARE_PATTERN });
 }
 

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parse, stringify } from 'yaml';
 import { readIdentity } from '../../live/base/identity.ts';
 import { quantile } from '../../core/kernel/quantile.ts';
-import { createDice } from '../../sim/engine/seeds.ts';
+import { createIntegerSampler } from '../../sim/engine/seeds.ts';
 import { loadScenarioText, simulate } from '../../sim/index.ts';
 import { DEFAULT_PERIODS, eventually, must, peer, type Host, type Hosts } from '../../test/live/hosts.ts';
 import { Endpoint } from '../inference/endpoint.ts';
@@ -44,7 +44,7 @@ interface Exported {
 
 export async function compareWithExport(hosts: Hosts, plan: Plan): Promise<BenchmarkResults> {
   const { nodes, operator, endpoint } = await formFederation(hosts, plan.network);
-  const dice = createDice(plan.seed, 0);
+  const dice = createIntegerSampler(plan.seed, 0);
   const drive = (title: string): Promise<Sample[]> => {
     console.error(`${title}: ${plan.seconds} s of traffic`);
     return sendTraffic(endpoint, dice, plan);

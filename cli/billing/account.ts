@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import type { Bill } from '../../core/economy/billing/bill.ts';
 import { monthOf } from '../../core/economy/billing/calendar.ts';
-import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
+import { useShape, type UsageRecord } from '../../core/economy/ledger/documents.ts';
 import { tokensOf } from '../../core/economy/ledger/records.ts';
 import { findTariff } from '../../core/economy/ledger/tariffs.ts';
 import { isRegionAllowed } from '../../core/schema/regions.ts';
@@ -117,7 +117,7 @@ class Subscriber {
   }
 
   /** Returns the cluster of the gateway that signed a receipt. */
-  async issuerOf({ gateway }: Use): Promise<BillingInfo> {
+  async issuerOf({ gateway }: UsageRecord): Promise<BillingInfo> {
     const told = await this.read('/v1/ledger', ({ id }) =>
       id === this.ids.idOf(gateway) ? null : 'a different gateway signed the receipt',
     );
@@ -238,7 +238,7 @@ async function showBill(word: string | undefined, options: BillOptions): Promise
   const ids = new LiveIds([]);
   let account: ReportedAccount;
   let told: BillingInfo;
-  let receipts: readonly Use[];
+  let receipts: readonly UsageRecord[];
   if (file === undefined) {
     const subscriber = new Subscriber(options);
     const month = word === undefined ? '' : `?month=${encodeURIComponent(word)}`;

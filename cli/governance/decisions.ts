@@ -1,6 +1,6 @@
 /** `watershed decisions`: shows decisions and open proposals from a node, or verifies an exported log. */
 import { existsSync } from 'node:fs';
-import { openOf } from '../../core/governance/log/archive.ts';
+import { openDocumentsOf } from '../../core/governance/log/archive.ts';
 import { trackOf } from '../../core/governance/log/chain.ts';
 import type { Proposal } from '../../core/governance/documents/documents.ts';
 import { genesisShape, type Genesis } from '../../core/schema/admission-documents.ts';
@@ -98,10 +98,10 @@ function describeOpen(log: DecisionLog, name: string, proposal: Proposal): strin
   const archive = log.archive!;
   const { chain } = archive;
   const track = trackOf(chain, proposal);
-  const ballots = openOf(archive, 'ballot').filter((one) => one.proposal === name);
+  const ballots = openDocumentsOf(archive, 'ballot').filter((one) => one.proposal === name);
   return [
     ...describeProposal(log, name, proposal),
-    ...describeLostVotes(chain, ballots, openOf(archive, 'delegation')),
+    ...describeLostVotes(chain, ballots, openDocumentsOf(archive, 'delegation')),
     ...(track === undefined ? [] : [describeVotesNeeded(track, chain.electorate.length)]),
   ];
 }

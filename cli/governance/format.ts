@@ -1,7 +1,7 @@
 /** Formats proposals, votes and decisions for the terminal. */
 import { HOUR_US, MINUTE_US, SECOND_US } from '../../core/kernel/time.ts';
-import { openOf } from '../../core/governance/log/archive.ts';
-import { timesOf, trackOf, quorumOfChain, type Chain } from '../../core/governance/log/chain.ts';
+import { openDocumentsOf } from '../../core/governance/log/archive.ts';
+import { scheduleOf, trackOf, quorumOfChain, type Chain } from '../../core/governance/log/chain.ts';
 import { CHANGES } from '../../core/governance/documents/changes.ts';
 import {
   EXTENDED,
@@ -119,7 +119,7 @@ export function describeProposal(log: DecisionLog, name: string, proposal: Propo
   const by = `proposed by ${escapeControls(log.callOperator(proposal.author))}, track ${proposal.track}`;
   const changes = describeChanges(log, proposal);
   if (track === undefined) return [head, by, ...changes, 'cannot be decided: its track was removed'];
-  const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
+  const { opensWallUs, closesWallUs } = scheduleOf(chain, name, proposal, track);
   const extended = chain.outcomes.get(name) === EXTENDED ? ', extended because the leading side changed' : '';
   const window =
     nowUs < opensWallUs
@@ -150,7 +150,7 @@ export function describeChanges(log: DecisionLog, { changes }: Proposal): string
 
 /** Lists the comments on a proposal, oldest first. */
 function describeComments(log: DecisionLog, proposal: string): string[] {
-  return openOf(log.archive!, 'comment')
+  return openDocumentsOf(log.archive!, 'comment')
     .filter((one) => one.proposal === proposal)
     .sort((left, right) => left.wallUs - right.wallUs)
     .map(

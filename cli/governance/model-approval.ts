@@ -1,4 +1,4 @@
-import { findInForce } from '../../core/governance/rules/effects.ts';
+import { findActiveEffects } from '../../core/governance/rules/effects.ts';
 import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { escapeControls, printError } from '../terminal/lines.ts';
@@ -16,7 +16,7 @@ export async function warnOfStoppedModels(
     )
   )
     return;
-  const approved = [...findInForce(log.archive!.chain, log.wallUs).settled, ...changes]
+  const approved = [...findActiveEffects(log.archive!.chain, log.wallUs).settled, ...changes]
     .filter(({ what, value }) => CHANGES[what] === 'model' && value === 1)
     .map(({ name }) => name.slice(0, name.lastIndexOf('@')));
   const running = (await at.cards(log.genesis.cluster)).flatMap(({ models }) => models);

@@ -1,10 +1,10 @@
 /** Implements proposals, votes, delegations and validator appointments. */
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { openOf } from '../../core/governance/log/archive.ts';
+import { openDocumentsOf } from '../../core/governance/log/archive.ts';
 import { EMERGENCY_TRACK } from '../../core/governance/documents/tracks.ts';
 import { findOtherSeat } from '../../core/governance/log/appointments.ts';
-import { timesOf, trackOf } from '../../core/governance/log/chain.ts';
+import { scheduleOf, trackOf } from '../../core/governance/log/chain.ts';
 import { MAX_COMMENT_BYTES, MAX_TITLE_BYTES, NO, YES } from '../../core/governance/documents/documents.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
@@ -105,7 +105,7 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
       known === undefined
         ? await operator.propose(title, changes, wanted)
         : { name: known[0], proposal: known[1] };
-    const { closesWallUs } = timesOf(chain, name, proposal, trackOf(chain, proposal)!);
+    const { closesWallUs } = scheduleOf(chain, name, proposal, trackOf(chain, proposal)!);
     const short = log.shortNameOf(name);
     printLine(`${short}  ${escapeControls(title)}`);
     for (const line of describeChanges(log, proposal)) printLine(`  ${line}`);
@@ -168,7 +168,7 @@ export function vote(word: string, choice: string, where: ClusterOptions): Promi
     const track = trackOf(chain, proposal);
     if (track === undefined)
       throw new CallFailed("this proposal's voting track was removed, so it cannot be decided");
-    const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
+    const { opensWallUs, closesWallUs } = scheduleOf(chain, name, proposal, track);
     if (log.wallUs < opensWallUs)
       throw new CallFailed(
         `the proposal is under discussion; voting opens at ${formatTime(opensWallUs, log.wallUs)}`,
@@ -209,7 +209,7 @@ export function discuss(word: string, text: string, where: ClusterOptions): Prom
     const [name, { title }] = decided
       ? [nameOf(log.ids, 'proposal', decided), decided]
       : findProposal(log, word);
-    const isKnown = openOf(log.archive!, 'comment').some(
+    const isKnown = openDocumentsOf(log.archive!, 'comment').some(
       (one) => one.proposal === name && one.operator === operator.peer && isSameText(one.text, text),
     );
     if (isKnown) return printLine(`You have already made this comment on “${escapeControls(title)}”.`);

@@ -1,9 +1,9 @@
 /** Tells operators how many votes a rule requires, and which delegations exceed a delegate's limit. */
-import { openOf } from '../../core/governance/log/archive.ts';
+import { openDocumentsOf } from '../../core/governance/log/archive.ts';
 import type { Chain } from '../../core/governance/log/chain.ts';
 import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
 import { PASSED } from '../../core/governance/documents/documents.ts';
-import { findNeeded } from '../../core/governance/voting/tally.ts';
+import { findVotesNeeded } from '../../core/governance/voting/tally.ts';
 import { changeTrack, type Track } from '../../core/governance/documents/tracks.ts';
 import {
   delegateLimit,
@@ -19,7 +19,7 @@ import { counted, escapeControls } from '../terminal/lines.ts';
 
 /** Converts the voting thresholds of a track from fractions to numbers of operators. */
 export function describeVotesNeeded(track: Track, electorate: number): string {
-  const [votes, yes] = findNeeded(track, {
+  const [votes, yes] = findVotesNeeded(track, {
     outcome: PASSED,
     yes: electorate,
     no: 0,
@@ -52,7 +52,7 @@ function describeLimit({ electorate }: Chain): string {
 
 export function currentDelegates({ archive }: DecisionLog, { rules }: Chain): Map<Peer, Peer> {
   const operators = rules.seats.map(({ operator }) => operator);
-  return listDelegates(operators, openOf(archive!, 'delegation'));
+  return listDelegates(operators, openDocumentsOf(archive!, 'delegation'));
 }
 
 /** Returns the conditions under which a new delegation would not count. Throws if the delegate is at its limit. */

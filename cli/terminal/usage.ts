@@ -12,7 +12,7 @@ export class UsageError extends Error {
 }
 
 /** Exit code for a failure that a retry may fix (EX_TEMPFAIL). */
-export const TRY_AGAIN = 75;
+export const EXIT_TEMPORARY_FAILURE = 75;
 
 /** The default folder of a user's key and receipts. */
 export const DEFAULT_OWNER = 'runs/owner';

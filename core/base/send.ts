@@ -57,20 +57,20 @@ export function noteRequest(
 
 /** Reports that `about` is the only node of its type, and so a single point of failure (R3-1). */
 export function noteSinglePoint(node: Node, out: Outbox, about: Peer, why: Reason): void {
-  noteWhy(node, out, kinds.NOTE_ALONE, '', about, why);
+  noteDecision(node, out, kinds.NOTE_ALONE, '', about, why);
 }
 
 export function noteDiscovered(node: Node, out: Outbox, teller: Peer, cluster: string): void {
-  noteWhy(node, out, kinds.NOTE_DISCOVERED, cluster, teller, '');
+  noteDecision(node, out, kinds.NOTE_DISCOVERED, cluster, teller, '');
 }
 
 /** Reports a node's current trust level and the reason for it (R8.1-3). */
 export function noteLevel(node: Node, out: Outbox, about: Peer, level: number, why: Reason): void {
-  noteWhy(node, out, kinds.NOTE_LEVEL, '', about, why, [], level);
+  noteDecision(node, out, kinds.NOTE_LEVEL, '', about, why, [], level);
 }
 
 /** Reports a decision about a pod, model or member, with its reason, the peer involved and the rejected alternatives. */
-export function noteWhy(
+export function noteDecision(
   node: Node,
   out: Outbox,
   what: number,

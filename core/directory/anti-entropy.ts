@@ -1,5 +1,5 @@
 import type { Peer } from '../kernel/peers.ts';
-import { drawBelow, drawSome } from '../kernel/rng.ts';
+import { drawBelow, sampleSlice } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { DIRECTORY } from '../schema/kinds.ts';
@@ -37,7 +37,7 @@ export function onExchangeAlarm(node: Node, index: IndexNode, now: Now, out: Out
   for (let part = 0; part < CHECKSUM_RANGES; part++)
     sums.push(index.directory.sumHighOf(part), index.directory.sumLowOf(part));
   const body: DirectoryPart = { sums, fromRank: 0, untilRank: 0, held: [], wanted: [] };
-  for (const peer of drawSome(node.random, otherIndexNodes(node), exchangeFanout)) {
+  for (const peer of sampleSlice(node.random, otherIndexNodes(node), exchangeFanout)) {
     sendPart(node, out, peer, body);
     sendTestimonyChecksum(node, index.book, out, peer, 1);
   }

@@ -30,7 +30,7 @@ import { noteSinglePoint, reply } from '../base/send.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { NOT_READY, TRUST_TOO_LOW, type ErrorCode } from '../schema/outcomes.ts';
 import { EXPERIMENTAL } from '../trust/attestation.ts';
-import { forwardingOperation, mayDo, type Operation } from '../trust/permissions.ts';
+import { forwardingOperation, isPermitted, type Operation } from '../trust/permissions.ts';
 import { standingLogShape } from '../trust/standing-log.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
@@ -149,10 +149,10 @@ function findLookupRefusal(
 ): { code: ErrorCode; detail: Reason } | null {
   const { directory, warmAtUs } = index;
   if (now.monoUs < warmAtUs) return { code: NOT_READY, detail: because('index-warming-up') };
-  if (mayDo(EXPERIMENTAL, bringing)) return null;
+  if (isPermitted(EXPERIMENTAL, bringing)) return null;
   const slot = directory.slotOf(asker);
   if (slot < 0) return { code: NOT_READY, detail: because('caller-unregistered') };
-  if (mayDo(trustAt(node, index, now, slot), bringing) && !directory.isQuarantinedAt(slot)) return null;
+  if (isPermitted(trustAt(node, index, now, slot), bringing) && !directory.isQuarantinedAt(slot)) return null;
   return { code: TRUST_TOO_LOW, detail: because('caller-tests-only') };
 }
 
@@ -252,7 +252,7 @@ function chooseBridges(node: Node, index: IndexNode, now: Now, bringing: Operati
   const { directory } = index;
   const bridges: Peer[] = [];
   visitFromRandom(node, directory.bridgeSlots(), (slot) => {
-    if (mayDo(trustAt(node, index, now, slot), bringing)) bridges.push(directory.peerAt(slot));
+    if (isPermitted(trustAt(node, index, now, slot), bringing)) bridges.push(directory.peerAt(slot));
     return bridges.length < MAX_BRIDGES;
   });
   return bridges;

@@ -1,5 +1,5 @@
 import type { Peer } from '../kernel/peers.ts';
-import { drawSome } from '../kernel/rng.ts';
+import { sampleSlice } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { EVIDENCE, NOTE_JOINED, NOTE_QUARANTINED, NOTE_REMOVED, ROWS } from '../schema/kinds.ts';
@@ -172,7 +172,7 @@ function addEvidence(node: Node, index: IndexNode, out: Outbox, evidence: Eviden
   saveEvidence(node, index, out);
   note(node, out, null, NOTE_QUARANTINED, id);
   if (hopsLeft === 0) return;
-  for (const peer of drawSome(node.random, otherIndexNodes(node), node.config.parameters.passFanout))
+  for (const peer of sampleSlice(node.random, otherIndexNodes(node), node.config.parameters.passFanout))
     sendEvidence(node, out, peer, evidence, hopsLeft - 1);
 }
 
@@ -208,7 +208,7 @@ export function onForwardAlarm(node: Node, index: IndexNode, now: Now, out: Outb
   const peers = [...index.pending.keys()].sort((left, right) => rankOf(node, left) - rankOf(node, right));
   const rows = peers.flatMap((peer) => rowOf(node, index, now, peer, index.pending.get(peer)! - 1) ?? []);
   index.pending.clear();
-  for (const to of drawSome(node.random, others, node.config.parameters.passFanout))
+  for (const to of sampleSlice(node.random, others, node.config.parameters.passFanout))
     sendRows(node, out, to, rows);
 }
 

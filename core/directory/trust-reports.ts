@@ -1,6 +1,6 @@
 import type { Peer } from '../kernel/peers.ts';
 import { Digest } from '../kernel/digest.ts';
-import { drawBelow, drawSome } from '../kernel/rng.ts';
+import { drawBelow, sampleSlice } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { LEVEL, TESTIMONY, TESTIMONY_SUM } from '../schema/kinds.ts';
@@ -10,7 +10,7 @@ import { foldValue } from '../kernel/snapshot.ts';
 import { noteLevel, send } from '../base/send.ts';
 import type { IndexNode } from './index-node.ts';
 import { attestedTrust, EXPERIMENTAL, filterByMask, keepValid, ownTrust } from '../trust/attestation.ts';
-import { mayDo } from '../trust/permissions.ts';
+import { isPermitted } from '../trust/permissions.ts';
 import {
   vouchesBySubject,
   hasVouchedTooOften,
@@ -52,7 +52,7 @@ function ownTestimony(node: Node, now: Now): Testimony | null {
           other.subject === one.subject && other.version > one.version && other.fromWallUs <= now.wallUs,
       ),
   );
-  const said = mayDo(ownTrust(node, now), 'vouch') ? due : [];
+  const said = isPermitted(ownTrust(node, now), 'vouch') ? due : [];
   if (said.length === 0 && audits.length === 0) return null;
   const attestations = filterByMask(node.config.attestations, node.presence.valid);
   return { speaker: node.self, attestations, vouches: said, audits: audits as Testimony['audits'] };
@@ -132,7 +132,7 @@ function filterValidTestimony(
   const { pure, config } = node;
   const valid = keepValid(node, { id: speaker }, attestations);
   const inForce = attestationsInForce(config, speaker, valid);
-  const isRooted = mayDo(attestedLevelOf(inForce, now.wallUs).level, 'vouch');
+  const isRooted = isPermitted(attestedLevelOf(inForce, now.wallUs).level, 'vouch');
   return {
     speaker,
     attestations: valid,
@@ -170,7 +170,7 @@ function forwardTestimonies(node: Node, book: StandingLog, out: Outbox): void {
   const speakers = [...book.pending.keys()].sort(
     (left, right) => node.pure.rank(left) - node.pure.rank(right),
   );
-  for (const to of drawSome(node.random, otherIndexNodes(node), node.config.parameters.passFanout))
+  for (const to of sampleSlice(node.random, otherIndexNodes(node), node.config.parameters.passFanout))
     for (const speaker of speakers) push(node, book, out, to, speaker, book.pending.get(speaker)!);
   book.pending.clear();
 }

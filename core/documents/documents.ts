@@ -7,7 +7,7 @@
  */
 import { sendOwnTestimony } from '../directory/trust-reports.ts';
 import type { Feature, Step } from '../feature/feature.ts';
-import { integer, late, list, optional, peer, record, type Of } from '../kernel/shape.ts';
+import { integer, trailingField, list, optional, peer, record, type Of } from '../kernel/shape.ts';
 import { announceTo } from '../membership/announcing.ts';
 import { expelBackdated, isOwnAdmitted, renewOwn } from '../membership/expiry.ts';
 import { hasLeft } from '../membership/affiliation.ts';
@@ -33,7 +33,7 @@ export const knownModelShape = record({ name, requiredMemoryBytes: integer });
 /** The node admissions that this node's owner verified while the signing operators were still in office. */
 const admitted = list(record({ subject: peer, untilWallUs: integer }), MAX_ADMITTED);
 /** The nodes whose cards on the board say that they have left. */
-const departed = late(list(peer, 2 * MAX_ADMITTED));
+const departed = trailingField(list(peer, 2 * MAX_ADMITTED));
 const savedShape = record({ admitted, departed });
 
 /** Values that override the configuration fields of the same names. */

@@ -10,7 +10,7 @@ import { samplePeeredBridges } from '../peering/sessions.ts';
 import type { StepDone } from '../agents/node.ts';
 import type { Answer } from '../schema/request-bodies.ts';
 import { releaseAnswer } from '../requests/gateway.ts';
-import type { AnsweredRequest, Crossed, Ranking } from '../requests/node.ts';
+import type { AnsweredRequest, CrossClusterAnswer, Ranking } from '../requests/node.ts';
 import type { NodeConfig } from '../schema/config.ts';
 import type { Priority } from '../schema/priority.ts';
 import { write } from './feature-writes.ts';
@@ -83,7 +83,7 @@ export interface Feature<State = unknown, Saved = unknown> {
   /** Called when a compute node has stored an agent step's result, and again after each restart. */
   onStepDone?(step: Step<State>, done: StepDone): void;
   /** Called when a bridge receives an answer from another cluster or serves one to it. */
-  onCrossed?(step: Step<State>, request: AnsweredRequest, answer: Answer, crossed: Crossed): void;
+  onCrossed?(step: Step<State>, request: AnsweredRequest, answer: Answer, crossed: CrossClusterAnswer): void;
   /** Returns a reason for a bridge to reject another cluster's request, or null. `cluster` is its genesis hash. */
   findExportFault?(step: Step<State>, cluster: string, priority: Priority | null): Reason | null;
 }

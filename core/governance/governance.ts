@@ -9,7 +9,7 @@
  * - log/ validates and stores documents, and verifies and applies each entry. gossip.ts spreads them.
  */
 import type { Peer } from '../kernel/peers.ts';
-import { integer, late, list, optional, record, shared, type Of } from '../kernel/shape.ts';
+import { integer, trailingField, list, optional, record, shared, type Of } from '../kernel/shape.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import type { Feature } from '../feature/feature.ts';
 import { expelRemoved } from '../membership/expiry.ts';
@@ -18,7 +18,7 @@ import { CONTROL, REPLICATION } from '../schema/message-classes.ts';
 import { documentsIn, nameOfDocument, addDocument } from './log/archive.ts';
 import { extendChain, findCharterFault } from './log/chain.ts';
 import { beginHeight, resumeHeight } from './consensus/consensus.ts';
-import { isDiscussed } from './log/validation.ts';
+import { acceptsComments } from './log/validation.ts';
 import { dropObsolete } from './log/decisions.ts';
 import {
   CLUSTER,
@@ -27,7 +27,7 @@ import {
   type Charter,
   type GovernanceDocument,
 } from './documents/documents.ts';
-import { findFollowed, followedOf } from './councils/following.ts';
+import { findFollowedLogs, followedLogsOf } from './councils/following.ts';
 import {
   createGovernance,
   archiveContextOf,
@@ -43,12 +43,12 @@ import {
   type Scopes,
 } from './state.ts';
 import { findDivergences, findGuidance } from './councils/guidance.ts';
-import { configure, findInForce } from './rules/effects.ts';
+import { configure, findActiveEffects } from './rules/effects.ts';
 import { governanceHoldings } from './handover.ts';
 import { noteDivergences, noteSettings } from './notes.ts';
 import { declareReadiness } from './readiness.ts';
-import { isOfCluster, isOfCouncil, isOfRegion, type Joined } from './rules/scopes.ts';
-import { isProven } from './councils/seating.ts';
+import { isOfCluster, isOfCouncil, isOfRegion, type JoinTarget } from './rules/scopes.ts';
+import { isElectionProven } from './councils/seating.ts';
 import {
   onGovernanceSync,
   GOVERNANCE_SYNC,
@@ -61,7 +61,7 @@ import {
   type GovernanceSync,
   type DocumentBatch,
 } from './gossip.ts';
-import { onConsensusStored, onSigned, runValidator, UNSTORED } from './validator.ts';
+import { onConsensusStored, onSigned, runValidator, WRITE_FAILED } from './validator.ts';
 import { revalidateAttestations } from '../directory/revalidation.ts';
 import { because, type Reason } from '../wording/reason.ts';
 import { reasonShape } from '../wording/reason-shape.ts';
@@ -80,7 +80,7 @@ const queryShape = record({
   /** Offset into the list that `documentsIn` returns. */
   from: integer,
   /** Hash of the log's charter, or null for the cluster's log. */
-  chain: late(documentId),
+  chain: trailingField(documentId),
 });
 type GovernanceQuery = Readonly<Of<typeof queryShape>>;
 const pageShape = record({ documents: list(shared(documentShape), MAX_PAGE), next: optional(integer) });
@@ -167,7 +167,7 @@ export const governance: Feature<Scopes, GovernanceRecord> = {
   onWake: runDueWork,
   nextWakeUs(state) {
     let nextUs = NEVER_US;
-    for (const { nextPassUs, nextRoundUs, nextLookUs } of followedOf(state))
+    for (const { nextPassUs, nextRoundUs, nextLookUs } of followedLogsOf(state))
       nextUs = Math.min(nextUs, nextPassUs, nextRoundUs, nextLookUs);
     return nextUs;
   },
@@ -193,7 +193,7 @@ function knownTo({ state }: GovernanceStep): Governance[] {
 }
 
 function allOf({ state }: GovernanceStep): readonly Governance[] {
-  return state === null ? [] : followedOf(state);
+  return state === null ? [] : followedLogsOf(state);
 }
 
 function findChain(step: GovernanceStep, id: string): Governance | null {
@@ -202,7 +202,8 @@ function findChain(step: GovernanceStep, id: string): Governance | null {
 
 /** Returns true if the node should fetch an unknown log: a followed log, or its cluster's if no foreign bridge offers it. */
 function isWanted({ state, node }: GovernanceStep, id: string, from: Peer): boolean {
-  if (state?.scopes.has(CLUSTER) === true) return findFollowed(state).some(({ charter }) => charter === id);
+  if (state?.scopes.has(CLUSTER) === true)
+    return findFollowedLogs(state).some(({ charter }) => charter === id);
   return node.bridge?.sessions.sessions.some(({ peer }) => peer === from) !== true;
 }
 
@@ -211,7 +212,9 @@ function findLogFor(step: GovernanceStep, document: GovernanceDocument): Governa
     document;
   const { comment } = document;
   if (comment !== null)
-    return allOf(step).find(({ archive }) => isDiscussed(step.node.pure, archive, comment.proposal)) ?? null;
+    return (
+      allOf(step).find(({ archive }) => acceptsComments(step.node.pure, archive, comment.proposal)) ?? null
+    );
   const about = (ballot ?? poll)?.proposal;
   if (about !== undefined) return allOf(step).find(({ archive }) => archive.open.has(about)) ?? null;
   const one =
@@ -226,7 +229,7 @@ function routeDocument(step: GovernanceStep, document: GovernanceDocument): Reas
   const known = findLogFor(step, document);
   if (known === null) return because('subject-unknown');
   const proposal = document.decision?.entry.proposal ?? null;
-  const isKnownToBeSo = isProven(step.state!, known.archive.chain, proposal);
+  const isKnownToBeSo = isElectionProven(step.state!, known.archive.chain, proposal);
   return isKnownToBeSo ? ingestDocument(step, known, document) : because('region-decision-missing');
 }
 
@@ -235,8 +238,8 @@ function addCharter(step: GovernanceStep, document: GovernanceDocument, charter:
   const id = nameOfDocument(pure, document);
   const known = step.state?.scopes.get(isOfCluster(charter) ? CLUSTER : id);
   if (known !== undefined) return ingestDocument(step, known, document);
-  const isJoined = (one: Joined): boolean => one.charter === id && one.scope === charter.scope;
-  if (!isOfCluster(charter) && !(step.state !== null && findFollowed(step.state).some(isJoined)))
+  const isJoined = (one: JoinTarget): boolean => one.charter === id && one.scope === charter.scope;
+  if (!isOfCluster(charter) && !(step.state !== null && findFollowedLogs(step.state).some(isJoined)))
     return because('scope-not-followed');
   const fault = findCharterFault(pure, given.genesis, charter);
   if (fault !== null) return fault;
@@ -277,12 +280,12 @@ function resume(step: GovernanceStep): void {
   for (const state of knownTo(step)) dropObsolete(archiveContextOf(step, state));
   for (const state of knownTo(step)) {
     const { chain } = state.archive;
-    state.inForce = findInForce(chain, now.wallUs);
+    state.inForce = findActiveEffects(chain, now.wallUs);
     if (state.closing === null) continue;
     // A different epoch means that the disk was restored from a backup, so later votes may be forgotten.
     const isOld = state.epoch !== node.epoch;
     // Store the reset state, so that the next boot also runs recovery.
-    if (isOld) state.storing = UNSTORED;
+    if (isOld) state.storing = WRITE_FAILED;
     state.closing = isOld
       ? beginHeight(state.closing.height, null)
       : resumeHeight(state.closing, chain.electorate.length);
@@ -307,7 +310,7 @@ function runDueWorkFor(step: GovernanceStep, state: Governance): void {
     const { region } = step.node.given.genesis;
     const before = state.inForce;
     const divergences = findDivergences(step.state!, region);
-    state.inForce = findInForce(state.archive.chain, now.wallUs);
+    state.inForce = findActiveEffects(state.archive.chain, now.wallUs);
     // Assigning the state recomputes the node's configuration and the followed logs.
     step.state = { ...step.state! };
     if (!isOfRegion(chain.charter)) noteSettings(step, state, before);

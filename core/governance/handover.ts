@@ -1,12 +1,12 @@
 import type { Holding } from '../base/holding.ts';
 import type { Node } from '../feature/node.ts';
 import { because } from '../wording/reason.ts';
-import { followedOf } from './councils/following.ts';
+import { followedLogsOf } from './councils/following.ts';
 import type { Scopes } from './state.ts';
 
 /** Lists the decisions, the operators' open documents, and the seats for which this node is the validator. */
 export function governanceHoldings(state: Scopes, { self }: Node): Holding[] {
-  const archives = followedOf(state).map(({ archive }) => archive);
+  const archives = followedLogsOf(state).map(({ archive }) => archive);
   const names = archives.flatMap(({ chain, open }) => [
     ...chain.names,
     ...[...open]

@@ -1,6 +1,6 @@
 import { NOTE_CONTESTED, NOTE_DECIDED, NOTE_DIVERGED, NOTE_SETTING } from '../schema/notes.ts';
 import { PARAMETERS, type ParameterName } from '../schema/parameters.ts';
-import { noteWhy } from '../base/send.ts';
+import { noteDecision } from '../base/send.ts';
 import { CHANGES } from './documents/changes.ts';
 import type { Governance, GovernanceStep } from './state.ts';
 import { doesCouncilApply, type Divergence } from './councils/guidance.ts';
@@ -15,13 +15,13 @@ const LATE_US = 10_000_000;
 /** Reports to the observer the entries added since `height`, or a fork. */
 export function noteEntries({ node, out }: GovernanceStep, { archive }: Governance, height: number): void {
   const { chain, decisions } = archive;
-  if (chain.height < height) noteWhy(node, out, NOTE_CONTESTED, `decision ${height}`, node.self, '');
+  if (chain.height < height) noteDecision(node, out, NOTE_CONTESTED, `decision ${height}`, node.self, '');
   for (const { entry } of decisions.slice(height)) {
     const { proposal, count } = entry;
     if (proposal === null || count === null) continue;
     const { yes, no, abstained, electorate, outcome } = count;
     const why = because('vote-count', entry.height, yes, no, abstained, electorate);
-    noteWhy(node, out, NOTE_DECIDED, proposal.title, proposal.author, why, [], outcome);
+    noteDecision(node, out, NOTE_DECIDED, proposal.title, proposal.author, why, [], outcome);
   }
 }
 
@@ -67,7 +67,7 @@ export function noteDivergences(
   const { node, out } = step;
   for (const { own, council } of now.filter((one) => !isKnown(one))) {
     const why = because('council-overridden', sayBy(own), sayBy(council));
-    noteWhy(node, out, NOTE_DIVERGED, subjectOf(own), node.self, why);
+    noteDecision(node, out, NOTE_DIVERGED, subjectOf(own), node.self, why);
   }
 }
 
@@ -90,7 +90,7 @@ function noteSetting(
   const values = isNumber(now)
     ? because('instead-of', formatValue(now, is), formatValue(now, was))
     : formatValue(now, is);
-  noteWhy(node, out, NOTE_SETTING, subjectOf(now), node.self, because('setting-changed', values, why));
+  noteDecision(node, out, NOTE_SETTING, subjectOf(now), node.self, because('setting-changed', values, why));
 }
 
 function subjectOf({ what, name }: DecidedSetting): string {

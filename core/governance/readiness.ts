@@ -1,6 +1,6 @@
 import { isCapability } from '../schema/capabilities.ts';
 import type { Peer } from '../kernel/peers.ts';
-import { openOf } from './log/archive.ts';
+import { openDocumentsOf } from './log/archive.ts';
 import { CHANGES, numberOfChange } from './documents/changes.ts';
 import { CLUSTER, type Proposal } from './documents/documents.ts';
 import { sign, type Governance, type GovernanceStep } from './state.ts';
@@ -46,7 +46,7 @@ export function declareReadiness(step: GovernanceStep, council: Governance): voi
 
 function proposalsBy({ archive, signing }: Governance, node: Peer): Proposal[] {
   const unsigned = [...signing.values()].flatMap(({ proposal }) => proposal ?? []);
-  return [...openOf(archive, 'proposal'), ...unsigned]
+  return [...openDocumentsOf(archive, 'proposal'), ...unsigned]
     .filter(({ author }) => author === node)
     .sort((left, right) => left.wallUs - right.wallUs);
 }

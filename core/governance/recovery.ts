@@ -1,5 +1,5 @@
 import type { Peer } from '../kernel/peers.ts';
-import { sortedOpenDocuments, openOf } from './log/archive.ts';
+import { sortedOpenDocuments, openDocumentsOf } from './log/archive.ts';
 import { addRecoveryAnswer } from './consensus/consensus.ts';
 import { MAX_LISTED_VOTES, type Position } from './documents/documents.ts';
 import { sign, type Governance, type GovernanceStep } from './state.ts';
@@ -17,7 +17,7 @@ export function exchangePositions(step: GovernanceStep, state: Governance, opera
   answer(step, state, operator);
   const { open, chain } = state.archive;
   if (state.closing?.height !== chain.height + 1) return;
-  for (const position of openOf(state.archive, 'position')) {
+  for (const position of openDocumentsOf(state.archive, 'position')) {
     const { isQuestion, operator: other, round, has, heard } = position;
     const isToThis = heard.some((one) => one.operator === operator && one.boot === step.node.bootCount);
     const isKnown = state.closing.answers.some((one) => one.operator === other && one.round === round);
@@ -30,7 +30,7 @@ export function exchangePositions(step: GovernanceStep, state: Governance, opera
 function answer(step: GovernanceStep, state: Governance, operator: Peer): void {
   // The recovering validator relies on the round in this answer, so that round must be on disk first.
   if (state.storing !== null) return;
-  const questions = openOf(state.archive, 'position').filter(
+  const questions = openDocumentsOf(state.archive, 'position').filter(
     (one) => one.isQuestion && one.operator !== operator,
   );
   const { heard } = ownPositions(state, operator, false).at(-1) ?? { heard: [] };
@@ -78,7 +78,7 @@ function newPosition(
 /** Returns this validator's positions, oldest first, including those still being signed. */
 function ownPositions({ archive, signing }: Governance, operator: Peer, isQuestion: boolean): Position[] {
   const signed = [...signing.values()].flatMap(({ position }) => position ?? []);
-  return [...openOf(archive, 'position'), ...signed]
+  return [...openDocumentsOf(archive, 'position'), ...signed]
     .filter((one) => one.operator === operator && one.isQuestion === isQuestion)
     .sort((left, right) => left.version - right.version);
 }

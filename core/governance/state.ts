@@ -1,6 +1,16 @@
 import type { Step } from '../feature/feature.ts';
 import { enqueueGossip, gossipListShape } from '../kernel/gossip-queue.ts';
-import { derived, integer, late, optional, record, shared, table, text, type Of } from '../kernel/shape.ts';
+import {
+  derived,
+  integer,
+  trailingField,
+  optional,
+  record,
+  shared,
+  table,
+  text,
+  type Of,
+} from '../kernel/shape.ts';
 import {
   archiveShape,
   documentOf,
@@ -17,7 +27,7 @@ import {
   type Entry,
   type GovernanceDocument,
 } from './documents/documents.ts';
-import { findInForce, activeEffectsShape } from './rules/effects.ts';
+import { findActiveEffects, activeEffectsShape } from './rules/effects.ts';
 import { noteEntries } from './notes.ts';
 import { isOfCluster } from './rules/scopes.ts';
 import { acceptDocument } from './log/intake.ts';
@@ -64,7 +74,7 @@ export const governanceRecordShape = record({
   /** The node's epoch, or 0 except in a charter or consensus state. A mismatch reveals that a backup was restored. */
   epoch: integer,
   /** For a charter, the boot in which the node first stored it. */
-  boot: late(integer),
+  boot: trailingField(integer),
 });
 export type GovernanceRecord = Readonly<Of<typeof governanceRecordShape>>;
 export type GovernanceStep = Step<Scopes>;
@@ -74,7 +84,7 @@ export function createGovernance(step: GovernanceStep, charter: Charter): Govern
   const archive = openArchive(node.pure, node.given.genesis, charter);
   const state: Governance = {
     archive,
-    inForce: findInForce(archive.chain, now.wallUs),
+    inForce: findActiveEffects(archive.chain, now.wallUs),
     closing: null,
     epoch: 0,
     storing: null,

@@ -1,8 +1,8 @@
 import type { Peer } from '../kernel/peers.ts';
 import { diffValues } from '../kernel/snapshot.ts';
 import { NEVER_US } from '../kernel/time.ts';
-import { documentOf, sortedOpenDocuments, openOf, type Archive } from './log/archive.ts';
-import { isCounted, timesOf, trackOf, type Chain } from './log/chain.ts';
+import { documentOf, sortedOpenDocuments, openDocumentsOf, type Archive } from './log/archive.ts';
+import { isCounted, scheduleOf, trackOf, type Chain } from './log/chain.ts';
 import {
   advanceHeight,
   beginHeight,
@@ -30,7 +30,7 @@ import { nameOf } from './documents/hashes.ts';
 import { requestRecovery, exchangePositions } from './recovery.ts';
 import type { Seat } from './rules/rules.ts';
 import { isOfCluster } from './rules/scopes.ts';
-import { isProven, isSeating } from './councils/seating.ts';
+import { isElectionProven, isSeating } from './councils/seating.ts';
 import { isCertainToPass } from './voting/tally.ts';
 import type { Track } from './documents/tracks.ts';
 
@@ -78,16 +78,19 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
   const { now } = step;
   const { archive } = state;
   const { chain } = archive;
-  const allBallots = openOf(archive, 'ballot');
+  const allBallots = openDocumentsOf(archive, 'ballot');
   const signing = [...state.signing.values()].flatMap(({ poll }) => poll ?? []);
-  const polls = [...openOf(archive, 'poll').filter((poll) => poll.operator === operator), ...signing];
+  const polls = [
+    ...openDocumentsOf(archive, 'poll').filter((poll) => poll.operator === operator),
+    ...signing,
+  ];
   const electorate = chain.electorate.map((seat) => seat.operator);
   let nextWallUs = NEVER_US;
   for (const [id, { proposal }] of sortedOpenDocuments(archive, 'proposal')) {
     const track = proposal === null ? undefined : trackOf(chain, proposal);
     if (proposal === null || track === undefined || isCounted(chain, id) || isSeating(chain, proposal))
       continue;
-    const { earlyWallUs, closesWallUs } = timesOf(chain, id, proposal, track);
+    const { earlyWallUs, closesWallUs } = scheduleOf(chain, id, proposal, track);
     const ballots = allBallots.filter((ballot) => ballot.proposal === id);
     const endsWallUs = endOf(archive, id, proposal, track);
     const isOver = now.wallUs >= endsWallUs || isCertainToPass(track, electorate, ballots);
@@ -99,7 +102,8 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     const isLost = (poll: Poll): boolean =>
       now.wallUs >= lostWallUs &&
       now.wallUs > poll.wallUs &&
-      findEvidence([poll], electorate, { ballots, delegations: openOf(archive, 'delegation') }) === null;
+      findEvidence([poll], electorate, { ballots, delegations: openDocumentsOf(archive, 'delegation') }) ===
+        null;
     const isSaid = polls.some(
       (poll) =>
         poll.proposal === id &&
@@ -119,7 +123,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
       wallUs: now.wallUs,
       signature: '',
       ballots: ballots.map((ballot) => ({ operator: ballot.operator, choice: ballot.choice })),
-      delegations: openOf(state.archive, 'delegation').map((one) => ({
+      delegations: openDocumentsOf(state.archive, 'delegation').map((one) => ({
         operator: one.operator,
         to: one.to,
         version: one.version,
@@ -136,7 +140,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
 function endOf({ chain, heard }: Archive, id: string, proposal: Proposal, track: Track): number {
   const { discussionUs, ballotUs, extensionUs } = track;
   const wholeUs = chain.extended.has(id) ? extensionUs : discussionUs + ballotUs;
-  const { closesWallUs } = timesOf(chain, id, proposal, track);
+  const { closesWallUs } = scheduleOf(chain, id, proposal, track);
   return Math.max(closesWallUs, heard.get(id)! + minOpenUs(wholeUs), extensionEndWallUs(chain, id, track));
 }
 
@@ -150,17 +154,17 @@ function makeNext(step: GovernanceStep, state: Governance): Entry | null {
   const { pure } = step.node;
   const { chain } = state.archive;
   const heard = {
-    polls: openOf(state.archive, 'poll'),
-    ballots: openOf(state.archive, 'ballot'),
-    delegations: openOf(state.archive, 'delegation'),
+    polls: openDocumentsOf(state.archive, 'poll'),
+    ballots: openDocumentsOf(state.archive, 'ballot'),
+    delegations: openDocumentsOf(state.archive, 'delegation'),
   };
   const inOrder = (left: Proposal, right: Proposal): number => left.wallUs - right.wallUs;
-  for (const proposal of openOf(state.archive, 'proposal').toSorted(inOrder)) {
-    if (!isProven(step.state!, chain, proposal)) continue;
+  for (const proposal of openDocumentsOf(state.archive, 'proposal').toSorted(inOrder)) {
+    if (!isElectionProven(step.state!, chain, proposal)) continue;
     const entry = makeEntry(pure, chain, proposal, heard) ?? makeLate(step, state, proposal, heard);
     if (entry !== null) return entry;
   }
-  return makeRoster(chain, selectAppointments(chain, openOf(state.archive, 'appointment')));
+  return makeRoster(chain, selectAppointments(chain, openDocumentsOf(state.archive, 'appointment')));
 }
 
 /** Once LOST_US has passed after the vote, builds an entry without the polls that list missing ballots. */
@@ -191,17 +195,17 @@ function runConsensus(step: GovernanceStep, state: Governance, self: Peer): numb
   const { pure } = node;
   const { chain } = state.archive;
   const height = chain.height + 1;
-  const offers = openOf(state.archive, 'offer');
+  const offers = openDocumentsOf(state.archive, 'offer');
   const next = findNext(step, state);
   const before = withoutDiscardedLock(state.archive, atHeight(state.closing!, height));
-  const isIdle = next === null && offers.length === 0 && openOf(state.archive, 'vote').length === 0;
+  const isIdle = next === null && offers.length === 0 && openDocumentsOf(state.archive, 'vote').length === 0;
   if (isIdle && before.isWhole) return NEVER_US;
   const sight: ConsensusInput = {
     chain: chain.id,
     operators: byRank(step, chain),
     self,
     offers,
-    votes: openOf(state.archive, 'vote'),
+    votes: openDocumentsOf(state.archive, 'vote'),
     entry: next === null ? null : nameOf(pure, 'entry', next),
     isValid: (entry) => checkOfferedEntry(step, state, offers, entry),
     waitUs: WAIT_US,
@@ -242,7 +246,7 @@ function withoutDiscardedLock(archive: Archive, closing: ConsensusState): Consen
   if (locked === null) return closing;
   const entry =
     archive.open.get(locked.entry)?.decision?.entry ??
-    openOf(archive, 'offer').find((offer) => offer.entry === locked.entry)?.content;
+    openDocumentsOf(archive, 'offer').find((offer) => offer.entry === locked.entry)?.content;
   if (entry === undefined || entry.before === archive.chain.head) return closing;
   const timeless = { stepEndsUs: null, roundEndsUs: null };
   return { ...closing, ...timeless, round: round + 1, step: OFFER, locked: null, offers: [], votes: [] };
@@ -264,7 +268,8 @@ function checkOfferedEntry(
   const known = state.verdicts.get(entry);
   if (known !== undefined) return known;
   const offer = offers.find((one) => one.entry === entry);
-  if (offer === undefined || !isProven(step.state!, state.archive.chain, offer.content.proposal)) return null;
+  if (offer === undefined || !isElectionProven(step.state!, state.archive.chain, offer.content.proposal))
+    return null;
   const { chain } = state.archive;
   const { appointments } = offer.content;
   const verdict =
@@ -275,13 +280,13 @@ function checkOfferedEntry(
 }
 
 /** Value of `storing` after a failed write of consensus state. The write must be retried. */
-export const UNSTORED = 0;
+export const WRITE_FAILED = 0;
 
 /** Stores the consensus state. Nothing derived from it may be signed until the write completes. */
 function storeConsensus(step: GovernanceStep, state: Governance, closing: ConsensusState): void {
   const isSame = state.closing !== null && isEqual(state.closing, closing);
   state.closing = closing;
-  if (!isSame || state.storing === UNSTORED)
+  if (!isSame || state.storing === WRITE_FAILED)
     state.storing = step.keep(
       `${logKeyOf(state.archive)}/closing`,
       governanceRecordOf({ closing, epoch: step.node.epoch }),
@@ -296,13 +301,13 @@ function isEqual(left: ConsensusState, right: ConsensusState): boolean {
 
 export function onConsensusStored(state: Governance, n: number, isKept: boolean, nowUs: number): void {
   if (n !== state.storing) return;
-  state.storing = isKept ? null : UNSTORED;
+  state.storing = isKept ? null : WRITE_FAILED;
   state.nextLookUs = isKept ? nowUs : nowUs + RETRY_US;
 }
 
 function signVotes(step: GovernanceStep, state: Governance, next: Entry | null): void {
   const { offers, votes } = state.closing!;
-  const known = openOf(state.archive, 'offer').map(({ content }) => content);
+  const known = openDocumentsOf(state.archive, 'offer').map(({ content }) => content);
   for (const terms of offers) {
     const content = [...known, ...(next === null ? [] : [next])].find(
       (entry) => nameOf(step.node.pure, 'entry', entry) === terms.entry,

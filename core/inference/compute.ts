@@ -1,6 +1,6 @@
 import { ACCELERATOR } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import { whyDraining } from '../membership/affiliation.ts';
+import { drainReasonOf } from '../membership/affiliation.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { ANSWER, INFER, REFUSED, WORKING, type Answer, type Infer, type Inferred } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
@@ -53,7 +53,7 @@ import { runIdOf } from './job-pieces.ts';
 import { findUpstreamFault, regionOfModel } from './upstreams.ts';
 import { createFetches, hasPods, applyPodReply } from './pod-context.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
-import { isRateLimited, minTrustOf, mayDo, servingOperation } from '../trust/permissions.ts';
+import { isRateLimited, minTrustOf, isPermitted, servingOperation } from '../trust/permissions.ts';
 import { freeCapacity } from './load.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
@@ -284,7 +284,7 @@ interface JobFault {
 
 /** Returns the reason to refuse a job, or null. The node repeats the caller's checks and fails closed (R5.3-4). */
 function findReason(node: Node, compute: Compute, now: Now, want: Run): JobFault | null {
-  const draining = whyDraining(node);
+  const draining = drainReasonOf(node);
   if (draining !== null) return { code: NOT_READY, detail: draining };
   if (want.timeLeftUs === 0 || isTooLate(want, now))
     return { code: DEADLINE_EXCEEDED, detail: because('deadline-passed') };
@@ -301,7 +301,7 @@ function findReason(node: Node, compute: Compute, now: Now, want: Run): JobFault
   const level = ownTrust(node, now);
   const minTrust = minTrustOf(want.minTrust, want.pods.length > 0);
   const operation = servingOperation(minTrust);
-  if (level < minTrust || !mayDo(level, operation))
+  if (level < minTrust || !isPermitted(level, operation))
     return { code: TRUST_TOO_LOW, detail: because('compute-trust', operation, TRUST_LEVELS[level]) };
   if (freeCapacity(node, compute) === 0 && !mayEvict(compute.jobs, want.priority ?? null))
     return { code: OVERLOADED, detail: because('queue-full') };

@@ -1,5 +1,5 @@
 import { type Now } from '../kernel/time.ts';
-import { whyDraining } from '../membership/affiliation.ts';
+import { drainReasonOf } from '../membership/affiliation.ts';
 import { MAX_MODELS, type Load } from '../schema/manifest.ts';
 import type { Node } from './node.ts';
 import { managedModels } from '../models/model-host.ts';
@@ -28,14 +28,14 @@ export function loadOf(node: Node, now: Now): Load {
         : Math.max(0, (config.manifest.compute?.gpuMemoryBytes ?? 0) - reserved),
     installedModels: withManaged(pinned, moving.installed),
     loadedModels: withManaged(pinned, moving.loaded),
-    draining: whyDraining(node) !== null,
+    draining: drainReasonOf(node) !== null,
   };
 }
 
 /** Returns true if a previously reported load is still accurate. Fields fixed by configuration are not compared. */
 export function isLoadCurrent(node: Node, load: Load): boolean {
   const { compute } = node;
-  if (load.draining !== (whyDraining(node) !== null)) return false;
+  if (load.draining !== (drainReasonOf(node) !== null)) return false;
   if (compute === null) return true;
   // Managed models can be installed, removed or withdrawn at any time, so always recompute the load.
   if (node.models !== null) return false;

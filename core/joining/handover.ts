@@ -11,7 +11,7 @@ import type { Node } from '../directory/node.ts';
 import { Digest } from '../kernel/digest.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
-import { drawSome } from '../kernel/rng.ts';
+import { sampleSlice } from '../kernel/rng.ts';
 import { compareTexts } from '../kernel/texts.ts';
 import type { Now } from '../kernel/time.ts';
 import { MAX_CLAIMS, MAX_REMAINING, type Claims } from '../membership/affiliation-bodies.ts';
@@ -69,7 +69,7 @@ export function reviewHandover(node: Node, now: Now, out: Outbox, leaving: Leavi
     const live = [...heirs, ...leaving.leavers].filter((peer) =>
       isLiveState(memberStateOf(node, peer) ?? LEFT),
     );
-    for (const to of drawSome(node.random, live, FANOUT))
+    for (const to of sampleSlice(node.random, live, FANOUT))
       send(node, out, CLAIMS, to, { items, isLeaving: true } satisfies Claims);
   }
   if (isRound) leaving.nextAskUs = now.monoUs + ROUND_US;

@@ -20,8 +20,8 @@ import {
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { listHeirless, reviewHandover } from './handover.ts';
 import { endJoining } from './joining.ts';
-import { movePods, hasHandedOver, noteStaying } from '../pods/replication/handover.ts';
-import { MAX_STAYING, type Leave, type Left } from '../membership/affiliation-bodies.ts';
+import { movePods, hasHandedOver, noteUnmovedPods } from '../pods/replication/handover.ts';
+import { MAX_UNMOVED_PODS, type Leave, type Left } from '../membership/affiliation-bodies.ts';
 import { isDepartureSpread, announceDeparture, stopDetector } from '../membership/detector.ts';
 import { isStarted } from '../membership/members.ts';
 import { because, type Reason } from '../wording/reason.ts';
@@ -99,8 +99,8 @@ export function progressLeaving(node: Node, now: Now, out: Outbox): void {
     reviewHandover(node, now, out, leaving);
   const isOver = now.monoUs >= leaving.untilUs;
   if (leaving.stage === DRAINING && mayAnnounce(node, now, leaving)) {
-    const staying = noteStaying(node, out);
-    leaving.staying = staying.slice(0, MAX_STAYING);
+    const staying = noteUnmovedPods(node, out);
+    leaving.staying = staying.slice(0, MAX_UNMOVED_PODS);
     leaving.stayingCount = staying.length;
     leaving.stage = SPREADING;
     leaving.untilUs = now.monoUs + node.config.parameters.leaveUs;

@@ -28,7 +28,7 @@ export function drawBelow(random: RandomState, bound: number): number {
 }
 
 /** Returns up to `most` consecutive items from a random start, wrapping around. */
-export function drawSome<T>(random: RandomState, items: readonly T[], most: number): readonly T[] {
+export function sampleSlice<T>(random: RandomState, items: readonly T[], most: number): readonly T[] {
   if (items.length <= most) return items;
   const start = drawBelow(random, items.length);
   return Array.from({ length: most }, (_, i) => items[(start + i) % items.length]);

@@ -124,7 +124,7 @@ export function optional<T>(item: Shape<T>): Shape<T | null> {
 }
 
 /** An optional field appended to a message body. A trailing null is not encoded, so old and new nodes interoperate. */
-export function late<T>(item: Shape<T>): Shape<T | null> {
+export function trailingField<T>(item: Shape<T>): Shape<T | null> {
   return createShape('optional', { item: item as Shape, isLate: true });
 }
 
@@ -133,7 +133,7 @@ export function late<T>(item: Shape<T>): Shape<T | null> {
  * bytes are unchanged. Such fields must come last. A record may have up to seven of them if its first field
  * is optional, or one if its first field is a short string or list.
  */
-export function added<T>(item: Shape<T>): Shape<T | null> {
+export function addedField<T>(item: Shape<T>): Shape<T | null> {
   return createShape('optional', { item: item as Shape, isAdded: true });
 }
 

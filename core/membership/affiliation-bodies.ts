@@ -1,6 +1,17 @@
 import { reasonShape } from '../wording/reason-shape.ts';
 import { podId } from '../schema/pod-terms.ts';
-import { flag, integer, late, list, optional, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
+import {
+  flag,
+  integer,
+  trailingField,
+  list,
+  optional,
+  peer,
+  record,
+  text,
+  upTo,
+  type Of,
+} from '../kernel/shape.ts';
 import {
   address,
   certificateShape,
@@ -45,19 +56,19 @@ export type Joined = Readonly<Of<typeof joinedShape>>;
 export type Pending = Readonly<Of<typeof pendingShape>>;
 
 /** The maximum number of pods listed in a LEFT reply. */
-export const MAX_STAYING = 64;
+export const MAX_UNMOVED_PODS = 64;
 export const MAX_REMAINING = 64;
 export const remainingShape = reasonShape(512);
 /** Confirms a departure. `remaining` names the state that no other node took in time, and `staying` lists such pods. */
 export const leftShape = record({
-  staying: list(podId, MAX_STAYING),
+  staying: list(podId, MAX_UNMOVED_PODS),
   stayingCount: integer,
-  remaining: late(list(remainingShape, MAX_REMAINING)),
+  remaining: trailingField(list(remainingShape, MAX_REMAINING)),
 });
 export type Left = Readonly<Of<typeof leftShape>>;
 
 /** With `isHeld`, the node only drains and hands over. A further LEAVE completes the departure, and a JOIN cancels it. */
-export const leaveShape = record({ isHeld: late(flag) });
+export const leaveShape = record({ isHeld: trailingField(flag) });
 export type Leave = Readonly<Partial<Of<typeof leaveShape>>>;
 
 export const MAX_CLAIMS = 4_096;

@@ -3,7 +3,7 @@ import {
   claimKey,
   MAX_CLAIMS,
   MAX_REMAINING,
-  MAX_STAYING,
+  MAX_UNMOVED_PODS,
   pendingShape,
   remainingShape,
   type Joined,
@@ -90,7 +90,7 @@ const leavingShape = record({
   podsUntilUs: integer,
   isLate: flag,
   /** The pods that could not be handed over. */
-  staying: list(podId, MAX_STAYING),
+  staying: list(podId, MAX_UNMOVED_PODS),
   stayingCount: integer,
   /** True while the owner has asked only for the handover, which then has no deadline. */
   isHeld: flag,
@@ -183,7 +183,7 @@ export function isDeparting(node: Node): boolean {
   return node.affiliation !== null && node.affiliation.leaving !== null;
 }
 
-export function whyDraining(node: Node): Reason | null {
+export function drainReasonOf(node: Node): Reason | null {
   if (isDeparting(node)) return because('leaving');
   return node.affiliation?.isStopping === true ? because('shutting-down') : null;
 }

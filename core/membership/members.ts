@@ -4,7 +4,7 @@ import type { Certificate } from '../schema/admission-documents.ts';
 import { certificateOf, hasLeft } from './affiliation.ts';
 import { hasType, type NodeType } from '../schema/manifest.ts';
 import { bitOfType, isLiveState, LEFT } from './member.ts';
-import { drawBelow, drawSome } from '../kernel/rng.ts';
+import { drawBelow, sampleSlice } from '../kernel/rng.ts';
 
 /** Returns true if this node considers itself a member. */
 export function isStarted(node: Node): boolean {
@@ -82,7 +82,7 @@ export function membersOf(node: Node, type: NodeType): Peer[] {
 export function sampleMembers(node: Node, count: number, except: Peer = NOBODY): readonly Peer[] {
   if (node.membership === null) {
     const known = indexNodesOf(node).filter((peer) => peer !== node.self && peer !== except);
-    return drawSome(node.random, known, count);
+    return sampleSlice(node.random, known, count);
   }
   const { table } = node.membership;
   const drawn: Peer[] = [];
@@ -108,7 +108,7 @@ export function sampleMembers(node: Node, count: number, except: Peer = NOBODY):
 /** Samples the index nodes that receive an announcement and forward it (R5.2-3). An index node also includes itself. */
 export function announcementTargets(node: Node, indexNodes: readonly Peer[]): Peer[] {
   const others = indexNodes.filter((index) => index !== node.self);
-  const drawn = [...drawSome(node.random, others, node.config.parameters.announceTo)];
+  const drawn = [...sampleSlice(node.random, others, node.config.parameters.announceTo)];
   return !hasType(node.config.manifest, 'index') || others.length === indexNodes.length
     ? drawn
     : [node.self, ...drawn];

@@ -4,7 +4,7 @@ import type { Outbox } from '../kernel/envelope.ts';
 import { NOTE_DEAD, NOTE_LEFT, NOTE_SUSPECTED, type RejectedCandidate } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_FULL, REFUSAL_MALFORMED, REFUSAL_UNADMITTED } from '../base/refusals.ts';
-import { note, noteWhy } from '../base/send.ts';
+import { note, noteDecision } from '../base/send.ts';
 import { isAdmitted } from '../trust/admission.ts';
 import { mergeRenewal } from './expiry.ts';
 import { beginOutage, endOutage } from './health.ts';
@@ -131,7 +131,15 @@ export function accuse(
   table.setState(row, node.pure.rank(peer), incarnation, SUSPECT);
   beginSuspicion(node, membership, now, peer, accuser);
   const isOwn = from === node.self;
-  noteWhy(node, out, NOTE_SUSPECTED, '', peer, isOwn ? because('probes-timed-out') : '', namesOf(accuser));
+  noteDecision(
+    node,
+    out,
+    NOTE_SUSPECTED,
+    '',
+    peer,
+    isOwn ? because('probes-timed-out') : '',
+    namesOf(accuser),
+  );
   const isNew = membership.queue.drop(peer);
   spread(node, membership, now, peer, accuser === NOBODY ? node.self : accuser, isNew);
   notifyMemberChange(node, membership, peer, table.typesAt(row), state, SUSPECT, now, out);
@@ -184,7 +192,7 @@ export function declareDead(node: Node, membership: Membership, now: Now, out: O
   const { peer, accusers, startUs } = membership.suspicions[i];
   const row = membership.table.find(peer);
   const why = because('suspicion-unrefuted', Math.round((now.monoUs - startUs) / 1_000));
-  noteWhy(node, out, NOTE_DEAD, '', peer, why, namesOf(...accusers));
+  noteDecision(node, out, NOTE_DEAD, '', peer, why, namesOf(...accusers));
   depart(node, membership, now, out, row, membership.table.incarnationAt(row), DEAD);
 }
 

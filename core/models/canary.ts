@@ -10,7 +10,7 @@ import { CANARY, FIND_CANARY } from '../schema/kinds.ts';
 import type { Canary, FindCanary } from '../schema/model-bodies.ts';
 import { isAllowedHere } from './local-copies.ts';
 import { wouldFit } from './loading.ts';
-import { entryOf, MAX_POLLED, type Current, type ModelHost } from './model-state.ts';
+import { entryOf, MAX_POLLED, type ActiveVersion, type ModelHost } from './model-state.ts';
 import { lacksDiskSpace } from './next-pull.ts';
 import type { Node } from './node.ts';
 
@@ -21,12 +21,12 @@ const POLL_US = 2_000_000;
 const POLL_AGAIN_US = 30_000_000;
 
 /** Returns true if this node should try the version now: it is the first candidate, or the earlier ones timed out. */
-export function isOwnTurn(
+export function isCanaryTurn(
   node: Node,
   now: Now,
   out: Outbox,
   model: string,
-  current: Current,
+  current: ActiveVersion,
   target: string,
 ): boolean {
   const isNew = current.pollFor !== target;

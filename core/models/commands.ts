@@ -29,9 +29,9 @@ import {
   type ModelOrder,
   type ModelState,
 } from '../schema/model-bodies.ts';
-import { entryOf, MAX_WAITING, stableOf, type Current, type ModelHost } from './model-state.ts';
-import { noteGone, noteRefused } from './model-notes.ts';
-import { createCurrent, isUsable, storeCurrent, targetOf } from './rollout.ts';
+import { entryOf, MAX_WAITING, stableVersionOf, type ActiveVersion, type ModelHost } from './model-state.ts';
+import { noteCopyDeleted, noteRefused } from './model-notes.ts';
+import { createActiveVersion, isUsable, storeActiveVersion, targetOf } from './rollout.ts';
 import { lacksDiskSpace } from './next-pull.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
@@ -72,12 +72,12 @@ function installOrUpdate(
     host.removal = null;
   }
   let current = host.currents.get(model);
-  if (current === undefined) host.currents.set(model, (current = createCurrent()));
+  if (current === undefined) host.currents.set(model, (current = createActiveVersion()));
   current.isWanted = true;
-  storeCurrent(node, out, model, current);
+  storeActiveVersion(node, out, model, current);
   if (isUpdate) {
     // An update command makes this node try the new version without waiting for a canary.
-    current.pollFor = stableOf(host, model)!;
+    current.pollFor = stableVersionOf(host, model)!;
     current.pollUntilUs = now.monoUs;
     current.isOvertaken = false;
     current.waitUntilUs = 0;
@@ -100,7 +100,7 @@ function findFault(
   model: string,
   now: Now,
 ): { code: ErrorCode; detail: Reason } | null {
-  const id = stableOf(host, model);
+  const id = stableVersionOf(host, model);
   if (node.compute === null || id === null)
     return {
       code: UNKNOWN_MODEL,
@@ -120,7 +120,7 @@ function findFault(
 
 /** Returns true if the node runs no version of the model and knows none that it may run. */
 function hasNoUsableVersion(node: Node, host: ModelHost, model: string, now: Now): boolean {
-  const current = host.currents.get(model) ?? createCurrent();
+  const current = host.currents.get(model) ?? createActiveVersion();
   return current.id === '' && targetOf(node, host, model, current, now) === null;
 }
 
@@ -129,7 +129,7 @@ export function answerCommands(node: Node, host: ModelHost, now: Now, out: Outbo
   for (const waiting of host.waiting.slice()) {
     const { owed, order, name } = waiting;
     const current = host.currents.get(name);
-    const id = stableOf(host, name);
+    const id = stableVersionOf(host, name);
     if (current === undefined || !current.isWanted)
       replyTo(node, out, owed, REFUSED, refusal(NO_ELIGIBLE_NODE, because('model-removed', name)));
     else if (isDone(host, current, order, id)) replyTo(node, out, owed, MODEL_STATE, stateOf(host, name));
@@ -144,7 +144,12 @@ export function answerCommands(node: Node, host: ModelHost, now: Now, out: Outbo
   }
 }
 
-function isDone(host: ModelHost, { id, isTrial }: Current, order: number, stable: string | null): boolean {
+function isDone(
+  host: ModelHost,
+  { id, isTrial }: ActiveVersion,
+  order: number,
+  stable: string | null,
+): boolean {
   if (id === '' || !hasCompleteCopy(host, id)) return false;
   return order !== ORDER_UPDATE || (id === stable && !isTrial);
 }
@@ -159,7 +164,7 @@ function stateOf(host: ModelHost, model: string): ModelState {
   return {
     model,
     installed,
-    latest: describe(stableOf(host, model)),
+    latest: describe(stableVersionOf(host, model)),
     isLoaded: installed !== null && isLoaded(host, installed.id),
   };
 }
@@ -223,7 +228,7 @@ export function onRemovalAlarm(node: Node, host: ModelHost, now: Now, out: Outbo
   replyTo(node, out, removal.owed, REFUSED, refusal(NO_ELIGIBLE_NODE, detail));
 }
 
-function drop(node: Node, host: ModelHost, out: Outbox, model: string, current: Current): void {
+function drop(node: Node, host: ModelHost, out: Outbox, model: string, current: ActiveVersion): void {
   const { id, previous } = current;
   current.isWanted = false;
   current.isTrial = false;
@@ -231,12 +236,12 @@ function drop(node: Node, host: ModelHost, out: Outbox, model: string, current: 
   current.previous = '';
   // A later installation must hold a new canary poll.
   current.pollFor = '';
-  storeCurrent(node, out, model, current);
+  storeActiveVersion(node, out, model, current);
   if (host.pull !== null && entryOf(host, host.pull.id)?.name === model)
     deleteLocalCopy(node, host, out, host.pull.id);
   for (const one of [id, previous]) {
     if (one === '') continue;
-    noteGone(node, host, out, model, one, because('removed-by-operator'));
+    noteCopyDeleted(node, host, out, model, one, because('removed-by-operator'));
     deleteLocalCopy(node, host, out, one);
     unload(node, host, out, one);
   }

@@ -3,7 +3,7 @@ import type { Now } from '../kernel/time.ts';
 import { isPublisher } from '../trust/authority.ts';
 import { because } from '../wording/reason.ts';
 import { hasCompleteCopy } from './local-copies.ts';
-import { entryOf, keysInOrder, stableOf, type ModelHost } from './model-state.ts';
+import { entryOf, keysInOrder, stableVersionOf, type ModelHost } from './model-state.ts';
 import type { Node } from './node.ts';
 import { KEEPERS } from './registry.ts';
 import { isBad, isWithdrawn } from './rollout.ts';
@@ -41,7 +41,7 @@ function isNeeded(host: ModelHost, id: string, now: Now): boolean {
   const isAbandoned = (one: string): boolean => isBad(host, one) || isWithdrawn(host, one, now);
   if (isAbandoned(id)) return false;
   const { name, version } = entryOf(host, id)!;
-  const [stable, current] = [stableOf(host, name), host.currents.get(name)];
+  const [stable, current] = [stableVersionOf(host, name), host.currents.get(name)];
   if (stable === null || id === stable) return true;
   if (id === current?.id) return isAbandoned(stable);
   return id !== current?.previous && version > entryOf(host, stable)!.version;

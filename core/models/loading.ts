@@ -6,7 +6,7 @@ import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { chunksOf, hasCompleteCopy } from './local-copies.ts';
 import type { LoadModel, ModelLoaded } from '../schema/model-bodies.ts';
-import { entryOf, LEAVING, LOADED, LOADING, type Current, type ModelHost } from './model-state.ts';
+import { entryOf, LEAVING, LOADED, LOADING, type ActiveVersion, type ModelHost } from './model-state.ts';
 import { planLoad, reservableBytes, type Reservation } from './reservations.ts';
 import { send } from '../base/send.ts';
 import type { Reason } from '../wording/reason.ts';
@@ -56,8 +56,14 @@ export function ensureLoaded(
  * Loads a version before any request needs it. Only a version on trial may evict another model, and never one that is
  * on trial or needed by a job. Otherwise models that do not fit together would evict each other forever.
  */
-export function preload(node: Node, host: ModelHost, now: Now, out: Outbox, { id, isTrial }: Current): void {
-  const isTried = (other: Current): boolean => other.isTrial && !isLoaded(host, other.id);
+export function preload(
+  node: Node,
+  host: ModelHost,
+  now: Now,
+  out: Outbox,
+  { id, isTrial }: ActiveVersion,
+): void {
+  const isTried = (other: ActiveVersion): boolean => other.isTrial && !isLoaded(host, other.id);
   // Do not take the free memory, because it may have been freed for a version on trial.
   if (!isTrial && [...host.currents.values()].some(isTried)) return;
   const isAskedFor = (name: string): boolean =>

@@ -16,12 +16,12 @@ import { createModelHost, createTally, keysInOrder, type ModelHost } from './mod
 import { onKeepPromise, onModelCommand, onRemovalAlarm, answerCommands } from './commands.ts';
 import { keepsRegistry, onModelNews, onModelRound, onRoundAlarm } from './registry.ts';
 import {
-  createCurrent,
-  loseCurrent,
+  createActiveVersion,
+  onActiveVersionLost,
   onRolloutAlarm,
   onVerdictSigned,
   endTrial,
-  storeCurrent,
+  storeActiveVersion,
   versionFor,
 } from './rollout.ts';
 import { resumeRelays } from './relay.ts';
@@ -60,7 +60,7 @@ export function restoreModel(node: Node, record: ModelRecord): void {
   if (held !== null) restoreLocalCopy(host, held);
   if (current !== null) {
     const { name, ...kept } = current;
-    host.currents.set(name, { ...createCurrent(), ...kept });
+    host.currents.set(name, { ...createActiveVersion(), ...kept });
   }
 }
 
@@ -74,9 +74,9 @@ export function startModels(node: Node, now: Now, out: Outbox): void {
   resumeRelays(node, host, now);
   for (const name of node.compute === null ? [] : node.config.wantedModels) {
     if (host.currents.has(name)) continue;
-    const current = createCurrent();
+    const current = createActiveVersion();
     host.currents.set(name, current);
-    storeCurrent(node, out, name, current);
+    storeActiveVersion(node, out, name, current);
   }
   for (const current of host.currents.values()) {
     // If a crash or disk corruption damaged the current version, fall back to the previous one and fetch it again.
@@ -156,7 +156,7 @@ function onLoadEnded(node: Node, host: ModelHost, now: Now, out: Outbox, envelop
   const { id, isUnread } = envelope.body as ModelLoaded;
   for (const [name, current] of host.currents) {
     if (current.id !== id) continue;
-    if (isUnread) loseCurrent(node, host, out, name, current);
+    if (isUnread) onActiveVersionLost(node, host, out, name, current);
     else if (current.isTrial && host.signing === null)
       endTrial(node, host, now, out, name, current, false, because('load-failed'));
   }

@@ -2,8 +2,8 @@ import type { Peer } from '../kernel/peers.ts';
 import type { Outbox } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import { noteWhy } from '../base/send.ts';
-import { entryOf, type Current, type ModelHost, type ModelTally, type Pull } from './model-state.ts';
+import { noteDecision } from '../base/send.ts';
+import { entryOf, type ActiveVersion, type ModelHost, type ModelTally, type Pull } from './model-state.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
 /** Explanatory notes about models for the observer. Nothing here affects the node's behaviour. */
@@ -16,7 +16,7 @@ export function nameVersion(host: ModelHost, id: string): Reason {
 }
 
 /** Reports a switch to another version. Call it before changing `current`. */
-export function noteRuns(
+export function noteVersionSwitch(
   node: Node,
   host: ModelHost,
   out: Outbox,
@@ -37,7 +37,7 @@ export function noteRuns(
     before === ''
       ? because('about-version', version, reason)
       : because('version-switched', version, nameVersion(host, before), reason);
-  noteWhy(node, out, kinds.NOTE_MODEL_RUNS, name, judge, why);
+  noteDecision(node, out, kinds.NOTE_MODEL_RUNS, name, judge, why);
 }
 
 /** Reports the version that was restored from disk at startup. */
@@ -49,7 +49,7 @@ export function noteStarted(node: Node, host: ModelHost, out: Outbox, name: stri
     nameVersion(host, id),
     because(isTrial ? 'found-on-disk-in-trial' : 'found-on-disk'),
   );
-  noteWhy(node, out, kinds.NOTE_MODEL_RUNS, name, node.self, why);
+  noteDecision(node, out, kinds.NOTE_MODEL_RUNS, name, node.self, why);
 }
 
 /** Reports a rollback. Call it before changing `current`. */
@@ -58,17 +58,17 @@ export function noteRollback(
   host: ModelHost,
   out: Outbox,
   name: string,
-  { id, previous }: Current,
+  { id, previous }: ActiveVersion,
   to: string,
   why: Reason,
 ): void {
   const { judge } = host.registry.verdicts.get(id) ?? { judge: node.self };
   const landing = to === '' ? because('no-earlier-version') : nameVersion(host, previous);
   const rollback = because('rolled-back', nameVersion(host, id), landing, why);
-  noteWhy(node, out, kinds.NOTE_MODEL_BACK, name, judge, rollback);
+  noteDecision(node, out, kinds.NOTE_MODEL_BACK, name, judge, rollback);
 }
 
-export function noteProven(
+export function noteTrialPassed(
   node: Node,
   host: ModelHost,
   out: Outbox,
@@ -76,7 +76,7 @@ export function noteProven(
   id: string,
   figures: Reason,
 ): void {
-  noteWhy(
+  noteDecision(
     node,
     out,
     kinds.NOTE_MODEL_PROVEN,
@@ -102,10 +102,10 @@ export function notePulled(node: Node, host: ModelHost, out: Outbox, { id, holde
   const version = nameVersion(host, id);
   const why = liars.length === 0 ? version : because('sources-skipped', version, liars.length);
   const { name } = entryOf(host, id)!;
-  noteWhy(node, out, kinds.NOTE_MODEL_PULLED, name, node.self, why, from);
+  noteDecision(node, out, kinds.NOTE_MODEL_PULLED, name, node.self, why, from);
 }
 
-export function noteGone(
+export function noteCopyDeleted(
   node: Node,
   host: ModelHost,
   out: Outbox,
@@ -114,7 +114,7 @@ export function noteGone(
   why: Reason,
 ): void {
   if (host.held.has(id))
-    noteWhy(
+    noteDecision(
       node,
       out,
       kinds.NOTE_MODEL_GONE,
@@ -125,5 +125,5 @@ export function noteGone(
 }
 
 export function noteRefused(node: Node, out: Outbox, name: string, by: Peer, why: Reason): void {
-  noteWhy(node, out, kinds.NOTE_MODEL_REFUSED, name, by, why);
+  noteDecision(node, out, kinds.NOTE_MODEL_REFUSED, name, by, why);
 }

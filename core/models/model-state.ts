@@ -72,7 +72,7 @@ const currentShape = record({
   /** The last version that was reported as too large for the accelerator. */
   unfit: versionId,
 });
-export type Current = Of<typeof currentShape>;
+export type ActiveVersion = Of<typeof currentShape>;
 
 const tallyShape = record({
   jobs: integer,
@@ -218,7 +218,7 @@ export function entryOf({ registry }: ModelHost, id: string): ModelEntry | null 
 }
 
 /** Returns the version that a model's stable channel points to, or null if the pointer or its entry is unknown. */
-export function stableOf({ registry }: ModelHost, model: string): string | null {
+export function stableVersionOf({ registry }: ModelHost, model: string): string | null {
   const pointer = registry.channels.get(model);
   return pointer === undefined || !registry.entries.has(pointer.id) ? null : pointer.id;
 }

@@ -1,6 +1,6 @@
 import type { Now } from '../kernel/time.ts';
 import { Digest } from '../kernel/digest.ts';
-import { drawSome } from '../kernel/rng.ts';
+import { sampleSlice } from '../kernel/rng.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { hasType } from '../schema/manifest.ts';
 import { hasMemberType, liveMembersOf } from '../membership/members.ts';
@@ -27,7 +27,7 @@ import {
   withdrawalKey,
   type ModelRecord,
 } from '../schema/model-record.ts';
-import { entryOf, keysInOrder, stableOf, type ModelHost, type Registry } from './model-state.ts';
+import { entryOf, keysInOrder, stableVersionOf, type ModelHost, type Registry } from './model-state.ts';
 import { storeModels } from './model-store.ts';
 import { send } from '../base/send.ts';
 import { isPublisher } from '../trust/authority.ts';
@@ -155,13 +155,13 @@ export function onRoundAlarm(node: Node, host: ModelHost, now: Now, out: Outbox)
   if (now.monoUs < host.nextRoundUs) return;
   host.nextRoundUs = now.monoUs + node.config.parameters.modelRoundUs;
   host.handed = host.handed >> 1;
-  const body: ModelRound = { sum: sumOf(host.registry) };
+  const body: ModelRound = { sum: registryChecksum(host.registry) };
   for (const to of sampleKeepers(node, 1)) send(node, out, MODEL_ROUND, to, body);
   if (node.bridge !== null) sendToPeeredCluster(node, out, allOf(host.registry), now);
 }
 
 export function onModelRound(node: Node, host: ModelHost, out: Outbox, envelope: Envelope): void {
-  if ((envelope.body as ModelRound).sum === sumOf(host.registry)) return;
+  if ((envelope.body as ModelRound).sum === registryChecksum(host.registry)) return;
   sendDocuments(node, out, [envelope.from], allOf(host.registry), true);
 }
 
@@ -180,7 +180,7 @@ function sendToPeeredCluster(node: Node, out: Outbox, news: ModelNews, now: Now)
   const { bridge } = node;
   if (bridge === null) return;
   const heard = bridge.sessions.sessions.filter((session) => isSessionLive(node, session, now));
-  for (const session of drawSome(node.random, heard, 1)) {
+  for (const session of sampleSlice(node.random, heard, 1)) {
     const { peering } = bridge.agreements.held.get(session.genesis)!;
     const side = sideOf(peering, bridge.agreements.own)!;
     const entries = news.entries.filter(({ name }) => doesExport(side, name));
@@ -194,7 +194,7 @@ function sendToPeeredCluster(node: Node, out: Outbox, news: ModelNews, now: Now)
 export function memoryOf({ config, models }: Node, model: string): number | null {
   const configured = config.models.find(({ name }) => name === model);
   if (configured !== undefined) return configured.requiredMemoryBytes;
-  const id = models === null ? null : stableOf(models, model);
+  const id = models === null ? null : stableVersionOf(models, model);
   return id === null ? null : entryOf(models!, id)!.requiredMemoryBytes;
 }
 
@@ -202,7 +202,7 @@ function sampleKeepers(node: Node, count: number): readonly Peer[] {
   const members = new Set(KEEPERS.flatMap((type) => liveMembersOf(node, type)));
   members.delete(node.self);
   const others = [...members].sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
-  return drawSome(node.random, others, count);
+  return sampleSlice(node.random, others, count);
 }
 
 function allOf({ entries, channels, withdrawals, verdicts }: Registry): ModelNews {
@@ -234,7 +234,7 @@ function without(all: ModelNews, told: ModelNews): ModelNews {
 }
 
 /** Returns an order-independent checksum of the registry. */
-export function sumOf(registry: Registry): string {
+export function registryChecksum(registry: Registry): string {
   const sum = new Digest();
   const each = new Digest();
   const { entries, channels, withdrawals, verdicts } = registry;

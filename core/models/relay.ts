@@ -9,7 +9,7 @@ import { HOLDER } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { ownTrust } from '../trust/attestation.ts';
-import { mayDo } from '../trust/permissions.ts';
+import { isPermitted } from '../trust/permissions.ts';
 import type { ModelEntry } from '../schema/model-documents.ts';
 import { deleteLocalCopy, hasCompleteCopy } from './local-copies.ts';
 import type { Holder } from '../schema/model-bodies.ts';
@@ -57,7 +57,7 @@ function isVersionExported(
 /** Starts or extends the relaying of a version that this bridge was asked for. */
 export function requestRelay(node: Node, host: ModelHost, now: Now, from: Peer, id: string): void {
   if (node.bridge === null || entryOf(host, id) === null) return;
-  if (!maySendCopy(node, host, now, from, id) || !mayDo(ownTrust(node, now), 'seed-model')) return;
+  if (!maySendCopy(node, host, now, from, id) || !isPermitted(ownTrust(node, now), 'seed-model')) return;
   const known = host.passing.get(id);
   if (known === undefined && (hasCompleteCopy(host, id) || host.passing.size >= MAX_RELAYED_VERSIONS)) return;
   const isForOwn = known?.isForOwn === true || sessionOver(node, from) === null;

@@ -4,7 +4,7 @@ import type { Outbox } from '../kernel/envelope.ts';
 import type { Node } from './node.ts';
 import type { Channel } from '../schema/model-documents.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
-import { isOwnTurn } from './canary.ts';
+import { isCanaryTurn } from './canary.ts';
 import { verdictHash } from './hashes.ts';
 import { deleteLocalCopy, isAllowedHere, hasCompleteCopy } from './local-copies.ts';
 import {
@@ -20,10 +20,10 @@ import {
   compareTallies,
   nameVersion,
   noteRollback,
-  noteGone,
-  noteProven,
+  noteCopyDeleted,
+  noteTrialPassed,
   noteRefused,
-  noteRuns,
+  noteVersionSwitch,
 } from './model-notes.ts';
 import { currentKey, modelRecordOf, verdictKey } from '../schema/model-record.ts';
 import {
@@ -31,8 +31,8 @@ import {
   entryOf,
   keysInOrder,
   LOADING,
-  stableOf,
-  type Current,
+  stableVersionOf,
+  type ActiveVersion,
   type ModelHost,
   type ModelTally,
 } from './model-state.ts';
@@ -52,7 +52,7 @@ import { because, type Reason } from '../wording/reason.ts';
 
 const ROLLOUT_CHECK_US = 1_000_000;
 
-export function createCurrent(): Current {
+export function createActiveVersion(): ActiveVersion {
   return {
     id: '',
     previous: '',
@@ -88,7 +88,7 @@ function advanceRollout(
   now: Now,
   out: Outbox,
   name: string,
-  current: Current,
+  current: ActiveVersion,
 ): readonly string[] {
   if (current.id !== '' && isWithdrawn(host, current.id, now))
     rollBack(node, host, now, out, name, current, because('version-withdrawn'));
@@ -110,7 +110,7 @@ function advanceRollout(
   }
   // No trial is needed for a first installation, a return to the previous version, or a proven version.
   const isFree = current.id === '' || target === current.previous || isProven(host, pointer, target);
-  if (!isFree && !isOwnTurn(node, now, out, name, current, target)) return NONE;
+  if (!isFree && !isCanaryTurn(node, now, out, name, current, target)) return NONE;
   if (hasCompleteCopy(host, target)) {
     switchTo(node, host, now, out, name, target, !isFree);
     return NONE;
@@ -127,8 +127,8 @@ function advanceRollout(
 const NONE: readonly string[] = [];
 
 /** Reports once that the stable version is too large for this node. */
-function noteUnfit(node: Node, host: ModelHost, out: Outbox, name: string, current: Current): void {
-  const id = stableOf(host, name);
+function noteUnfit(node: Node, host: ModelHost, out: Outbox, name: string, current: ActiveVersion): void {
+  const id = stableVersionOf(host, name);
   if (id === null || id === current.unfit || wouldFit(node, entryOf(host, id)!.requiredMemoryBytes)) return;
   current.unfit = id;
   const why = because('version-exceeds-memory', nameVersion(host, id));
@@ -140,7 +140,7 @@ export function targetOf(
   node: Node,
   host: ModelHost,
   name: string,
-  current: Current,
+  current: ActiveVersion,
   now: Now,
 ): string | null {
   const pointer = host.registry.channels.get(name);
@@ -208,18 +208,18 @@ function switchTo(
   isTrial: boolean,
 ): void {
   const current = host.currents.get(name)!;
-  noteRuns(node, host, out, name, id, isTrial);
+  noteVersionSwitch(node, host, out, name, id, isTrial);
   if (current.previous !== '' && current.previous !== id) deleteLocalCopy(node, host, out, current.previous);
   current.previous = current.id;
   current.id = id;
   current.isTrial = isTrial;
   current.sinceUs = 0;
   host.tallies.set(id, createTally());
-  storeCurrent(node, out, name, current);
+  storeActiveVersion(node, out, name, current);
   ensureLoaded(node, host, now, out, id);
 }
 
-export function storeCurrent(node: Node, out: Outbox, name: string, current: Current): void {
+export function storeActiveVersion(node: Node, out: Outbox, name: string, current: ActiveVersion): void {
   const { id, previous, isTrial, isWanted } = current;
   const record = modelRecordOf({ current: { name, id, previous, isTrial, isWanted } });
   storeModels(node, out, [{ key: currentKey(name), record }]);
@@ -232,7 +232,7 @@ function rollBack(
   now: Now,
   out: Outbox,
   name: string,
-  current: Current,
+  current: ActiveVersion,
   why: Reason,
 ): void {
   const { id, previous } = current;
@@ -245,7 +245,7 @@ function rollBack(
   const isKept = !isLeft && !isWithdrawn(host, id, now) && isPromisedHere(node, host, id);
   current.previous = isKept ? id : '';
   current.isTrial = false;
-  storeCurrent(node, out, name, current);
+  storeActiveVersion(node, out, name, current);
   if (!isKept) deleteLocalCopy(node, host, out, id);
   if (current.id !== '') ensureLoaded(node, host, now, out, current.id);
 }
@@ -255,23 +255,29 @@ function isPromisedHere({ config }: Node, host: ModelHost, id: string): boolean 
 }
 
 /** Handles an unreadable current version by running the previous version until the current one is downloaded again. */
-export function loseCurrent(node: Node, host: ModelHost, out: Outbox, name: string, current: Current): void {
+export function onActiveVersionLost(
+  node: Node,
+  host: ModelHost,
+  out: Outbox,
+  name: string,
+  current: ActiveVersion,
+): void {
   const left = hasCompleteCopy(host, current.previous) ? current.previous : '';
   noteRollback(node, host, out, name, current, left, because('chunks-unreadable'));
   current.id = left;
   current.pollFor = '';
   current.previous = '';
   current.isTrial = false;
-  storeCurrent(node, out, name, current);
+  storeActiveVersion(node, out, name, current);
 }
 
 /** In the steady state, loads the current version and then deletes the previous one. */
-function settle(node: Node, host: ModelHost, now: Now, out: Outbox, current: Current): void {
+function settle(node: Node, host: ModelHost, now: Now, out: Outbox, current: ActiveVersion): void {
   if (current.id === '') return;
   if (host.loads.every(({ id }) => id !== current.id)) preload(node, host, now, out, current);
   if (current.previous === '' || !isLoaded(host, current.id) || hasRunningJob(node, current.previous)) return;
   const name = entryOf(host, current.id)?.name ?? '';
-  noteGone(
+  noteCopyDeleted(
     node,
     host,
     out,
@@ -300,7 +306,7 @@ function evaluateTrial(
   now: Now,
   out: Outbox,
   name: string,
-  current: Current,
+  current: ActiveVersion,
 ): void {
   if (host.signing !== null) return;
   if (!isLoaded(host, current.id)) {
@@ -345,7 +351,7 @@ export function endTrial(
   now: Now,
   out: Outbox,
   name: string,
-  current: Current,
+  current: ActiveVersion,
   isGood: boolean,
   figures: Reason,
 ): void {
@@ -354,8 +360,8 @@ export function endTrial(
   host.signing = { n: sign(node, out, 'models', hash), terms };
   current.isTrial = false;
   if (isGood) {
-    noteProven(node, host, out, name, current.id, figures);
-    storeCurrent(node, out, name, current);
+    noteTrialPassed(node, host, out, name, current.id, figures);
+    storeActiveVersion(node, out, name, current);
   } else rollBack(node, host, now, out, name, current, because('canary-failed-here', figures));
 }
 

@@ -9,7 +9,7 @@ import { extendRelay, requestRelay, maySendCopy } from './relay.ts';
 import { hasCompleteCopy, refOfChunk } from './local-copies.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { ownTrust } from '../trust/attestation.ts';
-import { mayDo } from '../trust/permissions.ts';
+import { isPermitted } from '../trust/permissions.ts';
 
 /** Tells the caller whether this node can serve a version, and promises to keep the copy for a while if asked to. */
 export function onFindHolders(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
@@ -55,7 +55,7 @@ export function onChunkWanted(node: Node, host: ModelHost, now: Now, out: Outbox
 /** Returns true if this node has a complete copy, is trusted to serve it (R8.1-2), and may send it to `to`. */
 function maySeed(node: Node, host: ModelHost, now: Now, to: Peer, id: string): boolean {
   if (!maySendCopy(node, host, now, to, id)) return false;
-  return hasCompleteCopy(host, id) && mayDo(ownTrust(node, now), 'seed-model');
+  return hasCompleteCopy(host, id) && isPermitted(ownTrust(node, now), 'seed-model');
 }
 
 function denyHolding(node: Node, host: ModelHost, out: Outbox, envelope: Envelope, id: string): void {

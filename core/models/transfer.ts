@@ -1,5 +1,5 @@
 import type { Peer } from '../kernel/peers.ts';
-import { drawSome } from '../kernel/rng.ts';
+import { sampleSlice } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { liveMembersOf } from '../membership/members.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
@@ -228,7 +228,7 @@ function lookForHolders(node: Node, host: ModelHost, pull: Pull, now: Now, out: 
   const isAskingBridges = pull.tries > 0;
   const isBridge = node.bridge !== null;
   pull.tries++;
-  const others = drawSome(
+  const others = sampleSlice(
     node.random,
     liveMembersOf(node, 'compute').filter((peer) => isAskable(node, host, peer)),
     node.config.parameters.askHolders,

@@ -10,7 +10,7 @@ import { NO_FEATURES, ownFeatures } from './feature-states.ts';
 import { FEATURES } from './features.ts';
 import type { Answer } from '../schema/request-bodies.ts';
 import type { StepDone } from '../agents/node.ts';
-import type { AnsweredRequest, Crossed, Ranking } from '../requests/node.ts';
+import type { AnsweredRequest, CrossClusterAnswer, Ranking } from '../requests/node.ts';
 import type { Priority } from '../schema/priority.ts';
 import type { Node } from './node-state.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
@@ -150,7 +150,7 @@ export function onCrossed(
   out: Outbox,
   request: AnsweredRequest,
   answer: Answer,
-  crossed: Crossed,
+  crossed: CrossClusterAnswer,
 ): void {
   for (const feature of FEATURES)
     feature.onCrossed?.(new Step(feature, node, now, out), request, answer, crossed);

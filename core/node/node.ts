@@ -35,7 +35,7 @@ import { onPodHostUnreached } from '../pods/client/client.ts';
 import { createPodHost } from '../pods/base/state.ts';
 import { nextPodsUs, receiveKeys, receivePodRefusal, receivePods, wakePods } from './pods.ts';
 import {
-  findAwaiting,
+  findWaitingSearch,
   onAnswer,
   onAgentStarted,
   onFound,
@@ -271,10 +271,10 @@ function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): b
       return envelope.from === KEYS && onSigned(node, now, out, envelope);
     default:
       if (receiveForFeature(node, now, out, envelope)) return true;
-      if (kinds.isOfKeys(envelope.kind))
+      if (kinds.isKeysKind(envelope.kind))
         return envelope.from === KEYS && receiveKeys(node, now, out, envelope);
-      if (kinds.isOfModels(envelope.kind)) return models.onModels(node, now, out, envelope);
-      return kinds.isOfPods(envelope.kind) && receivePods(node, now, out, envelope);
+      if (kinds.isModelKind(envelope.kind)) return models.onModels(node, now, out, envelope);
+      return kinds.isPodKind(envelope.kind) && receivePods(node, now, out, envelope);
   }
 }
 
@@ -308,7 +308,7 @@ function receivePiece(node: Node, now: Now, envelope: Envelope, out: Outbox): vo
 function receiveForSearch(node: Node, now: Now, envelope: Envelope, out: Outbox): boolean {
   const { gateway, bridge } = node;
   if (gateway !== null) {
-    const search = findAwaiting(gateway.searcher, envelope);
+    const search = findWaitingSearch(gateway.searcher, envelope);
     if (search !== null) {
       const outcome = outcomeOf(node, gateway.searcher, search, now, envelope, out);
       gateways.endSearch(node, gateway, now, out, search, outcome);
@@ -317,7 +317,7 @@ function receiveForSearch(node: Node, now: Now, envelope: Envelope, out: Outbox)
   }
   if (bridge !== null) {
     for (const searcher of [bridge.outward, bridge.inward]) {
-      const search = findAwaiting(searcher, envelope);
+      const search = findWaitingSearch(searcher, envelope);
       if (search === null) continue;
       const outcome = outcomeOf(node, searcher, search, now, envelope, out);
       bridges.endCrossing(node, bridge, now, searcher, search, out, outcome, envelope.from);

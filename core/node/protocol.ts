@@ -41,8 +41,8 @@ import {
   stepResultShape,
   stopBody,
 } from '../schema/agent-plan.ts';
-import { COPIES_ASKED, MODEL_ROWS, MODELS_FOR_MEMBERS } from '../schema/model-kinds.ts';
-import { AMONG_HOSTS, POD_REQUESTS, podRows } from '../schema/pod-kinds.ts';
+import { DOWNLOAD_KINDS, MODEL_ROWS, MODELS_FOR_MEMBERS } from '../schema/model-kinds.ts';
+import { HOST_TO_HOST_KINDS, POD_REQUESTS, podRows } from '../schema/pod-kinds.ts';
 import {
   answerBody,
   cancelBody,
@@ -184,7 +184,7 @@ const OF_USERS: readonly number[] = [
 ];
 
 /** The member-only kinds that peered bridges may also send to each other. */
-const OF_BRIDGES: readonly number[] = [...COPIES_ASKED, ...saidBy('bridges')];
+const OF_BRIDGES: readonly number[] = [...DOWNLOAD_KINDS, ...saidBy('bridges')];
 
 /**
  * The kinds that are restricted to cluster members (R5.1-2), except as allowed above. The list omits messages that are
@@ -192,7 +192,7 @@ const OF_BRIDGES: readonly number[] = [...COPIES_ASKED, ...saidBy('bridges')];
  */
 const FOR_MEMBERS: readonly number[] = [
   ...[...OF_USERS, RUN, CROSS, FIND, FIND_OFFERS, OFFERED, MANIFEST, MANIFEST_WANTED, BEAT],
-  ...[DIRECTORY, ROWS, EVIDENCE, AGENT_STATE, AGENTS_FOUND, STEP_RESULT, ...AMONG_HOSTS],
+  ...[DIRECTORY, ROWS, EVIDENCE, AGENT_STATE, AGENTS_FOUND, STEP_RESULT, ...HOST_TO_HOST_KINDS],
   ...MODELS_FOR_MEMBERS,
   ...saidBy('members'),
   ...OF_BRIDGES,

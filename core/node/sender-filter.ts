@@ -27,7 +27,7 @@ import { LEFT } from '../membership/member.ts';
 import { knownContactsOf, queryUnknownSender } from '../membership/push-pull.ts';
 import { sessionWith } from '../peering/sessions.ts';
 import { trustCeilingOf } from '../trust/ruled-levels.ts';
-import { mayDo } from '../trust/permissions.ts';
+import { isPermitted } from '../trust/permissions.ts';
 import { findTester } from '../membership/testers.ts';
 import { interceptsTester } from './tester-messages.ts';
 import { because } from '../wording/reason.ts';
@@ -68,7 +68,8 @@ export function rejectsSender(node: Node, now: Now, out: Outbox, envelope: Envel
 /** Rejects a demoted member's requests for personal data, because a member can name any user as the origin (R8.1-5). */
 function rejectsDemoted(node: Node, out: Outbox, envelope: Envelope): boolean {
   const { kind, from } = envelope;
-  if (mayDo(trustCeilingOf(node.config, from), 'process-personal') || !PERSONAL.includes(kind)) return false;
+  if (isPermitted(trustCeilingOf(node.config, from), 'process-personal') || !PERSONAL.includes(kind))
+    return false;
   const detail = because('forwarder-demoted');
   reply(node, out, envelope, REFUSED, { code: TRUST_TOO_LOW, retryAfterUs: 0, detail, struck: [] });
   return true;

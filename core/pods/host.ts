@@ -13,7 +13,7 @@ import { onPodCopy, onPodKept, onPodOffer, pushEntry } from './replication/repli
 import { onKeysDestroyed, onRepairAlarm } from './replication/repair.ts';
 import { classOfOperation, findSlot } from './base/capacity.ts';
 import { diskFault, fault, refuse } from './base/errors.ts';
-import { onKeyed, onKeysListed, onPodKey, onPodKeyCopy, onWrapped, startKeys } from './access/keys.ts';
+import { onKeyStored, onKeysListed, onPodKey, onPodKeyCopy, onWrapped, startKeys } from './access/keys.ts';
 import {
   isPeerHost,
   addKnownHosts,
@@ -39,11 +39,11 @@ import {
   ABSENCE_KEY,
   KNOWN_HOSTS_KEY,
   KEPT,
-  pastKey,
+  savedCountersKey,
   podKey,
   type Lease,
-  type PodMetadataKept,
-  type PodMetadataTold,
+  type PodMetadataAck,
+  type PodMetadataUpdate,
   type PodRead,
 } from '../schema/pod-records.ts';
 import { onPodConsent } from './operations/consent.ts';
@@ -106,7 +106,7 @@ export function restorePods(node: Node, pods: PodHost, key: string, record: Disk
   if (record.pod !== null) {
     const { pod, copy } = record.pod;
     const entry = entryOf(pods, pod);
-    if (key === pastKey(pod)) {
+    if (key === savedCountersKey(pod)) {
       entry.counted = [...copy.spent];
       return;
     }
@@ -134,7 +134,7 @@ export function noteCorrupt(pods: PodHost, keys: readonly string[]): void {
     pods.unconfirmedUs = 0;
   }
   for (const key of keys) {
-    const prefix = [podKey(''), pastKey('')].find((start) => key.startsWith(start));
+    const prefix = [podKey(''), savedCountersKey('')].find((start) => key.startsWith(start));
     const pod = key.slice(prefix?.length);
     if (prefix !== undefined && !pods.rotten.includes(pod) && pods.rotten.length < MAX_CORRUPT)
       pods.rotten.push(pod);
@@ -219,7 +219,7 @@ export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelop
       onPodMetadata(node, pods, now, out, envelope);
       return true;
     case kinds.POD_LAW_KEPT: {
-      const { pod, circle } = envelope.body as PodMetadataKept;
+      const { pod, circle } = envelope.body as PodMetadataAck;
       const entry = pods.entries.get(pod);
       if (entry === undefined) return true;
       retireUnknownHosts(node, pods, circle);
@@ -270,7 +270,7 @@ function onRequest(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: E
 
 /** Handles metadata from another host, and confirms it only once it is on disk. */
 function onPodMetadata(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
-  const { law, seq } = envelope.body as PodMetadataTold;
+  const { law, seq } = envelope.body as PodMetadataUpdate;
   const entry = learnMetadata(node, pods, now, out, law);
   if (entry === null) return;
   const isStored = entry.storing === 0 && entry.storedLawSeq === entry.lawSeq;
@@ -315,7 +315,7 @@ export function onPodKeys(node: Node, pods: PodHost, now: Now, out: Outbox, enve
       onKeysListed(node, pods, out, envelope.body as kinds.KeysListed);
       return;
     case kinds.KEYED: {
-      const entry = onKeyed(node, pods, out, envelope);
+      const entry = onKeyStored(node, pods, out, envelope);
       if (entry !== null) pushEntry(node, pods, entry, now, out);
       return;
     }

@@ -14,7 +14,7 @@ import { isRegionAllowed } from '../schema/regions.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import { findEjected, type Targets } from './breaker.ts';
 import { trustCeilingOf } from '../trust/ruled-levels.ts';
-import { forwardingOperation, mayDo } from '../trust/permissions.ts';
+import { forwardingOperation, isPermitted } from '../trust/permissions.ts';
 import { EXPERIMENTAL } from '../trust/attestation.ts';
 
 /** The chosen remote bridge (or null), and the reasons why other bridges that offer the model were rejected. */
@@ -65,5 +65,5 @@ function mayForward(node: Node, { peer, genesis }: SessionState, { minTrust }: R
   const level = node.hooks.isReportedDemoted(node, genesis, peer)
     ? EXPERIMENTAL
     : trustCeilingOf(node.config, peer);
-  return mayDo(level, forwardingOperation(minTrust));
+  return isPermitted(level, forwardingOperation(minTrust));
 }

@@ -1,6 +1,6 @@
 import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import { hasLeft, whyDraining } from '../membership/affiliation.ts';
+import { hasLeft, drainReasonOf } from '../membership/affiliation.ts';
 import { agreementsShape, agreementWith, createAgreements, peeredKeys } from '../peering/agreements.ts';
 import { onBorderAlarm, startBorder } from '../peering/border.ts';
 import { clusterDirectoryShape, createClusterDirectory, recordOf } from '../peering/cluster-directory.ts';
@@ -53,7 +53,7 @@ import {
 } from './search-state.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
-import { forwardingOperation, mayDo } from '../trust/permissions.ts';
+import { forwardingOperation, isPermitted } from '../trust/permissions.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
 /** A bridge, the only node type that communicates with other clusters (R5.2-4). */
@@ -106,7 +106,7 @@ export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envel
   const { origin, originBoot, n, from } = envelope;
   // A duplicate of an open request does not count against the limits.
   const isNew = !(isFromOutside ? bridge.inward : bridge.outward).searches.holds(origin, originBoot, n);
-  const draining = whyDraining(node);
+  const draining = drainReasonOf(node);
   if (isNew && draining !== null) {
     replyOutcome(node, out, envelope, refusal(NOT_READY, draining, []));
     return;
@@ -183,7 +183,7 @@ function findTrustFault(node: Node, now: Now, { minTrust }: RequestSpec): Outcom
   // A departed bridge has not validated its attestations. It replies NOT_READY instead, so that the caller retries.
   if (hasLeft(node)) return null;
   const level = ownTrust(node, now);
-  if (mayDo(level, forwardingOperation(minTrust))) return null;
+  if (isPermitted(level, forwardingOperation(minTrust))) return null;
   return refusal(TRUST_TOO_LOW, because('bridge-tests-only', TRUST_LEVELS[level]), []);
 }
 

@@ -6,7 +6,7 @@ import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_FORGED } from '../base/refusals.ts';
 import { optional, record, type Of } from '../kernel/shape.ts';
 import { noteRequest, reply } from '../base/send.ts';
-import { whyDraining } from '../membership/affiliation.ts';
+import { drainReasonOf } from '../membership/affiliation.ts';
 import {
   CONSENT_REQUIRED,
   DEADLINE_EXCEEDED,
@@ -42,7 +42,7 @@ import { findShedRefusal, overloadCacheShape, recordOverload } from './shedding.
 import { isPastDeadline } from './stages.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
 import { COMPUTE_USE } from '../schema/consent-documents.ts';
-import { forwardingOperation, minTrustOf, mayDo } from '../trust/permissions.ts';
+import { forwardingOperation, minTrustOf, isPermitted } from '../trust/permissions.ts';
 import type { Plan } from '../schema/agent-plan.ts';
 import { findPlanFault, specOfPlan } from '../consent/agent-proposal.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
@@ -261,12 +261,12 @@ function findFault(
   }
   const { origin, originBoot, n } = envelope;
   if (gateway.searcher.searches.holds(origin, originBoot, n)) return null;
-  const draining = whyDraining(node);
+  const draining = drainReasonOf(node);
   if (draining !== null) return refusal(NOT_READY, draining, []);
   if (memoryOf(node, spec.model) === null)
     return refusal(UNKNOWN_MODEL, because('unknown-model', spec.model), []);
   const level = ownTrust(node, now);
-  if (!mayDo(level, forwardingOperation(spec.minTrust)))
+  if (!isPermitted(level, forwardingOperation(spec.minTrust)))
     return refusal(TRUST_TOO_LOW, because('gateway-tests-only', TRUST_LEVELS[level]), []);
   // Check consent here, because contacting a host already discloses the request's contents (R5.3-4).
   const fault =

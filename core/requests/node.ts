@@ -32,7 +32,7 @@ export interface RequestHooks extends PodHooks {
     out: Outbox,
     request: AnsweredRequest,
     answer: Answer,
-    crossed: Crossed,
+    crossed: CrossClusterAnswer,
   ): void;
   /** Returns true if the peered cluster with this genesis hash has demoted `bridge`, one of that cluster's own bridges. */
   isReportedDemoted(node: Node, cluster: string, bridge: Peer): boolean;
@@ -46,7 +46,7 @@ export interface RequestHooks extends PodHooks {
   ): Reason | null;
 }
 
-export interface Crossed {
+export interface CrossClusterAnswer {
   /** The genesis hash of the other cluster. */
   readonly cluster: string;
   /** True if this cluster computed the answer for the other one. */

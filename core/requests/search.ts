@@ -127,7 +127,7 @@ export function openSearch(
 }
 
 /** Returns the search that is waiting for exactly this peer and attempt, or null. */
-export function findAwaiting(searcher: Searcher, envelope: Envelope): Search | null {
+export function findWaitingSearch(searcher: Searcher, envelope: Envelope): Search | null {
   const search = searcher.searches.get(envelope.origin, envelope.originBoot, envelope.n);
   if (search === undefined || search.asked !== envelope.from || search.attempt !== envelope.attempt)
     return null;

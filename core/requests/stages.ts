@@ -52,7 +52,7 @@ import { chooseOrSpill, endSpillover, isSpillingOver } from './spillover.ts';
 import { findAnswer, nextIndex } from './index-cache.ts';
 import { isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts';
 import { trustCeilingOf } from '../trust/ruled-levels.ts';
-import { forwardingOperation, mayDo } from '../trust/permissions.ts';
+import { forwardingOperation, isPermitted } from '../trust/permissions.ts';
 import { hasApprovedVersion, needsApproval } from '../models/approval.ts';
 import { because } from '../wording/reason.ts';
 
@@ -200,7 +200,9 @@ function askBridge(node: Node, searcher: Searcher, search: Search, now: Now, out
     .filter(
       (peer) => !search.crossed.includes(peer) && isStillMember(node, search, peer, REJECTED_UNREACHABLE),
     )
-    .filter((peer) => mayDo(trustCeilingOf(node.config, peer), forwardingOperation(search.want.minTrust)))
+    .filter((peer) =>
+      isPermitted(trustCeilingOf(node.config, peer), forwardingOperation(search.want.minTrust)),
+    )
     .map((peer) => ({ peer }));
   if (pool.length === 0) return false;
   const ejected = findEjected(pool, targets, monoUs, parameters);

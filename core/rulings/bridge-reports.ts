@@ -7,7 +7,7 @@ import type { Peer } from '../kernel/peers.ts';
 import { recordOf } from '../peering/cluster-directory.ts';
 import { isSessionLive, sessionWith } from '../peering/sessions.ts';
 import { kindOf } from '../schema/kinds.ts';
-import { mayDo } from '../trust/permissions.ts';
+import { isPermitted } from '../trust/permissions.ts';
 import { trustCeilingOf } from '../trust/ruled-levels.ts';
 import { NO_RECORD, updateRulings, type BridgeReport, type Rulings, type RulingsStep } from './state.ts';
 
@@ -19,7 +19,7 @@ export function reportBridges({ node, now, send }: RulingsStep): void {
   if (bridge === null) return;
   const own = recordOf(bridge.directory, bridge.agreements.own)?.bridges.map(({ peer }) => peer) ?? [];
   if (!own.some((peer) => config.ruled?.has(peer))) return;
-  const demoted = own.filter((peer) => !mayDo(trustCeilingOf(config, peer), 'bring-request'));
+  const demoted = own.filter((peer) => !isPermitted(trustCeilingOf(config, peer), 'bring-request'));
   for (const session of bridge.sessions.sessions)
     if (isSessionLive(node, session, now))
       send(DEMOTED_BRIDGES, session.peer, { wallUs: now.wallUs, demoted });

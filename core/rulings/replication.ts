@@ -8,7 +8,7 @@ import { isAttestor } from '../trust/authority.ts';
 import { findRulingFault, hashRuling, outranks, rulingShape, type Ruling } from './ruling.ts';
 import {
   MAX_ISSUERS,
-  MAX_RULED,
+  MAX_RULED_NODES,
   NO_RECORD,
   putRuling,
   updateRulings,
@@ -53,8 +53,8 @@ export function findMergeFault(step: RulingsStep, ruling: Ruling): Reason | null
   if (fault !== null || known !== undefined || step.state === null) return fault;
   const { rulings } = step.state;
   const count = [...rulings.values()].filter((all) => all.some((one) => one.issuer === ruling.issuer)).length;
-  const isFull = count >= MAX_RULED || (rulings.get(ruling.subject)?.length ?? 0) >= MAX_ISSUERS;
-  return isFull ? because('ruling-limit', MAX_RULED) : null;
+  const isFull = count >= MAX_RULED_NODES || (rulings.get(ruling.subject)?.length ?? 0) >= MAX_ISSUERS;
+  return isFull ? because('ruling-limit', MAX_RULED_NODES) : null;
 }
 
 /** Applies a valid ruling at once, and returns the id of its write. */

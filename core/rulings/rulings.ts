@@ -12,7 +12,7 @@ import { kindOf } from '../schema/kinds.ts';
 import { CONTROL } from '../schema/message-classes.ts';
 import { MAX_SUBJECTS, vouchShape, type Vouch } from '../schema/standing-documents.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
-import { mayDo } from '../trust/permissions.ts';
+import { isPermitted } from '../trust/permissions.ts';
 import { hashVouch } from '../trust/standing-hashes.ts';
 import { DEMOTED_BRIDGES, onBridgeReport, reportBridges } from './bridge-reports.ts';
 import {
@@ -167,7 +167,7 @@ function findVouchFault({ node, now }: RulingsStep, vouch: Vouch): Reason | null
     return because('vouch-unsigned');
   if (vouch.subject === self || vouch.subject < 0) return because('vouch-for-self');
   const level = ownTrust(node, now);
-  if (!mayDo(level, 'vouch')) return because('voucher-trust', TRUST_LEVELS[level]);
+  if (!isPermitted(level, 'vouch')) return because('voucher-trust', TRUST_LEVELS[level]);
   if (config.vouches.some((one) => one.subject === vouch.subject && one.version > vouch.version))
     return because('later-vouch');
   if (vouch.untilWallUs > now.wallUs + MAX_GRANT_US) return because('vouch-too-long');

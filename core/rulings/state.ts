@@ -7,7 +7,7 @@ import { rulingShape, type Ruling } from './ruling.ts';
 
 export const ROUND_US = 2 * SECOND_US;
 /** The number of nodes that one issuer may rule on. The limit is per issuer, so that no issuer can crowd out the others. */
-export const MAX_RULED = 1_024;
+export const MAX_RULED_NODES = 1_024;
 export const MAX_ISSUERS = 256;
 const MAX_BRIDGES = 64;
 

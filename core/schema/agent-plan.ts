@@ -1,7 +1,7 @@
 import { name } from './manifest.ts';
 import type { Peer } from '../kernel/peers.ts';
 import {
-  added,
+  addedField,
   flag,
   integer,
   list,
@@ -50,7 +50,7 @@ const proposedFields = record({
   budgetUs: upTo(MAX_BUDGET_US),
   untilWallUs: integer,
   /** The owner's X25519 public key. If it is set, the host encrypts each step's result for it. Encrypted pods require it (R6.1-4). */
-  resultKey: added(agreementKey),
+  resultKey: addedField(agreementKey),
 });
 export type ProposedPlan = WithOptional<Of<typeof proposedFields>, 'resultKey'>;
 export const proposedShape: Shape<ProposedPlan> = proposedFields;
@@ -125,7 +125,7 @@ const agentRecordFields = record({
   spentTokens: integer,
   leftUs: integer,
   /** The prompt tokens of each finished step, as the model counted them. Null if they all equal the plan's estimates. */
-  promptTokens: added(list(integer, MAX_STEPS)),
+  promptTokens: addedField(list(integer, MAX_STEPS)),
 });
 export type AgentRecord = WithOptional<Of<typeof agentRecordFields>, 'promptTokens'>;
 export const agentRecordShape: Shape<AgentRecord> = agentRecordFields;

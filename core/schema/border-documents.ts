@@ -1,4 +1,4 @@
-import { added, integer, list, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
+import { addedField, integer, list, peer, record, text, upTo, type Of } from '../kernel/shape.ts';
 import { address, genesisShape, MAX_OPERATORS, operatorSignatureShape } from './admission-documents.ts';
 import { manifestVersionShape, MAX_MODELS, name } from './manifest.ts';
 
@@ -47,7 +47,7 @@ const termFields = {
   /** The maximum number of one side's requests in flight at the other; 0 means no limit. */
   maxInFlight: integer,
   /** Null if the two sides serve each other free of charge. */
-  price: added(priceShape),
+  price: addedField(priceShape),
 };
 export const peeringTermsShape = record({
   left: record(sideFields),

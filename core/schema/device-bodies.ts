@@ -9,7 +9,7 @@ import { diskEntryShape, diskKey, MAX_DISK_PAGE, storeShape } from './disk-recor
 import {
   flag,
   integer,
-  late,
+  trailingField,
   list,
   optional,
   peer,
@@ -46,13 +46,13 @@ export const inferBody = record({
   contextTokens: integer,
   maxTokens: integer,
   /** True: send RESPONSE/piece while generating (see `pieceBody`), and INFERRED at the end as usual. */
-  isStreamed: late(flag),
+  isStreamed: trailingField(flag),
   /** The time until the job's deadline. For a stream it applies to the first piece; after that, `MAX_STREAM_US` applies. */
-  timeLeftUs: late(integer),
+  timeLeftUs: trailingField(integer),
   /** For an agent's step: the most tokens of prompt and output together. */
-  budgetTokens: late(integer),
+  budgetTokens: trailingField(integer),
   /** For an agent's step: the public key for which the accelerator encrypts the answer. */
-  resultKey: late(agreementKey),
+  resultKey: trailingField(agreementKey),
 });
 /** The accelerator's one answer to each INFER, also after a CANCEL. */
 export const inferredBody = record({
@@ -64,9 +64,9 @@ export const inferredBody = record({
   /** Why the job failed. With FAILURE_INVALID, this becomes the `detail` of the user's refusal. */
   error: reasonShape(256),
   /** The prompt's tokens, with contexts and template, as the model counted them. Null: use the caller's estimate. */
-  promptTokens: late(integer),
+  promptTokens: trailingField(integer),
   /** If `answer` is null: one of the FAILURE_ constants in `infer-failures.ts`. Null means that the model or the machine failed. */
-  failure: late(upTo(INFER_FAILURES.length - 1)),
+  failure: trailingField(upTo(INFER_FAILURES.length - 1)),
 });
 export const signBody = record({ hash: text(128) });
 export const signedBody = record({ signature: text(256) });

@@ -2,7 +2,7 @@ import { conductRecordShape, evidenceRecordShape } from './index-records.ts';
 import { modelRecordShape } from './model-record.ts';
 import { agentRecordShape } from './agent-plan.ts';
 import { certificateShape, seedShape } from './admission-documents.ts';
-import { added, flag, integer, list, optional, record, text, type Of } from '../kernel/shape.ts';
+import { addedField, flag, integer, list, optional, record, text, type Of } from '../kernel/shape.ts';
 import {
   absenceRecordShape,
   knownHostsRecordShape,
@@ -47,8 +47,8 @@ export const diskRecordShape = record({
   model: optional(modelRecordShape),
   evidence: optional(evidenceRecordShape),
   conduct: optional(conductRecordShape),
-  feature: added(featureRecordShape),
-  podAbsence: added(absenceRecordShape),
+  feature: addedField(featureRecordShape),
+  podAbsence: addedField(absenceRecordShape),
 });
 export type DiskRecord = Readonly<Of<typeof diskRecordShape>>;
 

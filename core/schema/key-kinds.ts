@@ -88,6 +88,6 @@ export const KEY_ROWS: readonly KindRow[] = [
 ];
 
 /** Returns true for the KEYS messages about pod data keys. */
-export function isOfKeys(kind: number): boolean {
+export function isKeysKind(kind: number): boolean {
   return (kind >= AGREED && kind <= SEAL) || (kind >= SEALED && kind <= OPENED);
 }

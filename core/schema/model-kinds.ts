@@ -24,12 +24,12 @@ export const MODEL_UNLOADED = DEVICE * 32 + 27;
 export const CONTENT_FALSE = DEVICE * 32 + 31;
 
 /** The download requests. Peered bridges may also send them, subject to the peering's exports (R5.2-4). */
-export const COPIES_ASKED = [FIND_HOLDERS, PAGE_WANTED, CHUNK_WANTED];
+export const DOWNLOAD_KINDS = [FIND_HOLDERS, PAGE_WANTED, CHUNK_WANTED];
 /** The model messages that only members and peered bridges may send (R5.1-2). */
-export const MODELS_FOR_MEMBERS = [MODEL_ROUND, FIND_CANARY, CANARY, ...COPIES_ASKED];
+export const MODELS_FOR_MEMBERS = [MODEL_ROUND, FIND_CANARY, CANARY, ...DOWNLOAD_KINDS];
 
-/** Returns true for the operation range of model messages. It overlaps with KEYS messages, so test `isOfKeys` first. */
-export function isOfModels(kind: number): boolean {
+/** Returns true for the operation range of model messages. It overlaps with KEYS messages, so test `isKeysKind` first. */
+export function isModelKind(kind: number): boolean {
   return kind <= CONTENT_FALSE && kind % 32 >= 24;
 }
 

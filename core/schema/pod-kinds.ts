@@ -35,7 +35,7 @@ export const POD_KEY_COPY = REPLICATE * 32 + 23;
 
 /** The requests that users send through a gateway (POD_REQUESTS), and the messages among members (AMONG_HOSTS). */
 export const POD_REQUESTS: readonly number[] = [POD_WRITE, POD_READ, POD_DELETE, POD_RULE, POD_CONSENT];
-export const AMONG_HOSTS: readonly number[] = [
+export const HOST_TO_HOST_KINDS: readonly number[] = [
   ...[
     LEASE,
     LEASED,
@@ -59,7 +59,7 @@ export function isReadForModel({ kind, body }: Pick<Envelope, 'kind' | 'body'>):
   return use === AGENT_USE || use === COMPUTE_USE;
 }
 
-export function isOfPods(kind: number): boolean {
+export function isPodKind(kind: number): boolean {
   // RESPONSE 21 is a piece of a stream.
   return kind <= POD_KEY_COPY && kind % 32 >= 16 && kind % 32 <= 23 && kind !== RESPONSE * 32 + 21;
 }

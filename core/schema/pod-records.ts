@@ -1,10 +1,10 @@
 import { ERROR_CODES } from './outcomes.ts';
 import { attestationShape, MAX_ATTESTATIONS, name } from './manifest.ts';
 import {
-  added,
+  addedField,
   flag,
   integer,
-  late,
+  trailingField,
   list,
   optional,
   peer,
@@ -93,7 +93,7 @@ export const knownHostsRecordShape = record({
   hosts: list(peer, MAX_KNOWN_HOSTS),
   seenWallUs: integer,
   /** The removed hosts that no longer count towards majorities, and the latest removal of this host that it knows. */
-  removals: added(record({ retired: list(peer, MAX_KNOWN_HOSTS), ownWallUs: integer })),
+  removals: addedField(record({ retired: list(peer, MAX_KNOWN_HOSTS), ownWallUs: integer })),
 });
 /** On disk while a host is in quarantine or has an unconfirmed clock jump, whose length is `unconfirmedUs` (R6.2-2). */
 export const absenceRecordShape = record({ isQuarantined: flag, unconfirmedUs: integer });
@@ -104,7 +104,7 @@ export const ABSENCE_KEY = 'pods-absence';
 export const podKey = (pod: string): string => `pod/${pod}`;
 export const metadataKey = (pod: string): string => `pod-law/${pod}`;
 /** The key of the counters that a host keeps for a pod after dropping its replica. They are stored as an empty replica. */
-export const pastKey = (pod: string): string => `pod-past/${pod}`;
+export const savedCountersKey = (pod: string): string => `pod-past/${pod}`;
 
 /** The deadline fields that pod requests share. */
 const time = { timeLeftUs: upTo(MAX_DEADLINE_US), notAfterWallUs: integer };
@@ -116,9 +116,9 @@ export const leaseBody = record({
   wantsLaws: flag,
   region: name,
   /** True if the sender's clock has jumped, and it wants to compare clocks. */
-  wantsClock: late(flag),
+  wantsClock: trailingField(flag),
   /** The removed hosts that the sender wants to stop counting towards majorities. */
-  removed: late(list(peer, MAX_KNOWN_HOSTS)),
+  removed: trailingField(list(peer, MAX_KNOWN_HOSTS)),
 });
 /** A pod host's wall clock, and whether that clock has an unconfirmed jump of its own. */
 const clockReadingShape = record({ wallUs: integer, isUnconfirmed: flag });
@@ -141,13 +141,13 @@ export const leasedBody = record({
   /** True if the host accepts no more replicas and is handing over its own (R5.1-3). */
   isLeaving: flag,
   /** True while the host is in quarantine (R6.2-2), so that other hosts take over its pods. */
-  isQuarantined: late(flag),
+  isQuarantined: trailingField(flag),
   /** Present if the request set `wantsClock`. */
-  clock: late(clockReadingShape),
+  clock: trailingField(clockReadingShape),
   /** The hosts in the request's `removed` list that this host also knows to be removed. */
-  removed: late(list(peer, MAX_KNOWN_HOSTS)),
+  removed: trailingField(list(peer, MAX_KNOWN_HOSTS)),
   /** For a readmitted host, the time of the latest removal after which it has quarantined its replicas. */
-  removedWallUs: late(integer),
+  removedWallUs: trailingField(integer),
 });
 export const podWriteBody = record({
   policy: podPolicyShape,
@@ -174,7 +174,7 @@ const podReadFields = record({
   agreement: agreementKey,
   ...time,
   /** True if an agent's step reads the pod, and its result will be encrypted for the agent's owner (R6.1-4). */
-  isResultEncrypted: late(flag),
+  isResultEncrypted: trailingField(flag),
 });
 export const podReadBody: Shape<PodRead> = podReadFields;
 /** The use of a pod by a running job, with the same fields as the read that began it. */
@@ -261,7 +261,7 @@ export const podRuledBody = record({
   pod: podId,
   version: integer,
   /** The hosts that have not confirmed the policy, or null. They cannot act on an older policy, but may still hold a replica. */
-  missing: late(list(peer, MAX_KNOWN_HOSTS)),
+  missing: trailingField(list(peer, MAX_KNOWN_HOSTS)),
 });
 export const podCopyBody = record({
   policy: podPolicyShape,
@@ -278,7 +278,7 @@ export const podOfferBody = record({
   /** A checksum of the versions only. */
   contents: text(128),
   /** The writes whose data cannot be sent in its current form. A host that has them, or later versions, is up to date. */
-  writes: late(list(dotShape, MAX_VERSIONS)),
+  writes: trailingField(list(dotShape, MAX_VERSIONS)),
 });
 /** The possible replies to a replica or an offer. The numbers appear on the wire, so they must never be reused. */
 export const REPLICA_REPLIES = ['kept', 'refused', 'wanted', 'records-wanted'] as const;
@@ -327,8 +327,8 @@ export type PodRuled = Readonly<Of<typeof podRuledBody>>;
 export type PodCopied = Readonly<Of<typeof podCopyBody>>;
 export type PodOffer = Readonly<Of<typeof podOfferBody>>;
 export type PodKept = Readonly<Of<typeof podKeptBody>>;
-export type PodMetadataTold = Readonly<Of<typeof podMetadataBody>>;
+export type PodMetadataUpdate = Readonly<Of<typeof podMetadataBody>>;
 export type PodKeyWanted = Readonly<Of<typeof podKeyBody>>;
 export type PodKeyGiven = Readonly<Of<typeof podKeyGivenBody>>;
 export type PodKeyCopied = Readonly<Of<typeof podKeyCopyBody>>;
-export type PodMetadataKept = Readonly<Of<typeof podMetadataAckBody>>;
+export type PodMetadataAck = Readonly<Of<typeof podMetadataAckBody>>;

@@ -2,7 +2,7 @@ import { loadShape, name } from './manifest.ts';
 import {
   flag,
   integer,
-  late,
+  trailingField,
   list,
   peer,
   record,
@@ -41,8 +41,8 @@ export const crossBody = record({
   want: requestSpecShape,
   path: list(name, 8),
   /** For spillover, the expected wait in the origin cluster, which the receiver must beat. Null means no such condition. */
-  waitUs: late(integer),
-  priority: late(priorityShape),
+  waitUs: trailingField(integer),
+  priority: trailingField(priorityShape),
 });
 type CrossTerms = Readonly<Of<typeof crossBody>>;
 export type Cross = Omit<CrossTerms, 'priority'> & Partial<Pick<CrossTerms, 'priority'>>;
@@ -83,11 +83,11 @@ const pieceFields = record({
   index: integer,
   content: ref,
   /** The serving node, for response headers that precede the answer. The compute node sets it on piece 0. */
-  source: late(record({ servedBy: peer, cluster: name, region: name })),
+  source: trailingField(record({ servedBy: peer, cluster: name, region: name })),
   /** The execution provider. The accelerator may set it on piece 0, and it is relayed unchanged. */
-  provider: late(text(64)),
+  provider: trailingField(text(64)),
   /** Identifies the run of the model. The compute node sets it, here and in the answer. */
-  run: late(integer),
+  run: trailingField(integer),
 });
 export type Piece = WithOptional<Of<typeof pieceFields>, 'source' | 'provider' | 'run'>;
 export const pieceBody: Shape<Piece> = pieceFields;
@@ -107,7 +107,7 @@ export type Resend = Readonly<Of<typeof resendBody>>;
  */
 export const cancelBody = record({
   /** Between nodes only: the sender has stopped waiting, so the output is discarded. A gateway ignores it in a user's CANCEL. */
-  isAbandoned: late(flag),
+  isAbandoned: trailingField(flag),
 });
 export type Cancel = WithOptional<Of<typeof cancelBody>, 'isAbandoned'>;
 const answerFields = record({
@@ -124,7 +124,7 @@ const answerFields = record({
   queuedUs: integer,
   computedUs: integer,
   /** Set for a streamed request. It identifies the run that produced the answer and its pieces. */
-  run: late(integer),
+  run: trailingField(integer),
 });
 export const answerBody: Shape<Answer> = answerFields;
 /** Long enough for a sentence with three names of the maximum length. */

@@ -1,9 +1,9 @@
 import type { Now } from '../kernel/time.ts';
 import {
-  added,
+  addedField,
   flag,
   integer,
-  late,
+  trailingField,
   list,
   optional,
   peer,
@@ -66,13 +66,17 @@ const terms = {
  * ANOTHER `attempt` is a new call that reuses the key, and is refused with INVALID_REQUEST under that attempt. So a client
  * must give each call that repeats a key a new `attempt`.
  */
-const specWithStream = record({ ...terms, isStreamed: added(flag) });
+const specWithStream = record({ ...terms, isStreamed: addedField(flag) });
 /** An inference request: a model, a prompt, and the constraints on the node that may serve it. */
 export const requestSpecShape: Shape<RequestSpec> = specWithStream;
 export type RequestSpec = WithOptional<Of<typeof specWithStream>, 'isStreamed'>;
 
 /** The request as sent to a compute node. It adds the priority, which gateways set and users cannot. */
-export const runShape = record({ ...terms, priority: late(priorityShape), isStreamed: added(flag) });
+export const runShape = record({
+  ...terms,
+  priority: trailingField(priorityShape),
+  isStreamed: addedField(flag),
+});
 export type Run = RequestSpec & Partial<Pick<Of<typeof runShape>, 'priority'>>;
 
 /** Returns true if the deadline has passed even when allowing for the maximum clock skew (R5.3-3). */

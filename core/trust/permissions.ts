@@ -22,7 +22,7 @@ export const OPERATIONS = {
 } as const;
 export type Operation = keyof typeof OPERATIONS;
 
-export function mayDo(level: number, operation: Operation): boolean {
+export function isPermitted(level: number, operation: Operation): boolean {
   return level >= OPERATIONS[operation];
 }
 

@@ -1,7 +1,7 @@
 import { NEVER_US } from '../kernel/time.ts';
 import type { Parameters } from '../schema/parameters.ts';
 import { COMMUNITY, EXPERIMENTAL, PEER, VERIFIED } from './attestation.ts';
-import { mayDo } from './permissions.ts';
+import { isPermitted } from './permissions.ts';
 import type { Audit, Vouch } from '../schema/standing-documents.ts';
 import { because, codeOf, type Reason, type CodedReason } from '../wording/reason.ts';
 
@@ -103,7 +103,7 @@ function countedVouches(
     const { vouch, voucherLevel, inForce, isGuilty } = one;
     if (!isInForce(vouch, wallUs) || vouch.voucher === vouch.subject) continue;
     if (isGuilty) report(because('voucher-misbehaved'));
-    else if (!mayDo(voucherLevel, 'vouch')) report(because('voucher-unqualified'));
+    else if (!isPermitted(voucherLevel, 'vouch')) report(because('voucher-unqualified'));
     // If a node vouches for more than `maxVouches` nodes at once, all its vouches are ignored.
     else if (inForce > maxVouches) report(because('voucher-over-limit', inForce));
     else {

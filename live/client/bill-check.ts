@@ -7,7 +7,7 @@ import {
   type Payment,
   type Spending,
   type Subscription,
-  type Use,
+  type UsageRecord,
 } from '../../core/economy/ledger/documents.ts';
 import { collectRecords, tokensOf, type Records } from '../../core/economy/ledger/records.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
@@ -38,7 +38,7 @@ export interface ReportedAccount extends BillingInfo {
   readonly subscriptions: readonly Subscription[];
   readonly payments: readonly Payment[];
   readonly rebates: readonly Spending[];
-  readonly receipts: readonly Use[];
+  readonly receipts: readonly UsageRecord[];
   readonly bills: readonly ReportedBill[];
 }
 
@@ -102,7 +102,7 @@ export function checkBill(
   ids: LiveIds,
   account: ReportedAccount,
   tariffs: Records['tariffs'],
-  receipts: readonly Use[],
+  receipts: readonly UsageRecord[],
   month: number,
 ): CheckedBill {
   const { subscriber, subscriptions, billing } = account;
@@ -117,7 +117,7 @@ export function checkBill(
   return { month, own: bill, told, differences: bill === null ? [] : compare(bill, told) };
 }
 
-export function isStorageUse({ mibHours }: Use): boolean {
+export function isStorageUse({ mibHours }: UsageRecord): boolean {
   return mibHours !== null;
 }
 

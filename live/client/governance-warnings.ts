@@ -2,7 +2,7 @@
 import { quorumOf } from '../../core/governance/consensus/quorum.ts';
 import { numberOfChange } from '../../core/governance/documents/changes.ts';
 import { PASSED, YES } from '../../core/governance/documents/documents.ts';
-import { doesDecide, MEMBERSHIP_TRACK } from '../../core/governance/documents/tracks.ts';
+import { mayDecide, MEMBERSHIP_TRACK } from '../../core/governance/documents/tracks.ts';
 import { electorateOf, type Rules, type Seat } from '../../core/governance/rules/rules.ts';
 import { lacksMajorityRule } from '../../core/governance/rules/safeguards.ts';
 import { countVotes } from '../../core/governance/voting/tally.ts';
@@ -59,7 +59,7 @@ function* checkOperatorKeys({ seats: { length }, tracks, threshold }: Rules): Ge
   const others = [{ choice: [YES], votes: length - 1 }];
   const canReplace = tracks.some(
     (track) =>
-      doesDecide(track, numberOfChange('admit-operator')) &&
+      mayDecide(track, numberOfChange('admit-operator')) &&
       countVotes(track, length, others).outcome === PASSED,
   );
   if (length === 1) yield SOLE_OPERATOR;

@@ -10,7 +10,7 @@ import {
   type GovernanceSubmitted,
 } from '../../core/governance/governance.ts';
 import { nameOf, type DocumentKind } from '../../core/governance/documents/hashes.ts';
-import { doesDecide, type Track } from '../../core/governance/documents/tracks.ts';
+import { mayDecide, type Track } from '../../core/governance/documents/tracks.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { signHash } from '../base/identity.ts';
@@ -81,7 +81,7 @@ export class Operator {
       throw new CallFailed(
         `there is no track ${name}; the tracks are ${rules.tracks.map((one) => one.name).join(', ')}`,
       );
-    const decides = faults.find(({ track }) => changes.every(({ what }) => doesDecide(track, what)));
+    const decides = faults.find(({ track }) => changes.every(({ what }) => mayDecide(track, what)));
     throw new CallFailed(
       (decides?.fault ?? faults.length === 1)
         ? explain((decides ?? faults[0]!).fault!)

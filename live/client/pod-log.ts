@@ -9,7 +9,7 @@ import { JsonError } from '../base/json-shape.ts';
 import { GatewayRefused, type PodDescription, type PodOwner } from './pod-owner.ts';
 
 /** Half the number of receipts that hosts store for a single reader. */
-export const MANY_USES = 64;
+export const HALF_RECEIPT_LIMIT = 64;
 
 export class PodLog {
   private readonly folder: string;
@@ -66,7 +66,7 @@ export class PodLog {
   async makeRoom(number: number): Promise<void> {
     try {
       const told = await this.owner.look(number);
-      if (told.receipts.length < MANY_USES) return;
+      if (told.receipts.length < HALF_RECEIPT_LIMIT) return;
       this.keep(number, told.receipts);
       await this.owner.takeOver(number, told);
     } catch (error) {

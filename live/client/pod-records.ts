@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { added, flag, integer, list, record, text, type Of } from '../../core/kernel/shape.ts';
+import { addedField, flag, integer, list, record, text, type Of } from '../../core/kernel/shape.ts';
 import { podPolicyShape, type PodPolicy } from '../../core/schema/pod-terms.ts';
 import { vectorShape } from '../../core/schema/pod-version.ts';
 import { writeDurably } from '../base/durable-file.ts';
@@ -29,7 +29,7 @@ const recordsShape = record({
       /** When deletion from all pod hosts was certified, or 0. */
       goneWallUs: integer,
       /** True if the certificate excepts hosts that have left the cluster or were removed. */
-      isQualified: added(flag),
+      isQualified: addedField(flag),
     }),
     MAX_PODS,
   ),

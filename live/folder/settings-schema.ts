@@ -12,7 +12,7 @@ import {
   MODEL,
   sizeField,
   textField,
-  wordField,
+  patternField,
   regionPath,
 } from '../../formats/fields.ts';
 import { idOfKeyText } from '../base/key-text.ts';
@@ -90,7 +90,7 @@ const model = z.preprocess(
 );
 
 export const settingsSchema = mapField('a node', {
-  name: wordField('its name', NODE_NAME, 'a name of at most 63 lower-case letters, digits and hyphens'),
+  name: patternField('its name', NODE_NAME, 'a name of at most 63 lower-case letters, digits and hyphens'),
   roles: listField('its roles', choiceField('a role', NODE_TYPES), 1, 'a list such as [gateway, index]'),
   region: regionPath('where the machine is'),
   maxTrust: choiceField('the highest trust level that it accepts', [
@@ -124,7 +124,7 @@ export const settingsSchema = mapField('a node', {
     disk: sizeField('space for published models').default(50e9),
     supports: listField(
       'further models that it could run',
-      wordField('a model', MODEL, 'a model name in lower case, e.g. acme/chat-v1'),
+      patternField('a model', MODEL, 'a model name in lower case, e.g. acme/chat-v1'),
       0,
       'a list of model names',
     ).default([]),

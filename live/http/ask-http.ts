@@ -1,6 +1,6 @@
 /** `POST /v1/ask`: runs inference as the request's signer, its API key's owner, or the gateway's default user. */
 import type { Express, RequestHandler, Response } from 'express';
-import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
+import { useShape, type UsageRecord } from '../../core/economy/ledger/documents.ts';
 import type { Refused } from '../../core/schema/kinds.ts';
 import {
   DEADLINE_EXCEEDED,
@@ -163,6 +163,6 @@ function writeLine(response: Response, value: object): void {
 }
 
 /** Converts a receipt to the JSON form that files also use. */
-function receiptToJson(live: LiveNode, use: Use): unknown {
+function receiptToJson(live: LiveNode, use: UsageRecord): unknown {
   return toJson(useShape, use, (peer) => live.ids.idOf(peer));
 }

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import type { Use } from '../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../core/economy/ledger/documents.ts';
 import { RECEIPT } from '../../core/economy/usage/metering.ts';
 import { priorityAt } from '../../core/economy/usage/account-status.ts';
 import {
@@ -73,7 +73,7 @@ export interface RequestOutcome extends RequestKey {
   readonly answer: Answer | null;
   readonly refused: Refused | null;
   /** Present if the cluster bills for usage and the caller has an account. */
-  readonly receipt: Use | null;
+  readonly receipt: UsageRecord | null;
   /** The request's priority class, or null if the cluster does not bill. */
   readonly priority: Priority | null;
 }
@@ -91,7 +91,7 @@ interface PendingRequest extends RequestKey {
   readonly isRepeated: boolean;
   /** Null if the cluster does not bill. */
   readonly priority: Priority | null;
-  receipt: Use | null;
+  receipt: UsageRecord | null;
 }
 
 /** If no outcome arrives this long after the deadline, the result is UNKNOWN_OUTCOME. */
@@ -115,7 +115,7 @@ export class GatewayUser implements LocalUser {
   /** Idempotency keys of signed requests. */
   private readonly keysOfOthers: IdempotencyKeys;
   /** On a retry the core repeats its cached answer without the receipt. So receipts are kept here for as long as their answers. */
-  private readonly receipts = new WeakMap<Answer, Use>();
+  private readonly receipts = new WeakMap<Answer, UsageRecord>();
   private nextN = 1;
   private nextAttempt = 1;
 
@@ -178,7 +178,7 @@ export class GatewayUser implements LocalUser {
     const open = this.open.get(id);
     // Messages about the request to other nodes also pass through here.
     if (open === undefined || to !== origin) return false;
-    if (kind === RECEIPT) open.receipt = body as Use;
+    if (kind === RECEIPT) open.receipt = body as UsageRecord;
     else if (kind === PIECE) this.relay(id, open, body as Piece);
     // Defer, because the receipt follows the answer in the same step.
     else if (kind === ANSWER) queueMicrotask(() => this.end(id, OK, body as Answer, null));

@@ -3,7 +3,7 @@ import { createLinePricer, findFirstTariff } from '../../core/economy/billing/bi
 import { startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { createMeter, totalOf } from '../../core/economy/billing/meter.ts';
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
-import { useShape, type Use } from '../../core/economy/ledger/documents.ts';
+import { useShape, type UsageRecord } from '../../core/economy/ledger/documents.ts';
 import { tokensOf } from '../../core/economy/ledger/records.ts';
 import { listUses } from '../../core/economy/usage/state.ts';
 import { keyRangeBetween, keyOfUse } from '../../core/economy/usage/tables.ts';
@@ -32,7 +32,7 @@ export function* itemise(
   const { parameters } = node.config;
   const records = recordsOf(node);
 
-  function* listOf(fromUs: number, endUs: number, itemOf: (use: Use) => unknown): Generator<string> {
+  function* listOf(fromUs: number, endUs: number, itemOf: (use: UsageRecord) => unknown): Generator<string> {
     for (let range = keyRangeBetween(fromUs, endUs, PAGE), comma = ''; ; comma = ',') {
       const page = listUses(node, subscriber, range);
       if (page.length === 0) return;

@@ -1,7 +1,7 @@
 import type { Node } from '../../core/node/node-state.ts';
 import { awaitedHosts } from '../../core/pods/metadata/absence.ts';
-import { eligiblePlaces } from '../../core/pods/base/placement.ts';
-import { DELETING, ruleOf, type PodEntry, type PodHost } from '../../core/pods/base/state.ts';
+import { eligibleHosts } from '../../core/pods/base/placement.ts';
+import { DELETING, placementRuleOf, type PodEntry, type PodHost } from '../../core/pods/base/state.ts';
 import { missingOf } from '../../core/pods/operations/confirmations.ts';
 
 export interface PodCounts {
@@ -61,10 +61,10 @@ export function countPods(node: Node, names: ReadonlyMap<string, string>): PodCo
 
 /** Counts the eligible hosts, including this one, that are known to have the same revision. */
 function holdersKnown(node: Node, pods: PodHost, { pod, law, others, revision }: PodEntry): number {
-  const rule = ruleOf(law);
+  const rule = placementRuleOf(law);
   if (rule === null) return 0;
   const now = { monoUs: 0, wallUs: Date.now() * 1_000 };
-  return eligiblePlaces(node, pods.peerHosts, now, pod, rule).filter(
+  return eligibleHosts(node, pods.peerHosts, now, pod, rule).filter(
     ({ peer }) => peer === node.self || others.get(peer)?.revision === revision,
   ).length;
 }

@@ -1,8 +1,8 @@
 /** The open votes and governance warnings of a running node's cluster, for its status, log and metrics. */
-import { findFollowed } from '../../core/governance/councils/following.ts';
+import { findFollowedLogs } from '../../core/governance/councils/following.ts';
 import { CHANGES, type ChangeName } from '../../core/governance/documents/changes.ts';
-import { sortedOpenDocuments, openOf } from '../../core/governance/log/archive.ts';
-import { timesOf, trackOf } from '../../core/governance/log/chain.ts';
+import { sortedOpenDocuments, openDocumentsOf } from '../../core/governance/log/archive.ts';
+import { scheduleOf, trackOf } from '../../core/governance/log/chain.ts';
 import { rulesAt } from '../../core/governance/rules/rules.ts';
 import type { Scopes } from '../../core/governance/state.ts';
 import { countBallots } from '../../core/governance/voting/tally.ts';
@@ -53,10 +53,15 @@ export function openVotesOf(live: LiveNode): OpenVote[] {
     const proposal = document.proposal!;
     const track = trackOf(chain, proposal);
     if (track === undefined) return [];
-    const ballots = openOf(archive, 'ballot').filter((ballot) => ballot.proposal === id);
-    const { yes, no, electorate } = countBallots(track, voters, ballots, openOf(archive, 'delegation'));
+    const ballots = openDocumentsOf(archive, 'ballot').filter((ballot) => ballot.proposal === id);
+    const { yes, no, electorate } = countBallots(
+      track,
+      voters,
+      ballots,
+      openDocumentsOf(archive, 'delegation'),
+    );
     const changes = [...new Set(proposal.changes.map(({ what }) => CHANGES[what]!))];
-    const closesMs = Math.floor(timesOf(chain, id, proposal, track).closesWallUs / 1_000);
+    const closesMs = Math.floor(scheduleOf(chain, id, proposal, track).closesWallUs / 1_000);
     const author = labelOf(live, proposal.author);
     return [{ id, title: proposal.title, author, track: track.name, changes, closesMs, yes, no, electorate }];
   });
@@ -76,7 +81,7 @@ export function governanceWarningsOf(live: LiveNode): GovernanceWarning[] {
       remedy: 'Ask that operator to run `watershed appoint NODE`.',
     });
   const state = live.driver.node.features['governance'] as Scopes;
-  for (const { scope } of findFollowed(state).filter(({ charter }) => !state.scopes.has(charter)))
+  for (const { scope } of findFollowedLogs(state).filter(({ charter }) => !state.scopes.has(charter)))
     warnings.push({
       code: 'log-missing',
       message: `The cluster follows ${scope}, but no peered cluster has supplied that log.`,

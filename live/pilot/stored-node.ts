@@ -1,7 +1,7 @@
 /** Reads what an earlier start of `watershed live`, of any release, left in the nodes' folders. The nodes may be running. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findInForce } from '../../core/governance/rules/effects.ts';
+import { findActiveEffects } from '../../core/governance/rules/effects.ts';
 import { CLUSTER } from '../../core/governance/documents/documents.ts';
 import { beginChain, extendChain, findCharterFault, type Chain } from '../../core/governance/log/chain.ts';
 import { governanceRecordShape } from '../../core/governance/state.ts';
@@ -68,7 +68,7 @@ export function readAuthority(folders: readonly string[], genesis: Genesis, ids:
   const chains = folders.flatMap((folder) => readChain(folder, genesis, ids) ?? []);
   const [longest] = chains.sort((left, right) => right.height - left.height);
   if (longest === undefined) return genesis;
-  const { terms, removedNodes } = findInForce(longest, Date.now() * 1_000);
+  const { terms, removedNodes } = findActiveEffects(longest, Date.now() * 1_000);
   return withOperatorTerms(genesis, terms, removedNodes);
 }
 

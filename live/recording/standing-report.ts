@@ -5,7 +5,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import type { Now } from '../../core/kernel/time.ts';
 import { approvedPinnedModels } from '../../core/models/approval.ts';
 import { managedModels } from '../../core/models/model-host.ts';
-import { entryOf, keysInOrder, stableOf, type ModelHost } from '../../core/models/model-state.ts';
+import { entryOf, keysInOrder, stableVersionOf, type ModelHost } from '../../core/models/model-state.ts';
 import { READY, type Node } from '../../core/node/node-state.ts';
 import { ownTrust } from '../../core/trust/attestation.ts';
 import { isInForce } from '../../core/trust/standing.ts';
@@ -93,7 +93,7 @@ function listReleases(host: ModelHost): ReportedRelease[] {
     return {
       model: name,
       version,
-      stableAt: stableOf(host, name) === id ? channels.get(name)!.sequence : null,
+      stableAt: stableVersionOf(host, name) === id ? channels.get(name)!.sequence : null,
       hasFailed: verdicts.get(id)?.isGood === false,
       withdrawnWallMs: untilUs === undefined ? null : Math.floor(untilUs / 1_000),
     };

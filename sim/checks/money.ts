@@ -2,7 +2,7 @@ import { shareOf } from '../../core/economy/ledger/amounts.ts';
 import { balanceOf, billsOf, type Bill } from '../../core/economy/billing/bill.ts';
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
-import { PURPOSES, type Purpose, type Use } from '../../core/economy/ledger/documents.ts';
+import { PURPOSES, type Purpose, type UsageRecord } from '../../core/economy/ledger/documents.ts';
 import { mergeUses, type Records } from '../../core/economy/ledger/records.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { ERROR_CODES, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
@@ -229,7 +229,7 @@ const IS_REFUSED: readonly number[] = ERROR_CODES.flatMap((name, code) =>
 
 /** Counts the usage records in excess of one per request or agent step. */
 function countDoubleBilled(world: World): number {
-  const isAnswer = ({ mibHours }: Use): boolean => mibHours === null;
+  const isAnswer = ({ mibHours }: UsageRecord): boolean => mibHours === null;
   const { treasurers, users, owners } = world;
   const asked = new Map<Peer, number>();
   for (const { owner, plan } of owners.agents)
@@ -278,7 +278,7 @@ function accountHistoryOf(world: World, cluster: number, account: Account): Acco
 }
 
 /** Merges a user's usage records from all nodes of a cluster, using the world's peer numbers. */
-function usesOf({ machines, identities }: World, cluster: number, user: Peer): Use[] {
+function usesOf({ machines, identities }: World, cluster: number, user: Peer): UsageRecord[] {
   const id = identities.idOf(user);
   return mergeUses(
     identities,

@@ -1,5 +1,5 @@
 import type { Archive } from '../../core/governance/log/archive.ts';
-import { timesOf, trackOf } from '../../core/governance/log/chain.ts';
+import { scheduleOf, trackOf } from '../../core/governance/log/chain.ts';
 import { EXTENDED, OUTCOMES } from '../../core/governance/documents/documents.ts';
 import { rulesAt } from '../../core/governance/rules/rules.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
@@ -75,7 +75,7 @@ function explainUncounted(
     if (proposal?.title !== planned.name) continue;
     const track = trackOf(chain, proposal);
     if (track === undefined) return 'its track no longer exists';
-    const closesUs = timesOf(chain, name, proposal, track).closesWallUs - WALL_EPOCH_US;
+    const closesUs = scheduleOf(chain, name, proposal, track).closesWallUs - WALL_EPOCH_US;
     return closesUs >= world.nowUs
       ? `its ballot closes at ${formatDuration(closesUs)}, and the run ends before the count`
       : 'its ballot closed, but the validators had not agreed on a count when the run ended';

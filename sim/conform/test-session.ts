@@ -4,7 +4,7 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 import { ALIVE, bitOfType, type Member } from '../../core/membership/member.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { effectiveTrust } from '../../core/trust/attestation.ts';
-import { mayDo, type Operation } from '../../core/trust/permissions.ts';
+import { isPermitted, type Operation } from '../../core/trust/permissions.ts';
 import type { CheckReport } from './report.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { codeOf, describeAnswer, TestClient } from './test-client.ts';
@@ -89,7 +89,7 @@ export class TestSession {
     const announced = this.node.manifests.get(this.wire.target);
     if (announced === undefined) return false;
     const now = { monoUs: 0, wallUs: this.wire.wallUs() };
-    return mayDo(effectiveTrust(now, announced.manifest, announced.attestations), operation);
+    return isPermitted(effectiveTrust(now, announced.manifest, announced.attestations), operation);
   }
 
   /** Returns the live members with a role. */

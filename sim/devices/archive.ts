@@ -1,4 +1,4 @@
-import type { Use } from '../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../core/economy/ledger/documents.ts';
 import { applyUsageWrites, idInKey, isUsageKey, usageRecordIn } from '../../core/economy/usage/tables.ts';
 import type { Archive, KeyRange, Tables, WritableTables } from '../../core/feature/archive.ts';
 import type { Ids, Peer } from '../../core/kernel/peers.ts';
@@ -15,7 +15,7 @@ interface Table {
 /** The tables of a simulated node's archive. They mirror the usage records on its disk, which disk faults act on. */
 export class SimulatedArchive implements Archive, WritableTables {
   /** The same records by subscriber and id, so that invariants need not trust the tables. */
-  readonly uses = new Map<Peer, Map<string, Use>>();
+  readonly uses = new Map<Peer, Map<string, UsageRecord>>();
   private readonly subscribers = new Map<string, Peer>();
   private readonly tables = new Map<string, Table>();
 
@@ -59,7 +59,7 @@ export class SimulatedArchive implements Archive, WritableTables {
       this.uses.get(this.subscribers.get(id) ?? -1)?.delete(id);
       if (use === null) continue;
       this.subscribers.set(id, use.subscriber);
-      const own = this.uses.get(use.subscriber) ?? new Map<string, Use>();
+      const own = this.uses.get(use.subscriber) ?? new Map<string, UsageRecord>();
       // Checkpoints share frozen objects instead of copying them.
       this.uses.set(use.subscriber, own.set(id, Object.freeze(use)));
     }

@@ -43,7 +43,7 @@ export function drawKeyed(root: number, first: number, second: number, third = 0
 }
 
 /** Returns a sequential generator of integers from 0 to `most`, inclusive. */
-export function createDice(root: number, purpose: number): (most: number) => number {
+export function createIntegerSampler(root: number, purpose: number): (most: number) => number {
   let words = 0;
   return (most) => Math.floor((drawKeyed(root, purpose, words++) * (most + 1)) / 4294967296);
 }

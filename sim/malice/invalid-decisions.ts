@@ -1,4 +1,4 @@
-import { CLUSTER_TRACKS, doesDecide } from '../../core/governance/documents/tracks.ts';
+import { CLUSTER_TRACKS, mayDecide } from '../../core/governance/documents/tracks.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { documentOf } from '../../core/governance/log/archive.ts';
 import { CHANGES, type Change, type ChangeName } from '../../core/governance/documents/changes.ts';
@@ -105,7 +105,7 @@ function makeInvalidProposal(
     ...pick(choices, [{}, ...(listInvalidFields(scene.self)[CHANGES[what]] ?? [])]),
   });
   const anyChange = (): Change => makeChange(choices.draw(CHANGES.length - 1));
-  const decided = CHANGES.flatMap((_, what) => (doesDecide(track, what) ? [what] : []));
+  const decided = CHANGES.flatMap((_, what) => (mayDecide(track, what) ? [what] : []));
   const changes = decided.length === 0 ? [] : [makeChange(pick(choices, decided))];
   const terms = { chain: id, author, track: track.name, title: 'invalid', changes, wallUs: scene.wallUs };
   if (choices.draw(3) > 0) return terms;

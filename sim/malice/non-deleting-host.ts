@@ -8,7 +8,7 @@ import type {
   PodDelete,
   PodKept,
   PodMetadata,
-  PodMetadataTold,
+  PodMetadataUpdate,
   PodOffer,
   PodRead,
   PodWrite,
@@ -36,7 +36,7 @@ export class NonDeletingHost implements MaliciousBehaviour {
   onIncoming(envelope: Envelope, scene: AdversaryContext): boolean {
     switch (envelope.kind) {
       case kinds.POD_LAW: {
-        const { law, seq } = envelope.body as PodMetadataTold;
+        const { law, seq } = envelope.body as PodMetadataUpdate;
         if (!this.keeps(law, scene)) return true;
         const confirmed = { pod: law.pod, version: 0, isDeleted: true, seq, circle: [] };
         answer(scene, envelope, kinds.POD_LAW_KEPT, confirmed);

@@ -1,6 +1,6 @@
 import { balanceOf } from '../../core/economy/billing/bill.ts';
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
-import type { Payment, Spending, Subscription, Use } from '../../core/economy/ledger/documents.ts';
+import type { Payment, Spending, Subscription, UsageRecord } from '../../core/economy/ledger/documents.ts';
 import { LEDGER_QUERY } from '../../core/economy/ledger.ts';
 import { mergeUses, type Records } from '../../core/economy/ledger/records.ts';
 import { USES_QUERY, USES_PAGE, type UsesQuery, type UsesPage } from '../../core/economy/usage/queries.ts';
@@ -32,16 +32,16 @@ export interface Account {
   /** The unpaid part of the latest bill. */
   owesMicros: number;
   /** Deduplicated usage records from the gateways. */
-  uses: readonly Use[];
+  uses: readonly UsageRecord[];
   /** Records received for the current query, or null if none is in progress. */
-  heard: Use[] | null;
+  heard: UsageRecord[] | null;
 }
 
 export function readAccount(
   { payers }: World,
   cluster: number,
   { payer: { user }, subscriptions, payments, rebates }: Account,
-  uses: readonly Use[],
+  uses: readonly UsageRecord[],
 ): Records {
   return {
     tariffs: payers.tariffsOf(cluster, user),

@@ -1,5 +1,5 @@
 import { findOtherSeat } from '../../core/governance/log/appointments.ts';
-import { seatOf, timesOf, trackOf } from '../../core/governance/log/chain.ts';
+import { seatOf, scheduleOf, trackOf } from '../../core/governance/log/chain.ts';
 import { isDeclaration } from '../../core/governance/councils/rfcs.ts';
 import { SEATS_TRACK } from '../../core/governance/documents/tracks.ts';
 import { EXTENDED, NO, YES, type Proposal } from '../../core/governance/documents/documents.ts';
@@ -146,7 +146,7 @@ export class Voter {
     const isExtended = chain.outcomes.get(name) === EXTENDED;
     if (track === undefined || isDeclaration(chain, proposal)) return;
     if (known !== undefined && (known.takesPart || !isExtended)) return;
-    const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
+    const { opensWallUs, closesWallUs } = scheduleOf(chain, name, proposal, track);
     const meant = this.voters.meantBy(this.deciding, proposal);
     const lately = [...this.considered.values()].filter(({ atUs }) => nowUs < atUs + track.ballotUs).length;
     // An extended voting period signals a last-minute swing, which overrides voter fatigue.

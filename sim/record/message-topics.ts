@@ -7,7 +7,7 @@ import { GOVERNANCE_SUBMIT } from '../../core/governance/governance.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
-import type { PodDeleted, PodMetadata, PodMetadataKept } from '../../core/schema/pod-records.ts';
+import type { PodDeleted, PodMetadata, PodMetadataAck } from '../../core/schema/pod-records.ts';
 import { namePodRequest, nameRequest } from '../base/names.ts';
 import type { World } from '../world/world.ts';
 import { shortNameOf } from './rule-histories.ts';
@@ -98,7 +98,7 @@ function podTopics({ podOwners }: World, { kind, body }: Envelope): string[] {
     return isDeleted ? [`pod:${name}`, `deletion:${name}`] : [`pod:${name}`];
   };
   const { pod, law, laws = law ? [law] : [] } = body as PodFields;
-  const isConfirmed = kind === kinds.POD_LAW_KEPT && (body as PodMetadataKept).isDeleted;
+  const isConfirmed = kind === kinds.POD_LAW_KEPT && (body as PodMetadataAck).isDeleted;
   return [
     ...(typeof pod === 'string' ? topicsOf(pod, isConfirmed) : []),
     ...laws.flatMap((one) => topicsOf(one.pod, one.deletion !== null)),
@@ -115,8 +115,7 @@ function contentsOf({ identities }: World, { kind, body }: Envelope): string[] {
     const hosts = missing.map((peer) => identities.names[peer]).join(', ');
     return [isCertified ? 'certified' : `pending${hosts === '' ? '' : `, waiting for ${hosts}`}`];
   }
-  if (kind === kinds.POD_LAW_KEPT)
-    return (body as PodMetadataKept).isDeleted ? ['confirms the deletion'] : [];
+  if (kind === kinds.POD_LAW_KEPT) return (body as PodMetadataAck).isDeleted ? ['confirms the deletion'] : [];
   const { law, laws = law ? [law] : [] } = (body ?? {}) as PodFields;
   return laws.some(({ deletion }) => deletion !== null) ? ['deletion order'] : [];
 }

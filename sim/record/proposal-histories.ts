@@ -5,7 +5,7 @@ import {
   beginChain,
   extendChain,
   isCounted,
-  timesOf,
+  scheduleOf,
   trackOf,
   type Chain,
 } from '../../core/governance/log/chain.ts';
@@ -24,7 +24,7 @@ import {
 } from '../../core/governance/documents/documents.ts';
 import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { rulesAt } from '../../core/governance/rules/rules.ts';
-import { countBallots, findNeeded } from '../../core/governance/voting/tally.ts';
+import { countBallots, findVotesNeeded } from '../../core/governance/voting/tally.ts';
 import type { Track } from '../../core/governance/documents/tracks.ts';
 import type {
   Decisions,
@@ -247,7 +247,7 @@ export class ProposalHistories {
   private setTimes(chain: Chain, { name, proposal, story }: TrackedProposal): void {
     const track = trackOf(chain, proposal);
     if (track === undefined) return;
-    const { opensWallUs, closesWallUs } = timesOf(chain, name, proposal, track);
+    const { opensWallUs, closesWallUs } = scheduleOf(chain, name, proposal, track);
     const closesUs = this.naming.timeOf(closesWallUs);
     story.opensUs = this.naming.timeOf(opensWallUs);
     if (chain.outcomes.get(name) === EXTENDED) story.extendedUs = closesUs;
@@ -350,6 +350,6 @@ function isContested({ contestedUs, settledUs }: TrackedEntry): boolean {
 
 function tally(atUs: number, track: Track, count: Count): TallyRecord {
   const { yes, no, abstained, electorate } = count;
-  const [votesNeeded, yesNeeded] = findNeeded(track, count);
+  const [votesNeeded, yesNeeded] = findVotesNeeded(track, count);
   return { atUs, yes, no, abstained, electorate, votesNeeded, yesNeeded };
 }

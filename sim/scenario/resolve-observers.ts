@@ -1,12 +1,12 @@
 import type { ResolvedUse } from '../extensions/definition.ts';
 import { KINDS } from '../extensions/kinds.ts';
 import { listDefinitions } from '../extensions/registry.ts';
-import { resolveUse, useField } from './base/extension-use.ts';
+import { resolveExtensionUse, extensionUseField } from './base/extension-use.ts';
 import type { Problems } from './problems.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import type { SectionReader } from './sections.ts';
 
-export const observerSchema = useField('A name, or a map of name and parameters.');
+export const observerSchema = extensionUseField('A name, or a map of name and parameters.');
 
 /** Lists all metrics and invariants of the extensions. The scenario names one only to require it or to set parameters. */
 export function resolveObservers(
@@ -18,7 +18,7 @@ export function resolveObservers(
     const named = new Map<string, ResolvedUse>();
     for (const { value, place } of reader.listed(kind, observerSchema)) {
       if (value === null) continue;
-      const use = resolveUse(kind, value, place, problems);
+      const use = resolveExtensionUse(kind, value, place, problems);
       if (named.has(use.name))
         problems.add(place, `${use.name} is listed twice`, `each ${KINDS[kind].label} once`);
       named.set(use.name, use);

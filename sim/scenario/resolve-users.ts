@@ -6,7 +6,7 @@ import { MAX_DURATION_US, type Users } from './schema.ts';
 import type { Item } from './sections.ts';
 import type { SourcePath } from '../../formats/source.ts';
 import { formatDuration } from '../../formats/units.ts';
-import { resolveUse } from './base/extension-use.ts';
+import { resolveExtensionUse } from './base/extension-use.ts';
 import {
   checkGateway,
   resolveRegions,
@@ -57,7 +57,14 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
     ...resolveStreaming(value),
     ...(value.demandModel === undefined
       ? {}
-      : { demandModel: resolveUse('demandModels', value.demandModel, place.at('demandModel'), problems) }),
+      : {
+          demandModel: resolveExtensionUse(
+            'demandModels',
+            value.demandModel,
+            place.at('demandModel'),
+            problems,
+          ),
+        }),
   }));
 }
 

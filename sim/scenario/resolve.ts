@@ -61,10 +61,10 @@ import {
   type Cluster,
   type Model,
 } from './schema.ts';
-import { SectionReader, type Items } from './sections.ts';
+import { SectionReader, type SectionEntries } from './sections.ts';
 import { swarmSchema } from './malice/swarm-schema.ts';
 import { SourcePath, problemOfFile, type Source } from '../../formats/source.ts';
-import { resolveUse } from './base/extension-use.ts';
+import { resolveExtensionUse } from './base/extension-use.ts';
 import { resolveObservers } from './resolve-observers.ts';
 import { describeDecimals } from './decimal-points.ts';
 import { MAX_ADMITTED } from '../../core/documents/documents.ts';
@@ -239,10 +239,10 @@ export function checkLibrary(source: Source, problems: Problems): void {
 /** Checks that each cluster has the node types that it needs, and that the protocol's limits are respected. */
 function checkClusters(
   main: Source,
-  clusters: Items<Cluster>,
+  clusters: SectionEntries<Cluster>,
   nodes: ReadonlyMap<string, readonly ResolvedNode[] | null>,
   peerings: readonly ResolvedPeering[],
-  models: Items<Model>,
+  models: SectionEntries<Model>,
   problems: Problems,
 ): void {
   if (clusters.size === 0 && problems.areNamesKnown) {
@@ -279,7 +279,7 @@ function checkClusters(
 }
 
 function checkBoards(
-  clusters: Items<Cluster>,
+  clusters: SectionEntries<Cluster>,
   nodes: ReturnType<typeof resolveNodes>,
   problems: Problems,
 ): void {
@@ -324,12 +324,12 @@ function checkOperators(
     );
 }
 
-function resolveRoutings(clusters: Items<Cluster>, problems: Problems) {
+function resolveRoutings(clusters: SectionEntries<Cluster>, problems: Problems) {
   const routings = new Map<string, Pick<ResolvedCluster, 'routing'>>();
   for (const { name, place, value } of clusters.values())
     if (value?.routing !== undefined)
       routings.set(name, {
-        routing: resolveUse('routingPolicies', value.routing, place.at('routing'), problems),
+        routing: resolveExtensionUse('routingPolicies', value.routing, place.at('routing'), problems),
       });
   return routings;
 }

@@ -14,7 +14,7 @@ import { profileSchema } from './base/profile-schema.ts';
 import { recoveryPhaseSchema, expectSchema } from './expect/expect-schema.ts';
 import {
   bandwidthField,
-  chanceField,
+  probabilityField,
   choiceField,
   countField,
   durationField,
@@ -32,7 +32,7 @@ import {
   shareField,
   sizeField,
   textField,
-  wordField,
+  patternField,
   regionPath,
 } from '../../formats/fields.ts';
 import { faultSchema } from './faults/fault-schema.ts';
@@ -55,7 +55,7 @@ import {
   MAX_VOTERS,
 } from './base/domain-fields.ts';
 import { parametersSchema } from './base/parameters-schema.ts';
-import { useField } from './base/extension-use.ts';
+import { extensionUseField } from './base/extension-use.ts';
 import { observerSchema } from './resolve-observers.ts';
 
 /** The zod schemas of the scenario language. They validate single fields, and `resolve.ts` checks the rest. */
@@ -75,17 +75,17 @@ export const roundTripsSchema = namedField(
 );
 
 export const networkSchema = mapField('Network behaviour in the absence of faults.', {
-  fixed: chanceField(
+  fixed: probabilityField(
     'Constant share of the 95th percentile latency. The rest is random. Default 90%.',
   ).optional(),
-  loss: chanceField('Probability that an envelope between two nodes is lost. Default 0%.').optional(),
-  duplicate: chanceField('Probability that an envelope is delivered twice. Default 0%.').optional(),
+  loss: probabilityField('Probability that an envelope between two nodes is lost. Default 0%.').optional(),
+  duplicate: probabilityField('Probability that an envelope is delivered twice. Default 0%.').optional(),
 });
 
 const rate = (about: string) => countField(about, 1, 1_000_000_000);
 export const modelSchema = mapField('A model of the registry.', {
   about: text('The purpose of the model.').optional(),
-  source: wordField(
+  source: patternField(
     'The Hugging Face repository that `watershed live` downloads it from. The simulator ignores it.',
     /^hf:[\w.-]+\/[\w.-]+(@[\w./-]+)?$/,
     'hf:OWNER/NAME or hf:OWNER/NAME@REVISION',
@@ -125,7 +125,7 @@ export const modelSchema = mapField('A model of the registry.', {
         100_000_000,
         'a share from 1% to 10000%',
       ).optional(),
-      fails: chanceField('Share of requests that fail. Default 0%.').optional(),
+      fails: probabilityField('Share of requests that fail. Default 0%.').optional(),
     }),
     1,
   ).optional(),
@@ -157,13 +157,13 @@ const nodeFields = {
     )
     .meta({ description: 'The trust level of the node. Default experimental.' })
     .optional(),
-  runBy: wordField(
+  runBy: patternField(
     'The organisation that runs the node, according to its attestation. Default: undisclosed.',
     NAME,
     EXACT_NAME,
   ).optional(),
   gpuMemory: sizeField('Accelerator memory. Required for compute nodes.', 1).optional(),
-  profile: wordField(
+  profile: patternField(
     "An accelerator profile. Its times depend on the batch, and replace the token rates of the node's models.",
     NAME,
     EXACT_NAME,
@@ -211,7 +211,7 @@ export const templateSchema = mapField('A template for nodes.', nodeFields);
 
 const MOST_ALIKE = 100_000;
 const groupSchema = mapField('A group of identical nodes. Its fields override those of its template.', {
-  like: wordField('Name of the template; the group’s own name by default.', NAME, EXACT_NAME).optional(),
+  like: patternField('Name of the template; the group’s own name by default.', NAME, EXACT_NAME).optional(),
   count: countField('Number of nodes. Default 1.', 1, MOST_ALIKE).optional(),
   region: regionPath(
     "The region of the nodes, inside the cluster's region. Default: the cluster's region.",
@@ -225,7 +225,7 @@ export const clusterSchema = mapField('A cluster.', {
   exports: exportsField('Models offered to peered clusters: all, or a list. Default none.').optional(),
   seedClusters: listField(
     'Clusters whose bridges are known at start-up, besides peered ones. The rest are discovered.',
-    wordField('A cluster.', NAME, EXACT_NAME),
+    patternField('A cluster.', NAME, EXACT_NAME),
   ).optional(),
   operators: mapField('The operators, who admit nodes to the cluster.', {
     count: countField(
@@ -248,13 +248,13 @@ export const clusterSchema = mapField('A cluster.', {
   economy: economySchema.optional(),
   auditors: listField(
     'The auditors that the cluster accepts. Default none.',
-    wordField('An auditor.', NAME, EXACT_NAME),
+    patternField('An auditor.', NAME, EXACT_NAME),
   ).optional(),
   detector: choiceField(
     'The failure detector: swim (members probe each other) or heartbeat (members report to index nodes, for very large clusters). Default swim.',
     DETECTORS,
   ).optional(),
-  routing: useField(
+  routing: extensionUseField(
     'The routing policy of gateways and bridges: two-choices (default), or one from an extension.',
   ).optional(),
   nodes: namedField(
@@ -303,12 +303,12 @@ export const usersSchema = mapField('A group of users who send inference request
   until: durationField(
     'Time of the last requests. Default: early enough for all requests to finish.',
   ).optional(),
-  demand: wordField('The distributions of request gaps and request lengths.', NAME, EXACT_NAME),
-  demandModel: useField(
+  demand: patternField('The distributions of request gaps and request lengths.', NAME, EXACT_NAME),
+  demandModel: extensionUseField(
     'A demand model from an extension, which changes the gaps between requests and their sizes.',
   ).optional(),
   ...requestFields(),
-  cancelled: chanceField(
+  cancelled: probabilityField(
     'The share of requests that the user cancels if they have not ended by then. Default 0%.',
   ).optional(),
   cancelWithin: durationField(
@@ -317,7 +317,7 @@ export const usersSchema = mapField('A group of users who send inference request
     MAX_STREAM_US,
     'a time of at most 10min',
   ).optional(),
-  invalid: chanceField(
+  invalid: probabilityField(
     'The share of requests whose prompt the model rejects as too long. Default 0%.',
   ).optional(),
   asks: listField('The mix of requests.', askSchema, 1),
@@ -347,7 +347,7 @@ export const librarySchema = mapField('Definitions that scenarios can include.',
 export const scenarioSchema = mapField(
   'A scenario: a federation, its workloads, its faults and the expected results.',
   {
-    scenario: wordField('The name of the scenario.', NAME, EXACT_NAME),
+    scenario: patternField('The name of the scenario.', NAME, EXACT_NAME),
     about: text('A description for readers.').optional(),
     seed: countField('The random seed. Default 1.', 0, Number.MAX_SAFE_INTEGER).optional(),
     fidelity: fidelityField.optional(),

@@ -12,7 +12,7 @@ export interface Item<T> {
   readonly value: T | null;
 }
 
-export type Items<T> = ReadonlyMap<string, Item<T>>;
+export type SectionEntries<T> = ReadonlyMap<string, Item<T>>;
 
 /**
  * Validates sections entry by entry, so that one invalid entry does not hide errors in the others. Sections that map
@@ -29,7 +29,12 @@ export class SectionReader {
     this.problems = problems;
   }
 
-  named<T extends z.ZodType>(section: string, schema: T, name: RegExp, expected: string): Items<z.output<T>> {
+  named<T extends z.ZodType>(
+    section: string,
+    schema: T,
+    name: RegExp,
+    expected: string,
+  ): SectionEntries<z.output<T>> {
     return this.namedIn(this.sources, section, schema, name, expected);
   }
 
@@ -51,7 +56,7 @@ export class SectionReader {
     schema: T,
     name: RegExp,
     expected: string,
-  ): Items<z.output<T>> {
+  ): SectionEntries<z.output<T>> {
     const items = new Map<string, Item<z.output<T>>>();
     for (const source of sources) {
       const whole = new SourcePath(source, [section]);

@@ -15,8 +15,8 @@ import {
   type PodDeleted,
   type PodFound,
   type PodKept,
-  type PodMetadataKept,
-  type PodMetadataTold,
+  type PodMetadataAck,
+  type PodMetadataUpdate,
   type PodRead,
   type PodWrite,
   type PodWritten,
@@ -223,9 +223,9 @@ export class Transcript {
       case kinds.POD_KEPT:
         return REPLICA_REPLIES[(body as PodKept).keeping];
       case kinds.POD_LAW:
-        return (body as PodMetadataTold).law.deletion === null ? 'a policy' : 'a deletion';
+        return (body as PodMetadataUpdate).law.deletion === null ? 'a policy' : 'a deletion';
       case kinds.POD_LAW_KEPT:
-        return (body as PodMetadataKept).isDeleted ? 'gone' : 'known';
+        return (body as PodMetadataAck).isDeleted ? 'gone' : 'known';
       case kinds.POD_DELETED: {
         const { isCertified, missing } = body as PodDeleted;
         return isCertified ? 'certified' : `missing: ${missing.map((peer) => this.nameOf(peer)).join(', ')}`;

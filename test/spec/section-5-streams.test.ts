@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Use } from '../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../core/economy/ledger/documents.ts';
 import { RECEIPT } from '../../core/economy/usage/metering.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
@@ -14,8 +14,8 @@ const ROUTES = [
   ['across bridges', 'b'],
 ] as const;
 
-const receiptsOf = (rig: Rig): Use[] =>
-  rig.mail.filter(({ kind }) => kind === RECEIPT).map(({ body }) => body as Use);
+const receiptsOf = (rig: Rig): UsageRecord[] =>
+  rig.mail.filter(({ kind }) => kind === RECEIPT).map(({ body }) => body as UsageRecord);
 const usesOf = (rig: Rig): string[] => [
   ...new Set(
     [...rig.stations.values()].flatMap(({ disk }) =>

@@ -17,7 +17,7 @@ import {
   type PodDeleted,
   type PodFound,
   type PodKept,
-  type PodMetadataKept,
+  type PodMetadataAck,
   type PodRuled,
   type PodWritten,
 } from '../../core/schema/pod-records.ts';
@@ -191,7 +191,7 @@ describe('§6 Data sovereignty', () => {
       rig.sent
         .slice(from)
         .filter(({ kind, from: by }) => kind === kinds.POD_LAW_KEPT && by === host)
-        .map(({ body }) => (body as PodMetadataKept).version);
+        .map(({ body }) => (body as PodMetadataAck).version);
     tell(2);
     next();
     tell(3);

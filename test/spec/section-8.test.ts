@@ -13,7 +13,7 @@ import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { ERROR_CODES, REJECTED_RATE_LIMIT } from '../../core/schema/outcomes.ts';
 import {
   forwardingOperation,
-  mayDo,
+  isPermitted,
   OPERATIONS,
   servingOperation,
   type Operation,
@@ -72,7 +72,7 @@ describe('§8 Trust and governance', () => {
     for (const operation of Object.keys(OPERATIONS) as Operation[])
       for (const [i, may] of table[operation].split(' ').entries())
         it(`R8.1-2: ${operation} as ${TRUST_LEVELS[i + 1]}: ${may}`, () => {
-          expect(mayDo(i + 1, operation)).to.equal(may === 'yes');
+          expect(isPermitted(i + 1, operation)).to.equal(may === 'yes');
         });
 
     it('R8.1-2: a request’s minimum trust determines the permissions needed to serve and forward it', () => {

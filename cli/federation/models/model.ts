@@ -16,7 +16,7 @@ import { ModelNodes, type ModelTarget } from './nodes.ts';
 import { ProgressBar } from './progress.ts';
 import { publishModel, type PublishOptions } from './publish.ts';
 import { nextVersionToFetch, awaitOrder, describeWait, type Wait } from './wait.ts';
-import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
+import { EXIT_TEMPORARY_FAILURE, UsageError, USAGE } from '../../terminal/usage.ts';
 
 const REFUSED = 1;
 const MB = 1_000_000;
@@ -54,7 +54,7 @@ export async function runModelVerb(
       throw error;
     const { message } = error as Error;
     printError(message);
-    return isMisuse ? USAGE : error instanceof HubUnavailable ? TRY_AGAIN : REFUSED;
+    return isMisuse ? USAGE : error instanceof HubUnavailable ? EXIT_TEMPORARY_FAILURE : REFUSED;
   }
 }
 

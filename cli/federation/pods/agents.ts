@@ -5,7 +5,7 @@ import type { PodRecords } from '../../../live/client/pod-records.ts';
 import { escapeControls } from '../../terminal/lines.ts';
 import type { PodLog } from '../../../live/client/pod-log.ts';
 import { readJsonInput } from '../../terminal/files.ts';
-import { TRY_AGAIN, UsageError } from '../../terminal/usage.ts';
+import { EXIT_TEMPORARY_FAILURE, UsageError } from '../../terminal/usage.ts';
 import { explain } from '../../../core/wording/reason.ts';
 import { reasonOfJson } from '../../../core/wording/released.ts';
 
@@ -39,7 +39,7 @@ export async function showAgents(
   for (const told of found) console.log(lineOf(told));
   if (silent.length > 0) console.log(`no answer from ${silent.join(', ')}`);
   else if (found.length === 0) console.log('you have no agents');
-  return silent.length > 0 && found.length === 0 ? TRY_AGAIN : 0;
+  return silent.length > 0 && found.length === 0 ? EXIT_TEMPORARY_FAILURE : 0;
 }
 
 export async function stopAgent(agents: PodAgents, agent: string, isRevoked: boolean): Promise<number> {

@@ -20,7 +20,7 @@ import { readFromSolidServer } from '../../../live/portability/solid-server.ts';
 import type { ResourceTree } from '../../../live/portability/tree.ts';
 import { printError, counted } from '../../terminal/lines.ts';
 import { checkOutput, readInput, writeOutput } from '../../terminal/files.ts';
-import { otherTermsOf } from './policy-options.ts';
+import { describeEncryptionAndRetention } from './policy-options.ts';
 import { UsageError, USAGE } from '../../terminal/usage.ts';
 
 export interface SolidOptions {
@@ -126,7 +126,7 @@ export async function importArchive(
   });
   console.log(`${name}: ${contentsOf(archive)}, ${wasThere ? 'already present' : 'written'}`);
   console.log(`policy ${policy.terms.version}: home region ${policy.terms.homeRegion}`);
-  for (const line of otherTermsOf(policy.terms.policy)) console.log(line);
+  for (const line of describeEncryptionAndRetention(policy.terms.policy)) console.log(line);
   if (isFragile)
     console.log('Warning: only one replica exists, because no other available host satisfies the policy.');
   if (requestsLeftOut > 0)

@@ -6,7 +6,7 @@ import type { PodRecords, RecordedPod } from '../../../live/client/pod-records.t
 import { dateOf } from './access-log.ts';
 import { findExpiry } from './policy-options.ts';
 import { checkPodIsKnown } from '../../connection/owner.ts';
-import { TRY_AGAIN } from '../../terminal/usage.ts';
+import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
 
 const REFUSED = 1;
 
@@ -44,7 +44,7 @@ async function sendDeletion(
     return 0;
   }
   console.log(`${name} is deleted; not certified yet: ${missing.join(', ')} has not confirmed`);
-  return TRY_AGAIN;
+  return EXIT_TEMPORARY_FAILURE;
 }
 
 /** Hosts return a certificate only in reply to a deletion, so resend it if a host proves that the owner signed it. */
@@ -60,7 +60,7 @@ export async function showCertificate(owner: PodOwner, records: PodRecords, name
     console.error(
       `no reachable pod host knows of a deletion of ${name}; no answer from ${silent.join(', ')}`,
     );
-    return TRY_AGAIN;
+    return EXIT_TEMPORARY_FAILURE;
   }
   const expiry = findExpiry(records.pods.find(({ number }) => number === pod.number)!.policy.terms);
   console.error(

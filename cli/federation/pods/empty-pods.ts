@@ -13,7 +13,7 @@ function isUnwritten(places: readonly ReplicaState[]): boolean {
 }
 
 /** Rewrites an error's message if its cause is that no host has any data for the pod. */
-export async function explainUnwritten(
+export async function explainEmptyPod(
   error: unknown,
   owner: PodOwner,
   records: PodRecords,

@@ -12,7 +12,7 @@ import { findRunningFederation, readNodes } from '../../../live/pilot/federation
 import { printError, counted, printLine } from '../../terminal/lines.ts';
 import { gatewaysAt } from '../../connection/owner.ts';
 import { ADDRESS_PATTERN, matchesNodeName, isNodeFolder } from '../../connection/targets.ts';
-import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
+import { EXIT_TEMPORARY_FAILURE, UsageError, USAGE } from '../../terminal/usage.ts';
 import { because, explain } from '../../../core/wording/reason.ts';
 
 export interface HostOptions {
@@ -58,7 +58,7 @@ export function showHosts({ at, key }: HostOptions): Promise<number> {
         'confirm-clock',
         jumped,
       );
-    return quarantined.length + jumped.length > 0 || states.includes(null) ? TRY_AGAIN : 0;
+    return quarantined.length + jumped.length > 0 || states.includes(null) ? EXIT_TEMPORARY_FAILURE : 0;
   });
 }
 

@@ -6,7 +6,7 @@ import { hashBytes, KeyError } from '../../../live/base/identity.ts';
 import { fieldsOf, JsonError } from '../../../live/base/json-shape.ts';
 import { PodRecords, type RecordedPod } from '../../../live/client/pod-records.ts';
 import { counted, escapeControls } from '../../terminal/lines.ts';
-import { MANY_USES, PodLog } from '../../../live/client/pod-log.ts';
+import { HALF_RECEIPT_LIMIT, PodLog } from '../../../live/client/pod-log.ts';
 import { PodAgents } from '../../../live/client/pod-agents.ts';
 import {
   PodOwner,
@@ -19,19 +19,19 @@ import { startAgentFromFile, showAgents, stopAgent } from './agents.ts';
 import type { SolidOptions } from './archives.ts';
 import {
   findExpiry,
-  otherTermsOf,
-  placesOf,
+  describeEncryptionAndRetention,
+  describeRegions,
   policyOf,
   printWithTerms,
   type PolicyOptions,
 } from './policy-options.ts';
 import { deletePod, showCertificate } from './deletion.ts';
 import { showOrSetPolicy } from './policy.ts';
-import { explainUnwritten, warnOfGrant } from './empty-pods.ts';
+import { explainEmptyPod, warnOfGrant } from './empty-pods.ts';
 import { checkOutput, describeFileFault, readInput, writeOutput } from '../../terminal/files.ts';
 import { dateOf, showLog } from './access-log.ts';
 import { checkName, findGatewaysOf, gatewaysAt, identityFor } from '../../connection/owner.ts';
-import { TRY_AGAIN, UsageError, USAGE } from '../../terminal/usage.ts';
+import { EXIT_TEMPORARY_FAILURE, UsageError, USAGE } from '../../terminal/usage.ts';
 
 interface ExportOptions {
   readonly form: RdfFormatName;
@@ -71,7 +71,7 @@ export async function runPodVerb(
       ...words: readonly unknown[]
     ) => Promise<number> | number;
     return await Promise.resolve(act.call(commands, ...words)).catch(async (error: unknown) => {
-      await explainUnwritten(error, owner, records, verb, words[0]);
+      await explainEmptyPod(error, owner, records, verb, words[0]);
       throw error;
     });
   } catch (error) {
@@ -79,7 +79,7 @@ export async function runPodVerb(
       console.error(escapeControls(`${error.code}: ${error.message}`));
       if (!error.definite) console.error('The outcome is unknown. It is safe to repeat the command.');
       else if (error.retryable) console.error('Nothing was changed. Try again later.');
-      return error.retryable ? TRY_AGAIN : error.code === 'NOT_A_NODE' ? USAGE : REFUSED;
+      return error.retryable ? EXIT_TEMPORARY_FAILURE : error.code === 'NOT_A_NODE' ? USAGE : REFUSED;
     }
     const isOurs = [JsonError, KeyError, UsageError].some((kind) => error instanceof kind);
     const told = isOurs ? (error as Error).message : describeFileFault(error);
@@ -131,7 +131,10 @@ class PodCommands {
       throw error;
     }
     this.records.update(pod.number, { isBegun: true });
-    printWithTerms(`${name} created, stored ${placesOf(home, places)}`, otherTermsOf(places));
+    printWithTerms(
+      `${name} created, stored ${describeRegions(home, places)}`,
+      describeEncryptionAndRetention(places),
+    );
     return 0;
   }
 
@@ -176,7 +179,8 @@ class PodCommands {
         console.error(`Your next write replaces all ${last.size} versions: read the others first.`);
     }
     // Move receipts off the hosts now, so that a full access log does not block other readers.
-    if (found.receiptCount >= MANY_USES) await this.usesOfPods.makeRoom(this.records.find(name).number);
+    if (found.receiptCount >= HALF_RECEIPT_LIMIT)
+      await this.usesOfPods.makeRoom(this.records.find(name).number);
     return 0;
   }
 
@@ -190,7 +194,10 @@ class PodCommands {
       if (deleted.has(number)) console.log(`${name}  deleted`);
       else if (expiry !== null) console.log(`${name}  expired on ${expiry}`);
       else
-        printWithTerms(`${name}  ${placesOf(homeRegion, places)} (policy ${version})`, otherTermsOf(places));
+        printWithTerms(
+          `${name}  ${describeRegions(homeRegion, places)} (policy ${version})`,
+          describeEncryptionAndRetention(places),
+        );
       if (!isBegun) console.log('  creation was not confirmed; repeat pod create');
       console.log(`  ${this.owner.id}/${number}`);
     }
@@ -200,7 +207,7 @@ class PodCommands {
       const hosts = isQualified === true ? 'all but the former pod hosts' : 'every pod host';
       if (goneWallUs > 0) console.log(`${name}  deleted from ${hosts}, ${dateOf(goneWallUs)}`);
     }
-    return heard === null ? TRY_AGAIN : 0;
+    return heard === null ? EXIT_TEMPORARY_FAILURE : 0;
   }
 
   /** Learns of changes made on other devices. Returns the numbers of deleted pods, or null if no host answers. */
@@ -253,7 +260,7 @@ class PodCommands {
         ? 'The gateway knows of no pod host yet.'
         : `The list is incomplete: ${silent.join(', ')} ${silent.length === 1 ? 'has' : 'have'} not answered.`,
     );
-    return TRY_AGAIN;
+    return EXIT_TEMPORARY_FAILURE;
   }
 
   async grant(name: string, reader: string, days: number, purpose: string): Promise<number> {

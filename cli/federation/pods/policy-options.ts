@@ -47,7 +47,7 @@ export function hasPolicyOptions({ home, allow, require, encrypt, days, hold }: 
   return [home, allow, require, encrypt, days, hold].some((option) => option !== undefined);
 }
 
-export function placesOf(
+export function describeRegions(
   home: string,
   { allowedRegions, requiredRegion, crossBorderAllowed }: DataLocationPolicy,
 ): string {
@@ -57,7 +57,10 @@ export function placesOf(
 }
 
 /** Returns an indented line about encryption and retention, or no line if both have their defaults. */
-export function otherTermsOf({ encryptionRequired, retention }: DataLocationPolicy): string[] {
+export function describeEncryptionAndRetention({
+  encryptionRequired,
+  retention,
+}: DataLocationPolicy): string[] {
   const { maxDays, legalHold } = retention;
   const terms = [
     ...(encryptionRequired ? ['encrypted on disk'] : []),

@@ -7,14 +7,14 @@ import { confirmExpiry } from './deletion.ts';
 import {
   hasPolicyOptions,
   describeTerms,
-  otherTermsOf,
-  placesOf,
+  describeEncryptionAndRetention,
+  describeRegions,
   policyOf,
   printWithTerms,
   type PolicyOptions,
 } from './policy-options.ts';
 import { checkPodIsKnown } from '../../connection/owner.ts';
-import { TRY_AGAIN } from '../../terminal/usage.ts';
+import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
 
 const REFUSED = 1;
 /** Long enough for a restarting host to confirm a policy. */
@@ -36,7 +36,7 @@ export async function showOrSetPolicy(
   if (!hasPolicyOptions(options)) {
     const { homeRegion, policy, version } = terms;
     printWithTerms(
-      `${name} is stored ${placesOf(homeRegion, policy)} (policy ${version})`,
+      `${name} is stored ${describeRegions(homeRegion, policy)} (policy ${version})`,
       describeTerms(terms),
     );
     const known = Math.max(0, ...placed.map(({ policyVersion }) => policyVersion));
@@ -60,17 +60,20 @@ export async function showOrSetPolicy(
     records.update(pod.number, { vector: [...(await encryptContents(owner, next))] });
   const missing = await setPolicy(owner, next);
   records.update(pod.number, { policy: next as RecordedPod['policy'], isBegun: true });
-  const where = placesOf(home, places);
+  const where = describeRegions(home, places);
   if (missing.length === 0)
-    printWithTerms(`${name} is stored ${where}: confirmed by every pod host`, otherTermsOf(places));
+    printWithTerms(
+      `${name} is stored ${where}: confirmed by every pod host`,
+      describeEncryptionAndRetention(places),
+    );
   else {
     printWithTerms(
       `${name} will be stored ${where}: ${missing.join(', ')} has not confirmed`,
-      otherTermsOf(places),
+      describeEncryptionAndRetention(places),
     );
     console.log('A replica that remains where the policy forbids it will not be served.');
   }
-  return missing.length === 0 ? 0 : TRY_AGAIN;
+  return missing.length === 0 ? 0 : EXIT_TEMPORARY_FAILURE;
 }
 
 /** Sets a policy, and waits briefly for unreachable hosts. Returns the hosts that have not confirmed it. */

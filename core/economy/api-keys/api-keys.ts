@@ -37,7 +37,7 @@ import {
   spentAt,
   type ApiKeys,
   type KeysStep,
-  type Saved,
+  type SavedKeyState,
 } from './state.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 import { reasonShape } from '../../wording/reason-shape.ts';
@@ -59,7 +59,7 @@ export type KeySubmitted = Readonly<Of<typeof submittedShape>>;
 const spendShape = record({ id: keyId, tokens: integer });
 export type KeySpend = Readonly<Of<typeof spendShape>>;
 
-export const apiKeys: Feature<ApiKeys, Saved> = {
+export const apiKeys: Feature<ApiKeys, SavedKeyState> = {
   name: 'api-keys',
   state: apiKeysShape,
   disk: savedShape,

@@ -26,7 +26,7 @@ export const savedShape = record({
   key: optional(keyRecordShape),
   own: optional(record({ epoch: integer, horizonWallUs: integer, hosts: hostListShape })),
 });
-export type Saved = Of<typeof savedShape>;
+export type SavedKeyState = Of<typeof savedShape>;
 
 const entryShape = record({
   ...keyFields,
@@ -137,12 +137,12 @@ export function entriesAfter({ entries }: ApiKeys, after: number): [string, Entr
 function writeKey(step: KeysStep, id: string): number {
   const entry = step.state!.entries.get(id)!;
   entry.isDirty = false;
-  return step.keep(id, { key: recordOfEntry(entry), own: null } satisfies Saved);
+  return step.keep(id, { key: recordOfEntry(entry), own: null } satisfies SavedKeyState);
 }
 
 export function writeOwnRecord(step: KeysStep): void {
   const { epoch, horizonWallUs, hosts } = step.state!;
-  step.keep('own', { key: null, own: { epoch, horizonWallUs, hosts } } satisfies Saved);
+  step.keep('own', { key: null, own: { epoch, horizonWallUs, hosts } } satisfies SavedKeyState);
 }
 
 /**

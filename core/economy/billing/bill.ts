@@ -1,14 +1,14 @@
 import type { Peer } from '../../kernel/peers.ts';
 import { addCost, isExact, roundUp } from '../ledger/amounts.ts';
 import { dayOf, monthOf, startOfMonth, type Billing } from './calendar.ts';
-import { PURPOSES, type Tariff, type Use } from '../ledger/documents.ts';
+import { PURPOSES, type Tariff, type UsageRecord } from '../ledger/documents.ts';
 import { isAccountClosure, subscriptionAt, tokensOf, type Records } from '../ledger/records.ts';
 import { addTokens, createMeter, totalOf, type BillTotal, type Meter } from './meter.ts';
 import { findTariff } from '../ledger/tariffs.ts';
 
 /** The charge for one usage record. Storage records have no tokens. */
 export interface BillLine {
-  readonly use: Use;
+  readonly use: UsageRecord;
   /** Tokens covered by the lifeline, or used without a tariff or subscription. A record with 0 tokens uses no lifeline. */
   readonly freeTokens: number;
   readonly prepaidTokens: number;
@@ -42,7 +42,7 @@ function chargeMonth(
   billing: Billing,
   subscriber: Peer,
   month: number,
-  uses: readonly Use[],
+  uses: readonly UsageRecord[],
 ): Bill | null {
   const tariff = findFirstTariff(records, billing, subscriber, month);
   const fixedMicros = tariff?.fixedMicros ?? 0;
@@ -60,7 +60,7 @@ export function createLinePricer(
   billing: Billing,
   subscriber: Peer,
   meter: Meter,
-): (use: Use) => BillLine {
+): (use: UsageRecord) => BillLine {
   let [day, lifelines] = [-1, 0];
   return (use) => {
     const tokens = tokensOf(use);
@@ -125,7 +125,7 @@ export function billsOf(
   subscriber: Peer,
   untilWallUs: number,
 ): Bill[] | null {
-  const byMonth = new Map<number, Use[]>();
+  const byMonth = new Map<number, UsageRecord[]>();
   for (const use of records.uses.get(subscriber) ?? []) {
     const month = monthOf(billing, use.wallUs);
     const others = byMonth.get(month);

@@ -1,5 +1,5 @@
 import {
-  added,
+  addedField,
   flag,
   integer,
   list,
@@ -35,11 +35,11 @@ const useTerms = {
   cluster: name,
 };
 /** Pod storage on the day that ends at `wallUs`. Null for an inference record. */
-const mibHours = added(integer);
+const mibHours = addedField(integer);
 export const usageTermsShape = record({ ...useTerms, mibHours });
 /** A usage record for one answer or one day of pod storage, signed by the gateway or the pod host. */
 export const useShape = record({ ...useTerms, gateway: peer, signature: text(256), mibHours });
-export type Use = Readonly<Of<typeof useShape>>;
+export type UsageRecord = Readonly<Of<typeof useShape>>;
 
 export const MAX_BLOCKS = 8;
 /** Keeps the cost of 1,000 tokens within the safe integer range. */
@@ -65,7 +65,7 @@ const tariffTerms = {
   levyPpm: upTo(1_000_000),
 };
 /** Price per 1,000 MiB-hours of pod storage. Null means that storage is free. */
-const storageMicros = added(upTo(MAX_PRICE_MICROS));
+const storageMicros = addedField(upTo(MAX_PRICE_MICROS));
 export const tariffTermsShape = record({ ...tariffTerms, storageMicros });
 /** A cluster's prices (R2-8). A tariff needs the admission threshold of operator signatures, or a governance vote. */
 export const tariffShape = record({ ...tariffTerms, signatures, storageMicros });
@@ -146,6 +146,6 @@ export const ledgerDocumentShape = record({
   subscription: optional(subscriptionShape),
   payment: optional(paymentShape),
   spending: optional(spendingShape),
-  reversal: added(reversalShape),
+  reversal: addedField(reversalShape),
 } satisfies Record<string, Shape>);
 export type LedgerDocument = Readonly<Of<typeof ledgerDocumentShape>>;

@@ -9,7 +9,7 @@ import {
   type Spending,
   type Subscription,
   type Tariff,
-  type Use,
+  type UsageRecord,
 } from './documents.ts';
 import { nameOf } from './names.ts';
 import type { TariffInForce } from './tariffs.ts';
@@ -21,7 +21,7 @@ export interface Records {
   readonly payments: readonly Payment[];
   readonly spendings: readonly Spending[];
   /** Usage records per subscriber, sorted by date, then id. */
-  readonly uses: ReadonlyMap<Peer, readonly Use[]>;
+  readonly uses: ReadonlyMap<Peer, readonly UsageRecord[]>;
   /** Reversed entries by hash. The lists above omit them. */
   readonly reversed?: ReadonlyMap<string, Reversed>;
 }
@@ -57,7 +57,7 @@ export function nameOfDocument(pure: Pure, document: LedgerDocument): string {
 export function collectRecords(
   pure: Pure,
   documents: Iterable<LedgerDocument>,
-  uses: Iterable<Use> = [],
+  uses: Iterable<UsageRecord> = [],
   decided: DecidedTariffs | null = null,
 ): Records {
   const byName = new Map<string, LedgerDocument>();
@@ -182,8 +182,8 @@ function bySubscriber<T extends { readonly subscriber: Peer }>(items: readonly T
 }
 
 /** Deduplicates usage records by id and sorts them by date, then id (R2-7). */
-export function mergeUses(pure: Pure, uses: Iterable<Use>): Use[] {
-  const byId = new Map<string, Use>();
+export function mergeUses(pure: Pure, uses: Iterable<UsageRecord>): UsageRecord[] {
+  const byId = new Map<string, UsageRecord>();
   for (const use of uses) {
     const known = byId.get(use.id);
     byId.set(use.id, known === undefined ? use : mergeUse(pure, known, use));
@@ -194,7 +194,7 @@ export function mergeUses(pure: Pure, uses: Iterable<Use>): Use[] {
 }
 
 /** Picks one of two records with the same id: the smaller amount, then the lower hash, then the lower signature. */
-export function mergeUse(pure: Pure, one: Use, other: Use): Use {
+export function mergeUse(pure: Pure, one: UsageRecord, other: UsageRecord): UsageRecord {
   const less = amountOf(one) - amountOf(other);
   if (less !== 0) return less < 0 ? one : other;
   const [name, otherName] = [nameOf(pure, 'use', one), nameOf(pure, 'use', other)];
@@ -202,11 +202,11 @@ export function mergeUse(pure: Pure, one: Use, other: Use): Use {
   return one.signature <= other.signature ? one : other;
 }
 
-function amountOf(use: Use): number {
+function amountOf(use: UsageRecord): number {
   return tokensOf(use) + (use.mibHours ?? 0);
 }
 
-export function tokensOf({ contextTokens, generatedTokens }: Use): number {
+export function tokensOf({ contextTokens, generatedTokens }: UsageRecord): number {
   return contextTokens + generatedTokens;
 }
 

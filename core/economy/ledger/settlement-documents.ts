@@ -1,4 +1,4 @@
-import { added, flag, integer, list, peer, record, text, type Of } from '../../kernel/shape.ts';
+import { addedField, flag, integer, list, peer, record, text, type Of } from '../../kernel/shape.ts';
 import { documentId } from './documents.ts';
 
 /** Identifies the account between two clusters (R2-9). `left` is the cluster with the lower genesis hash. */
@@ -62,7 +62,7 @@ const remittanceTerms = {
   reference: text(128),
 };
 /** The number of times that a correction has lowered the total, or null if none. A higher revision always wins. */
-const revision = added(integer);
+const revision = addedField(integer);
 export const remittanceTermsShape = record({ ...remittanceTerms, revision });
 export const remittanceShape = record({ ...remittanceTerms, operator: peer, signature: text(256), revision });
 /** Confirms full or partial payment of a statement. An operator of the creditor cluster signs it. */

@@ -2,7 +2,7 @@ import { compareTexts } from '../../kernel/texts.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { list, record, type Of } from '../../kernel/shape.ts';
 import { NEVER_US, SECOND_US } from '../../kernel/time.ts';
-import type { AnsweredRequest, Crossed } from '../../requests/node.ts';
+import type { AnsweredRequest, CrossClusterAnswer } from '../../requests/node.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import type { Answer } from '../../schema/request-bodies.ts';
 import { nameOfRequest } from '../ledger/names.ts';
@@ -10,7 +10,7 @@ import { accountShape, crossingId, type Account } from '../ledger/settlement-doc
 import {
   accountBetween,
   batchShape,
-  countedShape,
+  batchVersionShape,
   keyOf,
   expiredBeforeUs,
   MAX_BATCH,
@@ -36,10 +36,10 @@ export const ENTRIES_SYNC = kindOf('DISCOVER', 13);
 
 export const entriesShape = record({ account: accountShape, name: crossingId, batch: batchShape });
 export type Entries = Readonly<Of<typeof entriesShape>>;
-export const entriesAckShape = record({ account: accountShape, kept: countedShape });
+export const entriesAckShape = record({ account: accountShape, kept: batchVersionShape });
 export type EntriesAck = Readonly<Of<typeof entriesAckShape>>;
 const MAX_NAMES = 2_048;
-export const entriesSyncShape = record({ account: accountShape, kept: list(countedShape, MAX_NAMES) });
+export const entriesSyncShape = record({ account: accountShape, kept: list(batchVersionShape, MAX_NAMES) });
 export type EntriesSync = Readonly<Of<typeof entriesSyncShape>>;
 
 /** How long entries are buffered before a write. A crash loses at most the entries of this interval. */
@@ -93,7 +93,7 @@ export function recordCrossing(
   step: SettlementStep,
   request: AnsweredRequest,
   { contextTokens, generatedTokens }: Answer,
-  { cluster, isServed }: Crossed,
+  { cluster, isServed }: CrossClusterAnswer,
 ): void {
   const { own, held: agreements } = step.node.bridge!.agreements;
   const peering = agreements.get(cluster)?.peering;

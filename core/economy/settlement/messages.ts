@@ -1,6 +1,6 @@
 import type { Envelope } from '../../kernel/envelope.ts';
 import type { Peer } from '../../kernel/peers.ts';
-import { drawSome } from '../../kernel/rng.ts';
+import { sampleSlice } from '../../kernel/rng.ts';
 import { flag, integer, list, optional, record, type Of } from '../../kernel/shape.ts';
 import { sendRoute, sessionWith } from '../../peering/sessions.ts';
 import { kindOf } from '../../schema/kinds.ts';
@@ -94,7 +94,7 @@ export function sendStatus(
   if (held.writing > 0 && offer === null) return;
   reach(step, account, to);
   const paid = [...held.remittances.values()].sort((left, right) => left.number - right.number);
-  const remittances = drawSome(step.node.random, paid, MAX_PAID);
+  const remittances = sampleSlice(step.node.random, paid, MAX_PAID);
   const statement = offer ?? held.statements.at(-1) ?? null;
   step.send(SETTLEMENT_STATUS, to, { account, statement, remittances, arrears });
 }

@@ -1,4 +1,4 @@
-import { noteWhy } from '../../base/send.ts';
+import { noteDecision } from '../../base/send.ts';
 import { counterpartyName } from './parties.ts';
 import type { AccountState, SettlementStep } from './state.ts';
 import { because, type Reason } from '../../wording/reason.ts';
@@ -12,5 +12,5 @@ export function noteMoney(
 ): void {
   const { node, out } = step;
   const amount = because('amount', micros, held.account.currency, why);
-  noteWhy(node, out, what, counterpartyName(node, held.account), node.self, amount);
+  noteDecision(node, out, what, counterpartyName(node, held.account), node.self, amount);
 }

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../kernel/envelope.ts';
-import { drawSome } from '../../kernel/rng.ts';
+import { sampleSlice } from '../../kernel/rng.ts';
 import { NEVER_US, SECOND_US } from '../../kernel/time.ts';
 import type { Feature } from '../../feature/feature.ts';
 import { countRefusal, REFUSAL_MISPLACED, REFUSAL_UNPEERED } from '../../base/refusals.ts';
@@ -267,7 +267,7 @@ function syncWithBridges(step: SettlementStep, held: AccountState): void {
   const { own } = node.bridge!.agreements;
   updateArrears(step, held);
   const others = rankBridges(step, held.account, own).filter((bridge) => bridge !== node.self);
-  for (const to of drawSome(node.random, others, 1)) {
+  for (const to of sampleSlice(node.random, others, 1)) {
     syncEntriesWith(step, held, to);
     sendStatus(step, held, to);
   }

@@ -43,7 +43,7 @@ export const MAX_BATCH = 128;
 export const batchShape = list(entryShape, MAX_BATCH);
 export type Batch = readonly Entry[];
 /** A batch's name and length. Batches are append-only, so the length identifies the version. */
-export const countedShape = record({ name: crossingId, count: upTo(MAX_BATCH) });
+export const batchVersionShape = record({ name: crossingId, count: upTo(MAX_BATCH) });
 
 /** Maximum pages of items per statement. */
 export const MAX_PAGES = 256;
@@ -111,7 +111,7 @@ export const settlementShape = record({
   accounts: table(text(160), accountStateShape),
   /** Pending signatures, and pending writes of other bridges' batches, by request id. */
   signing: table(integer, record({ statement: shared(statementShape), pages: pagesShape })),
-  copying: table(integer, record({ account: shared(accountShape), kept: countedShape, to: peer })),
+  copying: table(integer, record({ account: shared(accountShape), kept: batchVersionShape, to: peer })),
   /** Monotonic times. */
   nextUs: integer,
   nextRoundUs: integer,

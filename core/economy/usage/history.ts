@@ -2,7 +2,7 @@ import type { KeyRange } from '../../feature/archive.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { compareTexts } from '../../kernel/texts.ts';
 import { monthOf, startOfDay, startOfMonth, type Billing } from '../billing/calendar.ts';
-import type { Use } from '../ledger/documents.ts';
+import type { UsageRecord } from '../ledger/documents.ts';
 import { keyRangeBetween, END_US, keyOfUse, type UsageTables } from './tables.ts';
 import { Totals } from './totals.ts';
 
@@ -11,13 +11,13 @@ export class History {
   readonly subscriber: Peer;
   private readonly stored: UsageTables;
   private readonly code: string;
-  private readonly added: Use[] = [];
-  private readonly removed = new Map<string, Use>();
+  private readonly added: UsageRecord[] = [];
+  private readonly removed = new Map<string, UsageRecord>();
 
   constructor(
     stored: UsageTables,
     subscriber: Peer,
-    unstored: Iterable<{ readonly use: Use; readonly isDropped: boolean }> = [],
+    unstored: Iterable<{ readonly use: UsageRecord; readonly isDropped: boolean }> = [],
   ) {
     this.stored = stored;
     this.subscriber = subscriber;
@@ -30,7 +30,7 @@ export class History {
     }
   }
 
-  list(range: KeyRange): Use[] {
+  list(range: KeyRange): UsageRecord[] {
     const { from, before, limit, isReversed } = range;
     const stored = this.stored.list(this.code, { ...range, limit: limit + this.removed.size });
     const added = this.added.filter((use) => keyOfUse(use) >= from && keyOfUse(use) < before);
@@ -41,7 +41,7 @@ export class History {
   }
 
   /** Yields every record in a range in ascending order, reading `range.limit` records at a time. */
-  *walk(range: KeyRange): Generator<Use> {
+  *walk(range: KeyRange): Generator<UsageRecord> {
     for (let { from } = range; ;) {
       const page = this.list({ ...range, from });
       yield* page;
@@ -53,7 +53,7 @@ export class History {
   /** Sums the records dated from `fromUs` until before `endUs`. */
   totals(fromUs: number, endUs: number): Totals {
     const totals = this.stored.totals(this.code, Math.max(0, fromUs), Math.min(END_US, endUs));
-    const isIn = ({ wallUs }: Use): boolean => wallUs >= fromUs && wallUs < endUs;
+    const isIn = ({ wallUs }: UsageRecord): boolean => wallUs >= fromUs && wallUs < endUs;
     for (const use of this.removed.values()) if (isIn(use)) totals.add(Totals.of(use), -1);
     for (const use of this.added) if (isIn(use)) totals.add(Totals.of(use));
     return totals;

@@ -5,7 +5,7 @@ import type { AnsweredRequest } from '../../requests/node.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { REPLICATION, REQUESTS } from '../../schema/message-classes.ts';
 import type { Answer } from '../../schema/request-bodies.ts';
-import { useShape, type Use } from '../ledger/documents.ts';
+import { useShape, type UsageRecord } from '../ledger/documents.ts';
 import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
 import { nameOf, nameOfStep } from '../ledger/names.ts';
 import { handOverUses, usageHoldings } from './handover.ts';
@@ -50,7 +50,7 @@ import { pageFrom, USES_QUERY, USES_PAGE, usesQueryShape, usesPageShape, type Us
 export const RECEIPT = kindOf('RESPONSE', 29);
 
 /** The usage feature. Under a tariff, a gateway holds each answer until its usage record is on a disk (R2-7). */
-export const usage: Feature<Usage, Use> = {
+export const usage: Feature<Usage, UsageRecord> = {
   name: 'usage',
   state: usageShape,
   disk: useShape,
@@ -135,7 +135,10 @@ export const usage: Feature<Usage, Use> = {
 };
 
 /** Signs, stores and replicates a usage record that has no waiting answer, e.g. for storage. */
-export function countUse(step: UsageStep, use: Omit<Use, 'cluster' | 'gateway' | 'signature'>): void {
+export function recordUsage(
+  step: UsageStep,
+  use: Omit<UsageRecord, 'cluster' | 'gateway' | 'signature'>,
+): void {
   const { self, config } = step.node;
   sign(step, { ...use, cluster: config.genesis.cluster, gateway: self, signature: '' }, null);
 }
@@ -152,10 +155,10 @@ function countStep(step: UsageStep, done: StepDone): void {
   const wallUs = Math.min(beginByWallUs, step.now.wallUs);
   const id = nameOfStep(step.node.pure, done);
   if (!isCounted(step, subscriber) || findUse(step, { subscriber, id }) !== undefined) return;
-  countUse(step, { id, subscriber, wallUs, contextTokens, generatedTokens, mibHours: null });
+  recordUsage(step, { id, subscriber, wallUs, contextTokens, generatedTokens, mibHours: null });
 }
 
-function useOf(step: UsageStep, request: AnsweredRequest, answer: Answer, wallUs: number): Use {
+function useOf(step: UsageStep, request: AnsweredRequest, answer: Answer, wallUs: number): UsageRecord {
   const { node } = step;
   const { contextTokens, generatedTokens, cluster } = answer;
   return {
@@ -171,11 +174,11 @@ function useOf(step: UsageStep, request: AnsweredRequest, answer: Answer, wallUs
   };
 }
 
-function sign(step: UsageStep, use: Use, pending: Pending | null): void {
+function sign(step: UsageStep, use: UsageRecord, pending: Pending | null): void {
   usageOf(step).signing.set(step.sign(nameOf(step.node.pure, 'use', use)), { use, pending });
 }
 
-function store(step: UsageStep, use: Use): void {
+function store(step: UsageStep, use: UsageRecord): void {
   const { self } = step.node;
   startRounds(step);
   if (insertUse(step, use, self)) return;
@@ -199,7 +202,7 @@ function releaseHeldAnswer(step: UsageStep, id: string, holder: Peer): void {
 }
 
 /** Cancels the charge for an unsent answer. If the usage record may have been replicated, a zero-token one replaces it. */
-function cancelUse(step: UsageStep, use: Use): void {
+function cancelUse(step: UsageStep, use: UsageRecord): void {
   if (usageOf(step).fresh.has(use.id)) {
     sign(step, { ...use, contextTokens: 0, generatedTokens: 0, signature: '' }, null);
     return;

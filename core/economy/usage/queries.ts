@@ -3,7 +3,7 @@ import type { Peer } from '../../kernel/peers.ts';
 import { integer, list, optional, peer, record, shared, type Of } from '../../kernel/shape.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { isOperator } from '../ledger/accounts.ts';
-import { documentId, useShape, type Use } from '../ledger/documents.ts';
+import { documentId, useShape, type UsageRecord } from '../ledger/documents.ts';
 import { monthOf, startOfMonth, type Billing } from '../billing/calendar.ts';
 import { gatewaysOf, keepersOf, listUses, type UsageStep } from './state.ts';
 import { END_US, keyAt, keyOfUse } from './tables.ts';
@@ -44,7 +44,7 @@ export function pageFrom(
   if (from < 0 || from !== origin || (!mayReadAll && subscriber !== null && subscriber !== from))
     return { uses: [], next: null, keepers: [] };
   const keepers = asked === null ? [] : keepersOf(step, gatewaysOf(step), asked);
-  const uses: Use[] = [];
+  const uses: UsageRecord[] = [];
   let next: Cursor | null = null;
   for (const [place, use] of usesAfter(
     step,
@@ -65,7 +65,7 @@ function* usesAfter(
   { node, state }: UsageStep,
   subscribers: readonly Peer[],
   after: Cursor | null,
-): Generator<[Cursor, Use]> {
+): Generator<[Cursor, UsageRecord]> {
   const { pure, config } = node;
   // This fills a page and shows whether another follows, even if all pending records are hidden.
   const limit = MAX_PAGE + 1 + (state?.pending.size ?? 0);

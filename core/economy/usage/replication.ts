@@ -6,7 +6,7 @@ import { NEVER_US } from '../../kernel/time.ts';
 import { isDeparting, noteHandoverProgress } from '../../membership/affiliation.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { dayOf, monthOf, startOfMonth } from '../billing/calendar.ts';
-import { documentId, useShape, type Use } from '../ledger/documents.ts';
+import { documentId, useShape, type UsageRecord } from '../ledger/documents.ts';
 import { nameOf } from '../ledger/names.ts';
 import { isInArrears } from './quotas.ts';
 import { tokensOf } from '../ledger/records.ts';
@@ -93,7 +93,12 @@ export function startRounds(step: UsageStep): void {
 }
 
 /** Queues a usage record to be sent to its keepers after `inUs`. */
-export function queueForKeepers(step: UsageStep, use: Use, heldBy: readonly Peer[], inUs = BATCH_US): void {
+export function queueForKeepers(
+  step: UsageStep,
+  use: UsageRecord,
+  heldBy: readonly Peer[],
+  inUs = BATCH_US,
+): void {
   const usage = usageOf(step);
   const fresh = usage.fresh.get(use.id);
   const known = fresh !== undefined && tokensOf(fresh.use) === tokensOf(use) ? fresh.heldBy : [];
@@ -124,7 +129,7 @@ function pushFresh(step: UsageStep, usage: Usage): void {
     usage.nextBringUs = step.now.monoUs + RETRY_US;
     return;
   }
-  const missing = new Map<Peer, Use[]>();
+  const missing = new Map<Peer, UsageRecord[]>();
   for (const id of [...usage.fresh.keys()].sort(compareTexts)) {
     const { use, heldBy } = usage.fresh.get(id)!;
     const keepers = keepersOf(step, gateways, use.subscriber);
@@ -156,7 +161,7 @@ function resendPages(
   step: UsageStep,
   subscriber: Peer,
   keepers: readonly Peer[],
-  missing: Map<Peer, Use[]>,
+  missing: Map<Peer, UsageRecord[]>,
 ): void {
   const { node } = step;
   const { resends, fresh } = usageOf(step);
@@ -194,7 +199,7 @@ export function receiveUses(step: UsageStep, { uses }: UsesPush, from: Peer): vo
   const { pure, config } = step.node;
   const usage = usageOf(step);
   startRounds(step);
-  const stored: Use[] = [];
+  const stored: UsageRecord[] = [];
   for (const use of uses) {
     if (use.subscriber < 0) continue;
     if (!pure.verify(use.gateway, nameOf(pure, 'use', use), use.signature)) continue;
@@ -208,7 +213,7 @@ export function receiveUses(step: UsageStep, { uses }: UsesPush, from: Peer): vo
   sendAck(step, from, stored);
 }
 
-export function isOnDisk(step: UsageStep, use: Use): boolean {
+export function isOnDisk(step: UsageStep, use: UsageRecord): boolean {
   return !usageOf(step).unstored.has(use.id) && findUse(step, use) !== undefined;
 }
 
@@ -227,7 +232,7 @@ export function onReceivedStored(step: UsageStep, n: number): void {
   );
 }
 
-function sendAck(step: UsageStep, to: Peer, uses: readonly Use[]): void {
+function sendAck(step: UsageStep, to: Peer, uses: readonly UsageRecord[]): void {
   for (let i = 0; i < uses.length; i += MAX_PUSHED) {
     const some = uses.slice(i, i + MAX_PUSHED);
     const subscribers = [...new Set(some.map(({ subscriber }) => subscriber))];

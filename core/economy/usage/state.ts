@@ -19,7 +19,7 @@ import { liveMembersOf } from '../../membership/members.ts';
 import type { Step } from '../../feature/feature.ts';
 import type { KeyRange } from '../../feature/archive.ts';
 import { dayOf } from '../billing/calendar.ts';
-import { documentId, useShape, type Use } from '../ledger/documents.ts';
+import { documentId, useShape, type UsageRecord } from '../ledger/documents.ts';
 import { mergeUse } from '../ledger/records.ts';
 import { History } from './history.ts';
 import { keyRangeBetween, END_US, UsageTables } from './tables.ts';
@@ -128,7 +128,7 @@ export function readHistory<T>(
 
 const usesShape = list(useShape, Infinity);
 
-export function listUses(node: UsageStep['node'], subscriber: Peer, range: KeyRange): Use[] {
+export function listUses(node: UsageStep['node'], subscriber: Peer, range: KeyRange): UsageRecord[] {
   return readHistory(node, subscriber, usesShape, (history) => history.list(range));
 }
 
@@ -162,8 +162,8 @@ const foundShape = optional(useShape);
 /** Finds a usage record by id, whatever its date, because gateways date a retried request differently. */
 export function findUse(
   { node, state }: UsageStep,
-  { subscriber, id }: Pick<Use, 'subscriber' | 'id'>,
-): Use | undefined {
+  { subscriber, id }: Pick<UsageRecord, 'subscriber' | 'id'>,
+): UsageRecord | undefined {
   const unstored = state?.unstored.get(id);
   if (unstored?.isDropped === true) return undefined;
   const use =
@@ -172,7 +172,7 @@ export function findUse(
 }
 
 /** Merges in a usage record and writes it (R2-7). Returns false if this node has it or a version that supersedes it. */
-export function insertUse(step: UsageStep, use: Use, from: Peer): boolean {
+export function insertUse(step: UsageStep, use: UsageRecord, from: Peer): boolean {
   const usage = usageOf(step);
   const { pure, config } = step.node;
   const account = accountOf(usage, use.subscriber);
@@ -195,7 +195,7 @@ function countRequests(account: Account, day: number, more: number): void {
 }
 
 /** Deletes the record of an answer that was never sent. */
-export function retractUse(step: UsageStep, use: Use): void {
+export function retractUse(step: UsageStep, use: UsageRecord): void {
   const account = accountOf(usageOf(step), use.subscriber);
   const held = findUse(step, use) ?? use;
   countRequests(account, dayOf(step.node.config.parameters, held.wallUs), -requestsOf(held));
@@ -203,7 +203,7 @@ export function retractUse(step: UsageStep, use: Use): void {
 }
 
 /** Writes or deletes a usage record, replacing any stored or pending version. Returns the write id. */
-function writeUse(step: UsageStep, use: Use, isDropped: boolean): number {
+function writeUse(step: UsageStep, use: UsageRecord, isDropped: boolean): number {
   const { writes, unstored } = usageOf(step);
   // A superseded write may never be reported as complete.
   const superseded = unstored.get(use.id);
@@ -222,7 +222,7 @@ export function noteStored({ unstored }: Usage, n: number): void {
   }
 }
 
-export function dropUse(step: UsageStep, use: Use): void {
+export function dropUse(step: UsageStep, use: UsageRecord): void {
   const usage = usageOf(step);
   const held = findUse(step, use);
   if (held === undefined) return;

@@ -6,7 +6,7 @@ import { podId } from '../../schema/pod-terms.ts';
 import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
 import { dayOf, startOfDay } from '../billing/calendar.ts';
 import type { Ledger } from '../ledger/state.ts';
-import { countUse, usage } from './metering.ts';
+import { recordUsage, usage } from './metering.ts';
 import { nameOfPodDay } from '../ledger/names.ts';
 
 /** Pods metered per step. PAUSE_US is the delay between steps. */
@@ -75,7 +75,7 @@ function countPod(
   if (subscriber === undefined || law.deletion !== null || bytes === 0) return;
   if (subscriptionOf(node, subscriber, wallUs) === null) return;
   const hours = startOfDay(node.config.parameters, 1) / HOUR_US;
-  countUse(new Step(usage, node, now, out), {
+  recordUsage(new Step(usage, node, now, out), {
     id: nameOfPodDay(node.pure, pod, day),
     subscriber,
     wallUs,

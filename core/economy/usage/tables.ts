@@ -18,7 +18,7 @@ import { HOUR_US, NEVER_US } from '../../kernel/time.ts';
 import type { DiskWrite } from '../../schema/disk-records.ts';
 import { monthOf, startOfMonth, type Billing } from '../billing/calendar.ts';
 import { isExact } from '../ledger/amounts.ts';
-import { useShape, type Use } from '../ledger/documents.ts';
+import { useShape, type UsageRecord } from '../ledger/documents.ts';
 import { Totals } from './totals.ts';
 
 const KEY_PREFIX = 'usage/';
@@ -50,7 +50,7 @@ export function keyAt(wallUs: number): string {
 }
 
 /** Keys sort like the lines of a bill: by date, then id. */
-export function keyOfUse({ wallUs, id }: Use): string {
+export function keyOfUse({ wallUs, id }: UsageRecord): string {
   return keyAt(wallUs) + id;
 }
 
@@ -98,12 +98,12 @@ export class UsageTables<T extends Tables = Tables> {
     return undefined;
   }
 
-  find(id: string): Use | null {
+  find(id: string): UsageRecord | null {
     const document = this.findDocument(id);
     return document === undefined ? null : readDocument(this.ids, useShape, document);
   }
 
-  list(code: string, range: KeyRange): Use[] {
+  list(code: string, range: KeyRange): UsageRecord[] {
     return this.tables.scan(`u${code}`, range).map((row) => readDocument(this.ids, useShape, row)!);
   }
 
@@ -133,7 +133,7 @@ export class UsageTables<T extends Tables = Tables> {
 }
 
 /** Returns the record that a write stores, or null for a deletion or for a record that no account can have. */
-export function usageRecordIn(ids: Ids, { record }: DiskWrite): Use | null {
+export function usageRecordIn(ids: Ids, { record }: DiskWrite): UsageRecord | null {
   const use = record?.feature ? readDocument(ids, useShape, record.feature.document) : null;
   return use !== null && use.subscriber >= 0 ? use : null;
 }
@@ -164,7 +164,7 @@ class UsageWriter extends UsageTables<WritableTables> {
       for (const change of this.changes[level].values()) this.updateTotals(level, change);
   }
 
-  private put(use: Use, document: string | null): void {
+  private put(use: UsageRecord, document: string | null): void {
     const code = this.codeOf(use.subscriber) || this.openAccount(use.subscriber);
     const [hash, date] = [hashOfId(use.id), keyAt(use.wallUs)];
     const addresses = this.addressesOf(hash);

@@ -1,10 +1,10 @@
 import { Digest } from '../../kernel/digest.ts';
 import { isExact } from '../ledger/amounts.ts';
-import type { Use } from '../ledger/documents.ts';
+import type { UsageRecord } from '../ledger/documents.ts';
 import { tokensOf } from '../ledger/records.ts';
 
 /** A cancelled record has no tokens and does not count as a request. */
-export function requestsOf(use: Use): number {
+export function requestsOf(use: UsageRecord): number {
   return tokensOf(use) > 0 ? 1 : 0;
 }
 
@@ -18,7 +18,7 @@ export class Totals {
   mibHours = 0;
   private readonly sum = Object.assign(new Digest(), { high: 0, low: 0 });
 
-  static of(use: Use): Totals {
+  static of(use: UsageRecord): Totals {
     const totals = new Totals();
     totals.records = 1;
     totals.requests = requestsOf(use);

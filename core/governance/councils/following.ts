@@ -1,13 +1,13 @@
 import { CHANGES, type Change } from '../documents/changes.ts';
 import { CLUSTER } from '../documents/documents.ts';
 import type { Governance, Scopes } from '../state.ts';
-import { isOfRegion, parseJoinTarget, type Joined } from '../rules/scopes.ts';
+import { isOfRegion, parseJoinTarget, type JoinTarget } from '../rules/scopes.ts';
 
 /**
  * Returns the other decision logs that the cluster's operators have chosen to follow. Following a council includes its
  * current and former regions, whose logs a new node needs to verify the council's seats.
  */
-export function findFollowed({ scopes }: Scopes): Joined[] {
+export function findFollowedLogs({ scopes }: Scopes): JoinTarget[] {
   const own = joinsOf(scopes.get(CLUSTER)?.inForce.settled ?? []);
   const joined = own.flatMap(({ charter }) => scopes.get(charter) ?? []);
   const named = joined.flatMap((state) => joinsOf([...state.inForce.settled, ...pastOf(state)]));
@@ -21,7 +21,7 @@ function pastOf({ archive, inForce }: Governance): Change[] {
   return past.map(({ change }) => change).reverse();
 }
 
-function joinsOf(changes: readonly Pick<Change, 'what' | 'name' | 'value'>[]): Joined[] {
+function joinsOf(changes: readonly Pick<Change, 'what' | 'name' | 'value'>[]): JoinTarget[] {
   return changes.flatMap(({ what, name, value }) =>
     CHANGES[what] === 'join' && value === 1 ? (parseJoinTarget(name) ?? []) : [],
   );
@@ -31,10 +31,10 @@ function joinsOf(changes: readonly Pick<Change, 'what' | 'name' | 'value'>[]): J
 const followed = new WeakMap<Scopes, readonly Governance[]>();
 
 /** Returns the state of each followed log, the cluster's first. Unfollowed logs stay stored in case of a rejoin. */
-export function followedOf(state: Scopes): readonly Governance[] {
+export function followedLogsOf(state: Scopes): readonly Governance[] {
   let all = followed.get(state);
   if (all === undefined) {
-    const keys = [CLUSTER, ...findFollowed(state).map(({ charter }) => charter)];
+    const keys = [CLUSTER, ...findFollowedLogs(state).map(({ charter }) => charter)];
     all = keys.flatMap((key) => state.scopes.get(key) ?? []);
     followed.set(state, all);
   }

@@ -1,7 +1,7 @@
 import type { Chain } from '../log/chain.ts';
 import { CHANGES, type Change } from '../documents/changes.ts';
 import { PASSED, type Entry, type Proposal } from '../documents/documents.ts';
-import { followedOf } from './following.ts';
+import { followedLogsOf } from './following.ts';
 import type { Governance, Scopes } from '../state.ts';
 import { isOfCouncil, isOfRegion, placeOfSeat } from '../rules/scopes.ts';
 import { because, type Reason } from '../../wording/reason.ts';
@@ -41,13 +41,13 @@ export function makeSeating(chain: Chain, proposal: Proposal): Entry {
 }
 
 /** Returns false if a proposal seats a council member whose election this node cannot find in the region's log. */
-export function isProven(state: Scopes, chain: Chain, proposal: Proposal | null): boolean {
+export function isElectionProven(state: Scopes, chain: Chain, proposal: Proposal | null): boolean {
   if (proposal === null || !isSeating(chain, proposal)) return true;
   return proposal.changes.every((change) => {
     const [region] = placeOfSeat(change.name).split('.');
     const isOfIt = ({ archive }: Governance): boolean => archive.charter.scope === `region ${region}`;
     // A log that the node no longer follows still proves earlier decisions.
-    const known = followedOf(state).find(isOfIt) ?? [...state.scopes.values()].find(isOfIt);
+    const known = followedLogsOf(state).find(isOfIt) ?? [...state.scopes.values()].find(isOfIt);
     return known?.archive.chain.effects.some((effect) => isSame(effect.change, change)) === true;
   });
 }

@@ -1,5 +1,5 @@
 import {
-  added,
+  addedField,
   flag,
   integer,
   list,
@@ -230,7 +230,7 @@ export const documentShape = record({
   vote: optional(voteShape),
   decision: optional(decisionShape),
   resolution: optional(resolutionShape),
-  position: added(positionShape),
-  comment: added(commentShape),
+  position: addedField(positionShape),
+  comment: addedField(commentShape),
 } satisfies Record<string, Shape>);
 export type GovernanceDocument = Readonly<Of<typeof documentShape>>;

@@ -68,7 +68,7 @@ export const POLICY_TRACK = 'policy';
 export const EMERGENCY_TRACK = 'emergency';
 
 /** Returns true if a track may decide a change. For older charters, deciding `join` also covers `ready` and `tariff`. */
-export function doesDecide({ decides }: Pick<Track, 'decides'>, what: number): boolean {
+export function mayDecide({ decides }: Pick<Track, 'decides'>, what: number): boolean {
   // The tracks that can expel a node also decide who attests and publishes.
   if (['attestor', 'publisher'].includes(CHANGES[what]) && decides.includes(numberOfChange('node')))
     return true;

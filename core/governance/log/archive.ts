@@ -171,7 +171,7 @@ export function sortedOpenDocuments(
   return named;
 }
 
-export function openOf<S extends keyof GovernanceDocument>(
+export function openDocumentsOf<S extends keyof GovernanceDocument>(
   archive: Archive,
   sort: S,
 ): readonly NonNullable<GovernanceDocument[S]>[] {

@@ -226,7 +226,7 @@ export interface VoteSchedule {
   readonly closesWallUs: number;
 }
 
-export function timesOf(chain: Chain, id: string, proposal: Proposal, track: Track): VoteSchedule {
+export function scheduleOf(chain: Chain, id: string, proposal: Proposal, track: Track): VoteSchedule {
   const { discussionUs, ballotUs, swingUs, extensionUs } = track;
   const wasExtended = chain.outcomes.get(id) === EXTENDED;
   const fromWallUs = isDeclaration(chain, proposal) ? declaredFromWallUs(chain, proposal) : proposal.wallUs;

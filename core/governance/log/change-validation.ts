@@ -12,18 +12,12 @@ import {
   SEATS_OF_REGION,
 } from '../rules/scopes.ts';
 import { METHODS } from '../voting/seats.ts';
-import {
-  changeTrack,
-  doesDecide,
-  findTrackFault,
-  MEMBERSHIP_TRACK,
-  type Track,
-} from '../documents/tracks.ts';
+import { changeTrack, mayDecide, findTrackFault, MEMBERSHIP_TRACK, type Track } from '../documents/tracks.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 
 export function findChangeFault(change: Change, track: Track, rules: Rules): Reason | null {
   const name = CHANGES[change.what];
-  if (!doesDecide(track, change.what)) return because('wrong-track', track.name, name);
+  if (!mayDecide(track, change.what)) return because('wrong-track', track.name, name);
   return FAULTS[name](change, rules, track.name);
 }
 

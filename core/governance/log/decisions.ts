@@ -5,14 +5,14 @@ import {
   dropDocument,
   ALREADY_RECORDED,
   sortedOpenDocuments,
-  openOf,
+  openDocumentsOf,
   storeDocument,
   type Archive,
   type ArchiveContext,
 } from './archive.ts';
 import { beginChain, extendChain, isCounted, type Chain } from './chain.ts';
 import { EXTENDED, type Decision, type GovernanceDocument } from '../documents/documents.ts';
-import { FORGED, isDiscussed, isPollTimely } from './validation.ts';
+import { FORGED, acceptsComments, isPollTimely } from './validation.ts';
 import { findProposalFault, isSignedByValidator, isValidDecision } from './entries.ts';
 import { nameOf } from '../documents/hashes.ts';
 import { findEquivocations } from '../consensus/vote-groups.ts';
@@ -103,7 +103,7 @@ function isObsolete({ pure, archive }: ArchiveContext, name: string, document: G
   const height = (offer ?? vote ?? position)?.height;
   // Other nodes reject a proposal that has become invalid, so it would stay open here forever.
   if (proposal !== null) return isCounted(chain, name) || findProposalFault(pure, chain, proposal) !== null;
-  if (comment !== null) return !isDiscussed(pure, archive, comment.proposal);
+  if (comment !== null) return !acceptsComments(pure, archive, comment.proposal);
   if (height !== undefined) return height <= chain.height;
   if (appointment !== null)
     return appointment.version <= (chain.appointed.get(appointment.operator)?.version ?? 0);
@@ -118,7 +118,7 @@ function isObsolete({ pure, archive }: ArchiveContext, name: string, document: G
 
 /** Returns the known decisions that directly extend the head. More than one means a fork. */
 export function rivalsOf(archive: Archive): Decision[] {
-  return openOf(archive, 'decision').filter(({ entry }) => entry.before === archive.chain.head);
+  return openDocumentsOf(archive, 'decision').filter(({ entry }) => entry.before === archive.chain.head);
 }
 
 /** Appends known decisions until there are no more or a fork is unresolved. */
@@ -147,7 +147,7 @@ function findChosen(
   );
   const others = before.electorate.filter(({ operator }) => !liars.has(operator));
   const judges = others.length > 0 ? others : before.electorate;
-  const said = openOf(archive, 'resolution').filter(({ height }) => height === before.height + 1);
+  const said = openDocumentsOf(archive, 'resolution').filter(({ height }) => height === before.height + 1);
   return rivals.find(({ entry }) => {
     const name = nameOf(pure, 'entry', entry);
     const isChosenBy = (operator: Peer): boolean =>

@@ -1,6 +1,6 @@
 import type { Peer, Pure } from '../../kernel/peers.ts';
 import { findChangeFault } from './change-validation.ts';
-import { isCounted, quorumOfChain, seatOf, timesOf, trackOf, type Chain } from './chain.ts';
+import { isCounted, quorumOfChain, seatOf, scheduleOf, trackOf, type Chain } from './chain.ts';
 import {
   PASSED,
   REJECTED,
@@ -69,7 +69,7 @@ export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: E
   if (isSeating(chain, proposal))
     return findProposalFault(pure, chain, proposal) === null ? makeSeating(chain, proposal) : null;
   const operators = chain.electorate.map(({ operator }) => operator);
-  const { closesWallUs, earlyWallUs } = timesOf(chain, id, proposal, track);
+  const { closesWallUs, earlyWallUs } = scheduleOf(chain, id, proposal, track);
   const known = {
     ballots: heard.ballots.filter((one) => one.proposal === id),
     delegations: heard.delegations,

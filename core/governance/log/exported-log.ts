@@ -6,7 +6,7 @@ import { withOperatorTerms } from '../../trust/genesis.ts';
 import { NO_DOCUMENT, openArchive, type Archive } from './archive.ts';
 import { documentShape, type GovernanceDocument } from '../documents/documents.ts';
 import { acceptDocument } from './intake.ts';
-import { findInForce } from '../rules/effects.ts';
+import { findActiveEffects } from '../rules/effects.ts';
 import { findCharterFault } from './chain.ts';
 import { explain } from '../../wording/reason.ts';
 
@@ -49,7 +49,7 @@ export function verifyLog(
     const reason = acceptDocument(keeper, document);
     return reason === null ? [] : [{ what: describeDocument(document), reason: explain(reason) }];
   });
-  const { terms, removedNodes } = findInForce(archive.chain, wallUs);
+  const { terms, removedNodes } = findActiveEffects(archive.chain, wallUs);
   return { archive, faults, authority: withOperatorTerms(genesis, terms, removedNodes) };
 }
 

@@ -1,6 +1,6 @@
 import type { Peer, Pure } from '../../kernel/peers.ts';
-import { openOf, type Archive, type ArchiveContext } from './archive.ts';
-import { isCounted, timesOf, trackOf, type Chain } from './chain.ts';
+import { openDocumentsOf, type Archive, type ArchiveContext } from './archive.ts';
+import { isCounted, scheduleOf, trackOf, type Chain } from './chain.ts';
 import type { GovernanceDocument, Poll, Proposal } from '../documents/documents.ts';
 import { findProposalFault, isSignedByOperator, isSignedByValidator } from './entries.ts';
 import { nameOf } from '../documents/hashes.ts';
@@ -26,7 +26,7 @@ export function findDocumentFault(
     return findProposalFault(pure, chain, proposal);
   }
   if (comment !== null) {
-    if (!isDiscussed(pure, archive, comment.proposal)) return because('unknown-proposal');
+    if (!acceptsComments(pure, archive, comment.proposal)) return because('unknown-proposal');
     if (comment.text.trim() === '') return because('empty-comment');
     const isOfOne = isByOperator(chain, comment) && comment.wallUs <= now.wallUs + SKEW_US;
     return isOfOne && isSignedByOperator(pure, 'comment', comment) ? null : FORGED;
@@ -67,12 +67,12 @@ export function findDocumentFault(
 const RECENT = 16;
 
 /** Returns true if a proposal accepts comments. */
-export function isDiscussed(pure: Pure, archive: Archive, proposal: string): boolean {
+export function acceptsComments(pure: Pure, archive: Archive, proposal: string): boolean {
   const { chain, open } = archive;
   if (open.has(proposal) || [...chain.outcomes.keys()].slice(-RECENT).includes(proposal)) return true;
   if ([...chain.rfcs.values()].some((rfc) => !rfc.isInForce && rfc.proposal === proposal)) return true;
   // An entry on a contested branch may be reinstated.
-  return openOf(archive, 'decision').some(
+  return openDocumentsOf(archive, 'decision').some(
     ({ entry }) => entry.proposal !== null && nameOf(pure, 'proposal', entry.proposal) === proposal,
   );
 }
@@ -97,7 +97,7 @@ function hasBeenOperator({ charter, effects }: Chain, { operator }: { readonly o
 export function isPollTimely(chain: Chain, proposal: Proposal, poll: Poll): boolean {
   const track = trackOf(chain, proposal);
   if (track === undefined) return false;
-  const { earlyWallUs, closesWallUs } = timesOf(chain, poll.proposal, proposal, track);
+  const { earlyWallUs, closesWallUs } = scheduleOf(chain, poll.proposal, proposal, track);
   if (poll.isEarly) return earlyWallUs !== null && poll.wallUs >= earlyWallUs;
   const operators = chain.electorate.map(({ operator }) => operator);
   const fromWallUs = Math.max(closesWallUs, extensionEndWallUs(chain, poll.proposal, track));

@@ -1,5 +1,5 @@
 import {
-  added,
+  addedField,
   flag,
   integer,
   list,
@@ -46,13 +46,13 @@ export const activeEffectsShape = record({
   removedNodes: list(peer, MAX_SETTLED),
   untilWallUs: integer,
   /** The keys that were named or dismissed as attestors and publishers. Null if there are none. */
-  roles: added(list(record({ what: upTo(CHANGES.length - 1), key: peer, isHeld: flag }), MAX_SETTLED)),
+  roles: addedField(list(record({ what: upTo(CHANGES.length - 1), key: peer, isHeld: flag }), MAX_SETTLED)),
   /** The node removals that have taken effect, oldest first, including those that have ended. Null if there are none. */
-  removals: added(list(record({ node: peer, fromWallUs: integer }), MAX_SETTLED)),
+  removals: addedField(list(record({ node: peer, fromWallUs: integer }), MAX_SETTLED)),
 });
 export type ActiveEffects = Readonly<Of<typeof activeEffectsShape>>;
 
-export function findInForce(chain: Chain, wallUs: number): ActiveEffects {
+export function findActiveEffects(chain: Chain, wallUs: number): ActiveEffects {
   const { effects, untilWallUs } = rulesAt(chain, chain.effects, wallUs);
   const all = [...effects.values()];
   const settled = all

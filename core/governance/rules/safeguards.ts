@@ -5,7 +5,7 @@
  * meaning, and every release counts a vote in the same way.
  */
 import { numberOfChange, type ChangeName } from '../documents/changes.ts';
-import { CLUSTER_TRACKS, doesDecide, MAJORITY_PPM, type Track } from '../documents/tracks.ts';
+import { CLUSTER_TRACKS, mayDecide, MAJORITY_PPM, type Track } from '../documents/tracks.ts';
 
 /** `confirm` is included because it can make an emergency removal permanent. */
 const CHANGES_OF_CONTROL: readonly ChangeName[] = [
@@ -41,6 +41,6 @@ export const SAFEGUARDED_TRACKS: readonly Track[] = [
 export function lacksMajorityRule(track: Track): boolean {
   // A high quorum is no substitute, because abstentions count towards it.
   return (
-    track.yesPpm < MAJORITY_PPM && CHANGES_OF_CONTROL.some((name) => doesDecide(track, numberOfChange(name)))
+    track.yesPpm < MAJORITY_PPM && CHANGES_OF_CONTROL.some((name) => mayDecide(track, numberOfChange(name)))
   );
 }

@@ -59,12 +59,12 @@ export function regionsOf(scope: string): string[] {
 }
 
 /** The target of a `join` change: a log's scope and charter hash. */
-export interface Joined {
+export interface JoinTarget {
   readonly scope: string;
   readonly charter: string;
 }
 
-export function parseJoinTarget(name: string): Joined | null {
+export function parseJoinTarget(name: string): JoinTarget | null {
   const [scope, charter = ''] = name.split('@');
   return charter !== '' && (REGION.test(scope) || COUNCIL.test(scope)) ? { scope, charter } : null;
 }

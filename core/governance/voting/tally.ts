@@ -114,7 +114,7 @@ export function hasQuorum({ quorumPpm }: Track, turnout: number, electorate: num
 }
 
 /** Returns the turnout and the number of yes votes that this count needs to pass. */
-export function findNeeded(
+export function findVotesNeeded(
   track: Track,
   { yes, no, abstained, electorate }: Count,
 ): [votes: number, yes: number] {

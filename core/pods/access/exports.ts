@@ -2,9 +2,9 @@ import type { Now } from '../../kernel/time.ts';
 import type { Node } from '../node.ts';
 import { hasLease } from '../metadata/lease.ts';
 import { isDeletedOrExpired } from '../metadata/metadata.ts';
-import { mayHold, type Place } from '../base/placement.ts';
+import { mayHold, type PlacementHost } from '../base/placement.ts';
 import type { PodCopy } from '../../schema/pod-records.ts';
-import { ruleOf, type PodEntry, type PodHost } from '../base/state.ts';
+import { placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 
 export function isFullyEncrypted(copy: PodCopy | null): boolean {
   return (copy?.versions ?? []).every(({ content }) => content.keyId !== 0);
@@ -25,7 +25,7 @@ export function mayExport(
   pods: PodHost,
   entry: PodEntry,
   now: Now,
-  place: Place | undefined,
+  place: PlacementHost | undefined,
   byWallUs: number,
 ): boolean {
   return !awaitsEncryption(entry) && mayOffer(node, pods, entry, now, place, byWallUs);
@@ -37,10 +37,10 @@ export function mayOffer(
   pods: PodHost,
   entry: PodEntry,
   now: Now,
-  place: Place | undefined,
+  place: PlacementHost | undefined,
   byWallUs: number,
 ): boolean {
-  const rule = ruleOf(entry.law);
+  const rule = placementRuleOf(entry.law);
   if (pods.isQuarantined) return false;
   if (rule === null || place === undefined || isDeletedOrExpired(entry, now) || !pods.isCircleStored)
     return false;

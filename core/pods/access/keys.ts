@@ -38,7 +38,7 @@ import {
   NO_CONSENT_LOG,
   save,
 } from '../metadata/metadata.ts';
-import { placesOfPeerHosts, mayHaveKey, mayHold, ownPlace, type Place } from '../base/placement.ts';
+import { placesOfPeerHosts, mayHaveKey, mayHold, ownPlace, type PlacementHost } from '../base/placement.ts';
 import { currentVersionsOf } from '../../schema/pod-version.ts';
 import {
   ALL_VERSIONS,
@@ -56,7 +56,7 @@ import {
   KEY_FOR_READ,
   KEY_FOR_GATEWAY,
   KEY_FOR_HOST,
-  ruleOf,
+  placementRuleOf,
   KEY_IMPORT,
   WAITING,
   type KeyRequest,
@@ -193,7 +193,7 @@ function findKeyFault(
     return fault(NOT_READY, because('keys-busy'));
   if (pods.keyAsks.size >= node.config.parameters.maxPodRequests)
     return fault(OVERLOADED, because('key-request-limit'));
-  const rule = ruleOf({ pod, policy, deletion: null, book: NO_CONSENT_LOG } as PodEntry['law'])!;
+  const rule = placementRuleOf({ pod, policy, deletion: null, book: NO_CONSENT_LOG } as PodEntry['law'])!;
   if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, because('gateway-region'));
   return findDecryptFault(node, now, wanted, terms.owner, pod, envelope);
 }
@@ -207,7 +207,7 @@ function askWrap(node: Node, pods: PodHost, out: Outbox, ask: KeyRequest): void 
  * Sends a reader the pod's contents, with their keys wrapped for the requesting node. The caller has just authorised
  * the read. Wrapping is asynchronous, so `continueRead` authorises it again after each key.
  */
-export function sendFound(
+export function sendPodContents(
   node: Node,
   pods: PodHost,
   now: Now,
@@ -263,7 +263,7 @@ export function pushKeys(
   entry: PodEntry,
   now: Now,
   out: Outbox,
-  targets: readonly Place[],
+  targets: readonly PlacementHost[],
   byWallUs: number,
 ): void {
   if (entry.keys.length === 0 || entry.destroying !== 0) return;
@@ -298,7 +298,7 @@ export function onPodKeyCopy(node: Node, pods: PodHost, now: Now, out: Outbox, e
   const { policy, key, byWallUs } = envelope.body as PodKeyCopied;
   const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
   const entry = learnMetadata(node, pods, now, out, { pod, policy, deletion: null, book: NO_CONSENT_LOG });
-  const rule = entry === null ? null : ruleOf(entry.law);
+  const rule = entry === null ? null : placementRuleOf(entry.law);
   const own = ownPlace(node, now);
   const isAsked = byWallUs > 0 && now.wallUs < byWallUs + WALL_SKEW_BOUND_US;
   const isWelcome =
@@ -344,7 +344,7 @@ function acknowledgeKeys(
 }
 
 /** Handles the result of creating or importing a key. A key id of 0 means that the key could not be stored. */
-export function onKeyed(node: Node, pods: PodHost, out: Outbox, { n, body }: Envelope): PodEntry | null {
+export function onKeyStored(node: Node, pods: PodHost, out: Outbox, { n, body }: Envelope): PodEntry | null {
   const { pod, keyId } = body as Keyed;
   const entry = pods.entries.get(pod);
   if (entry === undefined) return null;
@@ -408,7 +408,7 @@ function continueRead(
 ): void {
   const read = ask.read as PodRead;
   const wrong = findUseFault(node, pods, now, read, ask, entry, true);
-  if (wrong === null) sendFound(node, pods, now, out, entry, ask, read, ask.wrapped);
+  if (wrong === null) sendPodContents(node, pods, now, out, entry, ask, read, ask.wrapped);
   else {
     const refused = { code: wrong.code, retryAfterUs: 500_000, detail: wrong.detail, struck: [] };
     replyTo(node, out, ask, REFUSED, refused);

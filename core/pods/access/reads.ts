@@ -34,7 +34,7 @@ import { fault, GONE, type Fault } from '../base/errors.ts';
 import { hasLease, leaseLeftUs } from '../metadata/lease.ts';
 import { goneFault, isDeletedOrExpired } from '../metadata/metadata.ts';
 import { allocateReceiptDot } from '../base/counters.ts';
-import { sharersOf } from '../base/placement.ts';
+import { hostsSharingLimits } from '../base/placement.ts';
 import { hasCounterRoom, hasRoom, shareOfLimit, spentAt } from '../base/receipts.ts';
 import type {
   PodCheck,
@@ -45,7 +45,7 @@ import type {
   PodRead,
   Receipt,
 } from '../../schema/pod-records.ts';
-import { ruleOf, type PodEntry, type PodHost } from '../base/state.ts';
+import { placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { currentVersionsOf, type Version } from '../../schema/pod-version.ts';
 import { because } from '../../wording/reason.ts';
 
@@ -171,7 +171,7 @@ function authoriseKnownRead(
   if (entry === undefined) return fault(NO_CAPABLE_NODE, because('unknown-pod'));
   if (pods.isQuarantined) return QUARANTINED;
   if (isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
-  const rule = ruleOf(entry.law);
+  const rule = placementRuleOf(entry.law);
   if (rule === null || entry.copy === null || entry.wanted === null)
     return fault(NO_CAPABLE_NODE, because('no-replica'));
   if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, because('reader-region'));
@@ -207,7 +207,7 @@ function findCountFault(
     !hasCounterRoom(copy, limits, confirmedTime(pods, now).wallUs - 2 * WALL_SKEW_BOUND_US)
   )
     return fault(OVERLOADED, because('counted-consent-limit'));
-  const holders = sharersOf(node, pods, now, entry.pod, ruleOf(entry.law)!);
+  const holders = hostsSharingLimits(node, pods, now, entry.pod, placementRuleOf(entry.law)!);
   const isSpent = limits.some(
     ({ under, most }) => spentAt(copy.spent, under, node.self) >= shareOfLimit(most, holders, node.self),
   );

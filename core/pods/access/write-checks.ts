@@ -6,12 +6,12 @@ import { findPodPolicyFault } from '../../schema/pod-documents.ts';
 import type { PodPolicy } from '../../schema/pod-terms.ts';
 import { DEADLINE_EXCEEDED, NO_ELIGIBLE_NODE, NOT_ADMITTED } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
-import { fault, findPrimaryFault, GONE, noRoom, type Fault } from '../base/errors.ts';
+import { fault, findPrimaryFault, GONE, capacityFault, type Fault } from '../base/errors.ts';
 import { exceedsPodShare } from '../base/fair-share.ts';
 import { isFullyEncrypted } from './exports.ts';
 import { goneFault, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
 import type { PodMetadata } from '../../schema/pod-records.ts';
-import { ruleOf, type PodEntry, type PodHost } from '../base/state.ts';
+import { placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { because } from '../../wording/reason.ts';
 
 /** Checks that the sender owns the pod, the request is unexpired, the policy is current and the pod is not deleted. */
@@ -45,8 +45,8 @@ export function findLegalHoldFault({ terms }: PodPolicy, entry: PodEntry | undef
 export function findNewPodFault(node: Node, pods: PodHost, now: Now, pod: string, owner: Peer): Fault | null {
   if (pods.entries.has(pod)) return null;
   const unpaid = node.hooks.findAccountFault(node, now, owner, 0, 1);
-  if (unpaid !== null) return noRoom(unpaid);
-  return exceedsPodShare(node, pods, owner) ? noRoom(because('owner-pod-share')) : null;
+  if (unpaid !== null) return capacityFault(unpaid);
+  return exceedsPodShare(node, pods, owner) ? capacityFault(because('owner-pod-share')) : null;
 }
 
 /** Merges a write's policy. Returns the pod's entry if this host is the primary, otherwise the error. */
@@ -62,8 +62,8 @@ export function openPod(
   if (unpaid !== null) return unpaid;
   const metadata = { pod, policy: policy as PodMetadata['policy'], deletion: null, book: NO_CONSENT_LOG };
   const entry = learnMetadata(node, pods, now, out, metadata);
-  if (entry === null) return noRoom(because('pod-limit'));
-  const rule = ruleOf(entry.law);
+  if (entry === null) return capacityFault(because('pod-limit'));
+  const rule = placementRuleOf(entry.law);
   if (rule === null || isDeletedOrExpired(entry, now)) return GONE;
   return findPrimaryFault(node, pods, now, pod, rule) ?? entry;
 }

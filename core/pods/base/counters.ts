@@ -24,7 +24,7 @@ function above(dot: Dot, { uses }: HostUseCounter): Dot {
   return { ...dot, n: Math.max(dot.n, uses + 1) };
 }
 
-export function numberWrite(node: Node, entry: PodEntry, context: Vector): Dot {
+export function allocateWriteDot(node: Node, entry: PodEntry, context: Vector): Dot {
   const last = lastCount(node, entry, WRITES);
   return above(nextDot(context, entry.wanted?.versions ?? [], node.self, last.epoch), last);
 }
@@ -35,7 +35,7 @@ export function allocateReceiptDot(node: Node, entry: PodEntry): Dot {
 }
 
 /** Returns the base for a merge: the current replica, or else the saved use counters, or else null. */
-export function baseOf({ wanted, counted }: PodEntry): PodCopy | null {
+export function mergeBaseOf({ wanted, counted }: PodEntry): PodCopy | null {
   const spent = counted.filter(({ under }) => under !== WRITES && under !== RECEIPTS);
   return wanted !== null || spent.length === 0 ? wanted : { ...EMPTY_COPY, spent };
 }
@@ -43,7 +43,7 @@ export function baseOf({ wanted, counted }: PodEntry): PodCopy | null {
 export function saveCounters(node: Node, entry: PodEntry, copy: PodCopy): void {
   const held = { ...entry, wanted: copy as PodEntry['copy'] };
   const own = [
-    { under: WRITES, ...numberWrite(node, held, []) },
+    { under: WRITES, ...allocateWriteDot(node, held, []) },
     { under: RECEIPTS, ...allocateReceiptDot(node, held) },
   ].map(({ under, host, epoch, n }) => ({ under, host, epoch, uses: n - 1 }));
   const uses = copy.spent.filter(({ host }) => host === node.self);

@@ -13,7 +13,7 @@ import {
   OVERLOADED,
   type ErrorCode,
 } from '../../schema/outcomes.ts';
-import { eligiblePlaces, isAlive, mayBeSecond, mayHold, mayBePrimary, ownPlace } from './placement.ts';
+import { eligibleHosts, isAlive, canBeSecondReplica, mayHold, mayBePrimary, ownPlace } from './placement.ts';
 import type { PodHost } from './state.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 
@@ -31,13 +31,13 @@ export function fault(code: ErrorCode, detail: Reason): Fault {
 /** Waiting does not free storage, so the retry delay is longer than any pod request's deadline. */
 const ROOM_AFTER_US = 60_000_000;
 
-export function noRoom(detail: Reason): Fault {
+export function capacityFault(detail: Reason): Fault {
   return { code: OVERLOADED, detail, retryAfterUs: ROOM_AFTER_US };
 }
 
 export function diskFault(condition: number): Fault {
   return condition === DISK_FULL
-    ? noRoom(because('pod-disk-full'))
+    ? capacityFault(because('pod-disk-full'))
     : fault(OVERLOADED, because('pod-disk-failed'));
 }
 
@@ -64,13 +64,13 @@ export function findPrimaryFault(
   if (!isDurablePlace(rule, region)) return fault(NO_CAPABLE_NODE, because('primary-region'));
   if (!mayHold(rule, own) || !mayBePrimary(rule, own))
     return fault(NO_CAPABLE_NODE, because('primary-trust', own.level));
-  const places = eligiblePlaces(node, pods.peerHosts, now, pod, rule);
+  const places = eligibleHosts(node, pods.peerHosts, now, pod, rule);
   const first = places.find(({ peer }) => isAlive(node, peer));
   if (first !== undefined && first.peer !== node.self)
     return fault(NO_CAPABLE_NODE, because('other-primary'));
   const hasSecond = places.some(
     (place) =>
-      place.peer !== node.self && mayBeSecond(rule, place, rule.isSealed) && isAlive(node, place.peer),
+      place.peer !== node.self && canBeSecondReplica(rule, place, rule.isSealed) && isAlive(node, place.peer),
   );
   if (rule.required === null || hasSecond) return null;
   return fault(

@@ -7,7 +7,7 @@ import { LEFT, SUSPECT } from '../../membership/member.ts';
 import type { Outbox } from '../../kernel/envelope.ts';
 import * as kinds from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
-import { noteWhy } from '../../base/send.ts';
+import { noteDecision } from '../../base/send.ts';
 import { allowsStorage, type PlaceRule } from '../../schema/location-policy.ts';
 import {
   isAlive,
@@ -16,10 +16,17 @@ import {
   mayHold,
   ownPlace,
   placesOf,
-  rankPlaces,
-  type Place,
+  rankHosts,
+  type PlacementHost,
 } from './placement.ts';
-import { awaitedFor, CONTINUE_OPERATION, ruleOf, type PodEntry, type PodHost, type Task } from './state.ts';
+import {
+  awaitedFor,
+  CONTINUE_OPERATION,
+  placementRuleOf,
+  type PodEntry,
+  type PodHost,
+  type Task,
+} from './state.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 
 /** Reports pod placement and its reasons to the observer. Nothing here affects the host's behaviour. */
@@ -28,13 +35,13 @@ export function notePlacement(
   node: Node,
   pods: PodHost,
   entry: PodEntry,
-  holders: readonly Place[],
+  holders: readonly PlacementHost[],
   now: Now,
   out: Outbox,
 ): void {
-  const rule = ruleOf(entry.law);
+  const rule = placementRuleOf(entry.law);
   if (rule === null) return;
-  const others = rankPlaces(node, entry.pod, placesOf(node, pods.peerHosts, now)).map((place) => ({
+  const others = rankHosts(node, entry.pod, placesOf(node, pods.peerHosts, now)).map((place) => ({
     peer: place.peer,
     cluster: place.region,
     reason: placementOf(node, pods, entry, holders, now, rule, place),
@@ -44,7 +51,7 @@ export function notePlacement(
     fingerprint = mixInteger(mixInteger(fingerprint, node.pure.rank(peer)), reason);
   if (fingerprint === entry.placed) return;
   entry.placed = fingerprint;
-  noteWhy(
+  noteDecision(
     node,
     out,
     kinds.NOTE_POD_PLACED,
@@ -59,10 +66,10 @@ function placementOf(
   node: Node,
   pods: PodHost,
   entry: PodEntry,
-  holders: readonly Place[],
+  holders: readonly PlacementHost[],
   now: Now,
   rule: PlaceRule,
-  place: Place,
+  place: PlacementHost,
 ): number {
   const { peer, region } = place;
   if (holders.some((holder) => holder.peer === peer))
@@ -93,14 +100,21 @@ export function noteStored(
   if (!had) {
     const bringer = tasks.find(({ what }) => what !== CONTINUE_OPERATION);
     const isOwners = tasks.some(({ what }) => what === CONTINUE_OPERATION);
-    noteWhy(node, out, kinds.NOTE_POD_KEPT, entry.pod, isOwners ? node.self : (bringer?.to ?? node.self), '');
-  } else noteWhy(node, out, kinds.NOTE_POD_GONE, entry.pod, node.self, reasonGone(node, entry, isOver));
+    noteDecision(
+      node,
+      out,
+      kinds.NOTE_POD_KEPT,
+      entry.pod,
+      isOwners ? node.self : (bringer?.to ?? node.self),
+      '',
+    );
+  } else noteDecision(node, out, kinds.NOTE_POD_GONE, entry.pod, node.self, reasonGone(node, entry, isOver));
 }
 
 function reasonGone(node: Node, entry: PodEntry, isOver: boolean): Reason {
   if (entry.law.deletion !== null) return because('deleted-by-owner');
   if (isOver) return because('retention-ended');
-  const rule = ruleOf(entry.law);
+  const rule = placementRuleOf(entry.law);
   if (rule === null) return because('no-policy');
   const { region } = node.config.manifest;
   if (!allowsStorage(rule, region)) return because('host-outside-policy', describeRule(entry, rule), region);
@@ -110,7 +124,7 @@ function reasonGone(node: Node, entry: PodEntry, isOver: boolean): Reason {
 
 /** Reports, once, a replica that has violated its policy for longer than `podMoveUs` (R6.1-6). */
 export function noteMisplaced(node: Node, entry: PodEntry, now: Now, out: Outbox): void {
-  const rule = ruleOf(entry.law);
+  const rule = placementRuleOf(entry.law);
   const here = { ...ownPlace(node, now), isLeaving: false };
   if (entry.copy === null || rule === null || mayHold(rule, here)) {
     entry.astrayUs = 0;
@@ -121,11 +135,11 @@ export function noteMisplaced(node: Node, entry: PodEntry, now: Now, out: Outbox
   if (entry.isAstrayTold || now.monoUs - entry.astrayUs < node.config.parameters.podMoveUs) return;
   entry.isAstrayTold = true;
   const why = because('replica-outside-policy', describeRule(entry, rule), here.region);
-  noteWhy(node, out, kinds.NOTE_POD_ASTRAY, entry.pod, node.self, why);
+  noteDecision(node, out, kinds.NOTE_POD_ASTRAY, entry.pod, node.self, why);
 }
 
 export function noteDeclined(node: Node, out: Outbox, pod: string, from: Peer, why: Reason): void {
-  noteWhy(node, out, kinds.NOTE_POD_DECLINED, pod, from, why);
+  noteDecision(node, out, kinds.NOTE_POD_DECLINED, pod, from, why);
 }
 
 export function notePending(
@@ -141,7 +155,7 @@ export function notePending(
     reason: absenceOf(node, peer),
   }));
   const why = because('deletion-unconfirmed', missing.length, awaitedFor(pods, entry).length);
-  noteWhy(node, out, kinds.NOTE_POD_PENDING, entry.pod, node.self, why, others);
+  noteDecision(node, out, kinds.NOTE_POD_PENDING, entry.pod, node.self, why, others);
 }
 
 function absenceOf(node: Node, peer: Peer): number {

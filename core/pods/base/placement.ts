@@ -7,13 +7,13 @@ import { ALIVE, LEFT } from '../../membership/member.ts';
 import type { Node } from '../node.ts';
 import { allowsStorage, isDurablePlace, type PlaceRule } from '../../schema/location-policy.ts';
 import { effectiveTrust, ownTrust, VERIFIED } from '../../trust/attestation.ts';
-import { mayDo } from '../../trust/permissions.ts';
-import { holdersRuleOf, type PeerHosts, type PodEntry, type PodHost } from './state.ts';
+import { isPermitted } from '../../trust/permissions.ts';
+import { replicaRuleOf, type PeerHosts, type PodEntry, type PodHost } from './state.ts';
 import { attestationsInForce } from '../../trust/ruled-levels.ts';
 import { isAttestor } from '../../trust/authority.ts';
 
 /** A pod host with the properties that placement depends on. */
-export interface Place {
+export interface PlacementHost {
   readonly peer: Peer;
   readonly region: string;
   /** Effective trust level. */
@@ -23,7 +23,7 @@ export interface Place {
 }
 
 /** Orders hosts for a pod by rendezvous hashing, so adding or removing a host does not reorder the others. */
-export function rankPlaces<P extends Pick<Place, 'peer'>>(
+export function rankHosts<P extends Pick<PlacementHost, 'peer'>>(
   node: Node,
   pod: string,
   places: readonly P[],
@@ -34,7 +34,7 @@ export function rankPlaces<P extends Pick<Place, 'peer'>>(
   return places.toSorted((left, right) => weightOf(right) - weightOf(left) || rankOf(left) - rankOf(right));
 }
 
-export function ownPlace(node: Node, now: Now): Place {
+export function ownPlace(node: Node, now: Now): PlacementHost {
   const { region, podStorage } = node.config.manifest;
   return {
     peer: node.self,
@@ -46,8 +46,8 @@ export function ownPlace(node: Node, now: Now): Place {
 }
 
 /** Returns the hosts that have reported their region. Attestations and rulings cap their claimed trust levels (R4-4). */
-export function placesOfPeerHosts({ config }: Node, peerHosts: PeerHosts, now: Now): Place[] {
-  const places: Place[] = [];
+export function placesOfPeerHosts({ config }: Node, peerHosts: PeerHosts, now: Now): PlacementHost[] {
+  const places: PlacementHost[] = [];
   for (const [peer, { region, trust, attestations, agreement, isLeaving }] of peerHosts) {
     const inForce = attestationsInForce(config, peer, attestations);
     const level = effectiveTrust(now, { claimedTrust: trust }, inForce);
@@ -65,33 +65,33 @@ export function countUnreported(node: Node, peerHosts: PeerHosts): number {
 }
 
 /** Returns this host and all hosts that have reported their region. */
-export function placesOf(node: Node, peerHosts: PeerHosts, now: Now): Place[] {
+export function placesOf(node: Node, peerHosts: PeerHosts, now: Now): PlacementHost[] {
   return [ownPlace(node, now), ...placesOfPeerHosts(node, peerHosts, now)];
 }
 
 /** Returns true if the policy, trust level and encryption support allow a replica there (R6.1-1, R6.1-4, R8.1-2). */
-export function mayHold(rule: PlaceRule, { region, level, seals, isLeaving }: Place): boolean {
+export function mayHold(rule: PlaceRule, { region, level, seals, isLeaving }: PlacementHost): boolean {
   if (isLeaving) return false;
   const operation = rule.isSealed ? 'hold-sealed-replica' : 'process-personal';
   return (
     allowsStorage(rule, region) &&
-    mayDo(level, operation) &&
+    isPermitted(level, operation) &&
     (seals || !(rule.isSealed || rule.needsKey === true))
   );
 }
 
 /** Returns true if a host may have a pod's key. That needs the same trust level as holding plaintext (R8.1-2). */
-export function mayHaveKey({ level, seals }: Place): boolean {
-  return seals && mayDo(level, 'process-personal');
+export function mayHaveKey({ level, seals }: PlacementHost): boolean {
+  return seals && isPermitted(level, 'process-personal');
 }
 
 /** Returns true if an eligible host may also be the primary. */
-export function mayBePrimary(rule: PlaceRule, { region, level }: Place): boolean {
-  return isDurablePlace(rule, region) && mayDo(level, 'hold-primary');
+export function mayBePrimary(rule: PlaceRule, { region, level }: PlacementHost): boolean {
+  return isDurablePlace(rule, region) && isPermitted(level, 'hold-primary');
 }
 
 /** Returns true if a replica on an eligible host counts as a write's second replica (R6.1-6). */
-export function mayBeSecond(rule: PlaceRule, place: Place, isSealed: boolean): boolean {
+export function canBeSecondReplica(rule: PlaceRule, place: PlacementHost, isSealed: boolean): boolean {
   return isDurablePlace(rule, place.region) && (!isSealed || mayHaveKey(place));
 }
 
@@ -99,23 +99,23 @@ export function mayBeSecond(rule: PlaceRule, place: Place, isSealed: boolean): b
  * Returns a host's placement tier, lowest first: possible primaries, durable regions, others (R6.1-6). Hosts that may
  * not have the key come last, because their replicas are useless once the key is lost.
  */
-function tierOf(rule: PlaceRule, place: Place): number {
+function tierOf(rule: PlaceRule, place: PlacementHost): number {
   if (mayBePrimary(rule, place)) return 0;
   return (isDurablePlace(rule, place.region) ? 1 : 2) + (rule.isSealed && !mayHaveKey(place) ? 2 : 0);
 }
 
 /** Returns the eligible hosts in preference order. Other hosts in quarantine accept no replicas and are omitted. */
-export function eligiblePlaces(
+export function eligibleHosts(
   node: Node,
   peerHosts: PeerHosts,
   now: Now,
   pod: string,
   rule: PlaceRule,
-): Place[] {
+): PlacementHost[] {
   const may = placesOf(node, peerHosts, now).filter(
     (place) => mayHold(rule, place) && peerHosts.get(place.peer)?.isQuarantined !== true,
   );
-  return rankPlaces(node, pod, may).sort((left, right) => tierOf(rule, left) - tierOf(rule, right));
+  return rankHosts(node, pod, may).sort((left, right) => tierOf(rule, left) - tierOf(rule, right));
 }
 
 /**
@@ -123,7 +123,13 @@ export function eligiblePlaces(
  * Absent, departing, demoted and unknown hosts all keep a share, so that no share is assigned twice. A host that has
  * left keeps none, because it has handed over its counts with its replicas.
  */
-export function sharersOf(node: Node, pods: PodHost, now: Now, pod: string, rule: PlaceRule): Peer[] {
+export function hostsSharingLimits(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  pod: string,
+  rule: PlaceRule,
+): Peer[] {
   const heard = placesOf(node, pods.peerHosts, now).map((place) => beforeDemotion(node, pods, now, place));
   const able = pods.circle.flatMap((peer) => {
     if (hasDeparted(node, peer)) return [];
@@ -132,7 +138,7 @@ export function sharersOf(node: Node, pods: PodHost, now: Now, pod: string, rule
     const canGive = mayHold(rule, { ...place, isLeaving: false }) && (!rule.isSealed || mayHaveKey(place));
     return canGive ? [{ peer, tier: tierOf(rule, place) }] : [];
   });
-  return rankPlaces(node, pod, able)
+  return rankHosts(node, pod, able)
     .sort((left, right) => left.tier - right.tier)
     .slice(0, node.config.parameters.podCopies)
     .map(({ peer }) => peer);
@@ -157,10 +163,10 @@ export function desiredHolders(
   now: Now,
   pod: string,
   rule: PlaceRule,
-  isIdle: (place: Place) => boolean = () => false,
-): Place[] {
+  isIdle: (place: PlacementHost) => boolean = () => false,
+): PlacementHost[] {
   let missing = node.config.parameters.podCopies;
-  return eligiblePlaces(node, peerHosts, now, pod, rule)
+  return eligibleHosts(node, peerHosts, now, pod, rule)
     .filter(({ peer }) => isPresent(node, peerHosts, now, peer))
     .filter((place) => missing > 0 && (isIdle(place) || missing-- > 0));
 }
@@ -172,26 +178,31 @@ export function isIdle({ config }: Node, { others }: PodEntry, now: Now, host: P
 }
 
 /** Returns a pod's intended holders. An idle holder stays listed, with a substitute until it accepts the replica. */
-export function holdersFor(node: Node, { peerHosts }: PodHost, entry: PodEntry, now: Now): Place[] {
-  const rule = holdersRuleOf(entry);
+export function holdersFor(node: Node, { peerHosts }: PodHost, entry: PodEntry, now: Now): PlacementHost[] {
+  const rule = replicaRuleOf(entry);
   if (rule === null) return [];
   return desiredHolders(node, peerHosts, now, entry.pod, rule, ({ peer }) => isIdle(node, entry, now, peer));
 }
 
 /** Returns the hosts to send a receipt to: the other holders, plus the next live host if none is alive (R6.2-4). */
-export function receiptHoldersFor(node: Node, pods: PodHost, entry: PodEntry, now: Now): Place[] {
+export function receiptHoldersFor(node: Node, pods: PodHost, entry: PodEntry, now: Now): PlacementHost[] {
   const { peerHosts } = pods;
   const others = holdersFor(node, pods, entry, now).filter(({ peer }) => peer !== node.self);
-  const rule = holdersRuleOf(entry);
+  const rule = replicaRuleOf(entry);
   if (rule === null || others.some(({ peer }) => isAlive(node, peer))) return others;
-  const next = eligiblePlaces(node, peerHosts, now, entry.pod, rule).find(
+  const next = eligibleHosts(node, peerHosts, now, entry.pod, rule).find(
     ({ peer }) => peer !== node.self && isAlive(node, peer) && isPresent(node, peerHosts, now, peer),
   );
   return next === undefined ? others : [...others, next];
 }
 
 /** Returns a host with the trust level that it would have if it had not been demoted. */
-function beforeDemotion({ config, self }: Node, { peerHosts }: PodHost, now: Now, place: Place): Place {
+function beforeDemotion(
+  { config, self }: Node,
+  { peerHosts }: PodHost,
+  now: Now,
+  place: PlacementHost,
+): PlacementHost {
   if (config.ruled?.has(place.peer) !== true) return place;
   const attestations = place.peer === self ? config.attestations : peerHosts.get(place.peer)!.attestations;
   const counted = attestations.filter(({ issuer }) => isAttestor(config, issuer));

@@ -350,14 +350,14 @@ export function entriesInOrder({ entries, index }: PodHost, after = '', most = I
 }
 
 /** Returns the placement rule for a pod's metadata, or null if the pod has no policy or is deleted. */
-export function ruleOf({ policy, deletion }: PodEntry['law']): PlaceRule | null {
+export function placementRuleOf({ policy, deletion }: PodEntry['law']): PlaceRule | null {
   if (policy === null || deletion !== null) return null;
   return compilePolicy(policy.terms.homeRegion, policy.terms.policy);
 }
 
-/** Like `ruleOf`, but an encrypted replica also requires hosts that support encryption. */
-export function holdersRuleOf({ law, copy }: Pick<PodEntry, 'law' | 'copy'>): PlaceRule | null {
-  const rule = ruleOf(law);
+/** Like `placementRuleOf`, but an encrypted replica also requires hosts that support encryption. */
+export function replicaRuleOf({ law, copy }: Pick<PodEntry, 'law' | 'copy'>): PlaceRule | null {
+  const rule = placementRuleOf(law);
   const needsKey = (copy?.versions ?? []).some(({ content }) => content.keyId !== 0);
   return rule === null || !needsKey ? rule : Object.assign({}, rule, { needsKey });
 }

@@ -11,8 +11,8 @@ import {
   mayHold,
   mayBePrimary,
   ownPlace,
-  rankPlaces,
-  type Place,
+  rankHosts,
+  type PlacementHost,
 } from '../base/placement.ts';
 import type { PodWrite } from '../../schema/pod-records.ts';
 import type { PeerHosts } from '../base/state.ts';
@@ -25,10 +25,10 @@ export function candidatesFor(
   now: Now,
   { kind, pod }: { readonly kind: number; readonly pod: string },
   body: unknown,
-): Place[] {
+): PlacementHost[] {
   const places = placesOfPeerHosts(node, peerHosts, now).filter(({ peer }) => isAlive(node, peer));
   if (node.pods !== null && node.podClient !== null) places.push(ownPlace(node, now));
-  const ranked = rankPlaces(node, pod, places);
+  const ranked = rankHosts(node, pod, places);
   if (kind !== POD_WRITE) return ranked;
   const { homeRegion, policy } = (body as PodWrite).policy.terms;
   const rule = compilePolicy(homeRegion, policy);

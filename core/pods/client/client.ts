@@ -1,6 +1,6 @@
 import { KEYS, NOBODY, type Peer } from '../../kernel/peers.ts';
 import { NEVER_US, type Now } from '../../kernel/time.ts';
-import { whyDraining } from '../../membership/affiliation.ts';
+import { drainReasonOf } from '../../membership/affiliation.ts';
 import type { Envelope, Outbox } from '../../kernel/envelope.ts';
 import * as kinds from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
@@ -61,7 +61,7 @@ export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbo
     return;
   }
   // A departing node still reads pods for its own jobs.
-  const draining = envelope.from === node.self ? null : whyDraining(node);
+  const draining = envelope.from === node.self ? null : drainReasonOf(node);
   const classOf = (one: PendingRequest): number =>
     classOfRequest({ kind: one.kind, origin: one.origin, body: client.bodies.byKey.get(one.key) });
   const slot = findSlot(node, client.pending, classOf, envelope);

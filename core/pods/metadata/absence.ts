@@ -1,7 +1,7 @@
 import type { Peer } from '../../kernel/peers.ts';
 import { HOUR_US, type Now } from '../../kernel/time.ts';
 import type { Envelope, Outbox } from '../../kernel/envelope.ts';
-import { noteWhy, reply } from '../../base/send.ts';
+import { noteDecision, reply } from '../../base/send.ts';
 import { mayCommand } from '../../membership/affiliation.ts';
 import { addressOf, hasDeparted } from '../../membership/members.ts';
 import { NOTE_POD_ABSENCE, NOTE_POD_OVERRIDE, POD_OVERRIDDEN } from '../../schema/kinds.ts';
@@ -96,7 +96,7 @@ export function onPeerClock(
   if (isUnconfirmed && machineOf(addressOf(node, peer)) === machineOf(node.config.address)) return;
   pods.unconfirmedUs = 0;
   markChanged(pods, now);
-  noteWhy(node, out, NOTE_POD_ABSENCE, '', peer, because('clock-confirmed'));
+  noteDecision(node, out, NOTE_POD_ABSENCE, '', peer, because('clock-confirmed'));
 }
 
 /** Returns the host name in a URL. Any other address, such as a simulated node's name, counts as a separate machine. */
@@ -125,7 +125,7 @@ export function onPodOverride(node: Node, pods: PodHost, now: Now, out: Outbox, 
     release: order.release && pods.isQuarantined,
     confirmClock: order.confirmClock && hasUnconfirmedClock(pods),
   };
-  const log = (why: Reason): void => noteWhy(node, out, NOTE_POD_OVERRIDE, '', envelope.from, why);
+  const log = (why: Reason): void => noteDecision(node, out, NOTE_POD_OVERRIDE, '', envelope.from, why);
   if (done.release) {
     pods.isQuarantined = false;
     log(because('quarantine-released', because('pods-may-reappear')));
@@ -146,5 +146,5 @@ export function markChanged(pods: PodHost, now: Now): void {
 }
 
 function noteAbsence(node: Node, out: Outbox, why: Reason): void {
-  noteWhy(node, out, NOTE_POD_ABSENCE, '', node.self, why);
+  noteDecision(node, out, NOTE_POD_ABSENCE, '', node.self, why);
 }

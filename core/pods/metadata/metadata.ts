@@ -14,7 +14,13 @@ import { CLOCK_UNCONFIRMED, confirmedTime } from './absence.ts';
 import { GONE, type Fault } from '../base/errors.ts';
 import { noteStored } from '../base/notes.ts';
 import { saveCounters } from '../base/counters.ts';
-import { EMPTY_COPY, metadataKey, pastKey, podKey, type PodMetadata } from '../../schema/pod-records.ts';
+import {
+  EMPTY_COPY,
+  metadataKey,
+  savedCountersKey,
+  podKey,
+  type PodMetadata,
+} from '../../schema/pod-records.ts';
 import {
   contentsFingerprintOf,
   createEntry,
@@ -163,7 +169,10 @@ export function save(node: Node, entry: PodEntry, out: Outbox): void {
 /** Returns the write that stores a pod's counters, or erases them if the pod is deleted. */
 export function countersWriteOf({ pod, law, counted }: PodEntry): DiskWrite {
   const copy = { ...EMPTY_COPY, spent: counted };
-  return { key: pastKey(pod), record: law.deletion === null ? recordOf({ pod: { pod, copy } }) : null };
+  return {
+    key: savedCountersKey(pod),
+    record: law.deletion === null ? recordOf({ pod: { pod, copy } }) : null,
+  };
 }
 
 /** Handles a completed write of a pod. Returns the tasks that were waiting for it, whether or not it succeeded. */

@@ -6,7 +6,7 @@ import { memberStateOf } from '../../membership/members.ts';
 import { LEFT } from '../../membership/member.ts';
 import { NOTE_POD_DELETED, POD_CONSENTED, POD_DELETED, POD_LAW, POD_RULED } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
-import { noteWhy, send } from '../../base/send.ts';
+import { noteDecision, send } from '../../base/send.ts';
 import { certificateHash, qualifiedCertificateHash } from '../../schema/pod-documents.ts';
 import { consentStateFor } from '../access/reads.ts';
 import { isClean, versionOf } from '../metadata/metadata.ts';
@@ -16,8 +16,8 @@ import { notePending } from '../base/notes.ts';
 import {
   MAX_KNOWN_HOSTS,
   type PodDeleted,
-  type PodMetadataKept,
-  type PodMetadataTold,
+  type PodMetadataAck,
+  type PodMetadataUpdate,
   type PodRuled,
 } from '../../schema/pod-records.ts';
 import {
@@ -40,7 +40,7 @@ export function spreadMetadata(
   entry: PodEntry,
   out: Outbox,
 ): void {
-  const body: PodMetadataTold = { law: entry.law, seq: entry.lawSeq };
+  const body: PodMetadataUpdate = { law: entry.law, seq: entry.lawSeq };
   const heard = operation.what === DELETING ? entry.confirmed : operation.heard;
   for (const peer of awaitedFor(pods, entry)) {
     if (peer !== node.self && !heard.includes(peer)) send(node, out, POD_LAW, peer, body);
@@ -122,7 +122,7 @@ export function onCertificateSigned(
   pods.entries.get(pod)!.isCertified = true;
   const missing = [...(excepted ?? [])];
   const isCertified = missing.length === 0;
-  if (isCertified) noteWhy(node, out, NOTE_POD_DELETED, pod, node.self, because('deletion-confirmed'));
+  if (isCertified) noteDecision(node, out, NOTE_POD_DELETED, pod, node.self, because('deletion-confirmed'));
   const body: PodDeleted = { pod, isCertified, missing, by: node.self, atWallUs, signature };
   end(node, pods, operation, out, POD_DELETED, body);
   return true;
@@ -137,7 +137,7 @@ export function onConfirmation(
   now: Now,
   out: Outbox,
 ): void {
-  const { version, isDeleted, seq, inUseUs } = body as PodMetadataKept;
+  const { version, isDeleted, seq, inUseUs } = body as PodMetadataAck;
   if (isDeleted && entry.law.deletion !== null && !entry.confirmed.includes(peer)) {
     entry.confirmed.push(peer);
     const missing = missingOf(pods, entry, node.self);

@@ -8,17 +8,23 @@ import { NOT_READY, UNKNOWN_OUTCOME } from '../../schema/outcomes.ts';
 import { pushEntry } from '../replication/replication.ts';
 import { fault } from '../base/errors.ts';
 import { findUseFault } from '../access/reads.ts';
-import { sendFound } from '../access/keys.ts';
+import { sendPodContents } from '../access/keys.ts';
 import { isDeletedOrExpired, queueTask, save } from '../metadata/metadata.ts';
 import { notePending } from '../base/notes.ts';
-import { eligiblePlaces, isAlive, mayBeSecond, receiptHoldersFor, type Place } from '../base/placement.ts';
+import {
+  eligibleHosts,
+  isAlive,
+  canBeSecondReplica,
+  receiptHoldersFor,
+  type PlacementHost,
+} from '../base/placement.ts';
 import type { PodDeleted, PodRead } from '../../schema/pod-records.ts';
 import { vectorAfterWrite, type Version } from '../../schema/pod-version.ts';
 import {
   CONSENTING,
   DELETING,
   CONTINUE_OPERATION,
-  holdersRuleOf,
+  replicaRuleOf,
   noteMajorityReached,
   READING,
   SETTING_POLICY,
@@ -73,7 +79,7 @@ function finishWrite(
   now: Now,
   out: Outbox,
 ): void {
-  const rule = holdersRuleOf(entry);
+  const rule = replicaRuleOf(entry);
   // Do not acknowledge a write if the pod has expired in the meantime.
   if (
     rule === null ||
@@ -101,19 +107,25 @@ function finishWrite(
 }
 
 /** Returns the hosts that can hold a write's second replica. `keyId` is 0 for plaintext. */
-function secondPlaces(node: Node, pods: PodHost, entry: PodEntry, now: Now, keyId: number): Place[] {
-  const rule = holdersRuleOf(entry)!;
-  return eligiblePlaces(node, pods.peerHosts, now, entry.pod, rule).filter(
+function secondPlaces(node: Node, pods: PodHost, entry: PodEntry, now: Now, keyId: number): PlacementHost[] {
+  const rule = replicaRuleOf(entry)!;
+  return eligibleHosts(node, pods.peerHosts, now, entry.pod, rule).filter(
     (place) =>
       place.peer !== node.self &&
       // A host that has left may have erased the replica that it confirmed.
       memberStateOf(node, place.peer) !== LEFT &&
-      mayBeSecond(rule, place, keyId !== 0),
+      canBeSecondReplica(rule, place, keyId !== 0),
   );
 }
 
 /** Returns true if no live host can hold a write's second replica. */
-export function isAloneWith(node: Node, pods: PodHost, entry: PodEntry, now: Now, keyId: number): boolean {
+export function lacksSecondHost(
+  node: Node,
+  pods: PodHost,
+  entry: PodEntry,
+  now: Now,
+  keyId: number,
+): boolean {
   return !secondPlaces(node, pods, entry, now, keyId).some(({ peer }) => isAlive(node, peer));
 }
 
@@ -136,7 +148,7 @@ function finishUse(
   if (wrong !== null) refuseOperation(node, pods, operation, out, wrong);
   else {
     pods.works.delete(operation);
-    sendFound(node, pods, now, out, entry, addressOf(operation), read);
+    sendPodContents(node, pods, now, out, entry, addressOf(operation), read);
   }
 }
 

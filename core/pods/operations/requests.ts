@@ -12,18 +12,18 @@ import { HOSTS_UNKNOWN } from '../client/candidates.ts';
 import { exceedsSpaceShare } from '../base/fair-share.ts';
 import { mergeReplicas } from '../base/merge.ts';
 import { hasCiphertext, isFullyEncrypted } from '../access/exports.ts';
-import { fault, findPrimaryFault, GONE, noRoom, refuse, type Fault } from '../base/errors.ts';
+import { fault, findPrimaryFault, GONE, capacityFault, refuse, type Fault } from '../base/errors.ts';
 import { authoriseRead, receiptFor, receiptOf } from '../access/reads.ts';
-import { findDecryptFault, sendFound } from '../access/keys.ts';
+import { findDecryptFault, sendPodContents } from '../access/keys.ts';
 import { goneFault, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
-import { baseOf, numberWrite } from '../base/counters.ts';
+import { mergeBaseOf, allocateWriteDot } from '../base/counters.ts';
 import {
   countUnreported,
-  eligiblePlaces,
+  eligibleHosts,
   mayHold,
   ownPlace,
   placesOf,
-  type Place,
+  type PlacementHost,
 } from '../base/placement.ts';
 import {
   EMPTY_COPY,
@@ -41,7 +41,7 @@ import {
   DELETING,
   hasLegalHold,
   READING,
-  ruleOf,
+  placementRuleOf,
   SETTING_POLICY,
   usedBytes,
   WRITING,
@@ -58,7 +58,7 @@ import {
   type Version,
 } from '../../schema/pod-version.ts';
 import { createOperation } from './operations.ts';
-import { continueWhenStored, isAloneWith } from './progress.ts';
+import { continueWhenStored, lacksSecondHost } from './progress.ts';
 import { findLegalHoldFault, findNewPodFault, findWriterFault, openPod } from '../access/write-checks.ts';
 import { replyAddressOf } from '../../base/reply-address.ts';
 import { because, type Reason } from '../../wording/reason.ts';
@@ -84,7 +84,7 @@ export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, env
     // This retried write is already superseded. Reply with its own version vector, as the writer may not know later
     // versions.
     const vector = [...write.context];
-    const isFragile = isAloneWith(node, pods, entry, now, write.content.keyId);
+    const isFragile = lacksSecondHost(node, pods, entry, now, write.content.keyId);
     reply(node, out, envelope, POD_WRITTEN, { vector, isFragile, primary: node.self });
     return;
   }
@@ -129,14 +129,15 @@ function findRoomFault(node: Node, pods: PodHost, now: Now, entry: PodEntry, ver
   if (next.versions.length >= MAX_VERSIONS) return overLimit(because('pod-version-limit', MAX_VERSIONS));
   const addedBytes = bytesOf(next) - bytesOf(entry.wanted);
   const freeBytes = availableBytes - usedBytes(pods) - addedBytes;
-  if (freeBytes < 0) return noRoom(because('pod-storage-full'));
+  if (freeBytes < 0) return capacityFault(because('pod-storage-full'));
   const { owner } = entry.law.policy!.terms;
   const unpaid = node.hooks.findAccountFault(node, now, owner, addedBytes, 0);
-  if (unpaid !== null) return noRoom(unpaid);
-  if (exceedsSpaceShare(node, owner, addedBytes, freeBytes)) return noRoom(because('owner-space-share'));
+  if (unpaid !== null) return capacityFault(unpaid);
+  if (exceedsSpaceShare(node, owner, addedBytes, freeBytes))
+    return capacityFault(because('owner-space-share'));
   if (currentVersionsOf(next.versions).length > MAX_OPEN_SIBLINGS)
-    return noRoom(because('concurrent-version-limit'));
-  if (version.context.length >= MAX_VECTOR) return noRoom(because('writer-limit'));
+    return capacityFault(because('concurrent-version-limit'));
+  if (version.context.length >= MAX_VECTOR) return capacityFault(because('writer-limit'));
   return null;
 }
 
@@ -159,14 +160,14 @@ function versionOf(
     (one) => one.writer === writer && one.writerBoot === writerBoot && one.n === n,
   );
   if (isPast) return null;
-  const dot = numberWrite(node, entry, context);
+  const dot = allocateWriteDot(node, entry, context);
   return { content, dot, context, writer, writerBoot, n, wallUs: now.wallUs };
 }
 
 function withVersion(node: Node, entry: PodEntry, version: Version): PodCopy {
   const { writer, writerBoot, n } = version;
   const added = { ...EMPTY_COPY, versions: [version], recent: [{ writer, writerBoot, n }] };
-  return mergeReplicas(node, baseOf(entry), added as unknown as PodCopy, hasLegalHold(entry.law));
+  return mergeReplicas(node, mergeBaseOf(entry), added as unknown as PodCopy, hasLegalHold(entry.law));
 }
 
 /** Handles a read by the owner or by a consented reader (R6.2-1, R6.2-4). */
@@ -186,7 +187,7 @@ export function onPodRead(node: Node, pods: PodHost, now: Now, out: Outbox, enve
     const shut = hasCiphertext(entry.copy!)
       ? findDecryptFault(node, now, read, read.owner, pod, envelope)
       : null;
-    if (shut === null) sendFound(node, pods, now, out, entry, replyAddressOf(envelope), read);
+    if (shut === null) sendPodContents(node, pods, now, out, entry, replyAddressOf(envelope), read);
     else refuse(node, out, envelope, shut);
     return;
   }
@@ -268,8 +269,9 @@ function findRuleFault(
     ? findPlaintextFault(node, pods, now, policy, entry)
     : null;
   if (unsealed !== null) return unsealed;
-  const rule = ruleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG } as PodEntry['law'])!;
-  const isPlace = (place: Place): boolean => isDurablePlace(rule, place.region) && mayHold(rule, place);
+  const rule = placementRuleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG } as PodEntry['law'])!;
+  const isPlace = (place: PlacementHost): boolean =>
+    isDurablePlace(rule, place.region) && mayHold(rule, place);
   if (placesOf(node, pods.peerHosts, now).some(isPlace)) return null;
   return countUnreported(node, pods.peerHosts) > 0
     ? fault(NOT_READY, HOSTS_UNKNOWN)
@@ -286,7 +288,7 @@ function findPlaintextFault(
 ): Fault | null {
   const held = findLegalHoldFault(policy, entry);
   if (held !== null) return held;
-  const rule = ruleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG })!;
+  const rule = placementRuleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG })!;
   // The new policy excludes this host, so its replica gets no encrypted writes and may be stale.
   if (!isFullyEncrypted(entry?.wanted ?? null) && !mayHold(rule, ownPlace(node, now)))
     return fault(NO_CAPABLE_NODE, because('host-excluded'));
@@ -296,8 +298,8 @@ function findPlaintextFault(
   if (entry === undefined || entry.wanted !== null || known?.terms.policy.encryptionRequired !== false)
     return null;
   // Only the primary can conclude from a missing replica that the pod was never written.
-  const before = ruleOf(entry.law)!;
-  const [first] = eligiblePlaces(node, pods.peerHosts, now, entry.pod, before);
+  const before = placementRuleOf(entry.law)!;
+  const [first] = eligibleHosts(node, pods.peerHosts, now, entry.pod, before);
   // If the cluster cannot satisfy the policy, the first host rejects writes but still counts as the primary.
   const isFirst =
     findPrimaryFault(node, pods, now, entry.pod, before) === null ||
@@ -318,7 +320,7 @@ function startMetadataUpdate(
   const unpaid = findNewPodFault(node, pods, now, metadata.pod, envelope.origin);
   const entry = unpaid === null ? learnMetadata(node, pods, now, out, metadata) : null;
   if (entry === null) {
-    refuse(node, out, envelope, unpaid ?? noRoom(because('policy-not-accepted')));
+    refuse(node, out, envelope, unpaid ?? capacityFault(because('policy-not-accepted')));
     return;
   }
   const operation = createOperation(pods, now, envelope, what, metadata.pod, time);

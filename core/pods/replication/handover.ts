@@ -3,7 +3,7 @@ import type { Now } from '../../kernel/time.ts';
 import type { Outbox } from '../../kernel/envelope.ts';
 import { NOTE_POD_ASTRAY } from '../../schema/kinds.ts';
 import type { Node } from '../node.ts';
-import { noteWhy } from '../../base/send.ts';
+import { noteDecision } from '../../base/send.ts';
 import { holdersFor } from '../base/placement.ts';
 import { entriesInOrder, type PodEntry } from '../base/state.ts';
 import { because } from '../../wording/reason.ts';
@@ -28,11 +28,11 @@ export function hasHandedOver({ pods }: Node): boolean {
 }
 
 /** Reports the pods that remain on a departing host because no other host could take them in time. */
-export function noteStaying(node: Node, out: Outbox): string[] {
+export function noteUnmovedPods(node: Node, out: Outbox): string[] {
   if (node.pods === null) return [];
   const staying = entriesInOrder(node.pods).filter(isHeld);
   for (const { pod } of staying)
-    noteWhy(node, out, NOTE_POD_ASTRAY, pod, node.self, because('handover-failed'));
+    noteDecision(node, out, NOTE_POD_ASTRAY, pod, node.self, because('handover-failed'));
   return staying.map(({ pod }) => pod);
 }
 

@@ -8,7 +8,7 @@ import { hasLease } from '../metadata/lease.ts';
 import { isDeletedOrExpired, dropReplica, save } from '../metadata/metadata.ts';
 import { noteMisplaced, notePlacement } from '../base/notes.ts';
 import { holdersFor } from '../base/placement.ts';
-import { entriesInOrder, holdersRuleOf, hasLegalHold, type PodEntry, type PodHost } from '../base/state.ts';
+import { entriesInOrder, replicaRuleOf, hasLegalHold, type PodEntry, type PodHost } from '../base/state.ts';
 import { currentVersionsOf } from '../../schema/pod-version.ts';
 import { RESEND_US, mayDropReplica, pushEntry } from './replication.ts';
 
@@ -38,7 +38,7 @@ export function onRepairAlarm(node: Node, pods: PodHost, now: Now, out: Outbox):
       if (!pods.isQuarantined) dropSuperseded(entry);
       pushEntry(node, pods, entry, now, out);
     }
-    const rule = holdersRuleOf(entry);
+    const rule = replicaRuleOf(entry);
     noteMisplaced(node, entry, now, out);
     if (entry.copy !== null && rule !== null)
       notePlacement(node, pods, entry, holdersFor(node, pods, entry, now), now, out);
@@ -84,7 +84,7 @@ function reconfirmHolders(node: Node, pods: PodHost, entry: PodEntry, now: Now, 
 
 /** Former holders erase their replicas silently, so forget their confirmations in case they become holders again. */
 function forgetFormerHolders(node: Node, pods: PodHost, entry: PodEntry, now: Now): void {
-  if (holdersRuleOf(entry) === null || entry.others.size === 0) return;
+  if (replicaRuleOf(entry) === null || entry.others.size === 0) return;
   if (pods.works.entries().some(({ pod }) => pod === entry.pod)) return;
   const holders = holdersFor(node, pods, entry, now);
   for (const peer of [...entry.others.keys()])

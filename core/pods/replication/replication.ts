@@ -22,21 +22,21 @@ import {
   save,
   replyTask,
 } from '../metadata/metadata.ts';
-import { baseOf } from '../base/counters.ts';
+import { mergeBaseOf } from '../base/counters.ts';
 import { noteDeclined } from '../base/notes.ts';
 import {
-  eligiblePlaces,
+  eligibleHosts,
   placesOfPeerHosts,
   holdersFor,
   isAlive,
   isIdle,
   isPresent,
-  mayBeSecond,
+  canBeSecondReplica,
   mayHaveKey,
   mayHold,
   ownPlace,
   receiptHoldersFor,
-  type Place,
+  type PlacementHost,
 } from '../base/placement.ts';
 import {
   KEPT,
@@ -50,11 +50,11 @@ import {
 } from '../../schema/pod-records.ts';
 import {
   bytesOf,
-  holdersRuleOf,
+  replicaRuleOf,
   hasLegalHold,
   createReplicaPeer,
   fingerprintOf,
-  ruleOf,
+  placementRuleOf,
   ACK_REPLICA,
   usedBytes,
   type PodEntry,
@@ -70,22 +70,23 @@ export const RESEND_US = 1_000_000;
 
 /** Sends a pod to the intended holders that have not acknowledged its current revision. */
 export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
-  const rule = holdersRuleOf(entry);
+  const rule = replicaRuleOf(entry);
   if (rule === null || (entry.copy === null && entry.keys.length === 0)) return;
   const byWallUs = waitingUntil(pods, entry);
-  const isAway = ({ peer }: Place): boolean =>
+  const isAway = ({ peer }: PlacementHost): boolean =>
     peer !== node.self && memberStateOf(node, peer) !== DEAD && isPresent(node, pods.peerHosts, now, peer);
   // Suspected hosts are often alive, so they get the replica too. They rank last, with hosts that are not accepting the
   // pod.
-  const isTrusted = ({ peer }: Place): boolean => isAlive(node, peer) && !isIdle(node, entry, now, peer);
+  const isTrusted = ({ peer }: PlacementHost): boolean =>
+    isAlive(node, peer) && !isIdle(node, entry, now, peer);
   // Hosts that can make a write durable come first, even if suspected, because only they can complete the write.
-  const priorityOf = (place: Place): number =>
-    2 * Number(mayBeSecond(rule, place, rule.needsKey === true)) + Number(isTrusted(place));
+  const priorityOf = (place: PlacementHost): number =>
+    2 * Number(canBeSecondReplica(rule, place, rule.needsKey === true)) + Number(isTrusted(place));
   const isUsed = pods.works.entries().some(({ pod, read }) => pod === entry.pod && read !== null);
   const targets =
     byWallUs === 0
       ? (isUsed ? receiptHoldersFor : holdersFor)(node, pods, entry, now).filter(isAway)
-      : eligiblePlaces(node, pods.peerHosts, now, entry.pod, rule)
+      : eligibleHosts(node, pods.peerHosts, now, entry.pod, rule)
           .filter(isAway)
           .sort((left, right) => priorityOf(right) - priorityOf(left))
           .slice(0, node.config.parameters.podCopies - 1);
@@ -102,7 +103,7 @@ function pushReplica(
   entry: PodEntry,
   now: Now,
   out: Outbox,
-  targets: readonly Place[],
+  targets: readonly PlacementHost[],
   byWallUs: number,
   isUrgent: boolean,
 ): void {
@@ -163,7 +164,7 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
     answer(node, out, envelope, pod, revision, NOT_KEPT, entry);
     return;
   }
-  const joined = mergeReplicas(node, baseOf(entry), copy, hasLegalHold(entry.law));
+  const joined = mergeReplicas(node, mergeBaseOf(entry), copy, hasLegalHold(entry.law));
   if (entry.copy !== null && entry.storing === 0 && fingerprintOf(node, joined) === entry.print) {
     answer(node, out, envelope, pod, revision, KEPT, entry);
     // Send the newer version back, because no other host may do so. Skip a sender that is about to drop its replica.
@@ -194,13 +195,13 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
 
 /** Returns true if the policy allows a replica here and this host's metadata is current. */
 function mayKeep(node: Node, pods: PodHost, entry: PodEntry, now: Now, isAsked: boolean): boolean {
-  const rule = ruleOf(entry.law);
+  const rule = placementRuleOf(entry.law);
   if (rule === null || isDeletedOrExpired(entry, now)) return false;
   return mayHold(rule, ownPlace(node, now)) && mayAcceptReplica(node, pods, now, isAsked);
 }
 
 function reasonDeclined(node: Node, entry: PodEntry, now: Now): Reason {
-  const rule = ruleOf(entry.law);
+  const rule = placementRuleOf(entry.law);
   if (rule === null || isDeletedOrExpired(entry, now)) return because('replica-of-deleted-pod');
   if (node.pods!.isQuarantined) return because('replica-quarantine');
   const { region } = node.config.manifest;
@@ -214,7 +215,7 @@ function reasonDeclined(node: Node, entry: PodEntry, now: Now): Reason {
 export function onPodOffer(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
   const { pod, revision, print, contents, writes } = envelope.body as PodOffer;
   const entry = pods.entries.get(pod);
-  const rule = entry === undefined ? null : ruleOf(entry.law);
+  const rule = entry === undefined ? null : placementRuleOf(entry.law);
   // An ineligible host never acknowledges. Otherwise two departing hosts could rely on each other and both erase.
   const mayStay = rule !== null && mayHold(rule, ownPlace(node, now));
   const isSame = entry !== undefined && entry.copy !== null && entry.print === print;
@@ -314,20 +315,20 @@ function isConfirmedSince({ others, revision }: PodEntry, sinceUs: number): bool
  * replica here, the host does not wait for holders that are not accepting the pod.
  */
 export function mayDropReplica(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
-  const rule = holdersRuleOf(entry);
+  const rule = replicaRuleOf(entry);
   if (rule === null || pods.isQuarantined) return false;
   const holders = holdersFor(node, pods, entry, now);
   if (holders.some(({ peer }) => peer === node.self)) return false;
   if (pods.works.entries().some(({ pod }) => pod === entry.pod)) return false;
   const needed = keysOf(entry.copy);
-  const hasKeys = ({ peer }: Place): boolean =>
+  const hasKeys = ({ peer }: PlacementHost): boolean =>
     needed.every((key) => entry.others.get(peer)?.keys.includes(key) === true);
   const haveIt = holders.filter((place) => {
     const { revision = -1 } = entry.others.get(place.peer) ?? {};
     return entry.copy === null || (revision === entry.revision && (hasKeys(place) || !mayHaveKey(place)));
   });
   // At least one holder must be alive, because absent ones may return without their replicas.
-  const isThere = (place: Place): boolean => hasKeys(place) && isAlive(node, place.peer);
+  const isThere = (place: PlacementHost): boolean => hasKeys(place) && isAlive(node, place.peer);
   // Wait for an idle holder unless it has a substitute, or two hosts have the pod and this region is forbidden
   // (R6.1-3).
   const readable = haveIt.filter(hasKeys).length;

@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import type { Current } from '../../../core/models/model-state.ts';
+import type { ActiveVersion } from '../../../core/models/model-state.ts';
 import { BEAT, MODEL_LOADED, type Beat } from '../../../core/schema/kinds.ts';
 import type { ModelLoaded } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -136,7 +136,7 @@ export class VersionUpgradeCheck extends InternalCheck {
   }
 
   /** Describes a state that must not last more than a few seconds, or returns ''. */
-  private findFault(world: World, machine: Machine, model: string, current: Current): string {
+  private findFault(world: World, machine: Machine, model: string, current: ActiveVersion): string {
     const { id, previous, isWanted, isTrial } = current;
     const { pull, passing, loads } = machine.node.models!;
     const label = labelOfVersion(world, id);
@@ -163,7 +163,7 @@ export class VersionUpgradeCheck extends InternalCheck {
     world: World,
     machine: Machine,
     model: string,
-    current: Current,
+    current: ActiveVersion,
     isAtEase: boolean,
   ): void {
     const { id, previous, isWanted, isTrial, isOvertaken, pollUntilUs } = current;
@@ -200,7 +200,7 @@ export class VersionUpgradeCheck extends InternalCheck {
 }
 
 /** Returns true if a version fits in memory next to the versions in use and those of other models. */
-function hasMemoryFor(world: World, machine: Machine, { id, previous, isTrial }: Current): boolean {
+function hasMemoryFor(world: World, machine: Machine, { id, previous, isTrial }: ActiveVersion): boolean {
   // A version on trial gets memory first.
   if (!isTrial && [...machine.node.models!.currents.values()].some((other) => other.isTrial)) return false;
   let bytes = world.library!.find(id)!.entry.requiredMemoryBytes;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { chanceField, countField, durationField, rateField, mapField } from '../../../formats/fields.ts';
+import { probabilityField, countField, durationField, rateField, mapField } from '../../../formats/fields.ts';
 import { MAX_BUDGET_US, MAX_STEPS } from '../../../core/schema/agent-plan.ts';
 import { MAX_PODS_OF_REQUEST } from '../../../core/schema/request-spec.ts';
 import { placesField } from '../places/place-fields.ts';
@@ -43,8 +43,10 @@ export const agentsSchema = mapField('A group of users who run agents.', {
   regions: regionsField(
     'Where agents may run: home, anywhere, or a list of regions. Default home.',
   ).optional(),
-  stopped: chanceField('Share of agents that their owner stops while they run. Default 0%.').optional(),
-  revoked: chanceField('Share of agents whose owner revokes consent while they run. Default 0%.').optional(),
+  stopped: probabilityField('Share of agents that their owner stops while they run. Default 0%.').optional(),
+  revoked: probabilityField(
+    'Share of agents whose owner revokes consent while they run. Default 0%.',
+  ).optional(),
   pods: countField(
     "Number of other users' pods that each step reads, subject to consent. Default 0.",
     0,
@@ -57,7 +59,7 @@ export const agentsSchema = mapField('A group of users who run agents.', {
         'Whether results are encrypted for the owner. Only such agents may read encrypted pods. Default false.',
     })
     .optional(),
-  unasked: chanceField(
+  unasked: probabilityField(
     'Share of agents submitted without consent, which must not start. Default 0%.',
   ).optional(),
 });

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
-import { useField } from '../base/extension-use.ts';
+import { extensionUseField } from '../base/extension-use.ts';
 import {
-  chanceField,
+  probabilityField,
   choiceField,
   countField,
   durationField,
@@ -19,19 +19,19 @@ export const fidelityField = choiceField(
 );
 
 const observersField = (about: string) =>
-  listField(about, useField('A name, or a map of name and parameters.')).optional();
+  listField(about, extensionUseField('A name, or a map of name and parameters.')).optional();
 
 export const aggregateSchema = mapField('The behaviours and assumptions of aggregate mode.', {
-  use: useField('How subscribers respond to prices. Default willingness-to-pay.').optional(),
-  churn: useField('When subscribers leave and return. Default dissatisfaction.').optional(),
-  investment: useField('When clusters buy nodes. Needs `hardware`. Default headroom.').optional(),
-  opinion: useField(
+  use: extensionUseField('How subscribers respond to prices. Default willingness-to-pay.').optional(),
+  churn: extensionUseField('When subscribers leave and return. Default dissatisfaction.').optional(),
+  investment: extensionUseField('When clusters buy nodes. Needs `hardware`. Default headroom.').optional(),
+  opinion: extensionUseField(
     "How a cluster's outcomes change its operators' votes. Default retrospective.",
   ).optional(),
   metrics: observersField('Parameters of the aggregate metrics that extensions define.'),
   invariants: observersField('Parameters of the aggregate invariants that extensions define.'),
-  growth: chanceField("Yearly growth of each person's demand. Default 0%.").optional(),
-  spread: chanceField('Gini coefficient of demand within a group of users. Default 0%.').optional(),
+  growth: probabilityField("Yearly growth of each person's demand. Default 0%.").optional(),
+  spread: probabilityField('Gini coefficient of demand within a group of users. Default 0%.').optional(),
   hardware: mapField('The costs of compute nodes. Default: they are free, and clusters buy none.', {
     price: moneyField('The price of a new node.'),
     upkeep: moneyField('The monthly cost of each compute node. Default 0.').optional(),
@@ -40,7 +40,9 @@ export const aggregateSchema = mapField('The behaviours and assumptions of aggre
 });
 export type WrittenAggregate = z.output<typeof aggregateSchema>;
 
-export const ruleField = useField('Aggregate mode: the voting rule for yes/no proposals. Default majority.');
+export const ruleField = extensionUseField(
+  'Aggregate mode: the voting rule for yes/no proposals. Default majority.',
+);
 
 /** The keys of `governance.people` that only aggregate mode has. */
 export const aggregatePeopleFields = {
@@ -59,8 +61,8 @@ export const aggregatePeopleFields = {
 const triggerSchema = mapField(
   'Aggregate mode: delays the proposal until the previous month meets all these conditions.',
   {
-    answeredBelow: chanceField('The share of requests answered was lower than this.').optional(),
-    churnAbove: chanceField('The share of subscribers who left was higher than this.').optional(),
+    answeredBelow: probabilityField('The share of requests answered was lower than this.').optional(),
+    churnAbove: probabilityField('The share of subscribers who left was higher than this.').optional(),
     coveredBelow: shareField('Receipts were less than this share of spending.').optional(),
     coveredAbove: shareField('Receipts were more than this share of spending.').optional(),
   },

@@ -2,7 +2,7 @@ import { HOUR_US } from '../../../core/kernel/time.ts';
 import { BUILT_INS } from '../../extensions/built-ins.ts';
 import type { ResolvedUse } from '../../extensions/definition.ts';
 import { listDefinitions } from '../../extensions/registry.ts';
-import { resolveUse } from '../base/extension-use.ts';
+import { resolveExtensionUse } from '../base/extension-use.ts';
 import type { Problems } from '../problems.ts';
 import { CURRENCY } from '../../../formats/default-tariff.ts';
 import type { ResolvedGovernance } from '../governance/resolved-governance.ts';
@@ -38,7 +38,7 @@ export function resolveAggregate(
   const written: WrittenAggregate = reader.single('aggregate', aggregateSchema)?.value ?? {};
   const behaviour = (key: keyof typeof BEHAVIOURS): ResolvedUse => {
     const [kind, usual] = BEHAVIOURS[key];
-    const use = resolveUse(kind, written[key] ?? usual, place.at(key), problems);
+    const use = resolveExtensionUse(kind, written[key] ?? usual, place.at(key), problems);
     for (const [name, value] of Object.entries(
       Object.hasOwn(BUILT_INS[kind], use.name) ? use.parameters : {},
     ))
@@ -50,9 +50,12 @@ export function resolveAggregate(
     key: 'metrics' | 'invariants',
     kind: 'aggregateMetrics' | 'aggregateInvariants',
   ): ResolvedUse[] => {
-    const named = (written[key] ?? []).map((use, i) => resolveUse(kind, use, place.at(key, i), problems));
+    const named = (written[key] ?? []).map((use, i) =>
+      resolveExtensionUse(kind, use, place.at(key, i), problems),
+    );
     return listDefinitions(problems, kind).map(
-      ({ name }) => named.findLast((use) => use.name === name) ?? resolveUse(kind, name, place, problems),
+      ({ name }) =>
+        named.findLast((use) => use.name === name) ?? resolveExtensionUse(kind, name, place, problems),
     );
   };
   const { billingMonthUs, billingDayUs } = scenario.parameters;

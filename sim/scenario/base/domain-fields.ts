@@ -1,13 +1,13 @@
 import { z } from 'zod';
 import { MAX_DEADLINE_US } from '../../../core/schema/request-spec.ts';
 import {
-  chanceField,
+  probabilityField,
   choiceField,
   countField,
   durationField,
   listField,
   MODEL,
-  wordField,
+  patternField,
   regionPath,
 } from '../../../formats/fields.ts';
 
@@ -18,7 +18,7 @@ export type TrustLevel = (typeof TRUST_LEVELS)[number];
 const EXACT_MODEL = 'the name of a model, e.g. lifeos/sense-maker-v1';
 
 export const trustLevel = (about: string) => choiceField(about, TRUST_LEVELS);
-export const modelName = (about: string) => wordField(about, MODEL, EXACT_MODEL);
+export const modelName = (about: string) => patternField(about, MODEL, EXACT_MODEL);
 
 /** The regions in which a request may be computed. */
 export const regionsField = (about: string) =>
@@ -40,7 +40,7 @@ export const requestFields = () => ({
     MAX_DEADLINE_US,
     'a time of at most 60s',
   ).optional(),
-  streamed: chanceField('The share of requests that ask for a streamed answer. Default 0%.').optional(),
+  streamed: probabilityField('The share of requests that ask for a streamed answer. Default 0%.').optional(),
 });
 
 export const operatorField = (about: string) => countField(about, 1, MAX_VOTERS);

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { ResolvedUse } from '../../extensions/definition.ts';
 import { KINDS, type Kind } from '../../extensions/kinds.ts';
 import { hintForUnknown, listDefinitions } from '../../extensions/registry.ts';
-import { NAME, oneOf, wordField } from '../../../formats/fields.ts';
+import { NAME, oneOf, patternField } from '../../../formats/fields.ts';
 import { describe } from '../../../formats/problems.ts';
 import type { Problems } from '../problems.ts';
 import type { SourcePath } from '../../../formats/source.ts';
@@ -14,8 +14,8 @@ type Value = ResolvedUse['parameters'][string];
 /** A name, or a map of `name` and parameters, such as `{ name: quadratic, credits: 100 }`. */
 export type WrittenExtensionUse = string | { readonly name: string; readonly [parameter: string]: Value };
 
-export function useField(about: string) {
-  const name = wordField(
+export function extensionUseField(about: string) {
+  const name = patternField(
     'The name of the definition.',
     NAME,
     'a name in lower-case letters, digits and hyphens',
@@ -29,7 +29,7 @@ export function useField(about: string) {
 }
 
 /** Checks the name and the parameters, and applies the defaults. Records a problem for each mistake. */
-export function resolveUse(
+export function resolveExtensionUse(
   kind: Kind,
   written: WrittenExtensionUse,
   place: SourcePath,

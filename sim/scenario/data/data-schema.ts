@@ -11,7 +11,7 @@ import {
   numberField,
   REGION,
   textField,
-  wordField,
+  patternField,
 } from '../../../formats/fields.ts';
 import { placesField } from '../places/place-fields.ts';
 import { parseDuration } from '../../../formats/units.ts';
@@ -83,7 +83,7 @@ export const traceSchema = mapField('A request trace, which is replayed in order
   clusters: namedField(
     "Maps the file's cluster names to clusters.",
     ANY,
-    wordField('A cluster.', NAME, 'a cluster'),
+    patternField('A cluster.', NAME, 'a cluster'),
   ).optional(),
   model: modelName('The model of the rows that name none.').optional(),
   models: namedField("Maps the file's model names to models.", ANY, modelName('A model.')).optional(),

@@ -6,7 +6,7 @@ import type { Problems } from '../problems.ts';
 import type { WorkloadContext } from '../places/workload-context.ts';
 import type { ResolvedRegion, ResolvedWorkload } from '../resolved.ts';
 import type { Region } from '../schema.ts';
-import type { Items, SectionReader } from '../sections.ts';
+import type { SectionEntries, SectionReader } from '../sections.ts';
 import { latenciesSchema, outagesSchema, topologySchema, traceSchema } from './data-schema.ts';
 import { resolveLatencies, type RoundTrips } from './resolve-latencies.ts';
 import { resolveOutages } from './resolve-outages.ts';
@@ -26,7 +26,7 @@ const UNKNOWN: RoundTrips = () => undefined;
 export function resolveMeasuredNetwork(
   reader: SectionReader,
   regions: readonly ResolvedRegion[],
-  known: Items<Region>,
+  known: SectionEntries<Region>,
   insideUs: number,
   problems: Problems,
 ): MeasuredNetwork {

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import { MAX_BLOCKS, PURPOSES } from '../../../core/economy/ledger/documents.ts';
 import {
-  chanceField,
+  probabilityField,
   choiceField,
   countField,
   durationField,
@@ -41,9 +41,9 @@ const tariffFields = {
   storage: moneyField(
     'Price per thousand MiB-hours of pod storage. If set, pod owners also have accounts. Default: free.',
   ).optional(),
-  renewal: chanceField('Share of revenue reserved for new hardware. Default 20%.').optional(),
-  jobs: chanceField('Share of revenue for jobs in the region. Default 30%.').optional(),
-  levy: chanceField('Share of revenue that subsidises other regions. Default 5%.').optional(),
+  renewal: probabilityField('Share of revenue reserved for new hardware. Default 20%.').optional(),
+  jobs: probabilityField('Share of revenue for jobs in the region. Default 30%.').optional(),
+  levy: probabilityField('Share of revenue that subsidises other regions. Default 5%.').optional(),
 };
 
 const tariffSchema = mapField('A later tariff. Omitted fields keep their previous values.', {
@@ -56,20 +56,20 @@ const tariffSchema = mapField('A later tariff. Omitted fields keep their previou
 export type WrittenTariff = Omit<z.output<typeof tariffSchema>, 'from' | 'announced'>;
 
 const peopleSchema = mapField('The incomes and payment behaviour of users.', {
-  accounts: chanceField('Share of users who have an account. Default 100%.').optional(),
+  accounts: probabilityField('Share of users who have an account. Default 100%.').optional(),
   income: moneyField('Mean monthly income. Default 2000EUR.').optional(),
-  inequality: chanceField(
+  inequality: probabilityField(
     'Gini coefficient of incomes, from 0% (all equal) to 100%. Default 35%.',
   ).optional(),
-  spends: chanceField(
+  spends: probabilityField(
     'Maximum share of income that a user spends. Any unpaid part of the fixed charge becomes debt. Default 2%.',
   ).optional(),
   worth: moneyField(
     'Mean value of an answer to a user with an average income. Users skip requests that cost more than their value. Default 0.10EUR.',
   ).optional(),
-  late: chanceField('Share of users who pay half a month late. Default 10%.').optional(),
-  never: chanceField('Share of users who never pay, although they could. Default 0%.').optional(),
-  close: chanceField('Share of users who close their account during the run. Default 0%.').optional(),
+  late: probabilityField('Share of users who pay half a month late. Default 10%.').optional(),
+  never: probabilityField('Share of users who never pay, although they could. Default 0%.').optional(),
+  close: probabilityField('Share of users who close their account during the run. Default 0%.').optional(),
 });
 
 const spendingSchema = mapField('A payment by the operators. Give one of amount, share and price.', {
@@ -80,7 +80,7 @@ const spendingSchema = mapField('A payment by the operators. Give one of amount,
   ).optional(),
   for: choiceField('Purpose of the payment. No purpose allows payments to owners.', PURPOSES),
   amount: moneyField('A fixed amount.').optional(),
-  share: chanceField(
+  share: probabilityField(
     'A share of the revenue since the previous payment, or since the start of the run.',
   ).optional(),
   price: moneyField(
@@ -100,7 +100,7 @@ export const economySchema = mapField('The tariffs, customers and spending of a 
     0,
     MOST_TOKENS,
   ).optional(),
-  mistakes: chanceField(
+  mistakes: probabilityField(
     'Share of payments that an operator also enters with a wrong amount, and reverses within 30s. Default 0%.',
   ).optional(),
   people: peopleSchema.optional(),

@@ -4,14 +4,14 @@ import { AGENT_STATES } from '../../../core/schema/agent-plan.ts';
 import { ERROR_CODES, STAGES } from '../../../core/schema/outcomes.ts';
 import { INVARIANTS_AND_ALIASES } from '../../invariants/all.ts';
 import {
-  chanceField,
+  probabilityField,
   choiceField,
   durationField,
   listField,
   mapField,
   NAME,
   REGION,
-  wordField,
+  patternField,
 } from '../../../formats/fields.ts';
 import {
   DECISION_WITNESSES,
@@ -68,17 +68,17 @@ const levelSchema = mapField('A service level objective.', {
   ).optional(),
   from: durationField('Selects the requests sent from this time on. Use it instead of phase.', 0).optional(),
   until: durationField('Selects the requests sent before this time.', 1).optional(),
-  where: wordField(
+  where: patternField(
     'Selects the users of the clusters in this region. Default: all users.',
     REGION,
     'a region, e.g. eu',
   ).optional(),
-  ok: chanceField('Minimum success rate.').optional(),
+  ok: probabilityField('Minimum success rate.').optional(),
   p95: durationField('Limit on the 95th percentile of latency.', 1).optional(),
 });
 
 export const expectSchema = mapField('The expected results of the run.', {
-  okAtLeast: chanceField('Minimum success rate of requests. Default 0%.').optional(),
+  okAtLeast: probabilityField('Minimum success rate of requests. Default 0%.').optional(),
   sometimes: listField(
     'Witnesses (observable events) that must each occur at least once. Otherwise the run is vacuous.',
     choiceField(
@@ -109,7 +109,7 @@ export const recoveryPhaseSchema = mapField(
       'Start of the recovery phase. Default: a random time near the middle of the run.',
     ).optional(),
     core: z
-      .union([z.literal('all'), listField('Clusters.', wordField('A cluster.', NAME, 'a cluster'), 1)], {
+      .union([z.literal('all'), listField('Clusters.', patternField('A cluster.', NAME, 'a cluster'), 1)], {
         error: '"all", or a list of clusters',
       })
       .meta({

@@ -12,14 +12,14 @@ import type {
 import type { ResolvedFault } from '../faults/resolved-faults.ts';
 import type { ResolvedSwarm } from '../malice/resolved-swarm.ts';
 import type { Cluster } from '../schema.ts';
-import type { Item, Items } from '../sections.ts';
+import type { Item, SectionEntries } from '../sections.ts';
 import { formatDuration } from '../../../formats/units.ts';
 
 const WITHIN_US = 60 * SECOND_US;
 
 interface ExpectContext {
   readonly durationUs: number;
-  readonly clusters: Items<Cluster>;
+  readonly clusters: SectionEntries<Cluster>;
   readonly faults: readonly ResolvedFault[];
   /** Null if the scenario generates no random faults. */
   readonly swarm: ResolvedSwarm | null;

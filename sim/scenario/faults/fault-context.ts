@@ -4,12 +4,12 @@ import type { Fault } from './fault-schema.ts';
 import type { ResolvedNode } from '../resolved.ts';
 import type { FaultWithDuration, ResolvedFault } from './resolved-faults.ts';
 import type { Cluster } from '../schema.ts';
-import type { Items } from '../sections.ts';
+import type { SectionEntries } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 
 export interface ResolveContext {
   readonly durationUs: number;
-  readonly clusters: Items<Cluster>;
+  readonly clusters: SectionEntries<Cluster>;
   /** Nodes by cluster. The value is null if the cluster has an error that was already reported. */
   readonly nodes: ReadonlyMap<string, readonly ResolvedNode[] | null>;
   /** Null if the topology has an error that was already reported. */

@@ -6,7 +6,7 @@ import {
   mapField,
   NAME,
   quantilesField,
-  wordField,
+  patternField,
 } from '../../../formats/fields.ts';
 
 /** Maximum number of repetitions of a fault. `MAX_FLAPS` limits the state changes of a flapping fault. */
@@ -16,7 +16,7 @@ const LEAST_TURN_US = 100_000;
 
 const EVENTS = Object.keys(WORLD_EVENTS);
 const EXACT_EVENT = `an event such, e.g. node.down or node.down(france/helper-1); the events are ${EVENTS.join(', ')}`;
-const eventField = wordField(
+const eventField = patternField(
   `The event that triggers the fault: ${EVENTS.map((event) => `${event} (${WORLD_EVENTS[event as keyof typeof WORLD_EVENTS].about})`).join('; ')}.`,
   /^[a-z]+\.[a-z]+( ?\([^()]+\))?$/,
   EXACT_EVENT,
@@ -36,7 +36,7 @@ const turnField = (about: string) => {
 const positive = (about: string) => durationField(about, 1, Number.MAX_SAFE_INTEGER, 'more than 0s');
 
 export const faultTimes = {
-  name: wordField(
+  name: patternField(
     'A name that other faults can use in `after`.',
     NAME,
     'a name in lower-case letters, digits and hyphens, e.g. atlantic',

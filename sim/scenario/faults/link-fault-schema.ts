@@ -2,7 +2,7 @@ import { dataNameField, sitePair } from '../data/data-schema.ts';
 import { z } from 'zod';
 import {
   bandwidthField,
-  chanceField,
+  probabilityField,
   durationField,
   listField,
   mapField,
@@ -60,7 +60,7 @@ const onLinks = {
 const MOST_US = 3_600_000_000;
 const MOST_TEXT = 'a time from 1us to 1h';
 const moreTime = (about: string) => durationField(about, 1, MOST_US, MOST_TEXT);
-const chance = chanceField('Probability per envelope or job.');
+const chance = probabilityField('Probability per envelope or job.');
 
 export const linkFaultFields = {
   cut: mapField('A network partition, which drops all envelopes.', onLinks).optional(),
@@ -94,7 +94,7 @@ export const linkFaultFields = {
   }).optional(),
   reorder: mapField('Delays random envelopes, so that later ones overtake them.', {
     ...onLinks,
-    chance: chanceField('Probability that an envelope is delayed. Default 100%.').optional(),
+    chance: probabilityField('Probability that an envelope is delayed. Default 100%.').optional(),
     by: moreTime('Maximum of the uniformly random delay.'),
   }).optional(),
   bandwidth: mapField('Limits the shared bandwidth in each direction between two clusters.', {

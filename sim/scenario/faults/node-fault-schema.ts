@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import {
-  chanceField,
+  probabilityField,
   choiceField,
   countField,
   durationField,
@@ -95,10 +95,10 @@ export const nodeFaultFields = {
   }).optional(),
   failingAccelerator: mapField('Accelerators fail random jobs.', {
     nodes: which,
-    chance: chanceField('Probability per envelope or job.'),
+    chance: probabilityField('Probability per envelope or job.'),
   }).optional(),
   wrongAccelerator: mapField('Accelerators return output that is not derived from the prompt.', {
     nodes: which,
-    chance: chanceField('Probability per envelope or job.'),
+    chance: probabilityField('Probability per envelope or job.'),
   }).optional(),
 };

@@ -3,7 +3,7 @@ import type { Fault } from './fault-schema.ts';
 import { WORLD_EVENTS, type SubjectKind, type WorldEvent } from '../../base/world-events.ts';
 import type { FaultContext } from './fault-context.ts';
 import { MAX_REPEATS, MAX_FLAPS } from './fault-times-schema.ts';
-import { resolveNodeWords } from '../places/resolve-node-names.ts';
+import { resolveNodeNames } from '../places/resolve-node-names.ts';
 import { resolvePlaces } from '../places/resolve-places.ts';
 import type { FaultWithDuration, InstantFault, ResolvedAnchor, ResolvedFlap } from './resolved-faults.ts';
 import type { SourcePath } from '../../../formats/source.ts';
@@ -137,7 +137,7 @@ function resolveSubjects(
   };
   switch (subject) {
     case 'node':
-      return resolveNodeWords(words, place, stage);
+      return resolveNodeNames(words, place, stage);
     case 'cluster':
       return resolvePlaces(words, place, stage.clusters, stage.problems);
     case 'outcome':

@@ -3,7 +3,7 @@ import type { Fault } from './fault-schema.ts';
 import type { ResolveEffects, FaultContext } from './fault-context.ts';
 import type { ResolvedNodeFault } from './resolved-node-faults.ts';
 import type { SourcePath } from '../../../formats/source.ts';
-import { resolveNodeWords } from '../places/resolve-node-names.ts';
+import { resolveNodeNames } from '../places/resolve-node-names.ts';
 
 type Written<K extends keyof Fault> = NonNullable<Fault[K]>;
 type NodesKind = {
@@ -14,7 +14,7 @@ type NodesKind = {
 const onNodes =
   <K extends NodesKind>(kind: K) =>
   (words: readonly string[], place: SourcePath, stage: FaultContext): { kind: K; nodes: string[] }[] => [
-    { kind, nodes: resolveNodeWords(words, place, stage) },
+    { kind, nodes: resolveNodeNames(words, place, stage) },
   ];
 
 function nodesOf(
@@ -22,7 +22,7 @@ function nodesOf(
   place: SourcePath,
   stage: FaultContext,
 ): string[] {
-  return resolveNodeWords(nodes, place.at('nodes'), stage);
+  return resolveNodeNames(nodes, place.at('nodes'), stage);
 }
 
 function isList(written: unknown): written is readonly string[] {
@@ -32,7 +32,7 @@ function isList(written: unknown): written is readonly string[] {
 export const NODE_EFFECTS: ResolveEffects<ResolvedNodeFault> = {
   crash: (written, place, stage) =>
     isList(written)
-      ? [{ kind: 'crash', nodes: resolveNodeWords(written, place, stage) }]
+      ? [{ kind: 'crash', nodes: resolveNodeNames(written, place, stage) }]
       : [{ kind: 'crash', point: written.point, nodes: nodesOf(written, place, stage) }],
   wipe: onNodes('wipe'),
   restore: onNodes('restore'),
@@ -63,7 +63,7 @@ export const NODE_EFFECTS: ResolveEffects<ResolvedNodeFault> = {
   fullDisk: onNodes('fullDisk'),
   stalledDisk: (written, place, stage) =>
     isList(written)
-      ? [{ kind: 'stalledDisk', byUs: null, nodes: resolveNodeWords(written, place, stage) }]
+      ? [{ kind: 'stalledDisk', byUs: null, nodes: resolveNodeNames(written, place, stage) }]
       : [{ kind: 'stalledDisk', byUs: written.by, nodes: nodesOf(written, place, stage) }],
   outOfMemory: onNodes('outOfMemory'),
   slowAccelerator: (written, place, stage) => [

@@ -3,7 +3,7 @@ import { MAX_TRACKS } from '../../../core/governance/documents/documents.ts';
 import { SEATS_OF_REGION } from '../../../core/governance/rules/scopes.ts';
 import { aggregatePeopleFields, aggregateProposalFields, ruleField } from '../aggregate/aggregate-schema.ts';
 import {
-  chanceField,
+  probabilityField,
   choiceField,
   countField,
   durationField,
@@ -16,9 +16,9 @@ import {
   namedField,
   numberField,
   REGION,
-  wordField,
+  patternField,
 } from '../../../formats/fields.ts';
-import { useField } from '../base/extension-use.ts';
+import { extensionUseField } from '../base/extension-use.ts';
 import { parametersSchema } from '../base/parameters-schema.ts';
 import { nodesField } from '../places/place-fields.ts';
 import { operatorField } from '../base/domain-fields.ts';
@@ -28,7 +28,7 @@ const coordinate = numberField('A number.', -10, 10);
 const eachOperator = z
   .union([
     operatorField('An operator.'),
-    wordField(
+    patternField(
       'In a region or council, all operators from this cluster or region.',
       REGION,
       'a cluster or a region',
@@ -59,7 +59,7 @@ export const BEHAVIOURS = [
 ] as const;
 
 /** The behaviours that can be combined with any other. */
-export const EXTRA_HABITS = ['late', 'captured', 'rubber-stamping'] as const;
+export const EXTRA_BEHAVIOURS = ['late', 'captured', 'rubber-stamping'] as const;
 
 const peopleSchema = mapField('The behaviour of a group of operators.', {
   operators: electorsField(
@@ -77,13 +77,13 @@ const peopleSchema = mapField('The behaviour of a group of operators.', {
   ).optional(),
   also: listField(
     'Additional behaviours that are combined with `are`.',
-    choiceField('A behaviour.', EXTRA_HABITS),
+    choiceField('A behaviour.', EXTRA_BEHAVIOURS),
     1,
   ).optional(),
-  behaviour: useField(
+  behaviour: extensionUseField(
     'A voter behaviour from an extension, which decides whether and how they vote: a name, or a map of name and parameters.',
   ).optional(),
-  votes: chanceField(
+  votes: probabilityField(
     'Share of ballots in which they vote. Default 100%, or 0% for delegating operators.',
   ).optional(),
   to: operatorField('The delegate of delegating operators.').optional(),
@@ -97,7 +97,7 @@ const peopleSchema = mapField('The behaviour of a group of operators.', {
     'Interval between spam proposals (default 10s), or between granting and withdrawing a delegation.',
     1_000_000,
   ).optional(),
-  comments: chanceField('Share of proposals that they comment on. Default 0%.').optional(),
+  comments: probabilityField('Share of proposals that they comment on. Default 0%.').optional(),
   moves: durationField(
     'Interval at which they appoint another validator node. Default: only when the current one is down.',
     1_000_000,
@@ -114,12 +114,12 @@ const VERSION = new RegExp(`${MODEL.source.slice(0, -1)}@[1-9][0-9]*$`);
 const proposalSchema = mapField('A proposal and the time of its submission.', {
   at: durationField('Time since the start of the run.'),
   by: operatorField('The proposing operator. Default 1.').optional(),
-  name: wordField(
+  name: patternField(
     'The name of the proposal. Default proposal-1, proposal-2 and so on.',
     NAME,
     EXACT_NAME,
   ).optional(),
-  track: wordField(
+  track: patternField(
     'The voting track. Default: the first track that can decide these changes.',
     NAME,
     EXACT_NAME,
@@ -131,7 +131,7 @@ const proposalSchema = mapField('A proposal and the time of its submission.', {
     mapField('The new rules of one track.', trackFields),
   ).optional(),
   threshold: operatorField('Sets the number of operators needed to admit a node.').optional(),
-  admit: wordField(
+  admit: patternField(
     'Admits a new operator, with this node as its validator.',
     REGION,
     'a node, e.g. france/compute-1',
@@ -160,7 +160,7 @@ const proposalSchema = mapField('A proposal and the time of its submission.', {
   release: namedField(
     'Council only: approves model versions, at first in the given region.',
     VERSION,
-    wordField('A region.', NAME, 'a region, e.g. eu'),
+    patternField('A region.', NAME, 'a region, e.g. eu'),
   ).optional(),
   protocol: switches(
     'Council only: enables or disables a protocol feature, e.g. overflow. Enabling waits for two implementations and for most clusters to be ready.',
@@ -174,7 +174,7 @@ const proposalSchema = mapField('A proposal and the time of its submission.', {
   implements: namedField(
     'Council only, without a vote: declares an implementation, e.g. { overflow: acme-2 }. Each needs a different author.',
     NAME,
-    wordField('The name of an implementation.', NAME, EXACT_NAME),
+    patternField('The name of an implementation.', NAME, EXACT_NAME),
   ).optional(),
   objects: switches(
     'Council only, without a vote: raises (true) or withdraws (false) an objection to a protocol feature.',
@@ -198,12 +198,12 @@ const proposalSchema = mapField('A proposal and the time of its submission.', {
       SEATS_OF_REGION,
     ).optional(),
   }).optional(),
-  tariff: wordField(
+  tariff: patternField(
     'Adopts a later tariff by name. A tariff without a proposal is proposed automatically when announced, with full support.',
     NAME,
     'the name of a later tariff',
   ).optional(),
-  confirm: wordField(
+  confirm: patternField(
     'Makes the temporary effect of the named proposal permanent.',
     NAME,
     'the name of an earlier proposal',
@@ -234,7 +234,7 @@ const scopeFields = {
     'Interval at which operators poll for proposals. Default one twelfth of the shortest ballot.',
     1_000_000,
   ).optional(),
-  tires: chanceField(
+  tires: probabilityField(
     'Voter fatigue: the share by which turnout drops for each other recent ballot. Default 0%.',
   ).optional(),
   replaces: durationField(

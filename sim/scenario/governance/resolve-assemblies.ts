@@ -6,7 +6,7 @@ import { MAX_VOTERS } from '../base/domain-fields.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import type { FederationGovernance, WrittenScope } from './governance-schema.ts';
 import type { VotingBody } from './resolve-operators.ts';
-import { decidedUs, resolveScope, type Written } from './resolve-scope.ts';
+import { decidedUs, resolveScope, type WrittenGovernance } from './resolve-scope.ts';
 import type { ResolvedAssembly, ResolvedGovernance } from './resolved-governance.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 
@@ -28,7 +28,11 @@ export function findScopes(
   return scopes;
 }
 
-export function resolveAssemblies(forAll: Written, clusters: Clusters, common: Common): ResolvedAssembly[] {
+export function resolveAssemblies(
+  forAll: WrittenGovernance,
+  clusters: Clusters,
+  common: Common,
+): ResolvedAssembly[] {
   const { regions = {}, council } = forAll.value;
   const resolve = (name: string, value: WrittenScope, place: SourcePath): ResolvedAssembly[] => {
     const scope = common.scopes.get(name)!;
@@ -73,7 +77,7 @@ export function resolveAssemblies(forAll: Written, clusters: Clusters, common: C
 }
 
 /** Returns the voting settings that regions and the council inherit from the top-level `governance` section. */
-function sharedOf(value: Written['value']): Written['value'] {
+function sharedOf(value: WrittenGovernance['value']): WrittenGovernance['value'] {
   const own = ['from', 'tellers', 'people', 'tracks', 'proposals', 'regions', 'council'];
   return Object.fromEntries(Object.entries(value).filter(([name]) => !own.includes(name)));
 }

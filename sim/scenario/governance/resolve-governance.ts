@@ -4,20 +4,20 @@ import { SECOND_US } from '../../../core/kernel/time.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import type { FederationGovernance } from './governance-schema.ts';
 import { findScopes, resolveAssemblies } from './resolve-assemblies.ts';
-import { resolveNodeWords } from '../places/resolve-node-names.ts';
+import { resolveNodeNames } from '../places/resolve-node-names.ts';
 import type { VotingBody } from './resolve-operators.ts';
-import { resolveScope, type Written } from './resolve-scope.ts';
+import { resolveScope, type WrittenGovernance } from './resolve-scope.ts';
 import type { ResolvedEconomy } from '../economy/resolved-economy.ts';
 import type { ResolvedAssembly, ResolvedGovernance } from './resolved-governance.ts';
 import type { ResolvedNode, ResolvedScenario } from '../resolved.ts';
 import type { Model } from '../schema.ts';
-import type { Item, Items } from '../sections.ts';
+import type { Item, SectionEntries } from '../sections.ts';
 import { findShareWarnings } from '../../../formats/vote-shares.ts';
 
 /** Default time for founding the decision log. Nodes have discovered each other by then. */
-export const FROM_US = 5 * SECOND_US;
+export const DEFAULT_FOUNDING_US = 5 * SECOND_US;
 
-export interface Governing {
+export interface FederationBodies {
   readonly clusters: ReadonlyMap<string, ResolvedGovernance>;
   readonly assemblies: readonly ResolvedAssembly[];
 }
@@ -26,8 +26,8 @@ export interface Governing {
 export function resolveGovernance(
   forAll: Item<FederationGovernance> | null,
   economies: ReadonlyMap<string, ResolvedEconomy>,
-  ground: ResolveContext & { readonly models: Items<Model> },
-): Governing {
+  ground: ResolveContext & { readonly models: SectionEntries<Model> },
+): FederationBodies {
   const found = new Map<string, ResolvedGovernance>();
   const scopes = findScopes(forAll?.value ?? {}, ground);
   const countVersions = (model: string): number => {
@@ -37,7 +37,7 @@ export function resolveGovernance(
   const common = { ...ground, scopes, countVersions };
   for (const { name, place, value } of ground.clusters.values()) {
     const nodes = ground.nodes.get(name) ?? null;
-    const all: Written[] = [];
+    const all: WrittenGovernance[] = [];
     if (forAll?.value) all.push({ place: forAll.place, value: forAll.value });
     if (value?.governance !== undefined) all.push({ place: place.at('governance'), value: value.governance });
     if (value === null || nodes === null || all.length === 0) continue;
@@ -63,13 +63,14 @@ export function resolveGovernance(
 }
 
 function resolveCluster(
-  all: readonly Written[],
+  all: readonly WrittenGovernance[],
   body: VotingBody,
   followed: readonly string[],
 ): ResolvedGovernance {
   const written = all.findLast(({ value }) => value.safeguards !== undefined);
-  if (written?.value.safeguards !== true) return resolveScope(all, CLUSTER_TRACKS, FROM_US, body, followed);
-  const governance = resolveScope(all, SAFEGUARDED_TRACKS, FROM_US, body, followed);
+  if (written?.value.safeguards !== true)
+    return resolveScope(all, CLUSTER_TRACKS, DEFAULT_FOUNDING_US, body, followed);
+  const governance = resolveScope(all, SAFEGUARDED_TRACKS, DEFAULT_FOUNDING_US, body, followed);
   for (const { name } of governance.tracks.filter(lacksMajorityRule))
     body.problems.add(
       written.place.at('safeguards'),
@@ -80,14 +81,14 @@ function resolveCluster(
 }
 
 function resolveTellers(
-  all: readonly Written[],
+  all: readonly WrittenGovernance[],
   operators: number,
   nodes: readonly ResolvedNode[],
   ground: ResolveContext,
 ): string[] {
   const { place, value } = all.findLast((one) => one.value.tellers !== undefined) ?? all[all.length - 1];
   const named =
-    value.tellers === undefined ? null : resolveNodeWords(value.tellers, place.at('tellers'), ground);
+    value.tellers === undefined ? null : resolveNodeNames(value.tellers, place.at('tellers'), ground);
   const own = nodes
     .filter(({ joinsUs, isAdmitted }) => joinsUs === undefined && isAdmitted !== false)
     .map(({ name }) => name);

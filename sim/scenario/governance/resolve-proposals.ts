@@ -1,7 +1,7 @@
 import { numberOfChange } from '../../../core/governance/documents/changes.ts';
 import { MAX_CHANGES } from '../../../core/governance/documents/documents.ts';
 import {
-  doesDecide,
+  mayDecide,
   MEMBERSHIP_TRACK,
   SEATS_TRACK,
   type Track,
@@ -176,7 +176,7 @@ function findTrack(
   const decides = (track: Track): boolean =>
     changes.every(
       ({ what, name }) =>
-        doesDecide(track, numberOfChange(what)) && (what !== 'track' || mayChange(track, name)),
+        mayDecide(track, numberOfChange(what)) && (what !== 'track' || mayChange(track, name)),
     );
   // The council does not vote on its seats track, which only records the results of regional elections.
   const able = tracks

@@ -8,7 +8,7 @@ import {
 } from '../../../core/governance/documents/tracks.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { VOTER_BEHAVIOURS } from '../../extensions/built-in-voters.ts';
-import { resolveUse } from '../base/extension-use.ts';
+import { resolveExtensionUse } from '../base/extension-use.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import type { FederationGovernance, WrittenPeople, WrittenProposal } from './governance-schema.ts';
 import { resolveOperators, type VotingBody } from './resolve-operators.ts';
@@ -34,20 +34,20 @@ export function isSetupProposal({ name, changes }: ResolvedProposal): boolean {
 }
 
 /** The `governance` settings of the federation, a cluster, a region or the council. */
-export interface Written {
+export interface WrittenGovernance {
   readonly place: SourcePath;
   readonly value: Partial<FederationGovernance>;
 }
 
 /** Resolves the governance of one decision log. Its operators propose at once to follow the bodies in `followed`. */
 export function resolveScope(
-  all: readonly Written[],
+  all: readonly WrittenGovernance[],
   usual: readonly Track[],
   usualFromUs: number,
   body: VotingBody,
   followed: readonly string[],
 ): ResolvedGovernance {
-  const merged = Object.assign({}, ...all.map(({ value }) => value)) as Written['value'];
+  const merged = Object.assign({}, ...all.map(({ value }) => value)) as WrittenGovernance['value'];
   const tracks = resolveTracks(all, usual, body);
   const shortestUs = Math.min(...tracks.map(({ ballotUs }) => ballotUs));
   const { from: fromUs = usualFromUs, tires: tiresPpm = 0 } = merged;
@@ -71,7 +71,9 @@ export function resolveScope(
   return {
     ...(ruled === undefined
       ? {}
-      : { rule: resolveUse('votingRules', ruled.value.rule!, ruled.place.at('rule'), body.problems) }),
+      : {
+          rule: resolveExtensionUse('votingRules', ruled.value.rule!, ruled.place.at('rule'), body.problems),
+        }),
     fromUs,
     lookUs: merged.looks ?? Math.max(SECOND_US, Math.floor(shortestUs / LOOKS_A_BALLOT)),
     replaceUs: merged.replaces ?? Math.floor(shortestUs / 2),
@@ -111,7 +113,7 @@ export function decidedUs({ fromUs, tracks, hasSafeguards }: ResolvedGovernance)
 }
 
 function resolveTracks(
-  all: readonly Written[],
+  all: readonly WrittenGovernance[],
   usualTracks: readonly Track[],
   { problems }: Pick<ResolveContext, 'problems'>,
 ): Track[] {
@@ -173,7 +175,7 @@ function resolvePeople(
   const use =
     behaviour === undefined
       ? null
-      : resolveUse('voterBehaviours', behaviour, place.at('behaviour'), problems);
+      : resolveExtensionUse('voterBehaviours', behaviour, place.at('behaviour'), problems);
   if (use !== null && Object.hasOwn(VOTER_BEHAVIOURS, use.name))
     problems.add(place.at('behaviour'), `${use.name} is a built-in behaviour`, `"are: ${use.name}"`);
   return {

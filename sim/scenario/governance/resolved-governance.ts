@@ -2,7 +2,7 @@ import type { ChangeName } from '../../../core/governance/documents/changes.ts';
 import type { Track } from '../../../core/governance/documents/tracks.ts';
 import type { ResolvedUse } from '../../extensions/definition.ts';
 import type { ResolvedTrigger } from '../aggregate/resolved-aggregate.ts';
-import type { BEHAVIOURS, EXTRA_HABITS } from './governance-schema.ts';
+import type { BEHAVIOURS, EXTRA_BEHAVIOURS } from './governance-schema.ts';
 
 /**
  * The voting rules, operator behaviour and proposals of a cluster. Operators are numbered from 1, and those admitted
@@ -46,7 +46,7 @@ export interface ResolvedPeople {
   readonly operators: readonly number[];
   readonly are: Behaviour;
   /** Additional behaviours that are combined with `are`. */
-  readonly also?: readonly (typeof EXTRA_HABITS)[number][];
+  readonly also?: readonly (typeof EXTRA_BEHAVIOURS)[number][];
   /** An extension's voter behaviour, which replaces the choices of `are`. */
   readonly behaviour?: ResolvedUse;
   readonly votesPpm: number;

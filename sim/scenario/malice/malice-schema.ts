@@ -1,10 +1,10 @@
 import {
   REGION,
-  chanceField,
+  probabilityField,
   choiceField,
   durationField,
   mapField,
-  wordField,
+  patternField,
 } from '../../../formats/fields.ts';
 import { nodesField } from '../places/place-fields.ts';
 import { MALICIOUS_ROLES } from './resolved-malice.ts';
@@ -14,8 +14,8 @@ export const maliceSchema = mapField('Byzantine nodes and their behaviour.', {
   as: choiceField('The adversary role.', MALICIOUS_ROLES),
   from: durationField('Start time. Default 0s.').optional(),
   until: durationField('End time. Default: never.').optional(),
-  share: chanceField('Share of its opportunities on which the node misbehaves. Default 50%.').optional(),
-  region: wordField(
+  share: probabilityField('Share of its opportunities on which the node misbehaves. Default 50%.').optional(),
+  region: patternField(
     'The region that a region-liar or region-lying-host claims to be in.',
     REGION,
     'a region, e.g. eu/fr',

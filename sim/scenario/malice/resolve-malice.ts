@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import type { maliceSchema } from './malice-schema.ts';
-import { resolveNodeWords } from '../places/resolve-node-names.ts';
+import { resolveNodeNames } from '../places/resolve-node-names.ts';
 import { REGION_LIAR_ROLES, TYPE_OF_ROLE, type ResolvedMalice } from './resolved-malice.ts';
 import type { Item } from '../sections.ts';
 import { formatDuration } from '../../../formats/units.ts';
@@ -56,7 +56,7 @@ function resolveEntry({ place, value }: Item<Written>, stage: ResolveContext): R
     );
   const type = TYPE_OF_ROLE[as];
   const nodes = [...stage.nodes.values()].flatMap((ofCluster) => ofCluster ?? []);
-  return resolveNodeWords(value.node, place.at('node'), stage).map((name) => {
+  return resolveNodeNames(value.node, place.at('node'), stage).map((name) => {
     const isFit = type === null || nodes.find((node) => node.name === name)!.types.includes(type);
     if (!isFit)
       problems.add(place.at('node'), `${name} is not of type ${type}`, `a node that can be a ${as}`);

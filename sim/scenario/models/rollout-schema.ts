@@ -5,7 +5,7 @@ import {
   durationField,
   mapField,
   REGION,
-  wordField,
+  patternField,
 } from '../../../formats/fields.ts';
 import { modelName } from '../base/domain-fields.ts';
 
@@ -16,6 +16,6 @@ export const rolloutSchema = mapField('A release, withdrawal or operator order f
   model: modelName('The name of the model.'),
   version: countField('The version that the publisher releases or withdraws.', 1, MAX_VERSIONS).optional(),
   withdraw: durationField('Withdraws the version. Nodes must stop serving it after this delay.').optional(),
-  node: wordField('The node that receives the order.', REGION, 'a node, e.g. france/compute-1').optional(),
+  node: patternField('The node that receives the order.', REGION, 'a node, e.g. france/compute-1').optional(),
   order: choiceField("The operator's order to the node.", MODEL_ORDERS).optional(),
 });

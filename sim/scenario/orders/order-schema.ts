@@ -6,7 +6,7 @@ import {
   mapField,
   NAME,
   namedField,
-  wordField,
+  patternField,
 } from '../../../formats/fields.ts';
 import { priceField } from '../places/peering-schema.ts';
 import { nodesField, pairField, placesField } from '../places/place-fields.ts';
@@ -16,7 +16,7 @@ import { modelName, trustLevel } from '../base/domain-fields.ts';
 
 const EXACT_PODS = "a pod, e.g. france/pod-3 or p3 for the scenario's third pod, or a list of pods";
 const podsField = (about: string) =>
-  placesField(about, wordField('A pod.', /^([a-z0-9-]+\/pod-|p)[1-9]\d{0,6}$/, EXACT_PODS), EXACT_PODS);
+  placesField(about, patternField('A pod.', /^([a-z0-9-]+\/pod-|p)[1-9]\d{0,6}$/, EXACT_PODS), EXACT_PODS);
 
 const onModel = (about: string) =>
   mapField(about, {

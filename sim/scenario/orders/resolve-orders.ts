@@ -3,7 +3,7 @@ import { podNamesOf } from '../../people/pod-names.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import { ORDER_KINDS, type WrittenOrder } from './order-schema.ts';
 import { readParameters } from '../base/parameters-schema.ts';
-import { resolveNodeWords } from '../places/resolve-node-names.ts';
+import { resolveNodeNames } from '../places/resolve-node-names.ts';
 import { exportsOf, priceOf } from '../places/resolve-peerings.ts';
 import { sourcePathOfName, resolvePlaces, resolveSides } from '../places/resolve-places.ts';
 import { policyOf } from '../pods/resolve-pods.ts';
@@ -11,14 +11,14 @@ import type { ResolvedNode } from '../resolved.ts';
 import type { OrderKind, ResolvedOrder } from './resolved-orders.ts';
 import type { ResolvedPods } from '../pods/resolved-pods.ts';
 import type { Model } from '../schema.ts';
-import type { Item, Items } from '../sections.ts';
+import type { Item, SectionEntries } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 import { formatDuration } from '../../../formats/units.ts';
 import { trustOf } from '../places/resolve-nodes.ts';
 import { explain } from '../../../core/wording/reason.ts';
 
 interface OrderContext extends ResolveContext {
-  readonly models: Items<Model>;
+  readonly models: SectionEntries<Model>;
   readonly pods: readonly ResolvedPods[];
 }
 
@@ -75,7 +75,7 @@ const toNodes = (
   place: SourcePath,
   stage: OrderContext,
   kind: 'join' | 'leave' | 'drain' | 'supplyDocuments' | 'inviteTester' | 'releasePods',
-): Effect[] => [{ kind, nodes: resolveNodeWords(words, place, stage) }];
+): Effect[] => [{ kind, nodes: resolveNodeNames(words, place, stage) }];
 
 const onModel = (
   { nodes, model }: NonNullable<WrittenOrder['pull']>,
@@ -84,7 +84,7 @@ const onModel = (
   kind: 'pull' | 'remove' | 'check' | 'update',
 ): Effect[] => {
   checkModel(model, 1, place, stage);
-  return [{ kind, nodes: resolveNodeWords(nodes, place.at('nodes'), stage), model }];
+  return [{ kind, nodes: resolveNodeNames(nodes, place.at('nodes'), stage), model }];
 };
 
 const inClusters = (
@@ -111,13 +111,13 @@ const RESOLVE: Resolve = {
   set: ({ nodes, parameters }, place, stage) => [
     {
       kind: 'set',
-      nodes: resolveNodeWords(nodes, place.at('nodes'), stage),
+      nodes: resolveNodeNames(nodes, place.at('nodes'), stage),
       parameters: readParameters(parameters),
     },
   ],
   inviteTester: toNodes,
   demote: ({ nodes, to }, place, stage) => [
-    { kind: 'demote', nodes: resolveNodeWords(nodes, place.at('nodes'), stage), level: trustOf(to) },
+    { kind: 'demote', nodes: resolveNodeNames(nodes, place.at('nodes'), stage), level: trustOf(to) },
   ],
   peer: ({ between, exports, until = null, inFlight = null, price }, place, stage) => {
     const isOfBoth = exports === 'all' || Array.isArray(exports);

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import {
-  chanceField,
+  probabilityField,
   countField,
   durationField,
   flagField,
@@ -53,7 +53,7 @@ const peeringSchema = mapField('A peering with custom terms.', {
     mapField('The payment behaviour of this cluster.', {
       after: durationField('Delay after the end of a billing period. Default 0s.').optional(),
       from: durationField('The cluster pays nothing before this time. Default 0s.').optional(),
-      share: chanceField('Share of the debt that the cluster pays. Default 100%.').optional(),
+      share: probabilityField('Share of the debt that the cluster pays. Default 100%.').optional(),
       levy: flagField(
         'Whether the other side pays the debt from its solidarity levy, in whole periods while the funds last. Default false.',
       ).optional(),

@@ -1,6 +1,6 @@
 import type { Computer } from './computer-schema.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
-import { resolveNodeWords } from './resolve-node-names.ts';
+import { resolveNodeNames } from './resolve-node-names.ts';
 import type { ResolvedComputer } from '../resolved.ts';
 import type { Item } from '../sections.ts';
 
@@ -12,7 +12,7 @@ export function resolveComputers(
   const placed = new Set<string>();
   return items.flatMap(({ place, value }) => {
     if (value === null) return [];
-    const nodes = resolveNodeWords(value.nodes, place.at('nodes'), ground);
+    const nodes = resolveNodeNames(value.nodes, place.at('nodes'), ground);
     const twice = nodes.find((name) => placed.has(name));
     if (twice !== undefined)
       ground.problems.add(place.at('nodes'), `${twice} runs on another computer already`, 'each node once');

@@ -1,7 +1,7 @@
 import type { FaultContext } from '../faults/fault-context.ts';
 import type { WrittenLinkFault } from '../faults/link-fault-schema.ts';
 import { isolateSides, splitInHalves, majoritiesRing, type Shape } from './link-shapes.ts';
-import { resolveNodeWords } from './resolve-node-names.ts';
+import { resolveNodeNames } from './resolve-node-names.ts';
 import { OTHERS, sourcePathOfName, resolvePlaces } from './resolve-places.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 
@@ -170,6 +170,6 @@ function resolveSide(words: readonly string[], place: SourcePath, { stage, bridg
   const inOrder = [...clusters.keys()].filter((name) => names.has(name) && !bridge.includes(name));
   const nodes = words
     .filter(isNode)
-    .flatMap((word) => resolveNodeWords([word], sourcePathOfName(place, words, words.indexOf(word)), stage));
+    .flatMap((word) => resolveNodeNames([word], sourcePathOfName(place, words, words.indexOf(word)), stage));
   return [...inOrder, ...new Set(nodes)];
 }

@@ -5,7 +5,7 @@ import { nearestSpelling, didYouMean } from '../../../core/kernel/did-you-mean.t
 import type { Problems } from '../problems.ts';
 import type { ResolvedNetwork, ResolvedRegion } from '../resolved.ts';
 import type { Cluster, networkSchema, Region } from '../schema.ts';
-import type { Item, Items } from '../sections.ts';
+import type { Item, SectionEntries } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 
 const FIXED_PPM = 900_000;
@@ -13,8 +13,8 @@ export const INTRA_REGION_US = 2_000;
 
 /** Returns the regions that contain a cluster or node, in definition order. */
 export function resolveRegions(
-  regions: Items<Region>,
-  clusters: Items<Cluster>,
+  regions: SectionEntries<Region>,
+  clusters: SectionEntries<Cluster>,
   problems: Problems,
 ): ResolvedRegion[] {
   const used = new Set<string>();
@@ -38,7 +38,7 @@ export function resolveRegions(
 export function checkSelector(
   place: SourcePath,
   selector: string,
-  regions: Items<Region>,
+  regions: SectionEntries<Region>,
   problems: Problems,
 ): void {
   if (!problems.areNamesKnown) return;
@@ -59,7 +59,7 @@ export function resolveNetwork(
   insideUs: number | null,
   roundTrips: readonly Item<Record<string, number>>[],
   regions: readonly ResolvedRegion[],
-  known: Items<Region>,
+  known: SectionEntries<Region>,
   problems: Problems,
   measured?: RoundTrips,
 ): ResolvedNetwork {

@@ -4,7 +4,7 @@ import type { SourcePath } from '../../../formats/source.ts';
 import { groupOf } from './node-group.ts';
 
 /** Expands names of nodes, groups and clusters into node names. */
-export function resolveNodeWords(
+export function resolveNodeNames(
   words: readonly string[],
   place: SourcePath,
   { nodes, problems }: Pick<ResolveContext, 'nodes' | 'problems'>,

@@ -4,7 +4,7 @@ import type { Profile } from '../base/profile-schema.ts';
 import type { ResolvedCosts, ResolvedNode } from '../resolved.ts';
 import type { Cluster, Group, Model, Template } from '../schema.ts';
 import { TRUST_LEVELS, type TrustLevel } from '../base/domain-fields.ts';
-import type { Item, Items } from '../sections.ts';
+import type { Item, SectionEntries } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 
 export const NODE_DEFAULTS = {
@@ -21,9 +21,9 @@ export function trustOf(level: TrustLevel): number {
 }
 
 interface Definitions {
-  readonly templates: Items<Template>;
-  readonly models: Items<Model>;
-  readonly profiles: Items<Profile>;
+  readonly templates: SectionEntries<Template>;
+  readonly models: SectionEntries<Model>;
+  readonly profiles: SectionEntries<Profile>;
   readonly problems: Problems;
 }
 
@@ -50,7 +50,7 @@ class Fields {
 
 /** Returns the nodes of each cluster, numbered within their groups, or null for a cluster with errors. */
 export function resolveNodes(
-  clusters: Items<Cluster>,
+  clusters: SectionEntries<Cluster>,
   definitions: Definitions,
 ): Map<string, ResolvedNode[] | null> {
   let count = 0;

@@ -5,13 +5,13 @@ import { resolveSides } from './resolve-places.ts';
 import type { ResolvedPaying, ResolvedPeering, ResolvedPrice } from '../resolved.ts';
 import type { peeringsSchema, WrittenPeering } from './peering-schema.ts';
 import type { Cluster, Model } from '../schema.ts';
-import type { Item, Items } from '../sections.ts';
+import type { Item, SectionEntries } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 import { formatDuration } from '../../../formats/units.ts';
 
 interface PeeringContext {
-  readonly clusters: Items<Cluster>;
-  readonly models: Items<Model>;
+  readonly clusters: SectionEntries<Cluster>;
+  readonly models: SectionEntries<Model>;
   readonly durationUs: number;
   readonly problems: Problems;
 }

@@ -1,7 +1,7 @@
 import { coversRegion } from '../../../core/schema/regions.ts';
 import type { Problems } from '../problems.ts';
 import type { Cluster } from '../schema.ts';
-import type { Items } from '../sections.ts';
+import type { SectionEntries } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 import { prefixesOf } from './resolve-network.ts';
 
@@ -20,7 +20,7 @@ export function sourcePathOfName(place: SourcePath, words: readonly string[], i:
 export function resolvePlaces(
   words: readonly string[],
   place: SourcePath,
-  clusters: Items<Cluster>,
+  clusters: SectionEntries<Cluster>,
   problems: Problems,
 ): string[] {
   const found = new Set<string>();
@@ -43,7 +43,7 @@ export function resolvePlaces(
 export function resolveSides(
   sides: readonly (readonly string[])[],
   places: readonly SourcePath[],
-  clusters: Items<Cluster>,
+  clusters: SectionEntries<Cluster>,
   problems: Problems,
 ): [string[], string[]] {
   const isRest = sides.map((words) => words.length === 1 && words[0] === OTHERS && !clusters.has(OTHERS));

@@ -4,7 +4,7 @@ import { checkSelector } from './resolve-network.ts';
 import { sourcePathOfName } from './resolve-places.ts';
 import type { ResolvedNode } from '../resolved.ts';
 import type { Cluster, Demand, Model, Region } from '../schema.ts';
-import type { Items } from '../sections.ts';
+import type { SectionEntries } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 
 export const DEADLINE_US = 30_000_000;
@@ -13,10 +13,10 @@ const REST_US = 10_000_000;
 
 export interface WorkloadContext {
   readonly durationUs: number;
-  readonly regions: Items<Region>;
-  readonly models: Items<Model>;
-  readonly demands: Items<Demand>;
-  readonly clusters: Items<Cluster>;
+  readonly regions: SectionEntries<Region>;
+  readonly models: SectionEntries<Model>;
+  readonly demands: SectionEntries<Demand>;
+  readonly clusters: SectionEntries<Cluster>;
   readonly nodes: ReadonlyMap<string, readonly ResolvedNode[] | null>;
   readonly problems: Problems;
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import {
-  chanceField,
+  probabilityField,
   countField,
   durationField,
   flagField,
@@ -33,21 +33,25 @@ const policySchema = mapField('A data location policy (R6.1-1).', policyFields);
 const consentSchema = mapField(
   'How owners respond to requests to use a pod (R6.2-4). They authorise all remaining requests.',
   {
-    clarified: chanceField(
+    clarified: probabilityField(
       'Share of requests for which the owner first asks for clarification. Default 0%.',
     ).optional(),
-    rejected: chanceField('Share of requests that the owner rejects. Default 0%.').optional(),
-    modified: chanceField('Share of requests for which the owner demands a change. Default 0%.').optional(),
-    deferred: chanceField(
+    rejected: probabilityField('Share of requests that the owner rejects. Default 0%.').optional(),
+    modified: probabilityField(
+      'Share of requests for which the owner demands a change. Default 0%.',
+    ).optional(),
+    deferred: probabilityField(
       'Share of requests that the owner decides a few seconds later. Default 0%.',
     ).optional(),
-    standing: chanceField('Share of requests covered by a standing consent. Default 0%.').optional(),
-    delegated: chanceField("Share of requests that the owner's delegate authorises. Default 0%.").optional(),
-    emergency: chanceField(
+    standing: probabilityField('Share of requests covered by a standing consent. Default 0%.').optional(),
+    delegated: probabilityField(
+      "Share of requests that the owner's delegate authorises. Default 0%.",
+    ).optional(),
+    emergency: probabilityField(
       'Share of requests that a delegate authorises as an emergency, for at most an hour. Default 0%.',
     ).optional(),
-    withdrawn: chanceField('Share of authorisations that the owner withdraws. Default 0%.').optional(),
-    vetoed: chanceField(
+    withdrawn: probabilityField('Share of authorisations that the owner withdraws. Default 0%.').optional(),
+    vetoed: probabilityField(
       'Share of authorised requests that the owner vetoes individually. Default 0%.',
     ).optional(),
     within: durationField('Maximum delay before a withdrawal or veto. Default 20s.').optional(),
@@ -74,27 +78,29 @@ export const podsSchema = mapField('A group of users who store pods in their clu
   home: regionPath('The home region of the pods. Default: that of the cluster.').optional(),
   policy: policySchema.optional(),
   policies: listField('The policies that owners switch to, in order.', policySchema).optional(),
-  reads: chanceField(
+  reads: probabilityField(
     'Share of operations that are reads by the owner. Default 40%. Operations not covered by any share are writes.',
   ).optional(),
-  deletes: chanceField('Share of operations that delete a pod. Default 0%.').optional(),
-  changes: chanceField('Share of operations that switch to the next policy. Default 0%.').optional(),
-  visits: chanceField(
+  deletes: probabilityField('Share of operations that delete a pod. Default 0%.').optional(),
+  changes: probabilityField('Share of operations that switch to the next policy. Default 0%.').optional(),
+  visits: probabilityField(
     'Share of operations that are reads by another user with consent. Default 0%.',
   ).optional(),
   consent: consentSchema.optional(),
   clockAhead: durationField("Clock skew of one of the owner's two signing devices. Default 0s.").optional(),
-  secondDevice: chanceField(
+  secondDevice: probabilityField(
     "Share of the owners' reads and writes from a second device, which knows only the versions that it read or wrote. Default 0%.",
   ).optional(),
-  again: chanceField(
+  again: probabilityField(
     'Share of writes immediately followed by another, e.g. with autosave. Above 0%, visitors with limited uses also read until refused. Default 0%.',
   ).optional(),
-  meanwhile: chanceField('Share of visits that coincide with a write by the owner. Default 0%.').optional(),
+  meanwhile: probabilityField(
+    'Share of visits that coincide with a write by the owner. Default 0%.',
+  ).optional(),
   age: durationField(
     'Age of the pods at the start of the run, which counts towards maxDays. Default 0s.',
   ).optional(),
-  intrusions: chanceField(
+  intrusions: probabilityField(
     'Share of operations that are read attempts by another user without consent. Default 0%.',
   ).optional(),
 });

@@ -1,19 +1,23 @@
 import { z } from 'zod';
 import {
-  chanceField,
+  probabilityField,
   durationField,
   EXACT_NAME,
   mapField,
   NAME,
   textField,
-  wordField,
+  patternField,
 } from '../../../formats/fields.ts';
 import { nodesField } from '../places/place-fields.ts';
 
 export const auditSchema = mapField('An audit, which raises community nodes to the verified level.', {
-  by: wordField('The auditor. Only clusters that list it under auditors accept the audit.', NAME, EXACT_NAME),
+  by: patternField(
+    'The auditor. Only clusters that list it under auditors accept the audit.',
+    NAME,
+    EXACT_NAME,
+  ),
   of: nodesField('The target nodes.'),
-  promises: chanceField(
+  promises: probabilityField(
     'The promised availability. Audits below 99.5% are ignored. Default 99.9%.',
   ).optional(),
   discloses: textField(

@@ -1,7 +1,7 @@
 import { MAX_AUDITS } from '../../../core/schema/standing-documents.ts';
 import type { Audits } from './audit-schema.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
-import { resolveNodeWords } from '../places/resolve-node-names.ts';
+import { resolveNodeNames } from '../places/resolve-node-names.ts';
 import type { ResolvedAudit } from './resolved-audits.ts';
 import type { Item } from '../sections.ts';
 import { formatDuration } from '../../../formats/units.ts';
@@ -22,7 +22,7 @@ export function resolveAudits(items: readonly Item<Audits>[], stage: ResolveCont
         'this ends before it begins',
         `a time after ${formatDuration(fromUs)}`,
       );
-    return resolveNodeWords(value.of, place.at('of'), stage).map((subject) => {
+    return resolveNodeNames(value.of, place.at('of'), stage).map((subject) => {
       const count = (counts.get(subject) ?? 0) + 1;
       counts.set(subject, count);
       if (count === MAX_AUDITS + 1)

@@ -1,6 +1,6 @@
 import { MAX_SUBJECTS } from '../../../core/schema/standing-documents.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
-import { resolveNodeWords } from '../places/resolve-node-names.ts';
+import { resolveNodeNames } from '../places/resolve-node-names.ts';
 import { trustOf } from '../places/resolve-nodes.ts';
 import type { ResolvedVouch } from './resolved-vouches.ts';
 import type { Item } from '../sections.ts';
@@ -24,8 +24,8 @@ export function resolveVouches(items: readonly Item<Vouches>[], stage: ResolveCo
           `a time after ${formatDuration(fromUs)}`,
         );
     const how = value.submitted === true ? { isSubmitted: true as const } : {};
-    const subjects = resolveNodeWords(value.for, place.at('for'), stage);
-    for (const by of resolveNodeWords(value.by, place.at('by'), stage))
+    const subjects = resolveNodeNames(value.for, place.at('for'), stage);
+    for (const by of resolveNodeNames(value.by, place.at('by'), stage))
       for (const subject of subjects) {
         const key = `${by} ${subject}`;
         const count = (counts.get(by) ?? 0) + 1;

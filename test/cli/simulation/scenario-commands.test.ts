@@ -10,7 +10,7 @@ import { printSchema } from '../../../cli/simulation/schema.ts';
 import { validateFiles } from '../../../cli/simulation/validate.ts';
 import { hashScenario } from '../../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
-import { changed, SMALL } from '../../sim/support/scenario-text.ts';
+import { smallScenarioWith, SMALL } from '../../sim/support/scenario-text.ts';
 
 const FOLDER = fileURLToPath(new URL('../../../scenarios/', import.meta.url));
 
@@ -41,7 +41,7 @@ describe('scenario commands', () => {
     good = join(folder, 'good.yaml');
     bad = join(folder, 'bad.yaml');
     writeFileSync(good, SMALL);
-    writeFileSync(bad, changed('region: eu/fr', 'region: eu/rf'));
+    writeFileSync(bad, smallScenarioWith('region: eu/fr', 'region: eu/rf'));
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
 

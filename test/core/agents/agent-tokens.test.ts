@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Use } from '../../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../../core/economy/ledger/documents.ts';
 import { USES_PUSH } from '../../../core/economy/usage/replication.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import {
@@ -47,7 +47,7 @@ describe('an agent’s token accounting', () => {
     ]);
     expect(state()).to.include({ state: AGENT_DONE, spentTokens: 621 });
     const brought = rig.sent.flatMap(({ kind, body }) =>
-      kind === USES_PUSH ? (body as { uses: Use[] }).uses : [],
+      kind === USES_PUSH ? (body as { uses: UsageRecord[] }).uses : [],
     );
     expect([...new Set(brought.map(({ contextTokens }) => contextTokens))]).to.have.members([100, 200, 300]);
   });

@@ -6,7 +6,7 @@ import type {
   Spending,
   Subscription,
   Tariff,
-  Use,
+  UsageRecord,
 } from '../../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import type { Pure } from '../../../core/kernel/peers.ts';
@@ -56,7 +56,12 @@ export function spendingOf(purpose: Purpose, micros: number, changes: Partial<Sp
   return { ...common, purpose: PURPOSES.indexOf(purpose), micros, ...terms, reference: '', ...changes };
 }
 
-export function useOf(subscriber: number, date: string, tokens: number, changes: Partial<Use> = {}): Use {
+export function useOf(
+  subscriber: number,
+  date: string,
+  tokens: number,
+  changes: Partial<UsageRecord> = {},
+): UsageRecord {
   const terms = {
     subscriber,
     wallUs: at(date),
@@ -70,7 +75,7 @@ export function useOf(subscriber: number, date: string, tokens: number, changes:
 }
 
 /** Returns the write that stores a usage record. */
-export function writeOf(use: Use, ids: Pure = cast): DiskEntry {
+export function writeOf(use: UsageRecord, ids: Pure = cast): DiskEntry {
   const feature = { feature: 'usage', document: writeDocument(ids, useShape, use) };
   return { key: `usage/${use.id}`, record: recordOf({ feature }) };
 }

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { tariffAt } from '../../../core/economy/ledger/accounts.ts';
 import { nameOfDocument } from '../../../core/economy/ledger/records.ts';
-import { openOf } from '../../../core/governance/log/archive.ts';
+import { openDocumentsOf } from '../../../core/governance/log/archive.ts';
 import type { Change, ChangeName } from '../../../core/governance/documents/changes.ts';
 import { PASSED, REJECTED, type Decision } from '../../../core/governance/documents/documents.ts';
 import { makeRoster } from '../../../core/governance/log/entries.ts';
@@ -332,7 +332,7 @@ describe('governance of a cluster', () => {
       assembly.advance(80);
     }
     const commentsAt = (node: string) =>
-      openOf(assembly.stateOf(node).archive, 'comment').map(({ text }) => text);
+      openDocumentsOf(assembly.stateOf(node).archive, 'comment').map(({ text }) => text);
     const [, held] = assembly.stateOf('n1').archive.chain.names;
     assembly.bring({ decision: rival });
     assembly.advance(20);

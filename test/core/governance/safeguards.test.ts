@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { CHANGES, type Change } from '../../../core/governance/documents/changes.ts';
 import { NO, OUTCOMES, PASSED, YES } from '../../../core/governance/documents/documents.ts';
-import { CLUSTER_TRACKS, doesDecide } from '../../../core/governance/documents/tracks.ts';
+import { CLUSTER_TRACKS, mayDecide } from '../../../core/governance/documents/tracks.ts';
 import { lacksMajorityRule, SAFEGUARDED_TRACKS } from '../../../core/governance/rules/safeguards.ts';
 import { countVotes } from '../../../core/governance/voting/tally.ts';
 import { findRuleWarnings } from '../../../live/client/governance-warnings.ts';
@@ -28,7 +28,7 @@ function decide(assembly: Assembly, track: string, changes: Change[], voters: nu
 describe('the majority rule', () => {
   it('R8.2-1: no track of a new charter passes a change of control with half of the operators or fewer', () => {
     const controlling = SAFEGUARDED_TRACKS.filter((track) =>
-      CHANGES.some((name, what) => !ROUTINE.has(name) && doesDecide(track, what)),
+      CHANGES.some((name, what) => !ROUTINE.has(name) && mayDecide(track, what)),
     );
     const choices = fc.array(fc.constantFrom([YES], [YES], [NO], [], null), { minLength: 1, maxLength: 16 });
     let passed = 0;
@@ -46,7 +46,7 @@ describe('the majority rule', () => {
 
   it('leaves a track for every change that an earlier charter could decide', () => {
     const covered = (tracks: typeof QUICK) =>
-      CHANGES.filter((_, what) => tracks.some((one) => doesDecide(one, what)));
+      CHANGES.filter((_, what) => tracks.some((one) => mayDecide(one, what)));
     expect(covered(SAFEGUARDED_TRACKS)).to.deep.equal(covered(CLUSTER_TRACKS));
   });
 

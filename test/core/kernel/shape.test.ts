@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import {
-  added,
+  addedField,
   flag,
   integer,
   list,
@@ -78,7 +78,7 @@ describe('shapes', () => {
   it('keep a record’s old encoding while added fields are null, and round-trip each added field', () => {
     const ids = new TestPeers([]);
     const old = { one: optional(integer), two: integer };
-    const shape = record({ ...old, three: added(integer), four: added(text(8)) });
+    const shape = record({ ...old, three: addedField(integer), four: addedField(text(8)) });
     const bytesOf = <T>(of: Shape<T>, value: T): number[] => [
       ...new DocumentEncoder(ids).document(of, value),
     ];

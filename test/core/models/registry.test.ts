@@ -8,7 +8,7 @@ import {
   mergeEntry,
   mergeVerdict,
   mergeWithdrawal,
-  sumOf,
+  registryChecksum,
 } from '../../../core/models/registry.ts';
 import { verdictHash } from '../../../core/models/hashes.ts';
 import { itProperty } from '../../support/property.ts';
@@ -104,7 +104,7 @@ describe('the registry of models', () => {
       const [one, other] = [create(), create()];
       for (const say of said) say(one);
       for (const say of [...again.map((i) => said[i]), ...order]) say(other);
-      expect(sumOf(other)).to.equal(sumOf(one));
+      expect(registryChecksum(other)).to.equal(registryChecksum(one));
       return true;
     },
     { seed: 722, runs: 100 },

@@ -14,7 +14,7 @@ import { AT_HOME, holdersOf, podCluster, PodOwner, signPolicy } from '../../supp
 import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec } from '../../support/rig.ts';
 import { vouchFor } from '../../support/vouches.ts';
 import { listedLevel, restart, send, signRuling, submit } from './attestors.ts';
-import { sharersOf } from '../../../core/pods/base/placement.ts';
+import { hostsSharingLimits } from '../../../core/pods/base/placement.ts';
 import { compilePolicy } from '../../../core/schema/location-policy.ts';
 
 const FRANCE = FEDERATION.slice(0, 3).map((spec) => ({ ...spec, peered: [] }));
@@ -142,7 +142,7 @@ describe('rulings on trust levels', () => {
     const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'], { parameters: { podCopies: 2 } })).start();
     const rule = compilePolicy('eu/fr', AT_HOME);
     const sharersAt = (name: string) =>
-      sharersOf(rig.node(name), rig.node(name).pods!, rig.nowOf(rig.station(name)), 'ab', rule);
+      hostsSharingLimits(rig.node(name), rig.node(name).pods!, rig.nowOf(rig.station(name)), 'ab', rule);
     const before = sharersAt('host-1');
     submit(rig, 'front', signRuling(rig, rig.stations.get(before[0])!.name, 1));
     rig.advance(10 * SECOND_US);

@@ -1,7 +1,7 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { useShape, type Use } from '../../../core/economy/ledger/documents.ts';
+import { useShape, type UsageRecord } from '../../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import { NEVER_US } from '../../../core/kernel/time.ts';
 import { LiveIds, ephemeralIdentity, signHash } from '../../../live/base/identity.ts';
@@ -14,7 +14,7 @@ import { makeFolder, removeFolder } from '../support/pilot.ts';
 describe('offline bill verification (R2-8)', () => {
   const ids = new LiveIds([]);
   const [subscriber, gateway] = [ids.peerOf(ephemeralIdentity().id), ephemeralIdentity()];
-  const useOf = (id: string, tokens: number, mibHours: number | null = null): Use => {
+  const useOf = (id: string, tokens: number, mibHours: number | null = null): UsageRecord => {
     const terms = { subscriber, wallUs: at('2026-01-05'), contextTokens: tokens, generatedTokens: 0 };
     const use = {
       id,

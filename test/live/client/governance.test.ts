@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { openOf } from '../../../core/governance/log/archive.ts';
+import { openDocumentsOf } from '../../../core/governance/log/archive.ts';
 import { NO, YES, type Proposal, type Vote } from '../../../core/governance/documents/documents.ts';
 import { makeRoster } from '../../../core/governance/log/entries.ts';
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
@@ -180,7 +180,7 @@ describe('governance in a live cluster', function () {
       for (const { url } of federation.nodes) {
         const hasBoth = async (): Promise<boolean> => {
           const { archive } = new DecisionLog(await readFrom(url, '/v1/decisions'), ids, 'answer');
-          return openOf(archive!, 'ballot').length === 2;
+          return openDocumentsOf(archive!, 'ballot').length === 2;
         };
         expect(await until(hasBoth, 30_000), url).to.equal(true);
       }

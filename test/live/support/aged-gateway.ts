@@ -10,7 +10,7 @@ import {
   ledgerDocumentShape,
   useShape,
   type LedgerDocument,
-  type Use,
+  type UsageRecord,
 } from '../../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../../core/economy/ledger/names.ts';
 import { collectRecords, nameOfDocument } from '../../../core/economy/ledger/records.ts';
@@ -128,7 +128,7 @@ export class AgedGateway {
     );
     const counts = { equalBills: 0, wrongBills: 0 };
     this.users.forEach(({ id }, account) => {
-      const uses: Use[] = [];
+      const uses: UsageRecord[] = [];
       for (let i = account; i < this.plan.records; i += this.plan.accounts) uses.push(this.useAt(i));
       const records = collectRecords(this.ids, this.documents, uses);
       for (const { month, micros } of billsOf(records, DEFAULT_PARAMETERS, this.ids.peerOf(id), this.nowUs)!)
@@ -143,7 +143,7 @@ export class AgedGateway {
         throw new Error(`the node stopped: ${this.host.log.slice(-1_000)}`);
   }
 
-  private useAt(i: number): Use {
+  private useAt(i: number): UsageRecord {
     const { ids, plan, key, month, nowUs } = this;
     const marksUs = [
       startOfMonth(DEFAULT_PARAMETERS, month - 12),

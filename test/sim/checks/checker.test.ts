@@ -8,7 +8,7 @@ import type { ResolvedExpectations } from '../../../sim/scenario/expect/resolved
 import type { ResolvedFault, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { Simulation, simulate } from '../../../sim/explore/simulate.ts';
 import { summarize } from '../../../sim/record/summary.ts';
-import { changed, load, told } from '../support/scenario-text.ts';
+import { smallScenarioWith, load, problemLinesOf } from '../support/scenario-text.ts';
 import { tinyNode, tinyScenario } from '../support/tiny-scenario.ts';
 
 const SECOND_US = 1_000_000;
@@ -468,7 +468,7 @@ describe('the recovery phase', () => {
 
 describe('expectations in a scenario', () => {
   const EXPECT = 'expect: { okAtLeast: 90% }';
-  const expectOf = (text: string) => load(changed(EXPECT, text)).expectations;
+  const expectOf = (text: string) => load(smallScenarioWith(EXPECT, text)).expectations;
 
   it('resolve without the optional keys that were omitted', () => {
     expect(expectOf(EXPECT)).to.deep.equal({ okAtLeastPpm: 900_000, sometimes: [], never: ['INTERNAL'] });
@@ -479,7 +479,7 @@ describe('expectations in a scenario', () => {
   eventually: [{ goal: sessions-up, within: 10s }, { goal: nodes-ready }, { goal: live-nodes-listed, within: 40s }]
   levels: [{ phase: during, ok: 90%, p95: 12s, where: eu }, { p95: 20s }]`;
     const within = text.replace('{ goal: nodes-ready }', '{ goal: nodes-ready, within: 40s }');
-    expect(told(changed(EXPECT, text))).to.deep.equal([
+    expect(problemLinesOf(smallScenarioWith(EXPECT, text))).to.deep.equal([
       'small.yaml:40:52: the last fault ends at 80s, and the scenario at 2min',
     ]);
     const { eventually, levels, ...rest } = expectOf(within);
@@ -507,14 +507,14 @@ describe('expectations in a scenario', () => {
       ['calm: { at: 90s, within: 3min }', 'calm from 1.5min for 3min, and the scenario ends at 2min'],
       ['calm: { at: 2min }', 'calm from 2min for 1min, and the scenario ends at 2min'],
     ]) {
-      const [problem, ...others] = told(changed(EXPECT, text));
+      const [problem, ...others] = problemLinesOf(smallScenarioWith(EXPECT, text));
       expect(problem, text).to.include(found);
       expect(others, text).to.deep.equal([]);
     }
   });
 
   it('resolve calm, and leave its omitted values to be sampled', () => {
-    const calmOf = (text: string) => load(changed(EXPECT, text)).calm;
+    const calmOf = (text: string) => load(smallScenarioWith(EXPECT, text)).calm;
     expect(calmOf(EXPECT)).to.equal(undefined);
     expect(calmOf('calm: {}')).to.deep.equal({ fromUs: null, withinUs: 60e6, clusters: null, settled: null });
     expect(calmOf('calm: { at: 70s, core: [france], within: 40s }')).to.deep.equal({

@@ -3,7 +3,7 @@ import { LEDGER_SUBMITTED } from '../../../core/economy/ledger.ts';
 import { GOVERNANCE_SUBMITTED, type GovernanceSubmitted } from '../../../core/governance/governance.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { integer, list, record, text } from '../../../core/kernel/shape.ts';
-import { createDice } from '../../../sim/engine/seeds.ts';
+import { createIntegerSampler } from '../../../sim/engine/seeds.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { decisionsOf } from '../../../sim/invariants/governance/decision-logs.ts';
 import { alterSigned } from '../../../sim/malice/alterations.ts';
@@ -18,7 +18,7 @@ describe('altering signed documents', () => {
     unsigned: integer,
     documents: list(record({ amount: integer, signature: text(8) }), 4),
   });
-  const choices = { draw: createDice(1, 1), peers: [] };
+  const choices = { draw: createIntegerSampler(1, 1), peers: [] };
 
   it('changes one field of a signed document in a copy, and nothing outside it', () => {
     const original = Object.freeze({ amount: 5, signature: 'abc' });

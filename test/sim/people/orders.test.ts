@@ -6,7 +6,7 @@ import { ORDER_KINDS } from '../../../sim/scenario/orders/order-schema.ts';
 import type { ResolvedOrder } from '../../../sim/scenario/orders/resolved-orders.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { simulate, Simulation } from '../../../sim/explore/simulate.ts';
-import { changed, load, problemsOf } from '../support/scenario-text.ts';
+import { smallScenarioWith, load, problemsOf } from '../support/scenario-text.ts';
 import { itLong } from '../../support/long.ts';
 
 const story: ResolvedScenario = loadScenario(
@@ -22,7 +22,7 @@ function after(seconds: number, orders: readonly ResolvedOrder[]): Simulation {
 describe('orders', () => {
   it('are reported with line and column if invalid', () => {
     const told = (order: string): string[] =>
-      problemsOf(changed('faults:\n', `orders:\n  - ${order}\nfaults:\n`)).map(
+      problemsOf(smallScenarioWith('faults:\n', `orders:\n  - ${order}\nfaults:\n`)).map(
         ({ line, column, found }) => `${line}:${column}: ${found}`,
       );
     expect(told('{ at: 30s, join: france/front-1 }')).to.deep.equal([]);
@@ -45,7 +45,7 @@ describe('orders', () => {
 
   it('resolve to one peering per cluster pair, with the clusters’ default exports', () => {
     const order = '{ at: 30s, peer: { between: [france, others], inFlight: 2 } }';
-    const { orders } = load(changed('faults:\n', `orders:\n  - ${order}\nfaults:\n`));
+    const { orders } = load(smallScenarioWith('faults:\n', `orders:\n  - ${order}\nfaults:\n`));
     expect(orders).to.deep.equal([
       {
         kind: 'peer',
@@ -58,7 +58,7 @@ describe('orders', () => {
   it('identify pods by their reported name or by number', () => {
     const pods = 'pods:\n  - { in: france, people: 3, rate: 1/s }\norders:\n';
     const order = (names: string): string =>
-      changed('faults:\n', `${pods}  - { at: 30s, takeReceipts: ${names} }\nfaults:\n`).replace(
+      smallScenarioWith('faults:\n', `${pods}  - { at: 30s, takeReceipts: ${names} }\nfaults:\n`).replace(
         'helper: 2 }',
         'helper: 2, host: { types: [pod-host], trust: verified, podStorage: 1GB } }',
       );

@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import type { ResolvedEconomy } from '../../../sim/scenario/economy/resolved-economy.ts';
-import { changed, load, problemsOf, told } from '../support/scenario-text.ts';
+import { smallScenarioWith, load, problemsOf, problemLinesOf } from '../support/scenario-text.ts';
 
-const forAll = (economy: string): string => changed('expect:', `economy: { ${economy} }\nexpect:`);
+const forAll = (economy: string): string => smallScenarioWith('expect:', `economy: { ${economy} }\nexpect:`);
 const resolved = (economy: string): ResolvedEconomy => load(forAll(economy)).clusters[0]!.economy!;
 
 describe('the economy section of a scenario', () => {
   it('uses defaults if empty, and resolves to no economy if missing', () => {
-    expect(load(changed('expect:', 'expect:')).clusters[0]).not.to.have.property('economy');
+    expect(load(smallScenarioWith('expect:', 'expect:')).clusters[0]).not.to.have.property('economy');
     const { tariffs, currency } = resolved('');
     expect(currency).to.equal('EUR');
     expect(tariffs).to.have.length(1);
@@ -56,7 +56,7 @@ describe('the economy section of a scenario', () => {
       const { billingDayUs, billingMonthUs, tariffNoticeUs } = load(text).parameters;
       return [billingDayUs, billingMonthUs, tariffNoticeUs].map((us) => us / SECOND_US);
     };
-    expect(billingOf(changed('expect:', 'expect:')).slice(0, 2)).to.deep.equal([0, 0]);
+    expect(billingOf(smallScenarioWith('expect:', 'expect:')).slice(0, 2)).to.deep.equal([0, 0]);
     expect(billingOf(forAll(''))).to.deep.equal([60, 300, 300]);
     const text = `${forAll('')}parameters: { billingMonth: 30s, billingDay: 10s }\n`;
     expect(billingOf(text)).to.deep.equal([10, 30, 30]);
@@ -65,15 +65,14 @@ describe('the economy section of a scenario', () => {
   it('resolves a peering’s price for each direction', () => {
     const priceOf = (price: string): unknown => {
       const peerings = `peerings: [{ between: [us-east, france], price: ${price} }]`;
-      return load(changed('peerings: full-mesh', peerings)).peerings[0]!.price;
+      return load(smallScenarioWith('peerings: full-mesh', peerings)).peerings[0]!.price;
     };
     expect(priceOf('0.5EUR')).to.deep.equal({ currency: 'EUR', micros: [500_000, 500_000] });
     expect(priceOf('{ us-east: 2EUR }')).to.deep.equal({ currency: 'EUR', micros: [0, 2_000_000] });
     const wrong = 'peerings: [{ between: [us-east, france], price: { us-east: 2EUR, spain: 1KES } }]';
-    expect(problemsOf(changed('peerings: full-mesh', wrong)).map(({ found }) => found)).to.deep.equal([
-      'amounts in two currencies',
-      'there is no cluster "spain"',
-    ]);
+    expect(
+      problemsOf(smallScenarioWith('peerings: full-mesh', wrong)).map(({ found }) => found),
+    ).to.deep.equal(['amounts in two currencies', 'there is no cluster "spain"']);
   });
 
   for (const [title, economy, problem] of [
@@ -125,6 +124,6 @@ describe('the economy section of a scenario', () => {
           .map(({ line, column, found }) => `${line}:${column}: ${found}`)
           .join('\n'),
       ).to.include(problem);
-      expect(told(text)).not.to.include('undefined');
+      expect(problemLinesOf(text)).not.to.include('undefined');
     });
 });

@@ -16,7 +16,7 @@ import {
 import { ScenarioError } from '../../../sim/scenario/scenario-error.ts';
 import { formatProblems } from '../../../formats/problem-report.ts';
 import { wrapResolved } from '../../../sim/scenario/resolved-file.ts';
-import { changed, load, problemsOf, SMALL, told } from '../support/scenario-text.ts';
+import { smallScenarioWith, load, problemsOf, SMALL, problemLinesOf } from '../support/scenario-text.ts';
 import { caseCount } from '../../support/long.ts';
 
 /** One invalid edit: the text replacement, and the position and message that it should produce. */
@@ -498,12 +498,12 @@ describe('scenario validation reports', () => {
 
   for (const [title, from, to, where, expected, hint = ''] of CASES) {
     it(title, () => {
-      const problems = problemsOf(changed(from, to));
+      const problems = problemsOf(smallScenarioWith(from, to));
       expect(problems.map(({ line, column, found }) => `${line}:${column}: ${found}`)[0]).to.equal(where);
       expect(problems).to.have.length(1);
       expect(problems[0].expected).to.equal(expected);
       expect(problems[0].hint).to.equal(hint);
-      expect(problems[0].excerpt).to.equal(changed(from, to).split('\n')[problems[0].line - 1]);
+      expect(problems[0].excerpt).to.equal(smallScenarioWith(from, to).split('\n')[problems[0].line - 1]);
     });
   }
 });
@@ -511,7 +511,7 @@ describe('scenario validation reports', () => {
 describe('consent shares in a scenario', () => {
   const problemOf = (people: number, consent: string): string[] => {
     const host = 'host: { types: [pod-host], podStorage: 1GB, trust: verified }';
-    const text = changed('  helper: {', `  ${host}\n  helper: {`).replace(
+    const text = smallScenarioWith('  helper: {', `  ${host}\n  helper: {`).replace(
       'front: 1, helper: 2',
       'front: 1, host: 2',
     );
@@ -561,7 +561,7 @@ describe('the scenario loader', () => {
   });
 
   it('reports a truncated resolved scenario', () => {
-    expect(told(JSON.stringify(wrapResolved(plain)).slice(0, 500))).to.deep.equal([
+    expect(problemLinesOf(JSON.stringify(wrapResolved(plain)).slice(0, 500))).to.deep.equal([
       'small.yaml:0:0: this resolved scenario is truncated or corrupt',
     ]);
   });
@@ -571,27 +571,31 @@ describe('files that are not scenarios', () => {
   it('are rejected quickly, even with thousands of keys or aliases', function () {
     this.timeout(4_000);
     const keys = Array.from({ length: 20_000 }, (_, i) => `greeting-${i}: hello`).join('\n');
-    expect(told(keys)).to.deep.equal(['small.yaml:0:0: this file has none of the sections of a scenario']);
+    expect(problemLinesOf(keys)).to.deep.equal([
+      'small.yaml:0:0: this file has none of the sections of a scenario',
+    ]);
     const aliases = `x-a: &a 1\nx-b: [${'*a, '.repeat(20_000)}]\n`;
-    expect(told(aliases + SMALL)).to.deep.equal(['small.yaml:2:4007: *a is used too often']);
+    expect(problemLinesOf(aliases + SMALL)).to.deep.equal(['small.yaml:2:4007: *a is used too often']);
   });
 
   it('get an error that describes their content', () => {
-    expect(told('')).to.deep.equal(['small.yaml:0:0: this file is empty']);
-    expect(told('# only a comment\n')).to.deep.equal(['small.yaml:0:0: this file is empty']);
-    expect(told('---\n')).to.deep.equal(['small.yaml:0:0: this file is empty']);
-    expect(told('- a\n- b\n')).to.deep.equal(['small.yaml:1:1: this file is a list']);
-    expect(told('hello\n')).to.deep.equal(['small.yaml:1:1: this file contains only a string']);
-    expect(told('models: {}\n')).to.deep.equal(['small.yaml:0:0: this is an include file']);
+    expect(problemLinesOf('')).to.deep.equal(['small.yaml:0:0: this file is empty']);
+    expect(problemLinesOf('# only a comment\n')).to.deep.equal(['small.yaml:0:0: this file is empty']);
+    expect(problemLinesOf('---\n')).to.deep.equal(['small.yaml:0:0: this file is empty']);
+    expect(problemLinesOf('- a\n- b\n')).to.deep.equal(['small.yaml:1:1: this file is a list']);
+    expect(problemLinesOf('hello\n')).to.deep.equal(['small.yaml:1:1: this file contains only a string']);
+    expect(problemLinesOf('models: {}\n')).to.deep.equal(['small.yaml:0:0: this is an include file']);
   });
 
   it('get only their first syntax error reported', () => {
-    expect(told(changed('  france:', '\tfrance:'))).to.deep.equal(['small.yaml:17:1: a tab']);
-    expect(told(changed('[france, us-east]', '[france, us-east'))).to.have.length(1);
-    expect(told(`${SMALL}---\nscenario: b\n`)).to.deep.equal([
+    expect(problemLinesOf(smallScenarioWith('  france:', '\tfrance:'))).to.deep.equal([
+      'small.yaml:17:1: a tab',
+    ]);
+    expect(problemLinesOf(smallScenarioWith('[france, us-east]', '[france, us-east'))).to.have.length(1);
+    expect(problemLinesOf(`${SMALL}---\nscenario: b\n`)).to.deep.equal([
       'small.yaml:37:1: a second document begins here',
     ]);
-    expect(told(changed('for: 20s', 'for: *long'))).to.deep.equal([
+    expect(problemLinesOf(smallScenarioWith('for: 20s', 'for: *long'))).to.deep.equal([
       'small.yaml:34:10: the anchor of *long is missing',
     ]);
   });
@@ -601,10 +605,10 @@ describe('files that are not scenarios', () => {
       const before = 'abcdefg'[i];
       return `x-${name}: &${name} [${Array.from({ length: 10 }, () => `*${before}`).join(', ')}]\n`;
     });
-    expect(told(`${SMALL}x-a: &a [1]\n${levels.join('')}`)).to.deep.equal([
+    expect(problemLinesOf(`${SMALL}x-a: &a [1]\n${levels.join('')}`)).to.deep.equal([
       'small.yaml:1:1: these aliases expand to too much data',
     ]);
-    expect(told(changed('people: 10', 'people: &a [*a]'))).to.deep.equal([
+    expect(problemLinesOf(smallScenarioWith('people: 10', 'people: &a [*a]'))).to.deep.equal([
       'small.yaml:27:16: people is a list of 1',
     ]);
   });
@@ -617,7 +621,7 @@ describe('scenario problems', () => {
       .replace('okAtLeast', 'okAtLest')
       .replace('at: 1min', 'at: 60')
       .replace('models: [lifeos/small-v1], trust', 'models: [lifeos/small-v2], trust');
-    expect(told(text)).to.deep.equal([
+    expect(problemLinesOf(text)).to.deep.equal([
       'small.yaml:15:57: there is no model "lifeos/small-v2"',
       'small.yaml:18:13: there is no region "eu/rf"',
       'small.yaml:27:13: people is "many"',
@@ -628,7 +632,7 @@ describe('scenario problems', () => {
 
   it('are listed up to 20, followed by a count of the rest', () => {
     const asks = Array.from({ length: 30 }, (_, i) => `      - { model: lifeos/no-${i} }\n`).join('');
-    const problems = problemsOf(changed('      - { model: lifeos/small-v1, weight: 2 }\n', asks));
+    const problems = problemsOf(smallScenarioWith('      - { model: lifeos/small-v1, weight: 2 }\n', asks));
     expect(problems).to.have.length(30);
     const text = formatProblems(problems);
     expect(text.match(/there is no model/g)).to.have.length(20);
@@ -636,7 +640,7 @@ describe('scenario problems', () => {
   });
 
   it('show the source line, a caret and a suggestion', () => {
-    expect(formatProblems(problemsOf(changed('region: eu/fr', 'region: eu/rf')))).to.equal(
+    expect(formatProblems(problemsOf(smallScenarioWith('region: eu/fr', 'region: eu/rf')))).to.equal(
       [
         'small.yaml:18:13: there is no region "eu/rf"; expected one of eu/fr, americas/us-east',
         '  18 |     region: eu/rf',
@@ -648,9 +652,9 @@ describe('scenario problems', () => {
 
   it('show an excerpt of a long line, without control characters', () => {
     const long = `people: [${'1, '.repeat(200)}"\\x1b"]`;
-    const lines = formatProblems(problemsOf(changed('people: 10', long))).split('\n');
+    const lines = formatProblems(problemsOf(smallScenarioWith('people: 10', long))).split('\n');
     for (const line of lines.slice(1)) expect(line.length).to.be.below(100);
-    const bell = formatProblems(problemsOf(changed('people: 10', 'people: "\\e[31m"')));
+    const bell = formatProblems(problemsOf(smallScenarioWith('people: 10', 'people: "\\e[31m"')));
     expect(bell).not.to.match(/\x1b/);
   });
 
@@ -731,7 +735,7 @@ describe('loading from disk', () => {
     write('regions.yaml', 'regions: {}\n');
     const path = write(
       'scenario.yaml',
-      changed('duration: 2min\n', 'duration: 2min\ninclude: [region.yaml]\n'),
+      smallScenarioWith('duration: 2min\n', 'duration: 2min\ninclude: [region.yaml]\n'),
     );
     const [problem, ...others] = problemsOf(readFileSync(path, 'utf8'), path);
     expect(others).to.deep.equal([]);
@@ -740,7 +744,7 @@ describe('loading from disk', () => {
   });
 
   it('uses a shipped include unless a file of that name is next to the scenario', () => {
-    const text = changed('duration: 2min\n', 'duration: 2min\ninclude: [models.yaml]\n');
+    const text = smallScenarioWith('duration: 2min\n', 'duration: 2min\ninclude: [models.yaml]\n');
     const modelsIn = (path: string): string[] => load(text, path).models.map(({ name }) => name);
     const path = join(folder, 'apart.yaml');
     expect(modelsIn(path)).to.include('lifeos/sense-maker-v1');
@@ -751,7 +755,7 @@ describe('loading from disk', () => {
 
   it('rejects a scenario with too many requests', () => {
     const [problem] = problemsOf(
-      changed('rate: 30/min', 'rate: 100000/s').replace('duration: 2min', 'duration: 1h'),
+      smallScenarioWith('rate: 30/min', 'rate: 100000/s').replace('duration: 2min', 'duration: 1h'),
     );
     expect(problem.found).to.equal('these users would send about 355 million requests');
     expect(problem.expected).to.equal('at most 20 million requests in one run');
@@ -760,19 +764,22 @@ describe('loading from disk', () => {
   it('accepts an include with an absolute path', () => {
     const path = join(folder, 'more.yaml');
     writeFileSync(path, 'regions: {}\n');
-    const text = changed('duration: 2min\n', `duration: 2min\ninclude: [${JSON.stringify(path)}]\n`);
-    expect(told(text, join(folder, 'elsewhere', 'small.yaml'))).to.deep.equal([]);
+    const text = smallScenarioWith(
+      'duration: 2min\n',
+      `duration: 2min\ninclude: [${JSON.stringify(path)}]\n`,
+    );
+    expect(problemLinesOf(text, join(folder, 'elsewhere', 'small.yaml'))).to.deep.equal([]);
   });
 
   it('attributes a problem in an include to that file', () => {
     const library = write('more.yaml', 'models:\n  lifeos/more-v1: { memory: 8, reads: 1, writes: 1 }\n');
     const path = join(folder, 'scenario.yaml');
-    const text = changed('duration: 2min\n', 'duration: 2min\ninclude: [more.yaml]\n');
-    expect(told(text, path)).to.deep.equal([`${library}:2:29: memory is 8`]);
+    const text = smallScenarioWith('duration: 2min\n', 'duration: 2min\ninclude: [more.yaml]\n');
+    expect(problemLinesOf(text, path)).to.deep.equal([`${library}:2:29: memory is 8`]);
     write('more.yaml', 'models: [\n');
-    expect(told(text, path)).to.have.length(1);
+    expect(problemLinesOf(text, path)).to.have.length(1);
     write('more.yaml', 'clusters: {}\n');
-    expect(told(text, path)).to.deep.equal([`${library}:1:1: unknown key "clusters"`]);
+    expect(problemLinesOf(text, path)).to.deep.equal([`${library}:1:1: unknown key "clusters"`]);
   });
 
   it('reports both locations of a name that is defined in two files', () => {
@@ -781,7 +788,10 @@ describe('loading from disk', () => {
       '\nmodels:\n  lifeos/small-v1: { memory: 8GB, reads: 1, writes: 1 }\n',
     );
     const path = join(folder, 'scenario.yaml');
-    const [problem] = problemsOf(changed('duration: 2min\n', 'duration: 2min\ninclude: [more.yaml]\n'), path);
+    const [problem] = problemsOf(
+      smallScenarioWith('duration: 2min\n', 'duration: 2min\ninclude: [more.yaml]\n'),
+      path,
+    );
     expect(problem.found).to.equal('lifeos/small-v1 is defined twice in models');
     expect(problem.line).to.equal(10);
     expect(problem.expected).to.equal(`each name once: see ${library}:3`);
@@ -797,7 +807,9 @@ describe('loading from disk', () => {
         europe: { region: eu, nodes: { index: 1 } }
         japan: { region: asia-pac/japan, nodes: { index: 1 } }`;
     const found = (roundTrips: string): string[] =>
-      told(text(roundTrips), join(folder, 'elsewhere', 'far.yaml')).map((line) => line.replace(/^.*: /, ''));
+      problemLinesOf(text(roundTrips), join(folder, 'elsewhere', 'far.yaml')).map((line) =>
+        line.replace(/^.*: /, ''),
+      );
     expect(found('')).to.deep.equal(['no round trip is given between asia-pac/japan and eu']);
     expect(found('asia-pac/japan: 240ms')).to.deep.equal([]);
     expect(found('asia-pac/japan: 240ms, eu/fr: 9ms')).to.deep.equal([
@@ -808,7 +820,7 @@ describe('loading from disk', () => {
   it('rejects more than 32 includes', () => {
     const files = Array.from({ length: 33 }, (_, i) => `f${i}.yaml`);
     for (const file of files) write(file, 'models: {}\n');
-    const text = changed('duration: 2min\n', `duration: 2min\ninclude: [${files.join(', ')}]\n`);
+    const text = smallScenarioWith('duration: 2min\n', `duration: 2min\ninclude: [${files.join(', ')}]\n`);
     const [problem, ...others] = problemsOf(text, join(folder, 'scenario.yaml'));
     expect(others).to.deep.equal([]);
     expect(problem).to.include({ line: 3, column: 10, expected: 'a list of at most 32 files' });
@@ -818,9 +830,9 @@ describe('loading from disk', () => {
     mkdirSync(join(folder, 'sub'), { recursive: true });
     const path = write(
       'scenario.yaml',
-      changed('duration: 2min\n', 'duration: 2min\ninclude: [sub, sub, ./scenario.yaml]\n'),
+      smallScenarioWith('duration: 2min\n', 'duration: 2min\ninclude: [sub, sub, ./scenario.yaml]\n'),
     );
-    const found = told(readFileSync(path, 'utf8'), path).map((line) => line.slice(path.length));
+    const found = problemLinesOf(readFileSync(path, 'utf8'), path).map((line) => line.slice(path.length));
     expect(found).to.deep.equal([
       ':3:11: sub: this is a directory',
       ':3:16: sub is included a second time',

@@ -1,20 +1,21 @@
 import { expect } from 'chai';
-import { findNeeded } from '../../../core/governance/voting/tally.ts';
+import { findVotesNeeded } from '../../../core/governance/voting/tally.ts';
 import { CLUSTER_TRACKS } from '../../../core/governance/documents/tracks.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import { tracksWith } from '../../../live/client/charter-draft.ts';
 import type { ResolvedGovernance } from '../../../sim/scenario/governance/resolved-governance.ts';
 import { findScenarioShareWarnings } from '../../../sim/scenario/governance/resolve-governance.ts';
 import { SHARE_NAMES } from '../../../viz/words/shares.ts';
-import { changed, load, problemsOf, told } from '../support/scenario-text.ts';
+import { smallScenarioWith, load, problemsOf, problemLinesOf } from '../support/scenario-text.ts';
 
-const forAll = (governance: string): string => changed('expect:', `governance: { ${governance} }\nexpect:`);
+const forAll = (governance: string): string =>
+  smallScenarioWith('expect:', `governance: { ${governance} }\nexpect:`);
 const resolved = (governance: string): ResolvedGovernance =>
   load(forAll(governance)).clusters[0]!.governance!;
 
 describe('the governance section of a scenario', () => {
   it('uses defaults if empty, and resolves to no governance if missing', () => {
-    expect(load(changed('expect:', 'expect:')).clusters[0]).not.to.have.property('governance');
+    expect(load(smallScenarioWith('expect:', 'expect:')).clusters[0]).not.to.have.property('governance');
     expect(resolved('').tracks).to.deep.equal(CLUSTER_TRACKS);
   });
 
@@ -44,7 +45,7 @@ describe('the governance section of a scenario', () => {
       for (let yes = 1; yes <= electorate; yes++) {
         const track = tracksWith(undefined, [`policy.passes=${yes}/${electorate}`])[1]!;
         expect(
-          findNeeded(track, { outcome: 0, yes: electorate, no: 0, abstained: 0, electorate })[1],
+          findVotesNeeded(track, { outcome: 0, yes: electorate, no: 0, abstained: 0, electorate })[1],
         ).to.equal(yes);
       }
   });
@@ -176,6 +177,6 @@ governance: { ballot: 20s, ${more} }
           .map(({ line, column, found }) => `${line}:${column}: ${found}`)
           .join('\n'),
       ).to.include(problem);
-      expect(told(text)).not.to.include('undefined');
+      expect(problemLinesOf(text)).not.to.include('undefined');
     });
 });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
-import { changed, load, problemsOf, SMALL } from '../support/scenario-text.ts';
+import { smallScenarioWith, load, problemsOf, SMALL } from '../support/scenario-text.ts';
 
 const CUT = 'at: 1min\n    for: 20s\n    cut: { between: [france, us-east] }';
 
@@ -28,7 +28,7 @@ const linksOf = (on: string): object => {
 };
 
 const timesOf = (fields: string): object[] =>
-  load(changed(CUT, `${fields}\n    crash: france`)).faults.map((fault) => {
+  load(smallScenarioWith(CUT, `${fields}\n    crash: france`)).faults.map((fault) => {
     const { kind, nodes, ...times } = fault as ResolvedFault & { nodes: string[] };
     expect([kind, nodes.length]).to.deep.equal(['crash', 3]);
     return times;
@@ -117,7 +117,7 @@ describe('link fault kinds', () => {
   it('resolve with their parameters and defaults', () => {
     const on = { from: ['france'], to: ['us-east'], bothWays: true, atUs: 60e6, untilUs: 80e6 };
     const kindOf = (text: string): object =>
-      load(changed('cut: { between: [france, us-east] }', text)).faults[0];
+      load(smallScenarioWith('cut: { between: [france, us-east] }', text)).faults[0];
     for (const [text, harm] of [
       ['hold: { isolate: france }', { kind: 'hold' }],
       ['slow: { isolate: france, factor: 2.5 }', { kind: 'slow', factorPpm: 2_500_000 }],
@@ -179,7 +179,7 @@ describe('fault timing in a scenario', () => {
     ]);
     const two =
       'at: 1s\n    name: first\n    cut: { isolate: france }\n  - after: fault.ended(first)\n    at: 5s\n    mustFire: true';
-    const [, second] = load(changed(CUT, `${two}\n    crash: france`)).faults;
+    const [, second] = load(smallScenarioWith(CUT, `${two}\n    crash: france`)).faults;
     expect(second).to.deep.include({ atUs: 5e6, mustFire: true });
     expect(second.after).to.deep.equal({ event: 'fault.ended', of: ['first'], ...anchor });
   });
@@ -319,7 +319,7 @@ const MISTAKES: readonly Mistake[] = [
 describe('fault validation rejects', () => {
   for (const [what, fault, found, expected, hint] of MISTAKES) {
     it(`${what}: ${found}`, () => {
-      const problems = problemsOf(changed(CUT, fault));
+      const problems = problemsOf(smallScenarioWith(CUT, fault));
       expect(problems.map((one) => `${one.line}:${one.column}: ${one.found}`)).to.deep.equal([found]);
       if (expected !== undefined) expect(problems[0].expected).to.equal(expected);
       if (hint !== undefined) expect(problems[0].hint).to.equal(hint);

@@ -9,13 +9,13 @@ import { canonicalJson, hashScenario } from '../../../sim/scenario/hash.ts';
 import { jsonSchemaText, SCHEMA_FILES } from '../../../sim/scenario/json-schema.ts';
 import { loadScenario, loadScenarioOrLibrary } from '../../../sim/explore/load.ts';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
-import { changed, load, SMALL, problemsOf } from '../support/scenario-text.ts';
+import { smallScenarioWith, load, SMALL, problemsOf } from '../support/scenario-text.ts';
 
 const FOLDER = fileURLToPath(new URL('../../../scenarios/', import.meta.url));
 const CUT = 'cut: { between: [france, us-east] }';
 
 function faultOf(text: string): ResolvedFault[] {
-  return [...load(changed(CUT, text)).faults];
+  return [...load(smallScenarioWith(CUT, text)).faults];
 }
 
 describe('a resolved scenario', () => {
@@ -73,7 +73,7 @@ describe('a resolved scenario', () => {
   it('expands node groups in cluster order, and applies overrides to templates', () => {
     const nodes =
       'front: 1, helper: { count: 2, slots: 4 }, spare: { like: helper, trust: { claims: verified, attested: peer } }';
-    const resolved = load(changed('front: 1, helper: 2', nodes)).nodes;
+    const resolved = load(smallScenarioWith('front: 1, helper: 2', nodes)).nodes;
     expect(resolved.map(({ name }) => name)).to.deep.equal([
       ...['france/front-1', 'france/helper-1', 'france/helper-2', 'france/spare-1'],
       ...['us-east/front-1', 'us-east/helper-1'],
@@ -84,48 +84,49 @@ describe('a resolved scenario', () => {
   });
 
   it('defaults a node’s trust level to experimental (R8.1-1)', () => {
-    const [node] = load(changed(', trust: verified', '')).nodes;
+    const [node] = load(smallScenarioWith(', trust: verified', '')).nodes;
     expect(node).to.include({ claimedTrust: 1, attestedTrust: 1 });
   });
 
   it('defaults a pod host’s maximum pod size to a tenth of its storage', () => {
     const nodes = 'front: 1, helper: 2, pods: { types: [pod-host], podStorage: 2TB }';
-    const [, , , pods] = load(changed('front: 1, helper: 2', nodes)).nodes;
+    const [, , , pods] = load(smallScenarioWith('front: 1, helper: 2', nodes)).nodes;
     expect(pods.podStorage).to.deep.equal({ availableBytes: 2e12, maxPodBytes: 2e11, encryption: true });
     expect(pods.compute).to.equal(null);
   });
 
   it('resolves a request’s allowed regions from home, anywhere or a list', () => {
     const asks = (regions: string): readonly string[] =>
-      load(changed('weight: 2', `regions: ${regions}`)).workloads[0].asks[0].allowedRegions;
+      load(smallScenarioWith('weight: 2', `regions: ${regions}`)).workloads[0].asks[0].allowedRegions;
     expect(asks('home')).to.deep.equal(['eu/fr']);
     expect(asks('anywhere')).to.deep.equal(['eu', 'americas']);
     expect(asks('[eu, americas/us-east]')).to.deep.equal(['eu', 'americas/us-east']);
   });
 
   it('expands a region’s users into one workload per cluster', () => {
-    const both = load(changed('in: france', 'in: [americas, france]')).workloads;
+    const both = load(smallScenarioWith('in: france', 'in: [americas, france]')).workloads;
     expect(both.map(({ cluster }) => cluster)).to.deep.equal(['france', 'us-east']);
     expect(both.map(({ asks }) => asks[0].allowedRegions)).to.deep.equal([['eu/fr'], ['americas/us-east']]);
   });
 
   it('scales the gap distribution to preserve the request rate', () => {
-    const { gapQuantiles } = load(changed('gaps: [0%, 200%]', 'gaps: [0%, 10%, 400%]')).workloads[0];
+    const { gapQuantiles } = load(smallScenarioWith('gaps: [0%, 200%]', 'gaps: [0%, 10%, 400%]'))
+      .workloads[0];
     const mean = (gapQuantiles[0] + 2 * gapQuantiles[1] + gapQuantiles[2]) / 4;
     expect(mean).to.be.closeTo(1e6, 2);
   });
 
   it('expands peerings of clusters or regions into distinct pairs', () => {
     const peerings = (text: string) =>
-      load(changed('full-mesh', text)).peerings.map(({ between }) => between);
+      load(smallScenarioWith('full-mesh', text)).peerings.map(({ between }) => between);
     expect(peerings('full-mesh')).to.deep.equal([['france', 'us-east']]);
     expect(peerings('[[us-east, france], [eu, americas]]')).to.deep.equal([['france', 'us-east']]);
     expect(peerings('[[france, others]]')).to.deep.equal([['france', 'us-east']]);
-    expect(load(changed('peerings: full-mesh\n', '')).peerings).to.deep.equal([]);
+    expect(load(smallScenarioWith('peerings: full-mesh\n', '')).peerings).to.deep.equal([]);
   });
 
   it('defaults a peering to its clusters’ exports and no expiry, unless it has its own terms', () => {
-    const peerings = (text: string) => load(changed('full-mesh', text)).peerings;
+    const peerings = (text: string) => load(smallScenarioWith('full-mesh', text)).peerings;
     const usual = {
       between: ['france', 'us-east'],
       exports: [[], ['*']],
@@ -149,7 +150,8 @@ describe('a resolved scenario', () => {
   });
 
   it('reports invalid peering terms', () => {
-    const wrong = (text: string) => problemsOf(changed('full-mesh', text)).map(({ found }) => found);
+    const wrong = (text: string) =>
+      problemsOf(smallScenarioWith('full-mesh', text)).map(({ found }) => found);
     const withTerms = (terms: string) => wrong(`[{ between: [france, us-east], ${terms} }]`);
     expect(withTerms('exports: { frnace: all }')).to.deep.equal(['there is no cluster "frnace"']);
     expect(withTerms('exports: { france: [lifeos/smal-v1] }')).to.deep.equal([
@@ -166,7 +168,7 @@ describe('a resolved scenario', () => {
 
   it('keeps both directions of a round trip where both are given', () => {
     const trips = '  eu/fr: { americas/us-east: 90ms }\n';
-    const text = changed(trips, `${trips}  americas/us-east: { eu/fr: 91ms }\ninsideRegion: 4ms\n`);
+    const text = smallScenarioWith(trips, `${trips}  americas/us-east: { eu/fr: 91ms }\ninsideRegion: 4ms\n`);
     expect(load(text).network.oneWayP95Us).to.deep.equal([
       [2_000, 45_000],
       [45_500, 2_000],
@@ -184,7 +186,7 @@ describe('a resolved scenario', () => {
   });
 
   it('follows anchors and merges', () => {
-    const text = changed('duration: 2min', 'x-long: &long 2min\nduration: *long');
+    const text = smallScenarioWith('duration: 2min', 'x-long: &long 2min\nduration: *long');
     expect(load(text).durationUs).to.equal(120e6);
     const merged = SMALL.replace('helper: {', 'helper: &h {').replace(
       'clusters:',
@@ -224,7 +226,7 @@ describe('faults of a scenario', () => {
   });
 
   it('last until the end by default, and are sorted by time', () => {
-    const text = changed(
+    const text = smallScenarioWith(
       `for: 20s\n    ${CUT}`,
       `${CUT}\n  - { at: 30s, heal: all }\n  - { at: 30s, restart: france/front-1 }`,
     );
@@ -247,15 +249,20 @@ describe('the hash of a scenario', () => {
   it('depends on content but not on formatting', () => {
     const hash = hashScenario(load(SMALL));
     const rewritten = [
-      changed('duration: 2min', 'duration: 120s # two minutes'),
-      changed('scenario: small\n', '# a comment\nseed: 1\nscenario: small\n'),
+      smallScenarioWith('duration: 2min', 'duration: 120s # two minutes'),
+      smallScenarioWith('scenario: small\n', '# a comment\nseed: 1\nscenario: small\n'),
       SMALL.replace(/\n/g, '\r\n'),
-      changed('{ memory: 8GB, reads: 16000, writes: 120 }', '{ writes: 120, reads: 16000, memory: 8000MB }'),
+      smallScenarioWith(
+        '{ memory: 8GB, reads: 16000, writes: 120 }',
+        '{ writes: 120, reads: 16000, memory: 8000MB }',
+      ),
       `\ufeff${SMALL}`,
     ];
     for (const text of rewritten) expect(hashScenario(load(text)), text.slice(0, 60)).to.equal(hash);
-    expect(hashScenario(load(changed('weight: 2', 'weight: 3')))).not.to.equal(hash);
-    expect(hashScenario(load(changed('scenario: small', 'seed: 2\nscenario: small')))).not.to.equal(hash);
+    expect(hashScenario(load(smallScenarioWith('weight: 2', 'weight: 3')))).not.to.equal(hash);
+    expect(hashScenario(load(smallScenarioWith('scenario: small', 'seed: 2\nscenario: small')))).not.to.equal(
+      hash,
+    );
   });
 
   it('is unchanged by a JSON round trip', () => {

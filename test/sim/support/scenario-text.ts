@@ -46,7 +46,7 @@ expect: { okAtLeast: 90% }
 export const FILE = 'small.yaml';
 
 /** Returns SMALL with `from` replaced by `to`. `from` must occur exactly once. */
-export function changed(from: string, to: string): string {
+export function smallScenarioWith(from: string, to: string): string {
   const parts = SMALL.split(from);
   expect(parts.length, `"${from}" occurs once in SMALL`).to.equal(2);
   return parts.join(to);
@@ -68,7 +68,7 @@ export function problemsOf(text: string, file = FILE): readonly Problem[] {
 }
 
 /** Returns a scenario's problems, formatted as `file:line:column: found`. */
-export function told(text: string, file = FILE): string[] {
+export function problemLinesOf(text: string, file = FILE): string[] {
   return problemsOf(text, file).map(({ file, line, column, found }) => `${file}:${line}:${column}: ${found}`);
 }
 

@@ -3,7 +3,7 @@ import { Computer } from '../../../sim/world/computer.ts';
 import { PartitionedWorld } from '../../../sim/world/partition.ts';
 import type { ResolvedCosts, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { simulate, type Simulation } from '../../../sim/explore/simulate.ts';
-import { changed, load, SMALL, told } from '../support/scenario-text.ts';
+import { smallScenarioWith, load, SMALL, problemLinesOf } from '../support/scenario-text.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 
 const MS = 1_000;
@@ -138,7 +138,10 @@ describe('computers and costs in a scenario', () => {
   const COMPUTERS = 'computers: [{ nodes: [france, us-east/helper], cores: 2 }]\nstartsWithin: 2s\n';
 
   it('resolve with defaults, and are absent if omitted', () => {
-    const text = changed('trust: community', 'trust: community, costs: { message: 0.6ms, framing: 250B }');
+    const text = smallScenarioWith(
+      'trust: community',
+      'trust: community, costs: { message: 0.6ms, framing: 250B }',
+    );
     const { nodes, computers, startsWithinUs } = load(text + COMPUTERS);
     expect(nodes.find(({ name }) => name === 'france/helper-2')!.costs).to.deep.equal({
       messageUs: 600,
@@ -154,16 +157,18 @@ describe('computers and costs in a scenario', () => {
       },
     ]);
     expect(load(SMALL)).not.to.have.any.keys('computers', 'startsWithinUs');
-    expect(load(changed('writes: 120', 'writes: 120, perRequest: 1ms')).models[0].requestUs).to.equal(MS);
+    expect(
+      load(smallScenarioWith('writes: 120', 'writes: 120, perRequest: 1ms')).models[0].requestUs,
+    ).to.equal(MS);
   });
 
   it('are rejected with a position if a node is unknown or on two computers', () => {
     const [lines] = [SMALL.split('\n').length];
-    expect(told(`${SMALL}computers: [{ nodes: spain, cores: 2 }]\n`)).to.deep.equal([
+    expect(problemLinesOf(`${SMALL}computers: [{ nodes: spain, cores: 2 }]\n`)).to.deep.equal([
       `small.yaml:${lines}:22: there is no node "spain"`,
     ]);
     const twice = `${SMALL}computers: [{ nodes: france, cores: 2 }, { nodes: france/helper, cores: 2 }]\n`;
-    expect(told(twice)).to.deep.equal([
+    expect(problemLinesOf(twice)).to.deep.equal([
       `small.yaml:${lines}:51: france/helper-1 runs on another computer already`,
     ]);
   });

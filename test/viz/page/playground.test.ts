@@ -12,7 +12,7 @@ import { SHIPPED } from '../../../sim/scenario/read-scenario.ts';
 import { buildPlayground } from '../../../viz/build.ts';
 import { servePlayground } from '../../../viz/playground-server.ts';
 import { runCommandLine } from '../../live/support/terminal.ts';
-import { changed, SMALL, TOWN } from '../../sim/support/scenario-text.ts';
+import { smallScenarioWith, SMALL, TOWN } from '../../sim/support/scenario-text.ts';
 import { expectAccessible } from '../support/accessibility.ts';
 import { startBrowser, type TestBrowser } from '../support/browser.ts';
 
@@ -122,7 +122,7 @@ faults:
   });
 
   it('marks an error at its line and column, and does not run', async () => {
-    await replaceText(`${changed('    people: 10', '    peeple: 10')}'${MARKUP}': 1\n`);
+    await replaceText(`${smallScenarioWith('    people: 10', '    peeple: 10')}'${MARKUP}': 1\n`);
     const line = SMALL.split('\n').indexOf('    people: 10') + 1;
     const entry = page.locator(`${at('problems')} button`, { hasText: 'peeple' });
     expect(await entry.textContent()).to.equal(
@@ -135,7 +135,7 @@ faults:
     await page.click(at('run'));
     await stateIs('failed');
     await expectAccessible(page);
-    await replaceText(changed('    people: 10', '    people: many'));
+    await replaceText(smallScenarioWith('    people: 10', '    people: many'));
     await page.waitForSelector(`${at('status')}:has-text("has an error")`);
     await replaceText(SMALL);
     await stateIs('idle');
@@ -144,7 +144,7 @@ faults:
 
   it('stops a long run, keeps the earlier result, and runs again', async () => {
     const before = await digestIn('b');
-    await replaceText(changed('duration: 2min', 'duration: 20h'));
+    await replaceText(smallScenarioWith('duration: 2min', 'duration: 20h'));
     await page.click(at('run'));
     await page.waitForSelector(`${at('simulated')}:has-text("/ 20:00:00")`);
     const workers = page.workers();
@@ -161,7 +161,7 @@ faults:
   });
 
   it("opens the user's files, and says what is missing", async () => {
-    const text = changed(
+    const text = smallScenarioWith(
       'roundTrips:\n  eu/fr: { americas/us-east: 90ms }',
       'include: [parts/trips.yaml]\noutages: [{ file: outages.csv }]',
     );

@@ -14,7 +14,7 @@ import { exportPair } from '../../../viz/export.ts';
 import { RunPair } from '../../../viz/pair/run-pair.ts';
 import { servePair } from '../../../viz/pair/serve-pair.ts';
 import { runCommandLine } from '../../live/support/terminal.ts';
-import { changed, load, SMALL } from '../../sim/support/scenario-text.ts';
+import { smallScenarioWith, load, SMALL } from '../../sim/support/scenario-text.ts';
 import { expectAccessible } from '../support/accessibility.ts';
 import { startBrowser, type TestBrowser } from '../support/browser.ts';
 import { download } from '../support/downloads.ts';
@@ -46,7 +46,10 @@ describe('two runs side by side', function () {
 
   before(() => {
     recordWithTrace(pathOf('late-traced'), load(SMALL));
-    recordWithTrace(pathOf('early-traced'), { ...load(changed('at: 1min', 'at: 40s')), about: MARKUP });
+    recordWithTrace(pathOf('early-traced'), {
+      ...load(smallScenarioWith('at: 1min', 'at: 40s')),
+      about: MARKUP,
+    });
     const [late, early] = ['late', 'early'].map((name) => {
       cpSync(pathOf(`${name}-traced`), pathOf(name), { recursive: true });
       rmSync(pathOf(`${name}/trace.jsonl`));
@@ -102,7 +105,7 @@ describe('two runs side by side', function () {
   });
 
   it('lists differing settings with units, and merges the same change to many nodes', () => {
-    const text = `${changed('helper: 2', 'helper: 4').replace('for: 20s', 'for: 25s')}parameters: { silence: 5s }\n`;
+    const text = `${smallScenarioWith('helper: 2', 'helper: 4').replace('for: 20s', 'for: 25s')}parameters: { silence: 5s }\n`;
     const b = load(text);
     const found = listDifferences(load(SMALL), b);
     expect(found).to.deep.include.members([

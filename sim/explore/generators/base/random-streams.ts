@@ -1,4 +1,4 @@
-import { createDice, createRoots } from '../../../engine/seeds.ts';
+import { createIntegerSampler, createRoots } from '../../../engine/seeds.ts';
 
 /** The key of each generator's random stream. Keys must be unique, or two generators would be correlated. */
 export const STREAM_KEYS = {
@@ -66,5 +66,5 @@ export const STREAM_KEYS = {
 
 /** Returns a generator's random stream for a seed. Each call of the stream returns a whole number from 0 to `most`. */
 export function randomStream(seed: number, purpose: keyof typeof STREAM_KEYS): (most: number) => number {
-  return createDice(createRoots(seed).nemesis, STREAM_KEYS[purpose]);
+  return createIntegerSampler(createRoots(seed).nemesis, STREAM_KEYS[purpose]);
 }

@@ -1,5 +1,5 @@
 import { numberOfChange } from '../../../../core/governance/documents/changes.ts';
-import { doesDecide } from '../../../../core/governance/documents/tracks.ts';
+import { mayDecide } from '../../../../core/governance/documents/tracks.ts';
 import { NEVER_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
 import { defaultEconomy } from '../../../scenario/economy/resolve-economy.ts';
@@ -263,7 +263,7 @@ export function withMoney(
 /** In a cluster with governance, proposes each tariff at the time of its announcement. */
 function withTariffs(governance: ResolvedGovernance, { tariffs }: ResolvedEconomy): ResolvedGovernance {
   const { fromUs, tracks, proposals } = governance;
-  const track = tracks.find((one) => doesDecide(one, numberOfChange('tariff')));
+  const track = tracks.find((one) => mayDecide(one, numberOfChange('tariff')));
   const names = new Set(tariffs.map(({ name }) => name));
   const known = proposals.filter(({ changes }) =>
     changes.every(({ what, name }) => what !== 'tariff' || names.has(name)),

@@ -7,8 +7,8 @@ import {
 } from '../../../../core/governance/documents/tracks.ts';
 import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import { randomStream } from '../base/random-streams.ts';
-import { BEHAVIOURS, EXTRA_HABITS } from '../../../scenario/governance/governance-schema.ts';
-import { FROM_US } from '../../../scenario/governance/resolve-governance.ts';
+import { BEHAVIOURS, EXTRA_BEHAVIOURS } from '../../../scenario/governance/governance-schema.ts';
+import { DEFAULT_FOUNDING_US } from '../../../scenario/governance/resolve-governance.ts';
 import { decidedUs, FOLLOWING } from '../../../scenario/governance/resolve-scope.ts';
 import { trackFrom } from '../../../../formats/track-fields.ts';
 import type {
@@ -95,7 +95,14 @@ export function usualGovernance(
     )
     .map((node) => node.name)
     .slice(0, count);
-  const rest = { fromUs: FROM_US, lookUs: 0, replaceUs: 0, tiresPpm: 0, people: [], proposals: [] };
+  const rest = {
+    fromUs: DEFAULT_FOUNDING_US,
+    lookUs: 0,
+    replaceUs: 0,
+    tiresPpm: 0,
+    people: [],
+    proposals: [],
+  };
   return tellers.length < count ? null : { ...rest, tellers, tracks: CLUSTER_TRACKS };
 }
 
@@ -237,7 +244,7 @@ function withMoves(governance: ResolvedGovernance, draw: Dice): ResolvedGovernan
 /** Gives each group of operators additional habits, each with a probability of one in four. */
 function withMixedHabits(governance: ResolvedGovernance, draw: Dice): ResolvedGovernance {
   const people = governance.people.map((one) => {
-    const also = EXTRA_HABITS.filter((habit) => draw(3) === 0 && habit !== one.are);
+    const also = EXTRA_BEHAVIOURS.filter((habit) => draw(3) === 0 && habit !== one.are);
     return also.length === 0 ? one : Object.assign({}, one, { also });
   });
   return { ...governance, people };

@@ -2,7 +2,7 @@ import { numberOfChange, type ChangeName } from '../../../../core/governance/doc
 import { MAX_CHANGES } from '../../../../core/governance/documents/documents.ts';
 import { regionsOf, SEATS_OF_REGION } from '../../../../core/governance/rules/scopes.ts';
 import {
-  doesDecide,
+  mayDecide,
   MEMBERSHIP_TRACK,
   SEATS_TRACK,
   type Track,
@@ -51,7 +51,7 @@ export function drawProposal(
   // A council does not vote on its seats, because the regions elect them.
   const open = tracks.filter(({ name }) => !(scope.startsWith('council') && name === SEATS_TRACK));
   const track = open[draw(open.length - 1)];
-  const able = ORDER.filter((what) => doesDecide(track, numberOfChange(what)));
+  const able = ORDER.filter((what) => mayDecide(track, numberOfChange(what)));
   if (able.length === 0) return null;
   const first = able[draw(able.length - 1)];
   const second = draw(3) === 0 ? able[draw(able.length - 1)] : first;
@@ -81,12 +81,12 @@ export function drawChanges(
   whats: readonly ChangeName[],
   draw: Dice,
 ): ResolvedChange[] {
-  const able = whats.filter((what) => doesDecide(track, numberOfChange(what)));
+  const able = whats.filter((what) => mayDecide(track, numberOfChange(what)));
   return oneOf(able, draw).flatMap((what) => CHANGES_DRAWN[what]!(stage, draw, track));
 }
 
 export function trackFor(tracks: readonly Track[], what: ChangeName): Track | undefined {
-  return tracks.find((track) => doesDecide(track, numberOfChange(what)));
+  return tracks.find((track) => mayDecide(track, numberOfChange(what)));
 }
 
 /** A regional majority can veto a council decision on exports or peerings. In half of the cases, one region opposes. */

@@ -1,5 +1,5 @@
 import { numberOfChange } from '../../../../core/governance/documents/changes.ts';
-import { doesDecide, MEMBERSHIP_TRACK } from '../../../../core/governance/documents/tracks.ts';
+import { mayDecide, MEMBERSHIP_TRACK } from '../../../../core/governance/documents/tracks.ts';
 import { SAFEGUARDED_TRACKS } from '../../../../core/governance/rules/safeguards.ts';
 import type { ResolvedGovernance } from '../../../scenario/governance/resolved-governance.ts';
 
@@ -14,7 +14,7 @@ export function withSafeguards(governance: ResolvedGovernance): ResolvedGovernan
   });
   const proposals = governance.proposals.map((proposal) => {
     const track = tracks.find(({ name }) => name === proposal.track)!;
-    const isCovered = proposal.changes.every(({ what }) => doesDecide(track, numberOfChange(what)));
+    const isCovered = proposal.changes.every(({ what }) => mayDecide(track, numberOfChange(what)));
     return isCovered ? proposal : Object.assign({}, proposal, { track: MEMBERSHIP_TRACK });
   });
   return { ...governance, hasSafeguards: true, tracks, proposals };

@@ -1,7 +1,7 @@
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import type { Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Usage } from '../../../../core/economy/usage/state.ts';
-import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, isHonest } from '../../support/node-conditions.ts';
@@ -24,7 +24,7 @@ const SORT = /^settlement\/[^/]+\/(entries|statement|items|remittance)\//;
 interface Had {
   readonly lives: number;
   readonly counts: string;
-  readonly uses: readonly Use[];
+  readonly uses: readonly UsageRecord[];
   atUs: number;
 }
 
@@ -122,7 +122,7 @@ export class LedgerPersistenceCheck extends InternalCheck {
     world: World,
     { index, lives, diskLostUs, spec }: Machine,
     counts: string,
-    uses: readonly Use[],
+    uses: readonly UsageRecord[],
   ): void {
     const before = this.had.get(index);
     this.had.set(index, { lives, counts, uses, atUs: world.nowUs });

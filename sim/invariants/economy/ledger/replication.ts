@@ -1,4 +1,4 @@
-import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { UsesAck } from '../../../../core/economy/usage/replication.ts';
@@ -51,7 +51,7 @@ export class LedgerReplicationCheck extends InternalCheck {
     }
     const to = partnerOf(world, by, 'gateway');
     if (to === null || isDeadTo(world, by, to)) return;
-    this.uses.push({ by, life: by.lives, to, id: (body as Use).id, atUs: world.nowUs });
+    this.uses.push({ by, life: by.lives, to, id: (body as UsageRecord).id, atUs: world.nowUs });
   }
 
   /** Checks that acknowledged records are on disk. The receiver relies on that to erase its copy or to send an answer. */

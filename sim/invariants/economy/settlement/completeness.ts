@@ -1,5 +1,5 @@
 import type { SettlementQuery, SettlementPage } from '../../../../core/economy/settlement/messages.ts';
-import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { StatementItem } from '../../../../core/economy/ledger/settlement-documents.ts';
 import type { Entry, AccountState, Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
@@ -52,7 +52,7 @@ export class SettlementCompletenessCheck extends Guarantee {
     const { kind, body } = envelope;
     if (kind === SETTLEMENT_PAGE) this.checkPage(world, envelope);
     else if (kind === RECEIPT) {
-      const { id, contextTokens, generatedTokens } = body as Use;
+      const { id, contextTokens, generatedTokens } = body as UsageRecord;
       this.tokens.set(id.slice(0, ID_LENGTH), contextTokens + generatedTokens);
     } else this.noteQuestion(world, envelope);
   }

@@ -1,4 +1,4 @@
-import type { Subscription, Tariff, Use } from '../../../../core/economy/ledger/documents.ts';
+import type { Subscription, Tariff, UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { DecidedTariffs } from '../../../../core/schema/config.ts';
@@ -98,12 +98,12 @@ export function dayOf({ scenario }: Pick<World, 'scenario'>, wallUs: number): nu
   return Math.floor(wallUs / (scenario.parameters.billingDayUs || DAY_US));
 }
 
-const NO_USES: ReadonlyMap<string, Use> = new Map();
+const NO_USES: ReadonlyMap<string, UsageRecord> = new Map();
 
 /** Returns a subscriber's usage records at a node by id, including those that are being written. Peers are the node's own. */
-export function usesAt(node: Node, subscriber: Peer): ReadonlyMap<string, Use> {
+export function usesAt(node: Node, subscriber: Peer): ReadonlyMap<string, UsageRecord> {
   const stored = (node.archive as Partial<SimulatedArchive>).uses?.get(subscriber) ?? NO_USES;
-  let amended: Map<string, Use> | null = null;
+  let amended: Map<string, UsageRecord> | null = null;
   for (const { use, isDropped } of (node.features['usage'] as Usage | null)?.unstored.values() ?? []) {
     if (use.subscriber !== subscriber) continue;
     amended ??= new Map(stored);
@@ -113,6 +113,6 @@ export function usesAt(node: Node, subscriber: Peer): ReadonlyMap<string, Use> {
   return amended ?? stored;
 }
 
-export function tokensOf({ contextTokens, generatedTokens }: Use): number {
+export function tokensOf({ contextTokens, generatedTokens }: UsageRecord): number {
   return contextTokens + generatedTokens;
 }

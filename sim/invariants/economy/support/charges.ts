@@ -1,4 +1,4 @@
-import type { Subscription, Tariff, Use } from '../../../../core/economy/ledger/documents.ts';
+import type { Subscription, Tariff, UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
 import type { EffectiveTariff } from './accounts.ts';
 
@@ -18,13 +18,13 @@ export function chargesOf(
   { billingDayUs, billingMonthUs }: Pick<Parameters, 'billingDayUs' | 'billingMonthUs'>,
   tariffs: readonly EffectiveTariff[],
   subscriptions: readonly Subscription[],
-  uses: readonly Use[],
+  uses: readonly UsageRecord[],
   untilWallUs: number,
 ): Charge[] {
   if (tariffs.length === 0 || subscriptions.length === 0) return [];
   const monthOf = (wallUs: number): number => Math.floor(wallUs / billingMonthUs);
   const begins = [...subscriptions, ...tariffs].map(({ fromWallUs }) => fromWallUs);
-  const byMonth = new Map<number, Use[]>();
+  const byMonth = new Map<number, UsageRecord[]>();
   for (const use of uses) {
     const ofMonth = byMonth.get(monthOf(use.wallUs));
     if (ofMonth === undefined) byMonth.set(monthOf(use.wallUs), [use]);
@@ -69,7 +69,7 @@ function chargeTokens(
   dayUs: number,
   tariffs: readonly EffectiveTariff[],
   subscriptions: readonly Subscription[],
-  uses: readonly Use[],
+  uses: readonly UsageRecord[],
 ): number {
   const lifelines = new Map<number, number>();
   let [prepaid, metered, thousandths] = [0, 0, 0];

@@ -1,4 +1,4 @@
-import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, ASK, type Answer } from '../../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../../people/users.ts';
@@ -51,7 +51,7 @@ export class AnswerMeteringCheck extends Guarantee {
     if (machine === undefined || machine.adversary !== null || request === null || to !== request.user)
       return;
     if (kind === RECEIPT) {
-      this.checkReceipt(world, machine, request, body as Use);
+      this.checkReceipt(world, machine, request, body as UsageRecord);
       return;
     }
     const key = `${request.index} ${from} ${machine.lives}`;
@@ -74,7 +74,7 @@ export class AnswerMeteringCheck extends Guarantee {
     this.owed.clear();
   }
 
-  private checkReceipt(world: World, machine: Machine, request: UserRequest, use: Use): void {
+  private checkReceipt(world: World, machine: Machine, request: UserRequest, use: UsageRecord): void {
     this.checked++;
     const { id, subscriber, wallUs, contextTokens, generatedTokens } = use;
     const { name } = machine.spec;

@@ -1,4 +1,4 @@
-import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
@@ -21,7 +21,7 @@ const LEARNT_US = 30_000_000;
 /** At most this many new tariffs per tick are considered, because all their subsets are tried. */
 const MOST_NEWS = 6;
 
-interface Receipt extends Pick<Use, 'id' | 'wallUs'> {
+interface Receipt extends Pick<UsageRecord, 'id' | 'wallUs'> {
   readonly tokens: number;
   readonly atUs: number;
 }
@@ -42,7 +42,7 @@ export class BillAmountsCheck extends Guarantee {
   private readonly receipts = new Map<number, Receipt[]>();
 
   override onSent({ nowUs }: World, { to, body }: Envelope): void {
-    const use = body as Use;
+    const use = body as UsageRecord;
     const { id, wallUs } = use;
     const receipts = this.receipts.get(to) ?? [];
     this.receipts.set(to, receipts);
@@ -117,7 +117,7 @@ export class BillAmountsCheck extends Guarantee {
   }
 
   /** Checks the billed usage against the user's receipts and rejected requests. */
-  private checkUses(world: World, user: Peer, uses: readonly Use[], billedWallUs: number): void {
+  private checkUses(world: World, user: Peer, uses: readonly UsageRecord[], billedWallUs: number): void {
     const { billingMonthUs } = world.scenario.parameters;
     const who = world.identities.names[user];
     const untilUs = billedWallUs - WALL_EPOCH_US - READ_US;

@@ -1,4 +1,4 @@
-import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import type { Account, Usage } from '../../../../core/economy/usage/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
@@ -290,7 +290,7 @@ export class PriorityAssignmentCheck extends InternalCheck {
     world: World,
     machine: Machine,
     user: Peer,
-    uses: readonly Use[],
+    uses: readonly UsageRecord[],
     atWallUs: number,
   ): boolean {
     const { parameters } = machine.node.config;

@@ -1,4 +1,4 @@
-import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { NOTE_POD_GONE, SIGN } from '../../../../core/schema/kinds.ts';
@@ -39,7 +39,7 @@ class Night {
   day = -1;
   /** MiB-hours of each billable pod at the last tick. Null if the host was faulty or has since dropped a replica. */
   due: string | null = null;
-  counted: Use[] = [];
+  counted: UsageRecord[] = [];
 }
 
 /** Checks storage usage against replica sizes, in scenarios that set the length of the billing day (R2-1, R2-7). */
@@ -181,7 +181,7 @@ function podsOf({ podOwners }: World, cluster: number): OwnedPod[] {
   return podOwners.pods.filter(({ owner }) => podOwners.clusterOf(owner) === cluster);
 }
 
-function usesOf(world: World, cluster: number, user: number, day: number): Use[] {
+function usesOf(world: World, cluster: number, user: number, day: number): UsageRecord[] {
   const { billingDayUs } = world.scenario.parameters;
   return world.machines.flatMap((machine) => {
     if (machine.cluster !== cluster) return [];

@@ -1,4 +1,4 @@
-import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { UserRequest } from '../../../people/users.ts';
@@ -41,7 +41,7 @@ export class UsageDurabilityCheck extends Guarantee {
     const request = users.requestOf(envelope);
     const machine = machines[envelope.from];
     if (request === null || machine === undefined || machine.adversary !== null) return;
-    const { id } = envelope.body as Use;
+    const { id } = envelope.body as UsageRecord;
     this.receipts.push({ request, key: `usage/${id}`, cluster: machine.cluster, hosts: [], atUs: nowUs });
   }
 

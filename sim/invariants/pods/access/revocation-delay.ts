@@ -12,7 +12,7 @@ import type {
   PodConsent,
   PodConsented,
   PodFound,
-  PodMetadataKept,
+  PodMetadataAck,
   PodRead,
   PodRuled,
 } from '../../../../core/schema/pod-records.ts';
@@ -113,7 +113,7 @@ export class RevocationDelayCheck extends InternalCheck {
       this.given.set(key, { atUs: world.nowUs, untilUs });
       return;
     }
-    const { pod: id } = body as PodMetadataKept | PodRuled | PodConsented;
+    const { pod: id } = body as PodMetadataAck | PodRuled | PodConsented;
     const given = this.given.get(`${from} ${id}`);
     // A read served after the withdrawal relies on another consent. A request without withdrawals revokes nothing.
     const heardUs = this.tellings.get(`${from} ${keyOf(envelope)}`) ?? -Infinity;
@@ -121,7 +121,7 @@ export class RevocationDelayCheck extends InternalCheck {
     // A host that lost its disk has forgotten the read.
     if (given === undefined || machine.diskLostUs >= given.atUs) return;
     this.checked++;
-    const toldUs = kind === POD_LAW_KEPT ? (body as PodMetadataKept).inUseUs : 0;
+    const toldUs = kind === POD_LAW_KEPT ? (body as PodMetadataAck).inUseUs : 0;
     const leftUs = given.untilUs - world.nowUs;
     if (leftUs - toldUs <= DRIFT_US) return;
     const pod = world.podOwners.podOf(id);

@@ -1,6 +1,6 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
-import type { Leased, PodDelete, PodDeleted, PodMetadataKept } from '../../../../core/schema/pod-records.ts';
+import type { Leased, PodDelete, PodDeleted, PodMetadataAck } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isAlive, ownPeerOf, acceptsFrom } from '../../support/node-conditions.ts';
@@ -50,7 +50,7 @@ export class DeletionProtocolCheck extends InternalCheck {
       if (isAwaited && acceptsFrom(world, host, from))
         heard.boots.set(from, { boot, wallUs: world.stepper.clockOf(host).wallUs, event: world.events });
     } else if (kind === kinds.POD_LAW_KEPT) {
-      const { pod, isDeleted } = body as PodMetadataKept;
+      const { pod, isDeleted } = body as PodMetadataAck;
       if (isDeleted) deletionOf(heard, pod).confirmedIn.set(from, world.events);
     } else if (world.stepper.clockOf(host).monoUs >= pods.readyUs && acceptsFrom(world, host, from))
       this.noteNamed(world, host, envelope);

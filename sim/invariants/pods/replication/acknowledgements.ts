@@ -20,8 +20,8 @@ import type {
   PodCopy,
   PodKept,
   PodMetadata,
-  PodMetadataKept,
-  PodMetadataTold,
+  PodMetadataAck,
+  PodMetadataUpdate,
   PodOffer,
   PodRule,
   PodRuled,
@@ -99,7 +99,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
         (mayRegress(world, world.machines[to].spec.name) ? undefined : this.offered.get(body as object)) ??
         (body as PodCopied).copy;
     else if (kind === POD_OFFER) copy = this.offered.get(body as object) ?? null;
-    else if (kind === POD_LAW) policies = (body as PodMetadataTold).law;
+    else if (kind === POD_LAW) policies = (body as PodMetadataUpdate).law;
     else if (kind === POD_CONSENT)
       policies = { pod: '', policy: null, deletion: null, book: (body as PodConsent).told } as PodMetadata;
     if (copy === null && policies === null && kind !== POD_RULE) return;
@@ -188,7 +188,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
   }
 
   private checkPolicies(world: World, machine: Machine, envelope: Envelope): void {
-    const { pod: id, isDeleted, version } = envelope.body as PodMetadataKept;
+    const { pod: id, isDeleted, version } = envelope.body as PodMetadataAck;
     const told = this.told.get(toldKeyOf(machine.peer, envelope))?.policies ?? null;
     const pod = world.podOwners.podOf(id);
     if (pod === undefined) return;

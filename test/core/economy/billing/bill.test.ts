@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { balanceOf, billOf, billsOf, type Bill } from '../../../../core/economy/billing/bill.ts';
 import { isExternalAccount, deriveBooks } from '../../../../core/economy/billing/bookkeeping.ts';
-import type { LedgerDocument, Use } from '../../../../core/economy/ledger/documents.ts';
+import type { LedgerDocument, UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import { collectRecords } from '../../../../core/economy/ledger/records.ts';
 import { DEFAULT_PARAMETERS } from '../../../../core/schema/parameters.ts';
 import {
@@ -34,8 +34,11 @@ const uses = [
   useOf(ANN, '2026-01-02T03:00', 1),
 ];
 
-const billFor = (all: readonly Use[], month = JANUARY, of: readonly LedgerDocument[] = documents): Bill =>
-  billOf(collectRecords(cast, of, all), DEFAULT_PARAMETERS, ANN, month)!;
+const billFor = (
+  all: readonly UsageRecord[],
+  month = JANUARY,
+  of: readonly LedgerDocument[] = documents,
+): Bill => billOf(collectRecords(cast, of, all), DEFAULT_PARAMETERS, ANN, month)!;
 const balanceAt = (date: string, all: readonly LedgerDocument[]): number | null =>
   balanceOf(collectRecords(cast, all, uses), DEFAULT_PARAMETERS, ANN, at(date));
 
@@ -61,7 +64,7 @@ describe('bills and books', () => {
 
   it('R2-1, R2-8: storage is billed by MiB-hour and is not covered by the lifeline', () => {
     const priced = documentOf({ tariff: { ...tariff, storageMicros: 1_500 } });
-    const stored = (day: number, mibHours: number): Use =>
+    const stored = (day: number, mibHours: number): UsageRecord =>
       useOf(ANN, `2026-01-0${day}T23:59`, 0, { id: `pod ${day}`, mibHours });
     const all = [stored(1, 1), useOf(ANN, '2026-01-02T08:00', 500), stored(2, 2_000)];
     const { lines, roundingMicros } = billFor(all, JANUARY, [priced, documentOf({ subscription })]);

@@ -2,7 +2,11 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { billOf, billsOf, type Bill } from '../../../../core/economy/billing/bill.ts';
 import { ACCOUNTS, deriveBooks } from '../../../../core/economy/billing/bookkeeping.ts';
-import { PURPOSES, type LedgerDocument, type Use } from '../../../../core/economy/ledger/documents.ts';
+import {
+  PURPOSES,
+  type LedgerDocument,
+  type UsageRecord,
+} from '../../../../core/economy/ledger/documents.ts';
 import {
   collectRecords,
   nameOfDocument,
@@ -74,7 +78,7 @@ const uses = fc
 
 interface Case {
   readonly documents: readonly LedgerDocument[];
-  readonly uses: readonly Use[];
+  readonly uses: readonly UsageRecord[];
   readonly order: readonly number[];
 }
 
@@ -206,7 +210,7 @@ describe('properties of billing', () => {
       return { ...one, documents, more: one.uses[0] };
     }),
     (one) => {
-      const totalOf = (all: readonly Use[]): number =>
+      const totalOf = (all: readonly UsageRecord[]): number =>
         sumOf(billsFor(recordsOf({ ...one, uses: all })).map((bill) => bill.micros));
       const known = [...recordsOf(one).uses.values()].flat();
       const rest = known.filter(({ id }) => id !== one.more.id);

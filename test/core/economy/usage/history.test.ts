@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { billsOf } from '../../../../core/economy/billing/bill.ts';
 import { monthOf } from '../../../../core/economy/billing/calendar.ts';
-import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
 import { collectRecords, mergeUses } from '../../../../core/economy/ledger/records.ts';
 import { findKeepers } from '../../../../core/economy/usage/account-status.ts';
@@ -72,7 +72,7 @@ describe('the usage history of an account', () => {
       fc.array(fc.tuple(changes, fc.array(documents, { maxLength: 1 }), dates), { minLength: 4 }),
     ),
     ([billing, steps]) => {
-      const [archive, model] = [new SimulatedArchive(), new Map<string, Use>()];
+      const [archive, model] = [new SimulatedArchive(), new Map<string, UsageRecord>()];
       const tariff = tariffOf({ lifelineRequests: 1, blocks: blocksOf([0, 777]) });
       const ledger = [documentOf({ tariff }), documentOf({ subscription: subscriptionOf(ANN) })];
       for (const [batch, entered, cutUs] of steps) {
@@ -130,7 +130,7 @@ describe('a keeper with a long usage history', () => {
   const keepersIn = (rig: Rig): string[] =>
     findKeepers(rig.node('front'), rig.peer('ann')).map((one) => rig.cast.nameOf(one));
 
-  function oldUses(rig: Rig, count: number): Use[] {
+  function oldUses(rig: Rig, count: number): UsageRecord[] {
     return Array.from({ length: count }, (_, i) => {
       const terms = { id: `${i}`, wallUs: rig.wallOffsetUs - HOUR_US + i, gateway: rig.peer('front') };
       const use = { ...useOf(ANN, '2026-01-01', 5), ...terms, subscriber: rig.peer('ann') };
@@ -138,7 +138,7 @@ describe('a keeper with a long usage history', () => {
     });
   }
 
-  function restartWith(rig: Rig, name: string, stored: readonly Use[]): void {
+  function restartWith(rig: Rig, name: string, stored: readonly UsageRecord[]): void {
     const writes = stored.map((use) => writeOf(use, rig.cast));
     for (const { key, record } of writes) rig.station(name).disk.set(key, record);
     archiveWrites(rig.node(name), writes);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import { RECEIPT } from '../../../../core/economy/usage/metering.ts';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
 import { mergeUses, tokensOf } from '../../../../core/economy/ledger/records.ts';
@@ -27,8 +27,8 @@ function ask(rig: Rig, gateway: string, n = 1, user = 'ann'): void {
   rig.pump();
 }
 
-const receiptsOf = (rig: Rig): Use[] =>
-  rig.mail.filter(({ kind }) => kind === RECEIPT).map(({ body }) => body as Use);
+const receiptsOf = (rig: Rig): UsageRecord[] =>
+  rig.mail.filter(({ kind }) => kind === RECEIPT).map(({ body }) => body as UsageRecord);
 
 describe('the usage record of a request', () => {
   it('R2-7: is signed and on a disk before the answer leaves, and the subscriber gets it', () => {
@@ -166,6 +166,6 @@ function readPage(rig: Rig, reader: string, gateway: string): UsesPage {
   return rig.mail.findLast(({ kind }) => kind === USES_PAGE)!.body as UsesPage;
 }
 
-function readAll(rig: Rig): Use[] {
+function readAll(rig: Rig): UsageRecord[] {
   return GATEWAYS.flatMap((gateway) => readPage(rig, 'ann', gateway).uses);
 }

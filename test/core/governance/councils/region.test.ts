@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { openOf } from '../../../../core/governance/log/archive.ts';
+import { openDocumentsOf } from '../../../../core/governance/log/archive.ts';
 import { PASSED } from '../../../../core/governance/documents/documents.ts';
 import { REGION_TRACKS } from '../../../../core/governance/documents/tracks.ts';
 import { SECOND_US } from '../../../support/rig.ts';
@@ -65,7 +65,7 @@ describe('governance of a region', () => {
     for (const name of voters.slice(0, 3)) federation.rig.boot(name);
     federation.rig.pump();
     const questions = (): string[] =>
-      openOf(federation.stateOf('france-1', region)!.archive, 'position')
+      openDocumentsOf(federation.stateOf('france-1', region)!.archive, 'position')
         .filter(({ isQuestion }) => isQuestion)
         .map(({ operator, version }) => `${operator} ${version}`);
     federation.advance(60);

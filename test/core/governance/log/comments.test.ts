@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { openOf } from '../../../../core/governance/log/archive.ts';
+import { openDocumentsOf } from '../../../../core/governance/log/archive.ts';
 import { Assembly, change } from '../assembly.ts';
 
 describe('comments on a proposal', () => {
   const retries = (value: number) => [change('parameter', { name: 'retries', value })];
   const textsAt = (assembly: Assembly, node: string): string[] =>
-    openOf(assembly.stateOf(node).archive, 'comment').map(({ text }) => text);
+    openDocumentsOf(assembly.stateOf(node).archive, 'comment').map(({ text }) => text);
 
   it('R8.2-1: reach all nodes, survive crashes, and remain after the decision', () => {
     const assembly = new Assembly(3).found();

@@ -11,7 +11,7 @@ import {
 import {
   countBallots,
   countPolls,
-  findNeeded,
+  findVotesNeeded,
   listedIn,
   isCertainToPass,
 } from '../../../../core/governance/voting/tally.ts';
@@ -61,7 +61,7 @@ describe('counting ballots', () => {
               const [all, voters] = [operators(of), operators(votes)];
               const ballots = [...yes(...voters.slice(0, agree)), ...no(...voters.slice(agree))];
               const count = countBallots(track, all, ballots, []);
-              const [votesNeeded, yesNeeded] = findNeeded(track, count);
+              const [votesNeeded, yesNeeded] = findVotesNeeded(track, count);
               const expected = votes < votesNeeded ? NO_QUORUM : agree < yesNeeded ? REJECTED : PASSED;
               expect(OUTCOMES[count.outcome], `${agree} of ${votes} of ${of}`).to.equal(OUTCOMES[expected]);
             }

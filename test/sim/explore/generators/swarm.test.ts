@@ -4,12 +4,13 @@ import { DRAWN_KINDS, drawStorm } from '../../../../sim/explore/generators/storm
 import { hashScenario } from '../../../../sim/scenario/hash.ts';
 import { loadScenarioText } from '../../../../sim/explore/load.ts';
 import { simulate } from '../../../../sim/explore/simulate.ts';
-import { changed, load, problemsOf, SMALL } from '../../support/scenario-text.ts';
+import { smallScenarioWith, load, problemsOf, SMALL } from '../../support/scenario-text.ts';
 
 const PLANNED = 'faults:\n  - at: 1min\n    for: 20s\n    cut: { between: [france, us-east] }\n';
 
 /** Returns SMALL with a swarm section, and with `planned` in place of its faults. */
-const withSwarm = (swarm: string, planned = ''): string => changed(PLANNED, `${planned}swarm: ${swarm}\n`);
+const withSwarm = (swarm: string, planned = ''): string =>
+  smallScenarioWith(PLANNED, `${planned}swarm: ${swarm}\n`);
 const told = (swarm: string): string[] =>
   problemsOf(withSwarm(swarm)).map(({ found, expected, hint }) => `${found}: ${expected} ${hint}`.trim());
 
@@ -23,7 +24,7 @@ describe('a swarm', () => {
         orders = [],
         ...rest
       } = loadScenarioText(withSwarm('{}'), 's.yaml', { seed });
-      const calm = loadScenarioText(changed(PLANNED, ''), 's.yaml', { seed });
+      const calm = loadScenarioText(smallScenarioWith(PLANNED, ''), 's.yaml', { seed });
       const storm = drawStorm({ ...calm, start: 'cold' }, seed);
       // A shortened run has earlier faults, so it cannot be compared.
       if (storm.durationUs !== calm.durationUs) continue;
@@ -71,7 +72,7 @@ describe('a swarm', () => {
 
   it('gives the same digest as the equivalent planned faults', () => {
     const drawn = load(withSwarm('{ malice: 0 }'));
-    const explicit = { ...load(changed(PLANNED, '')), faults: drawn.faults, orders: drawn.orders! };
+    const explicit = { ...load(smallScenarioWith(PLANNED, '')), faults: drawn.faults, orders: drawn.orders! };
     expect(simulate(drawn).world.digest()).to.equal(simulate(explicit).world.digest());
   });
 

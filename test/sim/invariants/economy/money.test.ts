@@ -1,5 +1,10 @@
 import { expect } from 'chai';
-import type { LedgerDocument, Spending, Tariff, Use } from '../../../../core/economy/ledger/documents.ts';
+import type {
+  LedgerDocument,
+  Spending,
+  Tariff,
+  UsageRecord,
+} from '../../../../core/economy/ledger/documents.ts';
 import {
   LEDGER_QUERY,
   LEDGER_SUBMIT,
@@ -174,7 +179,7 @@ describe('ledger invariants', () => {
     records.set(`ledger/${name}`, record);
     const invariant = judge();
     const uses = [...archiveOf(first.node)!.uses.values()].find(({ size }) => size > 0)!;
-    const [[id, use]] = [...uses] as [[string, Use]];
+    const [[id, use]] = [...uses] as [[string, UsageRecord]];
     uses.set(id, { ...use, contextTokens: 1e6 });
     first.lives++;
     expectToSee(judge(invariant), /records more tokens for a request after a restart$/);
@@ -184,7 +189,7 @@ describe('ledger invariants', () => {
 
   it('totals-true reports receipts and bills that differ from the records on disk', () => {
     const { uses } = archiveOf(first.node)!;
-    const judge = (change: Partial<Use>): Invariant => {
+    const judge = (change: Partial<UsageRecord>): Invariant => {
       const [invariant, before] = [new UsageTotalsCheck(new Lineage()), [...uses]];
       for (const [user, own] of before)
         uses.set(user, new Map([...own].map(([id, use]) => [id, { ...use, ...change }])));
@@ -200,7 +205,7 @@ describe('ledger invariants', () => {
   it('money-copied detects a usage record that is on one disk and is not being replicated', () => {
     const by = world.machines[receipt.from]!;
     const other = by === first ? second : first;
-    const { id } = receipt.body as Use;
+    const { id } = receipt.body as UsageRecord;
     const judge = (): Invariant => {
       const invariant = new LedgerReplicationCheck(new Lineage());
       invariant.onSent(world, receipt);
@@ -211,7 +216,7 @@ describe('ledger invariants', () => {
     const record = other.platter.records.get(`usage/${id}`)!;
     other.platter.records.delete(`usage/${id}`);
     expectToSee(judge(), /does not replicate to .* a usage record that is on only one disk$/);
-    usageOf(by).fresh.set(id, { use: receipt.body as Use, heldBy: [] });
+    usageOf(by).fresh.set(id, { use: receipt.body as UsageRecord, heldBy: [] });
     expect(judge().violated).to.equal(0);
     usageOf(by).fresh.delete(id);
     const told = new LedgerReplicationCheck(new Lineage());
@@ -221,18 +226,18 @@ describe('ledger invariants', () => {
     const { features } = by.node;
     const refused = { n: 1, feature: 'usage', key: `usage/${id}`, document: null, hasFailed: true };
     by.node.features = { ...features, writes: new Map([[1, refused]]) };
-    usageOf(by).pending.set(id, { use: receipt.body as Use, originBoot: 0, n: 1, isNew: true });
+    usageOf(by).pending.set(id, { use: receipt.body as UsageRecord, originBoot: 0, n: 1, isNew: true });
     expectToSee(judge(), /withholds an answer .* that its disk rejected$/);
     usageOf(by).pending.delete(id);
     by.node.features = features;
   });
 
   it('priorities-true detects a priority that does not match the user’s account', () => {
-    const dayOf = ({ wallUs }: Use): number => Math.floor(wallUs / 5e6);
+    const dayOf = ({ wallUs }: UsageRecord): number => Math.floor(wallUs / 5e6);
     const isBeyond = ({ from, to, body }: Envelope): boolean => {
       const { day } = usageOf(world.machines[from]!).accounts.get(to)!;
       const ofDay = [...usesAt(world.machines[from]!.node, to).values()].filter((use) => dayOf(use) === day);
-      return ofDay.length > 2 && dayOf(body as Use) === day;
+      return ofDay.length > 2 && dayOf(body as UsageRecord) === day;
     };
     const { from, to, ...asked } = heard.find((one) => one.kind === RECEIPT && isBeyond(one))!;
     const request = world.users.requestOf(asked)!;
@@ -241,7 +246,7 @@ describe('ledger invariants', () => {
     const judge = (priority: number): Invariant => {
       const invariant = new PriorityAssignmentCheck(new Lineage());
       const fields = { from: machine.peer, to: machine.peer };
-      const stepper = { clockOf: () => ({ wallUs: (asked.body as Use).wallUs }) };
+      const stepper = { clockOf: () => ({ wallUs: (asked.body as UsageRecord).wallUs }) };
       invariant.onHandled(
         { ...world, stepper } as unknown as World,
         said(request, { ...fields, kind: ASK, body: request.want }),

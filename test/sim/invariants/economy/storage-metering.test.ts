@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import { accountStatusOf } from '../../../../core/economy/usage/account-status.ts';
 import { archiveOf } from '../../../../sim/devices/archive.ts';
 import { simulate } from '../../../../sim/explore/simulate.ts';
@@ -48,8 +48,8 @@ describe('pod storage metering', () => {
 
   it('violates storage-counted if a usage record is duplicated or has the wrong amount', () => {
     for (const [changed, told] of [
-      [(use: Use): Use => ({ ...use, id: 'once more' }), /their pods used at most/],
-      [(use: Use): Use => ({ ...use, mibHours: 1 }), /is metered 1 MiB-hours for a day/],
+      [(use: UsageRecord): UsageRecord => ({ ...use, id: 'once more' }), /their pods used at most/],
+      [(use: UsageRecord): UsageRecord => ({ ...use, mibHours: 1 }), /is metered 1 MiB-hours for a day/],
     ] as const) {
       const onStep = ({ nowUs }: World, { node }: Machine): void => {
         if (nowUs < 75_000_000) return;

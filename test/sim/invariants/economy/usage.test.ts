@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Use } from '../../../../core/economy/ledger/documents.ts';
+import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import { RECEIPT } from '../../../../core/economy/usage/metering.ts';
 import { Envelope, copyEnvelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, ASK, INFER, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
@@ -50,8 +50,8 @@ describe('usage invariants', () => {
   it('uses-counted detects an unmetered or wrongly metered answer', () => {
     const invariant = new AnswerMeteringCheck(new Lineage());
     const answer = said(request, { kind: ANSWER, from: gateway, to: request.user, body: request.answer });
-    const use = receipt.body as Use;
-    const count = (changes: Partial<Use>): void =>
+    const use = receipt.body as UsageRecord;
+    const count = (changes: Partial<UsageRecord>): void =>
       invariant.onSent(world, Object.assign(new Envelope(), receipt, { body: { ...use, ...changes } }));
     const stepper = { clockOf: () => ({ wallUs: use.wallUs }) };
     invariant.onHandled({ ...world, stepper } as unknown as World, said(request, { kind: ASK, to: gateway }));
@@ -88,7 +88,7 @@ describe('usage invariants', () => {
     request.code = OVERLOADED;
     expectToSee(judge(), /was rejected, but .* has a usage record for it$/);
     request.code = code;
-    const key = `usage/${(receipt.body as Use).id}`;
+    const key = `usage/${(receipt.body as UsageRecord).id}`;
     const holders = world.machines.filter(({ platter }) => platter.records.has(key));
     expect(holders).to.have.length(2);
     const [first, second] = holders.map(({ platter }) => platter.records);
@@ -134,14 +134,14 @@ describe('usage invariants', () => {
       ({ payer }) => payer.user === request.user,
     )!;
     const { bill } = account;
-    const unknown = { ...(receipt.body as Use), id: 'unknown', wallUs: bill!.wallUs };
+    const unknown = { ...(receipt.body as UsageRecord), id: 'unknown', wallUs: bill!.wallUs };
     expectToSee(judge(Object.assign(new Envelope(), receipt, { body: unknown })), /receipts for 1 answers/);
     account.bill = { ...bill!, micros: bill!.micros + 1 };
     expectToSee(judge(receipt), /micros but owes \d+$/);
     account.bill = bill;
     const { id } = account.uses.find(({ contextTokens }) => contextTokens > 0)!;
     const small = {
-      ...(receipt.body as Use),
+      ...(receipt.body as UsageRecord),
       id,
       wallUs: bill!.wallUs,
       contextTokens: 0,
