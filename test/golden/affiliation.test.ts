@@ -19,7 +19,7 @@ function settle(): { rig: Rig; play: Transcript } {
   const rig = new Rig(THREE).start();
   rig.advance(30 * SECOND_US);
   const play = new Transcript(rig);
-  play.act('Ada and bob are members; cy runs, and nobody has admitted it', []);
+  play.act('Ada and bob are members; cy is running but not admitted', []);
   return { rig, play };
 }
 
@@ -42,34 +42,32 @@ describe('golden transcripts of joining and leaving', () => {
     const { rig, play } = settle();
     rig.unreachable.add('cy');
     order(rig);
-    play.act('Cy is told to join; it is called back where it says that it is, and nobody answers there', [
-      ...COMING,
-    ]);
+    play.act('Cy applies to join, but its address is unreachable', [...COMING]);
     rig.unreachable.delete('cy');
     order(rig);
-    play.act('Now it can be reached; two operators must sign, and it waits', COMING);
+    play.act('Cy is reachable, and waits for two operators to sign', COMING);
     rig.advance(65 * SECOND_US);
-    play.act('It asks now and then how things stand', COMING);
+    play.act('Cy polls for its admission', COMING);
     const pending = rig.mail.findLast(({ kind }) => kind === kinds.PENDING)!.body as Pending;
     for (const operator of OPERATORS) {
       const signature = rig.cast.sign(rig.peer(operator), pending.ticket);
       tell(rig, 'ada', kinds.APPROVE, { ticket: pending.ticket, signature }, operator);
     }
     rig.advance(SECOND_US);
-    play.act('Both sign: it is a member as soon as tables have been compared', [...COMING, ...MEETING]);
+    play.act('Both operators sign, and cy joins after exchanging member tables', [...COMING, ...MEETING]);
     rig.crash('cy');
     rig.boot('cy');
     rig.pump();
-    play.act('After a crash it asks nobody to be let in', [...COMING, ...MEETING]);
+    play.act('After a crash, cy rejoins without a new admission', [...COMING, ...MEETING]);
     order(rig);
-    play.act('Told once more, it says that it is', [...COMING, ...MEETING]);
+    play.act('A repeated join command reports that cy is a member', [...COMING, ...MEETING]);
     play.compare('a-newcomer-is-admitted');
   });
 
   it('a new node with a certificate joins without further approval', () => {
     const { rig, play } = settle();
     order(rig, true);
-    play.act('Operators have signed before: it is called back, and is a member', [...COMING, ...MEETING]);
+    play.act('Cy has a certificate, and joins once its address is verified', [...COMING, ...MEETING]);
     play.compare('a-newcomer-brings-its-certificate');
   });
 
@@ -78,24 +76,24 @@ describe('golden transcripts of joining and leaving', () => {
     rig.isInferring = false;
     rig.ask('ann', 'ada', 1);
     rig.pump();
-    play.act('Bob works', [kinds.RUN]);
+    play.act('Bob runs a job', [kinds.RUN]);
     tell(rig, 'bob', kinds.LEAVE, {});
     rig.advance(2 * SECOND_US);
-    play.act('It is told to leave: it says that it drains, and is a member as long as it works', GOING);
+    play.act('Bob is told to leave, and stays a member while it drains', GOING);
     rig.isInferring = true;
     rig.pump();
     rig.advance(3 * SECOND_US);
-    play.act('Its work is done: it says that it leaves, and is gone', GOING);
+    play.act('Bob finishes the job, and announces its departure', GOING);
     rig.advance(20 * SECOND_US);
-    play.act('Nobody looks for it', [kinds.PING_REQ, kinds.NOTED]);
+    play.act('No member probes bob', [kinds.PING_REQ, kinds.NOTED]);
     rig.crash('bob');
     rig.boot('bob');
     rig.advance(5 * SECOND_US);
-    play.act('A restart does not bring it back', [...MEETING, ...COMING, kinds.PING]);
+    play.act('Bob does not rejoin after a restart', [...MEETING, ...COMING, kinds.PING]);
     expect(rig.node('bob').membership).to.equal(null);
     tell(rig, 'bob', kinds.JOIN, { application: null, certificate: null, seeds: [] });
     rig.advance(SECOND_US);
-    play.act('An order does', [...COMING, ...MEETING]);
+    play.act('Bob rejoins on command', [...COMING, ...MEETING]);
     play.compare('a-node-is-told-to-leave');
   });
 });

@@ -25,7 +25,7 @@ describe('golden transcripts of agents', () => {
     const rig = new Rig().start();
     rig.isInferring = false;
     const play = new Transcript(rig);
-    play.act('A cluster at rest', []);
+    play.act('An idle cluster', []);
     const say = (kind: number, body: unknown, attempt: number): void => {
       const id = { origin: rig.peer('ann'), n: 1, attempt };
       rig.wire.push(envelopeOf(kind, rig.peer('ann'), rig.peer('front'), body, id));
@@ -36,28 +36,25 @@ describe('golden transcripts of agents', () => {
       rig.pump();
     };
     say(kinds.AGENT, planOf(rig, 'ann', {}, false), 0);
-    play.act('Nobody has asked ann', TOLD);
+    play.act('Ann has not given consent', TOLD);
     const plan = planOf(rig, 'ann');
     rig.wire.push(
       envelopeOf(kinds.AGENT, rig.peer('ann'), rig.peer('front'), plan, { origin: rig.peer('ann'), n: 2 }),
     );
     rig.pump();
-    play.act('She has understood and authorised it: it is on disk before she hears of it', [
-      ...TOLD,
-      kinds.STORE,
-    ]);
+    play.act('Ann authorises the agent, which is stored before the reply', [...TOLD, kinds.STORE]);
     const host = [...rig.stations.values()].find(({ node }) => node.agents !== null)!;
     infer(host.name);
-    play.act('Its first step is done; the second is given what the first has made', [...TOLD, kinds.STORE]);
+    play.act('The first step ends, and the second receives its output', [...TOLD, kinds.STORE]);
     const id = { origin: rig.peer('ann'), n: 2, attempt: 1 };
     const tell = (kind: number, body: unknown): void => {
       rig.wire.push(envelopeOf(kind, rig.peer('ann'), rig.peer('front'), body, id));
       rig.pump();
     };
     tell(kinds.AGENTS, {});
-    play.act('She asks what acts for her', TOLD);
+    play.act('Ann lists her agents', TOLD);
     tell(kinds.AGENT_STOP, { host: host.node.self, isRevoked: false });
-    play.act('She stops it', [...TOLD, kinds.STORE]);
+    play.act('Ann stops the agent', [...TOLD, kinds.STORE]);
     infer(host.name);
     rig.advance(5 * SECOND_US);
     play.act('The output of the running step is discarded, and no step begins', TOLD);

@@ -19,8 +19,8 @@ describe('golden transcripts of cross-cluster requests', () => {
     const none = FEDERATION.map((spec) => ({ ...spec, agreements: () => ({ peerings: [] }) }));
     const rig = new Rig(none).start();
     const play = new Transcript(rig);
-    play.act('Two clusters hear of each other; neither has a peering', [kinds.CLUSTER_NEWS, kinds.SESSION]);
-    ask(rig, play, 'What is asked of the other is not known to anybody', 1, 'b');
+    play.act('Two clusters discover each other, without a peering', [kinds.CLUSTER_NEWS, kinds.SESSION]);
+    ask(rig, play, 'A request for a model of the other cluster fails', 1, 'b');
     const peering = peeringFor(rig.cast, FEDERATION, 'france', 'brazil', {
       exports: { france: ['a'], brazil: ['b'] },
     });
@@ -30,18 +30,14 @@ describe('golden transcripts of cross-cluster requests', () => {
       rig.advance(2 * SECOND_US);
     };
     bring({ peering, revocation: null });
-    play.act('Operators of both have signed a peering, and somebody brings it', [
-      kinds.PEERING,
-      kinds.SESSION,
-      kinds.EXPORTS,
-    ]);
-    ask(rig, play, 'Now it is answered', 2, 'b');
+    play.act('A peering signed by both clusters is submitted', [kinds.PEERING, kinds.SESSION, kinds.EXPORTS]);
+    ask(rig, play, 'The request succeeds', 2, 'b');
     const hash = peeringHash(rig.cast, peering);
     const genesis = genesisOf(rig.cast, FEDERATION[3]);
     const signatures = signByOperators(rig.cast, genesis, revocationHash(rig.cast, hash));
     bring({ peering, revocation: { peering: hash, signatures } });
-    play.act('One side withdraws it', [kinds.PEERING, kinds.SESSION, kinds.EXPORTS]);
-    ask(rig, play, 'And it is over', 3, 'b');
+    play.act('One cluster revokes the peering', [kinds.PEERING, kinds.SESSION, kinds.EXPORTS]);
+    ask(rig, play, 'The request fails again', 3, 'b');
     play.compare('a-peering-made-and-used');
   });
 
@@ -53,10 +49,10 @@ describe('golden transcripts of cross-cluster requests', () => {
     };
     const rig = new Rig([front, FEDERATION[1], ...FEDERATION.slice(3)]).start();
     const play = new Transcript(rig);
-    play.act('Before', []);
-    ask(rig, play, 'Local: the gateway can serve it itself', 1, 'c');
-    ask(rig, play, 'Cluster: another node can', 2, 'a');
-    ask(rig, play, 'Federation: another cluster can', 3, 'b');
+    play.act('Start-up', []);
+    ask(rig, play, 'Local: the gateway serves the request', 1, 'c');
+    ask(rig, play, 'Cluster: another node serves the request', 2, 'a');
+    ask(rig, play, 'Federation: another cluster serves the request', 3, 'b');
     play.compare('a-request-through-all-three-stages');
   });
 });

@@ -61,7 +61,7 @@ describe('golden transcripts of consent', () => {
     const decided = word(second, SECOND_LOCK, 0);
     ann.consent({ matters: [request(second, { understood, decided })] });
     const [known] = (ben.consent({}, ann.peer)!.body as PodConsented).book.matters;
-    play.act('She has understood, and authorises it', SAID);
+    play.act('Ann confirms that she understands, and authorises the agent', SAID);
     const permission = { ...known!, pattern: null };
     const permissions = [{ pod: ann.podId(), permission }];
     const begun = { ...asked, plan, consent: consentTo(rig, 'ben', hash), permissions } as unknown as Plan;
@@ -72,7 +72,7 @@ describe('golden transcripts of consent', () => {
       rig.advance(SECOND_US / 10);
     };
     rest();
-    play.act('The agent begins: its first step is given the diary', DONE);
+    play.act('The agent starts, and its first step reads the diary', DONE);
     const target = proposedHash(rig.cast, second.terms);
     const n = ann.send(kinds.POD_CONSENT, {
       ...{ owner: ann.peer, number: 1, taken: [] },
@@ -82,14 +82,14 @@ describe('golden transcripts of consent', () => {
       },
     });
     rest();
-    play.act('She withdraws it, while the step is at work', DONE);
+    play.act('Ann withdraws consent during the step', DONE);
     rig.infer('worker');
     rest();
-    play.act('The next step is given nothing, and the agent ends', DONE);
+    play.act('The next step is denied access, and the agent ends', DONE);
     rig.advance(6 * SECOND_US);
     expect(ann.answerTo(n)?.kind).to.equal(kinds.POD_CONSENTED);
     ann.consent();
-    play.act('She is told that it is in force, and sees the one use that there was', SAID);
+    play.act('The withdrawal is confirmed, and Ann sees one recorded access', SAID);
     play.compare('a-consent-withdrawn-in-mid-work');
   });
 });

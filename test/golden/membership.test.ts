@@ -15,7 +15,7 @@ function settle(): { rig: Rig; play: Transcript } {
   const rig = new Rig(THREE).start();
   rig.advance(60 * SECOND_US);
   const play = new Transcript(rig);
-  play.act('Three members know one another, and nobody says anything new', []);
+  play.act('Three members have converged', []);
   return { rig, play };
 }
 
@@ -27,13 +27,13 @@ describe('golden transcripts of membership', () => {
     rig.boot('bob');
     rig.pump();
     rig.advance(3 * SECOND_US);
-    play.act('The seed is alone, and another comes', TOLD);
+    play.act('A second node joins the seed node', TOLD);
     rig.boot('cy');
     rig.pump();
     rig.advance(3 * SECOND_US);
-    play.act('A third comes: it gets the table, and the others hear of it', TOLD);
+    play.act('A third node joins, receives the member table and is announced', TOLD);
     rig.advance(60 * SECOND_US);
-    play.act('From then on tables are equal: one small message each time', [
+    play.act('The tables are equal, so each exchange takes one small message', [
       kinds.FIND_MEMBERS,
       kinds.MEMBERS,
     ]);
@@ -57,10 +57,10 @@ describe('golden transcripts of membership', () => {
     rig.deliver(envelope);
     rig.pump();
     rig.advance(3 * SECOND_US);
-    play.act('Ada hears that cy is dead; it is a suspicion, and cy denies it', [...TOLD, kinds.NOTED]);
+    play.act('Ada treats a report that cy is dead as a suspicion, and cy refutes it', [...TOLD, kinds.NOTED]);
     rig.crash('cy');
     rig.advance(12 * SECOND_US);
-    play.act('Now cy is down: it is probed in vain, suspected, and given up', [...TOLD, kinds.NOTED]);
+    play.act('Cy crashes, fails its probes, is suspected and is declared dead', [...TOLD, kinds.NOTED]);
     play.compare('a-suspicion-denied-and-confirmed');
   });
 
@@ -70,7 +70,7 @@ describe('golden transcripts of membership', () => {
     rig.advance(3 * SECOND_US);
     rig.crash('cy');
     rig.advance(12 * SECOND_US);
-    play.act('Cy says that it leaves, and goes: nobody suspects it', [...TOLD, kinds.NOTED]);
+    play.act('Cy announces its departure, and is not suspected', [...TOLD, kinds.NOTED]);
     play.compare('a-node-leaves');
   });
 });

@@ -49,7 +49,7 @@ describe('golden transcripts of models', () => {
     rig.boot('c4');
     rig.pump();
     rig.advance(10 * SECOND_US);
-    play.act('A fourth hears of it, pulls it, and is lied to once', PULL);
+    play.act('A fourth node pulls the model, and receives one corrupt chunk', PULL);
     play.compare('a-model-pulled-from-three');
   });
 
@@ -67,7 +67,7 @@ describe('golden transcripts of models', () => {
     });
     rig.advance(15 * SECOND_US);
     const canary = ['c1', 'c2', 'c3'].find((name) => rig.node(name).models!.currents.get('m')!.isTrial)!;
-    play.act('The publisher points at the second: one of them tries it', ROLLOUT);
+    play.act('The second version is released, and one node tries it', ROLLOUT);
     serve(rig, canary, 3, 'broken');
     rig.advance(20 * SECOND_US);
     play.act('It fails three times', ROLLOUT);
@@ -76,9 +76,9 @@ describe('golden transcripts of models', () => {
       channels: [pointChannelTo(rig, third!, 3, second!.id)],
     });
     rig.advance(20 * SECOND_US);
-    play.act('The publisher points at the third', ROLLOUT);
+    play.act('The third version is released', ROLLOUT);
     rig.advance(60 * SECOND_US);
-    play.act('It does well', ROLLOUT);
+    play.act('The third version passes its trial', ROLLOUT);
     play.compare('a-version-tried-and-rolled-back');
   });
 });
