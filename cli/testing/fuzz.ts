@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { BRANCHES } from '../../sim/checks/coverage.ts';
 import { Campaign, UNUSUAL, type Finding, type SeedResult } from '../../sim/explore/fuzz.ts';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
-import { swarmOf } from '../../sim/explore/generators/storm.ts';
+import { swarmOf } from '../../sim/explore/generators/independent.ts';
 import { runSeeds } from '../../sim/explore/pool.ts';
 import { MIN_BASELINE_RUNS, type Baseline } from '../../sim/explore/baseline.ts';
 import { fuzzOnWorkers } from '../../sim/queue/runs.ts';

@@ -19,10 +19,10 @@ export function withBoards(
   { fromUs, untilUs }: ResolvedSwarm,
   storm: Storm,
 ): Storm {
-  const { clusters, nodes, hasBoards, swarm, seed } = scenario;
+  const { clusters, nodes, hasBoards, seed } = scenario;
   const chance = { fromUs, untilUs, draw: randomStream(seed, 'boards') };
   const fits = nodes.length <= MOST_NODES && clusters.every(({ detector = 'swim' }) => detector === 'swim');
-  if (swarm !== undefined || (hasBoards !== true && (!fits || chance.draw(7) > 0))) return storm;
+  if (hasBoards !== true && (!fits || chance.draw(7) > 0)) return storm;
   const deciding = { ...storm.deciding };
   let plot: Plot = storm;
   for (const cluster of clusters) {

@@ -1,6 +1,5 @@
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import type { ParameterName, Parameters } from '../../../core/schema/parameters.ts';
-import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { randomStream } from './base/random-streams.ts';
 
 /** Table sizes, budgets and timeouts so small that a short run of a small federation reaches them. */
@@ -21,9 +20,9 @@ const TIGHT_RANGES: Readonly<Partial<Record<ParameterName, readonly [number, num
 };
 
 /** In a third of the seeds, tightens about half of these limits. */
-export function drawLimits({ swarm }: ResolvedScenario, seed: number): Partial<Parameters> {
+export function drawLimits(seed: number): Partial<Parameters> {
   const draw = randomStream(seed, 'limits');
-  if (swarm !== undefined || draw(2) > 0) return {};
+  if (draw(2) > 0) return {};
   const drawn = Object.entries(TIGHT_RANGES).filter(() => draw(1) === 0);
   return Object.fromEntries(drawn.map(([name, [least, most]]) => [name, least + draw(most - least)]));
 }

@@ -1,5 +1,6 @@
 import type { ResolvedScenario, StartKind } from '../../scenario/resolved.ts';
 import { createRoots, drawKeyed } from '../../engine/seeds.ts';
+import type { Profile } from './profiles.ts';
 import { minTradeRunUs } from './economy/settlement-faults.ts';
 
 export interface RunSetup {
@@ -12,23 +13,37 @@ const START = 301;
 const LENGTH = 302;
 
 /**
- * Most bugs appear within seconds of a rare event order, so many short runs find more than a few long ones. Half of the
- * seeds run for 40 s, a third for two minutes so that timeouts expire, and a sixth for `MOST_NODE_SECONDS`.
+ * Most bugs appear within seconds of a rare event order, so many short runs find more than a few long ones. Other runs
+ * last long enough for timeouts to expire, or for several ballots or billing months.
  */
 const BRIEF_US = 40_000_000;
+const FOCUSED_US = 90_000_000;
 const USUAL_US = 120_000_000;
 const MOST_NODE_SECONDS = 30_000;
 
-/** Unless the scenario sets `start`, half of the seeds start with converged clusters, which skips the discovery phase. */
-export function drawRunSetup(scenario: ResolvedScenario, seed: number): RunSetup {
-  const { durationUs, nodes, swarm, calm } = scenario;
-  const isSettled = drawKeyed(createRoots(seed).nemesis, START, 0) < 0x80000000;
-  const start = scenario.start ?? (isSettled ? 'settled' : 'cold');
-  // A scenario that times its own faults or recovery phase needs its full duration.
-  if (swarm !== undefined || calm !== undefined) return { start, durationUs };
+/**
+ * Unless the scenario sets `start`, half of the seeds start with converged clusters, which skips the discovery phase.
+ * @param isTimed true if the scenario times its random faults or its recovery phase, and so needs its full duration
+ */
+export function drawRunSetup(
+  scenario: ResolvedScenario,
+  seed: number,
+  profile: Profile,
+  isTimed: boolean,
+): RunSetup {
+  const { durationUs, nodes } = scenario;
+  const { nemesis } = createRoots(seed);
+  const start = scenario.start ?? (drawKeyed(nemesis, START, 0) < 0x80000000 ? 'settled' : 'cold');
+  if (isTimed) return { start, durationUs };
   const neededUs = start === 'settled' ? Math.floor((durationUs * 9) / 10) : durationUs;
-  const wholeUs = Math.max(USUAL_US, Math.floor((MOST_NODE_SECONDS * 1_000_000) / nodes.length));
-  const lengthsUs = [wholeUs, USUAL_US, USUAL_US, BRIEF_US, BRIEF_US, BRIEF_US];
-  const mostUs = lengthsUs[drawKeyed(createRoots(seed).nemesis, LENGTH, 0) % lengthsUs.length];
+  const lengthsUs = lengthsOf(profile, nodes.length);
+  const mostUs = lengthsUs[drawKeyed(nemesis, LENGTH, 0) % lengthsUs.length];
   return { start, durationUs: Math.min(neededUs, Math.max(mostUs, minTradeRunUs(scenario))) };
+}
+
+function lengthsOf({ isLong, isQuiet, feature }: Profile, nodes: number): number[] {
+  if (isLong) return [Math.max(USUAL_US, Math.floor((MOST_NODE_SECONDS * 1_000_000) / nodes))];
+  if (isQuiet) return [USUAL_US];
+  if (feature === null) return [USUAL_US, BRIEF_US];
+  return feature === 'billing' ? [FOCUSED_US, USUAL_US] : [FOCUSED_US, FOCUSED_US, BRIEF_US];
 }

@@ -1,62 +1,42 @@
-import fc from 'fast-check';
 import type { Parameters } from '../../../core/schema/parameters.ts';
-import { drawAbsence } from './membership/absences.ts';
 import { planRecoveryPhase } from './base/recovery-phase.ts';
 import { SUSPENDED_INVARIANTS } from './suspended-invariants.ts';
 import { drawRunSetup, type RunSetup } from './run-length.ts';
 import { withCatalogue, type Catalogue } from './models/catalogues.ts';
-import { drawConsensusFaults } from './governance/consensus-faults.ts';
-import { drawAllGovernance, type GovernanceByScope } from './governance/governance.ts';
-import { drawAgendas } from './governance/agendas.ts';
-import { withAuthorityProposals } from './governance/authority.ts';
-import { drawFork } from './governance/forks.ts';
+import type { GovernanceByScope } from './governance/governance.ts';
 import { drawLimits } from './limits.ts';
-import { drawLongPartition } from './membership/partitions.ts';
-import { drawHabits, type Habits } from './workload/habits.ts';
-import { drawRequiredRegions } from './pods/required-regions.ts';
-import { DOCUMENT_ROLES, withForgers } from './adversaries/forgers.ts';
-import { faultTargetsOf, type FaultGenerator, type Focus, type FaultTargets } from './base/fault-targets.ts';
+import type { Habits } from './workload/habits.ts';
+import { withForgers } from './adversaries/forgers.ts';
 import { drawHardware, type Hardware } from './hardware.ts';
 import { drawAccountKeepers, withGateways, type Keepers } from './economy/account-keepers.ts';
-import { LINK_FAULT_GENERATORS } from './faults/link-faults.ts';
-import { drawLinkCuts } from './faults/topology-faults.ts';
-import { drawIsolatedRestart } from './membership/isolated-restarts.ts';
-import { withHostRemovals } from './pods/host-removals.ts';
-import { drawHostFailures } from './pods/host-failures.ts';
-import { adversariesOf, withAccomplices } from './adversaries/roles.ts';
-import { drawFullDisks, drawMoney, withMoney, type Economies } from './economy/billing.ts';
-import { NODE_FAULT_GENERATORS } from './faults/node-faults.ts';
-import { ordersOver } from './workload/orders.ts';
+import { withAccomplices } from './adversaries/roles.ts';
+import { drawMoney, withMoney, type Economies } from './economy/billing.ts';
 import { drawPlannedFaults } from './faults/planned-faults.ts';
-import { drawParameters } from './base/parameters.ts';
 import { drawPlots } from './membership/plots.ts';
 import { drawReleases } from './models/releases.ts';
-import { drawSettlementFaults } from './economy/settlement-faults.ts';
-import { drawTrade, withTrade, type Trade } from './economy/trade.ts';
+import { withTrade, type Trade } from './economy/trade.ts';
 import type { FaultKind, ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
-import {
-  MALICIOUS_ROLES,
-  type MaliciousRole,
-  type ResolvedMalice,
-} from '../../scenario/malice/resolved-malice.ts';
-import { defaultSwarm } from '../../scenario/malice/resolve-swarm.ts';
+import type { MaliciousRole, ResolvedMalice } from '../../scenario/malice/resolved-malice.ts';
 import type {
   ResolvedCalm,
   ResolvedExpectations,
   ResolvedModel,
   ResolvedOrder,
   ResolvedScenario,
-  ResolvedSwarm,
 } from '../../scenario/resolved.ts';
-import { createRoots, drawKeyed, keyOfName } from '../../engine/seeds.ts';
 import { withVariant, type Variant } from './membership/variants.ts';
 import { drawExtraPods, withExtraPods, type ExtraPods } from './pods/extra-pods.ts';
-import { drawPodAbsences } from './pods/long-absences.ts';
-import { drawTargetedPodFaults } from './pods/targeted-faults.ts';
-import { drawMaintenance } from './membership/maintenance.ts';
-import { drawTesters } from './membership/testers.ts';
-import { drawDemotions } from './membership/demotions.ts';
+import { BoundedSchedule, namedBounds, withoutSwarm } from './base/bounds.ts';
+import { drawUntil, profileOf, uses, type FuzzFeature } from './profiles.ts';
 import { withBoards } from './boards.ts';
+import { drawIndependent, keepAssumptions, swarmOf } from './independent.ts';
+import {
+  addBillingEpisodes,
+  addGovernance,
+  addMembershipEpisodes,
+  addPodEpisodes,
+  drawProfileHabits,
+} from './episodes.ts';
 
 export type { FaultKind, MaliciousRole };
 
@@ -88,258 +68,162 @@ export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<Keepers
   readonly reviewedModel?: ResolvedModel;
 }
 
-const FAULT_GENERATORS: Readonly<Record<FaultKind, FaultGenerator>> = {
-  ...LINK_FAULT_GENERATORS,
-  ...NODE_FAULT_GENERATORS,
-};
-
-/** The kinds that apply to every scenario. A scenario with a topology also gets `cutLink`. */
-export const DRAWN_KINDS: FaultKind[] = (Object.keys(FAULT_GENERATORS) as FaultKind[]).filter(
-  (kind) => kind !== 'cutLink',
-);
-
-const DRAWN_ROLES = MALICIOUS_ROLES.filter((role) => !DOCUMENT_ROLES.includes(role));
-
-const MOST_MOMENTS = 3;
-const HARMED_NODES = 4;
-
-/** Returns the scenario's bounds on random faults, or the default bounds. */
-export function swarmOf({ swarm, durationUs, start, topology }: ResolvedScenario): ResolvedSwarm {
-  return swarm ?? defaultSwarm(durationUs, start, topology !== undefined);
-}
-
-/** Returns an arbitrary of fault schedules that use only the given kinds of fault and adversary roles. */
-export function stormsOver(
-  scenario: ResolvedScenario,
-  kinds: readonly FaultKind[] = swarmOf(scenario).kinds,
-  roles: readonly MaliciousRole[] = DRAWN_ROLES,
-): fc.Arbitrary<Storm> {
-  const swarm = swarmOf(scenario);
-  return stormsOn(faultTargetsOf(scenario, swarm), swarm, kinds, roles);
-}
-
-function stormsOn(
-  ground: FaultTargets,
-  { most, malice }: ResolvedSwarm,
-  kinds: readonly FaultKind[],
-  roles: readonly MaliciousRole[],
-): fc.Arbitrary<Storm> {
-  return fc
-    .record({ faults: faultsOver(ground, kinds, most), malice: maliceOver(ground, roles, malice) })
-    .map(({ faults, malice }) => ({ faults, malice }));
-}
-
-function faultsOver(
-  ground: FaultTargets,
-  kinds: readonly FaultKind[],
-  most: number,
-): fc.Arbitrary<ResolvedFault[]> {
-  const drawn = kinds.flatMap((kind) => FAULT_GENERATORS[kind](ground) ?? []);
-  if (drawn.length === 0) return fc.constant([]);
-  return fc
-    .array(fc.oneof(...drawn), { maxLength: most, size: 'max' })
-    .map((misfortunes) =>
-      keepAssumptions(misfortunes.flat().slice(0, most)).toSorted((left, right) => left.atUs - right.atUs),
-    );
-}
-
-function maliceOver(
-  ground: FaultTargets,
-  roles: readonly MaliciousRole[],
-  most: number,
-): fc.Arbitrary<ResolvedMalice[]> {
-  const drawn = roles.flatMap((role) => adversariesOf(role, ground) ?? []);
-  if (drawn.length === 0) return fc.constant([]);
-  return fc.uniqueArray(fc.oneof(...drawn), { maxLength: most, size: 'max', selector: ({ node }) => node });
-}
-
-/** Keeps at most one clock fault per node, because several could add up to more than the assumed clock error. */
-function keepAssumptions(faults: readonly ResolvedFault[]): ResolvedFault[] {
-  const harmed = new Set<string>();
-  return faults.filter((fault) => {
-    if (fault.kind !== 'clock') return true;
-    if (fault.nodes.some((name) => harmed.has(name))) return false;
-    for (const name of fault.nodes) harmed.add(name);
-    return true;
-  });
-}
-
-/** Keys of the random streams. */
-const ORDERS = 201;
-const PARAMETERS = 202;
-const FOCUS = 203;
-
-/** Selects about half of the names for a seed (swarm testing). Omitting the rest makes rare combinations likelier. */
-function drawHalf<T extends string>(names: readonly T[], seed: number): T[] {
-  const { nemesis } = createRoots(seed);
-  const half = names.filter((name) => drawKeyed(nemesis, keyOfName(name), 0) < 0x80000000);
-  if (half.length > 0 || names.length === 0) return half;
-  return [names[drawKeyed(nemesis, 0, 1) % names.length]];
-}
-
-export function drawKinds(seed: number, kinds: readonly FaultKind[] = DRAWN_KINDS): FaultKind[] {
-  return drawHalf(kinds, seed);
-}
-
-export function drawRoles(seed: number): MaliciousRole[] {
-  return drawHalf(DRAWN_ROLES, seed);
-}
+/** Maximum number of independent random faults in a quiet or focused seed. */
+const FEW_FAULTS = 2;
+/** The random orders that a seed omits when it concentrates on another feature. */
+const ORDERS_OF: readonly (readonly [FuzzFeature, readonly ResolvedOrder['kind'][]])[] = [
+  ['membership', ['leave', 'unpeer']],
+  ['pods', ['setPolicy', 'deletePods']],
+  ['models', ['release']],
+];
 
 /** Returns the fault schedule of a seed, including its start mode, workload and hardware. */
-export function drawStorm(scenario: ResolvedScenario, seed: number): Storm {
-  const { faults: lostUses, ...keepers } = drawAccountKeepers(scenario, seed);
-  const beginning = { ...drawRunSetup(scenario, seed), ...keepers };
-  const morePods = drawExtraPods(scenario, beginning, seed);
-  const shorter = withGateways({ ...withExtraPods(scenario, morePods), ...beginning }, keepers.gateways);
-  const { catalogue, askHabits, ...releases } = drawReleases(shorter, swarmOf(shorter), seed);
-  const told = withCatalogue(shorter, catalogue);
-  const money = drawMoney(told, seed);
-  const plots = drawPlots(told, swarmOf(told), seed, money.economies !== undefined);
-  const begun = withVariant(told, plots.variant);
-  const troubles = drawTargetedPodFaults(begun, seed);
-  const away = drawPodAbsences(begun, seed);
-  const storm = drawOver(begun, seed);
-  const own = drawPlannedFaults(scenario, seed);
-  const lost = drawHostFailures(begun, swarmOf(begun), seed);
-  const places = drawRequiredRegions(begun, swarmOf(begun), seed);
-  const rules = { ...scenario.parameters, ...money.parameters };
-  const traded = drawTrade({ ...begun, parameters: rules }, seed);
-  const { faults: settling, ...crowd } = drawSettlementFaults(
-    { ...begun, parameters: rules },
-    swarmOf(begun),
-    seed,
+export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
+  const [scenario, bounds] = [withoutSwarm(loaded), namedBounds(loaded)];
+  const profile = profileOf(scenario, seed);
+  const { feature, isQuiet } = profile;
+  const isWindowed = (bounds.fromUs ?? bounds.untilUs) !== undefined;
+  const mostFaults = Math.min(bounds.most ?? Infinity, isQuiet ? FEW_FAULTS : Infinity);
+  const mostAdversaries = isQuiet ? 0 : (bounds.malice ?? Infinity);
+  const schedule = new BoundedSchedule({ ...bounds, most: mostFaults });
+
+  const {
+    faults: wipes,
+    durationUs,
+    ...keepers
+  }: Keepers = uses(profile, 'billing') ? drawAccountKeepers(scenario, seed) : { faults: [] };
+  const setup = {
+    ...drawRunSetup(scenario, seed, profile, isWindowed || scenario.calm !== undefined),
+    ...keepers,
+    ...(durationUs !== undefined && !isWindowed && schedule.add({ faults: wipes }) ? { durationUs } : {}),
+  };
+  const morePods = uses(profile, 'pods')
+    ? drawUntil(
+        seed,
+        (one) => drawExtraPods(scenario, setup, one),
+        ({ owners }) => feature === null || owners !== undefined,
+      )
+    : {};
+  const shortened = withGateways({ ...withExtraPods(scenario, morePods), ...setup }, keepers.gateways);
+  const window = isWindowed ? swarmOf(loaded) : { ...swarmOf(shortened), ...bounds };
+  const draft = { seed, profile, window, schedule };
+
+  const { catalogue, askHabits, ...releases }: ReturnType<typeof drawReleases> = uses(profile, 'models')
+    ? drawUntil(
+        seed,
+        (one) => drawReleases(shortened, window, one),
+        ({ orders }) => feature === null || orders.length > 0,
+      )
+    : { orders: [], faults: [] };
+  const stocked = withCatalogue(shortened, catalogue);
+  const money =
+    uses(profile, 'billing') || scenario.clusters.some(({ economy }) => economy !== undefined)
+      ? drawUntil(
+          seed,
+          (one) => drawMoney(stocked, one),
+          ({ parameters }) => feature !== 'billing' || parameters !== undefined,
+        )
+      : {};
+  const plotted = uses(profile, 'membership')
+    ? drawPlots(stocked, window, seed, money.economies !== undefined)
+    : {};
+  const plots = (plotted.malice?.length ?? 0) <= mostAdversaries && schedule.add(plotted) ? plotted : {};
+  const varied = withVariant(stocked, plots.variant);
+
+  const most = Math.min(
+    window.most,
+    mostFaults - schedule.faults.length,
+    feature === null ? Infinity : FEW_FAULTS,
   );
-  const deciders = { ...begun, seed, clusters: withMoney(begun.clusters, money.economies) };
-  const proposed = { ...drawAllGovernance(deciders, swarmOf(begun).untilUs), ...drawAgendas(deciders) };
-  if (proposed.deciding !== undefined) {
-    const removing = withHostRemovals(deciders, swarmOf(begun), proposed.deciding);
-    proposed.deciding = withAuthorityProposals(deciders, swarmOf(begun), removing, releases.orders);
-  }
-  const fork = drawFork(deciders, swarmOf(begun));
-  const decided =
-    fork === null ? proposed : { ...proposed, deciding: { ...proposed.deciding, ...fork.deciding } };
-  const counting = drawConsensusFaults(deciders, decided.deciding ?? {}, swarmOf(begun));
-  const absence = drawAbsence(begun, swarmOf(begun), seed);
-  const maintenance = drawMaintenance(begun, swarmOf(begun), seed);
+  const orders = Math.min(window.orders ?? 0, (bounds.orders ?? Infinity) - schedule.orders.length);
+  const omitted = ORDERS_OF.flatMap(([of, kinds]) => (uses(profile, of) ? [] : kinds));
+  const random = drawIndependent(varied, { ...window, most, orders }, seed, omitted);
+  schedule.add({ orders: random.orders });
+  for (const fault of random.faults) schedule.add({ faults: [fault] });
+  schedule.add({ orders: releases.orders });
+  if (!isQuiet) schedule.add({ faults: releases.faults });
+
+  const podParameters = uses(profile, 'pods') ? addPodEpisodes(varied, draft) : {};
+  const billed = { ...varied, parameters: { ...scenario.parameters, ...money.parameters } };
+  const trading = uses(profile, 'billing') ? addBillingEpisodes(billed, draft) : {};
+  const voters = { ...varied, seed, clusters: withMoney(varied.clusters, money.economies) };
+  const voting = addGovernance(voters, draft, releases.orders);
+  const planned = isQuiet ? { faults: [], malice: [] } : drawPlannedFaults(scenario, seed);
   // A scenario file cannot express faults that start after the end of the run.
-  const planned = own.faults.filter(({ atUs }) => atUs < beginning.durationUs);
-  const others = [
-    ...planned,
-    ...storm.faults,
-    ...lost,
-    ...places.faults,
-    ...troubles.faults,
-    ...away.faults,
-    ...counting,
-    ...(fork?.faults ?? []),
-    ...releases.faults,
-    ...lostUses,
-    ...settling,
-    ...(traded.faults ?? []),
-    ...absence.faults,
-    ...maintenance.faults,
-    ...(plots.faults ?? []),
-    ...drawLongPartition(begun, swarmOf(begun), seed),
-    ...drawFullDisks(begun, seed),
-    ...drawLinkCuts(begun, swarmOf(begun), seed),
-  ];
-  const faults = keepAssumptions([...others, ...drawIsolatedRestart(begun, swarmOf(begun), seed, others)]);
-  const orders = [
-    ...(storm.orders ?? []),
-    ...places.orders,
-    ...troubles.orders,
-    ...away.orders,
-    ...(traded.orders ?? []),
-    ...absence.orders,
-    ...maintenance.orders,
-    ...drawTesters(begun, swarmOf(begun), seed),
-    ...drawDemotions(begun, swarmOf(begun), seed),
-  ];
-  const malice = withAccomplices(
-    begun,
-    [plots.malice ?? [], own.malice, storm.malice].find(({ length }) => length > 0) ?? [],
-    seed,
-  );
-  return withBoards(deciders, swarmOf(begun), {
-    ...storm,
-    ...(traded.trade === undefined ? {} : { trade: traded.trade }),
-    orders: [...orders, ...(plots.orders ?? []), ...releases.orders].toSorted(
-      (left, right) => left.atUs - right.atUs,
-    ),
-    faults: faults.toSorted((left, right) => left.atUs - right.atUs),
-    malice: withForgers(
-      { ...deciders, ...decideBy(deciders, decided.deciding ?? {}) },
-      swarmOf(begun),
-      malice,
-    ),
+  schedule.add({ faults: planned.faults.filter(({ atUs }) => atUs < setup.durationUs) });
+  if (uses(profile, 'membership')) addMembershipEpisodes(varied, draft);
+
+  const scripted = [plots.malice ?? [], planned.malice].find(({ length }) => length > 0);
+  const malice = profile.hasAdversaries
+    ? withForgers(
+        { ...voters, ...decideBy(voters, voting.deciding ?? {}) },
+        window,
+        withAccomplices(varied, scripted ?? random.malice, seed),
+      )
+    : (scripted ?? []);
+  const isStrained = !isQuiet && uses(profile, 'requests');
+  const storm: Storm = {
+    faults: [],
+    orders: [],
+    malice: malice.slice(0, mostAdversaries),
     ...(plots.variant === undefined ? {} : { variant: plots.variant }),
-    ...beginning,
-    ...drawHardware(scenario, seed),
+    ...setup,
+    ...(isStrained ? drawHardware(scenario, seed) : {}),
     ...(catalogue === undefined ? {} : { catalogue }),
     ...(askHabits === undefined ? {} : { askHabits }),
-    ...crowd,
+    ...trading,
     morePods,
-    ...drawHabits(withExtraPods(scenario, morePods), seed),
-    ...decided,
+    ...drawProfileHabits(withExtraPods(scenario, morePods), draft),
+    ...voting,
     ...money,
     parameters: {
-      ...storm.parameters,
-      ...drawLimits(scenario, seed),
+      ...random.parameters,
+      ...(isStrained ? drawLimits(seed) : {}),
       ...plots.parameters,
       ...releases.parameters,
-      ...places.parameters,
-      ...troubles.parameters,
-      ...away.parameters,
-      ...traded.parameters,
+      ...podParameters,
+      ...trading.parameters,
       ...money.parameters,
     },
-  });
+  };
+  const whole = uses(profile, 'membership', 'governance') ? withBoards(voters, window, storm) : storm;
+  schedule.add(whole);
+  return {
+    ...whole,
+    faults: byTime(keepAssumptions(schedule.faults)),
+    orders: byTime([...(varied.orders ?? []), ...schedule.orders]),
+  };
 }
 
-/** In half of the seeds, concentrates faults and orders on a few moments and a few nodes. */
-function drawFocus({ nodes, fromUs, untilUs }: FaultTargets, root: number): Focus | undefined {
-  if (drawKeyed(root, 0, 0) < 0x80000000) return undefined;
-  const momentsUs = Array.from({ length: 1 + (drawKeyed(root, 0, 1) % MOST_MOMENTS) }, (_, i) =>
-    Math.floor(fromUs + (drawKeyed(root, 1, i) / 4294967296) * (untilUs - fromUs)),
-  );
-  const harmed = Array.from(
-    { length: HARMED_NODES },
-    (_, i) => nodes[drawKeyed(root, 2, i) % nodes.length].name,
-  );
-  return { momentsUs, nodes: harmed };
-}
-
-function drawOver(scenario: ResolvedScenario, seed: number): Storm {
-  const swarm = swarmOf(scenario);
-  const { nemesis } = createRoots(seed);
-  const everywhere = faultTargetsOf(scenario, swarm);
-  const focus = drawFocus(everywhere, drawKeyed(nemesis, FOCUS, 0));
-  const ground = focus === undefined ? everywhere : { ...everywhere, focus };
-  const storms = stormsOn(ground, swarm, drawKinds(seed, swarm.kinds), drawRoles(seed));
-  const { orders: planned = [] } = scenario;
-  const drawn = drawOrders(scenario, ground, drawKeyed(nemesis, ORDERS, 0));
-  const orders = [...planned, ...drawn].toSorted((left, right) => left.atUs - right.atUs);
-  // fast-check takes a 32-bit seed.
-  const parameters = drawParameters(drawKeyed(nemesis, PARAMETERS, 0));
-  return { ...fc.sample(storms, { seed: nemesis, numRuns: 1 })[0], orders, parameters };
-}
-
-function drawOrders(scenario: ResolvedScenario, ground: FaultTargets, seed: number): ResolvedOrder[] {
-  return fc.sample(ordersOver(scenario, ground, swarmOf(scenario)), { seed, numRuns: 1 })[0];
+function byTime<T extends { readonly atUs: number }>(items: readonly T[]): T[] {
+  return items.toSorted((left, right) => left.atUs - right.atUs);
 }
 
 /** Adds the faults, adversaries and orders that the scenario's `swarm` section yields for its seed. */
 export function withSwarm(scenario: ResolvedScenario): ResolvedScenario {
-  const { faults, malice, orders = [] } = drawOver(scenario, scenario.seed);
+  const swarm = swarmOf(scenario);
+  const drawn = drawIndependent(scenario, swarm, scenario.seed);
   const planned = scenario.malice ?? [];
-  const free = malice.filter(({ node }) => planned.every((other) => other.node !== node));
-  const adversaries = [...planned, ...free];
+  const free = drawn.malice.filter(({ node }) => planned.every((other) => other.node !== node));
+  const malice = [...planned, ...free];
+  const faults = byTime([...scenario.faults, ...drawn.faults]);
+  const orders = byTime([...(scenario.orders ?? []), ...drawn.orders]);
+  const expectations = suspended(scenario.expectations, { faults: drawn.faults, malice: free });
+  const added = <T>(all: readonly T[] = [], scripted: readonly T[] = []): number[] =>
+    all.flatMap((item, i) => (scripted.includes(item) ? [] : [i]));
+  const generated = {
+    faults: added(faults, scenario.faults),
+    malice: added(malice, planned),
+    orders: added(orders, scenario.orders),
+    suspends: added(expectations.suspends, scenario.expectations.suspends),
+  };
   return {
     ...scenario,
-    faults: [...scenario.faults, ...faults].toSorted((left, right) => left.atUs - right.atUs),
-    ...(adversaries.length === 0 ? {} : { malice: adversaries }),
+    swarm: { ...swarm, generated },
+    faults,
+    ...(malice.length === 0 ? {} : { malice }),
     ...(orders.length === 0 ? {} : { orders }),
-    expectations: suspended(scenario.expectations, { faults, malice: free }),
+    expectations,
   };
 }
 
@@ -351,7 +235,7 @@ export function underStorm(
   story: ResolvedScenario,
   { variant, catalogue, gateways, morePods, reviewedModel, ...storm }: Storm,
 ): ResolvedScenario {
-  const staffed = withGateways(withExtraPods(story, morePods), gateways);
+  const staffed = withGateways(withExtraPods(withoutSwarm(story), morePods), gateways);
   const scenario = withVariant(withCatalogue(staffed, catalogue), variant);
   const { suspends } = scenario.expectations;
   const expectations = {

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
-import { DRAWN_KINDS, stormsOver, underStorm, type FaultKind, type Storm } from '../generators/storm.ts';
+import { DRAWN_KINDS, stormsOver } from '../generators/independent.ts';
+import { underStorm, type FaultKind, type Storm } from '../generators/storm.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { shrinkWhile } from './shrink-storm.ts';
 import { simulate, type Simulation } from '../simulate.ts';

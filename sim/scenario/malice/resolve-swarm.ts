@@ -65,6 +65,7 @@ export function resolveSwarm(
       'this ends before it begins',
       `"from" before "until"`,
     );
+  const written = { ...value, fromUs: value.from, untilUs: value.until };
   return {
     kinds: kinds === undefined || kinds === 'all' ? usual.kinds : kinds,
     most,
@@ -72,5 +73,8 @@ export function resolveSwarm(
     untilUs: until,
     malice,
     orders,
+    named: (['kinds', 'most', 'fromUs', 'untilUs', 'malice', 'orders'] as const).filter(
+      (key) => written[key] !== undefined,
+    ),
   };
 }

@@ -13,4 +13,13 @@ export interface ResolvedSwarm {
   readonly malice: number;
   /** Maximum number of orders. Defaults to 0. */
   readonly orders?: number;
+  /** The bounds that the scenario file sets. Only these restrict `fuzz`. Defaults to all. */
+  readonly named?: readonly ('kinds' | 'most' | 'fromUs' | 'untilUs' | 'malice' | 'orders')[];
+  /** The indexes of the scenario's generated faults, adversaries, orders and suspended invariants. `fuzz` replaces them. */
+  readonly generated?: {
+    readonly faults: readonly number[];
+    readonly malice: readonly number[];
+    readonly orders: readonly number[];
+    readonly suspends: readonly number[];
+  };
 }

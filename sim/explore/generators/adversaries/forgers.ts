@@ -10,14 +10,14 @@ const NODES_PER_ADVERSARY = 3;
 
 /** Adds a document forger and a key thief to a schedule's adversaries, each in half of the seeds. */
 export function withForgers(
-  { nodes, clusters, swarm, seed }: ResolvedScenario,
+  { nodes, clusters, seed }: ResolvedScenario,
   { untilUs }: Pick<ResolvedSwarm, 'untilUs'>,
   drawn: readonly ResolvedMalice[],
 ): ResolvedMalice[] {
   const draw = randomStream(seed, 'forgers');
   const malice = [...drawn];
   // A forger can act as a Byzantine validator, and a cluster may tolerate only one such validator.
-  if (swarm !== undefined || drawn.some(({ as }) => as === 'double-teller')) return malice;
+  if (drawn.some(({ as }) => as === 'double-teller')) return malice;
   const ruled = clusters.filter(({ governance, economy }) => (governance ?? economy) !== undefined);
   for (const as of DOCUMENT_ROLES) {
     const able = nodes.filter(

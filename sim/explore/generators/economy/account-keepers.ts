@@ -21,15 +21,12 @@ export interface Keepers {
  * In half of the seeds, the index nodes of billing clusters also become gateways, so that some gateways meter accounts
  * that they do not keep. In one seed of eight, a gateway loses its disk and the run lasts until it has recovered.
  */
-export function drawAccountKeepers(
-  { clusters, nodes, swarm, calm }: ResolvedScenario,
-  seed: number,
-): Keepers {
+export function drawAccountKeepers({ clusters, nodes, calm }: ResolvedScenario, seed: number): Keepers {
   const draw = randomStream(seed, 'keepers');
   const paying = nodes.filter(({ cluster }) =>
     clusters.some(({ name, economy }) => name === cluster && economy),
   );
-  if (swarm !== undefined || calm !== undefined || paying.length === 0) return { faults: [] };
+  if (calm !== undefined || paying.length === 0) return { faults: [] };
   const indexes = paying.filter(({ types }) => types.includes('index') && !types.includes('gateway'));
   const more = draw(1) === 0 ? indexes : [];
   const gateways = more.length === 0 ? {} : { gateways: [...new Set(more.map(groupOf))] };

@@ -21,14 +21,14 @@ export function minTradeRunUs({ peerings, durationUs }: ResolvedScenario): numbe
  * bridges are partitioned, crash during a write, or lose the statements that they signed.
  */
 export function drawSettlementFaults(
-  { peerings, nodes, parameters, swarm, workloads }: ResolvedScenario,
+  { peerings, nodes, parameters, workloads }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
 ): Pick<Habits, 'askHabits'> & { readonly faults: readonly ResolvedFault[] } {
   const draw = randomStream(seed, 'settlings');
   const { billingMonthUs } = parameters;
   const priced = peerings.filter(({ price }) => price !== undefined);
-  if (swarm !== undefined || priced.length === 0 || billingMonthUs === 0) return { faults: [] };
+  if (priced.length === 0 || billingMonthUs === 0) return { faults: [] };
   const faults: ResolvedFault[] = [];
   const firstUs = billingMonthUs - (WALL_EPOCH_US % billingMonthUs) + LATE_US;
   for (let atUs = firstUs; atUs < untilUs - SECOND_US; atUs += billingMonthUs) {

@@ -10,11 +10,11 @@ const ALL_PPM = 1_000_000;
  * adversaries then replace the random ones, and in half of those seeds they attack at every opportunity.
  */
 export function drawPlannedFaults(
-  { faults: planned, malice = [], swarm }: ResolvedScenario,
+  { faults: planned, malice = [] }: ResolvedScenario,
   seed: number,
 ): Pick<Storm, 'faults' | 'malice'> {
   const draw = randomStream(seed, 'ownHarm');
-  if (swarm !== undefined || draw(1) === 0) return { faults: [], malice: [] };
+  if (draw(1) === 0) return { faults: [], malice: [] };
   // A planned fault need not fire here, because the recovery phase may start first.
   const faults = planned.map((fault) => without(fault, 'mustFire'));
   const isWorse = draw(1) === 0;

@@ -44,9 +44,9 @@ export function drawAgendas(scenario: ResolvedScenario): {
   readonly deciding?: GovernanceByScope;
   readonly reviewedModel?: ResolvedModel;
 } {
-  const { clusters, assemblies = [], models, swarm, seed, durationUs } = scenario;
+  const { clusters, assemblies = [], models, seed, durationUs } = scenario;
   const draw = randomStream(seed, 'agendas');
-  if (swarm !== undefined || assemblies.length === 0 || draw(2) > 0) return {};
+  if (assemblies.length === 0 || draw(2) > 0) return {};
   const deciding: Record<string, ResolvedGovernance> = {};
   for (const { name, governance } of clusters)
     if (governance !== undefined)

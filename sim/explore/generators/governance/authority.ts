@@ -20,7 +20,7 @@ export interface TimedChange {
 
 /** In a third of the clusters that vote, appoints an attestor or publisher. In half, votes on released versions. */
 export function withAuthorityProposals(
-  { nodes, swarm, seed }: ResolvedScenario,
+  { nodes, seed }: ResolvedScenario,
   { untilUs }: Pick<ResolvedSwarm, 'untilUs'>,
   deciding: GovernanceByScope,
   orders: readonly ResolvedOrder[],
@@ -30,7 +30,7 @@ export function withAuthorityProposals(
   for (const [cluster, governance] of Object.entries(deciding)) {
     const own = nodes.filter((node) => node.cluster === cluster);
     const fromUs = governance.fromUs + SECOND_US;
-    if (swarm !== undefined || own.length === 0 || untilUs <= fromUs) continue;
+    if (own.length === 0 || untilUs <= fromUs) continue;
     const atUs = fromUs + draw(Math.floor((untilUs - fromUs) / MS_US / 2)) * MS_US;
     const roles = draw(2) === 0 ? drawRoleChanges(own, atUs, draw) : [];
     const approvals = draw(1) === 0 ? drawApprovals(own, orders, fromUs, draw) : [];

@@ -23,12 +23,12 @@ interface Ending {
  * with different ballots. Their messages may be delayed or lost, and they may crash or have lost or full disks.
  */
 export function drawConsensusFaults(
-  { clusters, assemblies = [], nodes, swarm, seed }: ResolvedScenario,
+  { clusters, assemblies = [], nodes, seed }: ResolvedScenario,
   deciding: GovernanceByScope,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
 ): ResolvedFault[] {
   const draw = randomStream(seed, 'countings');
-  if (swarm !== undefined || clusters.every(({ governance }) => governance === undefined)) return [];
+  if (clusters.every(({ governance }) => governance === undefined)) return [];
   const endings = Object.entries(deciding).flatMap(([name, { proposals, tracks, tellers }]): Ending[] => {
     const members = assemblies.find((one) => one.name === name)?.members.map(({ cluster }) => cluster) ?? [
       name,

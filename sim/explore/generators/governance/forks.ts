@@ -16,7 +16,7 @@ const MOST_NODES = 40;
  * the nodes must detect the fork and follow the operator's resolution.
  */
 export function drawFork(
-  { clusters, nodes, swarm, seed, durationUs }: ResolvedScenario,
+  { clusters, nodes, seed, durationUs }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
 ): { readonly deciding: GovernanceByScope; readonly faults: readonly ResolvedFault[] } | null {
   const draw = randomStream(seed, 'forks');
@@ -28,7 +28,7 @@ export function drawFork(
       (operators ?? governance ?? economy ?? detector) === undefined && length >= 3 && length <= MOST_NODES
     );
   });
-  if (swarm !== undefined || able.length === 0 || draw(3) > 0) return null;
+  if (able.length === 0 || draw(3) > 0) return null;
   const cluster = able[draw(able.length - 1)];
   const usual = usualGovernance(cluster, nodes);
   if (usual === null) return null;

@@ -13,7 +13,7 @@ const LONGEST_US = 12 * SECOND_US;
  * node is a newcomer or has left once before, so its disk holds an earlier order to join.
  */
 export function drawAbsence(
-  { nodes, swarm }: ResolvedScenario,
+  { nodes }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
 ): { readonly orders: readonly ResolvedOrder[]; readonly faults: readonly ResolvedFault[] } {
@@ -25,7 +25,7 @@ export function drawAbsence(
     Math.min(untilUs, node.leavesUs ?? untilUs) - (2 * timesOf(node) - 1) * LONGEST_US,
   ];
   const able = nodes.filter((node) => node.isAdmitted !== false && spanOf(node)[0] < spanOf(node)[1]);
-  if (swarm !== undefined || able.length === 0 || draw(2) > 0) return { orders: [], faults: [] };
+  if (able.length === 0 || draw(2) > 0) return { orders: [], faults: [] };
   const newcomers = able.filter(({ joinsUs }) => joinsUs !== undefined);
   const among = newcomers.length > 0 && draw(1) === 0 ? newcomers : able;
   const node = among[draw(among.length - 1)];

@@ -8,12 +8,12 @@ const VERIFIED = 4;
 
 /** Temporarily demotes up to three nodes. Only an eighth of the seeds do this, because such a run skips internal checks. */
 export function drawDemotions(
-  { nodes, swarm }: ResolvedScenario,
+  { nodes }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
 ): ResolvedOrder[] {
   const draw = randomStream(seed, 'demotions');
-  if (swarm !== undefined || untilUs <= fromUs || draw(7) > 0) return [];
+  if (untilUs <= fromUs || draw(7) > 0) return [];
   return Array.from({ length: 1 + draw(2) }).flatMap((): ResolvedOrder[] => {
     const order = { kind: 'demote', nodes: [nodes[draw(nodes.length - 1)].name] } as const;
     const atUs = fromUs + draw(untilUs - fromUs - 1);

@@ -16,14 +16,14 @@ const LEAST_NODES = 3;
  * unrecoverable
  */
 export function drawIsolatedRestart(
-  { nodes, swarm }: ResolvedScenario,
+  { nodes }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
   others: readonly ResolvedFault[],
 ): ResolvedFault[] {
   const draw = randomStream(seed, 'loneStarts');
   const latestUs = untilUs - MOST_DOWN_US - MOST_ALONE_US;
-  if (swarm !== undefined || latestUs <= fromUs || draw(2) > 0) return [];
+  if (latestUs <= fromUs || draw(2) > 0) return [];
   const { name, cluster } = nodes[draw(nodes.length - 1)];
   const neighbours = nodes.filter((node) => node.cluster === cluster && node.name !== name);
   const far = neighbours.filter(() => draw(3) > 0).map((node) => node.name);

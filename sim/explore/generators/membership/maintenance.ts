@@ -19,7 +19,7 @@ export function drawMaintenance(
   // Only a restart ends a drain, and the recovery phase drops later faults, so the node must be back before it starts.
   const spanUs = earliestRecoveryUs(scenario) - 2 * LONGEST_US - fromUs;
   const task = draw(3);
-  if (scenario.swarm !== undefined || spanUs <= 0 || task > 1) return { orders: [], faults: [] };
+  if (spanUs <= 0 || task > 1) return { orders: [], faults: [] };
   const drawNode = (): string[] => [scenario.nodes[draw(scenario.nodes.length - 1)].name];
   const drawMoment = (): number => fromUs + draw(spanUs);
   if (task === 0) {

@@ -13,7 +13,7 @@ const MOST_NODES = 40;
 
 /** In a third of the seeds, partitions a cluster until each side declares the other dead, which random faults rarely do. */
 export function drawLongPartition(
-  { clusters, nodes, swarm }: ResolvedScenario,
+  { clusters, nodes }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
 ): ResolvedFault[] {
@@ -22,7 +22,7 @@ export function drawLongPartition(
   const able = clusters
     .map(({ name }) => nodes.filter(({ cluster }) => cluster === name))
     .filter(({ length }) => length >= 2 * LEAST_PART && length <= MOST_NODES);
-  if (swarm !== undefined || able.length === 0 || latestUs <= fromUs || draw(2) > 0) return [];
+  if (able.length === 0 || latestUs <= fromUs || draw(2) > 0) return [];
   const own = able[draw(able.length - 1)]
     .map(({ name }) => ({ name, place: draw(1_000_000) }))
     .sort((left, right) => left.place - right.place)

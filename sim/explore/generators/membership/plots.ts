@@ -18,8 +18,8 @@ type DrawPlot = (scenario: ResolvedScenario, chance: Sampler) => Plot;
  * Returns true if the scenario has only nodes and requests. In other scenarios, scripted event sequences (plots) would
  * crowd out the faults aimed at pods, models or billing.
  */
-export function takesPlots({ swarm, pods, agents, models, clusters }: ResolvedScenario): boolean {
-  if (swarm !== undefined || pods !== undefined || agents !== undefined) return false;
+export function takesPlots({ pods, agents, models, clusters }: ResolvedScenario): boolean {
+  if (pods !== undefined || agents !== undefined) return false;
   return (
     models.every(({ moves }) => moves === undefined) &&
     clusters.every(({ governance, economy }) => governance === undefined && economy === undefined)
@@ -84,7 +84,7 @@ const SIDE_PLOTS: readonly DrawPlot[] = [
 
 /** Gives a scenario with pods, models, governance or billing a single plot, in half of the seeds. */
 function drawSidePlot(scenario: ResolvedScenario, chance: Sampler): Plot {
-  if (scenario.swarm !== undefined || chance.draw(1) === 0) return {};
+  if (chance.draw(1) === 0) return {};
   // Retry, because each generator usually returns nothing, by chance or because it does not fit the scenario.
   for (let tries = 0; tries < 16; tries++) {
     const plot = drawOne(chance, SIDE_PLOTS)(scenario, chance);

@@ -4,12 +4,12 @@ import { randomStream } from '../base/random-streams.ts';
 
 /** In a quarter of the seeds, invites a conformance tester to up to three nodes. */
 export function drawTesters(
-  { nodes, swarm }: ResolvedScenario,
+  { nodes }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
 ): ResolvedOrder[] {
   const draw = randomStream(seed, 'testers');
-  if (swarm !== undefined || untilUs <= fromUs || draw(3) > 0) return [];
+  if (untilUs <= fromUs || draw(3) > 0) return [];
   return Array.from({ length: 1 + draw(2) }, () => ({
     kind: 'inviteTester',
     atUs: fromUs + draw(untilUs - fromUs - 1),

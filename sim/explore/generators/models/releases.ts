@@ -34,11 +34,11 @@ export function drawReleases(
   seed: number,
 ): Releases {
   const draw = randomStream(seed, 'releases');
-  const { models, nodes, swarm, workloads } = scenario;
+  const { models, nodes, workloads } = scenario;
   const followersOf = ({ name }: ResolvedModel): ResolvedNode[] =>
     nodes.filter(({ wantedModels }) => wantedModels?.includes(name));
   const followed = models.filter((one) => followersOf(one).length > 0);
-  if (swarm !== undefined || followed.length === 0 || draw(5) === 0) return { orders: [], faults: [] };
+  if (followed.length === 0 || draw(5) === 0) return { orders: [], faults: [] };
   const planned = oneOf(followed, draw);
   const catalogue = planned.moves!.isIncluded ? undefined : drawCatalogue(scenario, planned, draw);
   const moving = [catalogue?.model ?? planned, ...(catalogue?.twin === undefined ? [] : [catalogue.twin])];

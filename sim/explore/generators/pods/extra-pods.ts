@@ -31,10 +31,10 @@ const LEVELS = [PEER, COMMUNITY, VERIFIED, VERIFIED];
  * random policies, and two fifths add a host that differs from the others.
  */
 export function drawExtraPods(scenario: ResolvedScenario, beginning: RunSetup, seed: number): ExtraPods {
-  const { pods = [], nodes, clusters, swarm } = scenario;
+  const { pods = [], nodes, clusters } = scenario;
   // A scenario that `shrink` wrote already has these additions.
   const hasOdd = nodes.some((node) => node.name.includes(`/${ODD_HOST}-`));
-  if (pods.length === 0 || swarm !== undefined || hasOdd) return {};
+  if (pods.length === 0 || hasOdd) return {};
   const [{ cluster: name }] = pods;
   const { region } = clusters.find((one) => one.name === name)!;
   const hosts = nodes.filter(({ cluster, podStorage }) => cluster === name && podStorage !== null);

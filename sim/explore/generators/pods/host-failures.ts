@@ -10,7 +10,7 @@ const LONG_US = 50 * SECOND_US;
 
 /** In half of the seeds, some pod hosts restart, crash or lose their disks while owners use their pods. */
 export function drawHostFailures(
-  { pods = [], nodes, swarm }: ResolvedScenario,
+  { pods = [], nodes }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
 ): ResolvedFault[] {
@@ -20,8 +20,7 @@ export function drawHostFailures(
   );
   const earliestUs = Math.max(fromUs, Math.min(...pods.map((group) => group.fromUs)));
   const latestUs = Math.min(untilUs, Math.max(...pods.map((group) => group.untilUs))) - SECOND_US;
-  // A scenario with a `swarm` section gets only the faults that the section allows.
-  if (swarm !== undefined || hosts.length === 0 || latestUs <= earliestUs || draw(1) === 0) return [];
+  if (hosts.length === 0 || latestUs <= earliestUs || draw(1) === 0) return [];
   return Array.from({ length: 1 + draw(MOST_LOST - 1) }).flatMap((): ResolvedFault[] => {
     const atUs = earliestUs + draw(latestUs - earliestUs);
     const harmed = [hosts[draw(hosts.length - 1)].name];

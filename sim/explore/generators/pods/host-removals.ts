@@ -9,7 +9,7 @@ const LONGEST_MS = 40_000;
 
 /** In a third of the clusters that have pods and vote, proposes to remove a pod host, and often to readmit it later. */
 export function withHostRemovals(
-  { pods = [], nodes, swarm, seed }: ResolvedScenario,
+  { pods = [], nodes, seed }: ResolvedScenario,
   { untilUs }: Pick<ResolvedSwarm, 'untilUs'>,
   deciding: GovernanceByScope,
 ): GovernanceByScope {
@@ -20,7 +20,7 @@ export function withHostRemovals(
     const track = trackFor(governance.tracks, 'node')?.name;
     const fromUs = governance.fromUs + SECOND_US;
     const isUsed = hosts.length > 1 && pods.some((group) => group.cluster === cluster);
-    if (swarm !== undefined || !isUsed || track === undefined || untilUs <= fromUs || draw(2) > 0) continue;
+    if (!isUsed || track === undefined || untilUs <= fromUs || draw(2) > 0) continue;
     const node = hosts[draw(hosts.length - 1)].name;
     const proposalOf = (name: string, atUs: number, value: number): TimedChange => ({
       atUs,

@@ -60,19 +60,19 @@ function jumpClock(
 }
 
 /** In a third of the seeds, an operator releases a random pod host from quarantine. Usually it is not quarantined. */
-function drawRelease({ nodes, swarm, durationUs }: ResolvedScenario, seed: number): TargetedFaults['orders'] {
+function drawRelease({ nodes, durationUs }: ResolvedScenario, seed: number): TargetedFaults['orders'] {
   const draw = randomStream(seed, 'podReleases');
   const hosts = nodes.filter(({ types }) => types.includes('pod-host'));
-  if (swarm !== undefined || hosts.length === 0 || draw(2) > 0) return [];
+  if (hosts.length === 0 || draw(2) > 0) return [];
   const atUs = Math.floor(durationUs / 10) + draw(Math.floor(durationUs / 3));
   return [{ kind: 'releasePods', atUs, nodes: [hosts[draw(hosts.length - 1)].name] }];
 }
 
 /** Samples a long absence or a clock jump in about a quarter of the seeds. */
 export function drawPodAbsences(scenario: ResolvedScenario, seed: number): TargetedFaults {
-  const { pods = [], swarm, durationUs } = scenario;
+  const { pods = [], durationUs } = scenario;
   const draw = randomStream(seed, 'podAbsences');
-  const groups = swarm === undefined && draw(2) === 0 ? pods : [];
+  const groups = draw(2) === 0 ? pods : [];
   const makers = [oneAway, allAway, allAway, (scene: FaultWindow) => jumpClock(scenario, scene)];
   const { faults, orders } = drawTargetedFaults(scenario, groups, 'pod-host', makers, draw);
   const isInRun = ({ atUs }: { readonly atUs: number }): boolean => atUs < durationUs;

@@ -31,14 +31,13 @@ export function drawRequiredRegions(
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
 ): RequiredRegions {
-  const { pods = [], nodes, swarm } = scenario;
+  const { pods = [], nodes } = scenario;
   const draw = randomStream(seed, 'fewPlaces');
   const clusters = [...new Set(pods.map(({ cluster }) => cluster))];
   const [regions, some] = placesOf(nodes, clusters[draw(Math.max(0, clusters.length - 1))]);
   const atUs = Math.max(fromUs, Math.min(...pods.map((group) => group.fromUs)) + SECOND_US);
   const awayUs = atUs + IN_FORCE_US + draw(MOST_US - LEAST_US);
-  if (swarm !== undefined || some.length === 0 || awayUs >= untilUs || draw(1) === 0)
-    return { orders: [], faults: [] };
+  if (some.length === 0 || awayUs >= untilUs || draw(1) === 0) return { orders: [], faults: [] };
   const policy: DataLocationPolicy = {
     allowedRegions: regions,
     requiredRegion: some[0].region,

@@ -180,8 +180,7 @@ const OF_AGENTS: readonly Maker[] = [
 
 /** In five of six seeds, aims a fault at one step of a pod operation or an agent. Random faults rarely hit these steps. */
 export function drawTargetedPodFaults(scenario: ResolvedScenario, seed: number): TargetedFaults {
-  const { pods = [], agents = [], swarm } = scenario;
-  if (swarm !== undefined) return NONE;
+  const { pods = [], agents = [] } = scenario;
   const ofPods = drawTargetedFaults(scenario, pods, 'pod-host', OF_PODS, randomStream(seed, 'podTroubles'));
   const ofAgents = drawTargetedFaults(
     scenario,

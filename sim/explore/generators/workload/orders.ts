@@ -310,9 +310,10 @@ export function ordersOver(
   scenario: ResolvedScenario,
   ground: FaultTargets,
   { orders: most = 0 }: ResolvedSwarm,
+  omitted: readonly OrderKind[] = [],
 ): fc.Arbitrary<ResolvedOrder[]> {
   const drawn = (Object.entries(ORDER_GENERATORS) as [OrderKind, DrawOrder][]).flatMap(([kind, draw]) => {
-    const arbitrary = draw(scenario, ground);
+    const arbitrary = omitted.includes(kind) ? null : draw(scenario, ground);
     return arbitrary === null ? [] : [{ weight: WEIGHTS[kind] ?? 1, arbitrary }];
   });
   if (drawn.length === 0 || most === 0) return fc.constant([]);

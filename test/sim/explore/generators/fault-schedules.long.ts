@@ -1,12 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import {
-  DRAWN_KINDS,
-  stormsOver,
-  underStorm,
-  type MaliciousRole,
-  type Storm,
-} from '../../../../sim/explore/generators/storm.ts';
+import { DRAWN_KINDS, stormsOver } from '../../../../sim/explore/generators/independent.ts';
+import { underStorm, type MaliciousRole, type Storm } from '../../../../sim/explore/generators/storm.ts';
 import { MALICIOUS_ROLES } from '../../../../sim/scenario/malice/resolved-malice.ts';
 import type { ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
 import { simulate } from '../../../../sim/explore/simulate.ts';

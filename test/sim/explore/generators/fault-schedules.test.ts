@@ -4,11 +4,9 @@ import {
   drawKinds,
   DRAWN_KINDS,
   drawRoles,
-  drawStorm,
   stormsOver,
-  underStorm,
-  type MaliciousRole,
-} from '../../../../sim/explore/generators/storm.ts';
+} from '../../../../sim/explore/generators/independent.ts';
+import { drawStorm, underStorm, type MaliciousRole } from '../../../../sim/explore/generators/storm.ts';
 import { drawAbsence } from '../../../../sim/explore/generators/membership/absences.ts';
 import { STREAM_KEYS } from '../../../../sim/explore/generators/base/random-streams.ts';
 import { MALICIOUS_ROLES } from '../../../../sim/scenario/malice/resolved-malice.ts';

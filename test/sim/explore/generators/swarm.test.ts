@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { DOCUMENT_ROLES } from '../../../../sim/explore/generators/adversaries/forgers.ts';
-import { DRAWN_KINDS, drawStorm } from '../../../../sim/explore/generators/storm.ts';
+import { DRAWN_KINDS } from '../../../../sim/explore/generators/independent.ts';
+import { drawStorm } from '../../../../sim/explore/generators/storm.ts';
 import { hashScenario } from '../../../../sim/scenario/hash.ts';
 import { loadScenarioText } from '../../../../sim/explore/load.ts';
 import { simulate } from '../../../../sim/explore/simulate.ts';
@@ -15,30 +15,33 @@ const told = (swarm: string): string[] =>
   problemsOf(withSwarm(swarm)).map(({ found, expected, hint }) => `${found}: ${expected} ${hint}`.trim());
 
 describe('a swarm', () => {
-  it('samples its adversaries, orders and time-ordered faults from the seed’s fuzz schedule', () => {
-    let compared = 0;
-    for (let seed = 1; seed <= 20; seed++) {
-      const {
-        faults,
-        malice = [],
-        orders = [],
-        ...rest
-      } = loadScenarioText(withSwarm('{}'), 's.yaml', { seed });
-      const calm = loadScenarioText(smallScenarioWith(PLANNED, ''), 's.yaml', { seed });
-      const storm = drawStorm({ ...calm, start: 'cold' }, seed);
-      // A shortened run has earlier faults, so it cannot be compared.
-      if (storm.durationUs !== calm.durationUs) continue;
-      compared++;
-      // The fuzz schedule is a superset of the swarm's.
-      expect(storm.malice.filter(({ as }) => !DOCUMENT_ROLES.includes(as))).to.deep.equal(malice);
-      expect(storm.orders).to.include.deep.members([...orders]);
-      expect(storm.faults).to.include.deep.members([...faults]);
-      expect(faults.map(({ atUs }) => atUs)).to.deep.equal(
-        faults.map(({ atUs }) => atUs).toSorted((left, right) => left - right),
-      );
-      expect(rest.seed).to.equal(seed);
+  const SEEDS = Array.from({ length: 40 }, (_, i) => i + 1);
+  const schedulesOf = (text: string, loadedWith = 1) => {
+    const scenario = loadScenarioText(text, 's.yaml', { seed: loadedWith });
+    return SEEDS.map((seed) => drawStorm(scenario, seed));
+  };
+
+  it('leaves fuzz schedules unchanged if it is empty, whichever seed loaded it', () => {
+    for (const seed of [1, 2])
+      expect(schedulesOf(withSwarm('{}', PLANNED), seed)).to.deep.equal(schedulesOf(SMALL));
+  });
+
+  it('restricts fuzz schedules only by the bounds that it names', () => {
+    const honest = schedulesOf(withSwarm('{ malice: 0 }'));
+    expect(honest.flatMap(({ malice }) => malice)).to.deep.equal([]);
+    expect(Math.max(...honest.map(({ faults }) => faults.length))).to.be.above(10);
+
+    const bounded = schedulesOf(
+      withSwarm('{ kinds: [cut, pause], most: 3, from: 30s, until: 90s, orders: 2 }'),
+    );
+    expect(bounded.flatMap(({ malice }) => malice.map(({ as }) => as))).to.include('document-forger');
+    expect(Math.max(...bounded.map(({ faults }) => faults.length))).to.equal(3);
+    expect(Math.max(...bounded.map(({ orders }) => orders!.length))).to.equal(2);
+    for (const fault of bounded.flatMap(({ faults }) => faults)) {
+      expect(fault.kind).to.be.oneOf(['cut', 'pause']);
+      expect(fault.atUs).to.be.at.least(30e6);
+      expect(fault).to.have.property('untilUs').at.most(90e6);
     }
-    expect(compared).to.be.above(4);
   });
 
   it('stays within its bounds', () => {
