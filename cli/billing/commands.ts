@@ -12,7 +12,7 @@ import {
 import type { AccountVerb } from './account.ts';
 
 const UNDO = 'To correct a mistake, use `watershed ledger reverse`.';
-const OUT_HELP = 'file to write if more operators must sign the entry';
+const OUT_HELP = 'collect further signatures only in this file, not through `cluster sign`';
 const REFERENCE_HELP = 'reference on the bank statement';
 const DATE_HELP = 'date of the payment (default: now)';
 

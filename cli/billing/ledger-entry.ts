@@ -1,5 +1,10 @@
 /** Signs a ledger document, then submits it to the cluster or saves it for other operators to sign. */
-import { findReversalFault, findSpendingFault } from '../../core/economy/ledger/validation.ts';
+import {
+  announcedUntil,
+  findChangedBasis,
+  findReversalFault,
+  findSpendingFault,
+} from '../../core/economy/ledger/validation.ts';
 import { ledgerDocumentShape, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { nameOfDocument } from '../../core/economy/ledger/records.ts';
@@ -7,19 +12,25 @@ import { findTariffFault } from '../../core/economy/ledger/tariffs.ts';
 import { numberOfChange } from '../../core/governance/documents/changes.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import { LiveIds, readIdentity } from '../../live/base/identity.ts';
-import { toJson } from '../../live/base/json-shape.ts';
+import { fieldsOf, toJson } from '../../live/base/json-shape.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
-import { Caller, CallFailed } from '../../live/client/caller.ts';
+import { Caller, CallFailed, callSigned } from '../../live/client/caller.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { Operator } from '../../live/client/operator.ts';
 import { currencyOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { entryOf, Treasurer } from '../../live/client/treasurer.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
-import { counted, escapeControls, printLine } from '../terminal/lines.ts';
+import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { writeOutput } from '../terminal/files.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { explain, type Reason } from '../../core/wording/reason.ts';
+import { draftHash, endorseDraft } from '../../core/board/drafts.ts';
+import { draftsShape, fingerprintOf, jsonOf } from '../../core/board/shapes.ts';
+import { formatTime } from '../../live/client/times.ts';
+import { signerOf } from '../../live/cluster/live-board.ts';
+
+const POST_MS = 15_000;
 
 export interface Session {
   readonly log: DecisionLog;
@@ -56,16 +67,22 @@ export interface OutOptions {
   readonly force?: boolean;
 }
 
-/** Signs a document and submits it. If it needs more signatures, saves it to a file for the other operators. */
+/**
+ * Signs a document and submits it. If it needs more signatures, saves it to a file and, without `out`, on the board.
+ * `basis` is the hash of the latest tariff when the document was drafted.
+ */
 export async function signAndSubmit(
   session: Session,
   drafted: LedgerDocument,
   { out, force }: OutOptions = {},
+  basis = session.ledger.tariffs.at(-1)?.name ?? '',
 ): Promise<void> {
   const { treasurer, caller, log, ledger } = session;
   const name = nameOfDocument(caller.ids, drafted);
   const isProposal = drafted.tariff !== null && log.archive !== null;
   if (isKnown(session, name, drafted)) return;
+  const conflict = drafted.tariff && findChangedBasis(ledger.tariffs, basis);
+  if (conflict !== null) throw new CallFailed(`the tariff was not signed, because ${explain(conflict)}`);
   const document = treasurer.sign(drafted);
   const lacking = treasurer.lacking(document);
   checkReversal(session, document);
@@ -90,10 +107,45 @@ export async function signAndSubmit(
   if (lacking === treasurer.lacking(drafted)) printLine('You have already signed this entry.');
   const path = out ?? `${entryOf(document)[0]}-${entryId(name)}.json`;
   const json = toJson(ledgerDocumentShape, document, (peer) => caller.ids.idOf(peer));
-  writeOutput(path, Buffer.from(`${JSON.stringify({ format: 1, document: json }, null, 1)}\n`), force);
+  writeOutput(path, Buffer.from(`${JSON.stringify({ format: 1, document: json, basis }, null, 1)}\n`), force);
   printLine(`Not entered yet in ${escapeControls(ledger.cluster)}:`);
   for (const line of describeDocument(session, document)) printLine(`  ${line}`);
-  printLine(`${counted(lacking, 'more operator')} must sign it: watershed ledger sign ${path} --key KEY`);
+  const code = out === undefined && caller.card.isGuarded ? await postDraft(session, drafted, basis) : null;
+  const [must, byFile] = [
+    `${counted(lacking, 'more operator')} must sign it:`,
+    `watershed ledger sign ${path} --key KEY`,
+  ];
+  printLine(
+    code === null
+      ? `${must} ${byFile}`
+      : `${must}\n  watershed cluster sign --approve ${code}\nor, with the file:\n  ${byFile}`,
+  );
+  if (drafted.tariff === null) return;
+  const untilWallUs = announcedUntil(drafted.tariff, ledger.tariffs.length === 0);
+  printLine(`The signatures are due by ${formatTime(untilWallUs, log.wallUs)}.`);
+}
+
+/** Puts an entry on the board, and returns its code for `cluster sign`. Returns null if the node does not store it. */
+async function postDraft(
+  { caller, log, ids }: Session,
+  entry: LedgerDocument,
+  basis: string,
+): Promise<string | null> {
+  const terms = { draftedWallUs: log.wallUs, basis, charter: null, entry };
+  const drafts = jsonOf(draftsShape, [endorseDraft(terms, signerOf(caller.identity, ids))], ids);
+  const response = await callSigned(
+    caller.url,
+    caller.identity,
+    '/v1/cluster',
+    { batches: [], drafts },
+    POST_MS,
+  );
+  const { draftStates, faults, detail } = fieldsOf(await response.json().catch(() => ({})), 'answer');
+  const fault: unknown = Array.isArray(faults) ? faults[0] : detail;
+  if (draftStates !== undefined && fault === undefined) return fingerprintOf(draftHash(terms, ids));
+  const reason = typeof fault === 'string' ? escapeControls(fault) : 'the node runs an earlier release';
+  printError(`warning: \`cluster sign\` will not list this entry, because ${reason}`);
+  return null;
 }
 
 /** Prints a notice and returns true if the ledger already has this document. Throws if the entry was reversed. */

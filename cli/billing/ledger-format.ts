@@ -10,7 +10,7 @@ import { currencyOf, type LedgerReport } from '../../live/client/ledger-client.t
 import { counted, escapeControls } from '../terminal/lines.ts';
 
 interface Reader {
-  readonly ledger: LedgerReport;
+  readonly ledger: Pick<LedgerReport, 'documents' | 'tariffs' | 'wallUs'>;
   readonly ids: Ids;
 }
 

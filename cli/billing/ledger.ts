@@ -235,14 +235,19 @@ function checkIsNew<T extends BankLine>(
 
 /** `ledger sign`: adds this operator's signature to the document in a file. */
 export function signDocument(file: string, options: ClusterOptions): Promise<number> {
-  const { document } = fieldsOf(readJsonInput(file), file);
+  const { document, basis } = fieldsOf(readJsonInput(file), file);
   return withLedger(options, async (session) => {
     const read = readLedgerDocument(document, session.caller.ids, `${file}: document`);
     if (entryOf(read) === undefined) throw new UsageError(`${file} contains no entry to sign`);
     const { ids, ledger } = session;
     if (read.spending !== null && !ledger.documents.has(nameOf(ids, 'spending', read.spending)))
       checkIsNew(ledger.records!.spendings, read.spending, true, (one) => nameOf(ids, 'spending', one));
-    await signAndSubmit(session, read, { out: file, force: true });
+    await signAndSubmit(
+      session,
+      read,
+      { out: file, force: true },
+      typeof basis === 'string' ? basis : undefined,
+    );
   });
 }
 

@@ -7,7 +7,20 @@ import { CallFailed, callSigned } from '../../live/client/caller.ts';
 import { DecisionLog } from '../../live/client/decision-log.ts';
 import { Agenda } from '../../core/board/agenda.ts';
 import { detailOf } from '../../live/cluster/peer-calls.ts';
-import { batchShape, boardShape, jsonOf, MAX_BATCHES, type Batch } from '../../core/board/shapes.ts';
+import {
+  batchShape,
+  boardShape,
+  ClusterError,
+  draftsShape,
+  draftStatesShape,
+  fingerprintOf,
+  jsonOf,
+  MAX_BATCHES,
+  type Batch,
+  type Draft,
+  type DraftState,
+  type DraftTerms,
+} from '../../core/board/shapes.ts';
 import { readState, writeState } from '../../live/cluster/state-file.ts';
 import { callAdmin, NodeNotRunning } from '../../live/folder/admin-socket.ts';
 import { readDocuments } from '../../live/folder/documents.ts';
@@ -15,6 +28,8 @@ import { UsageError } from '../terminal/usage.ts';
 import { readKey } from './operator-keys.ts';
 import { type LiveBoard, liveBoard } from '../../live/cluster/live-board.ts';
 import { explain } from '../../core/wording/reason.ts';
+import { draftHash } from '../../core/board/drafts.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
 
 const CALL_MS = 45_000;
 
@@ -81,23 +96,48 @@ function callFounder(folder: string, body?: object): Fields | null {
 
 const batchesShape = list(batchShape, MAX_BATCHES);
 
+/** A charter or a ledger entry, as `cluster sign` lists it. */
+export interface DraftItem extends DraftState {
+  readonly code: string;
+  readonly terms: DraftTerms;
+  readonly signers: readonly Peer[];
+}
+
 /** A board received from a node, verified against the decision log that came with it. */
 export class BoardView {
   readonly log: DecisionLog;
   readonly board: LiveBoard;
   readonly agenda: Agenda;
   private readonly fields: Fields;
+  private readonly states: readonly DraftState[];
 
   /** Throws JsonError. `what` names the source in errors. */
   constructor(json: unknown, ids: LiveIds, what: string) {
-    const { format, decisions, admissionUs, board } = fieldsOf(json, what);
+    const { format, decisions, admissionUs, board, draftStates = [] } = fieldsOf(json, what);
     if (format !== 1 || board === undefined || !Number.isSafeInteger(admissionUs))
       throw new JsonError(`${what}: expected a file from \`watershed cluster sign --export\``);
-    this.fields = { format, decisions, admissionUs };
+    this.fields = { format, decisions, admissionUs, draftStates };
+    this.states = fromJson(draftStatesShape, draftStates, ids, what);
     this.log = new DecisionLog(decisions, ids, what);
     const { authority, genesis } = this.log;
     this.board = liveBoard(ids, () => authority).review(fromJson(boardShape, board, ids, what));
     this.agenda = new Agenda(this.board, genesis, admissionUs as number);
+  }
+
+  /** The drafts that have not taken effect, oldest first. */
+  get drafts(): DraftItem[] {
+    return this.states
+      .flatMap((state) => {
+        const draft = this.board.drafts.get(state.hash);
+        return draft === undefined ? [] : [{ ...this.draftItemOf(draft), ...state }];
+      })
+      .sort((left, right) => left.terms.draftedWallUs - right.terms.draftedWallUs);
+  }
+
+  draftItemOf({ terms, endorsements }: Draft): DraftItem {
+    const hash = draftHash(terms, this.board.ids);
+    const signers = endorsements.map(({ operator }) => operator);
+    return { hash, code: fingerprintOf(hash), terms, signers, fault: '', reverses: null };
   }
 
   toJson(): object {
@@ -105,13 +145,21 @@ export class BoardView {
   }
 }
 
-/** Sends batches to a node. Returns the node's updated board, and the reason for each rejected batch. */
-export async function submitBatches(
+/** Sends batches and drafts to a node. Returns the node's updated board, and the reason for each rejection. */
+export async function submitSigned(
   call: Call,
   batches: Batch[],
+  drafts: Draft[],
   ids: LiveIds,
 ): Promise<{ view: BoardView; faults: string[] }> {
-  const answer = await call('', { batches: jsonOf(batchesShape, batches, ids) });
+  const answer = await call('', {
+    batches: jsonOf(batchesShape, batches, ids),
+    drafts: jsonOf(draftsShape, drafts, ids),
+  });
+  if (drafts.length > 0 && answer['draftStates'] === undefined)
+    throw new ClusterError(
+      'only a running node of release 0.3.0 or later takes signatures for charters and ledger entries',
+    );
   const faults = Array.isArray(answer['faults']) ? answer['faults'].map(String) : [];
   return { view: new BoardView(answer, ids, 'the node'), faults };
 }

@@ -1,6 +1,12 @@
 import { InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../../formats/units.ts';
-import { FORCE_HELP, positiveNumber, repeatable, type CliCommand } from '../terminal/command.ts';
+import {
+  FORCE_HELP,
+  gatewayOption,
+  positiveNumber,
+  repeatable,
+  type CliCommand,
+} from '../terminal/command.ts';
 import { addObserveCommands } from './observe-commands.ts';
 import type { ClusterVerb } from './run.ts';
 
@@ -32,6 +38,15 @@ function withAdmission(command: CliCommand, usual: string): CliCommand {
     .option('--run-by <name>', 'organisation that runs the admitted node');
 }
 
+/** Adds the options that `cluster found` and `node start --found` share. */
+export function withFounding(command: CliCommand): CliCommand {
+  command
+    .option('--operators <key...>', "each operator's public key or key folder (default: only your --key)")
+    .option('--threshold <n>', 'number of operators who must sign (default: a majority)', positiveNumber)
+    .option('--set <parameter=value>', 'protocol parameter for all nodes (repeatable)', repeatable);
+  return withAdmission(command, 'verified');
+}
+
 export function addClusterCommands(program: CliCommand): CliCommand {
   const cluster = program
     .add('cluster', 'Found a cluster, admit nodes and peer with others')
@@ -47,7 +62,7 @@ export function addClusterCommands(program: CliCommand): CliCommand {
     .examples('cluster key ./my-key')
     .action(action('key'));
 
-  withAdmission(
+  withFounding(
     cluster
       .add(
         'found',
@@ -56,12 +71,8 @@ export function addClusterCommands(program: CliCommand): CliCommand {
       )
       .argument('<dir>', "the node's folder")
       .requiredOption('--name <name>', "the cluster's name, which is permanent")
-      .option('--operators <key...>', "each operator's public key or key folder (default: only your --key)")
-      .option('--threshold <n>', 'number of operators who must sign (default: a majority)', positiveNumber)
       .option('--region <region>', "the cluster's region (default: the node's)")
-      .option('--set <parameter=value>', 'protocol parameter for all nodes (repeatable)', repeatable)
       .addOption(keyOption()),
-    'verified',
   )
     .examples(
       'cluster found ./paris --name france --key ./my-key',
@@ -77,25 +88,53 @@ export function addClusterCommands(program: CliCommand): CliCommand {
     )
     .argument('[dir]', "a running member's folder on this machine, instead of --gateway")
     .option('--tester <node>', 'instead, invite `watershed conform` to test this node; needs only your --key')
+    .addOption(
+      new Option(
+        '--client',
+        "instead, print the gateway's address and certificate hash, for --gateway",
+      ).conflicts('tester'),
+    )
     .gatewayOptions()
     .addOption(keyOption())
     .examples(
       'cluster invite ./paris',
+      'cluster invite ./paris --client',
       'cluster invite ./paris --tester lyon --key ./my-key',
       'cluster invite --gateway https://a.example.org:7443 --key ./my-key',
     )
     .action(action('invite'));
 
+  cluster
+    .add(
+      'certificate',
+      "Print a gateway's certificate, for other programs",
+      'The certificate must match the hash in the line from `cluster invite --client`.',
+    )
+    .addOption(gatewayOption())
+    .examples('cluster certificate > gateway.pem')
+    .action(action('certificate'));
+
   withAdmission(
     withAccess(
       cluster.add(
         'sign',
-        'Show and sign admissions, renewals and peerings',
+        'Show and sign admissions, peerings, tariffs and charters',
         'On a terminal, the command asks you to confirm each item. Signatures are collected for up to 30 days.',
       ),
     )
       .argument('[file]', 'exported file to sign offline, or to deliver with --gateway or --folder')
-      .option('--approve <fingerprint>', 'sign a fingerprint, "renewal" or "record" (repeatable)', repeatable)
+      .option(
+        '--approve <fingerprint>',
+        'sign a fingerprint, FINGERPRINT=TRUST, "renewal", "record" or "charter" (repeatable, or separated by commas)',
+        repeatable,
+      )
+      .option('--ballot <time>', 'charter: voting period (default: 7d)', lifetime)
+      .option('--rule <rule>', 'charter: voting rule, e.g. policy.quorum=40% (repeatable)', repeatable)
+      .option(
+        '--validator <node>',
+        'charter: node that counts votes; repeat once per operator, in their order',
+        repeatable,
+      )
       .option('--export <file>', 'write the pending items to a file, for signing offline')
       .option('--force', FORCE_HELP),
     'peer',
@@ -104,6 +143,7 @@ export function addClusterCommands(program: CliCommand): CliCommand {
       'cluster sign --gateway https://a.example.org:7443 --key ./my-key',
       'cluster sign --approve 3f9a-07c2-b1d4-66e0-9a5b --trust community',
       'cluster sign --approve renewal',
+      'cluster sign --approve charter --ballot 3d',
       'cluster sign founding.json --key ./my-key',
     )
     .action(action('sign'));

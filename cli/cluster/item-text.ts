@@ -8,7 +8,17 @@ import type { Board } from '../../core/board/board.ts';
 import { relationsOf } from '../../core/board/relations.ts';
 import { fingerprintOf, type Admission, type BatchTerms } from '../../core/board/shapes.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
-import type { BoardView } from './board-access.ts';
+import type { BoardView, DraftItem } from './board-access.ts';
+import { countNeeded } from '../../core/board/drafts.ts';
+import { nameOfDocument } from '../../core/economy/ledger/records.ts';
+import { announcedUntil } from '../../core/economy/ledger/validation.ts';
+import type { Charter } from '../../core/governance/documents/documents.ts';
+import { findShareWarnings } from '../../formats/vote-shares.ts';
+import { describeDocument } from '../billing/ledger-format.ts';
+import { describeTrack } from '../governance/format.ts';
+import { describeVotesNeeded } from '../governance/vote-counts.ts';
+import { beginChain } from '../../core/governance/log/chain.ts';
+import { findRuleWarnings } from '../../live/client/governance-warnings.ts';
 
 const TITLES: Readonly<Record<AgendaItem['kind'], string>> = {
   admission: 'Admit a node',
@@ -40,6 +50,49 @@ export function printItem(
   ];
   printLine(`${code}  ${TITLES[kind]}${reason === null ? '' : `, because ${reason}`}`);
   for (const line of lines) printLine(`    ${escapeControls(line)}`);
+}
+
+export function printDraft(view: BoardView, draft: DraftItem): void {
+  const { code, terms, signers } = draft;
+  const needed = countNeeded(terms, view.board.authority);
+  const signed = signers.map((one) => view.log.callOperator(one)).join(', ');
+  const lines = [
+    ...(terms.charter === null ? describeEntry(view, draft) : describeCharter(view, terms.charter)),
+    `${signers.length} of ${needed} signatures${signed === '' ? '' : ` (${signed})`}`,
+    ...(signers.length < needed ? [] : ['not in effect yet: one operator must approve it again']),
+  ];
+  printLine(`${code}  ${terms.charter === null ? 'Make a ledger entry' : 'Adopt a charter'}`);
+  for (const line of lines) printLine(`    ${escapeControls(line)}`);
+}
+
+function describeEntry({ log }: BoardView, { terms, reverses }: DraftItem): string[] {
+  const { ids, wallUs, adoptedTariffs: tariffs } = log;
+  const documents = new Map(reverses === null ? [] : [[nameOfDocument(ids, reverses), reverses]]);
+  const { tariff } = terms.entry!;
+  return [
+    ...describeDocument({ ids, ledger: { documents, tariffs, wallUs } }, terms.entry!),
+    ...(tariff === null
+      ? []
+      : [`signatures are due by ${dateOf(announcedUntil(tariff, tariffs.length === 0))}`]),
+  ];
+}
+
+function describeCharter({ board: { cards, ids }, log }: BoardView, charter: Charter): string[] {
+  const { tracks, tellers, wallUs } = charter;
+  const warnings = findRuleWarnings(beginChain(ids, log.genesis, charter).rules, wallUs);
+  return [
+    ...tracks.flatMap((track) => [
+      `${track.name}: ${describeTrack(track)}`,
+      `  ${describeVotesNeeded(track, tellers.length)}`,
+      ...findShareWarnings(track).map((warning) => `  warning: ${warning}`),
+    ]),
+    ...tellers.map(
+      ({ operator, teller }) =>
+        `validator of ${log.callOperator(operator)}: ${cards.get(teller)?.name ?? 'unknown'} (${fingerprintOf(ids.idOf(teller))})`,
+    ),
+    'tariffs that are drafted after the charter need a vote',
+    ...warnings.map(({ message }) => `warning: ${message}`),
+  ];
 }
 
 function describeAdmission(board: Board, { subject, name, trust, runBy }: Admission): string[] {

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LiveIds } from '../../live/base/identity.ts';
 import { applyToCluster } from '../../live/cluster/enrolment.ts';
 import { parseInvitation } from '../../live/cluster/invitations.ts';
-import { fingerprintOf } from '../../core/board/shapes.ts';
+import { EMPTY_BOARD, fingerprintOf } from '../../core/board/shapes.ts';
 import { readState, writeState } from '../../live/cluster/state-file.ts';
 import { AdminError, callAdmin, NodeNotRunning } from '../../live/folder/admin-socket.ts';
 import { escapeControls, printError, printLine } from '../terminal/lines.ts';
@@ -59,8 +59,11 @@ async function rejoin(folder: string, sponsor: object): Promise<void> {
   } catch (error) {
     if (!(error instanceof NodeNotRunning)) throw error;
     const ids = new LiveIds([]);
-    const board = { cards: [], batches: [], partners: [] };
-    writeState(folder, { board, invitations: [], ...readState(folder, ids), hasLeft: false }, ids);
+    writeState(
+      folder,
+      { board: EMPTY_BOARD, invitations: [], ...readState(folder, ids), hasLeft: false },
+      ids,
+    );
   }
 }
 

@@ -7,19 +7,24 @@ import { AdminError } from '../../live/folder/admin-socket.ts';
 import { SettingsError } from '../../live/folder/settings.ts';
 import { printError } from '../terminal/lines.ts';
 import { USAGE, UsageError } from '../terminal/usage.ts';
-import { found, invite } from './found.ts';
+import { found } from './found.ts';
+import { invite, printCertificate } from './invite.ts';
 import { leave } from './leave.ts';
 import { join } from './membership.ts';
 import { showKey } from './operator-keys.ts';
 import { peer } from './peer.ts';
 import { sign } from './sign.ts';
 
-const VERBS = { key: showKey, found, invite, sign, peer, join, leave };
+const VERBS = { key: showKey, found, invite, certificate: printCertificate, sign, peer, join, leave };
 export type ClusterVerb = keyof typeof VERBS;
 
-export async function runClusterVerb(verb: ClusterVerb, words: readonly unknown[]): Promise<number> {
+export function runClusterVerb(verb: ClusterVerb, words: readonly unknown[]): Promise<number> {
+  return reportErrors(() => (VERBS[verb] as (...all: unknown[]) => number | Promise<number>)(...words));
+}
+
+export async function reportErrors(run: () => number | Promise<number>): Promise<number> {
   try {
-    return await (VERBS[verb] as (...all: unknown[]) => number | Promise<number>)(...words);
+    return await run();
   } catch (error) {
     const isMisuse = [UsageError, SettingsError, KeyError, JsonError, RangeError].some(
       (one) => error instanceof one,

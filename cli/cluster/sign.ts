@@ -1,34 +1,33 @@
 /** `watershed cluster sign`: shows what waits for the operators' signatures, and signs the chosen items. */
-import { createInterface } from 'node:readline/promises';
-import { PEER, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { LiveIds, type Identity } from '../../live/base/identity.ts';
-import type { AdmissionChoices, AgendaItem } from '../../core/board/agenda.ts';
+import type { AgendaItem } from '../../core/board/agenda.ts';
 import { batchHash, endorse } from '../../core/board/batches.ts';
 import { ClusterError, fingerprintOf } from '../../core/board/shapes.ts';
 import { checkOutput, readJsonInput, writeOutput } from '../terminal/files.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
-import { UsageError } from '../terminal/usage.ts';
-import { boardAccessOf, BoardView, submitBatches, type AccessOptions, type Call } from './board-access.ts';
-import { dateOf, printItem } from './item-text.ts';
+import {
+  boardAccessOf,
+  BoardView,
+  submitSigned,
+  type AccessOptions,
+  type Call,
+  type DraftItem,
+} from './board-access.ts';
 import { readKey } from './operator-keys.ts';
 import { signerOf } from '../../live/cluster/live-board.ts';
 import { explain } from '../../core/wording/reason.ts';
+import { findBatchConflict } from '../../core/board/conflicts.ts';
+import { countNeeded, endorseDraft } from '../../core/board/drafts.ts';
+import { ask, readApprovals, select, type Choices } from './selection.ts';
 
-export interface SignOptions extends AccessOptions {
-  readonly approve?: readonly string[];
-  readonly trust?: string;
-  readonly runBy?: string;
+export interface SignOptions extends AccessOptions, Choices {
   readonly export?: string;
   readonly force?: boolean;
 }
 
-export function admissionChoicesOf({ trust, runBy = '' }: SignOptions, usual: number): AdmissionChoices {
-  if (Buffer.byteLength(runBy) > 128) throw new UsageError('--run-by: the name is longer than 128 bytes');
-  return { trust: trust === undefined ? usual : TRUST_LEVELS.findIndex((one) => one === trust), runBy };
-}
-
 export async function sign(file: string | undefined, options: SignOptions): Promise<number> {
   const ids = new LiveIds([]);
+  const isApproving = readApprovals(options).size > 0;
   if (options.export !== undefined) checkOutput(options.export, options.force);
   const isOffline = file !== undefined && options.gateway === undefined && options.folder === undefined;
   const call = isOffline ? null : boardAccessOf(options);
@@ -40,14 +39,23 @@ export async function sign(file: string | undefined, options: SignOptions): Prom
   printLine(
     `Cluster ${escapeControls(cluster)} (${fingerprintOf(board.genesis)}): ${threshold} of ${counted(operators.length, 'operator')} must sign.`,
   );
-  const items = agenda.list(admissionChoicesOf(options, PEER), options.approve?.includes('renewal'));
-  const chosen =
-    options.approve === undefined ? await ask(view!, items, options) : select(view!, items, options);
-  if (chosen.length > 0) {
-    if (options.approve !== undefined) for (const item of chosen) printItem(view!, item);
-    view = await signItems(view!, chosen, operatorKey(view!, options), call);
-  }
-  const target = options.export ?? (isOffline && chosen.length > 0 ? file : undefined);
+  const outdated = [
+    ...agenda.conflicts.map(({ code, reason }) => ({ code, fault: explain(reason) })),
+    ...view!.drafts,
+  ];
+  for (const { code, fault } of outdated)
+    if (fault !== '')
+      printError(`warning: earlier signatures for ${code} no longer count, because ${escapeControls(fault)}`);
+  const isAsking =
+    process.stdin.isTTY && process.stdout.isTTY && options.key !== undefined && options.export === undefined;
+  const key = isApproving || isAsking ? operatorKey(view!, options) : null;
+  const self = key && ids.peerOf(key.id);
+  const { items, drafts } = await (isApproving
+    ? select(view!, self!, options, call)
+    : ask(view!, self, options, call));
+  if (items.length > 0) view = await signItems(view!, items, key!, call);
+  for (const draft of chartersLast(drafts)) view = await signDraft(view!, draft, key!, call);
+  const target = options.export ?? (isOffline && items.length + drafts.length > 0 ? file : undefined);
   if (target === undefined) return 0;
   writeOutput(target, Buffer.from(`${JSON.stringify(view!.toJson(), null, 1)}\n`), true);
   printLine(`Wrote ${target}. Operators sign it with: watershed cluster sign ${target} --key FOLDER`);
@@ -63,19 +71,36 @@ export function operatorKey({ board }: Pick<BoardView, 'board'>, options: Access
 }
 
 /** Sends the signatures in a file to a node. */
-async function deliver(call: Call, { board }: BoardView): Promise<BoardView> {
+async function deliver(call: Call, { board, drafts }: BoardView): Promise<BoardView> {
   const before = new BoardView(await call(''), board.ids, 'the node');
   if (before.board.genesis !== board.genesis)
     throw new ClusterError(`the file belongs to another cluster, which is named ${board.authority.cluster}`);
-  const fresh = [...board.batches].filter(([hash]) => before.board.batches.get(hash)?.isComplete !== true);
-  const { view, faults } = await submitBatches(
+  const fresh = [...board.batches].flatMap(([hash, batch]) =>
+    before.board.batches.get(hash)?.isComplete === true ? [] : [batch],
+  );
+  const conflicts = fresh.map(({ terms }) => findBatchConflict(before.board, terms));
+  const waiting = chartersLast(drafts).flatMap(({ hash, fault }) =>
+    fault === '' ? [board.drafts.get(hash)!] : [],
+  );
+  const { view, faults } = await submitSigned(
     call,
-    fresh.map(([, batch]) => batch),
+    fresh.filter((_, i) => conflicts[i] === null),
+    waiting,
     board.ids,
   );
+  faults.push(...conflicts.flatMap((one) => one ?? []).map(explain));
   for (const fault of faults) printError(`warning: a batch in the file was skipped, because ${fault}`);
-  printLine(`Delivered the signatures of ${counted(fresh.length - faults.length, 'batch', 'batches')}.`);
+  printLine(
+    `Delivered the signatures of ${counted(fresh.length + waiting.length - faults.length, 'batch', 'batches')}.`,
+  );
   return view;
+}
+
+/** Ledger entries go first, so that a charter is checked against them. */
+function chartersLast(drafts: readonly DraftItem[]): DraftItem[] {
+  return drafts.toSorted(
+    (left, right) => Number(left.terms.charter !== null) - Number(right.terms.charter !== null),
+  );
 }
 
 /** Signs items, and reports for each how many signatures it still needs. Without `call`, only the view changes. */
@@ -90,90 +115,38 @@ export async function signItems(
   const { view: after, faults } =
     call === null
       ? { view, faults: batches.flatMap((batch) => view.board.mergeBatch(batch) ?? []).map(explain) }
-      : await submitBatches(call, batches, ids);
+      : await submitSigned(call, batches, [], ids);
   if (faults.length > 0) throw new ClusterError(`a signature was refused, because ${faults[0]}`);
   for (const { code, terms } of items) {
     const signed = after.board.batches.get(batchHash(terms, ids))?.endorsements.length ?? 0;
-    const missing = after.board.authority.threshold - signed;
-    const more = `${counted(missing, 'more operator')} must run: watershed cluster sign`;
-    printLine(`Signed ${code}. ${missing > 0 ? more : 'It needs no more signatures from this cluster.'}`);
+    printSigned(code, after.board.authority.threshold - signed);
   }
   return after;
 }
 
-function select(
-  { board, agenda }: BoardView,
-  items: readonly AgendaItem[],
-  options: SignOptions,
-): AgendaItem[] {
-  const plain = (code: string): string => code.toLowerCase().replace(/[\s\p{Pd}]/gu, '');
-  return [...new Set(options.approve!.map(plain))].map((code) => {
-    const item = items.find((one) => plain(one.code) === code);
-    if (item === undefined)
-      throw new ClusterError(
-        `no pending item has the code ${options.approve!.find((one) => plain(one) === code)}; run the command without --approve to list the items`,
-      );
-    const [first] = item.terms.admissions;
-    if (item.kind !== 'admission' || first === undefined) return item;
-    // An operator who chooses a different trust level from the first signer starts a separate batch.
-    const wanted = admissionChoicesOf({ runBy: first.runBy, ...options }, first.trust);
-    if (wanted.trust === first.trust && wanted.runBy === first.runBy) return item;
-    const same = items.find(
-      ({
-        kind,
-        terms: {
-          admissions: [one],
-        },
-      }) =>
-        kind === 'admission' &&
-        one!.subject === first.subject &&
-        one!.trust === wanted.trust &&
-        one!.runBy === wanted.runBy,
-    );
-    const card = board.cards.get(first.subject);
-    if (card === undefined) throw new ClusterError(`${first.name} has not applied, so it cannot be admitted`);
-    return same ?? agenda.itemOf(agenda.draftAdmission(card, wanted), []);
-  });
-}
-
-/** Lists the items. On a terminal it asks about each one that the operator has not signed. */
-async function ask(
+async function signDraft(
   view: BoardView,
-  items: readonly AgendaItem[],
-  options: SignOptions,
-): Promise<AgendaItem[]> {
-  const { board } = view;
-  if (items.length === 0) {
-    const { firstExpiryUs } = view.agenda;
-    const next = firstExpiryUs === null ? '' : `\nThe first document expires on ${dateOf(firstExpiryUs)}.`;
-    printLine(`Nothing needs to be signed.${next}`);
-    return [];
-  }
-  const isAsking =
-    process.stdin.isTTY && process.stdout.isTTY && options.key !== undefined && options.export === undefined;
-  const self = isAsking ? board.ids.peerOf(operatorKey(view, options).id) : null;
-  const chosen: AgendaItem[] = [];
-  for (const item of items) {
-    printLine();
-    printItem(view, item);
-    if (self !== null && !item.signers.includes(self) && (await confirm(item))) chosen.push(item);
-  }
-  printLine();
-  if (!isAsking) {
-    printLine('Compare each fingerprint with the one that the other side sees.');
-    printLine(`To sign, repeat this command with:\n  --key FOLDER --approve ${items[0]!.code}`);
-  }
-  return chosen;
+  { hash, code, terms }: DraftItem,
+  key: Identity,
+  call: Call | null,
+): Promise<BoardView> {
+  const { ids, authority } = view.board;
+  const draft = endorseDraft(terms, signerOf(key, ids));
+  const { view: after, faults } =
+    call === null
+      ? { view, faults: [view.board.mergeDraft(draft) ?? []].flat().map(explain) }
+      : await submitSigned(call, [], [draft], ids);
+  if (faults.length > 0) throw new ClusterError(`${code} cannot take effect, because ${faults[0]}`);
+  const waiting = after.drafts.find((one) => one.hash === hash);
+  if (waiting !== undefined) printSigned(code, countNeeded(terms, authority) - waiting.signers.length);
+  else
+    printLine(
+      `Signed ${code}. ${terms.charter === null ? 'The entry is in the ledger.' : 'The charter is in force.'}`,
+    );
+  return after;
 }
 
-async function confirm({ kind }: AgendaItem): Promise<boolean> {
-  const terminal = createInterface({ input: process.stdin, output: process.stdout });
-  const question = kind === 'admission' ? 'Does the applicant see this fingerprint? Sign' : 'Sign';
-  try {
-    return /^y(es)?$/i.test((await terminal.question(`${question}? [y/N] `)).trim());
-  } catch {
-    throw new UsageError('interrupted; nothing was signed');
-  } finally {
-    terminal.close();
-  }
+function printSigned(code: string, missing: number): void {
+  const more = `${counted(missing, 'more operator')} must run \`cluster sign\`.`;
+  printLine(`Signed ${code}. ${missing > 0 ? more : 'It needs no more signatures from this cluster.'}`);
 }

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { beginChain } from '../../core/governance/log/chain.ts';
 import { findRuleWarnings } from '../../live/client/governance-warnings.ts';
 import { LiveIds, ephemeralIdentity, readIdentity } from '../../live/base/identity.ts';
-import { Caller, type NodeCard } from '../../live/client/caller.ts';
+import { Caller, CallFailed, type NodeCard } from '../../live/client/caller.ts';
 import { CharterDraft, tracksWith } from '../../live/client/charter-draft.ts';
 import { submitDocument } from '../../live/client/operator.ts';
 import { findShareWarnings } from '../../formats/vote-shares.ts';
@@ -13,6 +13,9 @@ import { escapeControls, printLine } from '../terminal/lines.ts';
 import { readJsonInput, writeOutput } from '../terminal/files.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { describeVotesNeeded } from './vote-counts.ts';
+import { findCancelledTariff } from '../../core/economy/ledger/validation.ts';
+import { explain } from '../../core/wording/reason.ts';
+import type { DecisionLog } from '../../live/client/decision-log.ts';
 
 export interface CharterOptions extends ClusterOptions {
   readonly ballot?: number;
@@ -59,6 +62,7 @@ async function draftCharter(ids: LiveIds, options: CharterOptions): Promise<Char
     throw new UsageError(
       `${cluster} already has a charter; to change its rules, use watershed propose --rule`,
     );
+  checkTariffs(log, log.wallUs);
   const tracks = tracksWith(options.ballot, options.rule ?? []);
   const named = options.teller;
   const tellers: NodeCard[] =
@@ -73,6 +77,11 @@ async function draftCharter(ids: LiveIds, options: CharterOptions): Promise<Char
   if (stranger !== undefined)
     throw new UsageError(`--validator ${stranger.name}: each operator needs a separate node in ${cluster}`);
   return CharterDraft.draft(told, log, tellers, tracks);
+}
+
+function checkTariffs({ adoptedTariffs, wallUs }: DecisionLog, charterWallUs: number): void {
+  const conflict = findCancelledTariff(adoptedTariffs, charterWallUs, wallUs);
+  if (conflict !== null) throw new CallFailed(explain(conflict));
 }
 
 function describeCharter({ log, charter, signers, isSigned }: CharterDraft, file: string): void {
@@ -98,6 +107,7 @@ async function submitCharter(
 ): Promise<void> {
   const at = new ClusterClient(options);
   const { url, log } = await at.read(ids);
+  if (log.archive === null) checkTariffs(log, charter.wallUs);
   const caller = await Caller.open(url, at.reader ?? ephemeralIdentity(), ids);
   try {
     const isNew = await submitDocument(caller, { charter });

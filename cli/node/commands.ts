@@ -1,23 +1,22 @@
-import { FORCE_HELP, type CliCommand } from '../terminal/command.ts';
+import { Option } from 'commander';
+import { FORCE_HELP, positiveNumber, type CliCommand } from '../terminal/command.ts';
 import type { BackupOptions } from './backup.ts';
-import { addMembershipCommands } from '../cluster/commands.ts';
+import { addMembershipCommands, withFounding } from '../cluster/commands.ts';
 import type { InitOptions } from './init.ts';
+import type { StartOptions } from './first-start.ts';
 
 const PASSPHRASE_HELP = 'file with the passphrase (default: WATERSHED_PASSPHRASE, or a prompt)';
 
-export function addNodeCommands(program: CliCommand): void {
-  const node = program
-    .add('node', 'Run one node on this machine', "A node's folder holds its key, its settings and its data.")
-    .examples('node init ./paris --region eu/fr --address a.example.org', 'node start ./paris');
-
-  node
-    .add('init', "Create a node's folder, key and node.yaml")
-    .argument('<dir>', 'new or empty folder')
-    .requiredOption('--region <region>', 'where this machine is, e.g. eu/fr')
-    .requiredOption(
-      '--address <host[:port]>',
-      'address at which other nodes reach this node (default port: 7400), or "none" if it is behind NAT',
-    )
+/** Adds the options that describe a new node. */
+function withSettings(command: CliCommand, areRequired: boolean): CliCommand {
+  const region = new Option('--region <region>', 'where this machine is, e.g. eu/fr');
+  const address = new Option(
+    '--address <host[:port]>',
+    'address at which other nodes reach this node (default port: 7400), or "none" if it is behind NAT',
+  );
+  return command
+    .addOption(region.makeOptionMandatory(areRequired))
+    .addOption(address.makeOptionMandatory(areRequired))
     .option('--name <name>', "the node's name (default: this machine's host name)")
     .option(
       '--roles <roles...>',
@@ -35,7 +34,16 @@ export function addNodeCommands(program: CliCommand): void {
     .option(
       '--model <name=source...>',
       'a model and its source: a path, hf:OWNER/NAME, built-in, published or remote',
-    )
+    );
+}
+
+export function addNodeCommands(program: CliCommand): void {
+  const node = program
+    .add('node', 'Run one node on this machine', "A node's folder holds its key, its settings and its data.")
+    .examples('node init ./paris --region eu/fr --address a.example.org', 'node start ./paris');
+
+  withSettings(node.add('init', "Create a node's folder, key and node.yaml"), true)
+    .argument('<dir>', 'new or empty folder')
     .examples(
       'node init ./paris --region eu/fr --address a.example.org',
       'node init ./gpu --region eu/fr --address none --memory 24GB',
@@ -45,17 +53,33 @@ export function addNodeCommands(program: CliCommand): void {
       process.exitCode = init(folder, options);
     });
 
-  node
+  const start = node
     .add(
       'start',
       'Run a node in the foreground',
-      'It logs JSON lines to stdout. SIGTERM or Ctrl-C stops it once its open requests have finished, after 20 s at most. SIGHUP reloads certificate files.',
+      'With options, it first creates the node, and joins or founds a cluster. It logs JSON lines to stdout. SIGTERM or Ctrl-C stops it once its open requests have finished, after 20 s at most. SIGHUP reloads certificate files.',
     )
     .argument('<dir>', "the node's folder")
-    .examples('node start ./paris')
-    .action(async (folder: string) => {
-      const { start } = await import('./start.ts');
-      process.exit(await start(folder));
+    .addOption(
+      new Option('--join <line>', 'apply with an invitation; "-" reads it from stdin').conflicts('found'),
+    )
+    .option('--found <cluster>', 'found a cluster with this permanent name');
+  withSettings(start.optionsGroup('For a new node:'), false);
+  withFounding(start.optionsGroup('With --found:'))
+    .option('--key <dir>', "folder of your operator key, to sign this node's admission")
+    .option('--cluster-region <region>', "the cluster's region (default: the node's)")
+    .option('--invitations <n>', 'number of invitations to print for other nodes', positiveNumber)
+    .examples(
+      'node start ./paris',
+      'node start ./a --region eu --address a.example --found eu --key ./me',
+      'node start ./b --region eu --address b.example --join "$LINE"',
+    )
+    .action(async (folder: string, options: StartOptions) => {
+      process.exit(
+        Object.keys(options).length === 0
+          ? await (await import('./start.ts')).start(folder)
+          : await (await import('./first-start.ts')).setUpAndStart(folder, options),
+      );
     });
 
   node

@@ -36,9 +36,8 @@ export interface InitOptions {
 /** `watershed node init`. Returns the exit code. */
 export function init(folder: string, options: InitOptions): number {
   try {
-    const choices = choicesOf(options);
-    const { id } = initNode(folder, choices);
-    console.log(`Created the node ${choices.name} (${choices.roles.join(', ')}).`);
+    const { id, name, roles } = createNode(folder, options);
+    console.log(`Created the node ${name} (${roles.join(', ')}).`);
     console.log(`  Settings  ${join(folder, SETTINGS_FILE)}`);
     console.log(`  Id        ${id}`);
     console.log('\nStart it, then found a cluster or join one:');
@@ -47,11 +46,22 @@ export function init(folder: string, options: InitOptions): number {
     console.log(`  watershed node join ${folder} INVITATION`);
     return 0;
   } catch (error) {
-    if (!(error instanceof SettingsError || error instanceof UsageError)) throw error;
+    if (!(error instanceof UsageError)) throw error;
+    printError(error.message);
+    return USAGE;
+  }
+}
+
+/** Creates a node's folder. Throws UsageError, and writes nothing, if an option is invalid. */
+export function createNode(folder: string, options: InitOptions): InitChoices & { readonly id: string } {
+  try {
+    const choices = choicesOf(options);
+    return { ...choices, id: initNode(folder, choices).id };
+  } catch (error) {
+    if (!(error instanceof SettingsError)) throw error;
     // The file was not written, so its line numbers and excerpts would not help.
     const lines = error.message.split('\n').filter((line) => !/^\s*(\d+ )?\| |^$/.test(line));
-    for (const line of lines) printError(line.replace(/^.*node\.yaml:\d+:\d+: /, ''));
-    return USAGE;
+    throw new UsageError(lines.map((line) => line.replace(/^.*node\.yaml:\d+:\d+: /, '')).join('\n'));
   }
 }
 

@@ -3,6 +3,7 @@ import { describeListenFailure } from '../../live/host/diagnosis.ts';
 import { NodeHost } from '../../live/host/node-host.ts';
 import { SettingsError } from '../../live/folder/settings.ts';
 import { printError } from '../terminal/lines.ts';
+import type { NodeRuntime } from '../../live/host/runtime.ts';
 
 /** Exit codes from sysexits.h: EX_UNAVAILABLE, EX_SOFTWARE and EX_CONFIG. A restart cannot fix EX_CONFIG. */
 const NOT_STARTED = 69;
@@ -12,7 +13,7 @@ const BAD_SETTINGS = 78;
 const STOP_MS = 5_000;
 
 /** `watershed node start`: runs a node until it is stopped or fails. Returns the exit code. */
-export async function start(folder: string): Promise<number> {
+export async function start(folder: string, onBooted?: (runtime: NodeRuntime) => void): Promise<number> {
   const log = openStdoutLog();
   let end: (code: number) => void;
   const ended = new Promise<number>((resolve) => (end = resolve));
@@ -38,7 +39,10 @@ export async function start(folder: string): Promise<number> {
   process.on('SIGHUP', () => void host.reload());
   // Exceeding the file size limit should fail the write, not kill the process.
   process.on('SIGXFSZ' as NodeJS.Signals, () => undefined);
-  host.start().catch((error: unknown) => end(isStopping ? 0 : reportNotStarted(error as Error)));
+  host
+    .start()
+    .then(() => (isStopping || host.runtime === null ? undefined : onBooted?.(host.runtime)))
+    .catch((error: unknown) => end(isStopping ? 0 : reportNotStarted(error as Error)));
   const code = await ended;
   setTimeout(() => process.exit(code), STOP_MS);
   await host.stop();

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { Command, Help, InvalidArgumentError, Option } from 'commander';
 import { DEFAULT_OWNER } from './usage.ts';
+import { acceptGatewayInvitation } from '../../live/base/gateway-invitation.ts';
 
 export class CliCommand extends Command {
   override createCommand(name?: string): CliCommand {
@@ -35,9 +36,8 @@ export class CliCommand extends Command {
 
   /** Adds --gateway and --ca, with which a command reaches a cluster from any machine. */
   gatewayOptions(): this {
-    const gateway = new Option('--gateway <url>', "HTTPS address of one of the cluster's gateways");
     const ca = new Option('--ca <file>', "certificate to trust, if the gateway's is private");
-    return this.addOption(gateway.env('WATERSHED_GATEWAY').argParser(gatewayUrl))
+    return this.addOption(gatewayOption())
       .addOption(ca.env('WATERSHED_CA'))
       .hook('preAction', () => this.applyGatewayOptions());
   }
@@ -73,12 +73,29 @@ export class CliCommand extends Command {
   }
 }
 
+export function gatewayOption(): Option {
+  return new Option('--gateway <url>', 'HTTPS address or invitation of a gateway')
+    .env('WATERSHED_GATEWAY')
+    .argParser(gatewayUrl);
+}
+
 /** Parses one address, or several separated by commas. The default scheme is HTTPS. */
 function gatewayUrl(text: string): string {
-  const urls = text.split(',').map((one) => (one.includes('://') ? one.trim() : `https://${one.trim()}`));
+  const urls = text
+    .split(',')
+    .map(addressIn)
+    .map((one) => (one.includes('://') ? one.trim() : `https://${one.trim()}`));
   if (!urls.every((url) => /^https?:/i.test(url) && URL.canParse(url)))
     throw new InvalidArgumentError('Expected an address such as https://gateway.example.org:7443.');
   return urls.map((url) => new URL(url).href.replace(/\/+$/, '')).join(',');
+}
+
+function addressIn(text: string): string {
+  try {
+    return acceptGatewayInvitation(text);
+  } catch (error) {
+    throw new InvalidArgumentError((error as Error).message);
+  }
 }
 
 function commandLineOf(command: Command): string {

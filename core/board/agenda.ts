@@ -20,6 +20,8 @@ import {
 } from './shapes.ts';
 import { hasAddress, memberCardsOf, nodeNamesOf } from './supply.ts';
 import { compareTexts } from '../kernel/texts.ts';
+import type { Reason } from '../wording/reason.ts';
+import { essenceOf, findBatchConflict } from './conflicts.ts';
 
 export interface AgendaItem {
   readonly kind: 'admission' | 'renewal' | 'record' | 'peering' | 'ending' | 'other';
@@ -50,14 +52,12 @@ export class Agenda {
   /** Lists the partly signed batches, and a draft for everything else that is due. */
   list(choices: AdmissionChoices, forcesRenewal = false): AgendaItem[] {
     const { board } = this;
-    const begun = board.pending
-      .filter(({ terms }) => this.hasEffect(terms))
-      .map(({ terms, endorsements }) =>
-        this.itemOf(
-          terms,
-          endorsements.map(({ operator }) => operator),
-        ),
-      );
+    // A record that lists an applicant is signed together with the admissions; see `combine`.
+    const begun = this.begun.filter(
+      ({ terms }) =>
+        !isRecordOnly(terms) ||
+        !board.applications.some(({ node }) => terms.record!.bridges.some(({ peer }) => peer === node)),
+    );
     const isRenewed = forcesRenewal || this.renewalReason !== null;
     const offers = relationsOf(board).flatMap(({ open }) => (open?.isOurs === false ? [open.terms] : []));
     const drafts = [
@@ -72,6 +72,62 @@ export class Agenda {
         : { ...item, code: this.codeOf(item.terms) },
     );
     return [...distinct, ...drafts.filter((draft) => !begun.some(({ code }) => code === draft.code))];
+  }
+
+  private get begun(): AgendaItem[] {
+    return this.board.pending
+      .filter(({ terms }) => this.hasEffect(terms))
+      .map(({ terms, endorsements }) =>
+        this.itemOf(
+          terms,
+          endorsements.map(({ operator }) => operator),
+        ),
+      );
+  }
+
+  /** The partly signed batches that `list` omits, because they would undo a later change. */
+  get conflicts(): { readonly code: string; readonly reason: Reason }[] {
+    return this.board.pending.flatMap(({ terms }) => {
+      const reason = this.isNeeded(terms) ? findBatchConflict(this.board, terms) : null;
+      return reason === null ? [] : [{ code: this.itemOf(terms, []).code, reason }];
+    });
+  }
+
+  /**
+   * Returns the items that an operator signs for the chosen ones. A bridge's admission normally carries a cluster record,
+   * but the records of concurrent batches would each omit the other's bridge. Such admissions share a separate record,
+   * which lists only the applicants that this operator has approved.
+   */
+  combine(chosen: readonly AgendaItem[], operator: Peer): AgendaItem[] {
+    const { begun, board } = this;
+    const earlier = begun.filter(
+      ({ kind, code, signers }) =>
+        kind === 'admission' && signers.includes(operator) && chosen.every((one) => one.code !== code),
+    );
+    const isConcurrent = earlier.length + chosen.length > 1;
+    const items = chosen.map((item) =>
+      isConcurrent && item.kind === 'admission' && item.signers.length === 0
+        ? { ...item, terms: { ...item.terms, record: null } }
+        : item,
+    );
+    if (items.every(({ kind }) => kind !== 'admission')) return items;
+    const signed = [...earlier, ...items].map(({ terms }) => terms);
+    const subjects = signed.flatMap(({ admissions }) => admissions.map(({ subject }) => subject));
+    const wanted = this.recordWith(board.applications.filter(({ node }) => subjects.includes(node)));
+    const records = [board, ...signed].flatMap(({ record }) => record ?? []);
+    const latest = Math.max(0, ...records.map(({ version }) => version.version));
+    const isWanted = (record: ClusterTerms): boolean => keysOf(record) === keysOf(wanted);
+    if (records.length > 0 && records.every((one) => one.version.version < latest || isWanted(one)))
+      return items;
+    const shared = begun.find(
+      ({ terms }) => isRecordOnly(terms) && isWanted(terms.record!) && terms.record!.version.version > latest,
+    );
+    const version = { ...wanted.version, version: Math.max(wanted.version.version, latest + 1) };
+    const { terms, signers } = shared ?? {
+      terms: this.draft({ record: { ...wanted, version } }),
+      signers: [],
+    };
+    return [...items, { kind: 'record', code: 'record', terms, signers }];
   }
 
   /** Why the operators should renew the cluster's documents now, or null. */
@@ -186,26 +242,25 @@ export class Agenda {
     const isUnchanged = ({ subject, trust, runBy }: Admission): boolean =>
       grants.get(subject)!.trust === trust && grants.get(subject)!.runBy === runBy;
     const current = relationsOf(this.board).flatMap(({ peering, revocation }) =>
-      peering === null || revocation !== null ? [] : [this.essenceOf(peering)],
+      peering === null || revocation !== null ? [] : [essenceOf(peering, ids)],
     );
     const offered = complete.flatMap((one) => one.terms.peerings).map((one) => peeringHash(ids, one));
     const isRenewal =
       admissions.every(isUnchanged) &&
       peerings.every(
-        (one) => current.includes(this.essenceOf(one)) || offered.includes(peeringHash(ids, one)),
+        (one) => current.includes(essenceOf(one, ids)) || offered.includes(peeringHash(ids, one)),
       ) &&
       revocations.every((hash) => complete.some((one) => one.terms.revocations.includes(hash)));
     return isRenewal ? 'renewal' : 'other';
   }
 
-  /** Returns a comparison key for a peering that ignores its version and start time. */
-  private essenceOf(terms: PeeringTerms): string {
-    const untilWallUs = terms.untilWallUs - terms.fromWallUs;
-    return peeringHash(this.board.ids, { ...terms, version: 0, fromWallUs: 0, untilWallUs });
+  /** Returns false for a batch that is pointless by now, or that would undo a later change. */
+  hasEffect(terms: BatchTerms): boolean {
+    return this.isNeeded(terms) && findBatchConflict(this.board, terms) === null;
   }
 
   /** Returns false for a batch that later batches or decisions have made pointless. */
-  hasEffect({ admissions, record, peerings, revocations, fromWallUs }: BatchTerms): boolean {
+  private isNeeded({ admissions, record, peerings, revocations, fromWallUs }: BatchTerms): boolean {
     const { grants, members, authority, record: current } = this.board;
     const relations = relationsOf(this.board);
     const offers = relations.flatMap(({ ownOffers }) => ownOffers.map(({ terms }) => terms));
@@ -260,12 +315,7 @@ export class Agenda {
 
   get isRecordStale(): boolean {
     const { record } = this.board;
-    const keysOf = ({ bridges }: ClusterTerms): string =>
-      bridges
-        .map(({ peer, region, address }) => `${peer} ${region} ${address}`)
-        .sort(compareTexts)
-        .join();
-    return record !== null && keysOf(record) !== keysOf(this.recordWith([]));
+    return record === null ? this.board.grants.size > 0 : keysOf(record) !== keysOf(this.recordWith([]));
   }
 
   draftRecord(): BatchTerms {
@@ -316,6 +366,18 @@ function isDue(
   nowUs: number,
 ): boolean {
   return nowUs >= (fromWallUs + untilWallUs) / 2;
+}
+
+function isRecordOnly({ admissions, record, peerings, revocations }: BatchTerms): boolean {
+  return record !== null && admissions.length + peerings.length + revocations.length === 0;
+}
+
+/** Returns a key that is equal for two records with the same bridges. */
+function keysOf({ bridges }: ClusterTerms): string {
+  return bridges
+    .map(({ peer, region, address }) => `${peer} ${region} ${address}`)
+    .sort(compareTexts)
+    .join();
 }
 
 function isBridge(card: Card): boolean {

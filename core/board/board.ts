@@ -1,5 +1,5 @@
 /**
- * A cluster's board: the cards of its nodes, the batches that its operators sign, and the reports of its partners.
+ * A cluster's board: the cards of its nodes, the batches and drafts that its operators sign, and the reports of its partners.
  *
  * Boards merge in any order. A merge verifies every signature, and takes an operator's signature only while that
  * operator is in office. A batch that was complete stays complete when its signers leave office.
@@ -23,16 +23,20 @@ import {
   MAX_AHEAD_US,
   MAX_BATCHES,
   MAX_CARDS,
+  MAX_DRAFTS,
   PENDING_US,
   type Batch,
   type BoardContents,
   type Card,
   type CardTerms,
+  type Draft,
+  type DraftTerms,
   type Partner,
   type Report,
   type Signer,
 } from './shapes.ts';
 import { because, type Reason } from '../wording/reason.ts';
+import { draftHash, genesisOfDraft, isDraftEndorsed } from './drafts.ts';
 
 /** An expired admission can be renewed for this long. After that the node needs a new invitation. */
 const RENEWABLE_US = 365 * DAY_US;
@@ -69,6 +73,8 @@ export class Board<Ids extends Pure = Pure> {
   readonly cards = new Map<Peer, Card>();
   /** By batch hash. */
   readonly batches = new Map<string, Batch>();
+  /** By draft hash. */
+  readonly drafts = new Map<string, Draft>();
   /** By genesis hash. */
   readonly partners = new Map<string, Partner>();
   /** Incremented on every change. */
@@ -91,7 +97,8 @@ export class Board<Ids extends Pure = Pure> {
   }
 
   /** Merges data without verifying it. The data must come from the node's own disk or from its invitation's sponsor. */
-  adopt({ cards, batches, partners }: BoardContents): this {
+  adopt({ cards, batches, partners, drafts }: BoardContents): this {
+    for (const draft of drafts ?? []) this.drafts.set(draftHash(draft.terms, this.ids), draft);
     for (const card of cards) this.cards.set(card.node, card);
     for (const batch of batches) this.batches.set(batchHash(batch.terms, this.ids), batch);
     for (const one of partners) this.partners.set(genesisHash(this.ids, one.report.record.genesis), one);
@@ -100,20 +107,21 @@ export class Board<Ids extends Pure = Pure> {
   }
 
   /** Merges the board that a node shows to an operator. Complete batches are verified against the operators at their date. */
-  review({ cards, batches, partners }: BoardContents): this {
+  review({ cards, batches, partners, drafts }: BoardContents): this {
     const isSigned = ({ terms, endorsements, isComplete }: Batch): boolean => {
       const { operators, threshold } = termAt(this.authority, terms.fromWallUs);
       const valid = endorsements.filter((one) => isComplete && isEndorsed(terms, one, this.ids));
       const signers = operators.filter((operator) => valid.some((one) => one.operator === operator));
       return terms.genesis === this.genesis && signers.length >= threshold;
     };
-    this.adopt({ cards: [], batches: batches.filter(isSigned), partners });
-    this.merge({ cards, batches, partners: [] });
+    this.adopt({ cards: [], batches: batches.filter(isSigned), partners, drafts: null });
+    this.merge({ cards, batches, partners: [], drafts });
     return this;
   }
 
   /** Merges another copy of the board, and skips whatever in it is invalid. */
-  merge({ cards, batches, partners }: BoardContents): void {
+  merge({ cards, batches, partners, drafts }: BoardContents): void {
+    for (const draft of drafts ?? []) this.mergeDraft(draft);
     for (const batch of batches) this.mergeBatch(batch);
     for (const card of cards) this.mergeCard(card);
     for (const { report } of partners) this.tryReport(report);
@@ -195,6 +203,28 @@ export class Board<Ids extends Pure = Pure> {
     return null;
   }
 
+  /** Returns null if the draft is now on the board, and otherwise the reason. */
+  mergeDraft({ terms, endorsements }: Draft): Reason | null {
+    const { ids, authority } = this;
+    if (genesisOfDraft(terms) !== this.genesis) return because('batch-other-cluster');
+    if (terms.draftedWallUs > this.wallUs + MAX_AHEAD_US) return because('dated-in-future');
+    if (this.hasLapsed(terms)) return because('batch-expired');
+    const hash = draftHash(terms, ids);
+    const held = this.drafts.get(hash)?.endorsements ?? [];
+    const valid = authority.operators.flatMap(
+      (operator) =>
+        held.find((one) => one.operator === operator) ??
+        endorsements.find((one) => one.operator === operator && isDraftEndorsed(terms, one, ids)) ??
+        [],
+    );
+    if (valid.length === 0) return because('batch-unsigned');
+    if (valid.length === held.length && valid.every((one) => held.includes(one))) return null;
+    if (held.length === 0 && this.drafts.size >= MAX_DRAFTS) return because('board-full');
+    this.drafts.set(hash, { terms, endorsements: valid });
+    this.revision++;
+    return null;
+  }
+
   /** Throws ClusterError if the report is invalid. An outdated report changes nothing. */
   mergeReport(report: Report): void {
     const key = genesisHash(this.ids, report.record.genesis);
@@ -204,12 +234,13 @@ export class Board<Ids extends Pure = Pure> {
     this.revision++;
   }
 
-  /** Drops the batches and applications that can no longer have an effect. */
+  /** Drops the batches, drafts and applications that can no longer have an effect. */
   prune(): void {
-    const before = this.batches.size + this.cards.size;
+    const before = this.batches.size + this.cards.size + this.drafts.size;
+    for (const [hash, { terms }] of this.drafts) if (this.hasLapsed(terms)) this.drafts.delete(hash);
     for (const [hash, batch] of this.batches) if (this.isObsolete(batch)) this.batches.delete(hash);
     for (const [node, card] of this.cards) if (this.isStale(card)) this.cards.delete(node);
-    if (this.batches.size + this.cards.size < before) this.revision++;
+    if (this.batches.size + this.cards.size + this.drafts.size < before) this.revision++;
   }
 
   private isObsolete({ terms, isComplete }: Batch): boolean {
@@ -217,6 +248,10 @@ export class Board<Ids extends Pure = Pure> {
     if (!isComplete)
       return fromWallUs < Math.max(this.wallUs - PENDING_US, presentSinceWallUs(this.authority));
     return Math.max(untilWallUs, ...peerings.map((one) => one.untilWallUs)) < this.wallUs - RENEWABLE_US;
+  }
+
+  private hasLapsed({ draftedWallUs }: DraftTerms): boolean {
+    return draftedWallUs < Math.max(this.wallUs - PENDING_US, presentSinceWallUs(this.authority));
   }
 
   private isStale({ node, issuedWallUs }: Card): boolean {
@@ -283,17 +318,19 @@ export class Board<Ids extends Pure = Pure> {
       cards: sortedByKey(new Map([...this.cards].map(([node, card]) => [this.ids.idOf(node), card]))),
       batches: sortedByKey(this.batches),
       partners: sortedByKey(this.partners),
+      drafts: this.drafts.size === 0 ? null : sortedByKey(this.drafts),
     });
   }
 
   /** A checksum for anti-entropy: it is equal on two nodes if they have nothing to exchange. */
   get digest(): string {
     if (this.derived.digest !== undefined) return this.derived.digest;
-    const { cards, batches, partners } = this.contents;
+    const { cards, batches, partners, drafts } = this.contents;
     const signatures = [
       ...cards.map(({ signature }) => signature),
       ...batches.flatMap(({ endorsements }) => endorsements.map((one) => one.signatures[0])),
       ...partners.map(({ report }) => report.signature),
+      ...(drafts ?? []).flatMap((draft) => draft.endorsements.map((one) => one.signatures[0])),
     ];
     return (this.derived.digest = hashText(signatures.join('\n'), this.ids));
   }

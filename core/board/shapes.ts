@@ -2,8 +2,9 @@
  * The documents with which operators run a cluster, and their JSON form.
  *
  * Every node keeps a copy of the cluster's board (board.ts) and exchanges it with the other members. The board
- * holds a card from each node, the batches that operators sign (batches.ts), and a report from each partner cluster
- * (reports.ts). supply.ts derives the node's documents from the board, and agenda.ts lists the items that operators
+ * holds a card from each node, the batches that operators sign (batches.ts), a report from each partner cluster
+ * (reports.ts), and drafts of charters and ledger entries (drafts.ts).
+ * supply.ts derives the node's documents from the board, and agenda.ts lists the items that operators
  * should sign. The drivers store the board and carry it between nodes.
  */
 import { knownModelShape, MAX_ADMITTED, MAX_PARTNERS } from '../documents/documents.ts';
@@ -11,6 +12,7 @@ import type { Ids, Peer, Pure } from '../kernel/peers.ts';
 import {
   flag,
   integer,
+  trailingField,
   list,
   optional,
   peer,
@@ -32,6 +34,8 @@ import { MAX_MODELS, name } from '../schema/manifest.ts';
 import { VERIFIED } from '../trust/attestation.ts';
 import { toJson } from '../kernel/json-shape.ts';
 import { ByteWriter, measureText } from '../kernel/bytes.ts';
+import { ledgerDocumentShape } from '../economy/ledger/documents.ts';
+import { charterShape } from '../governance/documents/documents.ts';
 
 export const DAY_US = 24 * 3_600_000_000;
 /** An application or a batch is dropped if it has not been fully signed within this time. */
@@ -40,6 +44,7 @@ export const PENDING_US = 30 * DAY_US;
 export const MAX_AHEAD_US = 600_000_000;
 export const MAX_CARDS = 2 * MAX_ADMITTED;
 export const MAX_BATCHES = 1_024;
+export const MAX_DRAFTS = 256;
 /** The number of peerings and of revocations that are kept for one partner. */
 export const MAX_PEERINGS = 64;
 /** The size limit of a board or a report as JSON. */
@@ -96,6 +101,35 @@ export const batchShape = record({
 /** Documents that operators sign together. */
 export type Batch = Of<typeof batchShape>;
 
+export const draftTermsShape = record({
+  draftedWallUs: integer,
+  /** For a tariff: the hash of the latest tariff when it was drafted, or ''. */
+  basis: hash,
+  /** Exactly one document is set. Its own list of signatures is unused. */
+  charter: optional(charterShape),
+  entry: optional(ledgerDocumentShape),
+});
+export type DraftTerms = Of<typeof draftTermsShape>;
+export const draftsShape = list(
+  record({ terms: draftTermsShape, endorsements: list(endorsementShape, MAX_OPERATORS) }),
+  MAX_DRAFTS,
+);
+/** A charter or a ledger entry that is collecting signatures. */
+export type Draft = Of<typeof draftsShape>[number];
+
+export const draftStatesShape = list(
+  record({
+    hash,
+    /** Why the draft cannot take effect, or ''. */
+    fault: text(1_024),
+    /** For a reversal, the entry that it cancels. */
+    reverses: optional(ledgerDocumentShape),
+  }),
+  MAX_DRAFTS,
+);
+/** A node's assessment of a draft that has not taken effect. */
+export type DraftState = Of<typeof draftStatesShape>[number];
+
 const offerShape = record({
   terms: peeringTermsShape,
   signatures: list(operatorSignatureShape, MAX_OPERATORS),
@@ -141,8 +175,11 @@ export const boardShape = record({
   cards: list(cardShape, MAX_CARDS),
   batches: list(batchShape, MAX_BATCHES),
   partners: list(partnerShape, MAX_PARTNERS),
+  /** Release 0.2.0 neither sends nor stores drafts. */
+  drafts: trailingField(draftsShape),
 });
 export type BoardContents = Of<typeof boardShape>;
+export const EMPTY_BOARD: BoardContents = { cards: [], batches: [], partners: [], drafts: null };
 
 /** A command or request cannot be carried out. The message names the cause and the remedy. */
 export class ClusterError extends Error {

@@ -4,10 +4,13 @@
  * `openRequest` and `sendRequest` return Node's streams, for callers that choose the connection, such as a pinned peer
  * or a Unix socket. `clientFetch` returns a standard Response, and `exchange` reads one with an idle timeout.
  */
-import { X509Certificate } from 'node:crypto';
+import { createHash, X509Certificate } from 'node:crypto';
 import http, { type IncomingMessage } from 'node:http';
 import https, { type RequestOptions } from 'node:https';
 import { Readable } from 'node:stream';
+import { once } from 'node:events';
+import { connect } from 'node:tls';
+import { pinOf } from './gateway-invitation.ts';
 
 const ANY_ORIGIN = '*';
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
@@ -17,6 +20,8 @@ const CERTIFICATE_FAULTS = /SELF_SIGNED|UNABLE_TO_VERIFY_LEAF|UNABLE_TO_GET_ISSU
 
 /** PEM certificates by origin. */
 const trusted = new Map<string, string[]>();
+/** The PEM certificates that have matched an invitation, by hash. */
+const pinned = new Map<string, string>();
 
 export interface ClientRequest {
   readonly method?: string;
@@ -85,12 +90,37 @@ export function trustCertificates(pem: string, url?: string): void {
   trusted.set(url === undefined ? ANY_ORIGIN : new URL(url).origin, found);
 }
 
+export function hashCertificate(pem: string): string {
+  return createHash('sha256').update(new X509Certificate(pem).raw).digest('base64url');
+}
+
+/** Returns the certificate that an invitation pins for this URL, or null without one. The connection carries no data. */
+export async function fetchPinnedCertificate(url: URL, signal?: AbortSignal): Promise<string | null> {
+  const hash = pinOf(url);
+  if (hash === undefined) return null;
+  if (pinned.has(hash)) return pinned.get(hash)!;
+  const host = url.hostname.replace(/^\[|\]$/g, '');
+  const socket = connect({ host, port: Number(url.port || 443), rejectUnauthorized: false });
+  try {
+    await once(socket, 'secureConnect', { signal });
+    const pem = socket.getPeerX509Certificate()?.toString();
+    if (pem === undefined || hashCertificate(pem) !== hash)
+      throw new Error(
+        "its certificate does not match the invitation, so nothing was sent; ask the node's owner for the line from `watershed cluster invite --client`",
+      );
+    pinned.set(hash, pem);
+    return pem;
+  } finally {
+    socket.destroy();
+  }
+}
+
 /** Rejects like `fetch`, with the reason in the error's `cause`. */
 export async function clientFetch(target: string | URL, init: ClientRequest): Promise<Response> {
   const url = new URL(target);
   const ca = url.protocol === 'https:' ? (trusted.get(url.origin) ?? trusted.get(ANY_ORIGIN)) : undefined;
   try {
-    const response = await (ca === undefined
+    const response = await (ca === undefined && pinOf(url) === undefined
       ? fetch(url, init as RequestInit)
       : fetchTrusting(ca, url, init));
     return init.isThirdParty === true ? response : await translateProxyError(response, init);
@@ -139,8 +169,9 @@ export async function createFetcher(proxies: Proxies): Promise<Fetcher> {
 }
 
 /** The global `fetch` cannot be given certificates to trust. */
-async function fetchTrusting(ca: string[], url: URL, init: ClientRequest): Promise<Response> {
+async function fetchTrusting(given: string[] | undefined, url: URL, init: ClientRequest): Promise<Response> {
   try {
+    const ca = (await fetchPinnedCertificate(url, init.signal)) ?? given;
     const answer = await sendRequest(url, { ...init, ca });
     const status = answer.statusCode!;
     if (status > 599) {

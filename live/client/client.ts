@@ -14,9 +14,10 @@ import type { TrustLevel } from './node-manifest.ts';
 import { PodOwner } from './pod-owner.ts';
 import { listModelsAt } from './publisher.ts';
 import { askStreamed } from './streamed-answer.ts';
+import { acceptGatewayInvitation } from '../base/gateway-invitation.ts';
 
 export interface ClientOptions {
-  /** A gateway's URL, or several in order of preference. */
+  /** A gateway's URL or invitation, or several in order of preference. */
   readonly gateway: string | readonly string[];
   /** The folder of the key that signs requests, as made by `watershed pod key`. */
   readonly key: string;
@@ -56,7 +57,7 @@ const CONNECT_MS = 5_000;
 
 /** Resolves once a gateway has answered. Rejects with GatewayRefused if none does. */
 export async function connect({ gateway, key, ca }: ClientOptions): Promise<Client> {
-  const gateways = [gateway].flat();
+  const gateways = [gateway].flat().map(acceptGatewayInvitation);
   const invalid = gateways.find((url) => !/^https?:\/\//.test(url) || !URL.canParse(url));
   if (invalid !== undefined)
     throw new TypeError(`gateway: expected a URL such as https://gateway.example.org:7443, found ${invalid}`);

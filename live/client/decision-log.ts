@@ -13,6 +13,7 @@ import type { LiveIds } from '../base/identity.ts';
 import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import { findNamed } from './name-matching.ts';
 import { readDocument, verifyLog, type LogFault } from '../../core/governance/log/exported-log.ts';
+import type { TariffInForce } from '../../core/economy/ledger/tariffs.ts';
 
 /** A decision, with the state of the log before it. */
 export interface DecidedStep {
@@ -74,6 +75,15 @@ export class DecisionLog {
       chain = extendChain(this.ids, before, decision);
       return { height: i + 1, decision, before };
     });
+  }
+
+  /** The tariffs that have started or will start, by start time. */
+  get adoptedTariffs(): TariffInForce[] {
+    return [...this.tariffs]
+      .flatMap(([name, { tariff, fromWallUs }]) =>
+        fromWallUs === null ? [] : [{ name, tariff, fromWallUs }],
+      )
+      .sort((left, right) => left.fromWallUs - right.fromWallUs);
   }
 
   /** Open proposals with their hashes, oldest first. */

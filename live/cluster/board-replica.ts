@@ -29,6 +29,7 @@ import { type LiveBoard, LEAVE_MS, liveBoard, signerOf, wallUs } from './live-bo
 import { because } from '../../core/wording/reason.ts';
 import { explainReceived } from '../../core/wording/released.ts';
 import { JOIN_RETRY_US, TICK_US } from '../../core/board/sync-plan.ts';
+import type { UserListener } from '../http/user-listener.ts';
 
 /** Interval for passing the documents to the core again, in case an index node missed their announcement. */
 const RESUPPLY_MS = 600_000;
@@ -55,7 +56,9 @@ export class BoardReplica {
   joinFault: string | null = null;
   /** The seeds for joining. They are needed because all the members that a returning node remembers may be gone. */
   sponsors: Seed[];
-  private readonly console: LiveConsole;
+  /** The user port, if the node has one. */
+  users: UserListener | null = null;
+  readonly console: LiveConsole;
   private timer: NodeJS.Timeout | undefined;
   private storedRevision: number;
   /** Describes the inputs of the latest `apply`. */
@@ -103,6 +106,11 @@ export class BoardReplica {
 
   get isMember(): boolean {
     return isStarted(this.live.driver.node);
+  }
+
+  /** True for a cluster's first node until it has joined. It already takes applications, so that one round of signatures admits all nodes. */
+  get isFounding(): boolean {
+    return this.sponsors.length === 0 && certificateOf(this.live.driver.node) === null;
   }
 
   /** Writes the board and the invitations to disk. A request that changes them is answered only after this. */
@@ -207,7 +215,9 @@ export class BoardReplica {
     const supplied = (this.supplied = suppliedDocumentsOf(board, node.given));
     // A node that has never been a member must join through a sponsor, which checks its address.
     const certificate = certificateOf(node) === null ? null : supplied.certificate;
-    this.console.ask(DOCUMENTS, { ...supplied, certificate }, () => true);
+    // The first node must not try to join through the nodes that were admitted with it.
+    const overrides = this.isFounding ? { ...supplied.overrides, seeds: [] } : supplied.overrides;
+    this.console.ask(DOCUMENTS, { ...supplied, overrides, certificate }, () => true);
     for (const [peer, name] of displayNamesOf(board)) live.names.set(live.ids.idOf(peer), name);
     for (const { id, name } of live.config.launch?.roster ?? []) live.names.set(id, name);
     // Write last, so that a node with a full disk still applies its renewed documents.

@@ -9,7 +9,7 @@ import { readSettings } from '../folder/settings.ts';
 import { signCard } from '../../core/board/board.ts';
 import type { Invitation } from './invitations.ts';
 import { callPeer } from './peer-calls.ts';
-import { cardShape, ClusterError, jsonOf, type Card } from '../../core/board/shapes.ts';
+import { cardShape, ClusterError, EMPTY_BOARD, jsonOf, type Card } from '../../core/board/shapes.ts';
 import { writeState } from './state-file.ts';
 import { hasAddress } from '../../core/board/supply.ts';
 import { type LiveBoard, liveBoard, signerOf, wallUs } from './live-board.ts';
@@ -92,10 +92,7 @@ export async function applyToCluster(folder: string, invitation: Invitation): Pr
   if (genesisHash(ids, documents.genesis) !== invitation.genesis)
     throw new ClusterError(`${address} does not belong to the cluster that the invitation names`);
   const seeds = [{ peer: ids.peerOf(sponsor), address }];
-  if (held === null) {
-    const board = { cards: [], batches: [], partners: [] };
-    writeState(folder, { board, invitations: [], hasLeft: false }, ids);
-  }
+  if (held === null) writeState(folder, { board: EMPTY_BOARD, invitations: [], hasLeft: false }, ids);
   writeDocuments(folder, { ...(held ?? documents), seeds }, ids);
   const { cluster } = documents.genesis;
   return { cluster, id: identity.id, isReturning: held !== null, isAdmitted: answer['isAdmitted'] === true };

@@ -4,6 +4,7 @@ import { integer, record, text, type Of } from '../../core/kernel/shape.ts';
 import { hashBytes } from '../base/identity.ts';
 import { ClusterError } from '../../core/board/shapes.ts';
 import { wallUs } from './live-board.ts';
+import { unwrapLine } from '../base/gateway-invitation.ts';
 
 export const MAX_INVITATIONS = 64;
 const VALID_US = 3_600_000_000;
@@ -45,7 +46,7 @@ export function formatInvitation({ purpose, address, sponsor, genesis, secret }:
 
 /** Ignores the spaces, line breaks and quotes that mail programs add. No error message repeats the line. */
 export function parseInvitation(line: string, purpose: Purpose): Invitation {
-  const bare = line.replace(/[\s"'`<>\u200b\u2018-\u201d]/g, '');
+  const bare = unwrapLine(line);
   const [, found, token = '', host = ''] = /^watershed-(join|peer|test):([\w-]+)@(.+?)\.?$/.exec(bare) ?? [];
   if (found !== undefined && found !== purpose)
     throw new ClusterError(`this invitation is for \`watershed ${COMMANDS[found as Purpose]}\``);

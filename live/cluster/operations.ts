@@ -1,6 +1,6 @@
 /** The handlers of the cluster routes. Each takes and returns JSON, and throws ClusterError. */
-import { list } from '../../core/kernel/shape.ts';
-import { certificateShape } from '../../core/schema/admission-documents.ts';
+import { list, peer as peerShape } from '../../core/kernel/shape.ts';
+import { certificateShape, MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 import { fieldsOf, fromJson } from '../base/json-shape.ts';
 import { documentsToJson, readDocuments } from '../folder/documents.ts';
@@ -13,39 +13,53 @@ import {
   boardShape,
   cardShape,
   ClusterError,
+  draftsShape,
+  draftStatesShape,
   jsonOf,
   MAX_BATCHES,
 } from '../../core/board/shapes.ts';
 import { validCertificateOf, hasAddress, memberCardsOf } from '../../core/board/supply.ts';
 import { explain } from '../../core/wording/reason.ts';
+import { fetchBootNumber, listDraftStates, receiveDraft } from './drafts.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
 /** For an operator or the node's owner: returns the board, with the decision log that is needed to verify it. */
-export function view({ live, board }: BoardReplica): object {
-  const { format, node, wallMs, genesis, names, documents } = describeDecisions(live);
+export function view(replica: BoardReplica): object {
+  const { live, board, users } = replica;
+  const { format, node, wallMs, genesis, names, documents, tariffs } = describeDecisions(live);
   return {
     format: 1,
-    decisions: { format, node, wallMs, genesis, names, documents },
+    decisions: { format, node, wallMs, genesis, names, documents, tariffs },
     admissionUs: live.driver.node.config.parameters.admissionUs,
     board: board.toJson(),
+    draftStates: jsonOf(draftStatesShape, listDraftStates(replica), live.ids),
+    gateway: users?.invitation ?? null,
   };
 }
 
-/** For an operator or the node's owner: stores signed batches, and returns the new view. */
-export function submit(replica: BoardReplica, body: Fields): object {
-  const batches = fromJson(list(batchShape, MAX_BATCHES), body['batches'], replica.live.ids, 'batches');
-  const faults = batches.flatMap((batch) => replica.board.mergeBatch(batch) ?? []).map(explain);
+/**
+ * For an operator or the node's owner: stores signed batches and drafts, and returns the new view. The reply also has the
+ * boot numbers of the requested validators.
+ */
+export async function submit(replica: BoardReplica, body: Fields): Promise<object> {
+  const { ids } = replica.live;
+  const batches = fromJson(list(batchShape, MAX_BATCHES), body['batches'], ids, 'batches');
+  const drafts = fromJson(draftsShape, body['drafts'] ?? [], ids, 'drafts');
+  const validators = fromJson(list(peerShape, MAX_OPERATORS), body['validators'] ?? [], ids, 'validators');
+  const boots = await Promise.all(validators.map((one) => fetchBootNumber(replica, one)));
+  const faults = batches.map((batch) => replica.board.mergeBatch(batch));
+  for (const draft of drafts) faults.push(await receiveDraft(replica, draft));
   replica.store();
-  return { ...view(replica), faults };
+  return { ...view(replica), faults: faults.flatMap((one) => one ?? []).map(explain), boots };
 }
 
 /** For an operator or the node's owner: issues an invitation with this node as the sponsor. */
-export function invite(replica: BoardReplica, body: Fields): object {
+export function invite(replica: BoardReplica, body: Fields): { line: string } {
   const { live, board } = replica;
   const purpose = body['purpose'] === 'peer' ? 'peer' : 'join';
   const { address } = live.driver.node.given;
-  checkMember(replica);
+  if (purpose === 'peer' || !replica.isFounding) checkMember(replica);
   if (purpose === 'peer') replica.partners.checkBridge();
   if (!hasAddress({ address }))
     throw new ClusterError(`${live.config.name} has no address; invite from a node that others can reach`);
@@ -74,7 +88,7 @@ export function apply(replica: BoardReplica, body: Fields, id: string): object {
   const { live, board } = replica;
   const { ids } = live;
   const invitation = findUsable(replica.invitations, 'join', body['secret'], id);
-  checkMember(replica);
+  if (!replica.isFounding) checkMember(replica);
   const founding = readDocuments(live.folder, ids)!;
   const documents = documentsToJson(
     { ...founding, certificate: null, attestations: [], vouches: [], seeds: [], record: null, peerings: [] },
@@ -87,7 +101,8 @@ export function apply(replica: BoardReplica, body: Fields, id: string): object {
     throw new ClusterError(
       'the operators have removed this node; create a new one with `watershed node init`',
     );
-  if (memberCardsOf(board).some(({ node, name }) => name === card.name && node !== card.node))
+  const named = replica.isFounding ? [...board.cards.values()] : memberCardsOf(board);
+  if (named.some(({ node, name }) => name === card.name && node !== card.node))
     throw new ClusterError(`the cluster already has a node named ${card.name}; change the name in node.yaml`);
   if (!board.mergeCard(card))
     throw new ClusterError("the application is invalid or the board is full; check this machine's clock");

@@ -133,6 +133,7 @@ export class NodeRuntime {
     if (live.config.users === undefined) return;
     this.users = await UserListener.open(live, live.config.users, log);
     this.addListener(this.users);
+    if (cluster !== null) cluster.users = this.users;
   }
 
   addListener(listener: Listener): void {

@@ -16,6 +16,11 @@ import { refsOf } from '../net/content-transfer.ts';
 import type { LiveNode, SignedClients } from '../node/live-node.ts';
 import { readDocument, sendRequestError, type Authenticator } from './authenticator.ts';
 import { sendError } from './http-replies.ts';
+import { tariffsOf } from '../../core/economy/ledger/accounts.ts';
+import { findCancelledTariff } from '../../core/economy/ledger/validation.ts';
+import type { DocumentBatch } from '../../core/governance/gossip.ts';
+import type { Node } from '../../core/node/node-state.ts';
+import { explain, type Reason } from '../../core/wording/reason.ts';
 
 /** Message kinds that clients may send. The core authorises each by its signatures or by the sender's role. */
 const CLIENT_KINDS: ReadonlySet<number> = new Set([
@@ -68,6 +73,8 @@ class EnvelopeCalls implements SignedClients {
     const { kind } = envelope;
     if (!CLIENT_KINDS.has(kind) || (kind === kinds.MODEL_STOCK && !mayUpload))
       return sendError(response, 403, 'NOT_ADMITTED', `this key may not send ${nameOfKind(kind)}`);
+    const conflict = findCharterConflict(driver.node, envelope);
+    if (conflict !== null) return sendError(response, 409, 'BAD_REQUEST', explain(conflict));
     const lack = await transport.carrier.unpack(kind, refsOf(envelope), read.contents, '', undefined);
     if (lack !== null) throw new JsonError(`frame: ${lack.reason}`);
     // This node assigns the request number, because two programs may sign with the same key.
@@ -104,4 +111,11 @@ class EnvelopeCalls implements SignedClients {
     if (call !== undefined)
       sendError(call.response, 504, 'UNKNOWN_OUTCOME', 'the node did not reply in time');
   }
+}
+
+/** The clients of earlier releases do not check whether a first charter would cancel a tariff. */
+function findCharterConflict(node: Node, { kind, body }: Envelope): Reason | null {
+  if (kind !== GOVERNANCE_SUBMIT || node.config.decided) return null;
+  const charter = (body as DocumentBatch).documents.find((one) => one.charter !== null)?.charter;
+  return charter ? findCancelledTariff(tariffsOf(node), charter.wallUs, Date.now() * 1_000) : null;
 }

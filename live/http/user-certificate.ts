@@ -35,7 +35,7 @@ export function loadCertificate(folder: string, config: UsersConfig, log: Logger
   writeDurably(file, cert);
   log.warn(
     { file, names },
-    'generated a self-signed certificate for the user port; give the file to your users, who pass it as --ca or NODE_EXTRA_CA_CERTS',
+    'generated a self-signed certificate for the user port; give your users the file, or the line from `watershed cluster invite --client`',
   );
   return readCertificate(file, keyPath);
 }

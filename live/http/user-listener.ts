@@ -18,6 +18,8 @@ import { closeIfIdle, type LiveNode } from '../node/live-node.ts';
 import { usersSchema, type UsersConfig } from '../node/users-config.ts';
 import { loadCertificate, type UserCertificate } from './user-certificate.ts';
 import { ClientSockets } from '../net/client-sockets.ts';
+import { formatGatewayInvitation } from '../base/gateway-invitation.ts';
+import { hashCertificate } from '../base/http-client.ts';
 
 /** How often the certificate files are read again, so that a renewal needs no signal. */
 const RELOAD_MS = 60_000;
@@ -121,6 +123,15 @@ export class UserListener {
     const { hostnames, host } = this.config;
     const name = hostnames[0] ?? (host === '0.0.0.0' || host === '::' ? 'localhost' : host);
     return `${this.certificate === null ? 'http' : 'https'}://${isIPv6(name) ? `[${name}]` : name}:${this.port}`;
+  }
+
+  /** The value for a client's --gateway. It pins only a generated certificate, because others are renewed too often. */
+  get invitation(): string {
+    const { certificateFile, proxy, origins, hostnames } = this.config;
+    if (proxy !== undefined)
+      return origins?.[0] ?? (hostnames.length === 0 ? this.url : `https://${new URL(this.url).hostname}`);
+    if (this.certificate === null || certificateFile !== undefined) return this.url;
+    return formatGatewayInvitation(this.url, hashCertificate(this.certificate.pem.cert));
   }
 
   /** Applies new host names, proxies and certificates, keeping connections open. If it throws, nothing has changed. */

@@ -21,7 +21,11 @@ export function unmetByBoards(world: World, machines: readonly Machine[]): strin
     const { spec, cluster } = replica.machine;
     const others = members.filter(({ machine }) => machine.cluster === cluster);
     if (members.includes(replica))
-      return [...missingItems(replica, others), ...missingPeerings(world, replica.machine, bridged)];
+      return [
+        ...missingItems(replica, others),
+        ...wrongDrafts(world, replica, others),
+        ...missingPeerings(world, replica.machine, bridged),
+      ];
     const isDue =
       spec.isAdmitted !== false &&
       spec.isRenewed !== false &&
@@ -59,10 +63,35 @@ function missingItems({ board, machine: { node, spec } }: Replica, others: reado
   return [...lines];
 }
 
-function countSignatures({ batches, authority }: Replica['board'], hash: string): number {
+/** A member needs every signature that another member has for a draft, and none that an operator did not give. */
+function wrongDrafts(
+  { boards }: World,
+  { board, machine: { node, spec } }: Replica,
+  others: readonly Replica[],
+): string[] {
+  const lines = new Set<string>();
+  for (const other of others)
+    for (const [hash, { terms }] of other.board.drafts)
+      if (
+        terms.draftedWallUs >= presentSinceWallUs(node.config.genesis) &&
+        countSignatures(board, hash) < countSignatures(other.board, hash)
+      )
+        lines.add(`${spec.name} lacks signatures of the draft dated ${terms.draftedWallUs} µs`);
+  for (const [hash, { terms, endorsements }] of board.drafts)
+    if (
+      endorsements.some(
+        ({ operator }) => !boards!.signers.batchSigners.get(hash)!.has(board.ids.idOf(operator)),
+      )
+    )
+      lines.add(`${spec.name} holds a forged signature of the draft dated ${terms.draftedWallUs} µs`);
+  return [...lines];
+}
+
+function countSignatures({ batches, drafts, authority }: Replica['board'], hash: string): number {
   return (
-    batches.get(hash)?.endorsements.filter(({ operator }) => authority.operators.includes(operator)).length ??
-    0
+    (batches.get(hash) ?? drafts.get(hash))?.endorsements.filter(({ operator }) =>
+      authority.operators.includes(operator),
+    ).length ?? 0
   );
 }
 

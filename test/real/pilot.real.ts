@@ -1,6 +1,6 @@
 /**
  * Follows the operator's guide command by command, on three hosts with separate networks, folders and keys. `step` takes
- * the guide's next command. The test itself only carries text and files between the machines, causes faults, and checks.
+ * the guide's next command. The test itself only carries lines of text between the machines, causes faults, and checks.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -22,6 +22,8 @@ describe("the operator's guide", function () {
   this.timeout(300_000).bail(true);
   const guide = new Guide();
   const nodes = new Map<NodeName, Job>();
+  const starts = new Map<NodeName, () => unknown>();
+  let GATEWAY: string;
   let machines: Machines;
   let tcpdump: Job | null = null;
   /** Text that must never cross the network in the clear. */
@@ -40,7 +42,6 @@ describe("the operator's guide", function () {
     for (const hint of hints) await step(hint);
   }
   const printed = async (hint: string) => (await step(hint)).out.trim();
-  const fingerprintIn = ({ said }: Job) => ({ FINGERPRINT: /fingerprint is ([\w-]+)/.exec(said)![1]! });
   /** Repeats a command until its output matches, for effects that take a few seconds to spread. */
   const until = (command: Command, pattern: RegExp, code = 0) =>
     eventually(`${pattern}`, async () => void expect((await command(code)).said).to.match(pattern));
@@ -51,10 +52,23 @@ describe("the operator's guide", function () {
 
   const logged = (name: NodeName, text: string) =>
     eventually(`${name} logs ${text}`, () => nodes.get(name)!.said.includes(text));
-  async function startNode(name: NodeName): Promise<void> {
+  async function startNode(name: NodeName, variables?: Variables): Promise<void> {
     const { machine, line } = guide.next(`node start ./${name}`);
-    nodes.set(name, machines.start(machine, line));
+    const start = () => nodes.set(name, machines.start(machine, line, variables));
+    starts.set(name, start);
+    start();
     await logged(name, '"msg"');
+  }
+  /** Starts a new node, and returns the text that it prints for people to pass on. */
+  async function createNode(name: NodeName, variables: Variables) {
+    await startNode(name, variables);
+    await logged(name, 'The operators compare it');
+    const { said } = nodes.get(name)!;
+    return {
+      fingerprint: /fingerprint is ([\w-]+)/.exec(said)![1]!,
+      gateway: /watershed-gateway:\S+/.exec(said)?.[0] ?? '',
+      invitations: said.match(/watershed-join:\S+/g) ?? [],
+    };
   }
   const folderOf = (name: NodeName) => machines.path(HOSTS[name], name);
   function hasOnDisk(name: NodeName, text: string): boolean {
@@ -62,12 +76,6 @@ describe("the operator's guide", function () {
     return entries.some(
       (one) => one.isFile() && contains(readFileSync(join(one.parentPath, one.name)), text),
     );
-  }
-  async function sendCertificate(name: NodeName, ...people: string[]): Promise<void> {
-    for (const person of people)
-      await eventually('the certificate', () =>
-        machines.send(HOSTS[name], `${name}/users-cert.pem`, person, `${name}.pem`),
-      );
   }
 
   async function checkRoutes(areRemoved: boolean): Promise<void> {
@@ -108,36 +116,28 @@ describe("the operator's guide", function () {
     for (const [name, { said }] of nodes) console.log(`${name}:\n${said.split('\n').slice(-12).join('\n')}`);
   });
 
-  it('founds a cluster of three operators', async () => {
+  it('founds a cluster of three nodes with a charter in 12 commands, and sets a tariff with one more', async () => {
+    const before = guide.remaining.length;
     const operators: Variables = {};
     for (const name of ['ANN', 'BO', 'CY']) operators[name] = await printed('cluster key');
-    await step('node init');
-    const fingerprint = fingerprintIn(await step('cluster found', operators));
-    await startNode('paris');
-    await sendCertificate('paris', 'Ann', 'Bo', 'Cy', 'Uma');
-    for (let i = 0; i < 2; i++) {
-      await step('export');
-      await step('cluster sign', fingerprint);
-    }
-    await step('export');
-    await logged('paris', '"msg":"ready"');
-    await step('node status');
-  });
-
-  it('invites, joins and admits two more nodes', async () => {
-    for (const name of ['lyon', 'berlin'] as const) {
-      const LINE = await printed('cluster invite');
-      await step('node init');
-      const fingerprint = fingerprintIn(await step('node join', { LINE }));
-      await startNode(name);
-      await step('cluster sign', fingerprint);
-      expect(nodes.get(name)!.said, 'one signature is not enough').not.to.contain('"msg":"ready"');
-      await step('cluster sign', fingerprint);
-      await logged(name, '"msg":"ready"');
-    }
-    expect((await step('node status')).said)
-      .to.contain('paris')
-      .and.contain('lyon');
+    const paris = await createNode('paris', operators);
+    const lyon = await createNode('lyon', { LINE_1: paris.invitations[0]! });
+    const berlin = await createNode('berlin', { LINE_2: paris.invitations[1]! });
+    GATEWAY = paris.gateway;
+    const fingerprints = { PARIS: paris.fingerprint, LYON: lyon.fingerprint, BERLIN: berlin.fingerprint };
+    await step('export', { GATEWAY });
+    const TARIFF = /--approve (\S+)/.exec(await printed('ledger tariff'))![1]!;
+    await step('cluster sign', fingerprints);
+    await step('export', { GATEWAY });
+    for (const { said } of nodes.values())
+      expect(said, 'one signature is not enough').not.to.contain('"msg":"ready"');
+    await step('cluster sign', { ...fingerprints, TARIFF });
+    await step('export', { GATEWAY });
+    expect(await printed('cluster sign')).to.contain('The charter is in force');
+    expect(before - guide.remaining.length).to.equal(13);
+    for (const name of nodes.keys()) await logged(name, '"msg":"ready"');
+    await until(take('node status'), /paris[^]*lyon|lyon[^]*paris/);
+    expect((await machines.run('Cy', 'watershed cluster sign')).out).to.contain('Nothing needs to be signed');
   });
 
   it('peers with a second cluster', async () => {
@@ -145,12 +145,10 @@ describe("the operator's guide", function () {
       recursive: true,
     });
     const DORA = await printed('cluster key');
-    await step('node init');
-    const fingerprint = fingerprintIn(await step('cluster found', { DORA }));
-    await startNode('gpu');
-    await sendCertificate('gpu', 'Dora');
-    await step('export');
-    await step('cluster sign', fingerprint);
+    const { fingerprint: FINGERPRINT, gateway } = await createNode('gpu', { DORA });
+    await step('export', { GATEWAY: gateway });
+    await step('cluster sign', { FINGERPRINT });
+    await logged('gpu', '"msg":"ready"');
     const LINE = await printed('cluster peer --invite');
     const CODE = /Signed (\S+)\./.exec((await step('cluster peer', { LINE })).said)![1]!;
     await step('cluster sign', { CODE });
@@ -158,20 +156,20 @@ describe("the operator's guide", function () {
     await until(take('cluster peer'), /lab: in force/);
   });
 
-  it('sets a tariff and adopts a charter', async () => {
-    await step('ledger tariff');
-    machines.send('Ann', 'tariff.json', 'Bo');
-    await steps('ledger sign', '--validator', '--sign');
-    machines.send('Ann', 'charter.json', 'Bo');
-    await step('--sign');
-    machines.send('Bo', 'charter.json', 'Cy');
-    await step('--sign');
+  it('restarts a node with the command that created it, and keeps its log in JSON', async () => {
+    const { id } = readIdentity(folderOf('berlin'));
+    const first = nodes.get('berlin')!;
+    await first.stop('SIGTERM');
+    for (const line of first.out.trim().split('\n')) expect(JSON.parse(line)).to.have.property('msg');
+    starts.get('berlin')!();
+    await logged('berlin', '"msg":"ready"');
+    expect(nodes.get('berlin')!.said).to.contain(id).and.contain('already applied');
   });
 
   it('streams a chat from the other cluster to the openai client, and bills it once', async () => {
-    await step('export');
+    await step('export', { GATEWAY });
     await step('ledger subscribe', { UMA: await printed('pod key') });
-    await steps('key create', 'export');
+    await steps('cluster certificate', 'key create', 'export');
     secrets['API key'] = (await machines.run('Uma', 'echo "$OPENAI_API_KEY"')).out.trim();
     symlinkSync(join(ROOT, 'node_modules'), machines.path('Uma', 'node_modules'));
     writeFileSync(machines.path('Uma', 'chat.mjs'), guide.program);
@@ -247,9 +245,9 @@ describe("the operator's guide", function () {
 
   it('upgrades a node by draining and restarting it, while another serves the pod', async () => {
     expect(await nodes.get('paris')!.stop('SIGTERM')).to.equal(0);
-    await sendCertificate('lyon', 'Uma');
-    const read = 'watershed pod read diary --gateway 192.0.2.2:7443 --ca lyon.pem';
-    expect((await machines.run('Uma', read)).out.trim()).to.equal(secrets['diary']);
+    const LINE = (await machines.run('Host B', 'watershed cluster invite ./lyon --client')).out;
+    const read = 'watershed pod read diary --gateway "$LINE"';
+    expect((await machines.run('Uma', read, { LINE })).out.trim()).to.equal(secrets['diary']);
     await startNode('paris');
     await logged('paris', '"msg":"ready"');
     await step('node status');

@@ -23,7 +23,7 @@ import {
   subscriberOf,
   type Records,
 } from './records.ts';
-import { findTariffFault } from './tariffs.ts';
+import { findTariffFault, type TariffInForce } from './tariffs.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 
 /**
@@ -97,10 +97,15 @@ export function findSpendingFault({ purpose, subscriber, isImport }: Spending): 
  */
 export function findEntryFault(node: Node, wallUs: number, document: LedgerDocument): Reason | null {
   const { pure } = node;
-  const { genesis, parameters, decided } = node.config;
+  const { genesis, decided } = node.config;
   const now = [termAt(genesis, wallUs)];
   const fault = findDocumentFault(pure, genesis, decided?.tariffs ?? null, document, now);
-  if (fault !== null) return fault;
+  return fault ?? findTermsFault(node, wallUs, document);
+}
+
+/** Checks a new document against the ledger and the clock, regardless of its signatures. */
+export function findTermsFault(node: Node, wallUs: number, document: LedgerDocument): Reason | null {
+  const { parameters, decided } = node.config;
   const { tariff, payment, spending, reversal } = document;
   if (reversal) return findReversalFault(reversal, recordsOf(node), decided?.tariffs ?? null, wallUs);
   if (tariff !== null) {
@@ -115,6 +120,31 @@ export function findEntryFault(node: Node, wallUs: number, document: LedgerDocum
 }
 
 /** Returns the submission deadline. The first tariff gets an extra hour for signing, since it replaces no price. */
-function announcedUntil({ fromWallUs, noticeUs }: Tariff, isFirst: boolean): number {
+export function announcedUntil({ fromWallUs, noticeUs }: Tariff, isFirst: boolean): number {
   return fromWallUs - noticeUs + (isFirst ? HOUR_US : 0);
+}
+
+/** Names a tariff that a charter of this date would cancel, because the tariff would then have needed a vote. */
+export function findCancelledTariff(
+  tariffs: readonly TariffInForce[],
+  charterWallUs: number,
+  wallUs: number,
+): Reason | null {
+  const findFrom = (sinceWallUs: number): string | undefined =>
+    tariffs.find(({ tariff }) => needsVote(tariff, { sinceWallUs, fromWallUs: new Map() }))?.name.slice(0, 8);
+  const [cancelled, future] = [findFrom(charterWallUs), findFrom(wallUs)];
+  if (cancelled === undefined) return null;
+  return future === undefined
+    ? because('cancels-tariff', cancelled)
+    : because('cancels-future-tariff', future);
+}
+
+/** A tariff copies the prices that it does not change from `basis`, so it would undo any change since then. */
+export function findChangedBasis(tariffs: readonly TariffInForce[], basis: string): Reason | null {
+  const latest = tariffs.at(-1)?.name ?? '';
+  if (latest === basis) return null;
+  const isReversed = basis !== '' && tariffs.every(({ name }) => name !== basis);
+  return isReversed
+    ? because('restores-tariff', basis.slice(0, 8))
+    : because('replaces-tariff', latest.slice(0, 8));
 }

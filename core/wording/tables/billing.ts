@@ -37,6 +37,16 @@ export const BILLING = {
   'too-few-signers': 'too few operators have signed it',
   'tariff-not-latest': 'only the latest tariff can be reversed',
   'tariff-voted': 'operators voted for this tariff; propose a later one to replace it',
+  'tariff-needs-vote': 'the cluster has adopted a charter; enter the tariff again to put it to a vote',
+  'cancels-tariff': (id: string) =>
+    `the charter would cancel the tariff ${id}, which was announced after the charter was drafted; draft a new charter`,
+  'cancels-future-tariff': (id: string) =>
+    `the charter would cancel the tariff ${id}; reverse that tariff, or draft a new charter once its notice period has begun`,
+  'replaces-tariff': (id: string) =>
+    `it would replace the tariff ${id}, which was entered after it was drafted; draft it again`,
+  'restores-tariff': (id: string) =>
+    `it builds on the tariff ${id}, which has been reversed or has not reached this node; draft it again`,
+  'repeats-entry': (id: string) => `the same expense is already entered as ${id}`,
   'tariff-in-use':
     'this tariff is in force and accounts have been opened; enter a later tariff to replace it',
   'rebate-subscriber': 'a rebate must name a subscriber, and other spending must not',

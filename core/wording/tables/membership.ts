@@ -54,6 +54,13 @@ export const MEMBERSHIP = {
   'batch-outdated': 'the operators have changed since it was drafted',
   'batch-unsigned': 'no operator in office has signed it',
   'batch-expired': 'it has expired',
+  'drops-bridge': (node: string) => `it would drop ${node} from the list of bridges`,
+  'restores-bridge': (node: string) => `it would list the former member ${node} as a bridge`,
+  'restores-peering': (cluster: string) => `it would undo the end of the peering with ${cluster}`,
+  'restores-terms': (cluster: string) => `it would restore earlier terms of the peering with ${cluster}`,
+  'misses-peering': (cluster: string) => `it would leave the newer peering with ${cluster} in force`,
+  'validator-unadmitted': (node: string) =>
+    `the validator ${node} is not admitted; admit it, and then approve the charter again`,
   'board-full': 'the board is full',
   'report-log-invalid': 'its decision log is invalid',
   'report-outdated': 'it omits a change of operators',

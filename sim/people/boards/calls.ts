@@ -1,4 +1,10 @@
-import { boardShape, reportShape, type BoardContents, type Report } from '../../../core/board/shapes.ts';
+import {
+  boardShape,
+  EMPTY_BOARD,
+  reportShape,
+  type BoardContents,
+  type Report,
+} from '../../../core/board/shapes.ts';
 import { isListedBridge, validCertificateOf } from '../../../core/board/supply.ts';
 import { CALL_TIMEOUT_US, type Round } from '../../../core/board/sync-plan.ts';
 import { DOCUMENTS } from '../../../core/documents/documents.ts';
@@ -11,7 +17,7 @@ import { isStarted, memberStateOf } from '../../../core/membership/members.ts';
 import { certificateShape, type Certificate } from '../../../core/schema/admission-documents.ts';
 import type { World } from '../../world/world.ts';
 import type { Actor } from '../population.ts';
-import { EMPTY_BOARD, type Replica } from './replica.ts';
+import type { Replica } from './replica.ts';
 
 /** The requests and replies of the routes under /v1/cluster, in the world's peer numbers. */
 type Message =

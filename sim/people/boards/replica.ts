@@ -1,6 +1,12 @@
 import { Board, type BoardContext } from '../../../core/board/board.ts';
 import { ReportWriter } from '../../../core/board/report-writer.ts';
-import { boardShape, type BoardContents, type Report, type Signer } from '../../../core/board/shapes.ts';
+import {
+  boardShape,
+  EMPTY_BOARD,
+  type BoardContents,
+  type Report,
+  type Signer,
+} from '../../../core/board/shapes.ts';
 import { suppliedDocumentsOf, supplyKeyOf } from '../../../core/board/supply.ts';
 import { JOIN_RETRY_US, SyncPlan } from '../../../core/board/sync-plan.ts';
 import { DOCUMENTS } from '../../../core/documents/documents.ts';
@@ -17,8 +23,6 @@ import { renumber } from '../../base/wire.ts';
 import { drawKeyed } from '../../engine/seeds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-
-export const EMPTY_BOARD: BoardContents = { cards: [], batches: [], partners: [] };
 
 export function signerOf({ identities }: World, ids: Pure, peer: Peer): Signer {
   return { ids, peer, sign: (hash) => identities.mint(identities.peerOf(ids.idOf(peer)), hash) };

@@ -17,11 +17,15 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import type { Actor } from '../population.ts';
 import { signerOf, type Replica } from './replica.ts';
+import { draftHash, endorseDraft } from '../../../core/board/drafts.ts';
 
 /** One visit in this many also brings a batch that no node may complete. */
 const ROGUE_ODDS = 32;
 /** The version of the peering offers that lack a quorum. A scenario's own versions start at 1. */
 const ROGUE_VERSION = 0;
+/** Operators draft a ledger entry once in this many visits, until a board has `DRAFTS` of them. */
+const DRAFT_TURNS = 32;
+const DRAFTS = 4;
 
 export function admissionOf({ spec }: Machine): AdmissionChoices {
   return { trust: spec.attestedTrust, runBy: spec.runBy ?? '' };
@@ -32,7 +36,7 @@ export function admissionOf({ spec }: Machine): AdmissionChoices {
  * and signs the items that the scenario calls for. Minorities and removed operators also try to act on their own.
  */
 export class Signers implements Actor {
-  /** The ids of the operators who have signed, by batch hash and by `offerKeyOf`. Invariants treat them as ground truth. */
+  /** The ids of the operators who have signed, by batch or draft hash and by `offerKeyOf`. Invariants treat them as ground truth. */
   readonly batchSigners = new Map<string, Set<string>>();
   readonly offerSigners = new Map<string, Set<string>>();
   private readonly world: World;
@@ -100,8 +104,30 @@ export class Signers implements Actor {
       for (const { subject } of terms.admissions)
         this.world.operators.admitUntil(this.replicaOf(replica, subject)!.machine, terms.untilWallUs);
     }
+    this.signDrafts(board, operator, turn);
     if (replica.pick(ROGUE_ODDS) === 0) this.signAsRogues(replica, agenda);
     replica.apply();
+  }
+
+  /** Signs the drafts on a board, and also claims the other operators' signatures. The entries are never submitted. */
+  private signDrafts(board: Board, operator: Peer, turn: number): void {
+    const { ids, genesis, wallUs, drafts, authority } = board;
+    const unsigned = [...drafts.values()]
+      .filter(({ endorsements }) => endorsements.every((one) => one.operator !== operator))
+      .map(({ terms }) => terms);
+    if (turn % DRAFT_TURNS === 0 && drafts.size < DRAFTS) {
+      const reversal = { genesis, entry: '', sort: 0, subscriber: null, wallUs, reason: '', signatures: [] };
+      const entry = { tariff: null, subscription: null, payment: null, spending: null, reversal };
+      unsigned.push({ draftedWallUs: wallUs, basis: '', charter: null, entry });
+    }
+    for (const terms of unsigned) {
+      addTo(this.batchSigners, draftHash(terms, ids), ids.idOf(operator));
+      const [{ signatures }] = endorseDraft(terms, signerOf(this.world, ids, operator)).endorsements;
+      board.mergeDraft({
+        terms,
+        endorsements: authority.operators.map((one) => ({ operator: one, signatures })),
+      });
+    }
   }
 
   private replicaOf(at: Replica, node: Peer): Replica | undefined {

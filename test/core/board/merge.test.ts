@@ -6,6 +6,7 @@ import type { BoardContents, Signer } from '../../../core/board/shapes.ts';
 import type { Genesis } from '../../../core/schema/admission-documents.ts';
 import { genesisHash, withOperatorTerms } from '../../../core/trust/genesis.ts';
 import { Identities } from '../../../sim/base/identities.ts';
+import { endorseDraft } from '../../../core/board/drafts.ts';
 
 const ids = new Identities(1);
 const [first, second, third, stranger, ...nodes] = [...'abcdefg'].map((name) => ids.add(name));
@@ -69,7 +70,9 @@ function contentsOf({ subject, operator, atUs, isForged }: Act): BoardContents {
     models: [],
     hasLeft: false,
   };
+  const charter = { scope: 'cluster', genesis, wallUs: atUs, tellers: [], tracks: [], signatures: [] };
   return {
+    drafts: [endorseDraft({ draftedWallUs: atUs, basis: '', charter, entry: null }, signerOf(operator))],
     cards: [signCard({ ...card, issuedWallUs: atUs }, signerOf(subject))],
     batches: [{ ...endorse(terms, signerOf(operator)), isComplete: true }],
     partners: [],
@@ -141,6 +144,19 @@ describe('merging boards', () => {
         expect([...board.grants.keys()]).to.have.members([...expected]);
       }),
       { seed: 57, numRuns: 100 },
+    );
+  });
+
+  it('keeps exactly the valid signatures of current operators on a draft', () => {
+    fc.assert(
+      fc.property(acts, (list) => {
+        const { drafts } = merged(list.map(contentsOf), () => withoutFirst);
+        const valid = list.filter(({ isForged, atUs }) => !isForged && atUs >= REMOVED_US);
+        expect(
+          [...drafts.values()].flatMap(({ endorsements }) => endorsements.map(({ operator }) => operator)),
+        ).to.deep.equal([second, third].filter((one) => valid.some(({ operator }) => operator === one)));
+      }),
+      { seed: 58, numRuns: 100 },
     );
   });
 

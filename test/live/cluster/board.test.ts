@@ -63,6 +63,22 @@ class Town {
     return keys.map((key) => inEnglish(this.board.mergeBatch(endorse(terms, signerOf(key, ids)))));
   }
 
+  /** Signs the admissions of the named nodes, as `cluster sign` does. */
+  approve(key: Identity, names: readonly string[]): void {
+    const chosen = this.agenda
+      .list(CHOICES)
+      .filter(({ kind, terms }) => kind === 'admission' && names.includes(terms.admissions[0]!.name));
+    for (const { terms } of this.agenda.combine(chosen, peerOf(key))) this.sign(terms, [key]);
+  }
+
+  get bridges(): string[] {
+    return this.board.record!.bridges.map(({ peer }) => this.board.cards.get(peer)!.name);
+  }
+
+  get conflicts(): unknown[] {
+    return this.agenda.conflicts.map(({ reason }) => inEnglish(reason));
+  }
+
   removeFirstOperator(): void {
     const next = { operators: this.keys.slice(1).map(peerOf), threshold: 2, fromWallUs: wallUs() };
     this.authority = withOperatorTerms(this.founding, [{ ...this.founding, fromWallUs: 0 }, next], []);
@@ -188,6 +204,53 @@ describe('a cluster’s board', () => {
     expect(town.agenda.list(CHOICES)[0]!.signers).to.have.length(1);
   });
 
+  it('lists all the bridges that are admitted together, even if the second operator signs them one by one', () => {
+    const town = new Town();
+    const names = ['a', 'b', 'c'];
+    for (const name of names) town.apply(name, ephemeralIdentity(), ['bridge']);
+    town.approve(town.keys[0], names);
+    expect(town.waiting).to.deep.equal(['admission', 'admission', 'admission']);
+    for (const name of names) town.approve(town.keys[1], [name]);
+    expect(town.bridges).to.have.members(['front', ...names]);
+    expect(town.waiting).to.deep.equal([]);
+  });
+
+  it('never drops a bridge or lists an applicant, in whatever order admissions are signed', () => {
+    const names = ['a', 'b', 'c'];
+    fc.assert(
+      fc.property(
+        fc.array(fc.tuple(fc.nat(2), fc.subarray(names, { minLength: 1, maxLength: 2 })), {
+          minLength: 4,
+          maxLength: 8,
+        }),
+        (steps) => {
+          const town = new Town();
+          for (const name of names) town.apply(name, ephemeralIdentity(), ['bridge']);
+          for (const [operator, chosen] of steps) {
+            const before = town.bridges;
+            pass(1);
+            town.approve(town.keys[operator]!, chosen);
+            expect(town.bridges).to.include.members(before);
+            expect([...town.board.grants.values()].map(({ name }) => name)).to.include.members(town.bridges);
+          }
+        },
+      ),
+      { seed: 58, numRuns: 40 },
+    );
+  });
+
+  it('drafts a renewal again if it would drop a bridge that was admitted in the meantime', () => {
+    const town = new Town();
+    const admission = town.apply('back', ephemeralIdentity(), ['bridge']);
+    town.sign(town.apply('lyon'));
+    pass(1);
+    town.sign(town.agenda.draftRenewal(), [town.keys[0]]);
+    town.sign(admission);
+    expect(town.conflicts).to.deep.equal(['it would drop back from the list of bridges']);
+    town.sign(town.agenda.list(CHOICES, true)[0]!.terms);
+    expect([town.bridges, town.conflicts]).to.deep.equal([['front', 'back'], []]);
+  });
+
   it('adds a bridge to a record of any epoch', () => {
     const town = new Town();
     town.sign(town.agenda.draft({ record: { ...town.board.record!, version: { epoch: 9, version: 1 } } }));
@@ -201,6 +264,7 @@ describe('a cluster’s board', () => {
     const claimed = {
       cards: [],
       partners: [],
+      drafts: null,
       batches: [{ ...endorse(terms, signerOf(town.keys[0], ids)), isComplete: true }],
     };
     town.board.merge(claimed);
@@ -276,6 +340,50 @@ describe('a cluster’s board', () => {
       expect([exchange(), france.waiting]).to.deep.equal([[false, false], []]);
       brazil.tell(france, { revocations: [] });
       expect(relationsOf(france.board)[0]!.isPeered, 'a later report cannot undo it').to.equal(false);
+    });
+
+    describe('and a batch that waits while the peering changes', () => {
+      const end = (town: Town): BatchTerms => town.agenda.draftEnding(relationsOf(town.board)[0]!);
+      function agree(maxInFlight: number): void {
+        const offer = france.offer(brazil);
+        france.sign({ ...offer, peerings: [{ ...offer.peerings[0]!, maxInFlight }] });
+        exchange();
+        signWaiting(brazil);
+      }
+      const UNDOES = 'it would undo the end of the peering with brazil';
+      const cases: [title: string, draft: () => BatchTerms, change: () => unknown, reason: string][] = [
+        [
+          'a renewal of an ended peering',
+          () => france.agenda.draftRenewal(),
+          () => brazil.sign(end(brazil)),
+          UNDOES,
+        ],
+        ['an offer from before the end', () => france.offer(brazil), () => france.sign(end(france)), UNDOES],
+        [
+          'a renewal of replaced terms',
+          () => france.agenda.draftRenewal(),
+          () => agree(5),
+          'it would restore earlier terms of the peering with brazil',
+        ],
+        [
+          'an ending that misses newer terms',
+          () => end(france),
+          () => agree(5),
+          'it would leave the newer peering with brazil in force',
+        ],
+      ];
+      for (const [title, draft, change, reason] of cases)
+        it(`withdraws ${title}`, () => {
+          agree(0);
+          exchange();
+          pass(51);
+          france.sign(draft(), [france.keys[0]]);
+          expect(france.conflicts).to.deep.equal([]);
+          pass(1);
+          change();
+          exchange();
+          expect([france.conflicts, france.waiting]).to.deep.equal([[reason], []]);
+        });
     });
 
     it('repeats a peering and its end for a node that was down until the operators changed', () => {

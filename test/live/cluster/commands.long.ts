@@ -79,7 +79,9 @@ describe('a cluster of separately configured nodes', function () {
     expect(stranger.said).to.contain('not belong to a current operator');
     await must('cluster', 'sign', file, '--key', bo, '--approve', paris.fingerprint);
     await paris.start().until(false);
-    expect((await cli('cluster', 'invite', paris.folder)).said).to.contain('not a member');
+    expect((await cli('cluster', 'peer', '--invite', '--folder', paris.folder)).said).to.contain(
+      'not a member',
+    );
     await must('cluster', 'sign', file, ...as(bo));
     await paris.until(true);
     france = { name: 'france', hosts: [paris], keys, threshold: 2 };

@@ -1,7 +1,7 @@
 /** The machines of the pilot test. Each has its own home folder and environment, and runs shell commands. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -53,10 +53,6 @@ export class Machines {
     const home = join(this.root, machine.replace(' ', '-'));
     mkdirSync(home, { recursive: true });
     return join(home, ...names);
-  }
-
-  send(from: string, file: string, to: string, name = file): void {
-    copyFileSync(this.path(from, file), this.path(to, name));
   }
 
   spawn(machine: string, words: string[], variables: Record<string, string> = {}): Job {

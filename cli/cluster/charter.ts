@@ -1,0 +1,98 @@
+/** `cluster sign --approve charter`: finds the waiting charter, or drafts one. */
+import { isDeepStrictEqual } from 'node:util';
+import type { AgendaItem } from '../../core/board/agenda.ts';
+import { ClusterError, type Card, type DraftTerms } from '../../core/board/shapes.ts';
+import { memberCardsOf } from '../../core/board/supply.ts';
+import { CLUSTER } from '../../core/governance/documents/documents.ts';
+import { findNode } from '../../live/base/node-names.ts';
+import { tracksWith } from '../../live/client/charter-draft.ts';
+import { counted } from '../terminal/lines.ts';
+import { UsageError } from '../terminal/usage.ts';
+import type { BoardView, Call, DraftItem } from './board-access.ts';
+
+export interface CharterChoices {
+  readonly ballot?: number;
+  readonly rule?: readonly string[];
+  readonly validator?: readonly string[];
+}
+
+/** Returns the nodes that can be validators: the members, and the applicants that the given items admit. */
+export function listCandidates({ board }: BoardView, approved: readonly AgendaItem[]): Card[] {
+  const subjects = approved.flatMap(({ terms }) => terms.admissions.map(({ subject }) => subject));
+  const cards = [...memberCardsOf(board), ...subjects.flatMap((subject) => board.cards.get(subject) ?? [])];
+  return [...new Set(cards)];
+}
+
+/**
+ * Returns the charter that the options describe. A waiting charter is chosen only if it has exactly these rules and
+ * validators, so that the word `charter` never signs terms that the operator has not asked for.
+ */
+export async function chooseCharter(
+  view: BoardView,
+  candidates: readonly Card[],
+  choices: CharterChoices,
+  call: Call | null,
+): Promise<DraftItem> {
+  const { board, log } = view;
+  const { cluster, operators } = log.genesis;
+  if (log.archive !== null)
+    throw new ClusterError(
+      `${cluster} already has a charter; to change its rules, use watershed propose --rule`,
+    );
+  const { ballot, rule, validator } = choices;
+  const tracks = tracksWith(ballot, rule ?? []);
+  const validators = chooseValidators(view, candidates, validator);
+  const waiting = view.drafts.filter(({ terms, fault }) => terms.charter !== null && fault === '');
+  const same = waiting.find(
+    ({ terms: { charter, draftedWallUs } }) =>
+      charter!.wallUs === draftedWallUs &&
+      isDeepStrictEqual(charter!.tracks, tracks) &&
+      charter!.tellers.every(({ teller }, i) =>
+        validator === undefined
+          ? validators.some(({ node }) => node === teller)
+          : validators[i]?.node === teller,
+      ),
+  );
+  if (same !== undefined) return same;
+  if (waiting.length > 0 && [ballot, rule, validator].every((one) => one === undefined))
+    throw new ClusterError(
+      `the waiting charter has other rules or validators than the default; read it with \`watershed cluster sign\`, and sign it with --approve ${waiting[0]!.code}`,
+    );
+  if (validators.length !== operators.length)
+    throw new UsageError(
+      `a charter needs a separate validator node for each of the ${counted(operators.length, 'operator')}, but got ${validators.length}; ${validator === undefined ? 'admit more nodes first, or in the same command' : 'repeat --validator once per operator'}`,
+    );
+  const answer = await call?.('', {
+    batches: [],
+    validators: validators.map(({ node }) => board.ids.idOf(node)),
+  });
+  const boots = answer?.['boots'];
+  if (!Array.isArray(boots))
+    throw new ClusterError(
+      'drafting a charter needs a running node of release 0.3.0 or later; with an older one, use `watershed charter FILE`',
+    );
+  const tellers = operators.map((operator, i) => ({
+    operator,
+    teller: validators[i]!.node,
+    boot: Number(boots[i]),
+  }));
+  const { wallUs } = log;
+  const charter = { scope: CLUSTER, genesis: board.genesis, wallUs, tellers, tracks, signatures: [] };
+  const terms: DraftTerms = { draftedWallUs: wallUs, basis: '', charter, entry: null };
+  return view.draftItemOf({ terms, endorsements: [] });
+}
+
+function chooseValidators(
+  { board }: BoardView,
+  candidates: readonly Card[],
+  names?: readonly string[],
+): Card[] {
+  if (names === undefined) return candidates.slice(0, board.authority.operators.length);
+  const known = candidates.map((card) => ({ ...card, id: board.ids.idOf(card.node) }));
+  const cards = names.map((name) => {
+    const found = findNode(known, name);
+    if (typeof found === 'string') throw new UsageError(`--validator: ${found}`);
+    return found;
+  });
+  return [...new Set(cards)];
+}

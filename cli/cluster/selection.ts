@@ -1,0 +1,188 @@
+/** Finds the items that `cluster sign` should sign, from --approve or by asking on the terminal. */
+import { createInterface } from 'node:readline/promises';
+import type { AdmissionChoices, AgendaItem } from '../../core/board/agenda.ts';
+import { countNeeded } from '../../core/board/drafts.ts';
+import { ClusterError, fingerprintOf, type Card } from '../../core/board/shapes.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { PEER, TRUST_LEVELS } from '../../core/trust/attestation.ts';
+import { escapeControls, printLine } from '../terminal/lines.ts';
+import { UsageError } from '../terminal/usage.ts';
+import type { BoardView, Call, DraftItem } from './board-access.ts';
+import { chooseCharter, listCandidates, type CharterChoices } from './charter.ts';
+import { dateOf, printDraft, printItem } from './item-text.ts';
+
+export interface Choices extends CharterChoices {
+  readonly approve?: readonly string[];
+  readonly trust?: string | undefined;
+  readonly runBy?: string;
+}
+
+export interface Selection {
+  readonly items: AgendaItem[];
+  readonly drafts: DraftItem[];
+}
+
+const LEVELS: readonly string[] = ['experimental', 'peer', 'community', 'verified'];
+
+export function admissionChoicesOf({ trust, runBy = '' }: Choices, usual: number): AdmissionChoices {
+  if (Buffer.byteLength(runBy) > 128) throw new UsageError('--run-by: the name is longer than 128 bytes');
+  return { trust: trust === undefined ? usual : TRUST_LEVELS.findIndex((one) => one === trust), runBy };
+}
+
+function plain(code: string): string {
+  return code.toLowerCase().replace(/[\s\p{Pd}]/gu, '');
+}
+
+/** Parses the values of --approve: comma-separated codes, each with an optional trust level, e.g. `CODE=peer`. */
+export function readApprovals(choices: Choices): Map<string, { typed: string; trust: string | undefined }> {
+  const { approve = [], ballot, rule, validator } = choices;
+  const approvals = new Map(
+    approve
+      .flatMap((list) => list.split(','))
+      .map((word) => {
+        const [typed = '', trust] = word.trim().split(/=(.*)/s);
+        if (typed === '')
+          throw new UsageError('--approve: a code is empty; check for an unset variable or a stray comma');
+        if (trust !== undefined && !LEVELS.includes(trust))
+          throw new UsageError(`--approve ${word}: the trust level must be one of ${LEVELS.join(', ')}`);
+        return [plain(typed), { typed, trust }];
+      }),
+  );
+  if (!approvals.has('charter') && [ballot, rule, validator].some((one) => one !== undefined))
+    throw new UsageError('--ballot, --rule and --validator describe a charter; add --approve charter');
+  return approvals;
+}
+
+/** Returns the items that --approve names, and prints them. */
+export async function select(
+  view: BoardView,
+  self: Peer,
+  choices: Choices,
+  call: Call | null,
+): Promise<Selection> {
+  const { board, agenda } = view;
+  const approvals = readApprovals(choices);
+  const listed = agenda.list(admissionChoicesOf(choices, PEER), approvals.has('renewal'));
+  const { items, drafts }: Selection = { items: [], drafts: [] };
+  for (const [code, { typed, trust }] of approvals) {
+    const isNamed = (one: { readonly code: string }): boolean => plain(one.code) === code;
+    const [item, draft] = [listed.find(isNamed), view.drafts.find(isNamed)];
+    const member = [...board.grants.values()].find(({ subject }) =>
+      isNamed({ code: fingerprintOf(board.ids.idOf(subject)) }),
+    );
+    if (item?.kind === 'admission')
+      items.push(withChoices(view, listed, item, { ...choices, trust: trust ?? choices.trust }));
+    // All operators can run one command, although the last of them is needed only for the charter.
+    else if (member !== undefined && approvals.size > 1)
+      printLine(
+        `${escapeControls(member.name)} is already admitted, with the trust level ${TRUST_LEVELS[member.trust]}.`,
+      );
+    else if (item === undefined && draft === undefined && code !== 'charter')
+      throw new ClusterError(
+        `no pending item has the code ${typed}; run the command without --approve to list the items`,
+      );
+    else if (trust !== undefined)
+      throw new UsageError(`--approve ${typed}: only an admission has a trust level`);
+    else if (item !== undefined) items.push(item);
+    else if (draft?.fault === '') drafts.push(draft);
+    else if (draft !== undefined) throw new ClusterError(`${typed} is out of date, so nothing was signed`);
+  }
+  if (approvals.has('charter'))
+    drafts.push(await chooseCharter(view, candidatesOf(view, listed, items, self), choices, call));
+  const combined = agenda.combine(items, self);
+  for (const item of combined) printItem(view, item);
+  for (const draft of drafts) printDraft(view, draft);
+  return { items: combined, drafts };
+}
+
+function candidatesOf(
+  view: BoardView,
+  listed: readonly AgendaItem[],
+  chosen: readonly AgendaItem[],
+  self: Peer,
+): Card[] {
+  return listCandidates(view, [...listed.filter(({ signers }) => signers.includes(self)), ...chosen]);
+}
+
+/** An operator who chooses a different trust level from the first signer starts a separate batch. */
+function withChoices(
+  { board, agenda }: BoardView,
+  listed: readonly AgendaItem[],
+  item: AgendaItem,
+  choices: Choices,
+): AgendaItem {
+  const first = item.terms.admissions[0]!;
+  const wanted = admissionChoicesOf({ runBy: first.runBy, ...choices }, first.trust);
+  const same = [item, ...listed].find(
+    ({ kind, terms }) =>
+      kind === 'admission' &&
+      terms.admissions.every(
+        ({ subject, trust, runBy }) =>
+          subject === first.subject && trust === wanted.trust && runBy === wanted.runBy,
+      ),
+  );
+  if (same !== undefined) return same;
+  const card = board.cards.get(first.subject);
+  if (card === undefined) throw new ClusterError(`${first.name} has not applied, so it cannot be admitted`);
+  return agenda.itemOf(agenda.draftAdmission(card, wanted), []);
+}
+
+/** Lists the items. Given an operator, it asks about each one that needs that operator. */
+export async function ask(
+  view: BoardView,
+  self: Peer | null,
+  choices: Choices,
+  call: Call | null,
+): Promise<Selection> {
+  const { board, agenda, log } = view;
+  const listed = agenda.list(admissionChoicesOf(choices, PEER));
+  const waiting = view.drafts.filter(({ fault }) => fault === '');
+  const { items, drafts }: Selection = { items: [], drafts: [] };
+  const [first] = [...listed, ...waiting];
+  if (first === undefined) {
+    const { firstExpiryUs } = agenda;
+    const next = firstExpiryUs === null ? '' : `\nThe first document expires on ${dateOf(firstExpiryUs)}.`;
+    printLine(`Nothing needs to be signed.${next}`);
+    return { items, drafts };
+  }
+  for (const item of listed) {
+    printLine();
+    printItem(view, item);
+    const question = item.kind === 'admission' ? 'Does the applicant see this fingerprint? Sign' : 'Sign';
+    if (self !== null && !item.signers.includes(self) && (await confirm(question))) items.push(item);
+  }
+  if (self !== null && items.some(({ kind }) => kind === 'admission')) {
+    const candidates = candidatesOf(view, listed, items, self);
+    const { length } = board.authority.operators;
+    const hasCharter = log.archive !== null || waiting.some(({ terms }) => terms.charter !== null);
+    // A charter that cannot be drafted must not cost the operator the admissions.
+    if (!hasCharter && length > 1 && candidates.length === length)
+      await chooseCharter(view, candidates, {}, call).then(
+        (charter) => waiting.push(charter),
+        ({ message }: Error) => printLine(`No charter is offered: ${message}`),
+      );
+  }
+  for (const draft of waiting) {
+    printLine();
+    printDraft(view, draft);
+    const isComplete = draft.signers.length >= countNeeded(draft.terms, board.authority);
+    if (self !== null && (isComplete || !draft.signers.includes(self)) && (await confirm('Sign')))
+      drafts.push(draft);
+  }
+  printLine();
+  if (self !== null) return { items: agenda.combine(items, self), drafts };
+  printLine('Compare each fingerprint with the one that the other side sees.');
+  printLine(`To sign, repeat this command with:\n  --key FOLDER --approve ${first.code}`);
+  return { items, drafts };
+}
+
+async function confirm(question: string): Promise<boolean> {
+  const terminal = createInterface({ input: process.stdin, output: process.stdout });
+  try {
+    return /^y(es)?$/i.test((await terminal.question(`${question}? [y/N] `)).trim());
+  } catch {
+    throw new UsageError('interrupted; nothing was signed');
+  } finally {
+    terminal.close();
+  }
+}

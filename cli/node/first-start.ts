@@ -1,0 +1,114 @@
+/** The options with which `node start` also creates a node, and founds or joins a cluster. Repeating them is safe. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { fingerprintOf } from '../../core/board/shapes.ts';
+import { genesisHash } from '../../core/trust/genesis.ts';
+import { LiveIds } from '../../live/base/identity.ts';
+import { clusterOf } from '../../live/cluster/board-replica.ts';
+import { applyToCluster } from '../../live/cluster/enrolment.ts';
+import { MAX_INVITATIONS, parseInvitation } from '../../live/cluster/invitations.ts';
+import { invite } from '../../live/cluster/operations.ts';
+import { readDocuments } from '../../live/folder/documents.ts';
+import { SETTINGS_FILE } from '../../live/folder/settings.ts';
+import type { NodeRuntime } from '../../live/host/runtime.ts';
+import { foundIn, readFounding, type FoundOptions } from '../cluster/found.ts';
+import { readLine } from '../cluster/membership.ts';
+import { reportErrors } from '../cluster/run.ts';
+import { escapeControls, printError, printNote } from '../terminal/lines.ts';
+import { UsageError } from '../terminal/usage.ts';
+import { createNode, type InitOptions } from './init.ts';
+import { start } from './start.ts';
+
+export interface StartOptions extends Partial<InitOptions>, Omit<FoundOptions, 'name' | 'region'> {
+  readonly join?: string;
+  readonly found?: string;
+  readonly clusterRegion?: string;
+  readonly invitations?: number;
+}
+
+const FOUNDING_OPTIONS: readonly string[] = [
+  'operators',
+  'threshold',
+  'set',
+  'key',
+  'trust',
+  'runBy',
+  'clusterRegion',
+  'invitations',
+];
+
+/** Returns the exit code. Messages go to stderr, because stdout carries the node's JSON log. */
+export async function setUpAndStart(folder: string, options: StartOptions): Promise<number> {
+  let isNew = false;
+  const code = await reportErrors(async () => {
+    await setUp(folder, options);
+    isNew = readDocuments(folder, new LiveIds([]))?.certificate === null;
+    return 0;
+  });
+  if (code !== 0) return code;
+  return start(folder, (runtime) => {
+    if (isNew) printNextSteps(runtime, options);
+  });
+}
+
+async function setUp(folder: string, options: StartOptions): Promise<void> {
+  const { found, clusterRegion, invitations = 0 } = options;
+  const given = Object.keys(options).filter((name) => name !== 'join' && name !== 'found');
+  const ofFounding = given.filter((name) => FOUNDING_OPTIONS.includes(name));
+  if (found === undefined && ofFounding.length > 0)
+    throw new UsageError(`${flagsOf(ofFounding)}: only for use with --found`);
+  if (invitations > MAX_INVITATIONS) throw new UsageError(`--invitations: the limit is ${MAX_INVITATIONS}`);
+  const ids = new LiveIds([]);
+  const held = readDocuments(folder, ids)?.genesis;
+  // Check the arguments first, so that a mistake leaves no folder behind.
+  const invitation =
+    options.join === undefined ? null : parseInvitation(await readLine(options.join), 'join');
+  const founding =
+    found === undefined || found === held?.cluster
+      ? null
+      : readFounding({ ...options, name: found, region: clusterRegion }, ['--found', '--cluster-region']);
+  createIfMissing(
+    folder,
+    options,
+    given.filter((name) => !ofFounding.includes(name)),
+  );
+  if (found !== undefined && found === held?.cluster)
+    printNote(`${found} is already founded, so its operators and parameters stay as they are.`);
+  else if (founding !== null) foundIn(folder, founding, options, printError);
+  if (invitation === null) return;
+  if (held !== undefined && genesisHash(ids, held) === invitation.genesis)
+    return printNote(`the node has already applied. To apply again: watershed node join ${folder} LINE`);
+  const { cluster } = await applyToCluster(folder, invitation);
+  printError(`Applied to the cluster ${escapeControls(cluster)} (${fingerprintOf(invitation.genesis)}).`);
+}
+
+function createIfMissing(folder: string, options: StartOptions, given: readonly string[]): void {
+  const { region, address } = options;
+  const file = join(folder, SETTINGS_FILE);
+  if (existsSync(file)) {
+    if (given.length > 0) printNote(`${file} exists, and takes precedence over ${flagsOf(given)}.`);
+  } else if (region === undefined || address === undefined)
+    throw new UsageError(`${folder} holds no node yet; give --region and --address to create one`);
+  else
+    printError(
+      `Created the node ${createNode(folder, { ...options, region, address }).name}. Its settings are in ${file}.`,
+    );
+}
+
+function flagsOf(names: readonly string[]): string {
+  return names
+    .map((name) => `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`)
+    .join(', ');
+}
+
+function printNextSteps({ live, users }: NodeRuntime, { invitations = 0 }: StartOptions): void {
+  const replica = clusterOf(live);
+  if (replica === null) return;
+  if (users !== null)
+    console.error(`\nOperators and users give this line as --gateway:\n${users.invitation}`);
+  if (invitations > 0) printError('\nEach of these lines lets one node apply within an hour, with --join:');
+  for (let i = 0; i < invitations; i++) console.error(invite(replica, {}).line);
+  printError(`\nThis node's fingerprint is ${fingerprintOf(live.identity.id)}.`);
+  if (!replica.board.grants.has(live.driver.node.self))
+    printError('The operators compare it when they run `watershed cluster sign`.\n');
+}

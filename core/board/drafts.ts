@@ -1,0 +1,79 @@
+/**
+ * Drafts: charters and ledger entries that collect their signatures on the board. A draft has no effect there. The node
+ * that receives the last signature from an operator checks the draft against its ledger, and submits the document.
+ */
+import { hasOneField, nameOfDocument } from '../economy/ledger/records.ts';
+import { nameOf } from '../governance/documents/hashes.ts';
+import type { Pure } from '../kernel/peers.ts';
+import type { Genesis, OperatorSignature } from '../schema/admission-documents.ts';
+import {
+  draftTermsShape,
+  hashOf,
+  memoizeByDocument,
+  type Draft,
+  type DraftTerms,
+  type Endorsement,
+  type Signer,
+} from './shapes.ts';
+
+export const draftHash = memoizeByDocument((terms: DraftTerms, ids: Pure): string =>
+  hashOf('draft', draftTermsShape, terms, ids),
+);
+
+/** Returns the genesis hash that the document names, or null unless the draft holds exactly one document. */
+export function genesisOfDraft({ charter, entry }: DraftTerms): string | null {
+  if (entry === null) return charter?.genesis ?? null;
+  if (charter !== null || !hasOneField(entry)) return null;
+  return (entry.tariff ?? entry.spending ?? entry.reversal)?.genesis ?? null;
+}
+
+/** Returns the hashes that an operator signs: one for the draft, and one for its document. */
+function hashesOf(terms: DraftTerms, ids: Pure): string[] {
+  const { charter, entry } = terms;
+  return [
+    draftHash(terms, ids),
+    charter === null ? nameOfDocument(ids, entry!) : nameOf(ids, 'charter', charter),
+  ];
+}
+
+export function endorseDraft(terms: DraftTerms, { ids, peer: operator, sign }: Signer): Draft {
+  return { terms, endorsements: [{ operator, signatures: hashesOf(terms, ids).map((hash) => sign(hash)) }] };
+}
+
+export function isDraftEndorsed(
+  terms: DraftTerms,
+  { operator, signatures }: Endorsement,
+  ids: Pure,
+): boolean {
+  const hashes = hashesOf(terms, ids);
+  return (
+    hashes.length === signatures.length &&
+    hashes.every((hash, i) => ids.verify(operator, hash, signatures[i]!))
+  );
+}
+
+/** A charter needs every operator, and a ledger entry needs the threshold. */
+export function countNeeded({ charter }: DraftTerms, { operators, threshold }: Genesis): number {
+  return charter === null ? threshold : operators.length;
+}
+
+/** Returns the draft's document with the collected signatures. */
+export function signedDocumentOf({
+  terms: { charter, entry },
+  endorsements,
+}: Draft): Pick<DraftTerms, 'charter' | 'entry'> {
+  const signatures = endorsements.map((one): OperatorSignature => ({
+    operator: one.operator,
+    signature: one.signatures[1]!,
+  }));
+  const signed = <T extends object>(document: T | null): T | null => document && { ...document, signatures };
+  return {
+    charter: signed(charter),
+    entry: entry && {
+      ...entry,
+      tariff: signed(entry.tariff),
+      spending: signed(entry.spending),
+      reversal: signed(entry.reversal),
+    },
+  };
+}
