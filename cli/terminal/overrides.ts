@@ -9,7 +9,7 @@ export function parseSetOptions(set: readonly string[] = []): Choice[] | null {
 
 export type TypedSetting = Setting & { readonly text: string };
 
-/** Like `choicesOf`, for commands that accept one value for each path. */
+/** Like `parseSetOptions`, for commands that accept one value for each path. */
 export function settingsOf(set?: readonly string[]): TypedSetting[] | null {
   const choices = parseSetOptions(set);
   const many = choices?.find(({ values }) => values.length > 1);

@@ -337,7 +337,7 @@ function isLate(shape: Shape): boolean {
   return shape.tag === 'optional' && shape.isLate;
 }
 
-/** Returns the number of fields to encode. Trailing `late` and `added` fields are omitted if they are null. */
+/** Returns the number of fields to encode. Trailing `trailingField` and `addedField` fields are omitted if they are null. */
 function countWritten(
   { names, shapes }: Extract<Shape, { tag: 'record' }>,
   fields: Record<string, unknown>,

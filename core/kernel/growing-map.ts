@@ -7,7 +7,7 @@ interface Reading {
 }
 
 /**
- * A mostly append-only map of immutable values that supports incremental aggregation with `sumUp`. Replacing or
+ * A mostly append-only map of immutable values that supports incremental aggregation with `aggregateMap`. Replacing or
  * deleting an entry invalidates the cached results. Its digest equals that of a plain Map with the same entries.
  */
 export class GrowingMap<K, V extends object> extends Map<K, V> {

@@ -27,7 +27,7 @@ export type Shape<T = unknown> =
       readonly tag: 'record';
       readonly names: readonly string[];
       readonly shapes: readonly Shape[];
-      /** The number of trailing `added` fields, and the lowest marker byte that signals their presence. */
+      /** The number of trailing `addedField` fields, and the lowest marker byte that signals their presence. */
       readonly added: number;
       readonly widerMark: number;
       readonly of?: T;
@@ -37,7 +37,7 @@ export type Shape<T = unknown> =
   | { readonly tag: 'derived'; readonly of?: T }
   | { readonly tag: 'own'; readonly make: () => Own; readonly of?: T };
 
-/** The value type of a record shape whose `late` or `added` fields K may be omitted. A missing field counts as null. */
+/** The value type of a record shape whose `trailingField` or `addedField` fields K may be omitted. A missing field counts as null. */
 export type WithOptional<T, K extends keyof T> = Readonly<Omit<T, K> & Partial<Pick<T, K>>>;
 
 /** The type of the values of a shape. */

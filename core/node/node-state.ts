@@ -132,7 +132,7 @@ export function prefetchNode({ phase, epoch, wakeAtUs, nextN }: Node): number {
   return phase + epoch + wakeAtUs + nextN;
 }
 
-/** Prefetches the objects that most steps read first; see `touch`. */
+/** Prefetches the objects that most steps read first; see `prefetchNode`. */
 export function readAhead({ config, presence, compute }: Node): number {
   const { nextBeatUs, said } = presence;
   const beats = nextBeatUs + config.indexNodes.length + (said?.load.running ?? 0);

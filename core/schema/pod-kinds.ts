@@ -33,7 +33,7 @@ export const POD_LAW = REPLICATE * 32 + 19;
 export const POD_LAW_KEPT = REPLICATE * 32 + 20;
 export const POD_KEY_COPY = REPLICATE * 32 + 23;
 
-/** The requests that users send through a gateway (POD_REQUESTS), and the messages among members (AMONG_HOSTS). */
+/** The requests that users send through a gateway (POD_REQUESTS), and the messages among members (HOST_TO_HOST_KINDS). */
 export const POD_REQUESTS: readonly number[] = [POD_WRITE, POD_READ, POD_DELETE, POD_RULE, POD_CONSENT];
 export const HOST_TO_HOST_KINDS: readonly number[] = [
   ...[

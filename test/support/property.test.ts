@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { checkProperty } from './property.ts';
 
-describe('checkLaw', () => {
+describe('checkProperty', () => {
   const cases = fc.integer({ min: 0, max: 9 });
 
   it('passes when the property holds and most cases meet its premise', () => {

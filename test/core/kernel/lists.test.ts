@@ -6,7 +6,7 @@ import { itProperty } from '../../support/property.ts';
 
 describe('optimised list functions', () => {
   itProperty(
-    'sortFew orders as the built-in sort does, equal items included',
+    'sortShortList orders as the built-in sort does, equal items included',
     fc.array(fc.nat(4), { maxLength: 12, size: 'max' }),
     (keys) => {
       const places = [...keys.keys()];

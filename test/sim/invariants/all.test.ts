@@ -1,5 +1,4 @@
 import { readdirSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { expect } from 'chai';
 import { createInvariants, INVARIANTS } from '../../../sim/invariants/all.ts';
 import { ASSERTED_NAMES } from '../../../sim/invariants/support/asserted.ts';
@@ -23,7 +22,7 @@ saying.violate = function (this: Invariant & Saying, ...said) {
 // Import the other invariant tests so that they run before the ones below, whichever files were selected. The
 // query string bypasses the module cache. `npm test` runs them only through this import.
 for (const file of readdirSync(new URL('.', import.meta.url), { recursive: true, encoding: 'utf8' }).sort())
-  if (file.endsWith('.test.ts') && dirname(file) !== '.')
+  if (file.endsWith('.test.ts') && file !== 'all.test.ts')
     await import(new URL(`${file}?sighted`, import.meta.url).href);
 
 /** The mutation suite tests the assertions, because only a bug in the core can make them fail. */

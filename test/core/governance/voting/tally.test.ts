@@ -47,7 +47,7 @@ describe('counting ballots', () => {
       expect(outcome(POLICY, 6, yes(1, 2))).to.equal('passed');
     });
 
-    it('R8.2-1: findNeeded predicts the quorum and the required yes votes', () => {
+    it('R8.2-1: findVotesNeeded predicts the quorum and the required yes votes', () => {
       const sloping = trackOf({
         quorumPpm: 400_000,
         passPpm: 500_001,
