@@ -17,6 +17,9 @@ const LIMITS: SeedLimits = { stepMs: STEP_CPU_MS, memoryMiB: 2_048 };
 /** Size of V8's young generation. Each minor GC copies the whole world, and at this size most runs need none. */
 const YOUNG_MIB = 192;
 
+/** `cli/bundle-seeds.ts` builds the bundle. */
+const WORKER = import.meta.url.endsWith('.ts') ? './pool-worker.ts' : './pool-worker.bundle.js';
+
 const LOOK_MS = 100;
 
 export interface SeedTask {
@@ -61,11 +64,10 @@ export function openSeedPool(
   jobs: number,
   scenario: ResolvedScenario | null = null,
   { memoryMiB }: SeedLimits = LIMITS,
+  filename: string = fileURLToPath(new URL(WORKER, import.meta.url)),
 ): Piscina {
-  // cli/bundle-seeds.ts builds the bundle.
-  const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'bundle.js';
   return openThreads({
-    filename: fileURLToPath(new URL(`./pool-worker.${extension}`, import.meta.url)),
+    filename,
     minThreads: scenario === null ? 0 : jobs,
     maxThreads: jobs,
     idleTimeout: IDLE_MS,

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { readHouse, ROOT } from '../teeth/house.ts';
+import { readSource, ROOT } from '../support/repository.ts';
 
 /** The parts of the checkout that the examples need. */
 const COPIED = ['index.ts', 'core', 'formats', 'sim', 'live', 'viz', 'test', 'package.json', 'tsconfig.json'];
@@ -25,7 +25,7 @@ describe('docs/internals/extending.md', function () {
 
   it('has examples that type-check and pass their tests', () => {
     const written: string[] = [];
-    for (const [, language, text] of readHouse('docs/internals/extending.md').matchAll(
+    for (const [, language, text] of readSource('docs/internals/extending.md').matchAll(
       /^```(ts|diff)\n([^]*?)^```$/gm,
     )) {
       if (language === 'ts') {

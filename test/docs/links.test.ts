@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path/posix';
-import { readHouse, ROOT } from '../teeth/house.ts';
+import { readSource, ROOT } from '../support/repository.ts';
 
 const FOLDERS = ['.', 'docs', 'scenarios', 'bench', 'test/spec'];
 const SOURCE = /`((?:core|formats|sim|live|viz|cli|test|bench|docs|scenarios)\/[\w./-]+)`/g;
@@ -26,7 +26,7 @@ const pages = FOLDERS.flatMap((folder) =>
     .filter((name) => name.endsWith('.md'))
     .map((name) => join(folder, name)),
 );
-const textOf = (page: string): string => readHouse(page).replace(/^```[^]*?^```$/gm, '');
+const textOf = (page: string): string => readSource(page).replace(/^```[^]*?^```$/gm, '');
 
 /** Relative links, each with its target file and heading. */
 const links = pages.flatMap((page) =>
@@ -80,7 +80,7 @@ describe('documentation pages', () => {
   });
 
   it('link only to pages that the published package includes', () => {
-    const { files } = JSON.parse(readHouse('package.json')) as { files: string[] };
+    const { files } = JSON.parse(readSource('package.json')) as { files: string[] };
     const isPacked = (path: string): boolean =>
       files.some((packed) => path === packed || path.startsWith(`${packed}/`));
     const broken = links.filter(({ page, to }) => isPacked(page) && /\.(md|png)$/.test(to) && !isPacked(to));
