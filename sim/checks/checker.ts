@@ -38,6 +38,7 @@ import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
 import { isSuspended } from './suspensions.ts';
 import { createExtensionInvariants } from './extension-invariants.ts';
+import { sampleAttestations } from '../invariants/support/void-attestations.ts';
 
 /**
  * The result of a run:
@@ -168,6 +169,7 @@ export class Checker implements Watcher {
   /** Runs the periodic checks. Call it once per simulated second. */
   onTick(world: World): void {
     sampleHealth(world);
+    sampleAttestations(world);
     this.dispatch.tick(this.judges, world);
     this.goals.onTick(world);
     this.calm.onTick(world);

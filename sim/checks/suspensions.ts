@@ -17,12 +17,9 @@ export function withChecks(scenario: ResolvedScenario, checks: Checks): Resolved
   return { ...scenario, expectations };
 }
 
-/**
- * Returns which invariants a run checks. A run with demotions checks only guarantees, because the internal checks
- * predict each node's behaviour from the trust levels in the scenario.
- */
-export function checksOf({ expectations, orders = [] }: ResolvedScenario): Checks {
-  return expectations.checks ?? (orders.some(({ kind }) => kind === 'demote') ? 'guarantees' : 'all');
+/** Returns which invariants a run checks. */
+export function checksOf({ expectations }: ResolvedScenario): Checks {
+  return expectations.checks ?? 'all';
 }
 
 /** Returns true if a run skips an invariant. */

@@ -9,6 +9,7 @@ import type { World } from '../../world/world.ts';
 import { DEAD, isAlive, isDraining, LEFT } from '../support/node-conditions.ts';
 import { InternalCheck } from '../support/invariant.ts';
 import { NOT_READY } from '../support/constants.ts';
+import { wasDemoted } from '../trust/attested-trust.ts';
 
 /** Slack for timing checks. Faults are observed only once a second, and a node runs late for a while after a fault. */
 const LATE_US = 1_100_000;
@@ -158,6 +159,8 @@ export class LookupCacheCheck extends InternalCheck {
     const now = indexNodesOf(node);
     const { all, asked } = round ?? { all: now, asked: [] as Peer[] };
     const isSame = all.length === now.length && all.every((peer, i) => peer === now[i]);
+    // Revoking an index node removes it from the rotation, which shifts the turns of the others.
+    if (all.some((peer) => wasDemoted(world, world.machines[peer]))) return;
     const unasked = all.find((peer) => !asked.includes(peer));
     // While a node has a cached result, it may skip index nodes that timed out. The result may expire just afterwards.
     if (isSame && unasked !== undefined && ageUs > 2 * recallUs)

@@ -9,6 +9,7 @@ import { hasFixedTrust, trustOf } from '../trust/attested-trust.ts';
 import { acceptsFrom, ownPeerOf, versionListed } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered } from '../support/invariant.ts';
 import { COMMUNITY } from '../support/constants.ts';
+import { hadAdversary } from '../support/exemptions.ts';
 
 /** Maximum numbers of compute nodes and bridges in one lookup result. */
 const MOST_NODES = 32;
@@ -226,11 +227,9 @@ export class LookupResultsCheck extends InternalCheck {
 }
 
 /** Returns true if the index node has a peer's attestations, either directly or from honest index nodes. */
-function isAttested({ scenario }: World, { announced }: Hearing, peer: number): boolean {
-  return (
-    announced.has(peer) ||
-    scenario.malice?.some(({ as }) => as === 'equivocating-index' || as === 'document-forger') !== true
-  );
+function isAttested(world: World, { announced }: Hearing, peer: number): boolean {
+  const isNeighbour = ({ cluster }: Machine): boolean => cluster === world.machines[peer].cluster;
+  return announced.has(peer) || !hadAdversary(world, isNeighbour, ['equivocating-index', 'document-forger']);
 }
 
 /** Describes what is wrong with a candidate, or returns null. */

@@ -4,6 +4,7 @@ import { MANIFEST, type Announcement } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { losesSyncedWrites, Guarantee } from '../support/invariant.ts';
+import { hadNodeFault } from '../support/exemptions.ts';
 
 /** Epochs have a resolution of one second. */
 const EPOCH_US = 1_000_000;
@@ -57,9 +58,7 @@ export class ManifestAuthenticityCheck extends Guarantee {
       return;
     }
     this.last[index] = { life: lives, atUs: world.nowUs, version };
-    const isClockTrue = !world.scenario.faults.some(
-      (fault) => fault.kind === 'clock' && fault.nodes.includes(spec.name),
-    );
+    const isClockTrue = !hadNodeFault(world, spec.name, ['clock']);
     if (last === undefined || adversary !== null || !isClockTrue || losesSyncedWrites(world, spec.name))
       return;
     // A node with an empty disk takes its epoch from the wall clock, so two disk losses within a second share an epoch.

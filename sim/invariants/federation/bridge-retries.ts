@@ -6,7 +6,9 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered, labelOf } from '../support/invariant.ts';
-import { NO_ELIGIBLE_NODE } from '../support/constants.ts';
+import { PEER, NO_ELIGIBLE_NODE } from '../support/constants.ts';
+import { wasDemoted } from '../trust/attested-trust.ts';
+import { hadAdversary } from '../support/exemptions.ts';
 
 /** `NOBODY` lists the error codes that mean there was no node to call. `NOBODY_ASKED` adds those that a called node returns. */
 const NOBODY: readonly number[] = [1, NO_ELIGIBLE_NODE, 5];
@@ -165,7 +167,15 @@ function findUnasked(
       lastHeardUs > 0 &&
       monoUs - lastHeardUs < sessionSilentUs &&
       models.includes(want.model) &&
+      (want.minTrust < PEER || !mayCountAsDemoted(world, world.machines[peer])) &&
       isCovered(region, want.allowedRegions),
   );
   return open?.peer ?? null;
+}
+
+/** Other clusters cannot verify demotions, so they believe any bridge that reports one in its own cluster (R8.1-5). */
+function mayCountAsDemoted(world: World, bridge: Machine): boolean {
+  const isReporter = ({ cluster, node }: Machine): boolean =>
+    cluster === bridge.cluster && node.bridge !== null;
+  return wasDemoted(world, bridge) || hadAdversary(world, isReporter, ['document-forger']);
 }

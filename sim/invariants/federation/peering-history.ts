@@ -4,6 +4,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { SignedPeering } from '../../base/peerings.ts';
 import type { World } from '../../world/world.ts';
 import { SKEW_US } from '../support/constants.ts';
+import { hadNodeFault } from '../support/exemptions.ts';
 
 /** A request that crossed under a valid peering may run until its deadline, at most 60 s later. */
 const LONGEST_REQUEST_US = 60_000_000;
@@ -34,7 +35,7 @@ export class KnownPeerings {
 
   /** Returns true if the bridge's cluster may still run `model` for cluster `to`. */
   isExported(world: World, bridge: Machine, to: string, model: string): boolean {
-    const slackUs = world.scenario.faults.some(({ kind }) => kind === 'clock') ? SKEW_US : 0;
+    const slackUs = hadNodeFault(world, bridge.spec.name, ['clock']) ? SKEW_US : 0;
     const own = bridge.spec.cluster;
     const told = (this.told.get(`${bridge.index} ${to}`) ?? []).filter(
       ({ life, atUs }) => life === bridge.lives && world.nowUs >= atUs + LONGEST_REQUEST_US + slackUs,

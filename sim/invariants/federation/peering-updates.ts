@@ -7,6 +7,7 @@ import type { World } from '../../world/world.ts';
 import { acceptsFrom, READY } from '../support/node-conditions.ts';
 import { InternalCheck } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
+import { hadAdversary } from '../support/exemptions.ts';
 
 /** Checks that bridges apply and pass on changes to peerings and export lists (R5.2-4). */
 export class PeeringUpdatesCheck extends InternalCheck {
@@ -180,7 +181,12 @@ export class PeeringUpdatesCheck extends InternalCheck {
     const isKnown = [...directory.entries.values()].some(({ record }) => record.genesis.cluster === other);
     const isFull = agreements.held.size >= machine.node.config.parameters.maxPeerings;
     // Adversaries may exhaust the bridge's budget for signature verification.
-    if (!isKnown || isFull || world.adversaries.length > 0) return;
+    if (
+      !isKnown ||
+      isFull ||
+      hadAdversary(world, () => true, ['record-forger', 'peering-forger', 'document-forger'])
+    )
+      return;
     // A bridge whose owner supplies its documents takes peerings from no other source.
     if (machine.node.config.hasSuppliedDocuments === true) return;
     const held = heldWith(machine, other);

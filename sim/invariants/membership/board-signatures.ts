@@ -8,6 +8,7 @@ import type { World } from '../../world/world.ts';
 import { SKEW_US } from '../support/constants.ts';
 import { Guarantee } from '../support/invariant.ts';
 import { worldPeerOf } from '../support/node-conditions.ts';
+import { hadNodeFault } from '../support/exemptions.ts';
 
 const DOCUMENTS = kindOf('ANNOUNCE', 23);
 /** A busy node may apply a change of operators this much late. */
@@ -110,11 +111,7 @@ function isQuorum({ operators, threshold }: Term, signers: ReadonlySet<string> |
 /** Returns the terms that the node may regard as current. After a clock jump, it may be early or late by the skew. */
 function currentTerms(world: World, machine: Machine): Term[] {
   const { wallUs } = world.stepper.clockOf(machine);
-  const skewUs = world.scenario.faults.some(
-    (one) => one.kind === 'clock' && one.nodes.includes(machine.spec.name),
-  )
-    ? SKEW_US
-    : 0;
+  const skewUs = hadNodeFault(world, machine.spec.name, ['clock']) ? SKEW_US : 0;
   const terms = [termAt(world, machine, wallUs + skewUs)];
   while (terms[0].sinceWallUs > wallUs - skewUs - LATE_US)
     terms.unshift(termAt(world, machine, terms[0].sinceWallUs - 1));

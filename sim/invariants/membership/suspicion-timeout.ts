@@ -6,6 +6,7 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
 import { ALIVE, isHonest, parameterRangesOf } from '../support/node-conditions.ts';
 import { InternalCheck } from '../support/invariant.ts';
+import { hadAdversary } from '../support/exemptions.ts';
 
 /** The core truncates logarithms to thousandths and times to milliseconds. */
 const ROUNDING_US = 30_000;
@@ -103,7 +104,7 @@ export class SuspicionTimeoutCheck extends InternalCheck {
       (accuser) => !this.accusations.has(accuser * world.machines.length + chosen),
     );
     // An adversary may forge accusations by other nodes.
-    if (silent !== undefined && world.machines.every((machine) => machine.adversary === null))
+    if (silent !== undefined && !hadAdversary(world, (one) => one.spec.cluster === spec.cluster))
       this.violate(world, `${accused} citing ${world.machines[silent].spec.name}, which made no accusation`);
     const [{ buddy, probeTimeoutUs }] = parameterRangesOf(world);
     const { sinceUs, fewest, most, toldUs } = suspicion;

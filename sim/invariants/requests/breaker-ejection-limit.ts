@@ -86,7 +86,8 @@ export class BreakerEjectionLimitCheck extends InternalCheck {
     const earlier = choice.asked.slice(0, -1);
     const pool = choice.candidates.filter(
       (candidate) =>
-        !earlier.includes(candidate.peer) && isEligible(world, request, candidate, choice.isProtected),
+        !earlier.includes(candidate.peer) &&
+        isEligible(world, world.machines[from], request, candidate, choice.isProtected),
     );
     choice.candidates = null;
     const ejected = pool.filter(({ peer }) => passedOver.includes(peer) && !before.includes(peer)).length;

@@ -159,7 +159,9 @@ export class BreakerTransitionsCheck extends InternalCheck {
       const isThere = (peer: number): boolean => earlier.length === 0 || !isGone(world, machine, peer);
       const pool = search.candidates.filter(
         (one: kinds.Candidate) =>
-          !earlier.includes(one.peer) && isThere(one.peer) && isEligible(world, request, one, mayDisplace),
+          !earlier.includes(one.peer) &&
+          isThere(one.peer) &&
+          isEligible(world, machine, request, one, mayDisplace),
       );
       if (!pool.some(({ peer }) => peer === to)) return;
       const out = pool.filter(({ peer }) => (targets.get(peer)?.ejectedUntilUs ?? 0) > monoUs).length;

@@ -19,6 +19,7 @@ import {
   TRUST_TOO_LOW,
 } from '../support/constants.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
+import { hadAdversary } from '../support/exemptions.ts';
 
 /** Maps the reasons for skipping candidates to error codes. The first row that matches decides. */
 const BY_REASON: readonly (readonly [code: number, reasons: readonly number[]])[] = [
@@ -179,14 +180,10 @@ function faultToUser(world: World, { want }: UserRequest, gateway: number, refus
 }
 
 /** Members believe the trust levels that index nodes report to them, so a forging index node can lower any of them. */
-function hasForgingIndex({ machines, scenario }: World, cluster: number): boolean {
-  const forgers = (scenario.malice ?? []).filter(({ as }) => as === 'document-forger');
-  return machines.some(
-    (one) =>
-      one.cluster === cluster &&
-      one.spec.types.includes('index') &&
-      forgers.some(({ node }) => node === one.spec.name),
-  );
+function hasForgingIndex(world: World, cluster: number): boolean {
+  return hadAdversary(world, (one) => one.cluster === cluster && one.spec.types.includes('index'), [
+    'document-forger',
+  ]);
 }
 
 /** Describes what is wrong with a compute node's rejection, or returns null. */

@@ -60,7 +60,8 @@ export class LoadBalancingCheck extends InternalCheck {
         searcher!,
         search,
         (one) =>
-          isEligible(world, request, one, mayDisplace) && (isFirst || !isGone(world, machine, one.peer)),
+          isEligible(world, machine, request, one, mayDisplace) &&
+          (isFirst || !isGone(world, machine, one.peer)),
       );
       if (waits?.has(to) === true && waits.size > 1) this.count(world, rankOf(waits, to));
       return;

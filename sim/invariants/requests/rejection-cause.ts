@@ -6,6 +6,7 @@ import type { Machine } from '../../world/machine.ts';
 import { DEAD, LEFT, ownPeerOf } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered, labelOf, trustFor } from '../support/invariant.ts';
 import { NOT_READY, UNKNOWN_MODEL } from '../support/constants.ts';
+import { ceilingKnownTo, wasDemoted } from '../trust/attested-trust.ts';
 
 /** Errors for having no node: NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, CLUSTER_UNREACHABLE, TRUST_TOO_LOW. */
 const NOBODY_CODES: readonly number[] = [1, 2, 3, 5, 6];
@@ -167,7 +168,7 @@ export class RejectionCauseCheck extends InternalCheck {
     const { inFlight, targets } = node.bridge.inward;
     const free = hearing.candidates.find(
       (one) =>
-        isEligible(world, request, one) &&
+        isEligible(world, world.machines[from], request, one) &&
         Math.max(inFlight.get(one.peer) ?? 0, one.load.running + one.load.queued) < one.load.slots &&
         (targets.get(one.peer)?.ejections ?? 0) === 0,
     );
@@ -201,7 +202,9 @@ export class RejectionCauseCheck extends InternalCheck {
     const isNewBridge = (peer: number): boolean =>
       tried.filter((one) => one === peer).length === Number(declined.includes(peer)) &&
       this.mayAsk(world, world.machines[from], hearing, peer);
-    const node = found.candidates.find((one) => isNew(one.peer) && isEligible(world, request, one))?.peer;
+    const node = found.candidates.find(
+      (one) => isNew(one.peer) && isEligible(world, world.machines[from], request, one),
+    )?.peer;
     const other = node ?? (to === request.user ? found.bridges.find(isNewBridge) : undefined);
     if (other === undefined) return;
     if (tried.length > 0 && this.countRetried(world, from, hearing) >= retryBudgetLeast) return;
@@ -221,10 +224,15 @@ export class RejectionCauseCheck extends InternalCheck {
     ).length;
   }
 
-  /** Returns false if the peer is known to be gone, or if it timed out or was declared dead after the index lookup. */
+  /** Returns false if the peer is gone or demoted, or if it timed out or was declared dead after the index lookup. */
   private mayAsk(world: World, machine: Machine, { foundUs, silent }: RoutingState, peer: number): boolean {
     const deathUs = this.deathsUs.get(peer * world.machines.length + machine.peer) ?? -1;
-    return deathUs < foundUs && !silent.has(peer) && !isGone(world, machine, peer);
+    return (
+      deathUs < foundUs &&
+      !silent.has(peer) &&
+      !isGone(world, machine, peer) &&
+      !wasDemoted(world, world.machines[peer])
+    );
   }
 
   private checkNeglect(
@@ -238,7 +246,9 @@ export class RejectionCauseCheck extends InternalCheck {
     this.checked++;
     if (hearing.asked > 0) return;
     const eligible = hearing.candidates.find(
-      (one) => isEligible(world, request, one) && this.mayAsk(world, world.machines[from], hearing, one.peer),
+      (one) =>
+        isEligible(world, world.machines[from], request, one) &&
+        this.mayAsk(world, world.machines[from], hearing, one.peer),
     );
     if (eligible === undefined) return;
     this.violate(
@@ -297,6 +307,7 @@ export function isGone(world: World, machine: Machine, peer: number): boolean {
 /** Applies the hard routing filters to a candidate (R3-4). `mayDisplace`: the request may displace queued ones. */
 export function isEligible(
   world: World,
+  router: Machine,
   { want }: UserRequest,
   candidate: kinds.Candidate,
   mayDisplace = false,
@@ -306,7 +317,7 @@ export function isEligible(
   return (
     model !== undefined &&
     isCovered(region, want.allowedRegions) &&
-    trust >= trustFor(want) &&
+    Math.min(trust, ceilingKnownTo(world, router, candidate.peer)) >= trustFor(want) &&
     gpuMemoryBytes >= model.requiredMemoryBytes &&
     isOffered &&
     !load.draining &&

@@ -1,12 +1,14 @@
 import type { Vouch } from '../../../core/schema/standing-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { COMMUNITY } from '../support/constants.ts';
+import { VERIFIED, COMMUNITY } from '../support/constants.ts';
+import { mayLackAttestations } from '../support/void-attestations.ts';
+import { ownPeerOf } from '../support/node-conditions.ts';
 
 /** For each world: the nodes involved in vouches or audits. Null if any node may be. */
 const spokenFor = new WeakMap<World, ReadonlySet<string> | null>();
 
-/** Returns true if a node's trust level is just its attested one: it neither gives nor receives vouches, and has no audit. */
+/** Returns true if a node's trust level is just its attested one: it has no part in a vouch, an audit or a demotion. */
 export function hasFixedTrust(world: World, peer: number): boolean {
   let spoken = spokenFor.get(world);
   if (spoken === undefined) {
@@ -23,16 +25,8 @@ export function hasFixedTrust(world: World, peer: number): boolean {
   return (
     spoken !== null &&
     !spoken.has(world.machines[peer].spec.name) &&
+    !wasDemoted(world, world.machines[peer]) &&
     !mayLackAttestations(world, world.machines[peer])
-  );
-}
-
-/** With boards, the operators attest. After the removal of one, a node's attestations may be void until their renewal. */
-function mayLackAttestations({ boards, scenario, nowUs }: World, { cluster }: Machine): boolean {
-  if (boards === null) return false;
-  const { proposals = [] } = scenario.clusters[cluster].governance ?? {};
-  return proposals.some(
-    ({ atUs, changes }) => atUs <= nowUs && changes.some(({ what }) => what === 'remove-operator'),
   );
 }
 
@@ -56,9 +50,15 @@ export function trustOf({ machines }: World, peer: number): number {
 /** Returns the trust level that a node must assume for itself: a valid level from an index node, or else the attested level. */
 export function ownLevelOf(world: World, machine: Machine): number {
   const { toldLevel, toldUntilUs } = machine.node.presence;
+  const ceiling = ceilingKnownTo(world, machine, machine.peer);
   if (world.stepper.clockOf(machine).monoUs >= toldUntilUs)
-    return isAttested(world, machine) ? trustOf(world, machine.peer) : 1;
-  return Math.min(Math.max(1, machine.spec.claimedTrust), toldLevel);
+    return isAttested(world, machine) ? Math.min(trustOf(world, machine.peer), ceiling) : 1;
+  return Math.min(Math.max(1, machine.spec.claimedTrust), toldLevel, ceiling);
+}
+
+/** Returns the highest level that the demotions known to a node allow a peer. */
+export function ceilingKnownTo(world: World, machine: Machine, peer: number): number {
+  return machine.node.config.ruled?.get(ownPeerOf(world, machine, peer))?.ceiling ?? VERIFIED;
 }
 
 /** Returns the node's latest due vouch for each subject, or none if its level is too low to vouch. */

@@ -13,7 +13,7 @@ import type { LevelReport } from '../../../core/schema/standing-documents.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { latestVouchesOf } from './attested-trust.ts';
+import { ceilingKnownTo, wasDemoted, latestVouchesOf } from './attested-trust.ts';
 import { isHonest, acceptsFrom } from '../support/node-conditions.ts';
 import { InternalCheck } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
@@ -93,7 +93,7 @@ export class LevelAssignmentCheck extends InternalCheck {
         names(to, 'a level or validity period that differs from its records');
     } else
       for (const { peer, trust } of (body as Found).candidates)
-        if (trust !== worthOf(world, index, peer, wallUs))
+        if (trust !== Math.min(worthOf(world, index, peer, wallUs), ceilingKnownTo(world, machine, peer)))
           names(peer, `trust level ${trust}, which differs from its records`);
   }
 
@@ -113,7 +113,7 @@ export class LevelAssignmentCheck extends InternalCheck {
     const { wallUs } = world.stepper.clockOf(machine);
     const toldUs = this.toldIn(book);
     const judge = (peer: number): void => {
-      if (!index.directory.has(peer)) {
+      if (!index.directory.has(peer) || wasDemoted(world, world.machines[peer])) {
         toldUs.delete(peer);
         return;
       }
@@ -166,7 +166,8 @@ function worthOf(world: World, index: Index, peer: number, wallUs: number): numb
 }
 
 /** Computes a node's level by the steps of R8.1-3. */
-function levelOf(world: World, { node }: Machine, peer: number, wallUs: number): number {
+function levelOf(world: World, machine: Machine, peer: number, wallUs: number): number {
+  const { node } = machine;
   const { book, evidence } = node.index!;
   const { speakers, conduct } = book!;
   const rules = node.config.parameters;
@@ -182,7 +183,8 @@ function levelOf(world: World, { node }: Machine, peer: number, wallUs: number):
     const vouch = vouches.find(({ subject }) => subject === peer);
     const { attestedTrust, runBy = '' } = world.machines[voucher].spec;
     if (vouch === undefined || !holds(vouch) || voucher === peer) continue;
-    if (attestedTrust < COMMUNITY || isGuilty(voucher)) continue;
+    if (Math.min(attestedTrust, ceilingKnownTo(world, machine, voucher)) < COMMUNITY || isGuilty(voucher))
+      continue;
     if (vouch.level >= PEER) backers++;
     if (vouch.level >= COMMUNITY) organisations.push(runBy);
   }

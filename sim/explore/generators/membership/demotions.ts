@@ -6,7 +6,7 @@ import { randomStream } from '../base/random-streams.ts';
 const LONGEST_US = 20 * SECOND_US;
 const VERIFIED = 4;
 
-/** Temporarily demotes up to three nodes. Only an eighth of the seeds do this, because such a run skips internal checks. */
+/** In an eighth of the seeds, temporarily demotes up to three nodes. */
 export function drawDemotions(
   { nodes }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,

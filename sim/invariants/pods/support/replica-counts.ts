@@ -5,7 +5,7 @@
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { hasFixedTrust, trustOf } from '../../trust/attested-trust.ts';
+import { ceilingKnownTo, wasDemoted, hasFixedTrust, trustOf } from '../../trust/attested-trust.ts';
 import { acceptsFrom, ownPeerOf, parameterRangesOf } from '../../support/node-conditions.ts';
 import { isCovered, OK } from '../../support/invariant.ts';
 import { copyOn, isSameDot } from './record-order.ts';
@@ -126,7 +126,8 @@ export function findEligibleHosts(
       peerHost.isQuarantined !== true &&
       peerHost.heardUs > sinceUs &&
       allows(policy, peerHost.region) &&
-      (adversary === null || peerHost.trust >= COMMUNITY);
+      ceilingKnownTo(world, machine, peer) >= COMMUNITY &&
+      ((adversary === null && !wasDemoted(world, other)) || peerHost.trust >= COMMUNITY);
     return isThere && isFit && isKnown && !mayFillUp(world, other);
   });
 }

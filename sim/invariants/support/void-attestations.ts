@@ -1,0 +1,38 @@
+/** With boards, operators attest. Removing them voids the attestations of the nodes that no other operator has attested. */
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { lastFaultUs } from './node-conditions.ts';
+
+/** The fault-free time in which a renewed attestation replaces the old one in every directory and cache. */
+const SPREAD_US = 60_000_000;
+
+/** When each node last depended on operators whose removal is proposed in this run. */
+const dependedUs = new WeakMap<Machine, number>();
+
+/** The checker calls this on every tick. */
+export function sampleAttestations(world: World): void {
+  if (world.boards === null) return;
+  for (const machine of world.machines)
+    if (dependsOnRemoved(world, machine)) dependedUs.set(machine, world.nowUs);
+}
+
+/** Returns true from a proposal that would void all of a node's attestations until their renewal has spread. */
+export function mayLackAttestations(world: World, machine: Machine): boolean {
+  if (world.boards === null || proposedRemovals(world, machine, world.nowUs).length === 0) return false;
+  const lastUs = dependsOnRemoved(world, machine) ? world.nowUs : dependedUs.get(machine);
+  return lastUs !== undefined && world.nowUs < Math.max(lastUs, lastFaultUs(world)) + SPREAD_US;
+}
+
+function dependsOnRemoved(world: World, machine: Machine): boolean {
+  const { given, config } = machine.node;
+  const removed = proposedRemovals(world, machine, Infinity);
+  const staying = given.genesis.operators.filter((_, i) => !removed.includes(i + 1));
+  return !config.attestations.some(({ issuer }) => staying.includes(issuer));
+}
+
+/** Returns the numbers, from 1, of the cluster's operators whose removal is proposed by the given time. */
+function proposedRemovals({ scenario }: World, { cluster }: Machine, byUs: number): number[] {
+  return (scenario.clusters[cluster].governance?.proposals ?? [])
+    .flatMap(({ atUs, changes }) => (atUs <= byUs ? changes : []))
+    .flatMap(({ what, operator }) => (what === 'remove-operator' ? (operator ?? []) : []));
+}
