@@ -1,0 +1,138 @@
+import { expect } from 'chai';
+import fc from 'fast-check';
+import { DOCUMENTS } from '../../../core/documents/documents.ts';
+import { nameOf } from '../../../core/economy/ledger/names.ts';
+import { USES_PUSH } from '../../../core/economy/usage/replication.ts';
+import { HOUR_US } from '../../../core/kernel/time.ts';
+import type { Left } from '../../../core/membership/affiliation-bodies.ts';
+import { sharersOf } from '../../../core/pods/base/placement.ts';
+import { ruleOf } from '../../../core/pods/base/state.ts';
+import { hasLease } from '../../../core/pods/metadata/lease.ts';
+import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';
+import { CLAIMS, CLAIMS_HELD, LEAVE, LEFT } from '../../../core/schema/kinds.ts';
+import type { CodedReason } from '../../../core/wording/reason.ts';
+import { podCluster, PodOwner, signPolicy } from '../../support/pods.ts';
+import { envelopeOf, Rig, SECOND_US } from '../../support/rig.ts';
+import { ANN, subscriptionOf, useOf } from '../economy/fixtures.ts';
+import { GATEWAYS, startMetered } from '../economy/metered-rig.ts';
+import { Treasury } from '../economy/treasury.ts';
+
+function order(rig: Rig, name: string, kind: number, body: object = {}): void {
+  const operator = rig.peer(`operator 1 of ${rig.node(name).config.manifest.cluster}`);
+  rig.deliver(envelopeOf(kind, operator, rig.peer(name), body));
+}
+
+/** Returns the codes of the state that a node reported as remaining, or null if it has not left. */
+function remainingAt(rig: Rig, name: string): string[] | null {
+  const reply = rig.mail.find(({ kind, from }) => kind === LEFT && from === rig.peer(name));
+  if (reply === undefined) return null;
+  return ((reply.body as Left).remaining ?? []).map((reason) => (reason as CodedReason).code);
+}
+
+/** Gives one gateway usage records of the last two months. */
+function storeUses(rig: Rig, name: string, count: number): void {
+  const [gateway, subscriber] = [rig.peer(name), rig.peer('ann')];
+  const sender = rig.peer(GATEWAYS.find((other) => other !== name)!);
+  for (let i = 0; i < count; i++) {
+    const wallUs = Math.max(0, rig.wallOffsetUs - (i % 3) * 500 * HOUR_US);
+    const use = { ...useOf(ANN, '2026-01-01', 5), id: `${name} ${i}`, wallUs, gateway, subscriber };
+    const signature = rig.cast.sign(gateway, nameOf(rig.cast, 'use', use));
+    rig.deliver(envelopeOf(USES_PUSH, sender, gateway, { uses: [{ ...use, signature }] }));
+    rig.pump();
+  }
+}
+
+function countOnDisks(rig: Rig, names: readonly string[], prefix: string): number {
+  return new Set(
+    names.flatMap((name) => [...rig.station(name).disk.keys()].filter((key) => key.startsWith(prefix))),
+  ).size;
+}
+
+describe('the handover of a leaving node', function () {
+  this.timeout(120_000);
+
+  it('moves all usage records to gateways that stay, when departures overlap and messages are lost', () => {
+    const leavers = fc.shuffledSubarray(GATEWAYS, { minLength: 1, maxLength: 3 });
+    const gaps = fc.constantFrom(0, 100_000, 2 * SECOND_US);
+    const property = fc.property(leavers, gaps, fc.array(fc.boolean()), (names, gapUs, losses) => {
+      const rig = startMetered();
+      for (const name of GATEWAYS) storeUses(rig, name, name === names[0] ? 140 : 3);
+      let sent = 0;
+      rig.drops = ({ kind }) => [USES_PUSH, CLAIMS, CLAIMS_HELD].includes(kind) && losses[sent++] === true;
+      for (const name of names) {
+        order(rig, name, LEAVE);
+        if (gapUs > 0) rig.advance(gapUs);
+      }
+      for (let s = 0; s < 60 && names.some((name) => remainingAt(rig, name) === null); s++)
+        rig.advance(SECOND_US);
+      expect(names.map((name) => remainingAt(rig, name))).to.deep.equal(names.map(() => []));
+      expect(
+        countOnDisks(
+          rig,
+          GATEWAYS.filter((name) => !names.includes(name)),
+          'usage/',
+        ),
+      ).to.equal(149);
+    });
+    fc.assert(property, { seed: 58, numRuns: 12 });
+  });
+
+  it('reports usage records if all gateways leave together', () => {
+    const rig = startMetered();
+    for (const name of GATEWAYS) storeUses(rig, name, 1);
+    for (const name of GATEWAYS) order(rig, name, LEAVE);
+    rig.advance(10 * SECOND_US);
+    for (const name of GATEWAYS) expect(remainingAt(rig, name)).to.deep.equal(['unmoved-usage']);
+  });
+
+  it('waits until another member has a ledger entry on its disk', () => {
+    const rig = startMetered();
+    rig.failsToStore = ({ from }) => (from === rig.peer('gate-2') ? null : DISK_FULL);
+    const treasury = new Treasury(rig, 'gate-2');
+    treasury.bring([
+      treasury.sign({ subscription: subscriptionOf(rig.peer('ben'), { fromWallUs: rig.wallOffsetUs }) }, 1),
+    ]);
+    order(rig, 'gate-2', LEAVE);
+    rig.advance(20 * SECOND_US);
+    expect(remainingAt(rig, 'gate-2')).to.equal(null);
+    rig.failsToStore = () => null;
+    rig.advance(15 * SECOND_US);
+    expect(remainingAt(rig, 'gate-2')).to.deep.equal([]);
+  });
+
+  it('holds a departure until a second order, and then names the unconfirmed state', () => {
+    const rig = startMetered({ parameters: { drainUs: SECOND_US, podMoveUs: 2 * SECOND_US } });
+    rig.drops = ({ kind }) => kind === CLAIMS;
+    order(rig, 'gate-2', LEAVE, { isHeld: true });
+    rig.advance(15 * SECOND_US);
+    expect(remainingAt(rig, 'gate-2')).to.equal(null);
+    order(rig, 'gate-2', LEAVE);
+    rig.advance(11 * SECOND_US);
+    expect(remainingAt(rig, 'gate-2')).to.deep.equal(['unmoved-ledger']);
+  });
+
+  it('gives the last pod host a lease and all uses of a consent, also after a restart', () => {
+    const rig = new Rig(podCluster(['eu/fr', 'eu/fr', 'eu/fr'])).start();
+    const ann = new PodOwner(rig);
+    ann.write(signPolicy(rig.cast, ann.peer, 1, 1), 'diary');
+    const leavers = ['host-1', 'host-2'];
+    for (const name of leavers) order(rig, name, LEAVE);
+    rig.advance(20 * SECOND_US);
+    const rights = (): [boolean, number] => {
+      const [node, now] = [rig.node('host-3'), rig.nowOf(rig.station('host-3'))];
+      const rule = ruleOf(node.pods!.entries.get(ann.podId())!.law)!;
+      return [hasLease(node, node.pods!, now), sharersOf(node, node.pods!, now, ann.podId(), rule).length];
+    };
+    expect(rights()).to.deep.equal([false, 3]);
+    const { attestations, record, seeds, models } = rig.node('host-3').given;
+    const overrides = { attestations, record, seeds, models, peerings: [] };
+    const departed = leavers.map((name) => rig.peer(name));
+    order(rig, 'host-3', DOCUMENTS, { admitted: [], certificate: null, partners: [], overrides, departed });
+    rig.advance(5 * SECOND_US);
+    expect(rights()).to.deep.equal([true, 1]);
+    rig.crash('host-3');
+    rig.boot('host-3');
+    rig.pump();
+    expect(rights()).to.deep.equal([true, 1]);
+  });
+});
