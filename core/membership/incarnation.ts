@@ -45,6 +45,9 @@ export function onUpdateAboutSelf(
       spread(node, membership, now, node.self, node.self, membership.queue.drop(node.self));
     return;
   }
+  // A restored backup can repeat an incarnation that the node has used at another address.
+  if (told.address !== membership.table.addressAt(0))
+    return raise(node, membership, now, out, told.incarnation + 1);
   if (told.state === ALIVE && told.incarnation === known) return;
   raise(node, membership, now, out, told.incarnation + 1);
 }

@@ -7,10 +7,18 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import http, { type IncomingMessage } from 'node:http';
 import https, { type RequestOptions } from 'node:https';
+import net from 'node:net';
 import { Readable } from 'node:stream';
 import { once } from 'node:events';
 import { connect } from 'node:tls';
 import { pinOf } from './gateway-invitation.ts';
+
+/** Node abandons each address of a name but the last after this time. Its default, 250 ms, is less than some round trips. */
+const ADDRESS_ATTEMPT_MS = 1_000;
+// The setting is for the whole process, because `fetch` accepts no socket options.
+net.setDefaultAutoSelectFamilyAttemptTimeout(
+  Math.max(ADDRESS_ATTEMPT_MS, net.getDefaultAutoSelectFamilyAttemptTimeout()),
+);
 
 const ANY_ORIGIN = '*';
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;

@@ -1,4 +1,5 @@
 /** Combines a node's settings with its signed documents into the configuration that `LiveNode` runs. */
+import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
@@ -118,7 +119,14 @@ export function addressOf({ address }: NodeSettings): string {
 export function listenerOf({ address, listen }: NodeSettings): Endpoint | null {
   if (listen !== undefined || address === null) return listen ?? null;
   if (isLoopback(address.host)) return address;
-  return { host: isIP(address.host) === 6 ? '::' : '0.0.0.0', port: address.port };
+  return { host: wildcardFor(address.host), port: address.port };
+}
+
+/** Returns the address for listening on all interfaces. A name may have records of both families, and `::` accepts both. */
+function wildcardFor(host: string): string {
+  // `os.networkInterfaces` would need netlink sockets, which a hardened service may not open.
+  const hasIpv6 = process.platform !== 'linux' || existsSync('/proc/self/net/if_inet6');
+  return isIP(host) === 6 || (isIP(host) === 0 && hasIpv6) ? '::' : '0.0.0.0';
 }
 
 export function isLoopback(host: string): boolean {

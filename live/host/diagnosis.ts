@@ -52,6 +52,7 @@ export interface Facts {
 /** Returns errors before warnings. */
 export function diagnose(facts: Facts): Problem[] {
   const checks = [
+    checkCopies,
     checkMembership,
     checkPorts,
     checkReachability,
@@ -73,6 +74,23 @@ function warning(area: Problem['area'], message: string, remedy: string): Proble
   return { severity: 'warning', area, message, remedy };
 }
 
+/** Reports the effects of a copied folder: two processes with one key, and API keys that may have been revoked. */
+function* checkCopies({ report }: Facts): Generator<Problem> {
+  for (const conflict of report?.keyConflicts ?? [])
+    yield error(
+      'membership',
+      `Two running nodes use the key of ${labelOf(conflict)}, so one is a copy. The node at ${conflict.accepted} is accepted, and the one at ${conflict.refused} is refused.`,
+      'Stop the copy and delete its folder. To add that machine, give it its own key with `watershed node init`.',
+    );
+  const count = report?.unverifiedApiKeys ?? 0;
+  if (count > 0)
+    yield warning(
+      'disk',
+      `This gateway refuses ${count} API ${count === 1 ? 'key' : 'keys'}. Its folder is new, moved or restored, and no other node has confirmed that it knows all revocations.`,
+      'Start all other nodes. If there are none or this persists, the owners must replace the keys with `watershed key revoke` and `watershed key create`.',
+    );
+}
+
 function* checkMembership({ report, folder, members }: Facts): Generator<Problem> {
   if (report === null) return;
   const { cluster, admittedMs, standing, readiness } = report;
@@ -88,6 +106,12 @@ function* checkMembership({ report, folder, members }: Facts): Generator<Problem
       'membership',
       'The operators have removed this node.',
       'Create a node with a new key, and apply again.',
+    );
+  else if (standing === 'leaving')
+    yield warning(
+      'membership',
+      `The node is handing over its data to leave ${cluster}.`,
+      'Wait for `watershed node leave` to finish, or restart the node to cancel.',
     );
   else if (standing === 'left')
     yield error('membership', `The node has left ${cluster}.`, `To return, run: ${join}`);

@@ -19,6 +19,7 @@ export class HealthLog {
   private startedMs = 0;
   private warnedMs = -Infinity;
   private last = '';
+  private conflicting: string[] = [];
   private level: number | null = null;
 
   constructor(live: LiveNode, log: Logger) {
@@ -41,6 +42,7 @@ export class HealthLog {
     this.live.room.look();
     this.logReadiness();
     this.logTrust();
+    this.logConflicts();
     this.votes.check();
     if (performance.now() - this.warnedMs < DAY_MS) return;
     this.warnedMs = performance.now();
@@ -49,6 +51,13 @@ export class HealthLog {
       if (days >= 0 && days < (expiry.warnDays ?? WARN_DAYS))
         this.log.warn({ days }, `${expiry.what} expires in ${days} days; ${expiry.remedy}`);
     }
+  }
+
+  private logConflicts(): void {
+    const { conflicts } = this.live.transport.instances;
+    for (const conflict of conflicts.filter(({ id }) => !this.conflicting.includes(id)))
+      this.log.error(conflict, 'two running nodes use one key; stop the copy');
+    this.conflicting = conflicts.map(({ id }) => id);
   }
 
   private logTrust(): void {

@@ -1,7 +1,8 @@
 /** What a node knows about itself and its cluster: from the running core, or from its folder while it is down. */
 import { join } from 'node:path';
+import { countKeysBeforeDisk } from '../../core/economy/api-keys/key-status.ts';
 import { bitOfType, MEMBER_STATES } from '../../core/membership/member.ts';
-import { certificateOf } from '../../core/membership/affiliation.ts';
+import { certificateOf, hasLeft, isDeparting } from '../../core/membership/affiliation.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import { VERSION } from '../../core/node/version.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
@@ -12,6 +13,7 @@ import { isRemoved } from '../../core/trust/genesis.ts';
 import { LiveIds, type Identity } from '../base/identity.ts';
 import { RecordLog } from '../devices/record-log.ts';
 import { RECORDS_FILE } from '../devices/stored-format.ts';
+import type { KeyConflict } from '../net/instances.ts';
 import { readinessOf, type Readiness } from '../node/readiness.ts';
 import { governanceWarningsOf, openVotesOf, type GovernanceReport } from '../ops/governance-report.ts';
 import type { AdminHost } from './admin-host.ts';
@@ -44,7 +46,7 @@ export interface NodeReport {
   readonly readiness: Readiness | null;
   /** The start of the node's admission, or null if it has none. */
   readonly admittedMs: number | null;
-  readonly standing: 'left' | 'removed' | null;
+  readonly standing: 'leaving' | 'left' | 'removed' | null;
   /** The other members. */
   readonly members: readonly MemberReport[];
   readonly expiries: readonly Expiry[];
@@ -52,6 +54,9 @@ export interface NodeReport {
   readonly models?: readonly ModelReport[];
   /** Absent unless the node has started as a member and runs 0.3.0 or later. */
   readonly governance?: GovernanceReport;
+  /** Keys that two processes use, and API keys that predate this gateway's disk. Both are absent like `models`. */
+  readonly keyConflicts?: readonly (KeyConflict & Pick<MemberReport, 'name'>)[];
+  readonly unverifiedApiKeys?: number;
   readonly isDiskFull: boolean;
   /** The keys of node.yaml that have changed since the node read them. */
   readonly staleSettings: readonly string[];
@@ -91,19 +96,24 @@ export function reportRunning(host: AdminHost): NodeReport {
         add(peer, address, 'unknown');
   for (let row = 1; table !== undefined && row < table.count; row++)
     add(table.peerAt(row), table.addressAt(row), MEMBER_STATES[table.stateAt(row)]!, table.typesAt(row));
-  const hasLeft = (node.affiliation?.leaving ?? null) !== null;
+  const departure = hasLeft(node) ? 'left' : isDeparting(node) ? 'leaving' : null;
   return {
     name: live.config.name,
     release: VERSION,
     cluster: config.genesis.cluster,
     readiness: readinessOf(live),
     admittedMs: startOf(certificateOf(node)),
-    standing: isRemoved(config.genesis, node.self) ? 'removed' : hasLeft ? 'left' : null,
+    standing: isRemoved(config.genesis, node.self) ? 'removed' : departure,
     members: [...members.values()],
     expiries: expiriesOfNode(node),
     ...(isStarted(node) && {
       governance: { votes: openVotesOf(live), warnings: governanceWarningsOf(live) },
     }),
+    keyConflicts: live.transport.instances.conflicts.map((one) => ({
+      ...one,
+      name: live.names.get(one.id) ?? null,
+    })),
+    unverifiedApiKeys: node.gateway === null ? 0 : countKeysBeforeDisk(node, live.driver.readClocks()),
     isDiskFull: live.room.isFull,
     ...own,
   };

@@ -1,12 +1,13 @@
 /** Collects the status of the node in a folder, whether or not it runs. diagnosis.ts turns the facts into problems. */
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statfsSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { readIdentity, type Identity } from '../base/identity.ts';
+import { basename, join, resolve } from 'node:path';
+import { KeyError, readIdentity, type Identity } from '../base/identity.ts';
 import { listDamagedLogs } from '../devices/record-log.ts';
 import { AdminError, callAdmin, NodeNotRunning } from '../folder/admin-socket.ts';
 import { diagnose, type Facts, type Problem, type ProbedMember } from './diagnosis.ts';
 import type { Expiry } from './expiry.ts';
+import { describeDeniedFiles, findDeniedFiles } from './file-access.ts';
 import { addressOf, listenerOf } from '../folder/node-config.ts';
 import { reportStored, type NodeReport } from './node-report.ts';
 import type { GovernanceReport } from '../ops/governance-report.ts';
@@ -47,6 +48,15 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
   const problems: Problem[] = [];
   const fail = (area: Problem['area'], message: string, remedy: string): void =>
     void problems.push({ severity: 'error', area, message, remedy });
+  const denied = findDeniedFiles(folder);
+  if (denied !== null) {
+    const { message, remedy } = describeDeniedFiles(folder, denied);
+    // This command cannot go on without the node's key and contents.
+    const isNeeded = (path: string): boolean =>
+      path === folder || ['key.pem', 'contents'].includes(basename(path));
+    if (process.geteuid?.() !== 0 && denied.paths.some(isNeeded)) throw new KeyError(`${message} ${remedy}`);
+    fail('disk', message, remedy);
+  }
   let settings: NodeSettings | null = null;
   try {
     // A folder of an earlier `watershed live` has no node.yaml until its next start.
@@ -71,7 +81,7 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     }
   }
   try {
-    report ??= reportStored(folder, identity);
+    if (denied === null) report ??= reportStored(folder, identity);
   } catch (error) {
     fail('disk', (error as Error).message, 'Restore a backup, unless the message names another remedy.');
   }

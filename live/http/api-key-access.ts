@@ -39,7 +39,7 @@ const DENIALS: Readonly<Record<Exclude<KeyStatus, 'active'>, ConstructorParamete
   unverified: [
     503,
     'NOT_READY',
-    'this gateway cannot confirm that the API key is still valid, because it is cut off from its cluster or was restored from a backup; retry, use another gateway or create a new key',
+    'this gateway cannot confirm that the API key is still valid, because it is cut off from its cluster or was moved or restored from a backup; retry, use another gateway or create a new key',
     1_000,
   ],
 };

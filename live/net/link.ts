@@ -9,6 +9,7 @@ import { bareFrame, type OutgoingFrame } from '../base/frames.ts';
 import { idOfPublicKey, type Identity, type LiveIds } from '../base/identity.ts';
 import { MAX_POD_BYTES } from '../devices/contents.ts';
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
+import type { Instance } from './instances.ts';
 import { PeerAgent, withHttps } from './peer-tls.ts';
 import { Tunnel } from './tunnel.ts';
 
@@ -37,6 +38,8 @@ interface QueuedParcel {
 export interface LinkEvents {
   /** Called with the peer's release and wire versions, whether or not they are compatible. */
   onGreeted(greeting: PeerGreeting): void;
+  /** Called when the peer reports another process with this node's key. */
+  onConflict(conflict: unknown): void;
   /** Called for a frame from the peer, which uses this connection if it has no address for us. */
   onFrame(frame: unknown[]): void;
   /** Called when the peer opens a stream in the connection. Returns false to refuse it. */
@@ -59,6 +62,7 @@ export class Link {
   isSpeaking = false;
   private readonly peer: string;
   private readonly identity: Identity;
+  private readonly instance: Instance;
   private readonly addresses: () => readonly string[];
   private readonly events: LinkEvents;
   private socket: Socket | null = null;
@@ -76,9 +80,16 @@ export class Link {
   private isAwaited = false;
 
   /** @param addresses returns the peer's currently known addresses, at least one */
-  constructor(peer: string, identity: Identity, addresses: () => readonly string[], events: LinkEvents) {
+  constructor(
+    peer: string,
+    identity: Identity,
+    instance: Instance,
+    addresses: () => readonly string[],
+    events: LinkEvents,
+  ) {
     this.peer = peer;
     this.identity = identity;
+    this.instance = instance;
     this.addresses = addresses;
     this.events = events;
     this.open(addresses()[0]!);
@@ -113,17 +124,22 @@ export class Link {
   private open(address: string): void {
     this.address = address;
     this.attemptedMs = performance.now();
-    const socket = connect(address, new PeerAgent(this.identity, this.peer), LINK_NONCE.toString('hex'));
+    const socket = connect(address, new PeerAgent(this.identity, this.peer), this.instance);
     this.socket = socket;
     socket.once('connect_error', (error) => {
       const greeting = greetingIn(error);
       if (greeting !== null) this.events.onGreeted(greeting);
+      this.events.onConflict((error as { data?: { conflict?: unknown } }).data?.conflict);
       this.openNext(isRefusal(error));
     });
     socket.once('disconnect', () => this.openNext());
     socket.once('nonce', (_nonce: unknown, _key: unknown, greeting: unknown) =>
       this.greet(readGreeting(greeting)),
     );
+    socket.on('conflict', (conflict: unknown, confirm: unknown) => {
+      this.events.onConflict(conflict);
+      if (typeof confirm === 'function') confirm();
+    });
     socket.on('bare', (...frame: unknown[]) => this.events.onFrame(frame));
     this.tunnel = new Tunnel(socket, (stream) => this.events.onStream(stream));
     this.timer = setTimeout(() => this.openNext(), DIAL_TIMEOUT_MS);
@@ -319,10 +335,14 @@ function greetingIn(error: Error): PeerGreeting | null {
   return data === undefined ? null : readGreeting(data);
 }
 
-/** Connects once. The caller handles reconnection. */
-function connect(address: string, agent: PeerAgent, nonce = ''): Socket {
+/** Connects once. The caller handles reconnection. A one-off dial has no `instance`. */
+function connect(address: string, agent: PeerAgent, instance?: Instance): Socket {
   return io(withHttps(urlOf(address)).href, {
-    auth: { nonce, greeting: OWN_GREETING },
+    auth: {
+      nonce: instance === undefined ? '' : LINK_NONCE.toString('hex'),
+      greeting: OWN_GREETING,
+      instance,
+    },
     // socket.io's types describe browsers, which have no agents.
     agent: agent as never,
     transports: ['websocket'],

@@ -19,6 +19,7 @@ import { findSiteFault, type Site } from '../../formats/host-check.ts';
 import { PeerTableFull, signHello, type Identity, type LiveIds } from '../base/identity.ts';
 import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, urlOf } from './link.ts';
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
+import { Instances } from './instances.ts';
 import { PeerGuard } from './peer-guard.ts';
 import { peerIdOf } from './peer-tls.ts';
 import { isWelcome, maySend, type KnownPeers, type PeerClass } from './standing.ts';
@@ -91,6 +92,7 @@ export class Transport {
   readonly greetings = new Map<string, PeerGreeting>();
   readonly identity: Identity;
   readonly guard: PeerGuard;
+  readonly instances: Instances;
   private readonly linkTimer: NodeJS.Timeout;
   /** The time of the last welcome (see standing.ts), by node id. */
   private readonly welcomedMs = new Map<string, number>();
@@ -108,11 +110,13 @@ export class Transport {
     const { tls, http, address } = options;
     this.server = this.serveSockets(http, PEER_SITE);
     this.identity = options.identity;
+    this.instances = new Instances(address);
     this.guard = new PeerGuard(http, tls.standingOf, (reason) => this.count(reason));
     this.server.engine.on('connection', ({ request }: { request: IncomingMessage }) =>
       this.guard.limitBytes(request.socket as TLSSocket),
     );
     this.server.use((socket, next) => next(this.checkGreeting(socket)));
+    this.server.use((socket, next) => void this.checkInstance(socket).then(next));
     this.server.on('connection', (socket) => this.accept(socket));
     this.linkTimer = setInterval(
       () => this.tendLinks(),
@@ -197,10 +201,19 @@ export class Transport {
     return Object.assign(new Error(greeting.fault), { data: OWN_GREETING });
   }
 
+  private async checkInstance(socket: Socket): Promise<Error | undefined> {
+    const id = peerIdOf(socket.request.socket)!;
+    const conflict = this.standingOf(id) === 'stranger' ? null : await this.instances.check(id, socket);
+    if (conflict === null) return undefined;
+    this.count('key in use');
+    return Object.assign(new Error('another process uses this key'), { data: { ...OWN_GREETING, conflict } });
+  }
+
   private accept(socket: Socket): void {
     let hellos = 0;
     const back = { socket, acceptsReplies: Boolean(socket.handshake.auth['nonce']) };
     const from = peerIdOf(socket.request.socket)!;
+    this.instances.accept(from, socket);
     socket.on('bare', (...frame: unknown[]) => this.receiveBare(from, frame, back));
     // Remember the connection now, because an outbound-only member must be reachable even if it sends nothing.
     if (back.acceptsReplies && this.announcedBy(from) === null) this.rememberInbound(from, back);
@@ -246,9 +259,10 @@ export class Transport {
     return this.links.get(id)?.isSpeaking === true ? null : back;
   }
 
-  /** Returns a cluster member's advertised address. */
+  /** Returns a cluster member's address. Its connection takes precedence, because gossip ignores a restored node at first. */
   private announcedBy(id: string): string | null {
-    return hrefOf(this.options.addressOf(id));
+    const listed = this.options.addressOf(id);
+    return listed === '' ? null : hrefOf(this.instances.addressOf(id) ?? listed);
   }
 
   /** An advertised address takes precedence over candidate addresses. */
@@ -265,7 +279,8 @@ export class Transport {
       link = undefined;
     }
     if (link === undefined) {
-      link = new Link(id, this.identity, () => this.addressesOf(id), {
+      link = new Link(id, this.identity, this.instances.own, () => this.addressesOf(id), {
+        onConflict: (conflict) => this.instances.note(this.identity.id, conflict),
         onGreeted: (greeting) => this.greetings.set(id, greeting),
         onStream: (stream) =>
           this.options.address === NO_ADDRESS &&

@@ -44,6 +44,16 @@ export function keyStatusOf(node: Node, now: Now, id: string): KeyStatus {
   return hasLease(node, now, keys, entry) ? 'active' : 'unverified';
 }
 
+/** Counts the keys that this node refuses because it may have lost their revocations with an earlier disk. */
+export function countKeysBeforeDisk(node: Node, now: Now): number {
+  const keys = apiKeysIn(node);
+  if (keys === null) return 0;
+  return [...keys.entries].filter(
+    ([id, { grant }]) =>
+      grant.issuedWallUs < keys.horizonWallUs && keyStatusOf(node, now, id) === 'unverified',
+  ).length;
+}
+
 /**
  * Returns true if a majority of key hosts, counting this node, have sent it all their changes within the lease time. A
  * revocation is confirmed once a majority has stored it. Majorities overlap, so the node then knows every revocation

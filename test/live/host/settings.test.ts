@@ -1,4 +1,5 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { addressOf, listenerOf } from '../../../live/folder/node-config.ts';
@@ -19,7 +20,12 @@ describe('node init and node.yaml', function () {
     expect(statSync(join(folder, 'a')).mode & 0o777).to.equal(0o700);
     const settings = readSettings(join(folder, 'a'));
     expect(addressOf(settings)).to.equal('https://a.example.org:7400');
-    expect(listenerOf(settings)).to.deep.equal({ host: '0.0.0.0', port: 7400 });
+    const hasIpv6 = Object.values(networkInterfaces())
+      .flat()
+      .some((one) => one?.family === 'IPv6');
+    expect(listenerOf(settings)?.host).to.be.oneOf(hasIpv6 ? ['::'] : ['::', '0.0.0.0']);
+    const address = { host: '192.0.2.1', port: 7400 };
+    expect(listenerOf({ ...settings, address })).to.deep.equal({ host: '0.0.0.0', port: 7400 });
     expect(settings.users).to.deep.equal({ host: '0.0.0.0', port: 7443, hostnames: ['a.example.org'] });
     expect(settings.metrics).to.deep.equal({ host: '127.0.0.1', port: 7490 });
     expect(settings.models).to.deep.equal({ 'acme/e': { source: 'built-in', memory: 0 } });
