@@ -130,15 +130,25 @@ export function resolveSections(
   const town = { durationUs, regions, models, demands, clusters, nodes, topology, problems };
   const changed = readParameters(reader.single('parameters', parametersSchema)?.value ?? {});
   const billed = { ...DEFAULT_PARAMETERS, ...defaultBilling(durationUs, changed), ...changed };
-  const economies = resolveEconomy(reader.single('economy', economySchema), billed, town);
+  const economies = reader.dependent(
+    reader.single('economy', economySchema),
+    ['parameters', 'economy'],
+    (item) => resolveEconomy(item, billed, town),
+  );
   const parameters: Parameters = economies.size > 0 ? billed : { ...DEFAULT_PARAMETERS, ...changed };
   const governing = reader.single('governance', federationGovernanceSchema);
-  const governance = resolveGovernance(governing, economies, town);
+  const governance = reader.dependent(governing, ['clusters', 'models', 'economy', 'governance'], (item) =>
+    resolveGovernance(item, economies, town),
+  );
   const workloads = reader.listed('users', usersSchema).flatMap((users) => resolveUsers(users, town));
   const agents = reader.listed('agents', agentsSchema).flatMap((owned) => resolveAgents(owned, town));
   const pods = reader.listed('pods', podsSchema).flatMap((owned) => resolvePods(owned, town));
-  const rollouts = resolveRollouts(reader.listed('rollouts', rolloutSchema), town);
-  const orders = resolveOrders(reader.listed('orders', orderSchema), { ...town, pods });
+  const rollouts = reader.dependent(reader.listed('rollouts', rolloutSchema), ['models'], (items) =>
+    resolveRollouts(items, town),
+  );
+  const orders = reader.dependent(reader.listed('orders', orderSchema), ['models', 'pods'], (items) =>
+    resolveOrders(items, { ...town, pods }),
+  );
   const faults = resolveFaults(reader.listed('faults', faultSchema), town);
   const logged = resolveLogs(reader, town);
   workloads.push(...logged.workloads);
@@ -152,7 +162,11 @@ export function resolveSections(
     start: start ?? undefined,
   });
   const prospect = { durationUs, clusters, faults, swarm, problems };
-  const expectations = resolveExpect(reader.single('expect', expectSchema), prospect);
+  const expectations = reader.dependent(
+    reader.single('expect', expectSchema),
+    ['clusters', 'faults', 'swarm'],
+    (item) => resolveExpect(item, prospect),
+  );
   const calm = resolveRecoveryPhase(reader.single('calm', recoveryPhaseSchema), prospect);
   const observers = resolveObservers(reader, problems);
   const routings = resolveRoutings(clusters, problems);

@@ -22,6 +22,7 @@ export class SectionReader {
   readonly main: Source;
   private readonly sources: readonly Source[];
   private readonly problems: Problems;
+  private readonly invalidSections = new Set<unknown>();
 
   constructor(main: Source, included: readonly Source[], problems: Problems) {
     this.main = main;
@@ -93,6 +94,7 @@ export class SectionReader {
     if (data === undefined) return [];
     if (!Array.isArray(data)) {
       this.problems.add(whole, `${section} is ${describe(data)}`, 'a list, each entry after a "-"');
+      this.invalidSections.add(section);
       return [];
     }
     return data.map((value: unknown, i) => {
@@ -115,11 +117,27 @@ export class SectionReader {
     return this.parse(place, this.main.data[section], schema);
   }
 
+  /**
+   * Resolves entries that refer to other sections. If one of those is invalid, the problems that `resolve` reports are
+   * dropped, because they may only be consequences.
+   */
+  dependent<Entries, Result>(
+    entries: Entries,
+    on: readonly string[],
+    resolve: (entries: Entries) => Result,
+  ): Result {
+    const { length } = this.problems.list;
+    const result = resolve(entries);
+    if (on.some((section) => this.invalidSections.has(section))) this.problems.list.length = length;
+    return result;
+  }
+
   private parse<T extends z.ZodType>(place: SourcePath, value: unknown, schema: T): z.output<T> | null {
     let parsed = schema.safeParse(value);
     if (!parsed.success)
       parsed = schema.safeParse(readDecimals(value, parsed.error.issues, this.problems.decimals));
     if (parsed.success) return parsed.data;
+    this.invalidSections.add(place.path[0]);
     this.problems.addIssues(place, value, parsed.error.issues);
     return null;
   }
