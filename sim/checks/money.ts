@@ -4,6 +4,7 @@ import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import { PURPOSES, type Purpose, type UsageRecord } from '../../core/economy/ledger/documents.ts';
 import { mergeUses, type Records } from '../../core/economy/ledger/records.ts';
+import { requestsOf } from '../../core/economy/usage/totals.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { ERROR_CODES, OK, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
@@ -222,26 +223,39 @@ export function witnessesOfMoney(world: World): Partial<Record<MoneyWitness, num
   };
 }
 
-/** Error codes of definite rejections, which are never billed. */
+/** Error codes of definite rejections. A rejected attempt is never billed. */
 const IS_REFUSED: readonly number[] = ERROR_CODES.flatMap((name, code) =>
   ['OK', 'DEADLINE_EXCEEDED'].includes(name) || INDEFINITE.includes(code) ? [] : [code],
 );
 
 /** Counts the usage records in excess of one per request or agent step. */
 function countDoubleBilled(world: World): number {
-  const isAnswer = ({ mibHours }: UsageRecord): boolean => mibHours === null;
-  const { treasurers, users, owners } = world;
+  const { treasurers, users, owners, machines } = world;
+  // A Byzantine gateway can sign any record.
+  const isAnswer = (use: UsageRecord): boolean =>
+    use.mibHours === null && requestsOf(use) > 0 && machines[use.gateway]?.adversary === null;
   const asked = new Map<Peer, number>();
   for (const { owner, plan } of owners.agents)
     asked.set(owner, (asked.get(owner) ?? 0) + plan.plan.steps.length);
-  for (const { user, code } of users.requests)
-    if (!IS_REFUSED.includes(code)) asked.set(user, (asked.get(user) ?? 0) + 1);
+  // If a request arrives twice, one copy may be rejected although the other was served and its answer lost.
+  for (const { user, code, sends, askedUs } of users.requests)
+    if (!IS_REFUSED.includes(code) || sends > 1 || mayDuplicate(world, askedUs))
+      asked.set(user, (asked.get(user) ?? 0) + 1);
   return sumOf(
     treasurers.list.flatMap(({ cluster, billing }) =>
       billing.accounts.map(({ payer: { user } }) =>
         Math.max(0, usesOf(world, cluster, user).filter(isAnswer).length - (asked.get(user) ?? 0)),
       ),
     ),
+  );
+}
+
+function mayDuplicate({ scenario, faults }: World, sinceUs: number): boolean {
+  return (
+    scenario.network.duplicatePpm > 0 ||
+    faults.counts.some(
+      ({ kind, isActing, endedUs }) => kind === 'duplicate' && (isActing || endedUs >= sinceUs),
+    )
   );
 }
 

@@ -47,6 +47,8 @@ export interface UserRequest {
   /** When the user will cancel the request, or null. */
   readonly cancelAtUs: number | null;
   isCancelled: boolean;
+  /** Number of times that the user sent the request or its cancellation. */
+  sends: number;
   endedUs: number;
   /** −1 while the request is open, then OK or an error code. */
   code: number;
@@ -229,6 +231,7 @@ export class Users implements Population {
       firstTokenUs: null,
       cancelAtUs,
       isCancelled: false,
+      sends: 0,
       endedUs: 0,
       code: -1,
       answer: null,
@@ -296,6 +299,7 @@ export class Users implements Population {
   private send(request: UserRequest): void {
     const { user, cluster, want, askedUs } = request;
     const timeLeftUs = Math.max(0, askedUs + want.timeLeftUs - this.world.nowUs);
+    request.sends++;
     // A gateway treats a new attempt number as a new call, which could neither resume nor cancel the original call.
     if (want.isStreamed === true || request.cancelAtUs !== null) request.attempt = 0;
     if (request.isCancelled) this.world.client.say(user, cluster, request, kinds.CANCEL, {});

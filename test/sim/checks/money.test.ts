@@ -49,6 +49,14 @@ describe('the financial report', () => {
     expect(twice).to.deep.equal([1, 0, 0]);
   });
 
+  it('does not count the single charge for a lost answer whose retry is rejected', () => {
+    const request = world.users.requests.find(({ code }) => code === OK)!;
+    Object.assign(request, { code: NO_CAPABLE_NODE, sends: 2 });
+    const twice = witnessesOfMoney(world)['money-billed-twice'];
+    Object.assign(request, { code: OK, sends: 1 });
+    expect(twice).to.equal(0);
+  });
+
   it('matches the payments and spending that nodes have recorded', () => {
     const paid = payments.reduce((all, { micros }) => all + micros, 0);
     expect(sum(({ incomeMicros }) => incomeMicros))
