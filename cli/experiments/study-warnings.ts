@@ -1,6 +1,7 @@
 /** The lines below a study's tables, which say what could make its figures misleading. */
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
+import { describeExpectations, listUnchecked } from '../../sim/explore/expectations.ts';
 import type { Analysis } from '../../sim/study/analysis.ts';
 import type { Precision } from '../../sim/study/precision.ts';
 import type { StudyOutcome } from '../../sim/study/report.ts';
@@ -19,6 +20,13 @@ export function listWarnings(study: StudyOutcome, analysis: Analysis): string[] 
     ...(variants[0].scenario.expectations.checks === 'guarantees'
       ? ['checks   guarantees only; the internal checks were skipped']
       : []),
+    ...new Set(
+      variants.flatMap(({ scenario }) =>
+        describeExpectations(listUnchecked(scenario.expectations, scenario)).map(
+          (one) => `Not checked: ${one}`,
+        ),
+      ),
+    ),
     ...(progress.precision?.isReached === true ? [describePrecision(progress.precision)] : []),
     ...(repeats === 0
       ? []

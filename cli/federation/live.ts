@@ -12,6 +12,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { findSinglePoints } from '../../sim/base/topology.ts';
 import { PortTaken, serveView, type ServedView } from '../../viz/server.ts';
 import { ViewError } from '../../viz/data/view.ts';
+import { listExpectations } from '../../sim/explore/expectations.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';
 import { loadForCli } from '../terminal/load-scenario.ts';
 import { printError, counted, printLine } from '../terminal/lines.ts';
@@ -181,7 +182,7 @@ function report(
   for (const point of singlePoints) printLine(`    ${point}`);
   if (page !== null) console.log(`  Page      ${page.url}   (dashboard)`);
   console.log(`  Journals  ${folder}`);
-  if (scenario.workloads.length + scenario.faults.length > 0)
-    console.log("  The scenario's workloads and faults apply only in the simulator.");
+  if (scenario.workloads.length + scenario.faults.length + listExpectations(scenario.expectations).length > 0)
+    console.log("  The scenario's workloads, faults and expectations apply only in simulation.");
   console.log('  Ctrl-C stops all nodes.');
 }

@@ -22,6 +22,8 @@ import { finalStateOf } from './outcomes.ts';
 import { settingsOf } from '../terminal/overrides.ts';
 import { isSystemError } from '../terminal/usage.ts';
 import { isExtensionError } from '../../sim/extensions/extension-error.ts';
+import { listUnchecked } from '../../sim/explore/expectations.ts';
+import { noteUnchecked } from '../terminal/unchecked.ts';
 import { clearProgressLine, formatBar, showProgressLine } from '../terminal/progress-line.ts';
 
 export interface RunOptions {
@@ -50,8 +52,15 @@ export function readRun(
     printError(`--until ${until}: expected a time with a unit, e.g. 90s or 5min`);
     return null;
   }
-  const scenario = storm === true ? underStorm(seeded, drawStorm(seeded, seeded.seed)) : seeded;
-  return { scenario: withChecks(scenario, checks), untilUs };
+  const scenario = withChecks(
+    storm === true ? underStorm(seeded, drawStorm(seeded, seeded.seed)) : seeded,
+    checks,
+  );
+  noteUnchecked(
+    storm === true ? 'under random faults' : 'in this run',
+    listUnchecked(seeded.expectations, scenario),
+  );
+  return { scenario, untilUs };
 }
 
 /** `watershed run`. Returns the exit code of the verdict. */

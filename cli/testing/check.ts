@@ -4,6 +4,7 @@ import { checkAggregate } from '../aggregate/check.ts';
 import { loadToRun, USAGE } from '../terminal/load-scenario.ts';
 import { printLine } from '../terminal/lines.ts';
 import { compareObservers } from '../../sim/explore/compare-observers.ts';
+import { noteIgnoredExpectations } from '../terminal/unchecked.ts';
 
 /** `watershed check`: returns 0 if two runs are identical, and 5 if not. */
 export async function checkScenario(
@@ -13,6 +14,7 @@ export async function checkScenario(
   const scenario = loadToRun(file, options.seed);
   if (scenario === null) return USAGE;
   if (scenario.aggregate !== undefined) return checkAggregate(scenario, options.json === true);
+  noteIgnoredExpectations('check', scenario);
   const compared = compareRuns(scenario);
   const parting = compared.parting ?? compareObservers(scenario);
   const finding = { ...compared, isEqual: parting === null, parting };

@@ -3,6 +3,7 @@ import {
   JOBS_HELP,
   REDIS_HELP,
   SEED_HELP,
+  checksOption,
   positiveNumber,
   wholeNumber,
   type CliCommand,
@@ -21,6 +22,8 @@ export function addTestingCommands(program: CliCommand): void {
     .option('--jobs <n>', JOBS_HELP, positiveNumber)
     .option('--redis <url>', REDIS_HELP)
     .option('--minutes <n>', 'time limit, shared among the scenarios', positiveNumber)
+    .addOption(checksOption())
+    .option('--verbose', 'also list the internal checks, faults, adversaries and events')
     .option('--json', 'print failures and coverage as JSON')
     .renamedOption(
       '--keep',
@@ -54,6 +57,7 @@ export function addTestingCommands(program: CliCommand): void {
       '--no-storm',
       new Option('--no-random-faults', "with --seed: use the scenario's own faults, as `run` does"),
     )
+    .addOption(checksOption())
     .option('--keep-federation', 'keep all clusters, nodes and links; shrink the faults, load and duration')
     .option('--out <file>', 'output file (default: runs/found-<scenario>-<seed>.yaml and .json)')
     .examples('shrink scenarios/small-world.yaml --seed 17')

@@ -22,6 +22,7 @@ import { writeOutput } from '../terminal/files.ts';
 import { isSystemError } from '../terminal/usage.ts';
 import { refuseExtensions } from '../terminal/refuse-extensions.ts';
 import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
+import { noteIgnoredExpectations } from '../terminal/unchecked.ts';
 
 export interface ConformOptions {
   readonly node?: string;
@@ -140,6 +141,7 @@ function showSuite(requirement: string): void {
 function openSimulated(file: string, name: string | undefined): Wire | null {
   const scenario = refuseExtensions(file, 'conform') ? null : loadForCli(file);
   if (scenario === null || refusesAggregate('conform', scenario)) return null;
+  noteIgnoredExpectations('conform', scenario);
   const names = scenario.nodes.map((node) => node.name);
   const [busiest] = scenario.nodes.toSorted((left, right) => right.types.length - left.types.length);
   const wanted = name ?? busiest.name;

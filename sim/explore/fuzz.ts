@@ -8,6 +8,8 @@ import { collectRunMetrics, type RunMetrics } from '../record/figures.ts';
 import { drawStorm, underStorm, type FaultKind, type MaliciousRole, type Storm } from './generators/storm.ts';
 import { BudgetExceeded, eventBudgetOf } from '../base/run-limits.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { Tier } from '../invariants/support/invariant.ts';
+import { evaluationsOf, type Evaluations } from './evaluations.ts';
 import { simulate } from './simulate.ts';
 import { MetricsRecorder, type Deviation, type Baseline } from './baseline.ts';
 import type { Watcher } from '../world/watcher.ts';
@@ -20,6 +22,9 @@ export interface SeedResult {
   readonly reasons: readonly string[];
   /** A normalised description, which is equal for failures of the same kind. Null if the run passed. */
   readonly failure: string | null;
+  /** Set if the failure is the violation of an invariant. */
+  readonly tier?: Tier;
+  readonly evaluations: Evaluations;
   readonly digest: string;
   readonly events: number;
   /** The kinds of fault that had an effect. */
@@ -60,11 +65,14 @@ export function runUnder(
   const { world } = simulation;
   const { verdict, reasons } = simulation.verdict();
   const witnesses = simulation.checker.witnesses(world);
+  const tier = simulation.checker.breaches().at(0)?.tier;
   return {
     seed,
     verdict,
     reasons,
     failure: failureOf(verdict, reasons),
+    ...(tier === undefined ? {} : { tier }),
+    evaluations: evaluationsOf(simulation.checker, world.scenario),
     digest: world.digest(),
     events: world.events,
     kinds: namesOf(world.faults.counts.filter(hadEffect).map(({ kind }) => kind)),
@@ -93,7 +101,14 @@ export const ENDLESS = 'the run does not terminate';
 
 export function abortedResult(seed: number, failure: string, reason: string): SeedResult {
   const nothing = { digest: '', events: 0, kinds: [], roles: [], witnesses: [], figures: {}, branches: [] };
-  return { seed, verdict: 'violated', reasons: [reason], failure, ...nothing };
+  return {
+    seed,
+    verdict: 'violated',
+    reasons: [reason],
+    failure,
+    evaluations: { guarantee: {}, internal: {} },
+    ...nothing,
+  };
 }
 
 function hadEffect({ affected }: { readonly affected: number }): boolean {
@@ -120,6 +135,7 @@ export function normalizeWitness(reason: string): string {
 export interface Finding {
   readonly file: string;
   readonly failure: string;
+  readonly tier?: Tier;
   /** The lowest seed that shows the failure. `count` is the number of such seeds. */
   readonly seed: number;
   count: number;
@@ -148,6 +164,7 @@ export class Campaign {
   private readonly pairs = new Map<string, number>();
   private readonly roles = new Map<string, number>();
   private readonly seen = new Map<string, number>();
+  private readonly evaluated = { guarantee: new Map<string, number>(), internal: new Map<string, number>() };
 
   constructor(file: string) {
     this.file = file;
@@ -159,6 +176,9 @@ export class Campaign {
     this.figures.add(result.seed, result.figures);
     for (const branch of result.branches) this.branches.add(branch);
     for (const witness of result.witnesses) count(this.seen, witness);
+    for (const tier of ['guarantee', 'internal'] as const)
+      for (const [name, isEvaluated] of Object.entries(result.evaluations[tier]))
+        count(this.evaluated[tier], name, Number(isEvaluated));
     for (const role of result.roles) count(this.roles, role);
     result.kinds.forEach((kind, i) => {
       count(this.kinds, kind);
@@ -166,11 +186,12 @@ export class Campaign {
     });
     if (result.failure === null) return;
     const known = this.byFailure.get(result.failure);
-    const { failure, seed, reasons } = result;
+    const { failure, tier, seed, reasons } = result;
     if (known === undefined || seed < known.seed) {
       this.byFailure.set(failure, {
         file: this.file,
         failure,
+        ...(tier === undefined ? {} : { tier }),
         seed,
         count: (known?.count ?? 0) + 1,
         reasons,
@@ -197,6 +218,15 @@ export class Campaign {
     return [...this.byFailure.values()].sort((left, right) => left.seed - right.seed);
   }
 
+  /** For each applicable guarantee, the number of runs that evaluated it. */
+  get guarantees(): Readonly<Record<string, number>> {
+    return sorted(this.evaluated.guarantee);
+  }
+
+  get internalChecks(): Readonly<Record<string, number>> {
+    return sorted(this.evaluated.internal);
+  }
+
   /** The messages, decisions and orders of the core that no run has reached. */
   get unseen(): string[] {
     return unseenBranches(this.branches);
@@ -220,8 +250,8 @@ export class Campaign {
   }
 }
 
-function count(counts: Map<string, number>, key: string): void {
-  counts.set(key, (counts.get(key) ?? 0) + 1);
+function count(counts: Map<string, number>, key: string, times = 1): void {
+  counts.set(key, (counts.get(key) ?? 0) + times);
 }
 
 function sorted(counts: ReadonlyMap<string, number>): Record<string, number> {

@@ -1,5 +1,6 @@
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { planRecoveryPhase } from './base/recovery-phase.ts';
+import { expectationsUnderFaults } from '../expectations.ts';
 import { SUSPENDED_INVARIANTS } from './suspended-invariants.ts';
 import { drawRunSetup, type RunSetup } from './run-length.ts';
 import { withCatalogue, type Catalogue } from './models/catalogues.ts';
@@ -230,20 +231,14 @@ export function withSwarm(scenario: ResolvedScenario): ResolvedScenario {
 /** The default recovery phase: a random core of nodes must recover within a minute, or by the end of the run. */
 const DRAWN_CALM: ResolvedCalm = { fromUs: null, withinUs: 60_000_000, clusters: null, settled: null };
 
-/** Applies a fault schedule and a recovery phase to a scenario. Invariants replace the scenario's own expectations. */
+/** Applies a fault schedule and a recovery phase to a scenario, and drops the expectations that faults may break. */
 export function underStorm(
   story: ResolvedScenario,
   { variant, catalogue, gateways, morePods, reviewedModel, ...storm }: Storm,
 ): ResolvedScenario {
   const staffed = withGateways(withExtraPods(withoutSwarm(story), morePods), gateways);
   const scenario = withVariant(withCatalogue(staffed, catalogue), variant);
-  const { suspends } = scenario.expectations;
-  const expectations = {
-    okAtLeastPpm: 0,
-    sometimes: [],
-    never: [],
-    ...(suspends === undefined ? {} : { suspends }),
-  };
+  const expectations = expectationsUnderFaults(scenario.expectations);
   const parameters = { ...scenario.parameters, ...storm.parameters };
   const { costs, room, duplicatePpm, askHabits, podHabits, agentHabits, economies, ...rest } = storm;
   const { deciding, trade, streaming, ...others } = rest;

@@ -31,7 +31,7 @@ export interface CheckOptions {
 /**
  * Runs a scenario under many seeds and fault schedules, and checks a property after each run. If the property fails,
  * searches for the smallest fault schedule under which it still fails. A violation of an extension's invariant also
- * counts as a failure.
+ * counts as a failure, and so does an event in `expect.neverUnderFaults`. The other expectations are not checked.
  * @param property returns false or throws if the run is wrong
  * @throws Error with the seed, the cause and the smallest fault schedule
  */
@@ -52,6 +52,7 @@ export function checkProperty(
   const checkRun = (faulty: ResolvedScenario): void => {
     const simulation = simulate(faulty);
     checkExtensionInvariants(simulation);
+    checkForbiddenEvents(simulation, scenario.expectations.neverUnderFaults ?? []);
     const holds: unknown = property(simulation);
     isAsync = holds instanceof Promise;
     if (holds === false || isAsync) throw new Error('the property is false');
@@ -96,6 +97,11 @@ export function checkProperty(
       saved.map((line) => `\n${line}`).join(''),
     { cause },
   );
+}
+
+function checkForbiddenEvents({ checker, world }: Simulation, forbidden: readonly string[]): void {
+  const seen = forbidden.find((name) => name in checker.witnesses(world));
+  if (seen !== undefined) throw new Error(`${seen} occurred, which the scenario forbids`);
 }
 
 function checkExtensionInvariants({ checker, world }: Simulation): void {

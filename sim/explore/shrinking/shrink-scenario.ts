@@ -1,3 +1,4 @@
+import { withChecks, type Checks } from '../../checks/suspensions.ts';
 import { hashScenario } from '../../scenario/hash.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { resolveWritten, type LoadOptions } from '../load.ts';
@@ -21,6 +22,8 @@ export interface ShrinkOptions {
   readonly load?: LoadOptions;
   /** Keeps the clusters, nodes, peerings and topology, and shrinks only the rest. */
   readonly keepFederation?: boolean;
+  /** The invariants that each candidate is checked against. Default: `all`. */
+  readonly checks?: Checks;
   readonly onRun?: (smallest: SmallestScenario) => void;
 }
 
@@ -35,7 +38,7 @@ export function shrinkScenario(
   options: ShrinkOptions = {},
 ): SmallestScenario | null {
   const scenario = resolveWritten(written, path, options.load);
-  const failure = scenario === null ? null : findFailure(scenario);
+  const failure = scenario === null ? null : findFailure(withChecks(scenario, options.checks ?? 'all'));
   if (scenario === null || failure === null) return null;
   const search = new Search({ written, scenario, failure, runs: 1 }, path, options);
   search.goOn();
@@ -46,6 +49,7 @@ class Search {
   smallest: SmallestScenario;
   private readonly path: string;
   private readonly load: LoadOptions;
+  private readonly checks: Checks;
   private readonly mostRuns: number;
   private readonly onRun: (smallest: SmallestScenario) => void;
   private readonly triedTexts = new Set<string>();
@@ -57,12 +61,13 @@ class Search {
   constructor(
     first: SmallestScenario,
     path: string,
-    { mostRuns = 600, load = {}, keepFederation = false, onRun }: ShrinkOptions,
+    { mostRuns = 600, load = {}, keepFederation = false, checks = 'all', onRun }: ShrinkOptions,
   ) {
     this.federation = keepFederation ? federationOf(first.scenario) : null;
     this.smallest = first;
     this.path = path;
     this.load = load;
+    this.checks = checks;
     this.mostRuns = mostRuns;
     this.onRun = onRun ?? (() => undefined);
   }
@@ -110,7 +115,7 @@ class Search {
     if (this.triedRuns.has(run) || this.runs >= this.mostRuns) return false;
     this.triedRuns.add(run);
     this.runs++;
-    const failure = findFailure(scenario);
+    const failure = findFailure(withChecks(scenario, this.checks));
     const isAlike = failure?.failure === this.smallest.failure.failure;
     if (isAlike) this.smallest = { written, scenario, failure: failure!, runs: this.runs };
     this.onRun({ ...this.smallest, runs: this.runs });

@@ -85,7 +85,7 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
     Object.assign(story, withEconomies(story, economies));
     delete story['economy'];
   }
-  const { suspends } = expectations;
+  const { never, suspends } = expectations;
   const core = calm!.settled!.core.length === nodes.length ? 'all' : calm!.clusters;
   const short = shorten(story, durationUs);
   return {
@@ -98,7 +98,7 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
       ? {}
       : { clusters: withNodeFields(short['clusters'], { costs, room }) }),
     ...writeFaultSections({ ...withExtraPods(scenario, storm.morePods), faults, malice, orders }),
-    expect: { never: [], ...(suspends === undefined ? {} : { suspends }) },
+    expect: { never, ...(suspends === undefined ? {} : { suspends }) },
     calm: { at: writeDuration(calm!.fromUs!), core, within: writeDuration(calm!.withinUs) },
     parameters: { ...(written['parameters'] as Entry), ...writeParameters(storm.parameters ?? {}) },
   };

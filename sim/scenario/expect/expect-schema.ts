@@ -90,6 +90,10 @@ export const expectSchema = mapField('The expected results of the run.', {
     'Witnesses (observable events) that must not occur. Default [INTERNAL].',
     unwanted,
   ).optional(),
+  neverUnderFaults: listField(
+    'Like never, but also checked under the random faults of fuzz.',
+    unwanted,
+  ).optional(),
   always: listField(
     'Invariants that the run must exercise. Invariants are checked even if they are not listed.',
     invariant,

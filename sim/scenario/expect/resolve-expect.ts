@@ -35,9 +35,12 @@ export function resolveExpect(item: Item<Expect> | null, prospect: ExpectContext
     never: expect?.never ?? ['INTERNAL'],
   };
   if (item === null || expect === null) return plain;
-  const { always, suspends, eventually, levels } = expect;
+  const { neverUnderFaults, always, suspends, eventually, levels } = expect;
   return {
     ...plain,
+    ...(neverUnderFaults === undefined
+      ? {}
+      : { never: [...new Set([...plain.never, ...neverUnderFaults])], neverUnderFaults }),
     ...(always === undefined ? {} : { always }),
     ...(suspends === undefined ? {} : { suspends }),
     ...(eventually === undefined ? {} : { eventually: resolveGoals(item, eventually, prospect) }),

@@ -50,6 +50,8 @@ export interface ResolvedExpectations {
   readonly sometimes: readonly string[];
   /** Witnesses that must not occur. Otherwise the verdict is `violated`. */
   readonly never: readonly string[];
+  /** The witnesses of `never` that are also forbidden under random faults. */
+  readonly neverUnderFaults?: readonly string[];
   /** Invariants that the run must exercise. Otherwise the verdict is `vacuous`. */
   readonly always?: readonly InvariantName[];
   /** Invariants that are not checked, because the scenario breaks their assumptions. */

@@ -66,7 +66,8 @@ describe('watershed fuzz', function () {
     expect(campaign).to.include({ file: story, seeds: 8, completed: '1..8' });
     expect(campaign.findings).to.deep.equal([]);
     expect(Object.keys(campaign.faultPairs).length).to.be.greaterThan(15);
-    expect(campaign.witnesses).to.include.keys('OK', 'CLUSTER_UNREACHABLE', 'UNKNOWN_OUTCOME');
+    expect(campaign.witnesses).to.include.keys('OK', 'noted-suspected', 'noted-dead');
+    expect(campaign.guarantees).to.include({ 'one-outcome': 8 });
   });
 
   itLong('runs if Node has flags that worker threads reject', () => {
@@ -91,7 +92,10 @@ describe('watershed fuzz', function () {
     const fuzzed = sick.watershed('fuzz', story, '--seeds', '1..3', '--jobs', '1');
     expect(fuzzed.status, fuzzed.stderr).to.equal(1);
     expect(fuzzed.stdout).to.match(/\d distinct failures?$/m);
-    expect(fuzzed.stdout.indexOf('npx watershed shrink')).to.be.lessThan(fuzzed.stdout.indexOf('Coverage:'));
+    expect(fuzzed.stdout.indexOf('npx watershed shrink')).to.be.lessThan(
+      fuzzed.stdout.indexOf('Guarantees, by'),
+    );
+    expect(fuzzed.stdout).to.match(/\((a\s+guarantee|an\s+internal\s+check)\)/);
     for (const line of fuzzed.stdout.split('\n'))
       if (!line.includes('npx ')) expect(line.length, line).to.be.at.most(80);
     const line = /npx watershed (shrink .*)/.exec(fuzzed.stdout);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { BRANCHES, unseenBranches, UNREACHABLE } from '../../../sim/checks/coverage.ts';
-import { Campaign, runSeed } from '../../../sim/explore/fuzz.ts';
+import { Campaign, runUnder } from '../../../sim/explore/fuzz.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 
 describe('the coverage of a campaign', () => {
@@ -8,7 +8,7 @@ describe('the coverage of a campaign', () => {
     const campaign = new Campaign('tiny');
     const before = campaign.unseen;
     expect(before.length).to.equal(BRANCHES.length - Object.keys(UNREACHABLE).length);
-    campaign.add(runSeed(tinyScenario(), 1));
+    campaign.add(runUnder(tinyScenario(), { faults: [], malice: [] }));
     expect(campaign.unseen).to.not.include.members(['message: REQUEST/ask', 'served: federation']);
     expect(campaign.unseen).to.include.members(['message: REQUEST/pod-write', 'event: pod-deleted']);
   });

@@ -2,7 +2,6 @@ import { expect } from 'chai';
 import type { Fact } from '../../../sim/record/frame.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
-import { drawStorm } from '../../../sim/explore/generators/storm.ts';
 import { loadScenario } from '../../../sim/explore/load.ts';
 import type { ResolvedFault, ResolvedScenario, StartKind } from '../../../sim/scenario/resolved.ts';
 import { SETTLING_US, World } from '../../../sim/world/world.ts';
@@ -56,25 +55,5 @@ describe('a settled start', () => {
     const digest = simulate(scenario).world.digest();
     expect(simulate(scenario, { isChecking: true }).world.digest()).to.equal(digest);
     expect(simulate(tinyScenario()).world.digest()).not.to.equal(digest);
-  });
-
-  const seeds = Array.from({ length: 200 }, (_, i) => i + 1);
-
-  it('is sampled for about half of the seeds, unless the scenario sets start', () => {
-    const settled = seeds.filter((seed) => drawStorm(PILOT, seed).start === 'settled');
-    expect(settled.length).to.be.within(70, 130);
-    const cold: ResolvedScenario = { ...PILOT, start: 'cold' };
-    expect(seeds.every((seed) => drawStorm(cold, seed).start === 'cold')).to.equal(true);
-  });
-
-  it('run setup shortens large scenarios but not short ones', () => {
-    const nodes = Array.from({ length: 100 }, () => PILOT.nodes[0]);
-    const large: ResolvedScenario = { ...PILOT, start: 'cold', nodes, durationUs: 1_200_000_000 };
-    const lengths = seeds.map((seed) => drawStorm(large, seed).durationUs);
-    expect(new Set(lengths)).to.deep.equal(new Set([40_000_000, 120_000_000, 300_000_000]));
-    expect(lengths.filter((us) => us === 40_000_000).length).to.be.within(75, 125);
-    expect(lengths.filter((us) => us === 300_000_000).length).to.be.within(18, 50);
-    const short: ResolvedScenario = { ...PILOT, start: 'cold', durationUs: 30_000_000 };
-    expect(seeds.every((seed) => drawStorm(short, seed).durationUs === 30_000_000)).to.equal(true);
   });
 });

@@ -155,7 +155,7 @@ describe('a topology', () => {
 
   it('gets random link cuts, which a written scenario reproduces without the files', () => {
     const scenario = loadScenario(file);
-    const storms = [...Array(12).keys()].map((seed) => ({ seed, storm: drawStorm(scenario, seed) }));
+    const storms = [...Array(40).keys()].map((seed) => ({ seed, storm: drawStorm(scenario, seed) }));
     const cutting = storms.filter(({ storm }) =>
       storm.faults.some(({ kind, atUs }) => kind === 'cutLink' && atUs % 1e6 > 0),
     );
