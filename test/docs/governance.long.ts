@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { program } from '../../cli/main.ts';
+import { ephemeralIdentity } from '../../live/base/identity.ts';
+import { formatKey } from '../../live/base/key-text.ts';
 import { startFederation } from '../../live/pilot/federation.ts';
 import { loadScenarioText } from '../../sim/explore/load.ts';
 import { makeFolder, removeFolder, sleep } from '../live/support/pilot.ts';
@@ -25,7 +27,11 @@ describe('docs/guides/governance.md', function () {
   after(() => removeFolder(folder));
 
   async function type(line: string): Promise<string> {
-    const words = line.match(/'[^']*'|\S+/g)!.slice(2);
+    const newKey = formatKey(ephemeralIdentity().publicKey);
+    const words = line
+      .replace(/"(\d)=\$NEW_KEY"/, `$1=${newKey}`)
+      .match(/'[^']*'|\S+/g)!
+      .slice(2);
     const inFolder = (word: string): string => (/\.json$|^lena$/.test(word) ? join(folder, word) : word);
     const { log, error } = console;
     let said = '';
