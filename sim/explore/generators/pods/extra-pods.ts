@@ -9,6 +9,8 @@ import type { ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.
 export interface ExtraPods {
   readonly owners?: ResolvedPods;
   readonly host?: ResolvedNode;
+  /** Parameters for the schedule, so that a short run fills the tables of pod requests. */
+  readonly limits?: { readonly maxPodRequests: number };
 }
 
 export const ODD_HOST = 'odd-host';
@@ -40,9 +42,21 @@ export function drawExtraPods(scenario: ResolvedScenario, beginning: RunSetup, s
   const hosts = nodes.filter(({ cluster, podStorage }) => cluster === name && podStorage !== null);
   const regions = [...new Set(hosts.map((host) => host.region))];
   const [ofOwners, ofHost] = [randomStream(seed, 'moreOwners'), randomStream(seed, 'oddHost')];
-  return {
+  const extra = {
     ...(ofOwners(2) > 0 ? { owners: drawOwners(name, region, regions, beginning, ofOwners) } : {}),
     ...(ofHost(4) < 2 ? { host: drawHost(pods[0], hosts, beginning, ofHost) } : {}),
+  };
+  const { owners, host } = extra;
+  return owners !== undefined && host !== undefined && ofOwners(2) === 0 ? withGreedyOwner(owners, host) : extra;
+}
+
+/** Replaces the extra owners by one whose pods would fill the extra host, and whose requests would fill every table. */
+function withGreedyOwner(owners: ResolvedPods, host: ResolvedNode): ExtraPods {
+  const podStorage = { availableBytes: 3 * SIZE_BYTES, maxPodBytes: 2 * SIZE_BYTES, encryption: true };
+  return {
+    owners: { ...owners, people: 1, each: 12, meanGapUs: SECOND_US / 4, visitsPpm: 0, intrusionsPpm: 0 },
+    host: { ...host, claimedTrust: VERIFIED, attestedTrust: VERIFIED, podStorage },
+    limits: { maxPodRequests: 4 },
   };
 }
 
@@ -115,9 +129,6 @@ function drawHost(
   const countIn = ({ region }: ResolvedNode): number => others.filter((one) => one.region === region).length;
   const [{ region }] = others.toSorted((left, right) => countIn(left) - countIn(right));
   const joinsUs = FOUND_US + draw(Math.floor(Math.min(durationUs, BUSY_US) / 4));
-  const [encryption, isLate] = [draw(3) > 0, draw(2) === 0];
-  // An owner's share always covers one pod, so it limits only a host that has room for several.
-  const maxPodBytes = availableBytes === 2 * sizeBytes ? sizeBytes : availableBytes;
   return {
     name: `${cluster}/${ODD_HOST}-1`,
     cluster,
@@ -125,14 +136,14 @@ function drawHost(
     types: ['pod-host'],
     claimedTrust: trust,
     attestedTrust: trust,
-    podStorage: { availableBytes, maxPodBytes, encryption },
+    podStorage: { availableBytes, maxPodBytes: availableBytes, encryption: draw(3) > 0 },
     compute: null,
     installedModels: [],
     slots: NODE_DEFAULTS.slots,
     queueLimit: NODE_DEFAULTS.queue,
     bandwidthBytesPerSecond: NODE_DEFAULTS.bandwidthBytesPerSecond,
     speedPpm: NODE_DEFAULTS.speedPpm,
-    ...(isLate && joinsUs < durationUs ? { joinsUs } : {}),
+    ...(draw(2) === 0 && joinsUs < durationUs ? { joinsUs } : {}),
   };
 }
 
