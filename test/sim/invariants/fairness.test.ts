@@ -5,6 +5,7 @@ import { because } from '../../../core/wording/reason.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { MajorityRuleCheck } from '../../../sim/invariants/governance/majority-rule.ts';
+import { UsagePrivacyCheck } from '../../../sim/invariants/pods/access/usage-privacy.ts';
 import { SlotSharesCheck } from '../../../sim/invariants/pods/replication/slot-shares.ts';
 import { StorageQuotaCheck } from '../../../sim/invariants/pods/replication/storage-quota.ts';
 import { copyOn } from '../../../sim/invariants/pods/support/record-order.ts';
@@ -57,6 +58,26 @@ describe('fairness invariants', () => {
     const invariant = new StorageQuotaCheck(new Lineage());
     invariant.onTick(world);
     expect(invariant.breaches[0].what).to.match(/host-1 gives \d+ of its \d+ bytes to one owner/);
+  });
+
+  it('uses-private lets a sole owner learn that its own pod is deleted', () => {
+    const scenario = podScenario({ people: 1 });
+    const pods = scenario.pods!.map((group) => Object.assign({}, group, { intrusionsPpm: 500_000 }));
+    const { world } = simulate({ ...scenario, pods });
+    const [pod] = world.podOwners.pods;
+    const { n } = pod.requests.find(({ isConsented }) => !isConsented)!;
+    const refusal = Object.assign(new Envelope(), {
+      kind: REFUSED,
+      from: 1,
+      to: 0,
+      origin: pod.owner,
+      n,
+      body: { code: 2 },
+    });
+    expect(world.podOwners.requestOf(refusal)?.isConsented).to.equal(false);
+    const invariant = new UsagePrivacyCheck(new Lineage());
+    invariant.onSent(world, refusal);
+    expect(invariant.violated).to.equal(0);
   });
 
   it('pod-slots-shared detects a refusal while another caller holds most slots', () => {

@@ -47,7 +47,9 @@ export function drawExtraPods(scenario: ResolvedScenario, beginning: RunSetup, s
     ...(ofHost(4) < 2 ? { host: drawHost(pods[0], hosts, beginning, ofHost) } : {}),
   };
   const { owners, host } = extra;
-  return owners !== undefined && host !== undefined && ofOwners(2) === 0 ? withGreedyOwner(owners, host) : extra;
+  return owners !== undefined && host !== undefined && ofOwners(2) === 0
+    ? withGreedyOwner(owners, host)
+    : extra;
 }
 
 /** Replaces the extra owners by one whose pods would fill the extra host, and whose requests would fill every table. */

@@ -51,7 +51,8 @@ export class UsagePrivacyCheck extends Guarantee {
   private checkRefusal(world: World, { spec }: Machine, envelope: Envelope): void {
     const request = world.podOwners.requestOf(envelope);
     if (request === null || request.isConsented || envelope.to >= world.machines.length) return;
-    if ((request.body as PodRead).permission !== null) return;
+    // In a group of one person, the simulated intruder is the owner.
+    if ((request.body as PodRead).permission !== null || envelope.origin === request.pod.owner) return;
     this.checked++;
     if (TELLING.includes((envelope.body as Refused).code))
       this.violate(
