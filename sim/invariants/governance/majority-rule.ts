@@ -1,10 +1,20 @@
-import { CHANGES, type Change } from '../../../core/governance/documents/changes.ts';
+import type { Change } from '../../../core/governance/documents/changes.ts';
 import type { World } from '../../world/world.ts';
 import { Guarantee } from '../support/invariant.ts';
-import { decidingNodes, PASSED, type Holding } from './decision-logs.ts';
+import {
+  APPROVED,
+  CHANGED_PARAMETER,
+  decidingNodes,
+  EXPORTED,
+  IS_READY,
+  PASSED,
+  PEERED,
+  type Holding,
+} from './decision-logs.ts';
 
+const ADOPTED_TARIFF = 22;
 /** The changes that need no majority of all operators. */
-const ROUTINE: readonly string[] = ['parameter', 'export', 'peering', 'model', 'ready', 'tariff'];
+const ROUTINE: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED, IS_READY, ADOPTED_TARIFF];
 
 /** Checks that no track of a charter with `safeguards` lets a minority take control (R8.2-1). */
 export class MajorityRuleCheck extends Guarantee {
@@ -25,8 +35,7 @@ export class MajorityRuleCheck extends Guarantee {
     for (const { entry } of held.archive.decisions.slice(this.heights.get(scope.name) ?? 0)) {
       const { proposal, count, height } = entry;
       this.heights.set(scope.name, height);
-      if (proposal === null || proposal.changes.every(({ what }) => ROUTINE.includes(CHANGES[what])))
-        continue;
+      if (proposal === null || proposal.changes.every(({ what }) => ROUTINE.includes(what))) continue;
       this.checked++;
       const { outcome, yes, electorate } = count!;
       if (outcome !== PASSED) continue;

@@ -35,7 +35,7 @@ describe('the governance section of a scenario', () => {
     for (const text of ['2/3', '2 / 3', '4/6', '⅔', 'two thirds', 'Two-thirds'])
       expect(passes(text), text).to.equal(666_666);
     for (const [ppm, name] of Object.entries(SHARE_NAMES)) expect(passes(name), name).to.equal(Number(ppm));
-    expect(tracksWith(undefined, ['policy.quorum=3/4'])[1]!.quorumPpm).to.equal(750_000);
+    expect(tracksWith(undefined, ['policy.quorum=3/4'])[0]!.quorumPpm).to.equal(750_000);
     for (const text of ['3/2', '1/0', 'most'])
       expect(problemsOf(forAll(`passes: ${text}`)), text).to.have.length(1);
   });
@@ -43,7 +43,7 @@ describe('the governance section of a scenario', () => {
   it('a fraction is met by exactly that share of the votes', () => {
     for (let electorate = 1; electorate <= 16; electorate++)
       for (let yes = 1; yes <= electorate; yes++) {
-        const track = tracksWith(undefined, [`policy.passes=${yes}/${electorate}`])[1]!;
+        const track = tracksWith(undefined, [`policy.passes=${yes}/${electorate}`])[0]!;
         expect(
           findVotesNeeded(track, { outcome: 0, yes: electorate, no: 0, abstained: 0, electorate })[1],
         ).to.equal(yes);
