@@ -30,7 +30,7 @@ export function warningWithoutCharter(operators: number, threshold: number): Gov
   return {
     code: 'operator-key-final',
     message: `A charter needs every operator's signature. Until the cluster has one, a lost operator key cannot be replaced${describeLockout(operators, threshold)}.`,
-    remedy: `Back up every key folder, and adopt a charter${operators === 2 ? ' and admit a third operator' : ''}.`,
+    remedy: `Back up every key folder, and adopt a charter with \`watershed cluster sign --approve charter\`${operators === 2 ? '. Then admit a third operator' : ''}.`,
   };
 }
 
