@@ -90,7 +90,7 @@ const LAYERS = {
   core: [
     ...['kernel', 'wording', 'schema', 'base', 'trust', 'consent', 'membership', 'peering', 'pods', 'models'],
     ...['inference', 'requests', 'agents', 'directory', 'joining', 'feature', 'settings', 'governance'],
-    ...['documents', '*', 'node'],
+    ...['documents', '*', 'board', 'node'],
   ],
   sim: [
     ...['engine', 'base', 'invariants', 'extensions', 'devices', 'faults', 'malice', 'people', 'scenario'],
