@@ -226,6 +226,7 @@ describe('a cluster of separately configured nodes', function () {
     await eventually('ended', async () =>
       (await must('cluster', 'peer', ...as(bo))).said.includes('brazil: ended'),
     );
-    expect((await ask(FOREIGN)).code).not.to.equal(0);
+    // A node passes its board's documents to the core on the next tick.
+    await eventually('the refusal', async () => (await ask(FOREIGN)).code !== 0);
   });
 });
