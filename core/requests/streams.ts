@@ -7,6 +7,7 @@ import { MAX_STREAM_US, STREAM_STALL_US } from '../schema/request-spec.ts';
 import type { Node } from './node.ts';
 import { hasStreamed, SCOPE_ALL, sendToAwaitedPeer, type Search, type Stream } from './search-state.ts';
 import { because, type Reason } from '../wording/reason.ts';
+import { check } from '../kernel/check.ts';
 
 /**
  * Streams at gateways and bridges (R5.3-5). A bridge forwards each piece as it arrives. A gateway reorders pieces,
@@ -56,6 +57,11 @@ export function brokenStream(search: Search, cause: Reason): Outcome {
 
 /** Returns the outcome of a partly delivered stream that has stalled or exceeded its maximum duration. */
 export function expiredStream(search: Search, now: Now): Outcome {
+  check?.(
+    'state-consistent',
+    now.monoUs >= search.stream!.untilUs! - MAX_STREAM_US + STREAM_STALL_US,
+    'a stream expires before it can have stalled',
+  );
   const isTooLong = now.monoUs >= search.stream!.untilUs!;
   const detail = isTooLong ? because('stream-too-long') : because('stream-stalled');
   return refusal(DEADLINE_EXCEEDED, detail, search.struck);

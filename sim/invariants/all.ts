@@ -34,6 +34,7 @@ import { PolicyEnforcementCheck } from './pods/policy/policy-enforcement.ts';
 import { DeletionProtocolCheck } from './pods/policy/deletion-protocol.ts';
 import { AgentAdmissionCheck } from './agents/admission.ts';
 import { CancellationCheck } from './requests/cancellation.ts';
+import { StreamRelayCheck } from './requests/stream-relay.ts';
 import { StreamOrderCheck } from './requests/stream-order.ts';
 import { JobExecutionCheck } from './requests/job-execution.ts';
 import { RejectedWritesCheck } from './pods/replication/rejected-writes.ts';
@@ -155,6 +156,7 @@ const CLASSES = [
   AgentStatusReportsCheck,
   DeadlinesCheck,
   StreamOrderCheck,
+  StreamRelayCheck,
   CancellationCheck,
   BreakerEjectionLimitCheck,
   LoadBalancingCheck,

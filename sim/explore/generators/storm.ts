@@ -38,6 +38,7 @@ import {
   addPodEpisodes,
   drawProfileHabits,
 } from './episodes.ts';
+import { drawStreamFaults } from './workload/stream-faults.ts';
 
 export type { FaultKind, MaliciousRole };
 
@@ -187,6 +188,9 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
       ...money.parameters,
     },
   };
+  const hasStreams = scenario.workloads.some(({ streaming }) => streaming !== undefined);
+  if (isStrained && (hasStreams || (feature !== null && storm.streaming !== undefined)))
+    schedule.add({ faults: drawStreamFaults(varied, window, seed) });
   const whole = uses(profile, 'membership', 'governance') ? withBoards(voters, window, storm) : storm;
   schedule.add(whole);
   return {

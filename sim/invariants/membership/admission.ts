@@ -29,18 +29,24 @@ export class MemberAdmissionCheck extends Guarantee {
   readonly promise =
     'only a node with a current admission from the cluster’s operators is treated as a member or serves requests, and a new admission is valid everywhere at once';
   readonly watches = {
-    handled: [kinds.JOIN, ...OF_MEMBERS],
+    handled: [kinds.JOIN, kinds.ASK, kinds.CROSS, ...OF_MEMBERS],
     sent: [kinds.ANSWER, kinds.JOINED, kinds.PENDING, kinds.REFUSED, ...OF_MEMBERS],
   };
   /** The address that each applicant last advertised, by node index. */
   private readonly advertised = new Map<number, string>();
   /** The boot in which each node last received a member list. */
   private readonly taught = new Map<number, number>();
+  /** The last event in which a node received a user's request, from the user or to cross a border. */
+  private requestEvent = -1;
   private areSwim: readonly boolean[] | null = null;
 
   /** Checks that member-only messages reach only members. */
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
+    if (kind === kinds.ASK || kind === kinds.CROSS) {
+      if (world.users.requestOf(envelope) !== null) this.requestEvent = world.events;
+      return;
+    }
     if (from < 0 || from >= world.machines.length || to >= world.machines.length) return;
     const sender = world.machines[from];
     if (kind === kinds.JOIN) {
@@ -130,19 +136,21 @@ export class MemberAdmissionCheck extends Guarantee {
   private checkTurnedAway(world: World, machine: Machine, to: number): void {
     const other = world.machines[to];
     const isOfCluster = other !== undefined && other.cluster === machine.cluster && other !== machine;
-    if (!isOfCluster || machine.adversary !== null) return;
+    const isFromOutside = other?.cluster !== machine.cluster && this.requestEvent === world.events;
+    if (!(isOfCluster || isFromOutside) || machine.adversary !== null) return;
+    const caller = other?.spec.name ?? 'a user';
     // Callers do not retry this error, although another node of the cluster would have served the request.
     if (machine.node.affiliation?.leaving?.stage === GONE)
-      this.violate(world, `${machine.spec.name} has left but rejects ${other.spec.name} as not admitted`);
+      this.violate(world, `${machine.spec.name} has left but rejects ${caller} as not admitted`);
     if (machine.node.membership === null) {
       if (knowsItIsOver(world, machine))
         this.violate(
           world,
-          `${machine.spec.name} has an expired admission but rejects ${other.spec.name} as not admitted`,
+          `${machine.spec.name} has an expired admission but rejects ${caller} as not admitted`,
         );
       return;
     }
-    if (other.node.membership === null || !world.operators.isMember(other)) return;
+    if (!isOfCluster || other.node.membership === null || !world.operators.isMember(other)) return;
     this.checked++;
     const isKnown = machine.node.membership.table.find(ownPeerOf(world, machine, to)) >= 0;
     // A node that has lost its member list and hears nothing during warm-up assumes that it is alone.

@@ -15,38 +15,49 @@ export class FalseDeathCheck extends Guarantee {
   readonly name = 'no-false-death';
   readonly promise = 'a member that never stopped, froze or was partitioned is never declared dead';
   readonly watches = { notes: [NOTE_DEAD], ticks: true } as const;
-  private readonly harmed = new Set<number>();
-  private readonly linkHarmUs = new Map<number, number>();
+  private readonly faulty = new Set<number>();
+  /** The last fault on the links within each cluster. */
+  private readonly linkFaultUs = new Map<string, number>();
 
   override onTick(world: World): void {
-    const hadHarm = world.faults.counts.some(
-      ({ fault, endedUs }) =>
-        ('bothWays' in fault || fault.kind === 'cutLink') && endedUs > world.nowUs - SECOND_US,
-    );
+    for (const { fault, isActing, endedUs } of world.faults.counts) {
+      if (!('bothWays' in fault) || !(isActing || endedUs > world.nowUs - SECOND_US)) continue;
+      for (const { from, to } of [fault, ...(fault.more ?? [])]) {
+        const targets = new Set(to.map(clusterOf));
+        for (const name of from.map(clusterOf))
+          if (targets.has(name)) this.linkFaultUs.set(name, world.nowUs);
+      }
+    }
     for (const machine of world.machines) {
-      if (this.isHarmed(machine)) this.harmed.add(machine.index);
-      else if (machine.node.membership !== null && machine.node.membership.table.count > 1) this.checked++;
-      const { cluster } = machine;
-      if (hadHarm || world.network.link(cluster, cluster).harms.length > 0)
-        this.linkHarmUs.set(cluster, world.nowUs);
+      if (this.hadFault(machine)) this.faulty.add(machine.index);
+      else if ((machine.node.membership?.table.count ?? 0) > 1 && this.hasGoodLinks(world, machine))
+        this.checked++;
     }
   }
 
   override onNoted(world: World, { from, body }: Envelope): void {
     const [accuser, dead] = [from, (body as Noted).chosen].map((number) => world.machines[number]);
-    if (this.isHarmed(accuser) || this.isHarmed(dead) || world.scenario.network.lossPpm > MOST_LOSS_PPM)
-      return;
+    if (this.hadFault(accuser) || this.hadFault(dead) || !this.hasGoodLinks(world, dead)) return;
     // Old gossip may reintroduce a node that has left, and that node answers no probes.
     if (dead.node.affiliation?.leaving?.stage === GONE) return;
-    const harmedUs = this.linkHarmUs.get(dead.cluster);
-    if (harmedUs !== undefined && world.nowUs - harmedUs < AFTERMATH_US) return;
     // Members stop talking to a removed node, and they learn of the removal at different times.
     if ([accuser, dead].some((machine) => world.settlements.wasRemoved(machine, world.nowUs))) return;
     this.violate(world, `${accuser.spec.name} declares ${dead.spec.name} dead although it had no fault`);
   }
 
-  private isHarmed({ index, isUp, pauses, lives, faults, adversary }: Machine): boolean {
-    if (!isUp || pauses > 0 || lives > 1 || faults.length > 0 || adversary !== null) return true;
-    return this.harmed.has(index);
+  private hasGoodLinks({ scenario, nowUs }: World, { spec }: Machine): boolean {
+    return (
+      scenario.network.lossPpm <= MOST_LOSS_PPM &&
+      nowUs - (this.linkFaultUs.get(spec.cluster) ?? -Infinity) >= AFTERMATH_US
+    );
   }
+
+  private hadFault({ index, isUp, pauses, lives, faults, adversary }: Machine): boolean {
+    if (!isUp || pauses > 0 || lives > 1 || faults.length > 0 || adversary !== null) return true;
+    return this.faulty.has(index);
+  }
+}
+
+function clusterOf(clusterOrNode: string): string {
+  return clusterOrNode.split('/')[0];
 }

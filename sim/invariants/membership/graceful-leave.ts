@@ -1,11 +1,11 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Membership } from '../../../core/membership/membership-state.ts';
-import { ACK, ASK, CROSS, GOSSIP, LEAVE, LEFT, WORKING } from '../../../core/schema/kinds.ts';
+import { DRAIN, RUN, ACK, ASK, CROSS, GOSSIP, LEAVE, LEFT, WORKING } from '../../../core/schema/kinds.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { isDraining, LEFT as HAS_LEFT, searchersOf, updatesOf } from '../support/node-conditions.ts';
+import { READY, isDraining, LEFT as HAS_LEFT, searchersOf, updatesOf } from '../support/node-conditions.ts';
 import { InternalCheck } from '../support/invariant.ts';
 
 /** The first stage of leaving, as numbered in the core: the node finishes its work before it tells other members. */
@@ -17,7 +17,7 @@ export class GracefulLeaveCheck extends InternalCheck {
   readonly promise =
     'a leaving node accepts no new work, announces its departure in at least retransmitMult messages, and goes once it has drained its requests and pods or timed out';
   readonly watches = {
-    handled: [LEAVE, ASK, CROSS],
+    handled: [LEAVE, DRAIN, ASK, CROSS, RUN],
     sent: [GOSSIP, ACK, WORKING, LEFT],
     ticks: true,
   } as const;
@@ -31,13 +31,22 @@ export class GracefulLeaveCheck extends InternalCheck {
   >();
   /** The event in which a leaving node receives a new request. */
   private newEvent = -1;
+  /** The boot in which each node's owner told it to drain. */
+  private readonly drained = new Map<number, number>();
 
-  override onHandled(world: World, { kind, to, origin, originBoot, n }: Envelope): void {
+  override onHandled(world: World, { kind, from, to, origin, originBoot, n }: Envelope): void {
     const { index, lives: life, node, wire } = world.machines[to];
+    if (kind === DRAIN) {
+      if (node.phase === READY && node.config.orderedBy.includes(from)) this.drained.set(index, life);
+      return;
+    }
     if (kind !== LEAVE) {
-      if (!isDraining(node) || wire !== null) return;
-      if (!searchersOf(node).some(({ searches }) => searches.holds(origin, originBoot, n)))
-        this.newEvent = world.events;
+      if (!(isDraining(node) || this.drained.get(index) === life) || wire !== null) return;
+      const isOpen =
+        kind === RUN
+          ? node.compute?.jobs.some((job) => job.origin === origin && job.n === n)
+          : searchersOf(node).some(({ searches }) => searches.holds(origin, originBoot, n));
+      if (isOpen === false) this.newEvent = world.events;
       return;
     }
     if (node.membership?.isLeaving === false)

@@ -45,9 +45,9 @@ export class HandoverCheck extends Guarantee {
     if (order === undefined || order.life !== leaver.lives) return;
     this.leftUs.set(leaver, world.nowUs);
     const cluster = world.machines.filter((one) => one.cluster === leaver.cluster);
-    const isUnreliable = ({ adversary, diskLostUs, spec }: Machine): boolean =>
-      adversary !== null || diskLostUs >= order.atUs || mayLoseData(world, spec.name);
-    if (cluster.some(isUnreliable)) return;
+    if (leaver.adversary !== null || mayLoseData(world, leaver.spec.name)) return;
+    // A member may have confirmed a record and then lost its disk.
+    if (cluster.some(({ diskLostUs }) => diskLostUs >= order.atUs)) return;
     // A node that has left since the order is itself responsible for the records that it confirmed.
     const hadLeft = (one: Machine): boolean =>
       one.isUp && one.node.membership === null && (this.leftUs.get(one) ?? Infinity) < order.atUs;

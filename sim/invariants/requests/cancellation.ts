@@ -1,22 +1,40 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { CANCEL } from '../../../core/schema/kinds.ts';
+import { RUN, CROSS, CANCEL } from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users.ts';
+import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs, lastFaultUs, SECOND_US, worldPeerOf } from '../support/node-conditions.ts';
+import { healthyForUs, SECOND_US, worldPeerOf } from '../support/node-conditions.ts';
 import { Guarantee, labelOf } from '../support/invariant.ts';
+import { hadLinkFault, hadNodeFault } from '../support/exemptions.ts';
 
-/** After a fault, a job orphaned by an earlier attempt is cancelled through its keep-alives, hop by hop. */
+/** Time for the queues that a link fault has filled to drain. */
 const AFTER_FAULT_US = 10 * SECOND_US;
 
-/** Checks that a cancellation stops all of a request's jobs, provided that there is no loss, fault or overload (R5.3-6). */
+type Hop = readonly [caller: Machine, callee: Machine];
+
+/**
+ * Checks that a cancellation stops all of a request's jobs, unless its own nodes or links had loss, a fault or a
+ * backlog (R5.3-6). `streams-relayed` checks each hop in those cases too.
+ */
 export class CancellationCheck extends Guarantee {
   readonly name = 'cancels-obeyed';
   readonly promise =
     'a second after a gateway has received a cancellation, the request has no job at any compute node';
-  readonly watches = { handled: [CANCEL], ticks: true } as const;
+  readonly watches = { handled: [CANCEL], sent: [RUN, CROSS], ticks: true } as const;
   override readonly subject = 'streams';
   /** When a gateway received the cancellation of each request that has yet to be checked. */
   private readonly cancelled = new Map<UserRequest, number>();
+
+  private readonly hops = new Map<UserRequest, Hop[]>();
+
+  override onSent({ users, machines }: World, envelope: Envelope): void {
+    const request = users.requestOf(envelope);
+    if (request === null || request.cancelAtUs === null) return;
+    this.hops.set(request, [
+      ...(this.hops.get(request) ?? []),
+      [machines[envelope.from], machines[envelope.to]],
+    ]);
+  }
 
   override onHandled(world: World, envelope: Envelope): void {
     const request = world.users.requestOf(envelope);
@@ -25,21 +43,20 @@ export class CancellationCheck extends Guarantee {
   }
 
   override onTick(world: World): void {
-    const { machines, nowUs, scenario } = world;
-    const quietUs = machines.reduce(
-      (least, machine) => Math.min(least, healthyForUs(world, machine)),
-      nowUs - lastFaultUs(world),
-    );
+    const { nowUs } = world;
     for (const [request, atUs] of this.cancelled) {
       if (nowUs < atUs + SECOND_US) continue;
       this.cancelled.delete(request);
-      if (scenario.network.lossPpm > 0 || quietUs < nowUs - request.askedUs + AFTER_FAULT_US) continue;
+      const hops = this.hops.get(request) ?? [];
+      if (hops.length === 0 || hops.some((hop) => wasDisturbed(world, hop, request.askedUs))) continue;
       this.checked++;
-      const busy = machines.find((machine) =>
-        machine.node.compute?.jobs.some(
-          ({ origin, n }) => n === request.n && worldPeerOf(world, machine, origin) === request.user,
-        ),
-      );
+      const busy = hops
+        .flat()
+        .find((machine) =>
+          machine.node.compute?.jobs.some(
+            ({ origin, n }) => n === request.n && worldPeerOf(world, machine, origin) === request.user,
+          ),
+        );
       if (busy !== undefined)
         this.violate(
           world,
@@ -48,4 +65,16 @@ export class CancellationCheck extends Guarantee {
         );
     }
   }
+}
+
+function wasDisturbed(world: World, [caller, callee]: Hop, sinceUs: number): boolean {
+  const wasUnhealthy = (machine: Machine): boolean =>
+    healthyForUs(world, machine) < world.nowUs - sinceUs ||
+    hadNodeFault(world, machine.spec.name, undefined, sinceUs);
+  return (
+    world.scenario.network.lossPpm > 0 ||
+    [caller, callee].some(wasUnhealthy) ||
+    hadLinkFault(world, caller, callee, undefined, sinceUs - AFTER_FAULT_US) ||
+    hadLinkFault(world, callee, caller, undefined, sinceUs - AFTER_FAULT_US)
+  );
 }

@@ -1,5 +1,15 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { ANSWER, ASK, CROSS, PIECE, REFUSED, RUN, WORKING, type Cross } from '../../../core/schema/kinds.ts';
+import {
+  type Answer,
+  ANSWER,
+  ASK,
+  CROSS,
+  PIECE,
+  REFUSED,
+  RUN,
+  WORKING,
+  type Cross,
+} from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
@@ -14,6 +24,15 @@ const COMPUTING = 2;
 const ROLES = 3;
 /** A minute to the first piece, ten minutes of streaming, and a minute to store the usage record. */
 const LONGEST_STREAM_US = 720_000_000;
+
+const RELAYED_FIELDS = [
+  'contextTokens',
+  'generatedTokens',
+  'cluster',
+  'region',
+  'queuedUs',
+  'computedUs',
+] as const;
 
 /** A request that a node has received and not answered. */
 interface Holding {
@@ -40,9 +59,9 @@ interface Holding {
 export class ForwardingCheck extends InternalCheck {
   readonly name = 'requests-relayed';
   readonly promise =
-    'a node forwards a request unchanged, with the remaining time, once per target and within the retry limit, sends keep-alives, and answers by the deadline';
+    'a node forwards a request and its answer unchanged, with the remaining time, once per target and within the retry limit, sends keep-alives, and answers by the deadline';
   readonly watches = {
-    handled: [ASK, RUN, CROSS],
+    handled: [ASK, RUN, CROSS, ANSWER],
     sent: [RUN, CROSS, WORKING, PIECE, ANSWER, REFUSED],
     ticks: true,
   } as const;
@@ -50,11 +69,18 @@ export class ForwardingCheck extends InternalCheck {
   private readonly holdings = new Map<number, Holding>();
   /** Keys of the requests that a node has finished in a role. A duplicate may be rejected while the original continues. */
   private readonly ended = new Set<number>();
+  /** The last answer that a node received from an honest node. */
+  private answered: { readonly event: number; readonly answer: Answer } | null = null;
 
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, from, to, attempt, body } = envelope;
     const request = world.users.requestOf(envelope);
     if (request === null || to >= world.machines.length) return;
+    if (kind === ANSWER) {
+      if (world.machines[from].adversary === null)
+        this.answered = { event: world.events, answer: body as Answer };
+      return;
+    }
     // A request that has looped is rejected, even if the node holds another request with the same id.
     if (kind === CROSS && (body as Cross).path.length > 1) return;
     const isOutward = kind === CROSS && (body as Cross).path.length === 0;
@@ -103,6 +129,16 @@ export class ForwardingCheck extends InternalCheck {
         isOffer,
       );
       return;
+    }
+    if (kind === ANSWER && this.answered?.event === world.events) {
+      const { answer } = this.answered;
+      const field = RELAYED_FIELDS.find((name) => (body as Answer)[name] !== answer[name]);
+      if (field !== undefined)
+        this.violate(
+          world,
+          `${labelOf(request)}: ${world.machines[from].spec.name} alters ${field} of the answer`,
+          request,
+        );
     }
     for (let role = 0; role < ROLES; role++) {
       const key = keyOf(world, request, from, role);

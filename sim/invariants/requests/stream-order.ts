@@ -5,6 +5,7 @@ import type { World } from '../../world/world.ts';
 import { Guarantee, labelOf } from '../support/invariant.ts';
 import { RECEIPT } from '../economy/support/accounts.ts';
 import { NOT_ACCEPTED } from '../support/constants.ts';
+import { CANCELLED } from '../../../core/schema/outcomes.ts';
 
 /** The part of a stream that one gateway has sent during its current boot. */
 interface Sent {
@@ -20,12 +21,21 @@ export class StreamOrderCheck extends Guarantee {
   readonly name = 'streams-whole';
   readonly promise =
     'a user is sent the pieces of one answer in order, each once; a stream that has begun is not retried, is cut short only by an error or a cancellation, and is not billed after an error';
-  readonly watches = { sent: [kinds.PIECE, kinds.ANSWER, kinds.REFUSED, RECEIPT, kinds.RUN, kinds.CROSS] };
+  readonly watches = {
+    sent: [kinds.PIECE, kinds.ANSWER, kinds.REFUSED, RECEIPT, kinds.RUN, kinds.CROSS, kinds.INFER],
+  };
   override readonly subject = 'streams';
   private readonly streams = new Map<string, Sent>();
+  /** How often a model has started on each prompt. */
+  private readonly runs = new Map<string, number>();
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
+    if (kind === kinds.INFER) {
+      const { hash } = (body as kinds.Infer).prompt;
+      this.runs.set(hash, (this.runs.get(hash) ?? 0) + 1);
+      return;
+    }
     const request = world.users.requestOf(envelope);
     const machine = world.machines[from];
     if (request === null || machine === undefined || machine.adversary !== null) return;
@@ -47,8 +57,14 @@ export class StreamOrderCheck extends Guarantee {
     const sent = this.streams.get(key);
     if (kind === RECEIPT) return sent?.end === 'refused' ? 'bills a stream that ended with an error' : null;
     if (kind === kinds.REFUSED) {
-      if (sent?.end === 'open' && !NOT_ACCEPTED.includes((body as kinds.Refused).code)) sent.end = 'refused';
-      return null;
+      const { code, detail = '' } = body as kinds.Refused;
+      if (sent?.end === 'open' && !NOT_ACCEPTED.includes(code)) sent.end = 'refused';
+      if (code === CANCELLED && !request.isCancelled)
+        return 'reports a cancellation that the user never sent';
+      const isRerun = (this.runs.get(request.want.prompt.hash) ?? 0) > 1;
+      return !isRerun && JSON.stringify(detail).includes('model-restarted')
+        ? 'reports a restart of a model that ran once'
+        : null;
     }
     if (sent !== undefined || request.isCancelled) this.checked++;
     const { answer } = body as kinds.Answer;

@@ -1,4 +1,5 @@
 import type { Directory } from '../../../core/directory/directory.ts';
+import type { SuppliedDocuments } from '../../../core/documents/documents.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Node } from '../../../core/node/node-state.ts';
 import type { FindMembers, GossipUpdates, Members } from '../../../core/membership/member-messages.ts';
@@ -177,5 +178,14 @@ export function isAdmissionValidAt(
   if (wallUs - forUs < fromWallUs || wallUs >= untilWallUs) return false;
   if (world.scenario.clusters[machine.cluster].governance === undefined) return true;
   if (fromWallUs > 0 || machine.wire !== null) return false;
+  // After a change of operators, the node must assume backdating unless its owner has recorded the admission.
+  const { admitted } =
+    (machine.node.features['documents'] as Pick<SuppliedDocuments, 'admitted'> | null) ?? {};
+  const isRecorded = admitted?.some((one) => one.subject === subject && one.untilWallUs >= untilWallUs);
+  if (
+    isRecorded === false &&
+    (world.settlements.termAt(machine, wallUs + CLOCKS_APART_US)?.sinceWallUs ?? 0) > 0
+  )
+    return false;
   return !world.settlements.wasRemoved(world.machines[subject], world.nowUs + CLOCKS_APART_US);
 }

@@ -29,7 +29,7 @@ function verdictOf(expectations: Partial<ResolvedExpectations>, changes: Partial
  * departures or model distribution.
  */
 const IDLE = [
-  ...['streams-whole', 'cancels-obeyed'],
+  ...['streams-whole', 'streams-relayed', 'cancels-obeyed'],
   'levels-earned',
   'agents-consented',
   'agents-stopped',

@@ -49,6 +49,7 @@ export const STREAM_KEYS = {
   keepers: 906,
   settlings: 907,
   streams: 908,
+  streamFaults: 928,
   forgers: 951,
   mixedHabits: 952,
   limits: 953,

@@ -2,14 +2,14 @@ import type { ResolvedOrder } from '../../../scenario/orders/resolved-orders.ts'
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
 import { randomStream } from '../base/random-streams.ts';
 
-/** In a quarter of the seeds, invites a conformance tester to up to three nodes. */
+/** In half of the seeds, invites a conformance tester to up to three nodes. */
 export function drawTesters(
   { nodes }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
 ): ResolvedOrder[] {
   const draw = randomStream(seed, 'testers');
-  if (untilUs <= fromUs || draw(3) > 0) return [];
+  if (untilUs <= fromUs || draw(3) > 1) return [];
   return Array.from({ length: 1 + draw(2) }, () => ({
     kind: 'inviteTester',
     atUs: fromUs + draw(untilUs - fromUs - 1),

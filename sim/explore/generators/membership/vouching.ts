@@ -119,14 +119,14 @@ function drawVouchFaults(
 /**
  * Restarts a node as an equivocator (a node announces its manifest only at boot). The node then stays down until it is
  * removed, and returns honest while other nodes restart. This applies to an eighth of the seeds. If the scenario has
- * vouches, it applies to a quarter, and the node is one that gives or receives a vouch.
+ * vouches, it applies to half, and the node is one that gives or receives a vouch.
  */
 export function drawEquivocation({ nodes, vouches = [] }: ResolvedScenario, chance: Sampler): Plot {
   const involved = nodes.filter(({ name }) =>
     vouches.some(({ by, subject }) => name === by || name === subject),
   );
   const among = (involved.length > 0 ? involved : nodes).filter(({ joinsUs }) => joinsUs === undefined);
-  if (among.length === 0 || chance.draw(involved.length > 0 ? 3 : 7) > 0) return {};
+  if (among.length === 0 || (involved.length > 0 ? chance.draw(3) > 1 : chance.draw(7) > 0)) return {};
   const { name, cluster } = drawOne(chance, among);
   const others = nodes.filter((node) => node.cluster === cluster && node.name !== name);
   const indexes = others.filter(({ types }) => types.includes('index'));

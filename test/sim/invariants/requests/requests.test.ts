@@ -283,11 +283,20 @@ describe('request invariants', () => {
       expect(play([1], 2, 1)).to.deep.equal([2, 0]);
     });
 
-    it('accepts a run both before and after a restart', () => {
-      const { world } = stage;
-      expect(play([1], 1)).to.deep.equal([1, 0]);
+    it('accepts a second run of an attempt only after a restart', () => {
+      const { world, lineage, worldly } = stage;
+      const invariant = new DuplicateExecutionCheck(lineage);
+      const run = (): number => {
+        invariant.onHandled(
+          world,
+          said(worldly, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body: worldly.want }),
+        );
+        invariant.onSent(world, said(worldly, { kind: INFER, from: US_COMPUTE, body: worldly.want }));
+        return invariant.violated;
+      };
+      expect(run()).to.equal(0);
       world.machines[US_COMPUTE].lives++;
-      expect(play([1], 1)).to.deep.equal([1, 0]);
+      expect([run(), run()]).to.deep.equal([0, 1]);
     });
   });
 

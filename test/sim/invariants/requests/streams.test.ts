@@ -1,10 +1,19 @@
+import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { ANSWER, CANCEL, PIECE, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
-import { UNKNOWN_OUTCOME } from '../../../../core/schema/outcomes.ts';
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import type { ResolvedFault } from '../../../../sim/scenario/faults/resolved-faults.ts';
+import type { Watcher } from '../../../../sim/world/watcher.ts';
+import { RESEND, ANSWER, CANCEL, PIECE, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
+import { CANCELLED, UNKNOWN_OUTCOME } from '../../../../core/schema/outcomes.ts';
 import { CancellationCheck } from '../../../../sim/invariants/requests/cancellation.ts';
 import { RECEIPT } from '../../../../sim/invariants/economy/support/accounts.ts';
 import { StreamOrderCheck } from '../../../../sim/invariants/requests/stream-order.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, type Stage } from '../stage.ts';
+import { because } from '../../../../core/wording/reason.ts';
+import { Lineage } from '../../../../sim/checks/lineage.ts';
+import { loadScenario } from '../../../../sim/explore/load.ts';
+import { simulate, type Simulation } from '../../../../sim/explore/simulate.ts';
+import { StreamRelayCheck } from '../../../../sim/invariants/requests/stream-relay.ts';
 
 type Message = readonly [kind: number, body: unknown];
 
@@ -43,6 +52,11 @@ describe('the invariant streams-whole', () => {
     ['retries it after the first piece', piece(0), [RUN, {}]],
     ['does not continue its pieces', piece(0), answer('y')],
     ['a partial answer that nobody cancelled', answer('x-first-1', 4)],
+    ['a cancellation that the user never sent', [REFUSED, { code: CANCELLED }]],
+    [
+      'a restart of a model that ran once',
+      [REFUSED, { code: UNKNOWN_OUTCOME, detail: because('stream-broke', because('model-restarted')) }],
+    ],
     ['bills a stream that ended with an error', piece(0), BROKEN, [RECEIPT, {}]],
   ];
   for (const [violation, ...messages] of BAD)
@@ -50,16 +64,84 @@ describe('the invariant streams-whole', () => {
 });
 
 describe('the invariant cancels-obeyed', () => {
-  for (const isLeft of [false, true])
-    it(isLeft ? 'reports a job that outlasts its cancellation' : 'accepts a request without a job', () => {
-      const { world, lineage } = createStage();
-      const request = world.users.requests.at(-1)!;
+  const always = { atUs: 0, untilUs: null };
+  const slow = (name: string): ResolvedFault => ({
+    kind: 'slowNode',
+    ...always,
+    toPpm: 900_000,
+    nodes: [name],
+  });
+  const delay = (to: string): ResolvedFault => ({
+    kind: 'delay',
+    ...always,
+    addUs: 1,
+    from: ['france'],
+    to: [to],
+    bothWays: true,
+  });
+  const CASES: [title: string, hasJob: boolean, faults: ResolvedFault[], counts: number[]][] = [
+    ['accepts a request without a job', false, [], [1, 0]],
+    [
+      'reports a remaining job despite faults off its path',
+      true,
+      [slow('us-east/compute'), delay('us-east')],
+      [1, 1],
+    ],
+    ['skips a request with a faulty node on its path', true, [slow('france/compute')], [0, 0]],
+    ['skips a request with a faulty link on its path', true, [delay('france')], [0, 0]],
+  ];
+  for (const [title, hasJob, faults, counts] of CASES)
+    it(title, () => {
+      const { world, lineage } = createStage({ faults });
+      const request = Object.assign(world.users.requests.at(-1)!, { cancelAtUs: world.nowUs });
       const invariant = new CancellationCheck(lineage);
+      invariant.onSent(world, said(request, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
       invariant.onHandled(world, said(request, { kind: CANCEL, from: request.user, to: FRANCE_FRONT }));
       const { jobs } = world.machines[FRANCE_COMPUTE].node.compute!;
-      if (isLeft) jobs.push({ origin: request.user, n: request.n } as (typeof jobs)[number]);
+      if (hasJob) jobs.push({ origin: request.user, n: request.n } as (typeof jobs)[number]);
       world.nowUs += 1_000_000;
       invariant.onTick(world);
-      expect([invariant.checked, invariant.violated]).to.deep.equal([1, Number(isLeft)]);
+      expect([invariant.checked, invariant.violated]).to.deep.equal(counts);
     });
+});
+
+describe('the invariant streams-relayed', () => {
+  const CASES: [violation: RegExp, isHidden: (envelope: Envelope) => boolean][] = [
+    [/piece \d+ to the user/, ({ kind, to, origin }) => kind === PIECE && to === origin],
+    [/resend \d+ to/, ({ kind }) => kind === RESEND],
+    [/cancel to \w+\//, ({ kind, to }) => kind === CANCEL && to >= 0],
+    [/cancel to its accelerator/, ({ kind, to }) => kind === CANCEL && to < 0],
+  ];
+  const invariants = CASES.map(() => new StreamRelayCheck(new Lineage()));
+  let simulation: Simulation;
+
+  before(() => {
+    const scenario = loadScenario(
+      fileURLToPath(new URL('../../../../scenarios/streaming.yaml', import.meta.url)),
+    );
+    const all = ['france', 'germany'];
+    const links = { atUs: 0, untilUs: null, from: all, to: all, bothWays: true, only: ['RESPONSE/piece'] };
+    const watchers = invariants.map((invariant, i): Watcher => ({
+      onHandled(world, envelope) {
+        if (invariant.watches.handled.includes(envelope.kind)) invariant.onHandled(world, envelope);
+      },
+      onSent(world, envelope) {
+        if (!CASES[i][1](envelope)) invariant.onSent(world, envelope);
+      },
+    }));
+    simulation = simulate(
+      { ...scenario, faults: [{ kind: 'loss', ppm: 100_000, ...links }] },
+      { watchers, untilUs: 90_000_000 },
+    );
+  });
+
+  it('accepts streams that lose pieces and are repaired', () => {
+    const { checked, violated } = simulation.checker.counts()['streams-relayed'];
+    expect([checked > 0, violated]).to.deep.equal([true, 0]);
+  });
+
+  CASES.forEach(([violation], i) =>
+    it(`reports a missing message: ${violation.source}`, () =>
+      expect(invariants[i].breaches[0].what).to.match(violation)),
+  );
 });
