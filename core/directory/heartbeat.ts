@@ -7,6 +7,8 @@ import type { Node } from './node.ts';
 import { BEAT, beatBody, type Beat } from '../schema/kinds.ts';
 import { sendDueTestimony } from './trust-reports.ts';
 import { testNodesOf } from '../membership/testers.ts';
+import { check } from '../kernel/check.ts';
+import { assertLoad } from '../inference/assertions.ts';
 
 export function onHeartbeatAlarm(node: Node, now: Now, out: Outbox): void {
   if (now.monoUs < node.presence.nextBeatUs) return;
@@ -22,6 +24,7 @@ function beat(node: Node, now: Now, out: Outbox): void {
     said = node.pure.once(beatBody, { version: versionOf(node), load: loadOf(node, now) });
     presence.said = said;
   }
+  if (check !== null) assertLoad(node, said.load);
   const n = presence.beats++;
   for (const index of indexNodesOf(node)) {
     out.send(BEAT, node.self, index, node.self, node.bootCount, n, 0, said);

@@ -56,6 +56,8 @@ import { findPodsFault } from '../consent/request-validation.ts';
 import { isRateLimited, minTrustOf, isPermitted, servingOperation } from '../trust/permissions.ts';
 import { freeCapacity } from './load.ts';
 import { because, type Reason } from '../wording/reason.ts';
+import { check } from '../kernel/check.ts';
+import { assertServiceTime } from './assertions.ts';
 
 /**
  * A compute node. It runs up to `slots` inference jobs at once, by priority and then in arrival order.
@@ -221,9 +223,11 @@ export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, 
     const { code, detail } = reasonOfFailure(inferred);
     sendRefusal(node, out, job, code, 0, detail);
   } else {
+    const beforeUs = compute.serviceUs;
     const tookUs = now.monoUs - job.startedUs;
     compute.serviceUs =
       compute.serviceUs === 0 ? tookUs : compute.serviceUs + Math.round((tookUs - compute.serviceUs) / 8);
+    if (check !== null) assertServiceTime(beforeUs, compute.serviceUs, job, now.monoUs);
     const answer: Answer = {
       answer: inferred.answer,
       contextTokens,

@@ -9,6 +9,13 @@
 
 /** The invariants that consist of assertions, with their statements. Keep the names in alphabetical order. */
 export const ASSERTED_INVARIANTS = {
+  'breakers-bounded':
+    'circuit breakers eject at most the configured share of a small pool, and never all of a pool',
+  'breakers-true':
+    'a circuit breaker ejects exactly the nodes with enough consecutive failures, for the correct backoff time, and resets on an answer',
+  'counts-true':
+    'a node’s counters, indexes and reported load match its state, retries stay within budget, no request times out early, and jobs start in order when a slot is free',
+  'services-timed': 'each finished job moves a node’s service time towards that job’s duration',
   'state-consistent': 'a node’s state satisfies the assertions that belong to no other invariant',
 } as const;
 

@@ -56,6 +56,8 @@ import { abandonSender } from '../requests/cancellation.ts';
 import { receiveCancel, receiveResend } from './streams.ts';
 import { refusalOfKind } from './protocol.ts';
 import { retryDiskOperation, load, receiveWhileStarting } from './startup.ts';
+import { check } from '../kernel/check.ts';
+import { assertCounters } from './assertions.ts';
 
 export interface Boot {
   /** Must exceed the number of every earlier boot, even after a disk loss; see `nextBootNumber`. */
@@ -107,6 +109,7 @@ export function receive(node: Node, now: Now, envelope: Envelope, out: Outbox): 
 export function wake(node: Node, now: Now, out: Outbox): void {
   if (node.phase === READY) {
     expireMembers(node, now, out);
+    const { beats } = node.presence;
     onHeartbeatAlarm(node, now, out);
     onDetectorAlarm(node, now, out);
     if (node.affiliation !== null) onAffiliationAlarm(node, now, out, node.affiliation);
@@ -117,6 +120,7 @@ export function wake(node: Node, now: Now, out: Outbox): void {
     agents.onAgentsAlarm(node, now, out);
     models.onModelsAlarm(node, now, out);
     if (isDeparting(node)) progressLeaving(node, now, out);
+    if (check !== null && node.presence.beats > beats) assertCounters(node, now);
     wakePods(node, now, out);
     wakeFeatures(node, now, out);
   } else if (now.monoUs >= node.retryAtUs) retryDiskOperation(node, out);

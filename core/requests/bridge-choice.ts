@@ -16,6 +16,8 @@ import { findEjected, type Targets } from './breaker.ts';
 import { trustCeilingOf } from '../trust/ruled-levels.ts';
 import { forwardingOperation, isPermitted } from '../trust/permissions.ts';
 import { EXPERIMENTAL } from '../trust/attestation.ts';
+import { check } from '../kernel/check.ts';
+import { assertEjections } from './assertions.ts';
 
 /** The chosen remote bridge (or null), and the reasons why other bridges that offer the model were rejected. */
 export interface Crossing {
@@ -54,6 +56,7 @@ export function chooseCrossing(
     eligible = eligible.filter((session) => !ejected.includes(session));
     for (const { peer, cluster } of ejected) struck.push({ peer, cluster, reason: REJECTED_EJECTED });
   }
+  if (check !== null) assertEjections(ejected, eligible, targets, now.monoUs, node.config.parameters);
   if (eligible.length === 0) return { session: null, struck };
   const first = eligible[drawBelow(node.random, eligible.length)];
   const second = eligible[drawBelow(node.random, eligible.length)];

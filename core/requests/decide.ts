@@ -41,6 +41,8 @@ import {
 import { mayDisplace, type Priority } from '../schema/priority.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import { because, type Reason } from '../wording/reason.ts';
+import { check } from '../kernel/check.ts';
+import { assertEjections } from './assertions.ts';
 
 /** The chosen node, and the reasons why others were rejected (R5.3-1). */
 export interface Decision {
@@ -91,6 +93,7 @@ export function decide(
     eligible = eligible.filter((candidate) => !ejected.includes(candidate));
     for (const { peer } of ejected) struck.push({ peer, cluster, reason: REJECTED_EJECTED });
   }
+  if (check !== null) assertEjections(ejected, eligible, targets, monoUs, parameters);
   if (eligible.length === 0) return { chosen: null, eligible, struck };
   if (route !== undefined)
     return { chosen: eligible[route(spec, eligible, asker, random)], eligible, struck };

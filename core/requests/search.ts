@@ -53,6 +53,8 @@ import { abandonAttempt, cancelled, repeatCancel } from './cancellation.ts';
 import { MODEL_RESTARTED, brokenStream, expiredStream, takePiece } from './streams.ts';
 import { boundGeneratedTokens, boundPromptTokens } from './token-bounds.ts';
 import { because, type Reason } from '../wording/reason.ts';
+import { check } from '../kernel/check.ts';
+import { assertBreaker, assertFailure } from './assertions.ts';
 
 /** Opens a search. Returns its outcome if it ends immediately, or null while it continues. */
 export function openSearch(
@@ -186,6 +188,7 @@ export function onAnswer(searcher: Searcher, search: Search, now: Now, envelope:
   const answer = envelope.body as kinds.Answer;
   noteSuccess(searcher.targets, search.asked);
   releasePeer(searcher, search);
+  if (check !== null) assertBreaker(searcher.targets.get(envelope.from), search.stage, 'answer');
   // A node that was paused may process a queued answer before its overdue deadline timer.
   if (isPastDeadline(search, now)) return tooLate(search, now, because('answer-late'));
   if (hasStreamed(search)) {
@@ -235,6 +238,7 @@ export function onRefused(
   if (code === OVERLOADED && retryAfterUs > 0)
     search.retryAfterUs = Math.min(search.retryAfterUs || retryAfterUs, retryAfterUs);
   if (isFinding) return advance(node, searcher, search, now, out);
+  if (check !== null) assertBreaker(searcher.targets.get(envelope.from), search.stage, code);
   if (code === INVALID_REQUEST) return refusal(code, detail, search.struck);
   if (hasStreamed(search)) return endOfStream(search, code, detail);
   if (search.isCancelled === true) return cancelled(search.struck);
@@ -308,6 +312,7 @@ export function onSearchDue(
     if (hasStreamed(search)) return brokenStream(search, because('stream-source-timed-out'));
     if (isFinding) recordIndexTimeout(node, searcher.recall, now, silent);
     else {
+      if (check !== null) assertBreaker(searcher.targets.get(silent), search.stage, 'timeout');
       // Do not try the unresponsive node again in either role, compute or bridge.
       for (const asked of [search.tried, search.crossed]) if (!asked.includes(silent)) asked.push(silent);
       reject(search, [{ peer: silent, cluster, reason }]);
@@ -396,8 +401,10 @@ function noteRejected(
 }
 
 function recordPeerFailure(node: Node, { targets }: Searcher, now: Now, out: Outbox, failed: Peer): void {
+  const before = check !== null && targets.has(failed) ? { ...targets.get(failed)! } : null;
   if (noteFailure(targets, failed, now.monoUs, node.config.parameters))
     note(node, out, null, kinds.NOTE_EJECTED, failed);
+  if (before !== null) assertFailure(before, targets.get(failed)!, now.monoUs, node.config.parameters);
 }
 
 /** Derives a rejection reason from the error code, for a peer that gave none. */

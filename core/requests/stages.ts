@@ -55,6 +55,8 @@ import { trustCeilingOf } from '../trust/ruled-levels.ts';
 import { forwardingOperation, isPermitted } from '../trust/permissions.ts';
 import { hasApprovedVersion, needsApproval } from '../models/approval.ts';
 import { because } from '../wording/reason.ts';
+import { check } from '../kernel/check.ts';
+import { assertAttempt, assertEjections } from './assertions.ts';
 
 /** Advances a search through its stages: this node, its cluster, then peered clusters. Returns null while it waits. */
 export function advance(
@@ -211,6 +213,7 @@ function askBridge(node: Node, searcher: Searcher, search: Search, now: Now, out
     ejected.map(({ peer }) => ({ peer, cluster, reason: REJECTED_EJECTED })),
   );
   const bridges = pool.filter((one) => !ejected.includes(one));
+  if (check !== null) assertEjections(ejected, bridges, targets, monoUs, parameters);
   const bridge = bridges[drawBelow(node.random, bridges.length)].peer;
   const body: Cross = {
     want: forwarded(search, now),
@@ -260,6 +263,7 @@ function ask(
   recordAttempt(searcher.targets, asked, now.monoUs, parameters);
   out.send(kind, node.self, asked, search.origin, search.originBoot, search.n, search.attempt, body);
   awaitPeer(searcher, search, now, asked, parameters.silenceUs);
+  if (check !== null) assertAttempt(searcher, search, now.monoUs, parameters);
   noteRequest(node, out, search, NOTE_ASKED, search.want.model, asked, search.stage, 0, search.struck);
   return true;
 }

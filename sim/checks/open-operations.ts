@@ -4,7 +4,6 @@ import { AGENT_BEGUN } from '../../core/schema/agent-plan.ts';
 import { GONE } from '../../core/membership/affiliation.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { Node } from '../../core/node/node-state.ts';
-import type { Searcher } from '../../core/requests/search-state.ts';
 import { readClock } from '../base/clocks.ts';
 import { isAlive } from '../invariants/support/node-conditions.ts';
 import type { Machine } from '../world/machine.ts';
@@ -34,49 +33,12 @@ export function openOperations(world: World, machine: Machine): Operation[] {
   readClock(clock, world.nowUs, now);
   const { parameters } = node.config;
   const names = new NamesOfNode(world, machine);
-  listRequests(node, now.monoUs, parameters, names, add);
   listJobs(machine, now.monoUs, names, add);
   listPodWork(node, now.monoUs, parameters, names, add);
   listModelWork(world, machine, now.monoUs, add);
   listMembership(node, now.monoUs, parameters, names, add);
   listAlarms(node, now.monoUs, add);
   return operations;
-}
-
-function listRequests(
-  { gateway, bridge }: Node,
-  monoUs: number,
-  parameters: Parameters,
-  names: NamesOfNode,
-  add: Add,
-): void {
-  const list = (searcher: Searcher, where: string): void =>
-    listSearches(searcher, monoUs, parameters, where, names, add);
-  if (gateway !== null) list(gateway.searcher, 'at the gateway');
-  if (bridge === null) return;
-  list(bridge.outward, 'outbound');
-  list(bridge.inward, 'inbound');
-}
-
-function listSearches(
-  { searches, inFlight, targets, retriesInFlight }: Searcher,
-  monoUs: number,
-  { breakerMostUs, breakerLeastUs }: Parameters,
-  where: string,
-  names: NamesOfNode,
-  add: Add,
-): void {
-  const first = searches.first();
-  if (first !== undefined && searches.deadlines.nextUs < monoUs)
-    add(`has not expired ${names.account(first)} after its deadline (${where})`, LATE_US);
-  if (searches.size === 0) {
-    if (inFlight.size > 0) add(`counts requests in flight but has none (${where})`, 0);
-    if (retriesInFlight !== 0) add(`counts ${retriesInFlight} retries in flight but has none (${where})`, 0);
-  }
-  const longestUs = Math.max(breakerMostUs, breakerLeastUs);
-  for (const [peer, { ejectedUntilUs }] of targets)
-    if (ejectedUntilUs > monoUs + longestUs)
-      add(`has ejected ${names.peer(peer)} for longer than the circuit breaker allows`, 0);
 }
 
 function listJobs({ node, spec }: Machine, monoUs: number, names: NamesOfNode, add: Add): void {
@@ -86,8 +48,6 @@ function listJobs({ node, spec }: Machine, monoUs: number, names: NamesOfNode, a
   for (const job of compute?.jobs ?? [])
     if (hasRoom && !job.isStarted && monoUs > job.deadlineUs)
       add(`has left ${names.account(job)} queued past its deadline`, LATE_US);
-  if (compute !== null && compute.jobs.length === 0 && compute.running !== 0)
-    add(`counts ${compute.running} running jobs but has none`, 0);
   for (const agent of agents?.agents.entries() ?? []) {
     const { state, leftUs, sinceUs, storing, attempt } = agent;
     if (storing !== 0) add(`is still writing ${names.account(agent)} to disk (STORE ${storing})`, DEVICE_US);
@@ -187,12 +147,8 @@ function listMembership(
 ): void {
   const { membership, affiliation, index } = node;
   if (affiliation !== null) {
-    const { joining, storing, candidacies, leaving } = affiliation;
+    const { storing, leaving } = affiliation;
     if (storing !== 0) add(`is still writing its admission to disk (STORE ${storing})`, DEVICE_US);
-    if (joining !== null && monoUs > joining.dueUs)
-      add(`is still waiting to be admitted (request ${joining.n})`, LATE_US);
-    for (const { owed, untilUs } of candidacies)
-      if (monoUs > untilUs) add(`has not expired application ${owed.n} from ${names.peer(owed.to)}`, LATE_US);
     if (leaving !== null && leaving.stage !== GONE && monoUs > Math.max(leaving.untilUs, leaving.podsUntilUs))
       add('has not finished leaving', LATE_US);
   }
@@ -208,15 +164,12 @@ function listMembership(
       add(`has not saved its evidence against ${names.peer(peer)}`, DEVICE_US);
   }
   if (membership === null) return;
-  const { probe, relays, suspicions, storing } = membership;
+  const { probe, storing } = membership;
   if (probe.peer !== NOBODY && !probe.isAcked)
     add(
       `is still probing ${names.peer(probe.peer)} (probe ${probe.n})`,
       LATE_US + 2 * parameters.probeUs * (1 + parameters.healthMax),
     );
-  for (const { n, untilUs } of relays) if (monoUs > untilUs) add(`is still relaying probe ${n}`, LATE_US);
-  for (const { peer, dueUs } of suspicions)
-    if (monoUs > dueUs) add(`has not resolved its suspicion of ${names.peer(peer)}`, LATE_US);
   if (storing !== 0) add(`is still writing its member list to disk (STORE ${storing})`, DEVICE_US);
 }
 

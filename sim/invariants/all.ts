@@ -9,7 +9,6 @@ import { AgentConsentCheck } from './agents/consent.ts';
 import { AgentStopCheck } from './agents/stop.ts';
 import { PodConsentRequiredCheck } from './pods/access/consent.ts';
 import { AnswerProvenanceCheck } from './requests/answer-provenance.ts';
-import { BreakerEjectionLimitCheck } from './requests/breaker-ejection-limit.ts';
 import { MonotonicClocksCheck } from './runtime/monotonic-clocks.ts';
 import { ContentReferencesCheck } from './runtime/content-references.ts';
 import { ReplicaRepairCheck } from './pods/replication/replica-repair.ts';
@@ -54,7 +53,6 @@ import { ProbingCheck } from './membership/probing.ts';
 import { SuspicionTimeoutCheck } from './membership/suspicion-timeout.ts';
 import { ReconnectionCheck } from './membership/reconnection.ts';
 import { MemberGossipCheck } from './membership/gossip.ts';
-import { CountersCheck } from './runtime/counters/counters.ts';
 import { TimersCheck } from './runtime/timers.ts';
 import { LookupResultsCheck } from './discovery/lookup-results.ts';
 import { LoadBalancingCheck } from './requests/load-balancing.ts';
@@ -63,7 +61,6 @@ import { BridgeSessionsCheck } from './federation/bridge-sessions.ts';
 import { BridgeRetriesCheck } from './federation/bridge-retries.ts';
 import { LevelEvidenceCheck } from './trust/level-evidence.ts';
 import { LevelAssignmentCheck } from './trust/level-assignment.ts';
-import { BreakerTransitionsCheck } from './requests/breaker-state.ts';
 import { DirectoryMergeCheck } from './discovery/directory-merge.ts';
 import { DirectoryAntiEntropyCheck } from './discovery/directory-anti-entropy.ts';
 import { HandoverCheck } from './membership/handover.ts';
@@ -100,7 +97,6 @@ import { RoundTripEstimateCheck } from './membership/round-trip-estimate.ts';
 import { RateLimitsCheck } from './runtime/rate-limits.ts';
 import { RestartRecoveryCheck } from './runtime/restart-recovery.ts';
 import { AdmissionProtocolCheck } from './membership/admission-protocol.ts';
-import { ServiceTimeEstimateCheck } from './requests/service-time-estimate.ts';
 import { PeeringUpdatesCheck } from './federation/peering-updates.ts';
 import { DecisionAgreementCheck } from './governance/agreement.ts';
 import { MajorityRuleCheck } from './governance/majority-rule.ts';
@@ -158,12 +154,9 @@ const CLASSES = [
   StreamOrderCheck,
   StreamRelayCheck,
   CancellationCheck,
-  BreakerEjectionLimitCheck,
   LoadBalancingCheck,
-  BreakerTransitionsCheck,
   DuplicateExecutionCheck,
   TableBoundsCheck,
-  CountersCheck,
   TimersCheck,
   MessageConservationCheck,
   PartitionsCheck,
@@ -191,7 +184,6 @@ const CLASSES = [
   RateLimitsCheck,
   RestartRecoveryCheck,
   AdmissionProtocolCheck,
-  ServiceTimeEstimateCheck,
   GracefulLeaveCheck,
   HandoverCheck,
   JoinAndLeaveCheck,

@@ -12,7 +12,7 @@ import type { PodFound } from '../../../core/schema/pod-records.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isWithinNode } from '../pods/support/envelopes.ts';
-import { isHonest, worldPeerOf } from '../support/node-conditions.ts';
+import { worldPeerOf } from '../support/node-conditions.ts';
 import { InternalCheck } from '../support/invariant.ts';
 
 type Job = NonNullable<Machine['node']['compute']>['jobs'][number];
@@ -30,8 +30,8 @@ interface Work {
 export class JobExecutionCheck extends InternalCheck {
   readonly name = 'jobs-run';
   readonly promise =
-    'a node fills its slots without exceeding them, runs equal-priority jobs in order with the requested inputs, and reports accurately how and where each answer was computed';
-  readonly watches = { sent: [INFER, ANSWER], handled: [INFERRED, POD_FOUND], ticks: true } as const;
+    'a node never exceeds its slots, runs equal-priority jobs in order with the requested inputs, and reports accurately how and where each answer was computed';
+  readonly watches = { sent: [INFER, ANSWER], handled: [INFERRED, POD_FOUND] } as const;
   private readonly works: (Work | undefined)[] = [];
   /** The job that an accelerator completed in this event. */
   private made: { readonly event: number; readonly infer: Infer; readonly inferred: Inferred } | null = null;
@@ -57,17 +57,6 @@ export class JobExecutionCheck extends InternalCheck {
     if (machine === undefined || machine.adversary !== null) return;
     if (kind === INFER) this.checkBeginning(world, machine, n, body as Infer);
     else if (this.made?.event === world.events) this.checkAnswer(world, machine, body as Answer);
-  }
-
-  /** Checks that no slot is idle while a job is ready. Jobs that wait for a pod or a model use no slot. */
-  override onTick(world: World): void {
-    for (const machine of world.machines) {
-      const { compute, models } = machine.node;
-      if (compute === null || compute.jobs.length === 0 || models !== null || !isHonest(machine)) continue;
-      this.checked++;
-      if (this.workOf(machine).begun.size < machine.spec.slots && compute.jobs.some(isReady))
-        this.violate(world, `${machine.spec.name} lets a job wait although a slot is free`);
-    }
   }
 
   private workOf({ index, lives: life }: Machine): Work {

@@ -122,6 +122,7 @@ function findDue(node: Node, byUs: number): string | null {
     if (searcher.nextWorkingUs < byUs) return 'to send keep-alives for requests';
   }
   if (compute !== null && compute.nextWorkingUs < byUs) return 'to send keep-alives for jobs';
+  if ((compute?.nextCheckUs ?? NEVER_US) < byUs) return 'to recheck the consent of running jobs';
   if (index !== null) {
     if (index.nextSweepUs < byUs) return 'to remove timed-out nodes';
     if (index.nextExchangeUs < byUs) return 'to compare directories';

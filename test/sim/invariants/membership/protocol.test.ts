@@ -1,23 +1,17 @@
 import { expect } from 'chai';
 import { ALIVE, DEAD, SUSPECT } from '../../../../core/membership/member.ts';
-import { nameSetOf, withName } from '../../../../core/kernel/name-set.ts';
 import { LOADING } from '../../../../core/node/node-state.ts';
 import {
-  BEAT,
   FIND_MEMBERS,
   NOTE_DEAD,
   NOTE_SUSPECTED,
   NOTED,
   PING,
   PING_REQ,
-  REFUSED,
   RUN,
-  type Beat,
 } from '../../../../core/schema/kinds.ts';
 import type { Search } from '../../../../core/requests/search-state.ts';
-import { DEADLINE_EXCEEDED } from '../../../../core/schema/outcomes.ts';
 import { TimersCheck } from '../../../../sim/invariants/runtime/timers.ts';
-import { CountersCheck } from '../../../../sim/invariants/runtime/counters/counters.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { ReconnectionCheck } from '../../../../sim/invariants/membership/reconnection.ts';
 import { ProbingCheck } from '../../../../sim/invariants/membership/probing.ts';
@@ -192,100 +186,6 @@ describe('suspicions-timed', () => {
     expect(dieBy([FRANCE_FRONT, 5])).to.deep.equal([]);
     expect(dieBy([FRANCE_FRONT, 6])[0]).to.match(/citing france\/2, which made no accusation/);
     expect(dieBy([FRANCE_FRONT, FRANCE_FRONT])[0]).to.match(/dead after 16000000 µs instead of/);
-  });
-});
-
-describe('counts-true', () => {
-  it('detects a wrong load report and counters that differ from their tables', () => {
-    const { world, lineage } = createStage();
-    const invariant = new CountersCheck(lineage);
-    const { compute } = world.machines[FRANCE_COMPUTE].node;
-    const load = {
-      running: 0,
-      queued: 0,
-      room: 20,
-      slots: 4,
-      serviceUs: compute!.serviceUs,
-      draining: false,
-    };
-    const beat = (changes: Partial<Beat['load']>) =>
-      invariant.onSent(
-        world,
-        envelopeOf(BEAT, FRANCE_COMPUTE, FRANCE_FRONT, { load: { ...load, ...changes } }),
-      );
-    beat({});
-    expect([invariant.checked, invariant.violated]).to.deep.equal([1, 0]);
-    beat({ queued: 1, room: 19 });
-    invariant.onSent(world, envelopeOf(REFUSED, FRANCE_COMPUTE, FRANCE_FRONT, { code: DEADLINE_EXCEEDED }));
-    invariant.onTick(world);
-    expect(invariant.violated, 'a job that was dropped in the same step').to.equal(0);
-    beat({ room: 21 });
-    invariant.onTick(world);
-    expect(told(invariant)[0]).to.match(/room for 21 instead of 0, 0 and 20/);
-    beat({ draining: true });
-    expect(told(invariant)[1]).to.equal('france/compute reports that it is leaving while it stays');
-    const { searcher } = world.machines[FRANCE_FRONT].node.gateway!;
-    invariant.onTick(world);
-    expect(invariant.violated).to.equal(2);
-    searcher.retriesInFlight++;
-    invariant.onTick(world);
-    expect(told(invariant)[2]).to.equal('france/front counts 1 retries in flight but has 0');
-    searcher.retriesInFlight--;
-    world.machines[FRANCE_FRONT].node.index!.directory.size++;
-    for (let i = 0; i < 4; i++) invariant.onTick(world);
-    expect(told(invariant)[3]).to.equal('france/front counts 3 nodes in its directory but has 2');
-    world.machines[FRANCE_FRONT].node.index!.directory.size--;
-    const pages = [{ have: [true, false], count: 2 }];
-    Object.assign(world.machines[FRANCE_FRONT].node, { models: { held: new Map([['v', { pages }]]) } });
-    for (let i = 0; i < 4; i++) invariant.onTick(world);
-    expect(told(invariant)[4]).to.equal('france/front counts 2 chunks of a model but has 1');
-    pages.splice(0);
-    const { directory } = world.machines[FRANCE_FRONT].node.index!;
-    directory.offeringOf = () => ({ size: 7 }) as never;
-    for (let i = 0; i < 4; i++) invariant.onTick(world);
-    expect(told(invariant)[5]).to.match(/has a model index that does not match/);
-    Reflect.deleteProperty(directory, 'offeringOf');
-    for (let i = 0; i < 20; i++) {
-      world.nowUs += 1_000_000;
-      invariant.onTick(world);
-    }
-    expect(told(invariant)[6]).to.match(/still lists a node that has timed out/);
-  });
-
-  it('detects documents that are missing from the anti-entropy checksums', () => {
-    const { world, lineage } = createStage();
-    const invariant = new CountersCheck(lineage);
-    const { node } = world.machines[FRANCE_FRONT];
-    const names = withName(nameSetOf([]), 'ab'.repeat(32));
-    const compare = (sums: readonly number[]): number => {
-      const ledger = { names: { ...names, sums }, documents: new Map([['ab', {}]]) };
-      node.features = { ...node.features, ledger };
-      for (let i = 0; i < 4; i++) invariant.onTick(world);
-      return invariant.violated;
-    };
-    expect([compare(names.sums), compare(names.sums.map(() => 0))]).to.deep.equal([0, 1]);
-    expect(told(invariant)[0]).to.match(/do not cover all its documents/);
-  });
-
-  it('detects a request timeout that is scheduled too early', () => {
-    const { world, lineage } = createStage();
-    const invariant = new CountersCheck(lineage);
-    const { searches } = world.machines[FRANCE_FRONT].node.gateway!.searcher;
-    const [silentAtUs, deadlineUs] = [world.nowUs + 1_000_000, world.nowUs + 9_000_000];
-    const search = {
-      ...{ key: searches.takeKey(), origin: 0, originBoot: 0, n: 1, asked: -1, isFinding: false },
-      ...{ held: null as object | null, silentAtUs, deadlineUs },
-    };
-    searches.add(search as unknown as Search, silentAtUs);
-    const judge = (): string[] => {
-      invariant.onTick(world);
-      return told(invariant);
-    };
-    expect(judge()).to.deep.equal([]);
-    search.held = {};
-    expect(judge()).to.deep.equal(['france/front would time out a request 8000000 µs early']);
-    searches.deadlines.set(search.key, deadlineUs);
-    expect(judge()).to.have.length(1);
   });
 });
 

@@ -8,22 +8,14 @@ import {
   INFER,
   INFERRED,
   NOTED,
-  NOTE_ASKED,
   NOTE_OPENED,
   NOTE_OUTCOME,
   REFUSED,
   RUN,
   type Candidate,
 } from '../../../../core/schema/kinds.ts';
-import {
-  OVERLOADED,
-  NO_CAPABLE_NODE,
-  OK,
-  REJECTED_EJECTED,
-  UNKNOWN_MODEL,
-} from '../../../../core/schema/outcomes.ts';
+import { OVERLOADED, NO_CAPABLE_NODE, OK, UNKNOWN_MODEL } from '../../../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../../../sim/base/clocks.ts';
-import { BreakerEjectionLimitCheck } from '../../../../sim/invariants/requests/breaker-ejection-limit.ts';
 import { DeadlinesCheck } from '../../../../sim/invariants/requests/deadlines.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { SingleOutcomeCheck } from '../../../../sim/invariants/requests/single-outcome.ts';
@@ -164,82 +156,6 @@ describe('request invariants', () => {
 
     it('detects UNKNOWN_MODEL for a model that exists', () => {
       expect(play([], { code: UNKNOWN_MODEL })).to.deep.equal([1, 1]);
-    });
-  });
-
-  describe('breakers-bounded', () => {
-    const load = { room: 4, draining: false };
-    const nodes = (count: number) =>
-      Array.from({ length: count }, (_, peer) => ({
-        peer,
-        region: 'eu/fr',
-        trust: 4,
-        gpuMemoryBytes: 24e9,
-        isOffered: true,
-        load,
-      })) as unknown as Candidate[];
-
-    /** A gateway receives `candidates`, skips the first `ejected` of them and calls the last. */
-    function play(candidates: Candidate[], ejected: number, priority?: number) {
-      const { world, lineage, worldly } = stage;
-      const invariant = new BreakerEjectionLimitCheck(lineage);
-      const by = { from: FRANCE_FRONT, to: FRANCE_FRONT };
-      const chosen = candidates.length - 1;
-      invariant.onSent(world, said(worldly, { kind: FIND, ...by, attempt: 1, body: {} }));
-      invariant.onHandled(world, said(worldly, { kind: FOUND, ...by, attempt: 1, body: { candidates } }));
-      const want = { ...worldly.want, priority };
-      invariant.onSent(world, said(worldly, { kind: RUN, ...by, to: chosen, body: want }));
-      const struck = candidates
-        .slice(0, ejected)
-        .map(({ peer }) => ({ peer, cluster: 'france', reason: REJECTED_EJECTED }));
-      const body = { note: NOTE_ASKED, stage: 1, struck, chosen, code: 0, model: 'b' };
-      invariant.onNoted(world, said(worldly, { kind: NOTED, from: FRANCE_FRONT, body }));
-      return [invariant.checked, invariant.violated];
-    }
-
-    for (const [size, ejected, violated] of [
-      [2, 1, 0],
-      [3, 2, 1],
-      [9, 4, 0],
-      [9, 5, 1],
-      [10, 9, 0],
-      [10, 10, 1],
-      [1, 1, 1],
-    ])
-      it(`${violated === 1 ? 'detects' : 'accepts'} skipping ${ejected} of ${size} nodes`, () =>
-        expect(play(nodes(size), ejected)).to.deep.equal([1, violated]));
-
-    it('R2-5: counts full nodes on which a priority request can displace others', () => {
-      const full = { room: 0, queued: 2, draining: false };
-      const [free, ...others] = nodes(3);
-      const candidates = [free!, ...others.map((one) => ({ ...one, load: full }) as unknown as Candidate)];
-      const [paid, noAccount] = [1, 3].map((priority) => play(candidates, 1, priority));
-      expect([paid, noAccount]).to.deep.equal([
-        [1, 0],
-        [1, 1],
-      ]);
-    });
-
-    it('ignores a candidate list that arrived after the choice', () => {
-      const { world, lineage, worldly } = stage;
-      const invariant = new BreakerEjectionLimitCheck(lineage);
-      const by = { from: FRANCE_FRONT, to: FRANCE_FRONT };
-      const body = { note: NOTE_ASKED, stage: 1, struck: [], chosen: 1, code: 0, model: 'b' };
-      const ejected = [0, 1].map((peer) => ({ peer, cluster: 'france', reason: REJECTED_EJECTED }));
-      invariant.onSent(world, said(worldly, { kind: FIND, ...by, attempt: 1, body: {} }));
-      invariant.onSent(world, said(worldly, { kind: RUN, ...by, to: 0, attempt: 2, body: worldly.want }));
-      const late = { candidates: nodes(2) };
-      invariant.onHandled(world, said(worldly, { kind: FOUND, ...by, attempt: 1, body: late }));
-      invariant.onSent(world, said(worldly, { kind: RUN, ...by, to: 1, attempt: 3, body: worldly.want }));
-      const note = { ...body, struck: ejected };
-      invariant.onNoted(world, said(worldly, { kind: NOTED, from: FRANCE_FRONT, body: note }));
-      expect([invariant.checked, invariant.violated]).to.deep.equal([0, 0]);
-    });
-
-    it('counts only eligible candidates', () => {
-      const some = nodes(4).map((node, i) => (i < 2 ? { ...node, trust: 0 } : node));
-      expect(play(some, 3)).to.deep.equal([1, 0]);
-      expect(play(some, 4)).to.deep.equal([1, 1]);
     });
   });
 

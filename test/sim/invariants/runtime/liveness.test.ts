@@ -8,7 +8,6 @@ import { simulate } from '../../../../sim/explore/simulate.ts';
 import { AdmissionProtocolCheck } from '../../../../sim/invariants/membership/admission-protocol.ts';
 import { BridgeSessionsCheck } from '../../../../sim/invariants/federation/bridge-sessions.ts';
 import { LEFT, updatesOf } from '../../../../sim/invariants/support/node-conditions.ts';
-import { CountersCheck } from '../../../../sim/invariants/runtime/counters/counters.ts';
 import { BridgeRetriesCheck } from '../../../../sim/invariants/federation/bridge-retries.ts';
 import { DirectoryAntiEntropyCheck } from '../../../../sim/invariants/discovery/directory-anti-entropy.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
@@ -162,11 +161,6 @@ const CASES: readonly (readonly [new (lineage: Lineage) => Invariant, Lie, RegEx
   [MemberGossipCheck, { handled: saying(kinds.GOSSIP, later) }, /keeps an older state/],
   [MemberGossipCheck, unsaid(kinds.MEMBERS), /has a different member table but does not send it/],
   [MemberGossipCheck, unsaid(kinds.STORE), /does not store its member list/],
-  [
-    CountersCheck,
-    holding(DOOR, ({ membership }) => membership, { indexNodes: [] }),
-    /omits a live member from its list of index nodes/,
-  ],
   [
     SuspicionTimeoutCheck,
     holding(DOOR, (node) => node.membership?.suspicions[0], { dueUs: 999 * S }),

@@ -1,0 +1,52 @@
+import { check } from '../kernel/check.ts';
+import { type Load } from '../schema/manifest.ts';
+import { PAID } from '../../economy/support/accounts.ts';
+import type { Job } from './jobs.ts';
+import type { Node } from './node.ts';
+
+/** Checks the job queue, and the load that a heartbeat reports. */
+export function assertLoad({ compute, config, affiliation }: Node, load: Load): void {
+  const isDraining =
+    affiliation !== null && (affiliation.leaving !== null || affiliation.isStopping === true);
+  check?.('counts-true', load.draining === isDraining, 'a heartbeat misreports whether the node is draining');
+  if (compute === null) return;
+  const { jobs, serviceUs } = compute;
+  const { slots, queueLimit, installedModels } = config;
+  const running = jobs.filter(({ isStarted }) => isStarted).length;
+  check?.('counts-true', compute.running === running && running <= slots, 'running jobs are miscounted');
+  const isAccurate =
+    load.running === running &&
+    load.queued === jobs.length - running &&
+    load.room === Math.max(0, slots + queueLimit - jobs.length) &&
+    load.slots === slots &&
+    load.serviceUs === serviceUs;
+  check?.('counts-true', isAccurate, 'a heartbeat misreports the load');
+  if (running === jobs.length) return;
+  // Other jobs may be waiting for data or for a model to load.
+  const ready = jobs.filter(({ want }) => want.pods.length === 0 && installedModels.includes(want.model));
+  check?.(
+    'counts-true',
+    ready.every((job, i) => i === 0 || isBefore(ready[i - 1], job)),
+    'the queue is out of order',
+  );
+  check?.(
+    'counts-true',
+    running === slots || ready.every((job) => job.isStarted),
+    'a job waits despite a free slot',
+  );
+}
+
+/** Returns true if two queued jobs are in the right order: by priority, then by arrival (R2-5). */
+function isBefore(one: Job, next: Job): boolean {
+  const [rank, nextRank] = [one.priority ?? PAID, next.priority ?? PAID];
+  // A started job may be out of order: it passed a job that waits for pods, or began before a higher-priority job came.
+  if (rank !== nextRank)
+    return one.isStarted || (next.isStarted ? next.number < one.number : rank < nextRank);
+  return one.number < next.number && (one.isStarted || !next.isStarted);
+}
+
+export function assertServiceTime(beforeUs: number, afterUs: number, job: Job, monoUs: number): void {
+  const tookUs = monoUs - job.startedUs;
+  const isBetween = (afterUs - (beforeUs || tookUs)) * (afterUs - tookUs) <= 0;
+  check?.('services-timed', isBetween && job.startedUs >= job.acceptedUs, 'the service time is wrong');
+}
