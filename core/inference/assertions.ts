@@ -1,6 +1,6 @@
 import { check } from '../kernel/check.ts';
 import { type Load } from '../schema/manifest.ts';
-import { PAID } from '../../economy/support/accounts.ts';
+import { PAID } from '../schema/priority.ts';
 import type { Job } from './jobs.ts';
 import type { Node } from './node.ts';
 

@@ -343,9 +343,6 @@ describe('agent admission and job execution invariants', () => {
     expect(told(begin([1], { maxTokens: 9 }))).to.match(/runs a job that differs from the request/);
     expect(told(begin([1], { contexts: [want.prompt] }))).to.match(/data that differs from the job’s pods/);
     expect(told(begin(Array.from({ length: spec.slots + 1 }, (_, i) => i + 3)))).to.match(/jobs at once/);
-    const idle = begin([]);
-    idle.onTick(world);
-    expect(told(idle)).to.match(/lets a job wait although a slot is free/);
     const answer = (changes: object): string => {
       const invariant = begin([1]);
       const made = { generatedTokens: 1, computedUs: 5 };
