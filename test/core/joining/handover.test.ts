@@ -5,8 +5,8 @@ import { nameOf } from '../../../core/economy/ledger/names.ts';
 import { USES_PUSH } from '../../../core/economy/usage/replication.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';
 import type { Left } from '../../../core/membership/affiliation-bodies.ts';
-import { sharersOf } from '../../../core/pods/base/placement.ts';
-import { ruleOf } from '../../../core/pods/base/state.ts';
+import { hostsSharingLimits } from '../../../core/pods/base/placement.ts';
+import { placementRuleOf } from '../../../core/pods/base/state.ts';
 import { hasLease } from '../../../core/pods/metadata/lease.ts';
 import { DISK_FULL } from '../../../core/schema/disk-conditions.ts';
 import { CLAIMS, CLAIMS_HELD, LEAVE, LEFT } from '../../../core/schema/kinds.ts';
@@ -120,8 +120,11 @@ describe('the handover of a leaving node', function () {
     rig.advance(20 * SECOND_US);
     const rights = (): [boolean, number] => {
       const [node, now] = [rig.node('host-3'), rig.nowOf(rig.station('host-3'))];
-      const rule = ruleOf(node.pods!.entries.get(ann.podId())!.law)!;
-      return [hasLease(node, node.pods!, now), sharersOf(node, node.pods!, now, ann.podId(), rule).length];
+      const rule = placementRuleOf(node.pods!.entries.get(ann.podId())!.law)!;
+      return [
+        hasLease(node, node.pods!, now),
+        hostsSharingLimits(node, node.pods!, now, ann.podId(), rule).length,
+      ];
     };
     expect(rights()).to.deep.equal([false, 3]);
     const { attestations, record, seeds, models } = rig.node('host-3').given;
