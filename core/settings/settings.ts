@@ -1,4 +1,5 @@
 import type { Feature, Step } from '../feature/feature.ts';
+import { check } from '../kernel/check.ts';
 import { kindOf } from '../schema/kinds.ts';
 import { CONTROL } from '../schema/message-classes.ts';
 import { PARAMETERS, type ParameterName } from '../schema/parameters.ts';
@@ -36,7 +37,13 @@ export const settings: Feature<Settings, Settings> = {
       saidBy: 'operators',
       on: (step, { wanted }: Wanted, envelope) => {
         if (wanted.every(isInRange)) {
+          const before = step.state?.changed ?? [];
           set(step, wanted);
+          check?.(
+            'state-consistent',
+            areApplied(step, [...before, ...wanted]),
+            'an operator’s setting is not applied',
+          );
           step.reply(envelope, SETTINGS, { changed: step.state?.changed ?? [] });
         } else countRefusal(step.node, REFUSAL_MALFORMED);
       },
@@ -77,4 +84,16 @@ function set(step: Step<Settings>, wanted: Wanted['wanted']): void {
 
 function apply(step: Step<Settings>, changed: Settings['changed']): void {
   step.state = changed.length === 0 ? null : { changed };
+}
+
+/** Returns true if each parameter has the last of its listed values. Decisions may override a stored value. */
+function areApplied({ node, state }: Step<Settings>, all: Wanted['wanted']): boolean {
+  return [...new Map(all.map((one) => [one.name as ParameterName, one.value]))].every(([key, value]) => {
+    const given = node.given.parameters[key];
+    const stored = state?.changed.find((one) => one.name === key)?.value ?? given;
+    return (
+      stored === (value ?? given) &&
+      (node.config.decided !== undefined || node.config.parameters[key] === stored)
+    );
+  });
 }

@@ -1,3 +1,4 @@
+import { apiKeysIn, spentTokensOf } from '../../core/economy/api-keys/key-status.ts';
 import type { Ledger } from '../../core/economy/ledger/state.ts';
 import type { Settlement } from '../../core/economy/settlement/state.ts';
 import type { Usage } from '../../core/economy/usage/state.ts';
@@ -6,6 +7,7 @@ import { compareTexts } from '../../core/kernel/texts.ts';
 import { hashDocument } from '../../core/kernel/document-codec.ts';
 import { GONE } from '../../core/membership/affiliation.ts';
 import type { Node } from '../../core/node/node-state.ts';
+import type { Rulings } from '../../core/rulings/state.ts';
 import { podMetadataShape } from '../../core/schema/pod-records.ts';
 
 /** Facts by description. A null value means that the fact has not been written to disk yet. */
@@ -24,6 +26,7 @@ export function persistentFacts(node: Node): Facts {
   if (index !== null) facts.set('the equivocation evidence', listOf(index.evidence.keys()));
   addDecisions(facts, node);
   addMoney(facts, node);
+  addAuthority(facts, node);
   addPods(facts, node);
   addModels(facts, node);
   addAgents(facts, node);
@@ -49,6 +52,23 @@ function addDecisions(facts: Facts, { features }: Node): void {
   }
 }
 
+function addAuthority(facts: Facts, node: Node): void {
+  const { ruled, vouches } = node.config;
+  facts.set('the vouches', listOf(vouches.map(({ signature }) => signature)));
+  const { rulings, reports } = (node.features['rulings'] as Rulings | null) ?? {};
+  for (const subject of ruled?.keys() ?? [])
+    facts.set(
+      `the rulings on node ${subject}`,
+      listOf(rulings!.get(subject)!.map(({ signature }) => signature)),
+    );
+  for (const [bridge, { demoted }] of reports ?? [])
+    if (demoted.length > 0) facts.set(`the demotions that bridge ${bridge} reported`, listOf(demoted));
+  for (const [id, key] of apiKeysIn(node)?.entries ?? []) {
+    facts.set(`the revocation of API key ${id}`, key.revocation ?? 'none');
+    facts.set(`the tokens of API key ${id}`, key.isDirty ? null : String(spentTokensOf(key)));
+  }
+}
+
 function addMoney(facts: Facts, { features }: Node): void {
   const ledger = features['ledger'] as Ledger | null;
   const usage = features['usage'] as Usage | null;
@@ -62,7 +82,7 @@ function addMoney(facts: Facts, { features }: Node): void {
     const items = [...settled.values()].flat(2).map(({ id }) => id);
     facts.set(
       `the settlements of account ${account}`,
-      `${statements.length} ${remittances.size} ${listOf(items)}`,
+      `${statements.length} ${listOf([...remittances.values()].map(({ signature }) => signature))} ${listOf(items)}`,
     );
   }
 }

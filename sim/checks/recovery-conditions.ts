@@ -3,7 +3,8 @@ import type { Parameters } from '../../core/schema/parameters.ts';
 import { isInMinority } from '../invariants/pods/support/record-order.ts';
 import type { Machine } from '../world/machine.ts';
 import { openOperations, type Operation } from './open-operations.ts';
-import { missingTestimony } from './unmet-trust.ts';
+import { unconvergedKeys } from './unmet-keys.ts';
+import { missingTestimony, missingRulings } from './unmet-trust.ts';
 import { isLive, FIND_UNMET, type FindUnmet } from './unmet.ts';
 import { unsettledMonths, unsignedMonths, missingLedgerEntries } from './unmet-money.ts';
 import { missingExports } from './unmet-exports.ts';
@@ -48,6 +49,8 @@ const RECOVERY_GOALS: readonly RecoveryGoal[] = [
   // An offer and its acceptance each pass from a member to a bridge, to the partner and to its members.
   { find: unmetByBoards, withinUs: (of) => convergenceUs(of) + 3 * PERIOD_US },
   { find: missingTestimony, withinUs: (of) => convergenceUs(of) + 2 * of.exchangeUs },
+  { find: missingRulings, withinUs: (of) => convergenceUs(of) + 4 * SLACK_US },
+  { find: unconvergedKeys, withinUs: (of) => convergenceUs(of) + 2 * SLACK_US },
   { find: FIND_UNMET['sessions-up'], withinUs: (of) => of.sessionSilentUs + 3 * of.sessionUs + SLACK_US },
   { find: missingExports, withinUs: (of) => of.sessionSilentUs + 3 * of.sessionUs + 2 * SLACK_US },
   { find: FIND_UNMET['decisions-made'], withinUs: (of) => convergenceUs(of) + 6 * SLACK_US },

@@ -1,7 +1,9 @@
+import type { Remittance } from '../../core/economy/ledger/settlement-documents.ts';
 import type { Ledger } from '../../core/economy/ledger/state.ts';
 import type { AccountState, Settlement } from '../../core/economy/settlement/state.ts';
 import { compareTexts } from '../../core/kernel/texts.ts';
 import { SECOND_US } from '../../core/kernel/time.ts';
+import { compareRemittances } from '../invariants/economy/settlement/remittances.ts';
 import { isHonest } from '../invariants/support/node-conditions.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
@@ -47,9 +49,9 @@ export function unsettledMonths(world: World, machines: readonly Machine[]): str
         ? [`${spec.name} lacks a statement of ${between.join(' and ')}`]
         : [],
     );
-    const paid = Math.max(...held.map((one) => one?.remittances.size ?? 0));
+    const paid = flatMap(held, (one) => [...(one?.remittances.values() ?? [])]);
     const unpaid = flatMap(all, ({ spec }, i) =>
-      (held[i]?.remittances.size ?? 0) < paid
+      paid.some((one) => lacksPayment(held[i], one))
         ? [`${spec.name} lacks a payment of ${between.join(' and ')}`]
         : [],
     );
@@ -154,4 +156,12 @@ function openIn(held: readonly AccountState[], beforeWallUs: number): Set<string
 
 function isAvailable(world: World, machine: Machine): boolean {
   return isHonest(machine) && isLive(machine) && isMember(world, machine);
+}
+
+/** A payment no longer counts if its statement was replaced by a smaller one. */
+function lacksPayment(held: AccountState | undefined, paid: Remittance): boolean {
+  const { leftMicros = 0, rightMicros = 0 } = held?.statements[paid.number - 1] ?? {};
+  const own = held?.remittances.get(paid.number);
+  const isValid = Math.max(1, paid.micros) <= Math.abs(leftMicros - rightMicros);
+  return isValid && (own === undefined || compareRemittances(own, paid) < 0);
 }

@@ -1,10 +1,13 @@
-import { latestVouchesOf } from '../invariants/trust/attested-trust.ts';
+import { COMMUNITY } from '../invariants/support/constants.ts';
+import { latestVouchesOf, ceilingKnownTo } from '../invariants/trust/attested-trust.ts';
 import { ownPeerOf, worldPeerOf } from '../invariants/support/node-conditions.ts';
+import { rulingsAt } from '../invariants/trust/demotions.ts';
 import { auditsOf } from '../invariants/trust/trust-history.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
+import { arePeered } from './reachable-clusters.ts';
 import { isLive, isMember } from './unmet.ts';
-import { flatMap } from '../invariants/support/lists.ts';
+import { flatMap, flatten } from '../invariants/support/lists.ts';
 
 /** Checks that every index node has each member's latest vouches and audits, and the other index nodes' evidence (R8.1-3, R3-2). */
 export function missingTestimony(world: World, machines: readonly Machine[]): string[] {
@@ -80,4 +83,43 @@ function holds(
 ): boolean {
   const own = ownPeerOf(world, machine, subject);
   return vouches.some((one) => one.subject === own && one.version >= version);
+}
+
+/** Checks that members have the latest ruling of each operator in office, and that peered bridges know its effect (R8.1-5). */
+export function missingRulings(world: World, machines: readonly Machine[]): string[] {
+  if (machines.every((machine) => rulingsAt(machine) === null)) return [];
+  const members = machines.filter(
+    (one) => isLive(one) && isMember(world, one) && one.node.membership !== null,
+  );
+  const dates = members.map(datesOfRulings);
+  const latest = new Map(flatMap(dates, (own) => [...own]).sort(([, left], [, right]) => left - right));
+  return flatMap(members, (machine, i) => {
+    const { cluster, spec, node } = machine;
+    const isBehind = [...latest].some(
+      ([key, wallUs]) => key.startsWith(`${cluster} `) && dates[i].get(key) !== wallUs,
+    );
+    const misjudged = flatMap(node.bridge?.sessions.sessions ?? [], ({ peer }) => {
+      const other = world.machines[worldPeerOf(world, machine, peer)];
+      if (!members.includes(other) || other.node.config.ruled?.has(other.node.self) !== true) return [];
+      const isReported = rulingsAt(machine)?.reports.get(peer)?.demoted.includes(peer);
+      const isRight = isReported === ceilingKnownTo(world, other, other.peer) < COMMUNITY;
+      return isRight || !arePeered(world, spec.cluster, other.spec.cluster)
+        ? []
+        : `${spec.name} lacks the latest trust report of ${other.spec.name}`;
+    });
+    return isBehind ? [`${spec.name} lacks a ruling that another member has`] : misjudged;
+  });
+}
+
+/** Keyed by cluster, issuer and subject. */
+function datesOfRulings(machine: Machine): Map<string, number> {
+  const { pure, config } = machine.node;
+  return new Map(
+    flatten(rulingsAt(machine)?.rulings.values() ?? [])
+      .filter(({ issuer }) => config.genesis.operators.includes(issuer))
+      .map(({ issuer, subject, wallUs }) => [
+        `${machine.cluster} ${pure.idOf(issuer)} ${pure.idOf(subject)}`,
+        wallUs,
+      ]),
+  );
 }

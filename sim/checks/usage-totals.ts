@@ -1,41 +1,98 @@
 import { billsOf, type BillSummary } from '../../core/economy/billing/bill.ts';
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
+import { type RecordCache, mergeBacklog } from '../../core/economy/ledger/record-cache.ts';
 import { mergeUses } from '../../core/economy/ledger/records.ts';
-import { historyOf } from '../../core/economy/usage/account-status.ts';
+import type { Ledger } from '../../core/economy/ledger/state.ts';
+import { historyOf, accountStatusOf } from '../../core/economy/usage/account-status.ts';
 import { summariseBills } from '../../core/economy/usage/charges.ts';
 import type { Usage } from '../../core/economy/usage/state.ts';
 import { keyRangeBetween, END_US } from '../../core/economy/usage/tables.ts';
-import { usesAt } from '../invariants/economy/support/accounts.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { usesAt, KnownAccounts, tokensOf } from '../invariants/economy/support/accounts.ts';
+import { entriesInForce } from '../invariants/economy/support/ledger-index.ts';
 import { Guarantee } from '../invariants/support/invariant.ts';
+import { flatten } from '../invariants/support/lists.ts';
+import { READY } from '../invariants/support/node-conditions.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
 /** Seconds between checks. Each check takes the next account of every node. */
 const EVERY = 10;
 
-/** Compares each node's archive with the usage records on its disk (R2-11). Unlike `sim/invariants/`, it runs the core. */
+/** Compares each node's derived billing state with its documents (R2-11). Unlike `sim/invariants/`, it runs the core. */
 export class UsageTotalsCheck extends Guarantee {
   readonly name = 'totals-true';
   readonly promise =
-    'every stored receipt can be listed, and bills computed from totals equal itemised bills';
+    'every stored receipt can be listed, and a node’s bills and balances follow from its receipts and unreversed ledger entries';
   readonly watches = { ticks: true } as const;
   private ticks = 0;
+  private readonly accounts = new KnownAccounts();
+  /** The ledger caches that have been checked. A node replaces its cache on every change. */
+  private readonly caches = new WeakSet<RecordCache>();
 
   override onTick(world: World): void {
-    if (++this.ticks % EVERY !== 0) return;
+    this.ticks++;
     for (const machine of world.own) {
-      if (!machine.isUp || machine.node.features['usage'] === null) continue;
-      this.checked++;
-      const fault = findFault(machine, world.stepper.clockOf(machine).wallUs, this.ticks / EVERY);
-      if (fault !== null) this.violate(world, `${machine.spec.name} ${fault}`);
+      if (!machine.isUp || machine.node.phase !== READY) continue;
+      const { features } = machine.node;
+      const cache = (features['ledger'] as Ledger | null)?.records ?? null;
+      if (cache !== null && !this.caches.has(cache)) {
+        this.caches.add(cache);
+        this.record(world, machine, findCacheFault(machine, cache));
+      }
+      const subscribers =
+        this.ticks % EVERY === 0 ? [...((features['usage'] as Usage | null)?.accounts.keys() ?? [])] : [];
+      if (subscribers.length === 0) continue;
+      const subscriber = subscribers[(this.ticks / EVERY) % subscribers.length];
+      const { wallUs } = world.stepper.clockOf(machine);
+      this.record(
+        world,
+        machine,
+        findFault(machine, wallUs, subscriber) ?? this.findStatusFault(machine, wallUs, subscriber),
+      );
     }
+  }
+
+  private record(world: World, { spec }: Machine, fault: string | null): void {
+    this.checked++;
+    if (fault !== null) this.violate(world, `${spec.name} ${fault}`);
+  }
+
+  /** Checks the figures that `watershed account` shows. */
+  private findStatusFault(machine: Machine, wallUs: number, subscriber: Peer): string | null {
+    const { billingDayUs, billingMonthUs } = machine.node.config.parameters;
+    const tariff = this.accounts
+      .tariffsOf(machine)
+      .findLast(({ fromWallUs }) => fromWallUs <= wallUs)?.tariff;
+    if (billingDayUs === 0 || billingMonthUs === 0 || tariff === undefined) return null;
+    const uses = [...usesAt(machine.node, subscriber).values()];
+    const today = uses.filter(
+      (use) =>
+        tokensOf(use) > 0 && Math.floor(use.wallUs / billingDayUs) === Math.floor(wallUs / billingDayUs),
+    );
+    const { balanceMicros, lifelinesLeft } = accountStatusOf(machine.node, subscriber, wallUs);
+    const debt = this.accounts.debtOf(machine, subscriber, uses, wallUs, wallUs);
+    if (balanceMicros !== -debt) return `shows a balance of ${balanceMicros} micros instead of ${-debt}`;
+    return lifelinesLeft === Math.max(0, tariff.lifelineRequests - today.length)
+      ? null
+      : `shows ${lifelinesLeft} free requests after ${today.length} of ${tariff.lifelineRequests}`;
   }
 }
 
-function findFault({ node }: Machine, wallUs: number, turn: number): string | null {
-  const subscribers = [...(node.features['usage'] as Usage).accounts.keys()];
-  if (subscribers.length === 0) return null;
-  const subscriber = subscribers[turn % subscribers.length];
+function findCacheFault(machine: Machine, cache: RecordCache): string | null {
+  const { subscriptions, payments, spendings } = mergeBacklog(machine.node.pure, cache).records;
+  const applied = [...flatten(subscriptions.values()), ...payments, ...spendings];
+  const entries = entriesInForce(machine);
+  if (applied.length !== entries.length)
+    return `applies ${applied.length} ledger entries, but ${entries.length} are in force`;
+  const sumOf = (kind: 'payment' | 'spending'): number =>
+    entries.reduce((sum, one) => sum + (one[kind]?.micros ?? 0), 0);
+  return cache.paidMicros === sumOf('payment') && cache.spentMicros === sumOf('spending')
+    ? null
+    : 'has totals that differ from its ledger entries';
+}
+
+function findFault({ node }: Machine, wallUs: number, subscriber: Peer): string | null {
   const [history, uses] = [
     historyOf(node, subscriber),
     mergeUses(node.pure, usesAt(node, subscriber).values()),

@@ -1,5 +1,8 @@
 import type { Lineage } from '../checks/lineage.ts';
 import { INVARIANT_ALIASES } from './aliases.ts';
+import { KeyLimitsCheck } from './economy/api-keys/limits.ts';
+import { KeyRevocationCheck } from './economy/api-keys/revocation.ts';
+import { RemittancesCheck } from './economy/settlement/remittances.ts';
 import { ASSERTED_NAMES, AssertedInvariant } from './support/asserted.ts';
 import { MemberAdmissionCheck } from './membership/admission.ts';
 import { AgentStepResultsCheck } from './agents/step-results.ts';
@@ -125,7 +128,6 @@ import { LedgerDocumentValidationCheck } from './economy/ledger/document-validat
 import { LedgerVisibilityCheck } from './economy/ledger/visibility.ts';
 import { LedgerAntiEntropyCheck } from './economy/ledger/anti-entropy.ts';
 import { TesterIsolationCheck } from './membership/tester-isolation.ts';
-import { KeyRevocationCheck } from './requests/key-revocation.ts';
 import { LedgerPersistenceCheck } from './economy/ledger/persistence.ts';
 import { PriorityAssignmentCheck } from './economy/usage/priority-assignment.ts';
 import { DemotionCheck } from './trust/demotions.ts';
@@ -259,6 +261,8 @@ const CLASSES = [
   PriorityAssignmentCheck,
   ProtocolUpgradeCheck,
   KeyRevocationCheck,
+  KeyLimitsCheck,
+  RemittancesCheck,
   TesterIsolationCheck,
   ContentReferencesCheck,
 ] as const;

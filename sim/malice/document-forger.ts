@@ -7,6 +7,7 @@ import { nameOf } from '../../core/governance/documents/hashes.ts';
 import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { MS_US } from '../../core/kernel/time.ts';
+import { RULINGS_GOSSIP } from '../../core/rulings/replication.ts';
 import { CLUSTER_NEWS, EVIDENCE, MODEL_NEWS } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { alterSigned, type RandomChoices } from './alterations.ts';
@@ -18,6 +19,7 @@ const FORGED_KINDS: readonly number[] = [
   GOVERNANCE_GOSSIP,
   LEDGER_GOSSIP,
   USES_PUSH,
+  RULINGS_GOSSIP,
   SETTLEMENT_STATUS,
   MODEL_NEWS,
   CLUSTER_NEWS,

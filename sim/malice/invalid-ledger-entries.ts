@@ -1,11 +1,16 @@
-import { PURPOSES, type LedgerDocument, type Tariff } from '../../core/economy/ledger/documents.ts';
+import {
+  PURPOSES,
+  type LedgerDocument,
+  type Tariff,
+  ENTRY_KINDS,
+} from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { DISK, type Peer } from '../../core/kernel/peers.ts';
 import { HOUR_US } from '../../core/kernel/time.ts';
 import { pick, type RandomChoices } from './alterations.ts';
 import type { AdversaryContext } from './malice.ts';
 
-type Sort = 'tariff' | 'subscription' | 'payment' | 'spending';
+type Sort = 'tariff' | 'subscription' | 'payment' | 'spending' | 'reversal';
 
 /** Derives a ledger entry from the genuine tariff document `heard`. It is correctly signed but breaks a rule of R2. */
 export function makeInvalidEntry(
@@ -46,7 +51,11 @@ export function makeInvalidEntry(
     untilWallUs: wallUs,
     prepaidTokens: 0,
   };
+  const reversal = { genesis, entry: 'unknown', subscriber: null, wallUs, reason: 'invalid' };
+  const tooFew = scene.genesis.operators.slice(0, scene.genesis.threshold - 1);
   return pick(choices, [
+    () => sign('reversal', { ...reversal, sort: ENTRY_KINDS.indexOf('tariff') }),
+    () => sign('reversal', { ...reversal, sort: ENTRY_KINDS.indexOf('spending') }, tooFew),
     () => empty,
     () => ({ ...sign('spending', spending), tariff }),
     () => later({ genesis: 'unknown' }),

@@ -4,7 +4,7 @@ import {
   type RemittanceResult,
 } from '../../core/economy/settlement/remittances.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
-import type { Account, Statement } from '../../core/economy/ledger/settlement-documents.ts';
+import type { Account, Statement, Remittance } from '../../core/economy/ledger/settlement-documents.ts';
 import {
   SETTLEMENT_QUERY,
   SETTLEMENT_PAGE,
@@ -159,8 +159,8 @@ export class Creditors implements Actor {
   /** Enters the payment for a signed statement once the debtor has paid. */
   private read(claim: Claim, statement: Statement | null): void {
     if (statement === null || statement.signatures.length < 2) return;
-    const { identities, nowUs } = this.world;
-    const { account, isLeft, creditor, number, paying } = claim;
+    const { nowUs } = this.world;
+    const { isLeft, paying } = claim;
     const { leftMicros, rightMicros, wallUs: endWallUs } = statement;
     const owed = isLeft ? leftMicros - rightMicros : rightMicros - leftMicros;
     const micros = Math.floor((owed * paying.sharePpm) / ALL_PPM);
@@ -172,18 +172,52 @@ export class Creditors implements Actor {
       nowUs >= Math.max(paying.fromUs, endWallUs - WALL_EPOCH_US + paying.afterUs) &&
       this.hasMoney(claim, micros)
     ) {
-      const terms = {
-        ...account,
-        number,
-        micros,
-        wallUs: WALL_EPOCH_US + nowUs,
-        reference: `${number}`,
-        revision: null,
-      };
-      const signature = identities.mint(creditor, nameOf(identities, 'remittance', terms));
       claim.micros = micros;
-      this.say(claim, REMITTANCE, { ...terms, operator: creditor, signature });
+      const revision = paying.hasCorrections === true ? this.enterWrongTotals(claim, owed) : null;
+      this.say(claim, REMITTANCE, this.sign(claim, micros, revision));
     }
+  }
+
+  /**
+   * Enters a total that is too low, and for some statements a full payment and its cancellation. They race with the right
+   * total between the bridges. Returns the revision that the right total needs.
+   */
+  private enterWrongTotals(claim: Claim, owed: number): number | null {
+    const { operators, machines } = this.world;
+    const revision = (claim.number + Math.floor(owed / 1_000)) % 2 === 0 ? null : 1;
+    const debtor = operators.operatorOf(machines.find(({ cluster }) => cluster === claim.debtor)!);
+    const wrong = [
+      ...(revision === null ? [] : [this.sign(claim, owed, null), this.sign(claim, 0, revision)]),
+      this.sign(claim, Math.ceil(claim.micros / 2), revision),
+      // Bridges must refuse an overpayment, and a payment that the debtor confirms.
+      this.sign(claim, owed + 1, revision),
+      this.sign(claim, owed, 2, debtor),
+    ];
+    for (const bridge of claim.bridges)
+      for (const remittance of wrong) operators.say(claim.creditor, bridge, REMITTANCE, remittance);
+    return revision;
+  }
+
+  private sign(
+    { account, number, creditor }: Claim,
+    micros: number,
+    revision: number | null,
+    operator = creditor,
+  ): Remittance {
+    const { identities, nowUs } = this.world;
+    const terms = {
+      ...account,
+      number,
+      micros,
+      wallUs: WALL_EPOCH_US + nowUs,
+      reference: `${number}`,
+      revision,
+    };
+    return {
+      ...terms,
+      operator,
+      signature: identities.mint(operator, nameOf(identities, 'remittance', terms)),
+    };
   }
 
   private openDebt({ cluster, debtor, account }: Claim, micros: number, issuedUs: number): OpenDebt {

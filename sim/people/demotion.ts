@@ -19,7 +19,9 @@ export function demote(world: World, subject: Machine, ceiling: number): void {
   const others = members.filter((one) => one !== subject);
   for (const machine of (others.length > 0 ? others : members).slice(0, CONTACTS)) {
     const { config, pure } = machine.node;
-    const issuer = identities.peerOf(pure.idOf(config.genesis.operators[0]));
+    const inOffice = config.genesis.operators.map((one) => identities.peerOf(pure.idOf(one)));
+    // The time selects one of the first two operators, so that rulings of the same and of different issuers conflict.
+    const issuer = inOffice.filter((one) => operators.holds(one)).at(world.nowUs % 2) ?? inOffice[0];
     const terms = {
       ...{ genesis: genesisHash(identities, genesis), subject: subject.peer, issuer, wallUs, ceiling },
       ...{ level: 1, untilWallUs: wallUs + MAX_GRANT_US, runBy: '' },

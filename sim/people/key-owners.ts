@@ -5,7 +5,10 @@ import {
   type KeySubmitted,
 } from '../../core/economy/api-keys/api-keys.ts';
 import { idOfGrant, revocationHash, type Grant } from '../../core/economy/api-keys/documents.ts';
-import { keyStatusOf } from '../../core/economy/api-keys/key-status.ts';
+import { keyStatusOf, type KeyStatus } from '../../core/economy/api-keys/key-status.ts';
+import { savedShape } from '../../core/economy/api-keys/state.ts';
+import { readDocument } from '../../core/kernel/document-codec.ts';
+import { SECOND_US } from '../../core/kernel/time.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { readClock, WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
@@ -14,7 +17,15 @@ import type { World } from '../world/world.ts';
 const DAY_US = 24 * 3_600 * 1_000_000;
 /** Number of attempts at one gateway before an owner tries the next gateway. */
 const TRIES_PER_GATEWAY = 4;
-const TOKENS_PER_TRY = 100;
+const TOKENS_PER_USE = 100;
+/** A key is used once per second, at each gateway in turn, this many times. */
+const USES = 12;
+/** A cluster's keys take these limits in turn: none, a quota that the uses reach, and a short lifetime. */
+const LIMITS = [
+  { quotaTokens: null, lastsUs: DAY_US },
+  { quotaTokens: (USES / 2) * TOKENS_PER_USE, lastsUs: DAY_US },
+  { quotaTokens: null, lastsUs: 10_000_000 },
+];
 
 export interface OwnedKey {
   readonly id: string;
@@ -26,6 +37,9 @@ export interface OwnedKey {
   /** When a gateway confirmed that a majority has stored the revocation. */
   revokedUs: number | null;
   tries: number;
+  uses: number;
+  /** The time of the next submission or use. */
+  dueUs: number;
 }
 
 /** Simulates the owners of API keys. The owner is the cluster's first operator, who needs no account. */
@@ -43,38 +57,62 @@ export class KeyOwners {
     if (gateway === undefined) return;
     const count = this.keys.filter((key) => key.cluster === cluster).length;
     const issuedWallUs = WALL_EPOCH_US + nowUs;
+    const { quotaTokens, lastsUs } = LIMITS[count % LIMITS.length];
     const terms = {
       ...{
         genesis: genesisHash(identities, operators.genesisOf(gateway)),
         owner: operators.operatorOf(gateway),
       },
       ...{ secretHash: '', label: `key ${count + 1}`, regions: [gateway.spec.region], minTrust: 1 },
-      ...{ quotaTokens: null, requestsPerMinute: 60, issuedWallUs, untilWallUs: issuedWallUs + DAY_US },
+      ...{ quotaTokens, requestsPerMinute: 60, issuedWallUs, untilWallUs: issuedWallUs + lastsUs },
     };
     const id = idOfGrant(identities, terms);
     const grant = { ...terms, signature: identities.mint(terms.owner, id) };
     const tries = count * TRIES_PER_GATEWAY;
-    this.keys.push({ id, cluster, grant, isSettled: false, isRevoking: false, revokedUs: null, tries });
+    this.keys.push({
+      id,
+      cluster,
+      grant,
+      isSettled: false,
+      isRevoking: false,
+      revokedUs: null,
+      tries,
+      uses: 0,
+      dueUs: nowUs,
+    });
   }
 
   revokeAll(cluster: number): void {
     for (const key of this.keys) {
       if (key.cluster !== cluster || key.isRevoking) continue;
       // Submit the revocation to a different gateway than the grant.
-      Object.assign(key, { isRevoking: true, isSettled: false, tries: key.tries + TRIES_PER_GATEWAY });
+      Object.assign(key, {
+        isRevoking: true,
+        isSettled: false,
+        tries: key.tries + TRIES_PER_GATEWAY,
+        dueUs: 0,
+      });
     }
   }
 
-  /** Submits each grant and revocation that has no final reply yet. Returns false if there is none. */
+  /** Uses the keys, and submits each grant and revocation that has no final reply yet. Returns false once all is done. */
   submit(cluster: number): boolean {
-    const { identities, operators } = this.world;
+    const { identities, operators, nowUs } = this.world;
     const gateways = this.gatewaysOf(cluster);
-    const open = this.keys.filter((key) => key.cluster === cluster && !key.isSettled);
-    for (const key of open) {
+    const open = this.keys.filter((key) => key.cluster === cluster && (!key.isSettled || key.uses < USES));
+    for (const key of open.filter(({ dueUs }) => dueUs <= nowUs)) {
       const { id, grant, isRevoking } = key;
+      key.dueUs = nowUs + SECOND_US;
+      if (key.uses < USES)
+        operators.order(
+          gateways[key.uses++ % gateways.length],
+          KEY_SPEND,
+          { id, tokens: TOKENS_PER_USE },
+          null,
+        );
+      if (key.isSettled) continue;
       const gateway = gateways[Math.floor(key.tries++ / TRIES_PER_GATEWAY) % gateways.length];
       const revocation = isRevoking ? identities.mint(grant.owner, revocationHash(identities, id)) : null;
-      operators.order(gateway, KEY_SPEND, { id, tokens: TOKENS_PER_TRY }, null);
       operators.order(gateway, KEY_SUBMIT, { grant, revocation }, ({ kind, body }) => {
         if (kind !== KEY_SUBMITTED || key.isRevoking !== isRevoking) return;
         const { fault, stored, needed } = body as KeySubmitted;
@@ -86,10 +124,17 @@ export class KeyOwners {
   }
 
   /** Makes the check that a live gateway makes for each request with this key. */
-  isAcceptedAt({ node, clock }: Machine, id: string): boolean {
+  statusAt({ node, clock }: Machine, id: string): KeyStatus {
     const now = { monoUs: 0, wallUs: 0 };
     readClock(clock, this.world.nowUs, now);
-    return keyStatusOf(node, now, id) === 'active';
+    return keyStatusOf(node, now, id);
+  }
+
+  isRevokedOnDisk({ platter, node }: Machine, id: string): boolean {
+    const stored = platter.records.get(`api-keys/${id}`)?.feature?.document;
+    return (
+      stored !== undefined && typeof readDocument(node.pure, savedShape, stored)?.key?.revocation === 'string'
+    );
   }
 
   private gatewaysOf(cluster: number): Machine[] {

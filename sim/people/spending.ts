@@ -116,6 +116,8 @@ export class SpendingPlan {
   }
 
   onTaken(spending: Spending): void {
+    // A mistaken entry is not part of the plan.
+    if (!this.signed.has(spending)) return;
     const { purpose, isImport, fairMicros } = this.signed.get(spending)!;
     const { micros, wallUs, subscriber } = spending;
     this.signed.delete(spending);

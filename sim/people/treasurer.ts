@@ -1,5 +1,4 @@
 import {
-  ENTRY_KINDS,
   PURPOSES,
   type LedgerDocument,
   type Payment,
@@ -20,7 +19,7 @@ import { nameOf } from '../../core/economy/ledger/names.ts';
 import type { Records } from '../../core/economy/ledger/records.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
-import { NEVER_US, SECOND_US } from '../../core/kernel/time.ts';
+import { NEVER_US } from '../../core/kernel/time.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { drawKeyed } from '../engine/seeds.ts';
@@ -32,6 +31,7 @@ import type {
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { Billing } from './billing.ts';
+import { signMistake } from './ledger-mistakes.ts';
 import { MoneyCourier } from './money-courier.ts';
 import { SpendingPlan } from './spending.ts';
 import { signMoney } from './signed-money.ts';
@@ -40,8 +40,6 @@ import { signMoney } from './signed-money.ts';
 const BRING = 0;
 /** Offset of the sampling keys for mistyped payments, which keeps them apart from other samples about the payer. */
 const MISTAKES = 1_000;
-/** A mistyped payment is reversed within this time. */
-const NOTICED_S = 30;
 
 /** Simulates the operators who manage a cluster's finances. They sign ledger documents and submit them to nodes. */
 export class Treasurer {
@@ -182,27 +180,9 @@ export class Treasurer {
     this.bring({ payment }, atUs);
     const word = drawKeyed(world.roots.users, world.keyOf(subscriber), MISTAKES + this.paymentCount++);
     if ((word * 1_000_000) / 2 ** 32 < (this.economy.mistakesPpm ?? 0))
-      this.enterMistake(terms, atUs, (word % NOTICED_S) * SECOND_US);
+      for (const [document, afterUs] of signMistake(world.identities, terms, speaker, this.operators, word))
+        this.bring(document, atUs + afterUs);
     return payment;
-  }
-
-  /** Enters a payment a second time without its decimal point, and reverses that entry after `afterUs`. */
-  private enterMistake(right: Omit<Payment, 'signatures'>, atUs: number, afterUs: number): void {
-    const { world, genesis, speaker } = this;
-    const payment = signMoney(world.identities, 'payment', { ...right, micros: 100 * right.micros }, [
-      speaker,
-    ]);
-    const terms = {
-      ...{
-        genesis,
-        entry: nameOf(world.identities, 'payment', payment),
-        sort: ENTRY_KINDS.indexOf('payment'),
-      },
-      ...{ subscriber: right.subscriber, wallUs: right.wallUs + afterUs, reason: 'mistyped' },
-    };
-    // If the payment and its reversal are due together, the reversal goes first, so that nodes meet both orders.
-    this.bring({ reversal: signMoney(world.identities, 'reversal', terms, [speaker]) }, atUs + afterUs);
-    this.bring({ payment }, atUs);
   }
 
   enterSpending(

@@ -206,7 +206,8 @@ export class Voter {
     const terms = { chain: this.read.chain!.id, operator: this.operator, to, version: turn + 1 };
     const untilUs = world.nowUs + everyUs;
     this.messenger.bring(signDelegation(world.identities, terms), world.nowUs, untilUs);
-    if (!this.opinions.hasHabit(this.number, 'captured')) return;
+    // The thief leaves every other delegation intact, so that conflicting ballots also meet a valid delegation.
+    if (!this.opinions.hasHabit(this.number, 'captured') || (this.number + (turn >> 1)) % 2 === 1) return;
     // The thief signs the opposite delegation with the same version, and takes it to another node.
     const contrary = { ...terms, to: to === null ? this.voters.operatorOf(this.deciding, whom!) : null };
     this.messenger.bring(signDelegation(world.identities, contrary), world.nowUs, untilUs, 1);

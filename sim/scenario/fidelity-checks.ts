@@ -76,7 +76,7 @@ const IGNORED = [
     `governance.tracks.*.${key}`,
   ]),
   ...['threshold', 'elections.perController'].map((key) => `governance.proposals.*.${key}`),
-  ...['inFlight', 'pays.*.after', 'pays.*.from'].map((key) => `peerings.*.${key}`),
+  ...['inFlight', 'pays.*.after', 'pays.*.from', 'pays.*.corrections'].map((key) => `peerings.*.${key}`),
   ...['templates.*', 'clusters.*.nodes.*'].flatMap((nodes) =>
     ['profile', 'costs', 'bandwidth', 'unreachable', 'renewed', 'approvedAfter'].map(
       (key) => `${nodes}.${key}`,

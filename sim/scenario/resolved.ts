@@ -232,6 +232,8 @@ export interface ResolvedPaying {
   readonly sharePpm: number;
   /** If set, the creditor pays the debt from its own solidarity levy. */
   readonly isByLevy?: true;
+  /** If set, the creditor enters wrong totals before the right one. */
+  readonly hasCorrections?: true;
 }
 
 export interface ResolvedNode {

@@ -28,6 +28,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'mixed-trust.yaml': { digest: 'd29869ba9f6f84d5', verdict: 'pass' },
   'model-rollout.yaml': { digest: 'b20cdda49dfba094', verdict: 'pass' },
   'neighbour-owes.yaml': { digest: '6c291d2fedf66044', verdict: 'pass' },
+  'two-customers.yaml': { digest: '06276ef0670dd1c7', verdict: 'pass' },
   'newcomers.yaml': { digest: 'ef1d9feca439a10e', verdict: 'pass' },
   'own-data.yaml': { digest: '361dd4855932d70f', verdict: 'pass' },
   'pilot-three-clusters.yaml': { digest: 'b626e300c2ba5265', verdict: 'pass' },

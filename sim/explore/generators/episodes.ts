@@ -1,5 +1,7 @@
 /** The steps of `drawStorm` that aim faults, orders and workload at one feature. */
 import type { Parameters } from '../../../core/schema/parameters.ts';
+import { drawApiKeys } from './economy/api-keys.ts';
+import { withCloseVotes } from './governance/close-votes.ts';
 import { drawAbsence } from './membership/absences.ts';
 import { drawConsensusFaults } from './governance/consensus-faults.ts';
 import { drawAllGovernance } from './governance/governance.ts';
@@ -21,7 +23,7 @@ import { drawPodAbsences } from './pods/long-absences.ts';
 import { drawTargetedPodFaults } from './pods/targeted-faults.ts';
 import { drawMaintenance } from './membership/maintenance.ts';
 import { drawTesters } from './membership/testers.ts';
-import { drawDemotions } from './membership/demotions.ts';
+import { drawDemotions, drawMissedRuling } from './membership/demotions.ts';
 import type { BoundedSchedule } from './base/bounds.ts';
 import { drawUntil, uses, type Profile } from './profiles.ts';
 import type { Storm } from './storm.ts';
@@ -59,6 +61,8 @@ export function addBillingEpisodes(
   const { faults: settling, ...crowd } = drawSettlementFaults(scenario, window, seed);
   schedule.add({ orders });
   for (const faults of [settling, disputes, drawFullDisks(scenario, seed)]) schedule.add({ faults });
+  const keys = drawApiKeys(scenario, window, seed);
+  if (schedule.add({ orders: keys.orders })) schedule.add({ faults: keys.faults });
   return { ...trade, ...crowd };
 }
 
@@ -69,7 +73,9 @@ export function addMembershipEpisodes(
   schedule.add(drawAbsence(scenario, window, seed));
   schedule.add(drawMaintenance(scenario, window, seed));
   schedule.add({ orders: drawTesters(scenario, window, seed) });
-  schedule.add({ orders: drawDemotions(scenario, window, seed) });
+  const demotions = drawDemotions(scenario, window, seed);
+  if (schedule.add({ orders: demotions }))
+    schedule.add({ faults: drawMissedRuling(scenario, demotions, seed) });
   if (profile.isQuiet) return;
   schedule.add({ faults: drawLongPartition(scenario, window, seed) });
   schedule.add({ faults: drawLinkCuts(scenario, window, seed) });
@@ -96,6 +102,7 @@ export function addGovernance(
   const deciding = {
     ...withAuthorityProposals(scenario, window, withHostRemovals(scenario, window, proposed ?? {}), releases),
   };
+  if (isOn) Object.assign(deciding, withCloseVotes(scenario, window.untilUs, deciding));
   if (isOn && !profile.isQuiet) {
     const fork = drawFork(scenario, window);
     if (fork !== null && schedule.add(fork)) Object.assign(deciding, fork.deciding);

@@ -5,6 +5,8 @@ import type { World } from '../../world/world.ts';
 import { decidingNodes, ELECTED, PASSED, SEATED, UNSEATED, type Holding } from './decision-logs.ts';
 import { Guarantee } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
+import { canWin } from './election-model.ts';
+import { papersOf } from './recount.ts';
 
 const SEATS = 3;
 /** Wire code of a change to the election rules. */
@@ -15,7 +17,7 @@ export class CouncilSeatsCheck extends Guarantee {
   readonly name = 'seats-filled';
   override readonly subject = 'decisions';
   readonly promise =
-    'a region fills all its council seats while candidates remain, each for the correct term, and seats every candidate with over a quarter of first preferences';
+    'a region fills all its council seats while candidates remain, each for the correct term, with the candidates that its ballots elect';
   readonly watches = { ticks: true } as const;
   /** Number of entries checked, by decision log. */
   private readonly heights = new Map<string, number>();
@@ -97,19 +99,32 @@ export class CouncilSeatsCheck extends Guarantee {
         world,
         `${scope.name} fills only ${sitting.length} seats although ${left.length} more candidates stand`,
       );
-    const isPlain = passed.every(
-      ({ entry }) => entry.proposal?.changes.every(({ what }) => what !== RULED) !== false,
-    );
-    const isNew = chain.effects.filter(({ height }) => height === election.height).length === SEATS;
-    if (election.height !== chain.height || !isPlain || !isNew || election.delegations.length > 0) return;
-    const missed = wantedMost(election).find(({ subject }) =>
-      sitting.every((one) => one.subject !== subject),
-    );
-    if (missed !== undefined)
-      this.violate(
-        world,
-        `${scope.name} does not elect a candidate with over a quarter of first preferences`,
+    if (!isElection) return;
+    const { changes } = election.proposal!;
+    const positionOf = ({ subject }: Change): number => changes.findIndex((one) => one.subject === subject);
+    const rule = world.settlements
+      .effectsOf(machine, scope)
+      .findLast(
+        (one) =>
+          one.what === RULED &&
+          one.name === 'method' &&
+          one.fromWallUs <= atWallUs &&
+          atWallUs < one.untilWallUs,
       );
+    const voters = world.settlements
+      .votersOn(machine, scope, election.height)
+      .map(({ whom }) => machine.node.pure.peerOf(whom));
+    const contest = {
+      method: rule?.value ?? 0,
+      seats: SEATS,
+      sitting: before.map(positionOf),
+      papers: papersOf(election, voters),
+    };
+    const running = able.map(positionOf).filter((one) => !contest.sitting.includes(one));
+    const winners = seated.map(({ change }) => positionOf(change));
+    const first = [...winners, ...running.filter((one) => !winners.includes(one))];
+    if (!canWin(contest, winners, [...first, ...contest.sitting.filter((one) => one >= 0)]))
+      this.violate(world, `${scope.name} seats other candidates than its ballots elect`);
   }
 }
 
@@ -138,19 +153,6 @@ function wasSeated(
   const place = placeOf(unseated);
   const before = effects.filter((one) => one.height < height && one.change.what === SEATED);
   return before.findLast(({ change }) => placeOf(change) === place)?.change.subject === subject;
-}
-
-/** Returns the candidates with over a quarter of the first preferences. Each of them must win one of the three seats. */
-function wantedMost(election: Entry): Change[] {
-  const { proposal, ballots } = election;
-  const able = standing(election);
-  const firsts = ballots.flatMap(({ operator, choice }) => {
-    const isTorn = ballots.some((one) => one.operator === operator && one.choice.join() !== choice.join());
-    return isTorn
-      ? []
-      : (choice.map((place) => proposal!.changes[place]).find((one) => able.includes(one)) ?? []);
-  });
-  return able.filter((one) => (SEATS + 1) * firsts.filter((first) => first === one).length > firsts.length);
 }
 
 /** Returns the candidates who agreed to stand, which they do by naming themselves on their own ballot. */

@@ -68,19 +68,24 @@ export function decidingNodes(world: World): Holding[] {
  * Returns true if validator faults since `sinceUs` exceed what consensus tolerates (R8.2-5). Byzantine validators and
  * lost disks both count. Up to three validators tolerate one lost disk and no Byzantine node.
  */
-export function exceedsFaultBound(world: World, { governance }: Scope, sinceUs: number): boolean {
-  const { tellers } = governance;
+export function exceedsFaultBound(world: World, scope: Scope, sinceUs: number): boolean {
+  const { tellers } = scope.governance;
+  // Removing operators lowers the number of faults that the others tolerate.
+  const size = Math.min(
+    tellers.length,
+    ...world.own.map((one) => decisionsOf(one, scope)?.archive.chain.electorate.length ?? Infinity),
+  );
   const machines = world.machines.filter(({ spec }) => tellers.includes(spec.name));
   const liars = machines.filter(({ adversary }) => adversary !== null).length;
   const forgetful = machines.filter((one) => one.adversary === null && one.diskLostUs >= sinceUs).length;
   // A single validator loses its state with any disk fault.
-  if (tellers.length === 1) return liars + forgetful > 0 || mayLoseData(world, tellers[0]);
+  if (size === 1) return liars + forgetful > 0 || tellers.some((name) => mayLoseData(world, name));
   // In a set of up to three, validators trust their disks, so a validator whose disk lost synced writes may sign twice.
   const isMisled = machines.some(
     ({ spec, diskLostUs }) => diskLostUs >= sinceUs && losesSyncedWrites(world, spec.name),
   );
-  if (tellers.length <= 3) return liars > 0 || isMisled || forgetful > 1;
-  return 3 * (liars + forgetful) >= tellers.length;
+  if (size <= 3) return liars > 0 || isMisled || forgetful > 1;
+  return 3 * (liars + forgetful) >= size;
 }
 
 /**

@@ -149,7 +149,8 @@ export class EffectiveSettingsCheck extends Guarantee {
       // Without a decision, the operator's local setting applies.
       const isDecided = (at: number): boolean =>
         (settled.own.findLast((one) => thingOf(one) === thing && isOn(one, at))?.value ?? null) !== null;
-      if (Number(what) === CHANGED_PARAMETER && !times.every(isDecided) && wasOrdered(world, name)) continue;
+      if (Number(what) === CHANGED_PARAMETER && !times.every(isDecided) && wasOrdered(world, machine, name))
+        continue;
       this.checked++;
       const actual = actualOf(machine, Number(what), name);
       if (!expected.includes(actual))
@@ -211,7 +212,13 @@ function actualOf({ node }: Machine, what: number, name: string): number | null 
   return off?.includes(name) ? 0 : 1;
 }
 
-/** Returns true if the scenario has operators set this parameter directly. */
-function wasOrdered({ scenario }: World, name: string): boolean {
-  return (scenario.orders ?? []).some((order) => order.kind === 'set' && name in order.parameters);
+/** Returns true if the node's operator has set this parameter directly. */
+function wasOrdered({ scenario, nowUs }: World, { spec }: Machine, name: string): boolean {
+  return (scenario.orders ?? []).some(
+    (order) =>
+      order.kind === 'set' &&
+      order.atUs <= nowUs &&
+      order.nodes.includes(spec.name) &&
+      name in order.parameters,
+  );
 }

@@ -3,6 +3,7 @@ import type { Track } from '../../../core/governance/documents/tracks.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { EXTENDED, NO, NO_QUORUM, PASSED, REJECTED, YES } from './decision-logs.ts';
 import { MILLION } from '../support/constants.ts';
+import type { Contest } from './election-model.ts';
 
 /** The electorate and rules for one entry. */
 export interface Question {
@@ -132,21 +133,7 @@ function outcomeOfElection(
 
 export function recount(entry: Entry, question: Question, isElection: boolean): Count {
   const { voters, track, wasExtended, vetoing } = question;
-  const named = heardIn(entry.polls, voters);
-  // An operator who also signed a conflicting ballot or delegation loses the vote.
-  const more = {
-    ballots: entry.ballots.map(ballotKeyOf).filter((said) => !named.ballots.has(said)),
-    delegations: entry.delegations.flatMap((one) =>
-      named.delegations.has(delegationKeyOf(one)) ? [] : [delegationKeyOf({ ...one, to: null })],
-    ),
-  };
-  const heardBy = (polls: readonly Poll[]): Heard => {
-    const { ballots, delegations } = heardIn(polls, voters);
-    return {
-      ballots: new Set([...ballots, ...more.ballots]),
-      delegations: new Set([...delegations, ...more.delegations]),
-    };
-  };
+  const heardBy = (polls: readonly Poll[]): Heard => countedIn(entry, polls, voters);
   const all = heardBy(entry.polls);
   const now = count(voters, all, isElection);
   const outcome = isElection ? outcomeOfElection(entry, track, now, all) : outcomeOf(track, now);
@@ -159,4 +146,25 @@ export function recount(entry: Entry, question: Question, isElection: boolean): 
   if (haveLeaders && isCarried(track, now, now) !== isCarried(track, before, now))
     return { ...now, outcome: EXTENDED };
   return { ...now, outcome: outcome === PASSED && isStopped ? REJECTED : outcome };
+}
+
+/** Returns an election's rankings with their numbers of votes. */
+export function papersOf(entry: Entry, voters: readonly Peer[]): Contest['papers'] {
+  return [...weigh(voters, countedIn(entry, entry.polls, voters))].map(([choice, votes]) => ({
+    choice: choice === '' ? [] : choice.split(',').map(Number),
+    votes,
+  }));
+}
+
+/** Adds the entry's conflicting documents to those in the polls. An operator who signed one loses the vote. */
+function countedIn(entry: Entry, polls: readonly Poll[], voters: readonly Peer[]): Heard {
+  const [named, { ballots, delegations }] = [heardIn(entry.polls, voters), heardIn(polls, voters)];
+  const unlisted = entry.delegations.filter((one) => !named.delegations.has(delegationKeyOf(one)));
+  return {
+    ballots: new Set([
+      ...ballots,
+      ...entry.ballots.map(ballotKeyOf).filter((one) => !named.ballots.has(one)),
+    ]),
+    delegations: new Set([...delegations, ...unlisted.map((one) => delegationKeyOf({ ...one, to: null }))]),
+  };
 }

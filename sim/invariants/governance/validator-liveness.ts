@@ -1,5 +1,6 @@
 import type { Appointment, Proposal } from '../../../core/governance/documents/documents.ts';
 import type { World } from '../../world/world.ts';
+import { hadNodeFault } from '../support/exemptions.ts';
 import { healthyForUs, SECOND_US } from '../support/node-conditions.ts';
 import { decidingNodes, EXTENDED, isAppointed, isFollowedBy, type Holding } from './decision-logs.ts';
 import { InternalCheck } from '../support/invariant.ts';
@@ -35,9 +36,7 @@ export class ValidatorLivenessCheck extends InternalCheck {
         // A fork halts consensus until operators resolve it.
         documents.every(({ decision }) => decision?.entry.before !== chain.head);
       // A validator that is waiting for a date does not notice a clock jump immediately.
-      const isOff = world.scenario.faults.some(
-        (fault) => fault.kind === 'clock' && fault.nodes.includes(machine.spec.name),
-      );
+      const isOff = hadNodeFault(world, machine.spec.name, ['clock']);
       this.check(world, holding, 'list', isAble && !isOff ? findList(world, holding, seat.operator) : null);
       const what = isAble && machine.node.features.writes === null ? findDue(world, holding) : null;
       const hasVoted = documents.some(({ vote }) => vote?.operator === seat.operator);

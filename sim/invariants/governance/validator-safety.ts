@@ -12,6 +12,7 @@ import { SIGN, STORE, type Store } from '../../../core/schema/kinds.ts';
 import type { Scope } from '../../people/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { hadNodeFault } from '../support/exemptions.ts';
 import { DECLARED, decidingNodes, EXTENDED, exceedsFaultBound, NONE, TOLD } from './decision-logs.ts';
 import { InternalCheck } from '../support/invariant.ts';
 import { isQuorum } from './recount.ts';
@@ -256,9 +257,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
     // The node has just started and had the proposal on disk.
     if (!heard.has(ballotOf(held, name)) && seenBoot !== machine.bootCount) return null;
     const heardUs = heard.get(ballotOf(held, name)) ?? world.nowUs;
-    const isOff = world.scenario.faults.some(
-      (fault) => fault.kind === 'clock' && fault.nodes.includes(machine.spec.name),
-    );
+    const isOff = hadNodeFault(world, machine.spec.name, ['clock']);
     const openUs = wasExtended ? extensionUs : wholeUs;
     const owedUs = Math.max(openUs / 2, openUs - NEWS_US) - LOOK_US;
     return isOff || world.nowUs >= heardUs + owedUs ? null : 'closes a vote that it has only just learned of';

@@ -101,7 +101,7 @@ export const economySchema = mapField('The tariffs, customers and spending of a 
     MOST_TOKENS,
   ).optional(),
   mistakes: probabilityField(
-    'Share of payments that an operator also enters with a wrong amount, and reverses within 30s. Default 0%.',
+    'Share of payments that come with a wrong ledger entry, which is reversed within 30s. Default 0%.',
   ).optional(),
   people: peopleSchema.optional(),
   tariffs: namedField('Later tariffs, by name.', NAME, tariffSchema).optional(),

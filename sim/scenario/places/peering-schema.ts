@@ -48,12 +48,15 @@ const peeringSchema = mapField('A peering with custom terms.', {
   ).optional(),
   price: priceField.optional(),
   pays: namedField(
-    'How each cluster pays its debts. Default: in full, e.g. soon as both sides have signed the statement.',
+    'How each cluster pays its debts. Default: in full, as soon as both sides have signed the statement.',
     NAME,
     mapField('The payment behaviour of this cluster.', {
       after: durationField('Delay after the end of a billing period. Default 0s.').optional(),
       from: durationField('The cluster pays nothing before this time. Default 0s.').optional(),
       share: probabilityField('Share of the debt that the cluster pays. Default 100%.').optional(),
+      corrections: flagField(
+        'Whether the creditor first enters wrong totals at all its bridges, and then corrects them. Default false.',
+      ).optional(),
       levy: flagField(
         'Whether the other side pays the debt from its solidarity levy, in whole periods while the funds last. Default false.',
       ).optional(),

@@ -105,8 +105,20 @@ function withTerms(
   };
 }
 
-function payingOf({ after = 0, from = 0, share = 1_000_000, levy }: Paying = {}): ResolvedPaying {
-  return { afterUs: after, fromUs: from, sharePpm: share, ...(levy === true ? { isByLevy: true } : {}) };
+function payingOf({
+  after = 0,
+  from = 0,
+  share = 1_000_000,
+  levy,
+  corrections,
+}: Paying = {}): ResolvedPaying {
+  return {
+    afterUs: after,
+    fromUs: from,
+    sharePpm: share,
+    ...(levy === true ? { isByLevy: true } : {}),
+    ...(corrections === true ? { hasCorrections: true } : {}),
+  };
 }
 
 /** A side without a price serves the other side free of charge. */

@@ -21,6 +21,7 @@ export function writePeering(peering: ResolvedPeering): Record<string, unknown> 
             from: writeDuration(pays[i].fromUs),
             share: writeShare(pays[i].sharePpm),
             ...(pays[i].isByLevy === true ? { levy: true } : {}),
+            ...(pays[i].hasCorrections === true ? { corrections: true } : {}),
           })),
         }),
   };

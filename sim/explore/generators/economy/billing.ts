@@ -1,6 +1,6 @@
 import { numberOfChange } from '../../../../core/governance/documents/changes.ts';
 import { mayDecide } from '../../../../core/governance/documents/tracks.ts';
-import { NEVER_US, SECOND_US } from '../../../../core/kernel/time.ts';
+import { NEVER_US, SECOND_US, HOUR_US, MS_US } from '../../../../core/kernel/time.ts';
 import type { Parameters } from '../../../../core/schema/parameters.ts';
 import { defaultEconomy } from '../../../scenario/economy/resolve-economy.ts';
 import { DEFAULT_APPEAL } from '../../../scenario/governance/resolve-proposals.ts';
@@ -138,8 +138,21 @@ function drawHabits(draw: Dice): Pick<ResolvedEconomy['people'], 'latePpm' | 'ne
   };
 }
 
-function drawChangedEconomies({ clusters, peerings, durationUs }: ResolvedScenario, draw: Dice): Money {
-  const billingDayUs = (5 + draw(15)) * SECOND_US;
+/**
+ * If storage is priced, moves the length of the day to where a pod's MiB-hours are just below or just above a whole
+ * number. Rounding errors change the bill only there.
+ */
+function alignDay({ clusters, pods = [] }: ResolvedScenario, dayUs: number): number {
+  const isPriced = clusters.some(({ economy }) => economy?.tariffs[0].storageMicros !== undefined);
+  const mibHourUs = (HOUR_US * 2 ** 20) / (pods.at(0)?.sizeBytes ?? 0);
+  if (!isPriced || mibHourUs > 2 * dayUs) return dayUs;
+  const boundaryMs = (Math.round(dayUs / mibHourUs) * mibHourUs) / MS_US;
+  return (Math.floor(boundaryMs) + ((dayUs / SECOND_US) % 2)) * MS_US;
+}
+
+function drawChangedEconomies(scenario: ResolvedScenario, draw: Dice): Money {
+  const { clusters, peerings, durationUs } = scenario;
+  const billingDayUs = alignDay(scenario, (5 + draw(15)) * SECOND_US);
   const isTrading = peerings.some(({ price }) => price !== undefined);
   const billingMonthUs = Math.max(isTrading ? LEAST_MONTH_US : 0, billingDayUs * (1 + draw(3)));
   const tariffNoticeUs = draw(5) * SECOND_US;

@@ -60,6 +60,7 @@ function drawPaying(durationUs: number, draw: Dice): ResolvedPaying {
     afterUs: draw(1) * draw(60) * SECOND_US,
     fromUs: draw(2) === 0 ? draw(durationUs / SECOND_US) * SECOND_US : 0,
     sharePpm: draw(2) === 0 ? draw(100) * PERCENT_PPM : 100 * PERCENT_PPM,
+    hasCorrections: true,
   };
 }
 

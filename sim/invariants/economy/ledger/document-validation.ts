@@ -21,7 +21,8 @@ const BUSY: readonly ReturnType<typeof codeOf>[] = ['ledger-full', 'disk-busy', 
 /** The spending purposes that may be paid abroad. The next constant is the purpose of a rebate to a subscriber. */
 const MAY_LEAVE: readonly number[] = [0, 1];
 const REBATE = 4;
-const PAYMENT = 2;
+/** The kinds of entry that a reversal can name. */
+const [TARIFF, SUBSCRIPTION, PAYMENT] = [0, 1, 2];
 
 /** The expected result for a document: '' if valid, the reason if invalid, or null if either result is acceptable. */
 type Expected = string | null;
@@ -112,8 +113,14 @@ function check(
   );
   const threshold = Math.min(founding.threshold, machine.node.config.genesis.threshold);
   const isEntry =
-    payment !== null || reversal?.sort === PAYMENT || subscription !== null || (isDecided && tariff !== null);
+    payment !== null ||
+    reversal?.sort === PAYMENT ||
+    reversal?.sort === SUBSCRIPTION ||
+    subscription !== null ||
+    (isDecided && tariff !== null);
   if (signers.size < (isEntry ? 1 : threshold)) return 'too few operators have signed it';
+  if (reversal?.sort === TARIFF && indexOfLedger(machine)?.tariffs.has(reversal.entry) !== true)
+    return 'it names no known tariff';
   const fault = spending === null ? '' : checkSpending(spending);
   if (fault !== '' || tariff === null) return fault !== '' || !isDecided ? fault : null;
   const rule = findBrokenRule(tariff, tariffs, machine.node.config.parameters);

@@ -1,4 +1,8 @@
+import type { AccountState, Settlement } from '../../../../core/economy/settlement/state.ts';
+import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { hadAdversary } from '../../support/exemptions.ts';
+import { READY } from '../../support/node-conditions.ts';
 
 /** Returns the highest price agreed so far for work that `server` does for `served`, by currency. */
 export function pricesOf({ peerings, nowUs }: World, server: string, served: string): Map<string, number> {
@@ -30,4 +34,15 @@ export function costsOf(
 /** Returns true if users or clusters pay for anything in this run. */
 export function isPaidFor({ treasurers, peerings }: World): boolean {
   return treasurers.list.length > 0 || peerings.signed.some(({ price }) => price !== undefined);
+}
+
+/** Returns a bridge's accounts with other clusters, or none if the node is not running. */
+export function accountsAt({ isUp, node }: Machine): AccountState[] {
+  const state = node.features['settlement'] as Settlement | null;
+  return state === null || !isUp || node.phase !== READY ? [] : [...state.accounts.values()];
+}
+
+/** Returns true if a bridge of one of the named clusters has acted as an adversary. */
+export function hadByzantineBridge(world: World, clusters: readonly string[]): boolean {
+  return hadAdversary(world, ({ spec }) => clusters.includes(spec.cluster) && spec.types.includes('bridge'));
 }

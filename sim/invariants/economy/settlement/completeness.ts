@@ -1,16 +1,16 @@
 import type { SettlementQuery, SettlementPage } from '../../../../core/economy/settlement/messages.ts';
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { StatementItem } from '../../../../core/economy/ledger/settlement-documents.ts';
-import type { Entry, AccountState, Settlement } from '../../../../core/economy/settlement/state.ts';
+import type { Entry, AccountState } from '../../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { healthyForUs, lastFaultUs, READY, worldPeerOf } from '../../support/node-conditions.ts';
+import { healthyForUs, lastFaultUs, worldPeerOf } from '../../support/node-conditions.ts';
 import { hadFullDisk, Guarantee, mayLoseData } from '../../support/invariant.ts';
 import { RECEIPT } from '../support/accounts.ts';
-import { costsOf, isPaidFor } from './agreed-prices.ts';
+import { costsOf, isPaidFor, accountsAt, hadByzantineBridge } from './agreed-prices.ts';
 import { PERIODS } from '../../support/constants.ts';
 
 type Statement = AccountState['statements'][number];
@@ -73,8 +73,7 @@ export class SettlementCompletenessCheck extends Guarantee {
     const untilWallUs = this.untilWallUs.get(questionOf(envelope));
     if (number > 0 || machine === undefined || machine.adversary !== null || untilWallUs === undefined)
       return;
-    const state = machine.node.features['settlement'] as Settlement | null;
-    const held = [...(state?.accounts.values() ?? [])].find((one) => nameOf(one.account) === nameOf(account));
+    const held = accountsAt(machine).find((one) => nameOf(one.account) === nameOf(account));
     const inTime = new Set(
       [...(held?.batches.values() ?? [])].flatMap((batch) =>
         batch.flatMap(({ id, wallUs }) => (wallUs <= untilWallUs ? [id] : [])),
@@ -87,16 +86,9 @@ export class SettlementCompletenessCheck extends Guarantee {
 
   override onTick(world: World): void {
     if (!isPaidFor(world)) return;
-    for (const machine of world.own) {
-      const state = machine.node.features['settlement'] as Settlement | null;
-      if (state === null || !machine.isUp || machine.node.phase !== READY) continue;
-      for (const held of state.accounts.values()) this.read(world, machine, held);
-    }
-    for (const machine of world.own) {
-      const state = machine.node.features['settlement'] as Settlement | null;
-      if (state === null || !machine.isUp || machine.node.phase !== READY) continue;
-      for (const held of state.accounts.values()) this.checkNew(world, machine, held);
-    }
+    for (const machine of world.own) for (const held of accountsAt(machine)) this.read(world, machine, held);
+    for (const machine of world.own)
+      for (const held of accountsAt(machine)) this.checkNew(world, machine, held);
   }
 
   private read({ nowUs }: World, machine: Machine, { account, batches }: AccountState): void {
@@ -245,10 +237,13 @@ function nameOf({ left, right, currency }: Statement | AccountState['account']):
 
 /** Returns true if all bridges of both clusters are honest and none has lost data. */
 function isSound(world: World, left: Machine, right: Machine): boolean {
-  return world.machines.every(
-    (one) =>
-      !one.spec.types.includes('bridge') ||
-      (one.cluster !== left.cluster && one.cluster !== right.cluster) ||
-      (one.adversary === null && one.diskLostUs < 0 && !mayLoseData(world, one.spec.name)),
+  return (
+    !hadByzantineBridge(world, [left.spec.cluster, right.spec.cluster]) &&
+    world.machines.every(
+      (one) =>
+        !one.spec.types.includes('bridge') ||
+        (one.cluster !== left.cluster && one.cluster !== right.cluster) ||
+        (one.diskLostUs < 0 && !mayLoseData(world, one.spec.name)),
+    )
   );
 }

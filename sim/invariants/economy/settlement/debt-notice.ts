@@ -1,11 +1,11 @@
-import type { Settlement } from '../../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, REFUSED, type Cross, type Refused } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { hadNodeFault } from '../../support/exemptions.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { LIFELINE, LONGEST_US } from '../support/accounts.ts';
-import { pricesOf } from './agreed-prices.ts';
+import { pricesOf, accountsAt } from './agreed-prices.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 
 /** Checks that a bridge throttles a debtor cluster only after the notice period (R2-9). */
@@ -21,18 +21,21 @@ export class DebtNoticeCheck extends Guarantee {
 
   /** For each incoming request: true if the bridge was throttling the sender's cluster every time that it arrived. */
   private readonly limited = new Map<string, boolean>();
+  private readonly everLimited = new Set<string>();
 
   override onHandled({ machines }: World, envelope: Envelope): void {
     const [asker, bridge] = [machines[envelope.from], machines[envelope.to]];
-    const state = (bridge?.node.features['settlement'] ?? null) as Settlement | null;
-    if (state === null || asker.cluster === bridge.cluster) return;
-    const own = asker.node.bridge?.agreements.own;
-    const isLimited = [...state.accounts.values()].some(
-      ({ account, isLimited: is }) => is && (account.left === own || account.right === own),
-    );
+    if (
+      bridge === undefined ||
+      bridge.node.features['settlement'] === null ||
+      asker.cluster === bridge.cluster
+    )
+      return;
+    const isLimited = isLimiting(bridge, asker);
     const key = requestAt(envelope.to, envelope);
     const isRefusable = isLimited && (envelope.body as Cross).priority !== LIFELINE;
     this.limited.set(key, isRefusable && this.limited.get(key) !== false);
+    if (isLimited) this.everLimited.add(key);
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -56,15 +59,20 @@ export class DebtNoticeCheck extends Guarantee {
         this.lifelines.set(keyOf(to, from, envelope), world.nowUs);
       // After a gateway restart, a bridge can forward the same request and attempt again at a lower priority.
       else this.lifelines.delete(keyOf(to, from, envelope));
-    } else if (codeOf((body as Refused).detail) === 'unpaid-bills' && speaker.adversary === null)
+    } else if (codeOf((body as Refused).detail) === 'unpaid-bills' && speaker.adversary === null) {
       this.check(world, speaker, other, this.lifelines.get(keyOf(from, to, envelope)));
+      if (!isLimiting(speaker, hearer) && !this.everLimited.has(requestAt(from, envelope)))
+        this.violate(world, `${speaker.spec.name} rejects a request of ${other}, which is not in arrears`);
+    }
   }
 
   private check(world: World, { spec, node }: Machine, other: string, lifelineUs = -Infinity): void {
     this.checked++;
     const { debtDueUs, debtNoticeUs } = node.config.parameters;
     const sinceUs = this.servedUs.get(`${spec.cluster} ${other}`) ?? Infinity;
-    const isClockOdd = world.scenario.faults.some(({ kind }) => kind === 'clock');
+    const isClockOdd = world.machines.some(
+      (one) => one.spec.types.includes('bridge') && hadNodeFault(world, one.spec.name, ['clock']),
+    );
     if (world.nowUs - lifelineUs < LONGEST_US)
       this.violate(world, `${spec.name} rejects a lifeline request of ${other} because of debts`);
     if (sinceUs === Infinity || (!isClockOdd && world.nowUs < sinceUs + debtDueUs + debtNoticeUs))
@@ -79,4 +87,11 @@ function requestAt(bridge: number, { origin, originBoot, n }: Envelope): string 
 /** The key includes the sending bridge, because each bridge numbers its attempts separately. */
 function keyOf(bridge: number, bringer: number, { origin, originBoot, n, attempt }: Envelope): string {
   return `${bridge} ${bringer} ${origin} ${originBoot} ${n} ${attempt}`;
+}
+
+function isLimiting(bridge: Machine, { node }: Machine): boolean {
+  const debtor = node.bridge?.agreements.own;
+  return accountsAt(bridge).some(
+    ({ account, isLimited }) => isLimited && (account.left === debtor || account.right === debtor),
+  );
 }

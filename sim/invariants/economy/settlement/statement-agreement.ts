@@ -1,11 +1,10 @@
-import type { AccountState, Settlement } from '../../../../core/economy/settlement/state.ts';
+import type { AccountState } from '../../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, type Answer } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { READY } from '../../support/node-conditions.ts';
 import { Guarantee, mayLoseData } from '../../support/invariant.ts';
-import { pricesOf } from './agreed-prices.ts';
+import { pricesOf, accountsAt, hadByzantineBridge } from './agreed-prices.ts';
 
 type Statement = AccountState['statements'][number];
 
@@ -38,19 +37,12 @@ export class StatementAgreementCheck extends Guarantee {
 
   override onTick(world: World): void {
     if (this.served.size === 0) return;
-    // Skip clusters with an adversary, because two Byzantine signers can agree on anything.
-    const falseOnes = new Set(
-      world.machines.filter((one) => one.adversary !== null).map((one) => one.spec.cluster),
-    );
-    for (const machine of world.own) {
-      const state = machine.node.features['settlement'] as Settlement | null;
-      if (state === null || !machine.isUp || machine.node.phase !== READY) continue;
-      for (const held of state.accounts.values()) {
+    for (const machine of world.own)
+      for (const held of accountsAt(machine)) {
         const names = sidesOf(world, held);
-        if (names !== null && !names.some((name) => falseOnes.has(name)))
-          this.check(world, machine, held, names);
+        // Byzantine bridges can agree on anything.
+        if (names !== null && !hadByzantineBridge(world, names)) this.check(world, machine, held, names);
       }
-    }
   }
 
   private check(world: World, machine: Machine, held: AccountState, names: readonly [string, string]): void {

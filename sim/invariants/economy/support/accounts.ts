@@ -8,7 +8,8 @@ import type { SimulatedArchive } from '../../../devices/archive.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
-import { indexOfLedger, type LedgerIndex } from './ledger-index.ts';
+import { chargesOf, microsOf } from './charges.ts';
+import { indexOfLedger, type LedgerIndex, entriesInForce } from './ledger-index.ts';
 import { DAY_US } from '../../support/constants.ts';
 
 /** The message that a gateway sends with each metered answer. */
@@ -52,6 +53,33 @@ export class KnownAccounts {
     return tariff === undefined || subscription === undefined || subscription.untilWallUs <= wallUs
       ? null
       : { tariff, subscription };
+  }
+
+  /** Returns a subscriber's charges up to the month of `dueWallUs`, less the credits up to `paidWallUs`. */
+  debtOf(
+    machine: Machine,
+    subscriber: Peer,
+    uses: readonly UsageRecord[],
+    dueWallUs: number,
+    paidWallUs: number,
+  ): number {
+    const entries = entriesInForce(machine, subscriber);
+    const subscriptions = entries
+      .flatMap(({ subscription }) => subscription ?? [])
+      .sort((left, right) => left.fromWallUs - right.fromWallUs);
+    const charges = chargesOf(
+      machine.node.config.parameters,
+      this.tariffsOf(machine),
+      subscriptions,
+      uses,
+      dueWallUs,
+    );
+    const credits = entries
+      .flatMap(({ payment, spending }) => payment ?? spending ?? [])
+      .filter(({ wallUs }) => wallUs <= paidWallUs);
+    return (
+      charges.reduce((sum, one) => sum + microsOf(one), 0) - credits.reduce((sum, one) => sum + one.micros, 0)
+    );
   }
 
   tariffsOf(machine: Machine): readonly EffectiveTariff[] {

@@ -2,6 +2,7 @@ import type { LedgerDocument, Subscription, Tariff } from '../../../../core/econ
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
+import { flatMap } from '../../support/lists.ts';
 
 export interface LedgerIndex {
   /** Keyed by document name. */
@@ -14,7 +15,7 @@ export interface LedgerIndex {
   readonly bySubscriber: Map<Peer, string[]>;
   /** All document names, by `bucketOf`. */
   readonly buckets: Map<number, string[]>;
-  /** The names of the entries that reversals refer to. */
+  /** The entries that reversals refer to, as `"<name> <kind> <subscriber>"`. */
   readonly reversed: Set<string>;
 }
 
@@ -62,7 +63,7 @@ function addDocument(
   const { tariff, subscription, payment, spending, reversal } = document;
   const subscriber = (subscription ?? payment ?? spending ?? reversal)?.subscriber ?? null;
   if (subscriber !== null) append(bySubscriber, subscriber, name);
-  if (reversal) reversed.add(reversal.entry);
+  if (reversal) reversed.add(`${reversal.entry} ${reversal.sort} ${reversal.subscriber}`);
   append(buckets, bucketOf(name), name);
   names.set(signatureOf(document), name);
   if (tariff !== null) tariffs.set(name, tariff);
@@ -110,4 +111,19 @@ export function signatureOf({
   reversal,
 }: LedgerDocument): string | undefined {
   return (tariff ?? subscription ?? payment ?? spending ?? reversal)!.signatures[0]?.signature;
+}
+
+/** Returns a node's subscriptions, payments and spending that no reversal cancels, optionally for one subscriber. */
+export function entriesInForce(machine: Machine, subscriber?: Peer): LedgerDocument[] {
+  const { documents } = machine.node.features['ledger'] as Ledger;
+  const { bySubscriber, reversed } = indexOfLedger(machine)!;
+  const names = subscriber === undefined ? [...documents.keys()] : (bySubscriber.get(subscriber) ?? []);
+  return flatMap(names, (name) => {
+    const document = documents.get(name)!;
+    const fields = [null, document.subscription, document.payment, document.spending];
+    const kind = fields.findIndex((one) => one !== null);
+    return kind < 0 || (reversed.size > 0 && reversed.has(`${name} ${kind} ${fields[kind]!.subscriber}`))
+      ? []
+      : document;
+  });
 }

@@ -1,4 +1,3 @@
-import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import type { Account, Usage } from '../../../../core/economy/usage/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
@@ -8,8 +7,7 @@ import type { Run } from '../../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../../people/users.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { chargesOf, microsOf } from '../support/charges.ts';
-import { indexOfLedger } from '../support/ledger-index.ts';
+import { hadNodeFault } from '../../support/exemptions.ts';
 import { ownPeerOf, worldPeerOf } from '../../support/node-conditions.ts';
 import { INDEFINITE, InternalCheck, labelOf, OK } from '../../support/invariant.ts';
 import {
@@ -173,10 +171,9 @@ export class PriorityAssignmentCheck extends InternalCheck {
 
   private countStranger(world: World, machine: Machine, request: UserRequest, known: Known): void {
     const strangers = this.strangers.get(known.strangers)!;
-    const { faults, parameters } = world.scenario;
-    const { strangerRequests } = parameters;
+    const { strangerRequests } = world.scenario.parameters;
     // A clock that is set back repeats a day.
-    if (faults.some(({ kind }) => kind === 'clock')) return;
+    if (hadNodeFault(world, machine.spec.name, ['clock'])) return;
     if (++strangers.served > strangerRequests)
       this.violate(
         world,
@@ -269,13 +266,10 @@ export class PriorityAssignmentCheck extends InternalCheck {
   private checkArrears(world: World, machine: Machine, user: Peer, account: Account): void {
     this.checked++;
     const peer = ownPeerOf(world, machine, user);
-    const owes = this.isOwing(
-      world,
-      machine,
-      peer,
-      [...usesAt(machine.node, peer).values()],
-      account.judgedWallUs,
-    );
+    const dueWallUs = account.judgedWallUs - machine.node.config.parameters.arrearsNoticeUs;
+    const uses = [...usesAt(machine.node, peer).values()].filter(({ wallUs }) => wallUs <= dueWallUs);
+    const coin = world.payers.coinOf(world.scenario.clusters[machine.cluster].economy!.currency);
+    const owes = this.accounts.debtOf(machine, peer, uses, dueWallUs, account.judgedWallUs) >= coin;
     if (owes === account.isInArrears) return;
     const who = world.identities.names[user];
     this.violate(
@@ -284,33 +278,6 @@ export class PriorityAssignmentCheck extends InternalCheck {
         ? `${machine.spec.name} does not detect that ${who} is in arrears`
         : `${machine.spec.name} marks ${who} as in arrears although all due bills are paid`,
     );
-  }
-
-  private isOwing(
-    world: World,
-    machine: Machine,
-    user: Peer,
-    uses: readonly UsageRecord[],
-    atWallUs: number,
-  ): boolean {
-    const { parameters } = machine.node.config;
-    const ledger = machine.node.features['ledger'] as Ledger;
-    const untilWallUs = atWallUs - parameters.arrearsNoticeUs;
-    const { bySubscriber, reversed } = indexOfLedger(machine)!;
-    const documents = (bySubscriber.get(user) ?? [])
-      .filter((name) => !reversed.has(name))
-      .map((name) => ledger.documents.get(name)!);
-    const subscriptions = documents
-      .flatMap(({ subscription }) => (subscription?.subscriber === user ? [subscription] : []))
-      .sort((left, right) => left.fromWallUs - right.fromWallUs);
-    const due = uses.filter(({ wallUs }) => wallUs <= untilWallUs);
-    const charges = chargesOf(parameters, this.accounts.tariffsOf(machine), subscriptions, due, untilWallUs);
-    const paid = documents.reduce((sum, { payment, spending }) => {
-      const credit = payment ?? spending;
-      return credit?.subscriber === user && credit.wallUs <= atWallUs ? sum + credit.micros : sum;
-    }, 0);
-    const coin = world.payers.coinOf(world.scenario.clusters[machine.cluster].economy!.currency);
-    return charges.reduce((sum, charge) => sum + microsOf(charge), 0) - paid >= coin;
   }
 }
 

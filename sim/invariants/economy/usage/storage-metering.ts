@@ -8,6 +8,7 @@ import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { Treasurer } from '../../../people/treasurer.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
+import { hadNodeFault, hadAdversary } from '../../support/exemptions.ts';
 import { healthyForUs, isHonest, lastFaultUs, ownPeerOf } from '../../support/node-conditions.ts';
 import { REPAIR_US } from '../../support/disk-losses.ts';
 import { Guarantee } from '../../support/invariant.ts';
@@ -76,9 +77,7 @@ export class StorageMeteringCheck extends Guarantee {
     const { spec, node } = machine;
     const night = this.nights.of(machine);
     const day = Math.floor(world.stepper.clockOf(machine).wallUs / billingDayUs);
-    const isOff = world.scenario.faults.some(
-      (fault) => fault.kind === 'clock' && fault.nodes.includes(spec.name),
-    );
+    const isOff = hadNodeFault(world, spec.name, ['clock']);
     const isAble = isHonest(machine) && healthyForUs(world, machine) > 0 && !isOff;
     const all = podsOf(world, machine.cluster).flatMap(({ id, owner }) => {
       const { copy = null, law } = node.pods?.entries.get(id) ?? {};
@@ -144,7 +143,11 @@ export class StorageMeteringCheck extends Guarantee {
     const { billingDayUs } = world.scenario.parameters;
     const pods = podsOf(world, cluster).filter(({ owner }) => owner === payer.user);
     const members = world.machines.filter((one) => one.cluster === cluster);
-    if (pods.length === 0 || members.some(({ adversary }) => adversary !== null)) return;
+    if (
+      pods.length === 0 ||
+      hadAdversary(world, (one) => members.includes(one) && one.spec.podStorage !== null)
+    )
+      return;
     const counted = new Map<string, number>();
     for (const { id, mibHours } of usesOf(world, cluster, payer.user, day))
       counted.set(id, Math.min(mibHours!, counted.get(id) ?? Infinity));

@@ -1,15 +1,17 @@
 import { expect } from 'chai';
 import { SETTLEMENT_QUERY, SETTLEMENT_PAGE } from '../../../../core/economy/settlement/messages.ts';
-import type { StatementItem } from '../../../../core/economy/ledger/settlement-documents.ts';
+import type { StatementItem, Remittance } from '../../../../core/economy/ledger/settlement-documents.ts';
 import type { Settlement } from '../../../../core/economy/settlement/state.ts';
 import { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, CROSS, REFUSED } from '../../../../core/schema/kinds.ts';
 import { LIFELINE, PAID } from '../../../../core/schema/priority.ts';
 import { unsettledMonths, unsignedMonths } from '../../../../sim/checks/unmet-money.ts';
+import { accountsAt } from '../../../../sim/invariants/economy/settlement/agreed-prices.ts';
 import { CrossingRecordsCheck } from '../../../../sim/invariants/economy/settlement/crossing-records.ts';
 import { DebtEnforcementCheck } from '../../../../sim/invariants/economy/settlement/debt-enforcement.ts';
 import { SettlementCompletenessCheck } from '../../../../sim/invariants/economy/settlement/completeness.ts';
 import { DebtNoticeCheck } from '../../../../sim/invariants/economy/settlement/debt-notice.ts';
+import { RemittancesCheck } from '../../../../sim/invariants/economy/settlement/remittances.ts';
 import { StatementAgreementCheck } from '../../../../sim/invariants/economy/settlement/statement-agreement.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/explore/simulate.ts';
@@ -39,6 +41,8 @@ describe('settlement invariants', () => {
       return invariant.violated;
     };
     const refusal = { detail: because('unpaid-bills') };
+    const [held] = accountsAt(bridgeOf('brazil'));
+    held!.isLimited = true;
     expect(say(REFUSED, brazil, refusal), 'nothing was served').to.equal(1);
     say(ANSWER, brazil, {});
     expect(say(REFUSED, brazil, refusal), 'payment is not due yet').to.equal(2);
@@ -53,7 +57,25 @@ describe('settlement invariants', () => {
     say(CROSS, france, { priority: LIFELINE });
     expect(say(REFUSED, brazil, refusal)).to.equal(3);
     expect(invariant.checked).to.equal(4);
+    held!.isLimited = false;
+    say(CROSS, france, { priority: PAID });
+    expect(say(REFUSED, brazil, refusal), 'this cluster is not limited').to.equal(4);
     node.config = config;
+  });
+
+  it('remittances-merged detects a bridge that lowers a total without a new revision', () => {
+    const invariant = new RemittancesCheck(new Lineage());
+    const bridge = world.machines.find(({ spec }) => spec.name === 'brazil/bridge-1')!;
+    const { remittances } = accountsAt(bridge)[0]!;
+    const record = (micros: number, revision: number | null): number => {
+      remittances.set(9, { micros, revision } as Remittance);
+      invariant.onNoted(world, Object.assign(new Envelope(), { from: bridge.peer }));
+      remittances.delete(9);
+      return invariant.violated;
+    };
+    expect([record(5, null), record(9, null), record(4, 1), record(3, 1), record(9, null)]).to.deep.equal([
+      0, 0, 0, 1, 2,
+    ]);
   });
 
   it('crossings-entered detects an unrecorded cross-cluster answer', () => {

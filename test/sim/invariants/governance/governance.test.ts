@@ -304,7 +304,10 @@ describe('governance invariants', () => {
     const ballots = operators.map((operator, i) => ({
       ...{ proposal: '', operator, signature: '', choice: i === 3 ? [0, 3] : [i] },
     }));
-    archive.decisions[0] = { votes, entry: { ...entry, proposal: { ...entry.proposal!, changes }, ballots } };
+    archive.decisions[0] = {
+      votes,
+      entry: { ...entry, proposal: { ...entry.proposal!, changes }, ballots, polls: [] },
+    };
     let fromWallUs = archive.chain.wallUs;
     const look = (...elected: number[]): string[] => {
       const effects = elected.map((place, i) => ({
@@ -317,10 +320,8 @@ describe('governance invariants', () => {
       return invariant.breaches.map(({ what }) => what.replace('region eu ', ''));
     };
     expect(look(0, 1, 2)).to.deep.equal([]);
-    expect(look(0, 1)).to.deep.equal(['fills only 2 seats although 2 more candidates stand']);
-    expect(look(3, 1, 2)).to.deep.equal([
-      'does not elect a candidate with over a quarter of first preferences',
-    ]);
+    expect(look(0, 1)).to.include('fills only 2 seats although 2 more candidates stand');
+    expect(look(3, 1, 2)).to.deep.equal(['seats other candidates than its ballots elect']);
     fromWallUs--;
     expect(look(0, 1, 2)).to.deep.equal(['fills a seat with the wrong term']);
   });

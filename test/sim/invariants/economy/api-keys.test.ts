@@ -1,5 +1,7 @@
 import { expect } from 'chai';
 import { apiKeysIn } from '../../../../core/economy/api-keys/key-status.ts';
+import type { ApiKeys } from '../../../../core/economy/api-keys/state.ts';
+import { unconvergedKeys } from '../../../../sim/checks/unmet-keys.ts';
 import { Simulation } from '../../../../sim/explore/simulate.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
 
@@ -7,8 +9,8 @@ const gateways = ['a', 'b', 'c'].map((name) =>
   tinyNode(`france/${name}`, 'france', 'eu/fr', ['gateway', 'index']),
 );
 
-/** Revokes a key while gateway `a` is partitioned. With `keepsLease`, that gateway's lease never ends. */
-function run(keepsLease: boolean) {
+/** Revokes a key while gateway `a` is partitioned. `tamper` corrupts that gateway's state every second. */
+function run(tamper: (keys: ApiKeys, nowUs: number) => void) {
   const base = tinyScenario();
   const simulation = new Simulation({
     ...base,
@@ -25,11 +27,12 @@ function run(keepsLease: boolean) {
   });
   const { world } = simulation;
   while (!simulation.isDone) {
-    for (const { synced } of apiKeysIn(world.machines[0]!.node)?.links.values() ?? [])
-      if (keepsLease && synced !== null) synced.askedUs = world.nowUs;
+    const keys = apiKeysIn(world.machines[0]!.node);
+    if (keys !== null) tamper(keys, world.nowUs);
     simulation.advance();
   }
   return {
+    world,
     revokedUs: world.orders.keyOwners.keys[0]!.revokedUs,
     reasons: simulation.verdict().reasons.join('\n'),
   };
@@ -37,9 +40,22 @@ function run(keepsLease: boolean) {
 
 describe('api-key-revocation', () => {
   it('detects a partitioned gateway that keeps accepting a revoked key', () => {
-    const { revokedUs, reasons } = run(false);
+    const { revokedUs, reasons } = run(() => {});
     expect(revokedUs).to.be.within(19e6, 27e6);
     expect(reasons).to.equal('');
-    expect(run(true).reasons).to.match(/france\/a still accepts the revoked API key/);
+    const endless = run(({ links }, nowUs) => {
+      for (const { synced } of links.values()) if (synced !== null) synced.askedUs = nowUs;
+    });
+    expect(endless.reasons).to.match(/france\/a still accepts the revoked API key/);
+  });
+});
+
+describe('api-key-limits', () => {
+  it('detects a gateway that forgets used tokens, and its disagreement with the other hosts', () => {
+    const { world, reasons } = run(({ entries }, nowUs) => {
+      for (const entry of entries.values()) if (nowUs > 15e6) entry.spent = [];
+    });
+    expect(reasons).to.match(/api-key-limits: france\/a counts \d+ tokens for an API key instead of/);
+    expect(unconvergedKeys(world, world.machines).join()).to.match(/hosts disagree on API key 1/);
   });
 });

@@ -1,0 +1,102 @@
+import type { KeySpend, KeySubmitted } from '../../../../core/economy/api-keys/api-keys.ts';
+import type { SignedKey } from '../../../../core/economy/api-keys/documents.ts';
+import type { ApiKeys, KeyRecord } from '../../../../core/economy/api-keys/state.ts';
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { kindOf } from '../../../../core/schema/kinds.ts';
+import type { OwnedKey } from '../../../people/key-owners.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { InternalCheck } from '../../support/invariant.ts';
+import { isAlive, isHonest, ownPeerOf } from '../../support/node-conditions.ts';
+import { PerBoot } from '../../support/per-boot.ts';
+import { isBeyondModel, keyHostsOf } from './revocation.ts';
+
+const [KEY_SUBMIT, KEY_SUBMITTED] = [kindOf('REQUEST', 30), kindOf('ANNOUNCE', 31)];
+const KEY_SPEND = kindOf('REQUEST', 31);
+
+/** Checks each gateway's view of an API key against the grant that the owner signed and the tokens that it used. */
+export class KeyLimitsCheck extends InternalCheck {
+  readonly name = 'api-key-limits';
+  readonly promise =
+    'a gateway counts each token of an API key once, enforces its quota and expiry, and confirms a revocation only when a majority has it on disk';
+  readonly watches = { handled: [KEY_SUBMIT, KEY_SPEND], sent: [KEY_SUBMITTED], ticks: true } as const;
+  /** The tokens that reached any gateway, by key. */
+  private readonly used = new Map<string, number>();
+  /** The fewest tokens that a gateway may count, by key. */
+  private readonly least = new PerBoot(() => new Map<string, number>());
+  /** The key that the current step revokes. */
+  private revoked: OwnedKey | undefined;
+
+  override onHandled(world: World, { kind, to, body }: Envelope): void {
+    if (kind === KEY_SUBMIT) {
+      const { grant, revocation } = body as SignedKey;
+      this.revoked = world.orders.keyOwners.keys.find(
+        (key) => revocation !== null && key.grant.signature === grant.signature,
+      );
+      return;
+    }
+    const [{ id, tokens }, gateway] = [body as KeySpend, world.machines[to]];
+    this.used.set(id, (this.used.get(id) ?? 0) + tokens);
+    const least = this.least.of(gateway);
+    if (least.has(id) && world.operators.isMember(gateway) && gateway.node.membership !== null)
+      least.set(id, least.get(id)! + tokens);
+  }
+
+  override onSent(world: World, { from, body }: Envelope): void {
+    const [{ fault, stored, needed }, key, gateway] = [
+      body as KeySubmitted,
+      this.revoked,
+      world.machines[from],
+    ];
+    if (key === undefined || fault !== '' || stored < needed || isBeyondModel(world, key)) return;
+    this.checked++;
+    const hosts = keyHostsOf(world, key.cluster);
+    const holders = hosts.filter(
+      (one) => one.diskLostUs >= 0 || world.orders.keyOwners.isRevokedOnDisk(one, key.id),
+    );
+    if (
+      holders.length < stored ||
+      2 * stored <= hosts.filter(({ peer }) => isAlive(world, gateway, peer)).length
+    )
+      this.violate(
+        world,
+        `${gateway.spec.name} confirms a revocation that is on only ${holders.length} disks`,
+      );
+  }
+
+  override onTick(world: World): void {
+    for (const key of world.orders.keyOwners.keys)
+      for (const host of keyHostsOf(world, key.cluster)) {
+        const entry = (host.node.features['api-keys'] as ApiKeys | null)?.entries.get(key.id);
+        if (entry === undefined || host.node.gateway === null || !isHonest(host)) continue;
+        this.checked++;
+        const fault = this.findFault(world, host, key, entry);
+        if (fault !== null) this.violate(world, `${host.spec.name} ${fault} (${key.grant.label})`);
+      }
+  }
+
+  private findFault(
+    world: World,
+    gateway: Machine,
+    { id, grant, isRevoking }: OwnedKey,
+    { spent, revocation }: KeyRecord,
+  ): string | null {
+    const counted = spent.reduce((sum, { tokens }) => sum + tokens, 0);
+    const [least, most] = [this.least.of(gateway).get(id) ?? 0, this.used.get(id) ?? 0];
+    this.least.of(gateway).set(id, counted);
+    if (counted < least || counted > most)
+      return `counts ${counted} tokens for an API key instead of ${least} to ${most}`;
+    if (revocation !== null && !isRevoking) return 'has a revocation that the owner never signed';
+    const refusals = {
+      revoked: revocation !== null,
+      expired: world.stepper.clockOf(gateway).wallUs >= grant.untilWallUs,
+      'no-account': !gateway.node.config.genesis.operators.includes(ownPeerOf(world, gateway, grant.owner)),
+      'used-up': counted >= (grant.quotaTokens ?? Infinity),
+    };
+    const [due] = Object.entries(refusals).find(([, applies]) => applies) ?? ['active'];
+    const status = world.orders.keyOwners.statusAt(gateway, id);
+    return status === due || status === 'unverified'
+      ? null
+      : `treats an API key as ${status} instead of ${due}`;
+  }
+}

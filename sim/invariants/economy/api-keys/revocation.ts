@@ -1,0 +1,49 @@
+import { WALL_EPOCH_US } from '../../../base/clocks.ts';
+import type { OwnedKey } from '../../../people/key-owners.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { hadNodeFault, hadAdversary } from '../../support/exemptions.ts';
+import { Guarantee } from '../../support/invariant.ts';
+
+/** The promised 30 seconds, plus the drift of a monotonic clock. */
+const LIMIT_US = 30_010_000;
+
+export class KeyRevocationCheck extends Guarantee {
+  readonly name = 'api-key-revocation';
+  readonly promise =
+    'no gateway accepts an API key more than 30 seconds after its revocation was confirmed, even if the gateway was partitioned, down or restored from a backup';
+  readonly watches = { ticks: true } as const;
+
+  override onTick(world: World): void {
+    const { keyOwners } = world.orders;
+    for (const key of keyOwners.keys) {
+      const { id, cluster, grant, revokedUs } = key;
+      if (revokedUs === null || world.nowUs < revokedUs + LIMIT_US || isBeyondModel(world, key)) continue;
+      for (const machine of keyHostsOf(world, cluster)) {
+        if (!machine.isUp || machine.node.gateway === null) continue;
+        this.checked++;
+        if (keyOwners.statusAt(machine, id) === 'active')
+          this.violate(world, `${machine.spec.name} still accepts the revoked API key "${grant.label}"`);
+      }
+    }
+  }
+}
+
+export function keyHostsOf({ machines }: World, cluster: number): Machine[] {
+  return machines.filter(
+    (one) =>
+      one.cluster === cluster &&
+      one.spec.types.some((type) => ['gateway', 'index', 'pod-host'].includes(type)),
+  );
+}
+
+/** Returns true if, since the key was issued, its hosts have forged messages, lost data silently or lost two disks. */
+export function isBeyondModel(world: World, { cluster, grant }: OwnedKey): boolean {
+  const [hosts, sinceUs] = [keyHostsOf(world, cluster), grant.issuedWallUs - WALL_EPOCH_US];
+  const lost = hosts.filter(({ diskLostUs }) => diskLostUs >= sinceUs);
+  return (
+    lost.length > 1 ||
+    lost.some(({ spec }) => hadNodeFault(world, spec.name, ['lostWrite', 'bitRot', 'tornWrite'])) ||
+    hadAdversary(world, (one) => hosts.includes(one), ['document-forger'], sinceUs)
+  );
+}
