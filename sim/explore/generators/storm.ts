@@ -181,6 +181,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
     parameters: {
       ...random.parameters,
       ...(isStrained ? drawLimits(seed) : {}),
+      ...morePods.limits,
       ...plots.parameters,
       ...releases.parameters,
       ...podParameters,
