@@ -9,6 +9,10 @@ import {
   SECOND_LOCK,
   type Proposal,
   type ConsentReply,
+  EXPLICIT,
+  STANDING,
+  EMERGENCY,
+  MAX_CONSENT_US,
 } from '../../../core/schema/consent-documents.ts';
 import { patternHash, proposedHash } from '../../../core/consent/consent-hashes.ts';
 import { podIdOf } from '../../../core/schema/pod-documents.ts';
@@ -90,7 +94,67 @@ const use = { pod, owner: ann, reader: ben, use: 0, plan: '', region: 'eu/fr' };
 const isGranted = (i: number, book: ConsentLog): boolean =>
   decideUse(cast, { wallUs: NOW + 10, emergencyUs: 1 }, use, permissions[i]!, book).shut === 0;
 
+/** The distance from a limit. At 1 the limit just allows the use, and at 0 it just forbids it. */
+const margin = fc.constantFrom(0, 1, 1, 1, 1, 1, 2, 2);
+
 describe('properties of consent', () => {
+  itProperty(
+    'a use is granted exactly if it is within every time and count limit of its kind of consent',
+    fc.record({
+      mode: fc.constantFrom(EXPLICIT, STANDING, DELEGATED, EMERGENCY),
+      proposalUs: margin,
+      decisionUs: margin,
+      patternUs: margin,
+      maximumUs: margin,
+      emergencyUs: margin,
+      proposalUses: margin,
+      patternUses: margin,
+    }),
+    ({ mode, ...left }) => {
+      const wallUs = NOW + MAX_CONSENT_US - left.maximumUs;
+      const signed = { authorisation: mode, wallUs: NOW };
+      const proposal = propose(cast, ben, [pod], {
+        untilWallUs: wallUs + left.proposalUs,
+        uses: 3 + left.proposalUses,
+      });
+      const terms = patternOf(ann, ben, [pod], {
+        ...signed,
+        delegate: doctor,
+        untilWallUs: wallUs + left.patternUs,
+        uses: 3 + left.patternUses,
+      });
+      const untilWallUs = wallUs + left.decisionUs;
+      const reply = (lock: 1 | 2) =>
+        mode === STANDING
+          ? null
+          : signConsentReply(cast, lock, pod, proposal, mode === EXPLICIT ? ann : doctor, {
+              ...signed,
+              untilWallUs,
+            });
+      const permission = permissionWith(proposal, {
+        pattern: mode === EXPLICIT ? null : signPattern(cast, terms),
+        understood: reply(FIRST_LOCK),
+        decided: reply(SECOND_LOCK),
+      });
+      const spent = [proposedHash(cast, proposal.terms), patternHash(cast, terms)].flatMap((under) =>
+        [1, 2].map((uses) => ({ under, uses })),
+      );
+      const clock = { wallUs, emergencyUs: untilWallUs - NOW - 1 + left.emergencyUs };
+      const margins = [
+        left.proposalUs,
+        left.proposalUses,
+        left.maximumUs,
+        ...(mode === STANDING ? [] : [left.decisionUs]),
+        ...(mode === EXPLICIT ? [] : [left.patternUs, left.patternUses]),
+        ...(mode === EMERGENCY ? [left.emergencyUs] : []),
+      ];
+      const { shut } = decideUse(cast, clock, use, permission, EMPTY_CONSENT_LOG, spent);
+      expect(shut === 0).to.equal(!margins.includes(0));
+      return margins.filter((one) => one === 0).length <= 1;
+    },
+    { seed: 77, runs: 1_200 },
+  );
+
   itProperty(
     'R6.2-4: merging consent logs is commutative, associative and idempotent',
     fc.tuple(sayings, sayings, sayings),

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { mergeReceipts } from '../../../core/pods/base/receipts.ts';
+import { mergeReceipts, shareOfLimit } from '../../../core/pods/base/receipts.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { allowsStorage, compilePolicy, findPolicyFault } from '../../../core/schema/location-policy.ts';
@@ -37,7 +37,7 @@ interface Move {
 
 const moves: fc.Arbitrary<Move[]> = fc.array(
   fc.record({ host: fc.nat(2), other: fc.nat(2), seen: fc.constantFrom('nothing', 'all', 'own') }),
-  { minLength: 4, maxLength: 24 },
+  { minLength: 12, maxLength: 36, size: 'max' },
 );
 
 /** Returns the versions on three hosts after a sequence of writes and merges. */
@@ -109,17 +109,45 @@ describe('properties of pods', () => {
   });
 
   itProperty(
-    'writes without a causal context never replace each other',
+    'a write is never replaced unless a later writer has seen it, and is replaced if that writer has read it',
     moves,
     (script) => {
-      const all = play(script).reduce((left, right) => mergeVersions(rig.cast, left, right));
-      // A version is dropped only if another write's context covers it.
-      const blind = script.every(({ host, other, seen }) => host !== other || seen === 'nothing');
-      if (!blind) return true;
-      expect(all.length).to.equal(script.filter(({ host, other }) => host === other).length);
-      return true;
+      // The model tracks sets of write names instead of version vectors.
+      const known = HOSTS.map(() => new Set<string>());
+      const ofWriter = HOSTS.map((): string[] => []);
+      const [written, read, seenByAny] = [new Set<string>(), new Set<string>(), new Set<string>()];
+      script.forEach(({ host, other, seen }, i) => {
+        if (host !== other) {
+          for (const name of known[other]) known[host].add(name);
+          return;
+        }
+        const context = { nothing: [], all: [...known[host]], own: ofWriter[host] }[seen];
+        for (const name of context) seenByAny.add(name);
+        if (seen === 'all') for (const name of context) read.add(name);
+        ofWriter[host] = [...context, `w${i}`];
+        known[host].add(`w${i}`);
+        written.add(`w${i}`);
+      });
+      const left = nameOf(play(script).reduce((one, other) => mergeVersions(rig.cast, one, other)));
+      const unseen = [...written].filter((name) => !seenByAny.has(name));
+      expect(left).to.include.members(unseen);
+      expect(left.filter((name) => read.has(name))).to.deep.equal([]);
+      // The last write is always unseen, so a case counts only if it has another unseen write and a causal context.
+      return unseen.length > 1 && seenByAny.size > 0;
     },
     { seed: 62, runs: 400 },
+  );
+
+  itProperty(
+    'the hosts’ shares of a use limit add up to the limit and differ by at most one',
+    fc.tuple(fc.nat(20), fc.shuffledSubarray(HOSTS, { minLength: 1 })),
+    ([limit, holders]) => {
+      const dealt = Array.from({ length: limit }, (_, use) => holders[use % holders.length]);
+      for (const host of HOSTS)
+        expect(shareOfLimit(limit, holders, host)).to.equal(dealt.filter((one) => one === host).length);
+      return true;
+    },
+    { seed: 66, runs: 200 },
   );
 
   const owner = rig.peer('ann');
