@@ -15,8 +15,18 @@ export const ASSERTED_INVARIANTS = {
     'a circuit breaker ejects exactly the nodes with enough consecutive failures, for the correct backoff time, and resets on an answer',
   'counts-true':
     'a node’s counters, indexes and reported load match its state, retries stay within budget, no request times out early, and jobs start in order when a slot is free',
+  'memory-reserved':
+    'loaded and loading models fit in accelerator memory minus the reserve, a model in use is never unloaded, and unused models are unloaded',
+  'models-told':
+    'the anti-entropy checksum covers the whole model catalog, and bridges send other clusters only exported models',
+  'owners-advised':
+    'a gateway skips pod hosts that time out, tries all others, and returns a host’s real error rather than a redirect',
+  'pulls-proceed':
+    'a node downloads a few chunks at a time, switches holder on timeout, and does not count a chunk that its disk rejected',
   'services-timed': 'each finished job moves a node’s service time towards that job’s duration',
   'state-consistent': 'a node’s state satisfies the assertions that belong to no other invariant',
+  'writes-seen':
+    'the version vector returned for a write covers that write and nothing else that the writer had not seen',
 } as const;
 
 export type AssertedName = keyof typeof ASSERTED_INVARIANTS;

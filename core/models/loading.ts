@@ -10,6 +10,7 @@ import { entryOf, LEAVING, LOADED, LOADING, type ActiveVersion, type ModelHost }
 import { planLoad, reservableBytes, type Reservation } from './reservations.ts';
 import { send } from '../base/send.ts';
 import type { Reason } from '../wording/reason.ts';
+import { check } from '../kernel/check.ts';
 
 /** The initial and maximum delay of the exponential backoff after a failed load. */
 const FIRST_BACKOFF_US = 2_000_000;
@@ -48,6 +49,7 @@ export function ensureLoaded(
   if (!plan.isRoom) return;
   const { name, requiredMemoryBytes: memoryBytes } = entry;
   host.loads.push({ id, memoryBytes, state: LOADING, lastUsedUs: now.monoUs });
+  check?.('memory-reserved', leavesReserve(node, host), 'loaded models exceed the available memory');
   const body: LoadModel = { id, model: name, memoryBytes, chunks: chunksOf(host, id) };
   send(node, out, LOAD_MODEL, ACCELERATOR, body);
 }
@@ -82,6 +84,11 @@ export function wouldFit(node: Node, neededBytes: number): boolean {
 export function unload(node: Node, host: ModelHost, out: Outbox, id: string): void {
   const load = host.loads.find((one) => one.id === id);
   if (load === undefined || load.state !== LOADED) return;
+  check?.(
+    'memory-reserved',
+    !hasRunningJob(node, id) || host.currents.get(entryOf(host, id)!.name)?.isWanted === false,
+    'a model in use is unloaded, although no operator has removed it',
+  );
   load.state = LEAVING;
   send(node, out, UNLOAD_MODEL, ACCELERATOR, { id });
 }
@@ -149,4 +156,23 @@ export function freeBytes(node: Node, host: ModelHost): number {
   let bytes = mostBytes(node);
   for (const { memoryBytes } of reservationsOf(node, host)) bytes -= memoryBytes;
   return Math.max(0, bytes);
+}
+
+/** Adds up the memory independently of the reservations, for an assertion. */
+function leavesReserve(node: Node, { loads }: ModelHost): boolean {
+  const { manifest, parameters } = node.config;
+  const allBytes = manifest.compute?.gpuMemoryBytes ?? 0;
+  const usedBytes = loads.reduce((sum, { memoryBytes }) => sum + memoryBytes, pinnedBytes(node));
+  return allBytes - usedBytes >= (allBytes / 1_000_000) * parameters.memoryReservePpm;
+}
+
+export function assertNoUnusedLoads(node: Node, { loads, currents }: ModelHost): void {
+  if (check === null) return;
+  const needed = [...currents.values()].flatMap(({ id, previous }) => [id, previous]);
+  for (const { id, state } of loads)
+    check(
+      'memory-reserved',
+      state !== LOADED || needed.includes(id) || hasRunningJob(node, id),
+      'an unused version stays loaded',
+    );
 }

@@ -31,6 +31,7 @@ import { entryOf, keysInOrder, stableVersionOf, type ModelHost, type Registry } 
 import { storeModels } from './model-store.ts';
 import { send } from '../base/send.ts';
 import { isPublisher } from '../trust/authority.ts';
+import { check } from '../kernel/check.ts';
 
 /**
  * The model registry, a CRDT of signed documents (R7.1-1). Entries are keyed by hash. In a merge, the channel with the
@@ -156,6 +157,13 @@ export function onRoundAlarm(node: Node, host: ModelHost, now: Now, out: Outbox)
   host.nextRoundUs = now.monoUs + node.config.parameters.modelRoundUs;
   host.handed = host.handed >> 1;
   const body: ModelRound = { sum: registryChecksum(host.registry) };
+  if (check !== null)
+    for (const [name, { size }] of Object.entries(host.registry))
+      check(
+        'models-told',
+        size === 0 || registryChecksum({ ...host.registry, [name]: new Map() }) !== body.sum,
+        'the checksum omits part of the catalog',
+      );
   for (const to of sampleKeepers(node, 1)) send(node, out, MODEL_ROUND, to, body);
   if (node.bridge !== null) sendToPeeredCluster(node, out, allOf(host.registry), now);
 }
@@ -172,7 +180,20 @@ export function spreadVerdict(node: Node, out: Outbox, verdict: Verdict): void {
 
 function sendDocuments(node: Node, out: Outbox, to: readonly Peer[], news: ModelNews, asks: boolean): void {
   const body: ModelNews = { ...news, asks };
+  check?.(
+    'models-told',
+    to.every((peer) => mayReceive(node, peer, news)),
+    'another cluster is sent verdicts or unexported models',
+  );
   for (const one of to) send(node, out, MODEL_NEWS, one, body);
+}
+
+function mayReceive({ bridge }: Node, peer: Peer, { entries, channels, verdicts }: ModelNews): boolean {
+  const session = bridge && sessionWith(bridge.sessions, peer);
+  const agreement = session && bridge.agreements.held.get(session.genesis);
+  if (!agreement) return true;
+  const side = sideOf(agreement.peering, bridge.agreements.own)!;
+  return verdicts.length === 0 && [...entries, ...channels].every(({ name }) => doesExport(side, name));
 }
 
 /** Sends the documents of exported models to one peered bridge. Verdicts never leave the cluster. */

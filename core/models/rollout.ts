@@ -15,6 +15,7 @@ import {
   unload,
   ensureLoaded,
   wouldFit,
+  assertNoUnusedLoads,
 } from './loading.ts';
 import {
   compareTallies,
@@ -78,6 +79,7 @@ export function onRolloutAlarm(node: Node, host: ModelHost, now: Now, out: Outbo
   const isIdle = host.currents.size === 0 && host.passing.size === 0;
   host.nextLookUs = isIdle ? NEVER_US : now.monoUs + ROLLOUT_CHECK_US;
   sweepLoads(node, host, out);
+  assertNoUnusedLoads(node, host);
   for (const [id, untilUs] of [...host.kept]) if (now.monoUs >= untilUs) host.kept.delete(id);
 }
 

@@ -16,6 +16,7 @@ import { notePulled } from './model-notes.ts';
 import { entryOf, MAX_HOLDERS, type ModelHost, type Pull, type Wanted } from './model-state.ts';
 import { canHold, findForeignSources, findTestSources, notifyWaiters } from './relay.ts';
 import { stopPull, forget } from './pull.ts';
+import { check } from '../kernel/check.ts';
 
 export function nextPullUs({ pull }: ModelHost): number {
   if (pull === null) return NEVER_US;
@@ -34,6 +35,18 @@ export function onPullAlarm(node: Node, host: ModelHost, now: Now, out: Outbox):
     for (const { holder } of late) dropHolder(pull, holder);
   }
   if (late.length > 0 || now.monoUs >= pull.nextAskUs) proceed(node, host, pull, now, out);
+  if (check === null) return;
+  const isRetried = pull.holders.some(({ peer }) => late.some(({ holder }) => holder === peer));
+  check('pulls-proceed', !isRetried, 'a download keeps a holder that has timed out');
+  // A concurrent upload may complete the copy in place of the download.
+  if (host.stocking.length > 0) return;
+  const isWaiting =
+    pull.wanted.length === 0
+      ? pull.nextAskUs < NEVER_US && pull.holders.length === 0
+      : pull.wanted.every(({ storing, dueUs }) => storing !== 0 || dueUs < NEVER_US);
+  check('pulls-proceed', isWaiting, 'a download waits without a timeout, or ignores its holders');
+  for (const page of host.held.get(pull.id)!.pages)
+    check('pulls-proceed', page?.count === page?.have.filter(Boolean).length, 'chunks are miscounted');
 }
 
 export function onHolder(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
@@ -55,6 +68,11 @@ export function onHolder(node: Node, host: ModelHost, now: Now, out: Outbox, env
   ) {
     pull.holders.push({ peer: from, busy, given: 0 });
   }
+  check?.(
+    'pulls-proceed',
+    isWhole || pull.holders.every(({ peer }) => peer !== from),
+    'a download keeps a holder that lacks the version',
+  );
   proceed(node, host, pull, now, out);
 }
 
@@ -153,6 +171,11 @@ export function onPullStored(
     pull.restUntilUs = pull.nextAskUs = now.monoUs + backOffUs(node, pull);
     pull.tries++;
     pull.holders = [];
+    check?.(
+      'pulls-proceed',
+      !held.pages[wanted.page]?.have[wanted.place],
+      'an unstored chunk counts as fetched',
+    );
     return true;
   }
   if (pull.wanted.every(({ storing }) => storing === 0) && hasAllChunks(held)) {
@@ -188,6 +211,7 @@ function proceed(node: Node, host: ModelHost, pull: Pull, now: Now, out: Outbox)
         ? send(node, out, PAGE_WANTED, holder, { id, page })
         : send(node, out, CHUNK_WANTED, holder, { id, page, place });
     pull.wanted.push({ holder, n, page, place, dueUs: now.monoUs + parameters.chunkUs, storing: 0 });
+    check?.('pulls-proceed', pull.wanted.length <= parameters.pullInFlight, 'too many chunks are in flight');
   }
 }
 
@@ -245,6 +269,11 @@ function lookForHolders(node: Node, host: ModelHost, pull: Pull, now: Now, out: 
   ask(findTestSources(node, host, pull.id), false);
   // A bridge never asks another local bridge to fetch a version on its behalf.
   ask(bridges, !isBridge);
+  check?.(
+    'pulls-proceed',
+    pull.restUntilUs <= now.monoUs + node.config.parameters.pullWaitMostUs,
+    'the search for holders backs off for too long',
+  );
 }
 
 function isAskable(node: Node, { liars }: ModelHost, peer: Peer): boolean {

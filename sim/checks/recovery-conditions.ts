@@ -14,8 +14,11 @@ import {
   pendingPolicies,
   uncertifiedDeletions,
   misplacedReplicas,
+  unconfirmedWithdrawals,
+  divergentMetadata,
+  divergentReplicas,
 } from './unmet-pods.ts';
-import { missingWithdrawals } from './unmet-withdrawals.ts';
+import { missingWithdrawals, divergentCatalogs } from './unmet-catalogs.ts';
 import type { World } from '../world/world.ts';
 import { outOfSyncAgents } from './unmet-agents.ts';
 import { unmetByBoards } from './unmet-boards.ts';
@@ -75,6 +78,13 @@ const RECOVERY_GOALS: readonly RecoveryGoal[] = [
   { find: missingLeases, withinUs: (of) => convergenceUs(of) + of.podLeaseUs + of.podRenewUs },
   { find: pendingPolicies, withinUs: (of) => convergenceUs(of) + 2 * of.podLeaseUs + SLACK_US },
   { find: uncertifiedDeletions, withinUs: (of) => convergenceUs(of) + 2 * of.podLeaseUs + SLACK_US },
+  { find: unconfirmedWithdrawals, withinUs: (of) => convergenceUs(of) + 2 * of.podLeaseUs + 2 * SLACK_US },
+  { find: divergentMetadata, withinUs: (of) => convergenceUs(of) + of.podRepairUs + 2 * SLACK_US },
+  {
+    find: divergentReplicas,
+    withinUs: (of) => convergenceUs(of) + 2 * of.podRepairAfterUs + 4 * of.podRepairUs,
+  },
+  { find: divergentCatalogs, withinUs: (of) => convergenceUs(of) + 6 * of.modelRoundUs + SLACK_US },
   { find: missingWithdrawals, withinUs: (of) => convergenceUs(of) + 3 * of.modelRoundUs },
   {
     find: FIND_UNMET['versions-converge'],

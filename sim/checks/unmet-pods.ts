@@ -1,8 +1,14 @@
 import type { Now } from '../../core/kernel/time.ts';
 import { NO_ELIGIBLE_NODE, OVERLOADED } from '../../core/schema/outcomes.ts';
-import { readClock } from '../base/clocks.ts';
-import { parameterRangesOf } from '../invariants/support/node-conditions.ts';
-import { mayLackPolicies, copyOn } from '../invariants/pods/support/record-order.ts';
+import { readClock, WALL_EPOCH_US } from '../base/clocks.ts';
+import { parameterRangesOf, CLOCKS_APART_US } from '../invariants/support/node-conditions.ts';
+import {
+  mayLackPolicies,
+  copyOn,
+  policiesOn,
+  findLostFromPolicies,
+  findLostFromCopy,
+} from '../invariants/pods/support/record-order.ts';
 import { allows, applicablePolicies } from '../invariants/pods/support/policies.ts';
 import { mayBeExpired } from '../invariants/pods/support/retention-period.ts';
 import type { Machine } from '../world/machine.ts';
@@ -10,8 +16,15 @@ import { isLive, isMember } from './unmet.ts';
 import type { OwnedPod } from '../people/owned-pod.ts';
 import type { World } from '../world/world.ts';
 import { hasKey } from '../invariants/pods/support/stored-data.ts';
-import { mayFillUp, isDurable, mayBePrimary, bytesOf } from '../invariants/pods/support/replica-counts.ts';
+import {
+  mayFillUp,
+  isDurable,
+  mayBePrimary,
+  bytesOf,
+  isKnown,
+} from '../invariants/pods/support/replica-counts.ts';
 import { trustOf } from '../invariants/trust/attested-trust.ts';
+import { MAX_OPEN_WITHDRAWALS } from '../../core/schema/consent-documents.ts';
 
 /** The minimum trust level for holding keys (R8.1-2). */
 const COMMUNITY = 3;
@@ -174,11 +187,12 @@ export function misplacedReplicas(world: World, machines: readonly Machine[]): s
   return world.podOwners.pods.flatMap((pod) => {
     const { policies, deletedUs, id, name } = pod;
     const policy = policies[policies.length - 1];
-    const isMixed = policies.some(
-      ({ document }) =>
-        document.terms.policy.encryptionRequired !== policy.document.terms.policy.encryptionRequired,
-    );
-    if (deletedUs < Infinity || policy.inForceUs === Infinity || isMixed || mayBeExpired(world, pod))
+    if (
+      deletedUs < Infinity ||
+      policy.inForceUs === Infinity ||
+      hasMixedEncryption(pod) ||
+      mayBeExpired(world, pod)
+    )
       return [];
     const hosts = hostsOf(world, pod);
     const holders = hosts.filter((host) => copyOn(host, id) !== null);
@@ -211,6 +225,78 @@ export function misplacedReplicas(world: World, machines: readonly Machine[]): s
     const hasPlace = fit.length > 1 || (fit.length === 1 && places.length === 1);
     return hasPlace && !isKeyLost(holders, pod) && !isTooLarge(world, holders, pod) ? wrong : [];
   });
+}
+
+/** Checks that the available hosts agree on each pod's policy, consent log and deletion (R6.1-3, R6.2-4). */
+export function divergentMetadata(world: World, machines: readonly Machine[]): string[] {
+  const latestWallUs = WALL_EPOCH_US + world.nowUs + CLOCKS_APART_US;
+  return world.podOwners.pods.flatMap((pod) => {
+    const hosts = hostsOf(world, pod).filter(
+      (host) =>
+        isAvailable(world, host, machines) &&
+        !host.platter.hasRotten &&
+        host.node.pods!.entries.size < host.node.config.parameters.maxPods,
+    );
+    return compareHosts(hosts, pod, policiesOn, (known, own) =>
+      own === null ? 'the metadata' : findLostFromPolicies(known, own, latestWallUs),
+    );
+  });
+}
+
+/** Checks that a pod's replicas agree on its versions, receipts and use counts once all hosts are available (R6.1-6). */
+export function divergentReplicas(world: World, machines: readonly Machine[]): string[] {
+  return world.podOwners.pods.flatMap((pod) => {
+    const hosts = hostsOf(world, pod);
+    if (pod.deletedUs < Infinity || hasMixedEncryption(pod) || mayBeExpired(world, pod)) return [];
+    if (applicablePolicies(world, pod).length > 1) return [];
+    if (!hosts.every((host) => isAvailable(world, host, machines) && !mayFillUp(world, host))) return [];
+    const holders = hosts.filter(
+      (host) =>
+        copyOn(host, pod.id) !== null &&
+        mayHold(host, pod) &&
+        isKnown(world, host) &&
+        !host.platter.hasRotten,
+    );
+    if (isKeyLost(holders, pod) || isTooLarge(world, hosts, pod)) return [];
+    return compareHosts(holders, pod, copyOn, (known, own) => findLostFromCopy(known, own!));
+  });
+}
+
+/** Compares each host's record with that of the next host in a ring, which suffices to find any difference. */
+function compareHosts<T>(
+  hosts: readonly Machine[],
+  { id, name }: OwnedPod,
+  recordOn: (host: Machine, id: string) => T | null,
+  findMissing: (known: T, own: T | null) => string | null,
+): string[] {
+  return hosts.flatMap((host, i) => {
+    const next = hosts[(i + 1) % hosts.length];
+    const known = recordOn(next, id);
+    const missing = known === null ? null : findMissing(known, recordOn(host, id));
+    return missing === null
+      ? []
+      : [`pod ${name}: ${host.spec.name} lacks ${missing}, which ${next.spec.name} has`];
+  });
+}
+
+/** Checks that withdrawals of consent are confirmed if all pod hosts and gateways are available (R6.2-4). */
+export function unconfirmedWithdrawals(world: World, machines: readonly Machine[]): string[] {
+  return world.consentFlows.all.flatMap(({ pod, index, withdrawAskedUs, withdrawnUs }) => {
+    if (withdrawAskedUs === Infinity || withdrawnUs < Infinity) return [];
+    if (pod.deletedUs < Infinity || mayBeExpired(world, pod)) return [];
+    const hosts = hostsOf(world, pod);
+    const gateways = world.client.countGateways(world.podOwners.clusterOf(pod.owner));
+    const isDue =
+      gatewaysOf(world, pod, machines).length === gateways &&
+      hosts.every((host) => isAvailable(world, host, machines)) &&
+      hosts.some((host) => copyOn(host, pod.id) !== null) &&
+      hosts.every((host) => (policiesOn(host, pod.id)?.book.withdrawals.length ?? 0) < MAX_OPEN_WITHDRAWALS);
+    return isDue ? [`the withdrawal of consent ${index + 1} for pod ${pod.name} has not been confirmed`] : [];
+  });
+}
+
+function hasMixedEncryption({ policies }: OwnedPod): boolean {
+  return new Set(policies.map(({ document }) => document.terms.policy.encryptionRequired)).size > 1;
 }
 
 /** Returns true if no holder has the key to some version. The key cannot be handed over, so no holder drops its replica. */

@@ -27,10 +27,7 @@ import { PodEncryptionCheck } from './pods/access/encryption.ts';
 import { PolicyLeaseCheck } from './pods/policy/policy-lease.ts';
 import { PodAcknowledgementsCheck } from './pods/replication/acknowledgements.ts';
 import { RecordMergeCheck } from './pods/replication/record-merge.ts';
-import { PodHostStateCheck } from './pods/replication/host-state.ts';
 import { ReadResultsCheck } from './pods/access/read-results.ts';
-import { OwnerErrorsCheck } from './pods/replication/owner-errors.ts';
-import { PrimaryRoutingCheck } from './pods/replication/primary-routing.ts';
 import { PodAvailabilityCheck } from './pods/replication/availability.ts';
 import { PolicyEnforcementCheck } from './pods/policy/policy-enforcement.ts';
 import { DeletionProtocolCheck } from './pods/policy/deletion-protocol.ts';
@@ -40,11 +37,9 @@ import { StreamRelayCheck } from './requests/stream-relay.ts';
 import { StreamOrderCheck } from './requests/stream-order.ts';
 import { JobExecutionCheck } from './requests/job-execution.ts';
 import { RejectedWritesCheck } from './pods/replication/rejected-writes.ts';
-import { WriteContextCheck } from './pods/replication/write-context.ts';
 import { WriteDurabilityCheck } from './pods/replication/write-durability.ts';
 import { ExportedModelsCheck } from './federation/exported-models.ts';
 import { LastCopyCheck } from './models/last-copy.ts';
-import { MemoryLimitCheck } from './models/memory-limit.ts';
 import { ModelIntegrityCheck } from './models/integrity.ts';
 import { CatalogPersistenceCheck } from './models/catalog-persistence.ts';
 import { ForwardingCheck } from './requests/forwarding.ts';
@@ -86,11 +81,10 @@ import { TableBoundsCheck } from './runtime/table-bounds.ts';
 import { RequiredTrustCheck } from './trust/required-trust.ts';
 import { RequestedTrustCheck } from './trust/requested-trust.ts';
 import { RevocationDelayCheck } from './pods/access/revocation-delay.ts';
+import { RunningJobsCheck } from './pods/access/running-jobs.ts';
 import { GrantLimitsCheck } from './pods/access/grant-limits.ts';
 import { UsagePrivacyCheck } from './pods/access/usage-privacy.ts';
 import { CanaryRolloutCheck } from './models/canary-rollout.ts';
-import { CatalogGossipCheck } from './models/catalog-gossip.ts';
-import { DownloadProgressCheck } from './models/download-progress.ts';
 import { ChunkServingCheck } from './models/chunk-serving.ts';
 import { VersionUpgradeCheck } from './models/version-upgrade.ts';
 import { ModelOperatorOrdersCheck } from './models/operator-orders.ts';
@@ -193,9 +187,7 @@ const CLASSES = [
   DataResidencyCheck,
   AllowedReadersCheck,
   WriteDurabilityCheck,
-  WriteContextCheck,
   RecordMergeCheck,
-  PodHostStateCheck,
   ReadResultsCheck,
   StorageQuotaCheck,
   SlotSharesCheck,
@@ -203,8 +195,6 @@ const CLASSES = [
   PodAcknowledgementsCheck,
   PolicyLeaseCheck,
   RejectedWritesCheck,
-  PrimaryRoutingCheck,
-  OwnerErrorsCheck,
   PodAvailabilityCheck,
   PolicyEnforcementCheck,
   DeletionProtocolCheck,
@@ -215,6 +205,7 @@ const CLASSES = [
   PodQuarantineCheck,
   PodConsentRequiredCheck,
   RevocationDelayCheck,
+  RunningJobsCheck,
   GrantLimitsCheck,
   UsagePrivacyCheck,
   PodEncryptionCheck,
@@ -222,12 +213,9 @@ const CLASSES = [
   ModelIntegrityCheck,
   CatalogPersistenceCheck,
   ModelResidencyCheck,
-  MemoryLimitCheck,
   LastCopyCheck,
   ModelRevocationCheck,
   CanaryRolloutCheck,
-  CatalogGossipCheck,
-  DownloadProgressCheck,
   ChunkServingCheck,
   VersionUpgradeCheck,
   ModelOperatorOrdersCheck,

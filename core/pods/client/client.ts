@@ -43,6 +43,7 @@ import { requestDecrypt, requestEncrypt, needsEncryption, nextVersion, withPlain
 import { isStray, mergeReadReplies } from '../replication/strays.ts';
 import { findWriterFault } from '../access/write-checks.ts';
 import { because, type Reason } from '../../wording/reason.ts';
+import { check } from '../../kernel/check.ts';
 
 /** Retry delay after every host has rejected the request. */
 const ROUND_US = 500_000;
@@ -166,11 +167,17 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
       recordFault(request, explainNoHost(node, client.peerHosts, now, request.kind, body));
     // If no host will have room before the deadline, refuse now.
     if (request.retryAfterUs > request.dueUs - now.monoUs) request.dueUs = now.monoUs;
+    check?.(
+      'owners-advised',
+      client.agreement === '' || places.every(({ peer }) => request.tried.includes(peer)),
+      'a round ends before every host was asked',
+    );
     request.tried = [];
     request.asked = NOBODY;
     client.pending.deadlines.set(request.key, Math.min(request.dueUs, now.monoUs + ROUND_US));
     return;
   }
+  check?.('owners-advised', !request.tried.includes(next.peer), 'a host is asked twice in one round');
   request.tried.push(next.peer);
   request.asked = next.peer;
   const { agreement } = client;
@@ -209,6 +216,11 @@ function sendToHost(
   // The timeout also fires if the host is merely waiting for other hosts. Retrying the request elsewhere is still safe.
   const silentAtUs = Math.min(request.dueUs, now.monoUs + node.config.parameters.podSilenceUs);
   client.pending.deadlines.set(request.key, silentAtUs);
+  check?.(
+    'owners-advised',
+    client.pending.deadlines.nextUs <= now.monoUs + node.config.parameters.podSilenceUs,
+    'a request waits for a host beyond the timeout',
+  );
   const { asked, origin, originBoot, n, tries } = request;
   out.send(kind, node.self, asked, origin, originBoot, n, tries, { ...body, timeLeftUs });
 }
@@ -253,18 +265,28 @@ export function onPodAnswer(
   const { code } = body as kinds.Refused;
   if (code === UNKNOWN_OUTCOME) request.isDoubtful = true;
   if (!isRetryable(code) || code === UNKNOWN_OUTCOME || code === DEADLINE_EXCEEDED) {
+    check?.(
+      'owners-advised',
+      code !== NO_CAPABLE_NODE && code !== OVERLOADED && code !== NOT_READY,
+      'one host’s temporary error ends a request',
+    );
     // An earlier host that timed out may have applied the write.
     const isDone = request.isDoubtful && request.kind === kinds.POD_WRITE;
     const said = { ...(body as kinds.Refused), code: isDone ? UNKNOWN_OUTCOME : code };
     finish(node, client, request, out, kind, said);
     return true;
   }
+  const hadCause = request.code === OVERLOADED || request.code === NOT_READY;
   // Keep the earlier host's error. This host's refusal only says that it is not responsible.
-  const isExplained =
-    request.tried.length > 1 &&
-    (request.code === OVERLOADED || request.code === NOT_READY) &&
-    code === NO_CAPABLE_NODE;
+  const isExplained = request.tried.length > 1 && hadCause && code === NO_CAPABLE_NODE;
   if (!isExplained) recordFault(request, body as kinds.Refused);
+  check?.(
+    'owners-advised',
+    code === NO_CAPABLE_NODE
+      ? !hadCause || request.tried.length <= 1 || request.code !== code
+      : request.code === code && request.retryAfterUs === (body as kinds.Refused).retryAfterUs,
+    'a host’s error or retry delay is lost',
+  );
   if (request.asked === from) askNext(node, client, request, now, out);
   return true;
 }

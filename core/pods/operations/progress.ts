@@ -36,6 +36,7 @@ import {
 import { end, addressOf, refuseOperation, awaitsCopy } from './operations.ts';
 import { spreadMetadata, missingOf, finishMetadata } from './confirmations.ts';
 import { because } from '../../wording/reason.ts';
+import { assertWriteVector } from '../base/assertions.ts';
 
 /** Continues an operation after its local write has completed. */
 export function proceedOperation(
@@ -103,6 +104,7 @@ function finishWrite(
     isFragile: !isSafe,
     primary: node.self,
   };
+  assertWriteVector(body.vector, operation.version.context, operation.version.dot);
   end(node, pods, operation, out, POD_WRITTEN, body);
 }
 

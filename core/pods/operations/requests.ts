@@ -62,6 +62,8 @@ import { continueWhenStored, lacksSecondHost } from './progress.ts';
 import { findLegalHoldFault, findNewPodFault, findWriterFault, openPod } from '../access/write-checks.ts';
 import { replyAddressOf } from '../../base/reply-address.ts';
 import { because, type Reason } from '../../wording/reason.ts';
+import { check } from '../../kernel/check.ts';
+import { assertStorable, assertNewWrite, assertWriteVector } from '../base/assertions.ts';
 
 /** Handles a write. The new version supersedes every version that the owner has seen (R6.1-6). */
 export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
@@ -84,6 +86,7 @@ export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, env
     // This retried write is already superseded. Reply with its own version vector, as the writer may not know later
     // versions.
     const vector = [...write.context];
+    assertWriteVector(vector, write.context, null);
     const isFragile = lacksSecondHost(node, pods, entry, now, write.content.keyId);
     reply(node, out, envelope, POD_WRITTEN, { vector, isFragile, primary: node.self });
     return;
@@ -95,7 +98,11 @@ export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, env
   }
   const operation = createOperation(pods, now, envelope, WRITING, pod, write);
   operation.version = version as Operation['version'];
-  if (known === null) entry.wanted = withVersion(node, entry, version) as PodEntry['wanted'];
+  if (known === null) {
+    assertStorable(node, entry, now);
+    assertNewWrite(entry, write, version);
+    entry.wanted = withVersion(node, entry, version) as PodEntry['wanted'];
+  }
   continueWhenStored(node, pods, entry, operation, now, out);
 }
 
@@ -215,6 +222,11 @@ export function onPodDelete(node: Node, pods: PodHost, now: Now, out: Outbox, en
     refuse(node, out, envelope, fault(NO_ELIGIBLE_NODE, because('legal-hold')));
   else {
     const metadata = { pod, policy: null, deletion, book: NO_CONSENT_LOG };
+    check?.(
+      'state-consistent',
+      !hasLegalHold(pods.entries.get(pod)?.law ?? metadata),
+      'a pod is deleted under a legal hold',
+    );
     const isRefused = findNewPodFault(node, pods, now, pod, deletion.owner) !== null;
     const entry = isRefused ? null : learnMetadata(node, pods, now, out, metadata);
     if (entry !== null) addWitnessed(entry, circle);
@@ -323,6 +335,11 @@ function startMetadataUpdate(
     refuse(node, out, envelope, unpaid ?? capacityFault(because('policy-not-accepted')));
     return;
   }
+  check?.(
+    'state-consistent',
+    metadata.policy?.terms.policy.encryptionRequired !== true || isFullyEncrypted(entry.wanted),
+    'a policy that requires encryption is accepted for a plaintext replica',
+  );
   const operation = createOperation(pods, now, envelope, what, metadata.pod, time);
   operation.lawVersion = metadata.policy?.terms.version ?? 0;
   if (what === SETTING_POLICY) operation.said = `${operation.lawVersion}`;

@@ -64,6 +64,8 @@ import { exceedsReplicaShare } from '../base/fair-share.ts';
 import { mergeReplicas } from '../base/merge.ts';
 import { compareDots, isSeen, type Dot } from '../../schema/pod-version.ts';
 import { because, type Reason } from '../../wording/reason.ts';
+import { check } from '../../kernel/check.ts';
+import { assertStorable } from '../base/assertions.ts';
 
 /** Retry interval for an unacknowledged replica or offer. */
 export const RESEND_US = 1_000_000;
@@ -189,6 +191,7 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
     answer(node, out, envelope, pod, revision, NOT_KEPT, entry);
     return;
   }
+  assertStorable(node, entry, now);
   entry.wanted = joined as PodEntry['wanted'];
   save(node, entry, out);
 }
@@ -253,6 +256,11 @@ function answer(
   keeping: number,
   entry: PodEntry | null,
 ): void {
+  check?.(
+    'state-consistent',
+    keeping !== KEPT || allowsStorage(placementRuleOf(entry!.law)!, node.config.manifest.region),
+    'a replica in a forbidden region is acknowledged',
+  );
   const law = keeping === NOT_KEPT ? (entry?.law ?? null) : null;
   reply(node, out, envelope, POD_KEPT, { pod, revision, keeping, keys: [...(entry?.keys ?? [])], law });
 }

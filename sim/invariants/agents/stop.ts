@@ -61,9 +61,9 @@ export class AgentStopCheck extends Guarantee {
     for (const asked of this.lineage.requestsOf((body as Infer).prompt.hash)) {
       if (!('agent' in asked)) continue;
       const stop = this.stops.get(asked.agent * world.machines.length + from);
+      if (stop === undefined) continue;
       this.checked++;
       // A crash may lose a stop that was accepted but neither stored nor confirmed.
-      if (stop === undefined) continue;
       const isStopped = stop.life === machine.lives && stop.refused === refusedBy(machine);
       const hasEnded = stop.endedLife === machine.lives && stop.endedIn < world.events;
       if (stop.isSaid || isStopped || hasEnded)

@@ -11,6 +11,7 @@ import { podHostsOf, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 import type { Machine } from '../../../world/machine.ts';
 import { keyOf, isWithinNode } from '../support/envelopes.ts';
+import type { ConsentLog } from '../../../../core/schema/consent-documents.ts';
 
 /** Slack for one tick, plus the 0.1 % margin that a node adds when it waits for a lease to expire. */
 const MARGIN_US = 1_100_000;
@@ -41,7 +42,6 @@ export class PodConsentRequiredCheck extends Guarantee {
 
   /** Once a majority of pod hosts store a withdrawal, all leases granted without it expire within one lease period (R6.2-4). */
   override onTick(world: World): void {
-    if (world.scenario.faults.some(({ kind }) => kind === 'lostWrite' || kind === 'wipe')) return;
     for (const { index, pod, withdrawAskedUs, withdrawnUs } of world.consentFlows.all) {
       if (withdrawAskedUs === Infinity || withdrawnUs < Infinity || this.knownUs.has(index)) continue;
       const cluster = world.podOwners.clusterOf(pod.owner);
@@ -91,20 +91,10 @@ export class PodConsentRequiredCheck extends Guarantee {
   /** A host must apply a withdrawal on its own disk without waiting for other hosts. */
   private checkKnown(world: World, host: Machine, signature: string): void {
     const flow = world.consentFlows.flowOf(signature);
-    if (flow === undefined || host.platter.hasRotten) return;
-    const { pod, withdrawn, withdrawnWith, rounds } = flow;
-    const { withdrawals = [], matters = [] } = policiesOn(host, pod.id)?.book ?? {};
-    const veto = rounds.find(({ proposal }) => proposal.signature === signature)?.veto ?? null;
-    const isWithdrawn = withdrawals.some(({ target, wallUs }) =>
-      target === withdrawnWith?.target ? wallUs >= withdrawnWith.wallUs : withdrawn.includes(target),
-    );
-    if (
-      isWithdrawn ||
-      (veto !== null && matters.some(({ decided }) => decided?.signature === veto.signature))
-    )
+    if (flow !== undefined && storesWithdrawal(host, flow, signature))
       this.violate(
         world,
-        `${nameOf(pod)}: ${host.spec.name} serves it although the withdrawal is on its disk`,
+        `${nameOf(flow.pod)}: ${host.spec.name} serves it although the withdrawal is on its disk`,
       );
   }
 
@@ -165,7 +155,9 @@ export class PodConsentRequiredCheck extends Guarantee {
     }
     const knownUs = this.knownUs.get(flow.index) ?? Infinity;
     const [, { podLeaseUs }] = parameterRangesOf(world);
-    if (world.nowUs > knownUs + podLeaseUs + MARGIN_US)
+    if (world.nowUs <= knownUs + podLeaseUs + MARGIN_US) return;
+    const hosts = podHostsOf(world, world.podOwners.clusterOf(pod.owner));
+    if (hosts.every(({ diskLostUs }) => diskLostUs < flow.withdrawAskedUs))
       this.violate(world, `${nameOf(pod)}: ${what} although most pod hosts know that consent was withdrawn`);
   }
 }
@@ -187,4 +179,24 @@ function isUseAllowed(flow: ConsentFlow, signature: string, atUs: number): boole
 function overSince({ rounds, withdrawnUs }: ConsentFlow, signature: string): number {
   const said = rounds.find(({ proposal }) => proposal.signature === signature);
   return Math.min(withdrawnUs, said?.vetoedUs ?? Infinity);
+}
+
+/** Returns true if the host's disk has the owner's withdrawal or veto of the proposal with this signature. */
+export function storesWithdrawal(host: Machine, flow: ConsentFlow, signature: string): boolean {
+  const log = policiesOn(host, flow.pod.id)?.book;
+  return log !== undefined && !host.platter.hasRotten && hasWithdrawal(log, flow, signature);
+}
+
+export function hasWithdrawal(
+  { withdrawals, matters }: ConsentLog,
+  { withdrawn, withdrawnWith, rounds }: ConsentFlow,
+  signature: string,
+): boolean {
+  const veto = rounds.find(({ proposal }) => proposal.signature === signature)?.veto ?? null;
+  const isWithdrawn = withdrawals.some(({ target, wallUs }) =>
+    target === withdrawnWith?.target ? wallUs >= withdrawnWith.wallUs : withdrawn.includes(target),
+  );
+  return (
+    isWithdrawn || (veto !== null && matters.some(({ decided }) => decided?.signature === veto.signature))
+  );
 }

@@ -48,15 +48,15 @@ export class GrantLimitsCheck extends Guarantee {
     const ground = this.grounds.get(key);
     if (ground === undefined || (host?.spec.podStorage ?? null) === null || host.adversary !== null) return;
     if (to >= world.machines.length || isWithinNode(envelope)) return;
-    this.checked++;
+    if (usesOf(ground) > 0 || ground.flow.lastsUs < Infinity) this.checked++;
     this.checkEnd(world, host, ground);
     this.checkCount(world, host, ground, `${from} ${key}`);
     this.checkShare(world, host, ground);
   }
 
   /** Hosts cannot always coordinate, so uses are divided among them in advance. At most n hosts may serve a grant of n uses. */
-  private checkShare(world: World, host: Machine, { flow: { pod }, round }: Ground): void {
-    const { uses } = round.proposal.terms;
+  private checkShare(world: World, host: Machine, ground: Ground): void {
+    const [{ pod }, uses] = [ground.flow, usesOf(ground)];
     const hosts = podHostsOf(world, host.cluster);
     const knowsAll = host.node.pods?.circle.length === hosts.length;
     if (uses === 0 || !knowsAll) return;
@@ -80,9 +80,11 @@ export class GrantLimitsCheck extends Guarantee {
   }
 
   private checkCount(world: World, host: Machine, { flow, round }: Ground, use: string): void {
-    const { signature, terms } = round.proposal;
+    const { signature } = round.proposal;
+    const limit = usesOf({ flow, round });
     // A lost disk also loses its use count.
-    if (terms.uses === 0 || podHostsOf(world, host.cluster).some(({ diskLostUs }) => diskLostUs >= 0)) return;
+    if (limit === 0 || podHostsOf(world, host.cluster).some(({ diskLostUs }) => diskLostUs >= flow.begunUs))
+      return;
     const uses = this.uses.get(signature) ?? new Map<string, Use>();
     const { entries, circle } = host.node.pods!;
     const shares = `${entries.get(flow.pod.id)?.law.policy?.terms.version} ${circle.length} ${departedAt(host)}`;
@@ -90,12 +92,17 @@ export class GrantLimitsCheck extends Guarantee {
     // A new policy or host count divides the uses afresh, and a host may not know how many uses other hosts served
     // before.
     const known = [...uses.values()].filter((one) => one.host === host || one.shares === shares).length;
-    if (known > terms.uses)
+    if (known > limit)
       this.violate(
         world,
-        `${nameOf(flow.pod)}: ${host.spec.name} serves use ${known} of a grant of ${terms.uses}`,
+        `${nameOf(flow.pod)}: ${host.spec.name} serves use ${known} of a grant of ${limit}`,
       );
   }
+}
+
+/** Returns the number of uses that the proposal or the advance authorisation allows, or 0 if neither has a limit. */
+function usesOf({ flow, round }: Ground): number {
+  return round.proposal.terms.uses || (flow.pattern?.terms.uses ?? 0);
 }
 
 /** Names the hosts that have left, as far as this host knows. Their shares go to the others. */

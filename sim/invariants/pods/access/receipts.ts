@@ -220,7 +220,6 @@ export class PodReceiptsCheck extends Guarantee {
       if (world.nowUs - lastUs < FORGOTTEN_US) break;
       this.asked.delete(key);
     }
-    if (losesSyncedWrites(world)) return;
     const lost = new Set(this.fresh);
     this.fresh.clear();
     for (const machine of world.machines)
@@ -265,6 +264,8 @@ export class PodReceiptsCheck extends Guarantee {
       this.pending.delete(key);
       return;
     }
+    // A host that lost synced writes may reuse a receipt number that the owner has already collected.
+    if (host.diskLostUs >= 0 && losesSyncedWrites(world, host.spec.name)) return;
     if (isDouble ? this.losses.isBeyondOne(world) : host.diskLostUs >= 0) return;
     // A host that leaves or loses the right to keep the pod hands it over, possibly to one host that then loses its
     // disk.

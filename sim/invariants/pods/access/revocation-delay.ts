@@ -7,6 +7,7 @@ import {
   POD_LAW_KEPT,
   POD_READ,
   POD_RULED,
+  POD_DELETED,
 } from '../../../../core/schema/kinds.ts';
 import type {
   PodConsent,
@@ -15,39 +16,47 @@ import type {
   PodMetadataAck,
   PodRead,
   PodRuled,
+  PodDeleted,
 } from '../../../../core/schema/pod-records.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
 import { InternalCheck } from '../../support/invariant.ts';
 import { nameOf } from '../support/policies.ts';
 import { DRIFT_US } from '../../support/constants.ts';
+import type { ConsentLog } from '../../../../core/schema/consent-documents.ts';
+import type { Machine } from '../../../world/machine.ts';
+import { hadRecentDiskFault, podHostsOf } from '../support/record-order.ts';
+import { hasWithdrawal } from './consent.ts';
 
-interface Given {
+/** A pod's data that a host has served for a model. */
+interface Served {
+  readonly host: Machine;
+  readonly policyVersion: number;
+  /** The signature of the proposal that allowed the read. */
+  readonly proposal: string;
   readonly atUs: number;
   /** The receiving node may start to use the pod until this time. */
   readonly untilUs: number;
 }
 
-/** Checks that policy and consent changes wait until no model may still start on an already fetched pod (R6.2-4). */
+/** Checks that an owner's changes wait until no model may still start on an already fetched pod (R6.2-4). */
 export class RevocationDelayCheck extends InternalCheck {
   readonly name = 'uses-awaited';
   override readonly subject = 'pods';
   readonly promise =
-    'when a pod host confirms a policy or consent change, it reports how long models may still start on data that it served earlier';
+    'a deletion, policy, withdrawal or veto is confirmed only once no model may still start on data that any host served before it';
   readonly watches = {
-    sent: [POD_READ, POD_FOUND, POD_LAW_KEPT, POD_RULED, POD_CONSENTED, INFER],
+    sent: [POD_READ, POD_FOUND, POD_LAW_KEPT, POD_RULED, POD_CONSENTED, POD_DELETED, INFER],
     handled: [POD_CONSENT],
   } as const;
   /** The latest time at which a model may start on a fetched pod, keyed by compute node, boot and fetch number. */
   private readonly freshUs = new Map<string, number>();
-  /** When a host first received each withdrawal. */
-  private readonly withdrawn = new Map<string, number>();
-  /** Since when a host has known all the withdrawals in a request, keyed by host and request. */
-  private readonly tellings = new Map<string, number>();
-  /** Reads on behalf of models and agents. Reads by people have no expiry. */
-  private readonly uses = new Set<string>();
-  /** Keyed by host and pod. */
-  private readonly given = new Map<string, Given>();
+  /** The consent updates that withdraw or veto something, keyed by request. */
+  private readonly updates = new Map<string, ConsentLog>();
+  /** The proposal of each read for a model or an agent, keyed by request. Reads by people have no expiry. */
+  private readonly proposals = new Map<string, string>();
+  /** Keyed by pod. */
+  private readonly served = new Map<string, Served[]>();
 
   /** Records the expiry of a fetched pod, counted from when the host sent it, so that network delay cannot extend it. */
   private noteFresh({ machines, nowUs }: World, { to, n, origin, body }: Envelope): void {
@@ -73,19 +82,13 @@ export class RevocationDelayCheck extends InternalCheck {
     }
   }
 
-  override onHandled(world: World, envelope: Envelope): void {
-    const { to, body } = envelope;
-    if (world.machines[to]?.spec.types.includes('pod-host') !== true || isWithinNode(envelope)) return;
-    const { owner, number, told } = body as PodConsent;
-    const targets = told.withdrawals.map(({ target }) => target);
-    if (targets.length === 0) return;
-    const sinceUs = targets.map((target) => {
-      const key = `${to} ${owner} ${number} ${target}`;
-      const heardUs = this.withdrawn.get(key) ?? world.nowUs;
-      this.withdrawn.set(key, heardUs);
-      return heardUs;
-    });
-    this.tellings.set(`${to} ${keyOf(envelope)}`, Math.max(...sinceUs));
+  override onHandled(_: World, envelope: Envelope): void {
+    const { told } = envelope.body as PodConsent;
+    if (
+      told.withdrawals.length > 0 ||
+      told.matters.some(({ decided }) => decided !== null && decided.said > 0)
+    )
+      this.updates.set(keyOf(envelope), told);
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -96,7 +99,8 @@ export class RevocationDelayCheck extends InternalCheck {
     }
     if (isWithinNode(envelope)) return;
     if (kind === POD_READ) {
-      if ((body as PodRead).use !== 0) this.uses.add(keyOf(envelope));
+      const { use, permission } = body as PodRead;
+      if (use !== 0) this.proposals.set(keyOf(envelope), permission?.proposal.signature ?? '');
       return;
     }
     const machine = world.machines[from];
@@ -105,29 +109,45 @@ export class RevocationDelayCheck extends InternalCheck {
     if (kind === POD_FOUND) {
       this.noteFresh(world, envelope);
       const { policy, leftUs } = body as PodFound;
-      if (!this.uses.has(keyOf(envelope))) return;
+      const proposal = this.proposals.get(keyOf(envelope));
       const pod = world.podOwners.findPod(policy.terms);
-      if (pod === undefined) return;
-      const key = `${from} ${pod.id}`;
-      const untilUs = Math.max(world.nowUs + leftUs, this.given.get(key)?.untilUs ?? 0);
-      this.given.set(key, { atUs: world.nowUs, untilUs });
+      if (pod === undefined || proposal === undefined) return;
+      const { nowUs } = world;
+      const open = (this.served.get(pod.id) ?? []).filter(({ untilUs }) => untilUs > nowUs);
+      const policyVersion = policy.terms.version;
+      this.served.set(pod.id, [
+        ...open,
+        { host: machine, policyVersion, proposal, atUs: nowUs, untilUs: nowUs + leftUs },
+      ]);
       return;
     }
-    const { pod: id } = body as PodMetadataAck | PodRuled | PodConsented;
-    const given = this.given.get(`${from} ${id}`);
-    // A read served after the withdrawal relies on another consent. A request without withdrawals revokes nothing.
-    const heardUs = this.tellings.get(`${from} ${keyOf(envelope)}`) ?? -Infinity;
-    if (kind === POD_CONSENTED && (given === undefined || given.atUs > heardUs)) return;
-    // A host that lost its disk has forgotten the read.
-    if (given === undefined || machine.diskLostUs >= given.atUs) return;
-    this.checked++;
+    const { pod: id } = body as PodMetadataAck | PodRuled | PodConsented | PodDeleted;
     const toldUs = kind === POD_LAW_KEPT ? (body as PodMetadataAck).inUseUs : 0;
-    const leftUs = given.untilUs - world.nowUs;
-    if (leftUs - toldUs <= DRIFT_US) return;
-    const pod = world.podOwners.podOf(id);
-    this.violate(
-      world,
-      `${pod === undefined ? id : nameOf(pod)}: ${machine.spec.name} reports that use ends after ${toldUs} µs, but it may continue for ${leftUs} µs`,
-    );
+    for (const served of this.served.get(id) ?? []) {
+      // A host that lost its disk has forgotten the read.
+      if (served.host.diskLostUs >= served.atUs || !this.isEndedBy(world, served, envelope)) continue;
+      // A disk loss can shrink the majority that knows a change, so that another host keeps its lease.
+      if (served.host !== machine && hadRecentDiskFault(world, podHostsOf(world, machine.cluster))) continue;
+      this.checked++;
+      const leftUs = served.untilUs - world.nowUs;
+      if (leftUs - toldUs > DRIFT_US)
+        this.violate(
+          world,
+          `${nameOf(world.podOwners.podOf(id)!)}: ${machine.spec.name} reports that use ends after ${toldUs} µs, but it may continue for ${leftUs} µs`,
+        );
+    }
+  }
+
+  /** Returns true if a confirmation makes a claim about this read. */
+  private isEndedBy(world: World, { host, policyVersion, proposal }: Served, envelope: Envelope): boolean {
+    const { kind, from, body } = envelope;
+    if (kind === POD_LAW_KEPT) return host.peer === from;
+    if (kind === POD_RULED) return policyVersion < (body as PodRuled).version;
+    if (kind === POD_DELETED) {
+      const { signature, missing } = body as PodDeleted;
+      return signature !== '' && !missing.includes(host.peer);
+    }
+    const [update, flow] = [this.updates.get(keyOf(envelope)), world.consentFlows.flowOf(proposal)];
+    return update !== undefined && flow !== undefined && hasWithdrawal(update, flow, proposal);
   }
 }

@@ -4,7 +4,7 @@ import type { Leased, PodDelete, PodDeleted, PodMetadataAck } from '../../../../
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isAlive, ownPeerOf, acceptsFrom } from '../../support/node-conditions.ts';
-import { InternalCheck } from '../../support/invariant.ts';
+import { InternalCheck, mayLoseData } from '../../support/invariant.ts';
 import { podHostsOf } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 
@@ -28,7 +28,7 @@ export class DeletionProtocolCheck extends InternalCheck {
     'no node forgets a pod host, a deletion names all of them, and it is certified only once each has confirmed since its last known restart; until then the owner sees which are missing';
   readonly watches = {
     handled: [kinds.LEASED, kinds.POD_DELETE, kinds.POD_LAW_KEPT],
-    sent: [kinds.POD_DELETE, kinds.POD_DELETED, kinds.STORE],
+    sent: [kinds.POD_COPY, kinds.POD_DELETE, kinds.POD_DELETED, kinds.STORE],
   } as const;
   private readonly heard = new Map<number, Heard>();
   /** The last event in which an owner asked a gateway. The gateway fixes its host list then, and reuses it in retries. */
@@ -60,6 +60,7 @@ export class DeletionProtocolCheck extends InternalCheck {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null) return;
     if (kind === kinds.STORE) this.checkList(world, machine, body as kinds.Store);
+    else if (kind === kinds.POD_COPY) this.checkListed(world, machine, to);
     else if (kind === kinds.POD_DELETE) this.checkNamed(world, machine, body as PodDelete);
     else if (to < world.machines.length) this.checkCertificate(world, machine, body as PodDeleted);
   }
@@ -87,6 +88,15 @@ export class DeletionProtocolCheck extends InternalCheck {
     const lost = listOn(machine).find((peer) => writes[0].record?.circle?.hosts.includes(peer) !== true);
     if (lost !== undefined)
       this.violate(world, `${machine.spec.name} forgets that ${world.identities.names[lost]} was a pod host`);
+  }
+
+  private checkListed(world: World, sender: Machine, holder: number): void {
+    const { name } = sender.spec;
+    if (!listOn(sender).includes(holder) && !mayLoseData(world, name))
+      this.violate(
+        world,
+        `${name} sends a replica to ${world.identities.names[holder]} before listing it on disk`,
+      );
   }
 
   private checkNamed(world: World, gateway: Machine, { circle }: PodDelete): void {

@@ -10,6 +10,7 @@ import {
   POD_KEY_COPY,
   POD_OFFER,
   POD_RULED,
+  POD_CHECKED,
 } from '../../../../core/schema/kinds.ts';
 import type {
   Lease,
@@ -21,6 +22,7 @@ import type {
   PodOffer,
   PodRuled,
   PodWrite,
+  PodChecked,
 } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
@@ -51,7 +53,18 @@ export class PolicyLeaseCheck extends InternalCheck {
   readonly promise =
     'unless an owner is waiting, a pod host exports data only with a majority lease and under the current policy; after a disk loss it accepts and grants nothing until it relearns the policies';
   readonly watches = {
-    sent: [LEASE, LEASED, POD_KEPT, POD_WRITTEN, POD_OFFER, POD_COPY, POD_KEY_COPY, POD_FOUND, POD_RULED],
+    sent: [
+      LEASE,
+      LEASED,
+      POD_KEPT,
+      POD_WRITTEN,
+      POD_OFFER,
+      POD_COPY,
+      POD_KEY_COPY,
+      POD_FOUND,
+      POD_RULED,
+      POD_CHECKED,
+    ],
     handled: [LEASE, LEASED],
   } as const;
   /** Keyed by granter and requester. */
@@ -101,6 +114,9 @@ export class PolicyLeaseCheck extends InternalCheck {
         this.inForce.set(pod, Math.max(version, this.inForce.get(pod) ?? 0));
         return;
       }
+      case POD_CHECKED:
+        if ((body as PodChecked).refusal === null) this.checkExport(world, machine, 0, 'confirms a consent');
+        return;
       case POD_OFFER:
         this.checkExport(world, machine, awaitedUntil(world, body as PodOffer), 'offers a replica');
         return;

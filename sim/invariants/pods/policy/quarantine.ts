@@ -164,7 +164,9 @@ function unheard({ machines }: World, { awaited }: Watch): string {
 /** Returns true if the host's clock jumped while it ran, and no other pod host has a clock fault that could mask the jump. */
 function hasJumpedAlone(world: World, machine: Machine, { firstUs }: Watch): boolean {
   const others = podHostsOf(world, machine.cluster).filter((host) => host !== machine);
-  const faults = world.scenario.faults.flatMap((fault) => (fault.kind === 'clock' ? [fault] : []));
+  const faults = world.scenario.faults.flatMap((fault) =>
+    fault.kind === 'clock' && fault.atUs <= world.nowUs ? [fault] : [],
+  );
   const isHarmless = ({ nodes, atUs }: (typeof faults)[number]): boolean =>
     !others.some(({ spec }) => nodes.includes(spec.name)) &&
     (!nodes.includes(machine.spec.name) || atUs > firstUs + 10 * SECOND_US);

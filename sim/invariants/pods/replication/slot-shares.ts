@@ -19,13 +19,13 @@ export class SlotSharesCheck extends Guarantee {
   override onHandled(world: World, envelope: Envelope): void {
     const machine = world.machines[envelope.to];
     if (machine === undefined || machine.adversary !== null) return;
-    this.checked++;
     const { podClient, pods, config } = machine.node;
     const tables = { 'gateway-pod-request-limit': podClient?.pending, 'host-request-limit': pods?.works };
     const unfair: string[] = [];
     for (const [code, table] of Object.entries(tables)) {
       const { maxPodRequests } = config.parameters;
       if (table === undefined || maxPodRequests < 2 || table.size < maxPodRequests) continue;
+      this.checked++;
       // A value that fills more than half of a sorted list is its median.
       const callers = table
         .entries()

@@ -1,6 +1,7 @@
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, isAlive, ownPeerOf, READY } from '../../support/node-conditions.ts';
+import { hadAdversary } from '../../support/exemptions.ts';
 
 /** Faults that do not affect pod service. */
 const HARMLESS: readonly string[] = [
@@ -27,21 +28,22 @@ export function findStableHosts(
   cluster: number,
   before: StableHosts | null,
 ): StableHosts | null {
+  const own = world.machines.filter((machine) => machine.cluster === cluster);
+  if (hadAdversary(world, (machine) => machine.cluster === cluster)) return null;
   let sinceUs = before?.sinceUs ?? world.nowUs;
   for (const { kind, fault, isActing, beganUs, endedUs } of world.faults.counts) {
     if (HARMLESS.includes(kind)) continue;
+    if ('nodes' in fault && !own.some(({ spec }) => fault.nodes.includes(spec.name))) continue;
     const isDown = kind === 'crash' && !('flap' in fault) && !('point' in fault);
     if (isActing && !isDown) return null;
     // The last write to a stalled disk completes after the fault ends.
     const lagUs = fault.kind === 'stalledDisk' && beganUs >= 0 ? (fault.byUs ?? 0) : 0;
     sinceUs = Math.max(sinceUs, beganUs, endedUs + lagUs);
   }
-  const own = world.machines.filter((machine) => machine.cluster === cluster);
   const hosts = own.filter(({ spec }) => spec.podStorage !== null);
   const up = hosts.filter(({ isUp }) => isUp);
   if (2 * up.length <= hosts.length) return null;
   for (const machine of own) {
-    if (machine.adversary !== null) return null;
     const { podStorage, types } = machine.spec;
     const hasPart = podStorage !== null || types.includes('gateway') || types.includes('compute');
     if (machine.isUp && hasPart && !isInTouch(world, machine, hosts)) return null;

@@ -6,8 +6,9 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { CLOCKS_APART_US } from '../../support/node-conditions.ts';
 import { DAY_US } from '../../support/constants.ts';
+import { hadNodeFault } from '../../support/exemptions.ts';
 
-/** Maximum difference between wall clocks when no clock fault is scheduled. */
+/** Maximum difference between wall clocks before any clock fault. */
 const SLACK_US = 1_000_000;
 
 /** Returns the wall time at which a policy's retention ends, or Infinity. */
@@ -17,9 +18,9 @@ export function endOf({ terms: { policy, sinceWallUs } }: PodPolicy): number {
 }
 
 /** Returns true if some host may consider the pod expired under any of its policies. */
-export function mayBeExpired({ nowUs, scenario }: World, { policies }: Pick<OwnedPod, 'policies'>): boolean {
-  const apartUs = scenario.faults.some(({ kind }) => kind === 'clock') ? CLOCKS_APART_US : SLACK_US;
-  return policies.some(({ document }) => WALL_EPOCH_US + nowUs + apartUs >= endOf(document));
+export function mayBeExpired(world: World, { policies }: Pick<OwnedPod, 'policies'>): boolean {
+  const apartUs = hadNodeFault(world, undefined, ['clock']) ? CLOCKS_APART_US : SLACK_US;
+  return policies.some(({ document }) => WALL_EPOCH_US + world.nowUs + apartUs >= endOf(document));
 }
 
 /** Returns true if a newer policy extends the retention that the host knows, and the host has not waited `podMoveUs`. */

@@ -7,13 +7,10 @@ import {
   CHUNK_WANTED,
   HOLDER,
   INFER,
-  INFERRED,
   LOAD_MODEL,
   MODEL,
   MODEL_NEWS,
   MODEL_STATE,
-  MODEL_UNLOADED,
-  UNLOAD_MODEL,
 } from '../../../../core/schema/kinds.ts';
 import { refOfChunk } from '../../../../core/models/local-copies.ts';
 import type { ModelNews } from '../../../../core/schema/model-bodies.ts';
@@ -23,13 +20,13 @@ import { ContentReferencesCheck } from '../../../../sim/invariants/runtime/conte
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { ModelResidencyCheck } from '../../../../sim/invariants/models/model-residency.ts';
 import { LastCopyCheck } from '../../../../sim/invariants/models/last-copy.ts';
-import { MemoryLimitCheck } from '../../../../sim/invariants/models/memory-limit.ts';
 import { CatalogPersistenceCheck } from '../../../../sim/invariants/models/catalog-persistence.ts';
 import { ModelIntegrityCheck } from '../../../../sim/invariants/models/integrity.ts';
 import { ModelRevocationCheck } from '../../../../sim/invariants/models/revocation.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { FIRST, said, SECOND, createModelWorld } from './model-stage.ts';
+import { divergentCatalogs } from '../../../../sim/checks/unmet-catalogs.ts';
 
 const told = ({ breaches }: Invariant): string[] => breaches.map(({ what }) => what);
 
@@ -206,56 +203,6 @@ describe('models-whole for served chunks', () => {
   });
 });
 
-describe('memory-reserved', () => {
-  it('detects a model that is unloaded while in use', () => {
-    const world = createModelWorld();
-    const { id } = world.library!.versionOf('m', 1);
-    const invariant = new MemoryLimitCheck(new Lineage());
-    const unload = (): number => {
-      invariant.onSent(world, said({ kind: UNLOAD_MODEL, from: FIRST, body: { id } }));
-      return invariant.violated;
-    };
-    invariant.onSent(world, Object.assign(inferOf(world, 1), { n: 7 }));
-    expect(unload()).to.equal(1);
-    invariant.onHandled(world, said({ kind: INFERRED, from: ACCELERATOR, to: FIRST, n: 7, body: {} }));
-    expect(unload()).to.equal(1);
-  });
-
-  it('detects an unused version that stays loaded', () => {
-    const world = createModelWorld();
-    const invariant = new MemoryLimitCheck(new Lineage());
-    const { currents, loads } = world.machines[FIRST].node.models!;
-    const look = (): number => {
-      for (let i = 0; i < 5; i++) {
-        world.nowUs += 1e6;
-        invariant.onTick(world);
-      }
-      return invariant.violated;
-    };
-    expect([loads.length, look()]).to.deep.equal([1, 0]);
-    currents.get('m')!.id = '';
-    expect(look()).to.be.above(0);
-    expect(told(invariant)[0]).to.equal('france/first keeps an unused version loaded');
-  });
-
-  it('detects a load that exceeds memory, and accepts it after the previous version is unloaded', () => {
-    const world = createModelWorld();
-    const { id } = world.library!.versionOf('m', 1);
-    for (const leaves of [false, true]) {
-      const invariant = new MemoryLimitCheck(new Lineage());
-      invariant.onSent(world, loadOf(world, 1));
-      if (leaves)
-        invariant.onHandled(
-          world,
-          said({ kind: MODEL_UNLOADED, from: ACCELERATOR, to: FIRST, body: { id } }),
-        );
-      invariant.onSent(world, loadOf(world, 2));
-      invariant.onSent(world, loadOf(world, 1, SECOND));
-      expect(invariant).to.include({ checked: 3, violated: leaves ? 0 : 1 });
-    }
-  });
-});
-
 describe('copies-allowed', () => {
   const chunkOf = (world: World, from: number, to: number): Envelope => {
     const { id, entry, pages } = world.library!.versionOf('m', 1);
@@ -345,5 +292,14 @@ describe('revoked-not-served', () => {
     );
     world.machines[FIRST].node.models!.currents.get('m')!.previous = 'another';
     expect(offer(['m']), 'the previous version may still run').to.equal(2);
+  });
+});
+
+describe('the recovery check for model catalogs', () => {
+  it('reports a node that lacks a channel pointer', () => {
+    const world = createModelWorld();
+    expect(divergentCatalogs(world, world.machines)).to.deep.equal([]);
+    world.machines[SECOND].node.models!.registry.channels.clear();
+    expect(divergentCatalogs(world, world.machines).join()).to.include('differ in their model channels');
   });
 });

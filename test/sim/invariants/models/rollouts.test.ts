@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { ACCELERATOR, DISK, KEYS } from '../../../../core/kernel/peers.ts';
 import { SECOND_US } from '../../../../core/kernel/time.ts';
-import { startPull } from '../../../../core/models/pull.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
 import { ORDER_CHECK, ORDER_REMOVE } from '../../../../core/schema/model-bodies.ts';
@@ -10,11 +9,8 @@ import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { ChunkServingCheck } from '../../../../sim/invariants/models/chunk-serving.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { ModelOperatorOrdersCheck } from '../../../../sim/invariants/models/operator-orders.ts';
-import { CatalogGossipCheck } from '../../../../sim/invariants/models/catalog-gossip.ts';
-import { DownloadProgressCheck } from '../../../../sim/invariants/models/download-progress.ts';
 import { VersionUpgradeCheck } from '../../../../sim/invariants/models/version-upgrade.ts';
 import { CanaryRolloutCheck } from '../../../../sim/invariants/models/canary-rollout.ts';
-import { modelNewsOf } from '../../../support/publisher.ts';
 import { FIRST, said, SECOND, createModelWorld } from './model-stage.ts';
 import { US_COMPUTE } from '../stage.ts';
 
@@ -54,33 +50,6 @@ function setScene(invariant: Invariant) {
 }
 
 describe('rollout invariants', () => {
-  it('models-told detects a node that withholds its catalog or stops anti-entropy', () => {
-    const { world, models, say, hear, wait } = setScene(new CatalogGossipCheck(new Lineage()));
-    const { entries, channels } = models.registry;
-    hear(kinds.MODEL_NEWS, modelNewsOf({ asks: true }));
-    say(kinds.MODEL_NEWS, modelNewsOf({ entries: [...entries.values()], channels: [...channels.values()] }));
-    expect(wait(1)).to.equal('');
-    hear(kinds.MODEL_NEWS, modelNewsOf({ asks: true }));
-    expect(wait(1)).to.equal('does not send its model catalog to a node that asked for it');
-    expect(say(kinds.MODEL_ROUND, { sum: 'same' })).to.equal('');
-    channels.clear();
-    expect(say(kinds.MODEL_ROUND, { sum: 'same' })).to.match(/^has the same checksum for different/);
-    world.nowUs += 3 * world.scenario.parameters.modelRoundUs;
-    expect(wait(10)).to.equal('has stopped anti-entropy for its model catalog');
-  });
-
-  it('pulls-proceed detects a retry at an unresponsive holder, and a stalled download', () => {
-    const { world, machine, models, two, say, hear, wait } = setScene(
-      new DownloadProgressCheck(new Lineage()),
-    );
-    startPull(models, world.stepper.clockOf(machine), two, world.library!.find(two)!.entry, 0);
-    hear(kinds.HOLDER, { id: two, isWhole: true, region: 'eu/fr' });
-    const ask = (): string => say(kinds.CHUNK_WANTED, { id: two, page: 0, place: 0 });
-    expect(ask()).to.equal('');
-    expect(ask()).to.match(/^downloads version 2 of m but asks .*, which has not replied/);
-    expect(wait(10)).to.equal('downloads version 2 of m but is late to try another holder');
-  });
-
   it('copies-handed detects a copy denied within the cluster or offered outside it', () => {
     const { one, say } = setScene(new ChunkServingCheck(new Lineage()));
     expect(say(kinds.HOLDER, { id: one, isWhole: true })).to.equal('');

@@ -21,12 +21,12 @@ import {
   POD_WRITTEN,
   REFUSED,
   STORE,
+  POD_DELETED,
 } from '../../../../core/schema/kinds.ts';
 import type { PodCopy, PodMetadata } from '../../../../core/schema/pod-records.ts';
 import { PolicyLeaseCheck } from '../../../../sim/invariants/pods/policy/policy-lease.ts';
 import { PodAcknowledgementsCheck } from '../../../../sim/invariants/pods/replication/acknowledgements.ts';
 import { RecordMergeCheck } from '../../../../sim/invariants/pods/replication/record-merge.ts';
-import { PodHostStateCheck } from '../../../../sim/invariants/pods/replication/host-state.ts';
 import { ReadResultsCheck } from '../../../../sim/invariants/pods/access/read-results.ts';
 import { RejectedWritesCheck } from '../../../../sim/invariants/pods/replication/rejected-writes.ts';
 import { RevocationDelayCheck } from '../../../../sim/invariants/pods/access/revocation-delay.ts';
@@ -434,48 +434,6 @@ describe('local invariants of pod hosts', () => {
     expect(invariant.violated).to.equal(before);
   });
 
-  it('pods-known detects a host that is wrong about its own disk or another host’s replica', () => {
-    const { world, pod, key, recordsOf } = setPod();
-    const invariant = new PodHostStateCheck(new Lineage());
-    invariant.onTick(world);
-    expect([invariant.checked > 0, invariant.violated]).to.deep.equal([true, 0]);
-    recordsOf(1).delete(key);
-    invariant.onTick(world);
-    expect(told(invariant)).to.match(/host-1 wrongly believes that the replica is on its disk/);
-    world.nowUs += 80_000_000;
-    // Keep all hosts in contact with each other.
-    for (const machine of world.machines)
-      for (const peerHost of machine.node.pods?.peerHosts.values() ?? [])
-        peerHost.heardUs = world.stepper.clockOf(machine).monoUs;
-    invariant.onTick(world);
-    expect(told(invariant)).to.match(/wrongly believes that france\/host-1 has a replica/);
-    recordsOf(2).delete(`pod-law/${pod.id}`);
-    invariant.onTick(world);
-    expect(told(invariant)).to.match(/host-2 wrongly believes that the metadata is on its disk/);
-  });
-
-  it('pods-known detects a host that does not list a known peer or persist its state', () => {
-    const { world, pod, recordsOf } = setPod();
-    const invariant = new PodHostStateCheck(new Lineage());
-    const pass = (seconds: number): string => {
-      for (let i = 0; i < seconds; i++, world.nowUs += 1_000_000) invariant.onTick(world);
-      return told(invariant);
-    };
-    const { pods } = world.machines[1].node;
-    const entry = pods!.entries.get(pod.id)!;
-    entry.lawSeq++;
-    expect(pass(30)).to.equal('');
-    entry.storedLawSeq++;
-    entry.lawSeq++;
-    expect(pass(30), 'the earlier change was stored').to.equal('');
-    expect(pass(5)).to.match(/host-1 does not write its state to disk/);
-    entry.storedLawSeq = entry.lawSeq;
-    recordsOf(1).delete('pods');
-    expect(pass(1)).to.match(/host-1 wrongly believes that its list of pod hosts is on disk/);
-    pods!.circle.splice(pods!.circle.indexOf(2), 1);
-    expect(pass(1)).to.match(/host-1 has heard from france\/host-2 but does not list it/);
-  });
-
   it('uses-awaited detects a revocation confirmed while a job may still start with the pod', () => {
     const { world, pod, policies, say } = setPod();
     const invariant = new RevocationDelayCheck(new Lineage());
@@ -492,18 +450,15 @@ describe('local invariants of pod hosts', () => {
     expect(confirm(0), 'reads by people are not awaited').to.equal(0);
     give(2, 2);
     expect([confirm(5_000_000), confirm(0)]).to.deep.equal([0, 1]);
-    invariant.onSent(world, say(POD_RULED, 1, FRONT, { pod: pod.id, version: 1 }));
-    expect(invariant.violated).to.equal(2);
-    const take = (n: number): number => {
-      const told = { withdrawals: [{ target: `${n}` }] };
-      const asked = say(POD_CONSENT, FRONT, 1, { owner: pod.owner, number: pod.number, told }, { n });
-      invariant.onHandled(world, asked);
-      invariant.onSent(world, say(POD_CONSENTED, 1, FRONT, { pod: pod.id }, { origin: FRONT, n }));
+    const confirmElsewhere = (kind: number, body: object): number => {
+      invariant.onSent(world, say(kind, 2, FRONT, { pod: pod.id, ...body }));
       return invariant.violated;
     };
-    expect(take(3)).to.equal(3);
+    expect([1, 2].map((version) => confirmElsewhere(POD_RULED, { version }))).to.deep.equal([1, 2]);
+    const certify = (signature: string): number => confirmElsewhere(POD_DELETED, { signature, missing: [] });
+    expect([certify(''), certify('signed')]).to.deep.equal([2, 3]);
     world.nowUs += 5_000_000;
-    expect([confirm(0), take(4)]).to.deep.equal([3, 3]);
+    expect([confirm(0), certify('signed')]).to.deep.equal([3, 3]);
   });
 
   it('uses-awaited detects a job that starts with expired pod data', () => {

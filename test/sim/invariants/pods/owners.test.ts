@@ -7,14 +7,11 @@ import {
   POD_FOUND,
   POD_OFFER,
   POD_READ,
-  POD_WRITTEN,
-  STORE,
   POD_KEPT,
 } from '../../../../core/schema/kinds.ts';
 import { createReplicaPeer } from '../../../../core/pods/base/state.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
 import { EMPTY_CONSENT_LOG } from '../../../../core/schema/consent-documents.ts';
-import type { Dot } from '../../../../core/schema/pod-version.ts';
 import { copyOn, podHostsOf, policiesOn } from '../../../../sim/invariants/pods/support/record-order.ts';
 import { DataResidencyCheck } from '../../../../sim/invariants/pods/policy/data-residency.ts';
 import { StorageQuotaCheck } from '../../../../sim/invariants/pods/replication/storage-quota.ts';
@@ -22,7 +19,6 @@ import { ReplicaRepairCheck } from '../../../../sim/invariants/pods/replication/
 import { PodRetentionCheck } from '../../../../sim/invariants/pods/policy/retention.ts';
 import { GrantLimitsCheck } from '../../../../sim/invariants/pods/access/grant-limits.ts';
 import { UsagePrivacyCheck } from '../../../../sim/invariants/pods/access/usage-privacy.ts';
-import { WriteContextCheck } from '../../../../sim/invariants/pods/replication/write-context.ts';
 import { WALL_EPOCH_US } from '../../../../sim/base/clocks.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/explore/simulate.ts';
@@ -271,44 +267,5 @@ describe('invariants for pod owners', () => {
       .and.to.match(kept);
     expect(retain({ hasLease: false })).not.to.match(kept);
     expect(retain({ hasLease: false, seconds: 800 })).to.match(kept);
-  });
-
-  it('writes-seen detects a returned version vector that covers writes the writer has not seen', () => {
-    const { world, say } = setPods();
-    const request = world.podOwners.requests.find(({ act, code }) => act === 'write' && code === 0)!;
-    const dot = (n: number, epoch = 1): Dot => ({ host: HOST, epoch, n });
-    const answer = (context: Dot[], vector: Dot[]): number => {
-      Object.assign(request, { body: { context } });
-      const invariant = new WriteContextCheck(new Lineage());
-      invariant.onSent(world, say(POD_WRITTEN, request.person, { vector }, request.n));
-      expect(invariant.checked).to.equal(1);
-      return invariant.violated;
-    };
-    expect(answer([], [dot(1)]), 'only the new write').to.equal(0);
-    expect(answer([dot(3)], [dot(3)]), 'an unchanged context').to.equal(0);
-    expect(answer([dot(3)], [dot(3), dot(1, 2)])).to.equal(0);
-    expect(answer([dot(3)], [dot(5)]), 'an unseen write in between').to.equal(1);
-    expect(answer([], [dot(1), dot(1, 2)])).to.equal(1);
-  });
-
-  it('writes-seen detects a version vector that omits the new write, unless other writes intervened', () => {
-    const { world, pod, say } = setPods();
-    const key = `pod/${pod.id}`;
-    const { records } = world.machines[HOST].platter;
-    const { copy } = records.get(key)!.pod!;
-    const [last] = copy.versions;
-    const answer = (n: number): number => {
-      const dot = { host: HOST, epoch: 1, n };
-      const versions = [{ ...last, dot, context: [] }];
-      const record = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions } } });
-      records.set(key, record);
-      const request = world.podOwners.requestOf({ origin: last.writer, originBoot: 0, n: last.n })!;
-      Object.assign(request, { body: { context: [] } });
-      const invariant = new WriteContextCheck(new Lineage());
-      invariant.onSent(world, say(STORE, HOST, { writes: [{ key, record }] }));
-      invariant.onSent(world, say(POD_WRITTEN, last.writer, { vector: [], primary: HOST }, last.n));
-      return invariant.violated;
-    };
-    expect([answer(1), answer(2)]).to.deep.equal([1, 0]);
   });
 });

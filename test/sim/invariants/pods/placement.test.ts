@@ -1,40 +1,37 @@
 import { expect } from 'chai';
 import { Envelope } from '../../../../core/kernel/envelope.ts';
 import {
-  POD_WRITE,
   REFUSED,
   LEASED,
   POD_COPY,
   POD_DELETE,
   POD_DELETED,
   POD_FOUND,
-  POD_KEPT,
   POD_LAW_KEPT,
-  POD_OFFER,
   POD_READ,
   STORE,
 } from '../../../../core/schema/kinds.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/explore/simulate.ts';
-import { OwnerErrorsCheck } from '../../../../sim/invariants/pods/replication/owner-errors.ts';
-import { PrimaryRoutingCheck } from '../../../../sim/invariants/pods/replication/primary-routing.ts';
 import { podScenario } from '../../support/pod-scenario.ts';
 import { DISK } from '../../../../core/kernel/peers.ts';
-import { recordOf } from '../../../../core/schema/disk-records.ts';
-import { misplacedReplicas } from '../../../../sim/checks/unmet-pods.ts';
+import {
+  misplacedReplicas,
+  divergentMetadata,
+  divergentReplicas,
+} from '../../../../sim/checks/unmet-pods.ts';
 import { DeletionProtocolCheck } from '../../../../sim/invariants/pods/policy/deletion-protocol.ts';
-import { copyOn } from '../../../../sim/invariants/pods/support/record-order.ts';
+import { copyOn, policiesOn } from '../../../../sim/invariants/pods/support/record-order.ts';
 import { PolicyEnforcementCheck } from '../../../../sim/invariants/pods/policy/policy-enforcement.ts';
 import { ReadResultsCheck } from '../../../../sim/invariants/pods/access/read-results.ts';
 import { UsagePrivacyCheck } from '../../../../sim/invariants/pods/access/usage-privacy.ts';
+import { recordOf } from '../../../../core/schema/disk-records.ts';
 
 const FRONT = 0;
 const HOSTS = [1, 2, 3];
 const ABROAD = 4;
-const [NO_CAPABLE_NODE, OVERLOADED] = [1, 3];
-const DEAD = 2;
-const [SOON_US, MINUTE_US] = [500_000, 60_000_000];
-type Refusal = readonly [code: number, retryAfterUs: number];
+const NO_CAPABLE_NODE = 1;
+const SOON_US = 500_000;
 
 /** Builds a world with one written pod, and helpers that replay the write. */
 function setPod() {
@@ -45,90 +42,11 @@ function setPod() {
     const { person: origin, n } = write;
     return Object.assign(new Envelope(), { kind, from, to, body, origin, originBoot: 0, n, attempt });
   };
-  /** Starts a gateway's search for a host. */
-  const ask = () => {
-    const invariant = new OwnerErrorsCheck(new Lineage());
-    let attempt = 0;
-    const question = (host: number): void =>
-      invariant.onSent(world, say(POD_WRITE, FRONT, host, { timeLeftUs: 9_000_000 }, ++attempt));
-    const refuse = (host: number, [code, retryAfterUs]: Refusal): void => {
-      question(host);
-      invariant.onHandled(world, say(REFUSED, host, FRONT, { code, retryAfterUs }, attempt));
-    };
-    const end = (code: number, retryAfterUs: number): void =>
-      invariant.onSent(world, say(REFUSED, FRONT, write.person, { code, retryAfterUs }));
-    return { invariant, question, refuse, end };
-  };
-  return { world, checker, pod, say, ask };
+  return { world, checker, pod, say };
 }
 
 const told = ({ breaches }: { breaches: readonly { what: string }[] }): string =>
   breaches.map(({ what }) => what).join('\n');
-
-describe('pod invariants while hosts are down or full', () => {
-  it('primaries-found detects hosts that redirect to each other or to a dead host', () => {
-    const { world, say } = setPod();
-    const refuse = (...hosts: number[]): string => {
-      const invariant = new PrimaryRoutingCheck(new Lineage());
-      for (const host of hosts)
-        invariant.onSent(world, say(REFUSED, host, FRONT, { code: NO_CAPABLE_NODE, retryAfterUs: 0 }));
-      expect(invariant.checked).to.equal(hosts.length);
-      return told(invariant);
-    };
-    expect(refuse(1, 2), 'the third host may accept the write').to.equal('');
-    expect(refuse(1, 2, 3)).to.match(/redirects the write: france\/host-1, france\/host-2, france/);
-    for (const host of [1, 2]) {
-      const { membership, pure } = world.machines[host].node;
-      membership!.table.setState(membership!.table.find(3), pure.rank(3), 0, DEAD);
-    }
-    expect(refuse(1)).to.equal('');
-    expect(refuse(1, 2)).to.match(/redirects the write: france\/host-1, france\/host-2$/);
-  });
-
-  it('owners-advised detects an error that hides a more specific one or that no host returned', () => {
-    const { ask } = setPod();
-    const end = (code: number, retryAfterUs: number, ...refusals: Refusal[]): string => {
-      const { invariant, refuse, end } = ask();
-      refusals.forEach((refusal, i) => refuse(HOSTS[i], refusal));
-      end(code, retryAfterUs);
-      expect(invariant.checked).to.equal(1);
-      return told(invariant);
-    };
-    const [referred, full]: Refusal[] = [
-      [NO_CAPABLE_NODE, SOON_US],
-      [OVERLOADED, MINUTE_US],
-    ];
-    expect(end(...referred, referred, referred, referred)).to.equal('');
-    expect(end(...full, full, referred, referred)).to.equal('');
-    expect(end(...referred, full, referred, referred)).to.match(
-      /redirect error although a host gave a real reason/,
-    );
-    expect(end(OVERLOADED, SOON_US, full, referred, referred)).to.match(/which no host gave/);
-    expect(end(...full, full, referred)).to.match(/without trying france\/host-3/);
-  });
-
-  it('owners-advised detects a gateway that keeps waiting for full or unresponsive hosts', () => {
-    const { world, ask } = setPod();
-    const askTwice = (retryAfterUs: number): string => {
-      const { invariant, refuse } = ask();
-      refuse(1, [OVERLOADED, retryAfterUs]);
-      refuse(2, [NO_CAPABLE_NODE, SOON_US]);
-      refuse(1, [OVERLOADED, retryAfterUs]);
-      return told(invariant);
-    };
-    expect(askTwice(SOON_US)).to.equal('');
-    expect(askTwice(MINUTE_US)).to.match(/retries hosts of which none will have room in time/);
-    const later = ask();
-    later.refuse(1, [OVERLOADED, MINUTE_US]);
-    world.events++;
-    later.question(2);
-    expect(told(later.invariant), 'a newly available host').to.equal('');
-    const { invariant, question } = ask();
-    question(1);
-    for (let i = 0; i < 10; i++, world.nowUs += 1_000_000) invariant.onTick(world);
-    expect(told(invariant)).to.match(/timed-out host instead of trying france\/host-2/);
-  });
-});
 
 describe('pod invariants in a healthy cluster', () => {
   let stage: ReturnType<typeof setPod>;
@@ -170,35 +88,6 @@ describe('pod invariants in a healthy cluster', () => {
     };
     expect(turnAfter(901, SOON_US)).to.equal('');
     expect(turnAfter(902, 6_000_000)).to.match(/front takes 6000000 µs for a read/);
-  });
-
-  it('pods-guarded detects a duplicate or expired write, and a replica accepted in a forbidden region', () => {
-    const { world, pod, say } = stage;
-    const copy = copyOn(world.machines[1], pod.id)!;
-    const [last] = copy.versions;
-    const { body } = world.podOwners.requestOf({ origin: pod.owner, originBoot: 0, n: last.n })!;
-    const write = (n: number, notAfterWallUs: number): string => {
-      const invariant = new PolicyEnforcementCheck(new Lineage());
-      invariant.onHandled(
-        world,
-        Object.assign(say(POD_WRITE, FRONT, 1, { ...(body as object), notAfterWallUs }), { n }),
-      );
-      const versions = [{ ...last, n, dot: { ...last.dot, n: last.dot.n + 1 } }];
-      const record = recordOf({ pod: { pod: pod.id, copy: { ...copy, versions } } });
-      invariant.onSent(world, say(STORE, 1, DISK, { writes: [{ key: `pod/${pod.id}`, record }] }));
-      return told(invariant);
-    };
-    expect(write(901, 2 ** 52)).to.equal('');
-    expect(write(901, 0)).to.match(/host-1 accepts an expired write/);
-    expect(write(last.n, 2 ** 52)).to.match(/host-1 accepts a write a second time/);
-    const offer = (host: number): string => {
-      const invariant = new PolicyEnforcementCheck(new Lineage());
-      invariant.onHandled(world, say(POD_OFFER, 1, host, { pod: pod.id }));
-      invariant.onSent(world, say(POD_KEPT, host, 1, { pod: pod.id, keeping: 0 }));
-      return told(invariant);
-    };
-    expect(offer(2)).to.equal('');
-    expect(offer(ABROAD)).to.match(/abroad accepts a replica that it knows is forbidden/);
   });
 
   it('pods-guarded detects a replica sent to a host whose trust level is too low', () => {
@@ -284,6 +173,32 @@ describe('pod invariants in a healthy cluster', () => {
     };
     expect(refuse(NO_CAPABLE_NODE, false)).to.match(/host-1 reveals its status/);
     expect(refuse(NO_CAPABLE_NODE, true)).to.equal('');
+  });
+
+  it('pods-guarded detects a stored policy or deletion that the owner never signed', () => {
+    const { world, pod, say } = stage;
+    const metadata = policiesOn(world.machines[1], pod.id)!;
+    const violations = [{}, { deletion: {} }, { policy: { signature: 'forged' } }].map((change) => {
+      const invariant = new PolicyEnforcementCheck(new Lineage());
+      invariant.onSent(
+        world,
+        say(STORE, 1, DISK, { writes: [{ record: { podLaw: { ...metadata, ...change } } }] }),
+      );
+      return invariant.violated;
+    });
+    expect(violations).to.deep.equal([0, 1, 1]);
+  });
+
+  it('the recovery check reports hosts that differ in a pod’s metadata or versions', () => {
+    const { world, pod } = setPod();
+    const find = () =>
+      [divergentMetadata, divergentReplicas].flatMap((check) => check(world, world.machines));
+    expect(find()).to.deep.equal([]);
+    const { records } = world.machines[1].platter;
+    const copy = { ...copyOn(world.machines[1], pod.id)!, versions: [] } as never;
+    records.delete(`pod-law/${pod.id}`);
+    records.set(`pod/${pod.id}`, recordOf({ pod: { pod: pod.id, copy } }));
+    expect(find().join()).to.match(/host-1 lacks the metadata.*host-1 lacks the write/);
   });
 
   it('the recovery check reports a replica that remains in a forbidden region', () => {

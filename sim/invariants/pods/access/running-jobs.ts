@@ -1,0 +1,156 @@
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import { ACCELERATOR } from '../../../../core/kernel/peers.ts';
+import { CANCEL, INFER, INFERRED, POD_CHECK, POD_CHECKED, REFUSED } from '../../../../core/schema/kinds.ts';
+import type { Refused } from '../../../../core/schema/request-bodies.ts';
+import type { PodCheck, PodChecked } from '../../../../core/schema/pod-records.ts';
+import { codeOf } from '../../../../core/wording/reason.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { SURELY_UNEXPIRED } from '../../support/constants.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import {
+  acceptsFrom,
+  healthyForUs,
+  isAlive,
+  LATE_US,
+  parameterRangesOf,
+} from '../../support/node-conditions.ts';
+import { PerBoot } from '../../support/per-boot.ts';
+import { nameOf } from '../support/policies.ts';
+import { podHostsOf, policiesOn } from '../support/record-order.ts';
+import { endOf, mayBeExpired } from '../support/retention-period.ts';
+import { storesWithdrawal } from './consent.ts';
+
+/** When the consent for one pod of a running job was last queried and confirmed. */
+interface PodUse {
+  askedUs: number;
+  /** The last confirmation that arrived. `acceptedUs` is the last one that the node certainly accepted. */
+  confirmedUs: number;
+  acceptedUs: number;
+  isRefused: boolean;
+}
+
+/** Checks the consent queries of jobs that run on pod data, and the hosts' replies (R6.2-4). */
+export class RunningJobsCheck extends Guarantee {
+  readonly name = 'uses-stopped';
+  override readonly subject = 'pods';
+  readonly promise =
+    'a job that runs on pod data stops if its consent has ended, its pod is gone, or no host has confirmed the consent for one lease; valid consent is never reported as ended';
+  readonly watches = {
+    sent: [INFER, CANCEL, REFUSED, POD_CHECK, POD_CHECKED],
+    handled: [INFERRED, POD_CHECK, POD_CHECKED],
+    ticks: true,
+  } as const;
+  /** The pods of each running job, by job number. */
+  private readonly jobs = new PerBoot(() => new Map<number, PodUse[]>());
+  /** The query that a host is answering. */
+  private query: PodCheck | null = null;
+  private stopped: { readonly event: number; readonly uses: readonly PodUse[] } | null = null;
+
+  override onHandled(world: World, { kind, from, to, originBoot, n, attempt, body }: Envelope): void {
+    if (world.podOwners.pods.length === 0) return;
+    if (kind === POD_CHECK) {
+      this.query = world.machines[from]?.adversary === null ? (body as PodCheck) : null;
+      return;
+    }
+    const machine = world.machines[to];
+    if (originBoot !== machine.node.bootCount) return;
+    const jobs = this.jobs.of(machine);
+    const uses = jobs.get(n);
+    if (uses === undefined) return;
+    if (kind === INFERRED) {
+      this.checkRunning(world, machine, uses);
+      jobs.delete(n);
+      return;
+    }
+    const use = uses.at(attempt);
+    if (use === undefined) return;
+    const isAccepted = isAlive(world, machine, from) && acceptsFrom(world, machine, from);
+    if ((body as PodChecked).refusal !== null) use.isRefused ||= isAccepted;
+    else {
+      use.confirmedUs = world.nowUs;
+      if (isAccepted) use.acceptedUs = world.nowUs;
+    }
+  }
+
+  override onSent(world: World, { kind, from, to, n, attempt, body }: Envelope): void {
+    const { nowUs, events, machines, podOwners } = world;
+    const machine = machines[from];
+    if (podOwners.pods.length === 0 || machine?.adversary !== null) return;
+    const jobs = this.jobs.of(machine);
+    const uses = jobs.get(n);
+    if (kind === POD_CHECKED) this.checkReply(world, machine, body as PodChecked);
+    else if (kind === REFUSED) this.checkTimeout(world, machine, body as Refused);
+    else if (kind === INFER) {
+      const pods = machine.node.compute?.jobs.find(({ number }) => number === n)?.want.pods ?? [];
+      const fresh = { askedUs: nowUs, confirmedUs: nowUs, acceptedUs: nowUs, isRefused: false };
+      if (pods.length > 0)
+        jobs.set(
+          n,
+          pods.map(() => ({ ...fresh })),
+        );
+    } else if (kind === POD_CHECK) {
+      if (uses?.[attempt] !== undefined) uses[attempt].askedUs = nowUs;
+    } else if (to === ACCELERATOR && uses !== undefined) {
+      this.stopped = { event: events, uses };
+      jobs.delete(n);
+    }
+  }
+
+  override onTick(world: World): void {
+    if (world.podOwners.pods.length === 0) return;
+    for (const machine of world.machines)
+      for (const uses of this.jobs.of(machine).values()) this.checkRunning(world, machine, uses);
+  }
+
+  private checkRunning(world: World, machine: Machine, uses: readonly PodUse[]): void {
+    const { nowUs } = world;
+    const [, { podLeaseUs, silenceUs }] = parameterRangesOf(world);
+    const report = (what: string): void =>
+      this.violate(world, `${machine.spec.name} keeps running a job on pod data ${what}`);
+    const knowsHost = podHostsOf(world, machine.cluster).some(({ peer }) => isAlive(world, machine, peer));
+    for (const use of uses) {
+      if (!knowsHost) use.askedUs = nowUs;
+      if (use.isRefused) report('after a host has refused the use');
+      if (healthyForUs(world, machine) <= LATE_US) continue;
+      if (nowUs > use.askedUs + LATE_US) report('without querying the consent');
+      if (nowUs > use.confirmedUs + Math.max(podLeaseUs, silenceUs) + LATE_US)
+        report('although no host has confirmed the consent for a lease');
+    }
+  }
+
+  private checkTimeout(world: World, { spec }: Machine, { detail }: Refused): void {
+    const { stopped } = this;
+    this.stopped = null;
+    if (stopped?.event !== world.events || codeOf(detail) !== 'consent-unconfirmed') return;
+    this.checked++;
+    const [{ podLeaseUs }] = parameterRangesOf(world);
+    if (stopped.uses.every(({ acceptedUs }) => world.nowUs < acceptedUs + podLeaseUs * SURELY_UNEXPIRED))
+      this.violate(world, `${spec.name} stops a job although its consent was confirmed in time`);
+  }
+
+  /** Checks a host's reply against the documents that the owner signed. */
+  private checkReply(world: World, host: Machine, { refusal }: PodChecked): void {
+    const signature = this.query?.permission?.proposal.signature ?? '';
+    const flow = world.consentFlows.flowOf(signature);
+    const round = flow?.rounds.find(({ proposal }) => proposal.signature === signature);
+    if (flow === undefined || round === undefined) return;
+    this.checked++;
+    const { pod, pattern, withdrawAskedUs } = flow;
+    const { wallUs } = world.stepper.clockOf(host);
+    const isExpired = [round.proposal.terms, round.decided, pattern?.terms].some(
+      (signed) => wallUs >= (signed?.untilWallUs ?? Infinity),
+    );
+    const report = (what: string): void => this.violate(world, `${nameOf(pod)}: ${host.spec.name} ${what}`);
+    if (refusal === null) {
+      const isDeleted = !host.platter.hasRotten && (policiesOn(host, pod.id)?.deletion ?? null) !== null;
+      const isGone = isDeleted || pod.policies.every(({ document }) => wallUs >= endOf(document));
+      if (isExpired || isGone || storesWithdrawal(host, flow, signature))
+        report('confirms a running job’s consent after it has ended');
+      return;
+    }
+    const isWithdrawn = withdrawAskedUs < Infinity || round.veto !== null || pod.revokedTo > 0;
+    if (!isExpired && !isWithdrawn && pod.deletedUs === Infinity && !mayBeExpired(world, pod))
+      report('refuses a running job whose consent is valid');
+  }
+}

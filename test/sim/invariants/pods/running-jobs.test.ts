@@ -1,0 +1,80 @@
+import { expect } from 'chai';
+import * as kinds from '../../../../core/schema/kinds.ts';
+import { withPodUsers } from '../../support/pod-scenario.ts';
+import { Envelope } from '../../../../core/kernel/envelope.ts';
+import { ACCELERATOR } from '../../../../core/kernel/peers.ts';
+import { Lineage } from '../../../../sim/checks/lineage.ts';
+import { unconfirmedWithdrawals } from '../../../../sim/checks/unmet-pods.ts';
+import { simulate } from '../../../../sim/explore/simulate.ts';
+import { RevocationDelayCheck } from '../../../../sim/invariants/pods/access/revocation-delay.ts';
+import { RunningJobsCheck } from '../../../../sim/invariants/pods/access/running-jobs.ts';
+import { DAY_US } from '../../../../sim/invariants/support/constants.ts';
+import type { ConsentFlow } from '../../../../sim/people/consent-flow.ts';
+import type { World } from '../../../../sim/world/world.ts';
+
+const [HOST, WORKER] = [1, 6];
+const say = (kind: number, from: number, to: number, body: object = {}): Envelope =>
+  Object.assign(new Envelope(), { kind, from, to, body, originBoot: 1, n: 3 });
+
+describe('invariants for jobs that use pods', () => {
+  let world: World;
+  let flow: ConsentFlow;
+  beforeEach(() => {
+    ({ world } = simulate(withPodUsers({}, { durationUs: 45_000_000 })));
+    flow = world.consentFlows.all.find(({ permission }) => permission !== null)!;
+  });
+
+  it('uses-stopped detects a job that continues after a refusal or without confirmations', () => {
+    world.machines[WORKER].node.compute = { jobs: [{ number: 3, want: { pods: [{}] } }] } as never;
+    const run = (forUs: number, refusal: object | null, isStopped = false): string => {
+      const invariant = new RunningJobsCheck(new Lineage());
+      invariant.onSent(world, say(kinds.INFER, WORKER, ACCELERATOR));
+      invariant.onHandled(world, say(kinds.POD_CHECKED, HOST, WORKER, { refusal }));
+      if (isStopped) invariant.onSent(world, say(kinds.CANCEL, WORKER, ACCELERATOR));
+      world.nowUs += forUs;
+      invariant.onTick(world);
+      return invariant.breaches.map(({ what }) => what).join();
+    };
+    expect([run(1_000_000, null), run(0, {}, true)]).to.deep.equal(['', '']);
+    expect(run(0, {})).to.include('after a host has refused');
+    expect(run(20_000_000, null)).to.match(/without querying.*no host has confirmed/);
+  });
+
+  it('uses-stopped detects a host that refuses valid consent or confirms expired consent', () => {
+    const reply = (refusal: object | null): number => {
+      const invariant = new RunningJobsCheck(new Lineage());
+      invariant.onHandled(world, say(kinds.POD_CHECK, WORKER, HOST, { permission: flow.permission }));
+      invariant.onSent(world, say(kinds.POD_CHECKED, HOST, WORKER, { refusal }));
+      return invariant.violated;
+    };
+    expect([reply(null), reply({})]).to.deep.equal([0, 1]);
+    world.nowUs += 2 * DAY_US;
+    expect([reply(null), reply({})]).to.deep.equal([1, 0]);
+  });
+
+  it('uses-awaited detects a withdrawal confirmed while data from another host is still usable', () => {
+    const { pod, permission } = flow;
+    const invariant = new RevocationDelayCheck(new Lineage());
+    invariant.onSent(world, say(kinds.POD_READ, WORKER, HOST, { use: 1, permission }));
+    invariant.onSent(
+      world,
+      say(kinds.POD_FOUND, HOST, WORKER, { policy: pod.policies[0].document, leftUs: 5_000_000 }),
+    );
+    flow.withdrawn = ['this consent'];
+    const withdraw = (target: string): number => {
+      invariant.onHandled(
+        world,
+        say(kinds.POD_CONSENT, 0, 2, { told: { withdrawals: [{ target }], matters: [] } }),
+      );
+      invariant.onSent(world, say(kinds.POD_CONSENTED, 2, 0, { pod: pod.id }));
+      return invariant.violated;
+    };
+    expect(['another consent', 'this consent'].map(withdraw)).to.deep.equal([0, 1]);
+  });
+
+  it('the recovery check reports a withdrawal that is not confirmed', () => {
+    expect(unconfirmedWithdrawals(world, world.machines)).to.deep.equal([]);
+    flow.withdrawAskedUs = world.nowUs;
+    expect(unconfirmedWithdrawals(world, world.machines)).to.have.length(1);
+  });
+});
