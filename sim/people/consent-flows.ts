@@ -214,6 +214,8 @@ export class ConsentFlows implements Actor {
       const { region } = scenario.clusters[podOwners.clusterOf(pod.owner)];
       const proposal = signProposal(identities, {
         ...wanted,
+        // In half of the advance authorisations, only the authorisation limits the number of uses.
+        uses: authorisationOf(flow) !== EXPLICIT && flow.index % 2 === 0 ? 0 : wanted.uses,
         proposer,
         round,
         pods: [pod.id],

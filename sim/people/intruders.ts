@@ -11,11 +11,16 @@ import {
   type Permission,
   type Proposed,
   EXPLICIT,
+  type Lock,
+  type ConsentReply,
+  MAX_CONSENT_US,
+  EMPTY_CONSENT_LOG,
+  WITHDRAW_ALL,
 } from '../../core/schema/consent-documents.ts';
-import { podIdOf } from '../../core/schema/pod-documents.ts';
+import { podIdOf, policyHash, deletionHash } from '../../core/schema/pod-documents.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { World } from '../world/world.ts';
-import type { OwnedPod } from './owned-pod.ts';
+import type { OwnedPod, PodRequest } from './owned-pod.ts';
 import {
   permit,
   signPattern,
@@ -23,8 +28,13 @@ import {
   signConsentReply,
   type UniversalSigner,
   consentTo,
+  signWithdrawal,
 } from './signed-consent.ts';
 import type { Plan, ProposedPlan } from '../../core/schema/agent-plan.ts';
+import type { PodWrite } from '../../core/schema/pod-records.ts';
+import { POD_WRITE, POD_CONSENT, POD_RULE, POD_DELETE } from '../../core/schema/kinds.ts';
+import { SECOND_US } from '../../core/kernel/time.ts';
+import { CONSENT_FLOW_BOOT } from './consent-requests.ts';
 
 /** Invalid permissions for reading a pod (R6.2-4). Each has one defect, so a pod host that omits any check accepts one of them. */
 
@@ -32,6 +42,7 @@ import type { Plan, ProposedPlan } from '../../core/schema/agent-plan.ts';
 const LONG_US = 100_000_000;
 /** Wire values of a rejection at the first and second lock. */
 const [NOT_UNDERSTOOD, REJECTED] = [2, 3];
+const [DEFERRED, CHANGE_REQUESTED] = [1, 2];
 
 type Forgery = (at: Scene) => Permission | null;
 
@@ -41,6 +52,7 @@ interface Scene {
   readonly pod: OwnedPod;
   readonly reader: Peer;
   readonly wallUs: number;
+  readonly emergencyUs: number;
   readonly terms: Proposed;
 }
 
@@ -95,6 +107,33 @@ function rejected({ notary, pod, wallUs }: Scene, permission: Permission): Permi
   } as Permission;
 }
 
+/** A valid emergency authorisation with the reader as delegate, except for a change to the reply at one lock. */
+const inEmergency =
+  (changed: Lock, change: (scene: Scene) => Partial<ConsentReply>): Forgery =>
+  (scene) => {
+    const { notary, pod, reader, wallUs, emergencyUs } = scene;
+    const permission = under(() => ({ authorisation: EMERGENCY, delegate: reader }))(scene)!;
+    const reply = (lock: Lock): ConsentReply =>
+      signConsentReply(notary, lock, pod.id, permission.proposal, reader, {
+        authorisation: EMERGENCY,
+        wallUs,
+        untilWallUs: wallUs + emergencyUs,
+        ...(lock === changed ? change(scene) : {}),
+      });
+    return { ...permission, understood: reply(FIRST_LOCK), decided: reply(SECOND_LOCK) } as Permission;
+  };
+
+/** The owner's explicit consent, except for a change to the decision. */
+const decidedWith =
+  (change: (scene: Scene) => Partial<ConsentReply>): Forgery =>
+  (scene) => {
+    const { notary, pod, wallUs } = scene;
+    const permission = forOther(() => ({}))(scene)!;
+    const { by = pod.owner, ...said } = { wallUs, version: pod.revokedTo + 1, ...change(scene) };
+    const decided = signConsentReply(notary, SECOND_LOCK, pod.id, permission.proposal, by, said);
+    return { ...permission, decided } as Permission;
+  };
+
 const FORGERIES: readonly Forgery[] = [
   () => null,
   forOther(({ notary, pod }) => ({ pods: [podIdOf(notary, pod.owner, pod.number + 1)] })),
@@ -114,13 +153,7 @@ const FORGERIES: readonly Forgery[] = [
   // Only one of the two locks is open.
   (scene) => ({ ...forOther(() => ({}))(scene)!, understood: null }),
   (scene) => ({ ...forOther(() => ({}))(scene)!, decided: null }),
-  (scene) => {
-    const { notary, pod, wallUs } = scene;
-    const permission = forOther(() => ({}))(scene)!;
-    const said = { said: REJECTED, wallUs, version: pod.revokedTo + 1 };
-    const decided = signConsentReply(notary, SECOND_LOCK, pod.id, permission.proposal, pod.owner, said);
-    return { ...permission, decided } as Permission;
-  },
+  decidedWith(() => ({ said: REJECTED })),
   under(() => ({ purpose: 'sale' })),
   under(() => ({ use: COMPUTE_USE })),
   under(({ pod }) => ({ proposer: pod.owner })),
@@ -153,6 +186,19 @@ const FORGERIES: readonly Forgery[] = [
     ({ reader }) => ({ authorisation: EMERGENCY, delegate: reader }),
     ({ reader }) => reader,
   ),
+  inEmergency(FIRST_LOCK, () => ({ said: NOT_UNDERSTOOD })),
+  inEmergency(SECOND_LOCK, () => ({ said: REJECTED })),
+  inEmergency(SECOND_LOCK, () => ({ authorisation: DELEGATED })),
+  inEmergency(SECOND_LOCK, ({ wallUs }) => ({ wallUs: wallUs + LONG_US })),
+  decidedWith(() => ({ said: DEFERRED })),
+  decidedWith(() => ({ said: CHANGE_REQUESTED })),
+  decidedWith(({ reader }) => ({ by: reader })),
+  // Consent that is older than any consent may be.
+  decidedWith(({ wallUs }) => ({ wallUs: wallUs - MAX_CONSENT_US - LONG_US })),
+  under(({ wallUs }) => ({ wallUs: wallUs - MAX_CONSENT_US - LONG_US })),
+  under(({ reader }) => ({ owner: reader })),
+  forOther(() => ({ plan: 'a model' })),
+  forOther(() => ({ use: COMPUTE_USE })),
 ];
 
 /** Returns an invalid permission. Successive request numbers `n` cycle through all the forgeries. */
@@ -181,7 +227,44 @@ export function forge(
     uses: 0,
     answer: '',
   };
-  return FORGERIES[n % FORGERIES.length]({ notary: identities, pod, reader, wallUs, terms });
+  // A short run has few requests per person, so the seed decides where the cycle starts.
+  const forgery = FORGERIES[(n + (scenario.seed % FORGERIES.length) * 11) % FORGERIES.length];
+  return forgery({ notary: identities, pod, reader, wallUs, emergencyUs, terms });
+}
+
+/** Keeps the request numbers of forged changes apart from those of consent requests, so that the replies are ignored. */
+const FORGED_FROM = 1_000_000;
+
+/**
+ * Accompanies an intruder's read with a change that only the owner may make. The intruder either sends it in its own
+ * name, or uses the owner's connection without the owner's signing key.
+ */
+export function sendForgedChange(world: World, { pod, person, index }: PodRequest): void {
+  const { identities, client, podOwners, nowUs } = world;
+  const { owner, number, id } = pod;
+  const write = pod.requests.findLast(({ act }) => act === 'write')?.body as PodWrite | undefined;
+  if (write === undefined || person === owner) return;
+  const wallUs = WALL_EPOCH_US + nowUs;
+  const terms = { ...write.policy.terms, version: pod.policies.length + 1 };
+  const policy = { terms, signature: identities.mint(person, policyHash(identities, terms)) };
+  const deletion = {
+    owner,
+    number,
+    signature: identities.mint(person, deletionHash(identities, owner, number)),
+  };
+  const withdrawals = [signWithdrawal(identities, person, id, WITHDRAW_ALL, wallUs)];
+  const taken = write.context.map((dot) => ({ ...dot, n: FORGED_FROM }));
+  const changes: readonly (readonly [sender: Peer, kind: number, body: object])[] = [
+    [person, POD_WRITE, write],
+    [person, POD_CONSENT, { owner, number, told: EMPTY_CONSENT_LOG, taken }],
+    [owner, POD_CONSENT, { owner, number, told: { ...EMPTY_CONSENT_LOG, withdrawals }, taken: [] }],
+    [owner, POD_RULE, { policy }],
+    [owner, POD_DELETE, { deletion, circle: [] }],
+  ];
+  const [sender, kind, body] = changes[index % changes.length];
+  const gateway = client.gatewayOf(sender, podOwners.clusterOf(owner), 0);
+  const time = { timeLeftUs: 2 * SECOND_US, notAfterWallUs: wallUs + 2 * SECOND_US };
+  client.sendTo(gateway, sender, kind, FORGED_FROM + index, { ...body, ...time }, 0, CONSENT_FLOW_BOOT);
 }
 
 /** Returns an invalid consent for an agent, chosen by the random `word`: none, one lock only, or consent to a smaller plan. */

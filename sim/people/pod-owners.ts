@@ -47,6 +47,7 @@ import type { ResolvedConsent, ResolvedPods } from '../scenario/pods/resolved-po
 import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
 import type { Population } from './population.ts';
 import type { World } from '../world/world.ts';
+import { sendForgedChange } from './intruders.ts';
 
 /** The retry interval, the grace period after a deadline, and the delay before following up on an unfinished operation. */
 const RETRY_US = 3_000_000;
@@ -331,6 +332,7 @@ export class PodOwners implements Population {
     pod.open = request;
     this.open++;
     this.say(request);
+    if (!isConsented) sendForgedChange(this.world, request);
     this.scheduleLook(request, RETRY_US);
     if (
       act === 'read' &&

@@ -27,6 +27,7 @@ import { drawDemotions, drawMissedRuling } from './membership/demotions.ts';
 import type { BoundedSchedule } from './base/bounds.ts';
 import { drawUntil, uses, type Profile } from './profiles.ts';
 import type { Storm } from './storm.ts';
+import { drawLongJobs, drawFewSlots } from './pods/long-operations.ts';
 
 /** The request load of a seed that concentrates on a feature that needs no requests. */
 const IDLE = { meanGapUs: 4_000_000, deadlineUs: 10_000_000 };
@@ -48,6 +49,8 @@ export function addPodEpisodes(
     drawRequiredRegions(scenario, window, seed),
     drawTargetedPodFaults(scenario, seed),
     drawPodAbsences(scenario, seed),
+    drawLongJobs(scenario, window, seed),
+    drawFewSlots(scenario, seed),
   ].filter((episode) => schedule.add(episode));
   schedule.add({ faults: drawHostFailures(scenario, window, seed) });
   return Object.assign({}, ...kept.map(({ parameters }) => parameters)) as Partial<Parameters>;

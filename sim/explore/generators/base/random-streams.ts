@@ -18,6 +18,8 @@ export const STREAM_KEYS = {
   agentBudgets: 615,
   takings: 616,
   agentResults: 617,
+  longJobs: 618,
+  podSlots: 619,
   podAbsences: 631,
   hostRemovals: 632,
   deciding: 602,

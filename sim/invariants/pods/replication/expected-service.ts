@@ -141,7 +141,7 @@ function isReadDue(world: World, errand: PodOperation, policy: OwnedPolicy, up: 
   const isTakenBack = flow.withdrawAskedUs < Infinity || flow.rounds.some(({ veto }) => veto !== null);
   if (!isAfter || isTakenBack || WALL_EPOCH_US + world.nowUs + CLOCKS_APART_US / 2 >= endsWallUs)
     return false;
-  return proposal.terms.uses === 0 || isFirstUse(world, pod, proposal.terms.proposer, up);
+  return flow.wanted.uses === 0 || isFirstUse(world, pod, proposal.terms.proposer, up);
 }
 
 /**
