@@ -138,8 +138,11 @@ export function onConfirmation(
   out: Outbox,
 ): void {
   const { version, isDeleted, seq, inUseUs } = body as PodMetadataAck;
+  const inUseUntilUs = now.monoUs + Math.ceil((inUseUs * 1_001) / 1_000);
   if (isDeleted && entry.law.deletion !== null && !entry.confirmed.includes(peer)) {
     entry.confirmed.push(peer);
+    // A repeated deletion request reuses this confirmation, so it must wait for the same readers.
+    entry.inUseUntilUs = Math.max(entry.inUseUntilUs, inUseUntilUs);
     const missing = missingOf(pods, entry, node.self);
     const isAwaited = pods.works.entries().some(({ pod, what }) => pod === entry.pod && what === DELETING);
     if (isAwaited && missing.length > 0) notePending(node, pods, entry, missing, out);
@@ -152,10 +155,7 @@ export function onConfirmation(
       (operation.what === CONSENTING && originBoot === node.bootCount && seq >= operation.lawVersion);
     if (isHeard && !operation.heard.includes(peer)) {
       operation.heard.push(peer);
-      operation.inUseUntilUs = Math.max(
-        operation.inUseUntilUs,
-        now.monoUs + Math.ceil((inUseUs * 1_001) / 1_000),
-      );
+      operation.inUseUntilUs = Math.max(operation.inUseUntilUs, inUseUntilUs);
     }
     finishMetadata(node, pods, operation, entry, now, out);
   }
