@@ -21,6 +21,7 @@ export const ASSERTED_INVARIANTS = {
     'the anti-entropy checksum covers the whole model catalog, and bridges send other clusters only exported models',
   'owners-advised':
     'a gateway skips pod hosts that time out, tries all others, and returns a host’s real error rather than a redirect',
+  'primaries-found': 'a pod host redirects a write only to a host that it considers alive',
   'pulls-proceed':
     'a node downloads a few chunks at a time, switches holder on timeout, and does not count a chunk that its disk rejected',
   'services-timed': 'each finished job moves a node’s service time towards that job’s duration',

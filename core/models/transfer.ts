@@ -271,6 +271,11 @@ function lookForHolders(node: Node, host: ModelHost, pull: Pull, now: Now, out: 
   ask(bridges, !isBridge);
   check?.(
     'pulls-proceed',
+    pull.tries === 1 || liveMembersOf(node, 'bridge').every((peer) => [...others, ...bridges].includes(peer)),
+    'a repeated search for holders omits a bridge',
+  );
+  check?.(
+    'pulls-proceed',
     pull.restUntilUs <= now.monoUs + node.config.parameters.pullWaitMostUs,
     'the search for holders backs off for too long',
   );

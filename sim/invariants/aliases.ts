@@ -3,7 +3,6 @@ import type { CheckedName } from './all.ts';
 /** Maps each released name that has no check of its own to the invariant that covers it, in alphabetical order. */
 export const INVARIANT_ALIASES = {
   'pods-known': 'pods-confirmed',
-  'primaries-found': 'pods-served',
 } as const satisfies Record<string, CheckedName>;
 
 /** Returns the name of the invariant that checks the named property. */

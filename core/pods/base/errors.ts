@@ -16,6 +16,7 @@ import {
 import { eligibleHosts, isAlive, canBeSecondReplica, mayHold, mayBePrimary, ownPlace } from './placement.ts';
 import type { PodHost } from './state.ts';
 import { because, type Reason } from '../../wording/reason.ts';
+import { check } from '../../kernel/check.ts';
 
 export interface Fault {
   readonly code: ErrorCode;
@@ -66,6 +67,11 @@ export function findPrimaryFault(
     return fault(NO_CAPABLE_NODE, because('primary-trust', own.level));
   const places = eligibleHosts(node, pods.peerHosts, now, pod, rule);
   const first = places.find(({ peer }) => isAlive(node, peer));
+  check?.(
+    'primaries-found',
+    first !== undefined && isAlive(node, first.peer),
+    'the chosen primary is not alive',
+  );
   if (first !== undefined && first.peer !== node.self)
     return fault(NO_CAPABLE_NODE, because('other-primary'));
   const hasSecond = places.some(

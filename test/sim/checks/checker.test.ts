@@ -62,6 +62,7 @@ const IDLE = [
   'pods-confirmed',
   'leases-held',
   'refusals-definite',
+  'primaries-found',
   'uses-stopped',
   'owners-advised',
   'pods-served',

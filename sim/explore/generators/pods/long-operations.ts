@@ -33,7 +33,7 @@ export function drawLongJobs(
   return {
     faults: [
       { kind: 'slowAccelerator', atUs, untilUs, nodes, toPpm: (3 + draw(12)) * 10_000 },
-      ...(draw(1) === 0 ? [{ kind: 'cut' as const, atUs: laterUs(), untilUs, ...links }] : []),
+      ...(draw(1) === 0 ? [{ kind: 'cut' as const, atUs, untilUs, ...links }] : []),
     ],
     orders: podsOf(scenario)
       .filter((pod) => pod.cluster === cluster && draw(1) === 0)
