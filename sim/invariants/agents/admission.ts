@@ -4,7 +4,7 @@ import type { OwnedAgent } from '../../people/owned-agent.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { keyOf, recordOn } from './plan-execution.ts';
-import { mayBeShut } from './status-reports.ts';
+import { mayHaveEnded } from './status-reports.ts';
 import { isHonest, SECOND_US } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered, labelOf } from '../support/invariant.ts';
 import {
@@ -57,7 +57,7 @@ export class AgentAdmissionCheck extends InternalCheck {
     const { code } = body as Refused;
     const { wallUs } = world.stepper.clockOf(host);
     const isDoubtful =
-      (code === CONSENT_REQUIRED && agent.consentFlows.some((flow) => mayBeShut(flow, wallUs))) ||
+      (code === CONSENT_REQUIRED && agent.consentFlows.some((flow) => mayHaveEnded(flow, wallUs))) ||
       (code === NO_CAPABLE_NODE && host.node.models !== null);
     const isOfHost = code <= DEADLINE_EXCEEDED || code === CONSENT_REQUIRED;
     if (isOfHost && !isDoubtful && !causes.includes(code))

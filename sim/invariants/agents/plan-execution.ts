@@ -14,7 +14,7 @@ const UNUSED_US = 1_000_000;
 const AGENT = 'agent/';
 
 /** An agent's remaining time budget, measured on the host's monotonic clock within one boot. */
-interface Left {
+interface TimeBudget {
   life: number;
   atUs: number;
   leftUs: number;
@@ -30,7 +30,7 @@ export class AgentPlanExecutionCheck extends Guarantee {
     'an agent runs the steps of its plan in order, on one host, within its token and time budgets, and is never started twice';
   readonly watches = { sent: [RUN, INFER, STORE] } as const;
   /** Keyed by host and agent. */
-  private readonly left = new Map<string, Left>();
+  private readonly left = new Map<string, TimeBudget>();
   /** Number of runs, keyed by host, boot, agent and step. */
   private readonly runs = new Map<string, number>();
 
@@ -171,7 +171,7 @@ export class AgentPlanExecutionCheck extends Guarantee {
   }
 
   /** After a restart, the budget resumes from the first moment at which the agent is observed. */
-  private leftOf({ index, lives }: Machine, key: string, { leftUs }: AgentRecord, atUs: number): Left {
+  private leftOf({ index, lives }: Machine, key: string, { leftUs }: AgentRecord, atUs: number): TimeBudget {
     const name = `${index} ${key}`;
     let left = this.left.get(name);
     if (left?.life !== lives) this.left.set(name, (left = { life: lives, atUs, leftUs, untilUs: 0 }));

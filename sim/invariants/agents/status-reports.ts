@@ -144,7 +144,7 @@ export class AgentStatusReportsCheck extends InternalCheck {
     }
     if (told.spentTokens !== kept.spentTokens)
       say(`the agent has spent ${told.spentTokens} tokens (its disk says ${kept.spentTokens})`);
-    const wrong = findCauseless(world, machine, agent, told, this.asked.get(agent.index));
+    const wrong = findUnjustifiedState(world, machine, agent, told, this.asked.get(agent.index));
     if (wrong !== null) say(wrong);
   }
 }
@@ -156,7 +156,7 @@ function isUnheard(world: World, machine: Machine, { owner, ownerBoot, n }: Agen
 }
 
 /** Returns true if the pod owner's consent may have been withdrawn, vetoed or limited, or may have expired. */
-export function mayBeShut(
+export function mayHaveEnded(
   { withdrawAskedUs, rounds, pattern, wanted }: ConsentFlow,
   wallUs: number,
 ): boolean {
@@ -170,7 +170,7 @@ export function mayBeShut(
 }
 
 /** Returns a description of the agent's reported final state if that state has no valid cause, or else null. */
-function findCauseless(
+function findUnjustifiedState(
   world: World,
   machine: Machine,
   { consentFlows, plan: { plan, consent } }: OwnedAgent,
@@ -185,7 +185,7 @@ function findCauseless(
       return asked.isStopped ? null : 'the owner stopped the agent';
     case REVOKED: {
       const isOver = wallUs >= Math.min(consent?.untilWallUs ?? 0, plan.untilWallUs);
-      const isShut = consentFlows.some((flow) => mayBeShut(flow, wallUs));
+      const isShut = consentFlows.some((flow) => mayHaveEnded(flow, wallUs));
       if (code === CONSENT_REQUIRED && (isOver || isShut)) return null;
       return asked.isRevoked ? null : 'consent for the agent was withdrawn';
     }

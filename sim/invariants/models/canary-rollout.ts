@@ -36,7 +36,7 @@ import {
   isCompleteAt,
   isWithdrawnAt,
   labelOfVersion,
-  LOOKED_US,
+  REVIEW_US,
   mayRun,
   memoryFor,
   modelsOf,
@@ -60,7 +60,7 @@ interface Poll {
 }
 
 /** A node's rollout activity since it started. */
-class Trying {
+class RolloutActivity {
   /** Keyed by the version to be tried. */
   readonly polls = new Map<string, Poll>();
   /** Until when other nodes rely on this node's copy, by version. */
@@ -74,7 +74,7 @@ class Trying {
   /** Trial verdicts that the node must publish, by version. */
   readonly verdicts = new Map<string, boolean>();
   readonly trials = new Trials();
-  readonly spells = new ConditionTimers();
+  readonly timers = new ConditionTimers();
 }
 
 /** Checks rollouts against the nodes' messages and disk writes (R7.2-1, R7.2-2). */
@@ -88,12 +88,12 @@ export class CanaryRolloutCheck extends InternalCheck {
     sent: [CANARY, FIND_CANARY, FIND_HOLDERS, HOLDER, INFER, SIGN, STORE],
     ticks: true,
   } as const;
-  private readonly trying = new PerBoot(() => new Trying());
+  private readonly activity = new PerBoot(() => new RolloutActivity());
 
   override onHandled(world: World, { kind, from, to, originBoot, n, body }: Envelope): void {
     const machine = world.machines[to];
     if (modelsOf(machine) === null) return;
-    const { trials, ordered, polls } = this.trying.of(machine);
+    const { trials, ordered, polls } = this.activity.of(machine);
     if (kind === MODEL) {
       const { order, model } = body as ModelOrder;
       if (order === UPDATE) ordered.add(model);
@@ -113,30 +113,30 @@ export class CanaryRolloutCheck extends InternalCheck {
     const machine = world.machines[from];
     const models = modelsOf(machine);
     if (models === null) return;
-    const trying = this.trying.of(machine);
+    const activity = this.activity.of(machine);
     const { nowUs } = world;
-    if (kind === STORE) this.checkStore(world, machine, trying, body as Store);
-    else if (kind === INFER) this.checkRun(world, machine, trying, body as Infer);
+    if (kind === STORE) this.checkStore(world, machine, activity, body as Store);
+    else if (kind === INFER) this.checkRun(world, machine, activity, body as Infer);
     else if (kind === SIGN) {
-      if (models.signing?.n === n) this.checkVerdict(world, machine, trying, models.signing.terms);
+      if (models.signing?.n === n) this.checkVerdict(world, machine, activity, models.signing.terms);
     } else if (kind === HOLDER) {
       const { id, keeps } = body as Holder;
-      if (keeps) trying.promised.set(id, nowUs + machine.node.config.parameters.keepCopyUs * 0.99);
-    } else if (kind === CANARY) this.checkWill(world, machine, body as Canary);
+      if (keeps) activity.promised.set(id, nowUs + machine.node.config.parameters.keepCopyUs * 0.99);
+    } else if (kind === CANARY) this.checkCanaryReply(world, machine, body as Canary);
     else if (kind === FIND_HOLDERS) {
       const { id, isToPass } = body as FindHolders;
-      if (isToPass) trying.sought.add(id);
+      if (isToPass) activity.sought.add(id);
     } else {
       const { id } = body as FindCanary;
-      const before = trying.polls.get(id);
+      const before = activity.polls.get(id);
       if (before?.lastUs === nowUs) return;
       const isAgain = before !== undefined && nowUs - before.lastUs < AGAIN_US;
-      trying.polls.set(id, { atUs: isAgain ? before.atUs : nowUs, lastUs: nowUs, ahead: new Set() });
+      activity.polls.set(id, { atUs: isAgain ? before.atUs : nowUs, lastUs: nowUs, ahead: new Set() });
     }
   }
 
   /** Checks a node's reply to a canary poll. A false yes makes other nodes wait needlessly, and a false no causes two canaries. */
-  private checkWill(world: World, machine: Machine, { model, id, isWilling }: Canary): void {
+  private checkCanaryReply(world: World, machine: Machine, { model, id, isWilling }: Canary): void {
     const { currents, registry, signing } = machine.node.models!;
     const { id: running = '', isTrial = false } = currents.get(model) ?? {};
     const entry = registry.entries.get(id);
@@ -156,7 +156,12 @@ export class CanaryRolloutCheck extends InternalCheck {
   }
 
   /** The previous version serves while the new one is loading. */
-  private checkRun(world: World, machine: Machine, { currents }: Trying, { model, version }: Infer): void {
+  private checkRun(
+    world: World,
+    machine: Machine,
+    { currents }: RolloutActivity,
+    { model, version }: Infer,
+  ): void {
     const current = currents.get(model);
     if (version === '' || current === undefined) return;
     this.checked++;
@@ -170,7 +175,7 @@ export class CanaryRolloutCheck extends InternalCheck {
   private checkVerdict(
     world: World,
     machine: Machine,
-    { currents, trials, verdicts }: Trying,
+    { currents, trials, verdicts }: RolloutActivity,
     { id, isGood }: { readonly id: string; readonly isGood: boolean },
   ): void {
     this.checked++;
@@ -184,22 +189,22 @@ export class CanaryRolloutCheck extends InternalCheck {
       );
   }
 
-  private checkStore(world: World, machine: Machine, trying: Trying, { writes }: Store): void {
+  private checkStore(world: World, machine: Machine, activity: RolloutActivity, { writes }: Store): void {
     for (const { record } of writes) {
       const { verdict = null, current = null } = record?.model ?? {};
       if (verdict !== null && verdict.isGood && isKnownBad(machine, verdict.id))
         this.violate(world, `${machine.spec.name} records a version as good that was found bad`);
       if (current === null) continue;
-      const before = trying.currents.get(current.name);
-      trying.currents.set(current.name, current);
+      const before = activity.currents.get(current.name);
+      activity.currents.set(current.name, current);
       this.checked++;
       if (before === undefined) continue;
       const isForward =
         current.id !== '' && current.id !== before.id && (current.previous !== '' || before.id === '');
-      if (isForward) trying.trials.begin(world.nowUs, current.id);
+      if (isForward) activity.trials.begin(world.nowUs, current.id);
       const fault = isForward
-        ? findUndue(world, machine, trying, before.previous, current)
-        : findGivenUp(world, machine, trying, before, current);
+        ? findWrongAdoption(world, machine, activity, before.previous, current)
+        : findWrongDrop(world, machine, activity, before, current);
       if (fault !== null) this.violate(world, `${machine.spec.name} ${fault}`);
     }
   }
@@ -209,26 +214,26 @@ export class CanaryRolloutCheck extends InternalCheck {
     for (const machine of world.machines) {
       const models = modelsOf(machine);
       if (models === null) continue;
-      const trying = this.trying.of(machine);
+      const activity = this.activity.of(machine);
       // A node that knows no other compute nodes cannot search for holders, so starting a download counts as its
       // search.
       if (models.pull !== null && liveMembersOf(world, machine, 'compute').length === 0)
-        trying.sought.add(models.pull.id);
-      const isAtEase = healthyForUs(world, machine) > 0;
+        activity.sought.add(models.pull.id);
+      const isHealthy = healthyForUs(world, machine) > 0;
       for (const [name, { id, previous, isTrial, isWanted }] of models.currents) {
-        trying.currents.set(name, { id, previous, isTrial, isWanted });
-        const fault = isAtEase ? findDelay(world, machine, trying, name) : '';
-        if (trying.spells.lastUs(world, name, fault) >= LOOKED_US)
+        activity.currents.set(name, { id, previous, isTrial, isWanted });
+        const fault = isHealthy ? findDelay(world, machine, activity, name) : '';
+        if (activity.timers.lastUs(world, name, fault) >= REVIEW_US)
           this.violate(world, `${machine.spec.name} ${fault}`);
       }
-      for (const [id, isGood] of models.signing === null ? trying.verdicts : []) {
+      for (const [id, isGood] of models.signing === null ? activity.verdicts : []) {
         const known = isGoodAt(machine, id);
         if (known === undefined || (known && !isGood))
           this.violate(
             world,
             `${machine.spec.name} has tried ${labelOfVersion(world, id)} but forgets its verdict`,
           );
-        trying.verdicts.delete(id);
+        activity.verdicts.delete(id);
       }
     }
   }
@@ -240,10 +245,10 @@ function isKnownBad({ platter }: Machine, id: string): boolean {
 }
 
 /** Explains why a node must not adopt a version in this way, or returns null. `kept` is its former fallback version. */
-function findUndue(
+function findWrongAdoption(
   world: World,
   machine: Machine,
-  { polls, ordered, sought }: Trying,
+  { polls, ordered, sought }: RolloutActivity,
   kept: string,
   { name, id, previous, isTrial }: CurrentRecord,
 ): string | null {
@@ -270,10 +275,10 @@ function findUndue(
 }
 
 /** Explains why a node must not drop a version or end its trial, or returns null. */
-function findGivenUp(
+function findWrongDrop(
   world: World,
   machine: Machine,
-  { promised, verdicts }: Trying,
+  { promised, verdicts }: RolloutActivity,
   before: Omit<CurrentRecord, 'name'>,
   { name, id, isTrial, isWanted }: CurrentRecord,
 ): string | null {
@@ -299,11 +304,16 @@ function findGivenUp(
 }
 
 /** Describes what a node is needlessly delaying, or returns ''. */
-function findDelay(world: World, machine: Machine, { trials, polls, spells }: Trying, name: string): string {
+function findDelay(
+  world: World,
+  machine: Machine,
+  { trials, polls, timers }: RolloutActivity,
+  name: string,
+): string {
   const current = machine.node.models!.currents.get(name)!;
   const { id, isTrial, isOvertaken, pollFor } = current;
   const isRunning = isTrial && isLoadedAt(machine, id);
-  const triedUs = spells.lastUs(world, `${name} tried`, isRunning ? id : '');
+  const triedUs = timers.lastUs(world, `${name} tried`, isRunning ? id : '');
   if (isRunning && (triedUs > machine.node.config.parameters.trialUs || trials.isClear(machine, current)))
     return `does not publish its verdict on ${labelOfVersion(world, id)}`;
   const isWaiting =

@@ -59,7 +59,7 @@ export class CatalogPersistenceCheck extends InternalCheck {
   }
 
   /** A node that tries a version must keep the previous one for rollback. */
-  private checkWayBack(world: World, { node, spec }: Machine): void {
+  private checkRollbackCopy(world: World, { node, spec }: Machine): void {
     const { currents, held } = node.models!;
     for (const [name, { isTrial, previous }] of currents)
       if (isTrial && previous !== '' && held.get(previous)?.isWhole !== true)
@@ -75,7 +75,7 @@ export class CatalogPersistenceCheck extends InternalCheck {
       // Writes that failed on a full disk are not retried.
       if (hadFullDisk(world, spec.name)) continue;
       this.checked++;
-      this.checkWayBack(world, machine);
+      this.checkRollbackCopy(world, machine);
       const lost = findLost(machine);
       if (lost === null || this.told.has(machine)) continue;
       this.told.add(machine);

@@ -6,12 +6,12 @@ import type { World } from '../../world/world.ts';
 import { healthyForUs, acceptsFrom, ownPeerOf, parameterRangesOf } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered } from '../support/invariant.ts';
 import { bordersOf, isExportedBy, type Border } from '../federation/session-terms.ts';
-import { isCompleteAt, labelOfVersion, LOOKED_US, mayHold, maySeed, modelsOf } from './expected-versions.ts';
+import { isCompleteAt, labelOfVersion, REVIEW_US, mayHold, maySeed, modelsOf } from './expected-versions.ts';
 import { PerBoot, ConditionTimers } from '../support/per-boot.ts';
 import { hasRoomFor } from './disk-space.ts';
 
 /** A bridge's pending fetch of a version: its last request, its last request from home, and the local nodes that wait. */
-interface Wish {
+interface RelayRequest {
   atUs: number;
   ownUs: number;
   readonly waiting: Set<number>;
@@ -24,12 +24,12 @@ export class ChunkServingCheck extends InternalCheck {
   readonly promise =
     'a node serves a model version to exactly the nodes that may have it; a bridge fetches and caches requested versions, from other clusters only for its own';
   readonly watches = { handled: [FIND_HOLDERS], sent: [FIND_HOLDERS, HOLDER, CHUNK], ticks: true } as const;
-  private readonly wishes = new PerBoot(() => new Map<string, Wish>());
+  private readonly relayRequests = new PerBoot(() => new Map<string, RelayRequest>());
   /** The versions that each bridge's own cluster has ever requested. */
   private readonly wanted = new PerBoot(() => new Set<string>());
-  private readonly spells = new PerBoot(() => new ConditionTimers());
+  private readonly timers = new PerBoot(() => new ConditionTimers());
   /** A bridge that is searching for holders in this event and has not asked another cluster yet. */
-  private homebound: { readonly machine: Machine; readonly id: string } | null = null;
+  private localOnlySearch: { readonly machine: Machine; readonly id: string } | null = null;
   private searchedIn = -1;
   /** The last event in which a bridge received a valid request to fetch a version. */
   private askedIn = -1;
@@ -47,11 +47,11 @@ export class ChunkServingCheck extends InternalCheck {
     if (isOwn || mayCross(world, machine, from, id)) this.askedIn = world.events;
   }
 
-  private noteWish(world: World, machine: Machine, id: string, { peer, cluster }: Machine): void {
+  private noteRelayRequest(world: World, machine: Machine, id: string, { peer, cluster }: Machine): void {
     const isOwn = cluster === machine.cluster;
-    const wishes = this.wishes.of(machine);
-    const wish = wishes.get(id) ?? { atUs: 0, ownUs: -Infinity, waiting: new Set() };
-    wishes.set(id, wish);
+    const relayRequests = this.relayRequests.of(machine);
+    const wish = relayRequests.get(id) ?? { atUs: 0, ownUs: -Infinity, waiting: new Set() };
+    relayRequests.set(id, wish);
     wish.atUs = world.nowUs;
     if (isOwn) wish.ownUs = world.nowUs;
     if (isOwn && !isCompleteAt(machine, id)) wish.waiting.add(peer);
@@ -67,12 +67,12 @@ export class ChunkServingCheck extends InternalCheck {
       return;
     }
     this.checked++;
-    if (this.askedIn === world.events) this.noteWish(world, machine, id, other);
+    if (this.askedIn === world.events) this.noteRelayRequest(world, machine, id, other);
     const isAllowed = isOwn || mayCross(world, machine, to, id);
     const say = (what: string): void =>
       this.violate(world, `${machine.spec.name} ${what} ${labelOfVersion(world, id)} to ${other.spec.name}`);
     if (kind === CHUNK || isWhole) {
-      this.wishes.of(machine).get(id)?.waiting.delete(to);
+      this.relayRequests.of(machine).get(id)?.waiting.delete(to);
       if (!isAllowed) say('wrongly offers');
     } else if (isAllowed && isCompleteAt(machine, id) && maySeed(world, machine))
       say('wrongly denies having');
@@ -92,14 +92,14 @@ export class ChunkServingCheck extends InternalCheck {
         isExportedBy(other, entry.name) &&
         isCovered(session.region, entry.regions) &&
         !liars.includes(session.peer);
-      const sinceUs = world.nowUs - (this.wishes.of(machine).get(id)?.ownUs ?? -Infinity);
+      const sinceUs = world.nowUs - (this.relayRequests.of(machine).get(id)?.ownUs ?? -Infinity);
       const isWanted =
         currents.get(entry.name)?.isWanted === true ||
-        sinceUs < parameterRangesOf(world)[0].passModelUs - LOOKED_US;
-      if (isWanted && bordersOf(world, machine).some(hasIt)) this.homebound = { machine, id };
+        sinceUs < parameterRangesOf(world)[0].passModelUs - REVIEW_US;
+      if (isWanted && bordersOf(world, machine).some(hasIt)) this.localOnlySearch = { machine, id };
     }
     if (isAtHome) return;
-    this.homebound = null;
+    this.localOnlySearch = null;
     if (!this.wanted.of(machine).has(id) && !currents.has(entry.name))
       this.violate(
         world,
@@ -108,9 +108,9 @@ export class ChunkServingCheck extends InternalCheck {
   }
 
   private settle(world: World): void {
-    if (this.homebound === null) return;
-    const { machine, id } = this.homebound;
-    this.homebound = null;
+    if (this.localOnlySearch === null) return;
+    const { machine, id } = this.localOnlySearch;
+    this.localOnlySearch = null;
     this.violate(
       world,
       `${machine.spec.name} does not search other clusters for ${labelOfVersion(world, id)}, which its cluster wants`,
@@ -122,10 +122,10 @@ export class ChunkServingCheck extends InternalCheck {
     this.settle(world);
     for (const machine of world.machines) {
       if (machine.node.bridge === null || modelsOf(machine) === null) continue;
-      const spells = this.spells.of(machine);
+      const timers = this.timers.of(machine);
       const fault = healthyForUs(world, machine) > 0 ? this.findFault(world, machine) : '';
       this.checked++;
-      if (spells.lastUs(world, 'passing', fault) >= LOOKED_US)
+      if (timers.lastUs(world, 'passing', fault) >= REVIEW_US)
         this.violate(world, `${machine.spec.name} ${fault}`);
     }
   }
@@ -134,11 +134,11 @@ export class ChunkServingCheck extends InternalCheck {
   private findFault(world: World, machine: Machine): string {
     const { pull, held, passing } = machine.node.models!;
     const [least] = parameterRangesOf(world);
-    const wishes = this.wishes.of(machine);
-    for (const [id, { atUs, waiting }] of wishes) {
+    const relayRequests = this.relayRequests.of(machine);
+    for (const [id, { atUs, waiting }] of relayRequests) {
       const label = labelOfVersion(world, id);
       for (const peer of waiting) if (!acceptsFrom(world, machine, peer)) waiting.delete(peer);
-      if (world.nowUs - atUs > least.passModelUs - LOOKED_US) wishes.delete(id);
+      if (world.nowUs - atUs > least.passModelUs - REVIEW_US) relayRequests.delete(id);
       else if (!passing.has(id)) return `has forgotten that it was asked for ${label}`;
       else if (isCompleteAt(machine, id)) {
         if (waiting.size > 0) return `has fetched ${label} but does not notify the nodes that asked`;

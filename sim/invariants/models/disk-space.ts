@@ -4,7 +4,7 @@ import type { Machine } from '../../world/machine.ts';
 /** Returns true if a version fits on the node's disk once superseded, unused versions are evicted. */
 export function hasRoomFor({ node }: Machine, id: string): boolean {
   const models = node.models!;
-  const staying = [...models.held.keys()].filter((other) => other !== id && !isLeftBehind(models, other));
+  const staying = [...models.held.keys()].filter((other) => other !== id && !isObsolete(models, other));
   return bytesOf(models, [id, ...staying]) <= node.config.modelDiskBytes;
 }
 
@@ -12,7 +12,7 @@ export function bytesOf({ registry }: ModelHost, ids: readonly string[]): number
   return ids.reduce((sum, id) => sum + (registry.entries.get(id)?.sizeBytes ?? 0), 0);
 }
 
-function isLeftBehind({ registry, held, currents, passing, kept, removal }: ModelHost, id: string): boolean {
+function isObsolete({ registry, held, currents, passing, kept, removal }: ModelHost, id: string): boolean {
   const { name, version } = registry.entries.get(id)!;
   const pointer = registry.channels.get(name);
   const pointed = registry.entries.get(pointer?.id ?? '');

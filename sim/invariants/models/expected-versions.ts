@@ -9,7 +9,7 @@ import { ceilingKnownTo } from '../trust/attested-trust.ts';
 // Derives what a node should do from its own model catalog. `models-remembered` checks the catalog itself.
 
 /** A node reviews its versions once a second, and may need two reviews. */
-export const LOOKED_US = 3 * SECOND_US;
+export const REVIEW_US = 3 * SECOND_US;
 /** The state of a version in accelerator memory, as numbered in the core. */
 export const LOADED = 1;
 /** Wire codes of model orders. */

@@ -74,7 +74,7 @@ export class ModelIntegrityCheck extends Guarantee {
     else if (kind === INFER) this.checkRun(world, machine, body as Infer);
     else if (machine.adversary !== null) return;
     else if (kind === HOLDER) {
-      if ((body as Holder).isWhole) this.checkWord(world, machine, (body as Holder).id);
+      if ((body as Holder).isWhole) this.checkClaim(world, machine, (body as Holder).id);
     } else if (kind === MODEL_STATE) {
       const order = this.orders.get(keyOf(machine, `${origin}/${n}`));
       this.checkState(world, machine, order ?? CHECK, body as ModelState);
@@ -89,7 +89,7 @@ export class ModelIntegrityCheck extends Guarantee {
   }
 
   /** Checks a node's claim to have a version, which other nodes and its operator rely on. */
-  private checkWord(world: World, machine: Machine, id: string): void {
+  private checkClaim(world: World, machine: Machine, id: string): void {
     const published = world.library?.find(id);
     if (published === undefined) return;
     this.checked++;
@@ -109,7 +109,7 @@ export class ModelIntegrityCheck extends Guarantee {
     { model, installed, latest }: ModelState,
   ): void {
     this.checked++;
-    if (installed !== null) this.checkWord(world, machine, installed.id);
+    if (installed !== null) this.checkClaim(world, machine, installed.id);
     const isDone =
       order === CHECK ||
       ((order === REMOVE ? installed === null : installed !== null) &&

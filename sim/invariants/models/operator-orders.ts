@@ -10,7 +10,7 @@ import {
   liveMembersOf,
   findDue,
   isCompleteAt,
-  LOOKED_US,
+  REVIEW_US,
   mayRun,
   maySeed,
   memoryFor,
@@ -27,7 +27,7 @@ const REMOVAL_US = 3 * SECOND_US;
 const MOST_WAITING = 16;
 
 /** An order that has not been answered. */
-interface Open extends ModelOrder {
+interface OpenOrder extends ModelOrder {
   readonly key: string;
   readonly atUs: number;
   readonly event: number;
@@ -39,9 +39,9 @@ interface Open extends ModelOrder {
   unasked: readonly number[];
 }
 
-class Ordered {
-  open: Open[] = [];
-  readonly spells = new ConditionTimers();
+class OrderActivity {
+  open: OpenOrder[] = [];
+  readonly timers = new ConditionTimers();
   /** Until when the node has promised to keep each version. */
   readonly promised = new Map<string, number>();
   /** Whether each model should be present, according to the last completed order. */
@@ -59,7 +59,7 @@ export class ModelOperatorOrdersCheck extends InternalCheck {
     sent: [MODEL_STATE, REFUSED, HOLDER, FIND_HOLDERS],
     ticks: true,
   } as const;
-  private readonly ordered = new PerBoot(() => new Ordered());
+  private readonly ordered = new PerBoot(() => new OrderActivity());
   /** The last event in which a node was asked to keep a copy. */
   private askedIn = -1;
 
@@ -113,8 +113,8 @@ export class ModelOperatorOrdersCheck extends InternalCheck {
     this.checked++;
     const fault =
       kind === REFUSED
-        ? findNeedless(world, machine, ordered, order)
-        : findUntrue(machine, order, body as ModelState);
+        ? findWrongRejection(world, machine, ordered, order)
+        : findWrongConfirmation(machine, order, body as ModelState);
     if (fault !== null) this.violate(world, `${machine.spec.name} ${fault}`);
     if (kind === MODEL_STATE && order.order !== CHECK)
       ordered.wanted.set(order.model, order.order !== REMOVE);
@@ -126,7 +126,7 @@ export class ModelOperatorOrdersCheck extends InternalCheck {
   private checkPromise(
     world: World,
     machine: Machine,
-    ordered: Ordered,
+    ordered: OrderActivity,
     { id, keeps, isWhole }: Holder,
   ): void {
     if (this.askedIn !== world.events) return;
@@ -145,11 +145,11 @@ export class ModelOperatorOrdersCheck extends InternalCheck {
     for (const machine of world.machines) {
       const models = modelsOf(machine);
       if (models === null) continue;
-      const { open, spells, wanted } = this.ordered.of(machine);
+      const { open, timers, wanted } = this.ordered.of(machine);
       const { name } = machine.spec;
       for (const one of open) {
         const fault = healthyForUs(world, machine) > 0 ? findUnanswered(world, machine, one) : '';
-        if (spells.lastUs(world, one.key, fault) >= LOOKED_US) this.violate(world, `${name} ${fault}`);
+        if (timers.lastUs(world, one.key, fault) >= REVIEW_US) this.violate(world, `${name} ${fault}`);
       }
       for (const [model, isWanted] of wanted) {
         const isChanging = open.some((one) => one.model === model);
@@ -161,7 +161,11 @@ export class ModelOperatorOrdersCheck extends InternalCheck {
   }
 }
 
-function findUntrue(machine: Machine, order: Open, { installed, latest }: ModelState): string | null {
+function findWrongConfirmation(
+  machine: Machine,
+  order: OpenOrder,
+  { installed, latest }: ModelState,
+): string | null {
   const { currents, registry, passing, held } = machine.node.models!;
   const { model, unsure, id } = order;
   const current = currents.get(model);
@@ -180,7 +184,12 @@ function findUntrue(machine: Machine, order: Open, { installed, latest }: ModelS
 }
 
 /** Explains why the order should not have been rejected, or returns null. */
-function findNeedless(world: World, machine: Machine, ordered: Ordered, order: Open): string | null {
+function findWrongRejection(
+  world: World,
+  machine: Machine,
+  ordered: OrderActivity,
+  order: OpenOrder,
+): string | null {
   const { node } = machine;
   const { model, id, unsure, unasked } = order;
   const isAtOnce = order.event === world.events;
@@ -210,14 +219,14 @@ function findNeedless(world: World, machine: Machine, ordered: Ordered, order: O
 }
 
 /** Returns true if no version can satisfy the order. */
-function isHopeless(world: World, machine: Machine, { order, model }: Open): boolean {
+function isHopeless(world: World, machine: Machine, { order, model }: OpenOrder): boolean {
   const { currents, registry } = machine.node.models!;
   if (order === UPDATE && !mayRun(world, machine, registry.channels.get(model)?.id ?? '')) return true;
   return findDue(world, machine, model, currents.get(model)?.id ?? '') === '';
 }
 
 /** Explains why the order should have been answered by now, or returns ''. */
-function findUnanswered(world: World, machine: Machine, open: Open): string {
+function findUnanswered(world: World, machine: Machine, open: OpenOrder): string {
   const { order, model, atUs } = open;
   const { currents, registry } = machine.node.models!;
   const {

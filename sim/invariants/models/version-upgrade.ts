@@ -17,7 +17,7 @@ import {
   isCompleteAt,
   isWithdrawnAt,
   labelOfVersion,
-  LOOKED_US,
+  REVIEW_US,
   memoryFor,
   modelsOf,
 } from './expected-versions.ts';
@@ -30,8 +30,8 @@ const POLL_AGAIN_US = 30 * SECOND_US;
 /** Initial backoff after a failed load. It doubles with each failure. */
 const REST_US = 2 * SECOND_US;
 
-class Following {
-  readonly spells = new ConditionTimers();
+class UpgradeActivity {
+  readonly timers = new ConditionTimers();
   /** Consecutive load failures and the end of the backoff, by version. */
   readonly setbacks = new Map<string, { readonly times: number; readonly untilUs: number }>();
   /** The versions stored at the last tick. `ran` lists those that were running. */
@@ -48,19 +48,19 @@ export class VersionUpgradeCheck extends InternalCheck {
   readonly promise =
     'a node fetches, loads, offers and runs the due version as soon as it is its turn and there is room, and drops bad, withdrawn and replaced versions';
   readonly watches = { handled: [MODEL_LOADED], sent: [BEAT], ticks: true } as const;
-  private readonly following = new PerBoot(() => new Following());
+  private readonly activity = new PerBoot(() => new UpgradeActivity());
 
   override onHandled(world: World, { from, to, body }: Envelope): void {
     if (from >= 0) return;
     const { id, error } = body as ModelLoaded;
-    const { setbacks } = this.following.of(world.machines[to]);
+    const { setbacks } = this.activity.of(world.machines[to]);
     const times = setbacks.get(id)?.times ?? 0;
     if (error === '') setbacks.delete(id);
     else setbacks.set(id, { times: times + 1, untilUs: world.nowUs + REST_US * 2 ** times + SECOND_US });
   }
 
   private isResting({ nowUs }: World, machine: Machine, id: string): boolean {
-    const untilUs = this.following.of(machine).setbacks.get(id)?.untilUs ?? 0;
+    const untilUs = this.activity.of(machine).setbacks.get(id)?.untilUs ?? 0;
     return nowUs < untilUs;
   }
 
@@ -79,7 +79,7 @@ export class VersionUpgradeCheck extends InternalCheck {
       if (isOffered === fits) continue;
       if (!isOffered && (isWithdrawnAt(world, machine, id) || this.isResting(world, machine, id))) continue;
       // A node may send a heartbeat and then change versions in the same step, so only a second mismatch counts.
-      const { outdated } = this.following.of(machine);
+      const { outdated } = this.activity.of(machine);
       const isAgain = outdated.get(model) === n - 1;
       outdated.set(model, n);
       if (!isAgain) continue;
@@ -98,27 +98,26 @@ export class VersionUpgradeCheck extends InternalCheck {
       const models = modelsOf(machine);
       if (models === null || machine.node.compute === null) continue;
       const { name, wantedModels = [] } = machine.spec;
-      const following = this.following.of(machine);
-      this.checkDisk(world, machine, following);
+      const activity = this.activity.of(machine);
+      this.checkDisk(world, machine, activity);
       const missed = wantedModels.find((model) => !models.currents.has(model));
       if (missed !== undefined)
         this.violate(world, `${name} is configured to have ${missed} but does not track it`);
-      const isAtEase = healthyForUs(world, machine) > 0;
+      const isHealthy = healthyForUs(world, machine) > 0;
       for (const [model, current] of models.currents) {
         this.checked++;
-        const fault = isAtEase ? this.findFault(world, machine, model, current) : '';
-        if (following.spells.lastUs(world, model, fault) >= LOOKED_US)
-          this.violate(world, `${name} ${fault}`);
-        this.checkTurn(world, machine, model, current, isAtEase);
+        const fault = isHealthy ? this.findFault(world, machine, model, current) : '';
+        if (activity.timers.lastUs(world, model, fault) >= REVIEW_US) this.violate(world, `${name} ${fault}`);
+        this.checkTurn(world, machine, model, current, isHealthy);
       }
     }
   }
 
-  private checkDisk(world: World, machine: Machine, following: Following): void {
+  private checkDisk(world: World, machine: Machine, activity: UpgradeActivity): void {
     const { spec, node } = machine;
     const models = node.models!;
     const held = [...models.held.keys()];
-    const before = following.held ?? held;
+    const before = activity.held ?? held;
     if (held.some((id) => !before.includes(id)) && bytesOf(models, held) > node.config.modelDiskBytes)
       this.violate(world, `${spec.name} fetches a version for which its disk has no room`);
     const runs = [...models.currents.values()].map(({ id }) => id);
@@ -126,13 +125,13 @@ export class VersionUpgradeCheck extends InternalCheck {
       isGoodAt(machine, id) === false && isCompleteAt(machine, id) && node.bridge === null;
     const isBeside = (id: string): boolean =>
       [...models.currents.values()].some((one) => one.previous === id);
-    const kept = following.ran.find((id) => !runs.includes(id) && !isBeside(id) && isKept(id));
+    const kept = activity.ran.find((id) => !runs.includes(id) && !isBeside(id) && isKept(id));
     if (kept !== undefined)
       this.violate(
         world,
         `${spec.name} has dropped ${labelOfVersion(world, kept)} as bad but keeps it on disk`,
       );
-    [following.held, following.ran] = [held, runs];
+    [activity.held, activity.ran] = [held, runs];
   }
 
   /** Describes a state that must not last more than a few seconds, or returns ''. */
@@ -164,19 +163,19 @@ export class VersionUpgradeCheck extends InternalCheck {
     machine: Machine,
     model: string,
     current: ActiveVersion,
-    isAtEase: boolean,
+    isHealthy: boolean,
   ): void {
     const { id, previous, isWanted, isTrial, isOvertaken, pollUntilUs } = current;
-    const { spells, setbacks } = this.following.of(machine);
+    const { timers, setbacks } = this.activity.of(machine);
     const { pull, registry } = machine.node.models!;
-    const due = isAtEase && isWanted && !isTrial ? findDue(world, machine, model, id) : id;
+    const due = isHealthy && isWanted && !isTrial ? findDue(world, machine, model, id) : id;
     // A node that was alone polls again when other nodes appear.
     const isAlone = due !== id && liveMembersOf(world, machine, 'compute').length === 0;
     // A node also polls again if its own trial ended because the version failed to load.
     const tries = setbacks.get(due)?.times ?? 0;
     const wish =
       due === id ? '' : `${id} ${due} ${registry.channels.get(model)!.sequence} ${isAlone} ${tries}`;
-    const waitedUs = spells.lastUs(world, `${model} due`, wish);
+    const waitedUs = timers.lastUs(world, `${model} due`, wish);
     const isFree = id === '' || due === previous || isProvenAt(machine, model, due);
     const { monoUs } = world.stepper.clockOf(machine);
     const isPolling = monoUs < pollUntilUs;
@@ -188,13 +187,13 @@ export class VersionUpgradeCheck extends InternalCheck {
     const isTurn = wish !== '' && (isFree || isPassedOver || !(isOvertaken || isPolling));
     const isIdle = isTurn && (isCompleteAt(machine, due) || (pull === null && hasRoomFor(machine, due)));
     const { name } = machine.spec;
-    if (spells.lastUs(world, `${model} idle`, isIdle ? wish : '') >= LOOKED_US)
+    if (timers.lastUs(world, `${model} idle`, isIdle ? wish : '') >= REVIEW_US)
       this.violate(
         world,
         `${name} should run ${labelOfVersion(world, due)} but makes no progress towards it`,
       );
     const poll = wish === '' || isTurn || isAlone || pull?.id === due ? '' : `${wish} ${pollUntilUs}`;
-    if (spells.lastUs(world, `${model} poll`, poll) > POLL_AGAIN_US + POLL_US + LOOKED_US)
+    if (timers.lastUs(world, `${model} poll`, poll) > POLL_AGAIN_US + POLL_US + REVIEW_US)
       this.violate(world, `${name} waits for another node to try ${model} but does not poll it again`);
   }
 }

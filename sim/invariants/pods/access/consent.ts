@@ -33,7 +33,7 @@ export class PodConsentRequiredCheck extends Guarantee {
 
   override onSent(world: World, envelope: Envelope): void {
     if (envelope.kind === INFER) this.checkModel(world, envelope);
-    else if (envelope.kind === POD_FOUND) this.checkGiving(world, envelope);
+    else if (envelope.kind === POD_FOUND) this.checkServed(world, envelope);
     else {
       const signature = (envelope.body as PodRead).permission?.proposal.signature;
       if (signature !== undefined) this.grounds.set(keyOf(envelope), signature);
@@ -59,7 +59,7 @@ export class PodConsentRequiredCheck extends Guarantee {
     }
   }
 
-  private checkGiving(world: World, envelope: Envelope): void {
+  private checkServed(world: World, envelope: Envelope): void {
     const { from, to, origin, kind, body } = envelope;
     const isHost = from < world.machines.length && world.machines[from].spec.types.includes('pod-host');
     if (

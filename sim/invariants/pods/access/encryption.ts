@@ -42,7 +42,7 @@ export class PodEncryptionCheck extends Guarantee {
       this.checked++;
       const pod = world.podOwners.podOf(key.pod);
       const isHolder = machines[to].spec.podStorage?.encryption === true;
-      if (pod !== undefined && !isHolder && !isLet(world, pod, to))
+      if (pod !== undefined && !isHolder && !mayDecrypt(world, pod, to))
         this.violate(world, `${nameOf(pod)}: a key is sent to ${where}, which may not decrypt the pod`);
     }
   }
@@ -61,7 +61,7 @@ export class PodEncryptionCheck extends Guarantee {
     const write = content === null ? null : this.writeToSeal(content.hash);
     if (content === null || write === null) return;
     this.checked++;
-    if (!isLet(world, write.pod, to))
+    if (!mayDecrypt(world, write.pod, to))
       this.violate(
         world,
         `${nameOf(write.pod)}: ${world.machines[to].spec.name} has decrypted ${content.hash} without permission`,
@@ -98,7 +98,7 @@ export class PodEncryptionCheck extends Guarantee {
 }
 
 /** Returns true if the node may decrypt the pod: as the gateway of a permitted reader, or to run a model with consent. */
-function isLet({ users, owners, machines, podOwners }: World, pod: OwnedPod, node: number): boolean {
+function mayDecrypt({ users, owners, machines, podOwners }: World, pod: OwnedPod, node: number): boolean {
   const isVisited = pod.requests.some(
     ({ act, askedOf, isConsented }) =>
       (act === 'write' || act === 'read') && isConsented && askedOf.includes(node),

@@ -11,7 +11,7 @@ import { podHostsOf } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 
 /** The consent on which a read relies. */
-interface Ground {
+interface UsedConsent {
   readonly flow: ConsentFlow;
   readonly round: ConsentRound;
 }
@@ -28,7 +28,7 @@ export class GrantLimitsCheck extends Guarantee {
   override readonly subject = 'pods';
   readonly promise = 'a consent that is limited in time or number of uses is never used beyond its limit';
   readonly watches = { sent: [POD_READ, POD_FOUND] } as const;
-  private readonly grounds = new Map<string, Ground>();
+  private readonly grounds = new Map<string, UsedConsent>();
   /** The reads served under each proposal, keyed by host and request. */
   private readonly uses = new Map<string, Map<string, Use>>();
   /** The hosts that served a limited grant, keyed by pod, policy version, host count and number of uses. */
@@ -55,7 +55,7 @@ export class GrantLimitsCheck extends Guarantee {
   }
 
   /** Hosts cannot always coordinate, so uses are divided among them in advance. At most n hosts may serve a grant of n uses. */
-  private checkShare(world: World, host: Machine, ground: Ground): void {
+  private checkShare(world: World, host: Machine, ground: UsedConsent): void {
     const [{ pod }, uses] = [ground.flow, usesOf(ground)];
     const hosts = podHostsOf(world, host.cluster);
     const knowsAll = host.node.pods?.circle.length === hosts.length;
@@ -72,14 +72,14 @@ export class GrantLimitsCheck extends Guarantee {
   }
 
   /** Checks expiry by the serving host's clock. */
-  private checkEnd(world: World, host: Machine, { flow, round }: Ground): void {
+  private checkEnd(world: World, host: Machine, { flow, round }: UsedConsent): void {
     const { wallUs } = world.stepper.clockOf(host);
     const ends = [round.proposal.terms, round.decided, flow.pattern?.terms];
     if (ends.every((said) => wallUs < (said?.untilWallUs ?? Infinity))) return;
     this.violate(world, `${nameOf(flow.pod)}: ${host.spec.name} serves it after the consent has expired`);
   }
 
-  private checkCount(world: World, host: Machine, { flow, round }: Ground, use: string): void {
+  private checkCount(world: World, host: Machine, { flow, round }: UsedConsent, use: string): void {
     const { signature } = round.proposal;
     const limit = usesOf({ flow, round });
     // A lost disk also loses its use count.
@@ -101,7 +101,7 @@ export class GrantLimitsCheck extends Guarantee {
 }
 
 /** Returns the number of uses that the proposal or the advance authorisation allows, or 0 if neither has a limit. */
-function usesOf({ flow, round }: Ground): number {
+function usesOf({ flow, round }: UsedConsent): number {
   return round.proposal.terms.uses || (flow.pattern?.terms.uses ?? 0);
 }
 

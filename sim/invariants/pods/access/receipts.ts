@@ -178,7 +178,7 @@ export class PodReceiptsCheck extends Guarantee {
         one.pauses === 0 &&
         one.adversary === null &&
         !this.doubted.has(one.index) &&
-        !isComing(one.spec) &&
+        !joinsOrLeaves(one.spec) &&
         (one.node.affiliation?.leaving ?? null) === null &&
         !world.settlements.wasRemoved(one, world.nowUs),
     );
@@ -319,7 +319,7 @@ function hostsOf({ machines }: World, { cluster }: Machine): Machine[] {
 }
 
 /** Returns true if the node joins late or leaves during the run. */
-function isComing({ joinsUs, leavesUs }: Machine['spec']): boolean {
+function joinsOrLeaves({ joinsUs, leavesUs }: Machine['spec']): boolean {
   return joinsUs !== undefined || leavesUs !== undefined;
 }
 

@@ -96,16 +96,16 @@ export class PolicyLeaseCheck extends InternalCheck {
       return;
     switch (kind) {
       case POD_WRITTEN:
-        if (to < world.machines.length) this.checkUntaught(world, machine, 'accepts a write');
+        if (to < world.machines.length) this.checkRelearned(world, machine, 'accepts a write');
         return;
       case POD_KEPT:
-        if ((body as PodKept).keeping === KEPT) this.checkUntaught(world, machine, 'accepts a replica');
+        if ((body as PodKept).keeping === KEPT) this.checkRelearned(world, machine, 'accepts a replica');
         return;
       case LEASE:
         if ((body as Lease).wantsLaws) this.noteQuestion(world, machine, envelope);
         return;
       case LEASED:
-        if ((body as Leased).isComplete) this.checkUntaught(world, machine, 'grants a lease');
+        if ((body as Leased).isComplete) this.checkRelearned(world, machine, 'grants a lease');
         this.checkGrant(world, machine, envelope);
         return;
       case POD_RULED: {
@@ -144,7 +144,7 @@ export class PolicyLeaseCheck extends InternalCheck {
   }
 
   /** A host that lost its disk must first relearn the policies, because a request in flight may predate a lost policy. */
-  private checkUntaught(world: World, machine: Machine, what: string): void {
+  private checkRelearned(world: World, machine: Machine, what: string): void {
     const { diskLosses, diskLostUs, index, spec, cluster } = machine;
     if (diskLosses === 0 || mayRegress(world, spec.name) || this.taughtAfter.get(index) === diskLosses)
       return;

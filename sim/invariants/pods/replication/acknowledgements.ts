@@ -57,7 +57,7 @@ const EVERYTHING = 'everything';
 const FORGOTTEN_US = 120_000_000;
 
 /** Data that a host received and must have on disk when it acknowledges. */
-interface Told {
+interface Received {
   readonly atUs: number;
   /** When any host first received the same request. A retry continues from that time. */
   readonly sinceUs: number;
@@ -79,7 +79,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
   /** The sender's full replica, keyed by the body of an offer or a partial copy. */
   private readonly offered = new WeakMap<object, PodCopy>();
   /** Keyed by receiver and request, oldest first. */
-  private readonly told = new Map<string, Told>();
+  private readonly told = new Map<string, Received>();
   /** When a pod host first received each policy or consent change. */
   private readonly said = new Map<string, number>();
   /** Versions by write request. Each host that accepts a write creates its own version. */
@@ -103,7 +103,7 @@ export class PodAcknowledgementsCheck extends Guarantee {
     else if (kind === POD_CONSENT)
       policies = { pod: '', policy: null, deletion: null, book: (body as PodConsent).told } as PodMetadata;
     if (copy === null && policies === null && kind !== POD_RULE) return;
-    const said = kind === POD_RULE || kind === POD_CONSENT ? wordsIn(body as PodRule | PodConsent) : '';
+    const said = kind === POD_RULE || kind === POD_CONSENT ? changeKeyOf(body as PodRule | PodConsent) : '';
     const sinceUs = this.said.get(said) ?? world.nowUs;
     if (said !== '') this.said.set(said, sinceUs);
     this.told.set(key, { atUs: world.nowUs, sinceUs, copy, policies });
@@ -329,7 +329,7 @@ function isDurableAt(world: World, pod: OwnedPod, { spec, adversary }: Machine):
 }
 
 /** Returns a key for a policy or consent change that is the same across retries and hosts. */
-function wordsIn(body: PodRule | PodConsent): string {
+function changeKeyOf(body: PodRule | PodConsent): string {
   if ('policy' in body) {
     const { owner, number, version } = body.policy.terms;
     return `${owner} ${number} ${version}`;

@@ -48,25 +48,25 @@ export class PodAvailabilityCheck extends Guarantee {
     ticks: true,
   } as const;
   /** Keyed by cluster. */
-  private readonly steady = new Map<number, StableHosts>();
+  private readonly stable = new Map<number, StableHosts>();
   /** The last tick at which each cluster was examined. Several owner groups may share a cluster. */
   private readonly lookedUs = new Map<number, number>();
   /** Keyed by request. Null if the request went to several gateways, because a host replies only to the last gateway. */
-  private readonly errands = new Map<string, PodOperation | null>();
+  private readonly operations = new Map<string, PodOperation | null>();
   /** Failures since the last tick. They are reported only if the cluster is still stable at the next tick. */
-  private failed: { readonly errand: PodOperation; readonly what: string }[] = [];
+  private failed: { readonly operation: PodOperation; readonly what: string }[] = [];
 
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, from, to, origin, attempt, body } = envelope;
-    if (this.steady.size === 0 || (from < world.machines.length && !isWithinNode(envelope))) return;
+    if (this.stable.size === 0 || (from < world.machines.length && !isWithinNode(envelope))) return;
     const gateway = world.machines[to];
-    const steady = this.steady.get(gateway.cluster);
-    if (steady === undefined || world.nowUs < steady.sinceUs + SETTLED_US) return;
+    const stable = this.stable.get(gateway.cluster);
+    if (stable === undefined || world.nowUs < stable.sinceUs + SETTLED_US) return;
     const key = keyOf(envelope);
-    const known = this.errands.get(key);
+    const known = this.operations.get(key);
     if (known !== undefined || attempt > 0) {
       if (known?.gateway === gateway) return;
-      this.errands.set(key, null);
+      this.operations.set(key, null);
       // The first gateway may never get a reply now, but any delay so far is still checked.
       if (known !== undefined && known !== null) this.check(world, known, OK);
       return;
@@ -79,36 +79,36 @@ export class PodAvailabilityCheck extends Guarantee {
           : (body as PodRead);
     const pod = world.podOwners.findPod(named);
     if (pod === undefined || (body as PodRead).timeLeftUs < ENOUGH_US) return;
-    this.errands.set(key, { gateway, pod, kind, origin, body, atUs: world.nowUs });
+    this.operations.set(key, { gateway, pod, kind, origin, body, atUs: world.nowUs });
   }
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
-    if (this.errands.size === 0 || (to < world.machines.length && !isWithinNode(envelope))) return;
+    if (this.operations.size === 0 || (to < world.machines.length && !isWithinNode(envelope))) return;
     const key = keyOf(envelope);
-    const errand = this.errands.get(key);
-    if (errand?.gateway.peer !== from) return;
+    const operation = this.operations.get(key);
+    if (operation?.gateway.peer !== from) return;
     // A later duplicate of the request is not checked.
-    this.errands.set(key, null);
+    this.operations.set(key, null);
     const isUncertified = kind === kinds.POD_DELETED && !(body as PodDeleted).isCertified;
     const code =
       kind === kinds.REFUSED ? causeOf(body as kinds.Refused) : isUncertified ? UNKNOWN_OUTCOME : OK;
-    this.check(world, errand, code);
+    this.check(world, operation, code);
   }
 
-  private check(world: World, errand: PodOperation, code: number): void {
+  private check(world: World, operation: PodOperation, code: number): void {
     this.checked++;
-    const tookUs = world.nowUs - errand.atUs;
-    const steady = this.steady.get(errand.gateway.cluster);
-    if ((code === OK && tookUs < PROMPT_US) || steady === undefined) return;
+    const tookUs = world.nowUs - operation.atUs;
+    const stable = this.stable.get(operation.gateway.cluster);
+    if ((code === OK && tookUs < PROMPT_US) || stable === undefined) return;
     // The gateway may rejoin before the next tick sees that it is leaving.
-    if (isDraining(errand.gateway.node)) return;
-    if (isExcused(world, errand, steady, code) || !isDue(world, errand, steady)) return;
+    if (isDraining(operation.gateway.node)) return;
+    if (isExcused(world, operation, stable, code) || !isDue(world, operation, stable)) return;
     const what =
       code === OK
-        ? `takes ${tookUs} µs for ${DOES[errand.kind]}`
-        : `ends ${DOES[errand.kind]} with error ${code}`;
-    this.failed.push({ errand, what });
+        ? `takes ${tookUs} µs for ${DOES[operation.kind]}`
+        : `ends ${DOES[operation.kind]} with error ${code}`;
+    this.failed.push({ operation, what });
   }
 
   override onTick(world: World): void {
@@ -116,14 +116,14 @@ export class PodAvailabilityCheck extends Guarantee {
       const cluster = world.scenario.clusters.findIndex((one) => one.name === name);
       if (this.lookedUs.get(cluster) === world.nowUs) continue;
       this.lookedUs.set(cluster, world.nowUs);
-      const steady = findStableHosts(world, cluster, this.steady.get(cluster) ?? null);
-      if (steady === null) this.steady.delete(cluster);
-      else this.steady.set(cluster, steady);
+      const stable = findStableHosts(world, cluster, this.stable.get(cluster) ?? null);
+      if (stable === null) this.stable.delete(cluster);
+      else this.stable.set(cluster, stable);
     }
-    if (this.steady.size === 0) this.errands.clear();
-    for (const { errand, what } of this.failed) {
-      const { gateway, pod, atUs } = errand;
-      if ((this.steady.get(gateway.cluster)?.sinceUs ?? Infinity) + SETTLED_US <= atUs)
+    if (this.stable.size === 0) this.operations.clear();
+    for (const { operation, what } of this.failed) {
+      const { gateway, pod, atUs } = operation;
+      if ((this.stable.get(gateway.cluster)?.sinceUs ?? Infinity) + SETTLED_US <= atUs)
         this.violate(
           world,
           `${nameOf(pod)}: ${gateway.spec.name} ${what}, requested at ${atUs} µs in a healthy cluster`,
@@ -139,16 +139,16 @@ function causeOf({ code, detail }: kinds.Refused): number {
 }
 
 /** Returns true if the run's parameters, network or demotions explain the failure or delay. */
-function isExcused(world: World, errand: PodOperation, steady: StableHosts, code: number): boolean {
+function isExcused(world: World, operation: PodOperation, stable: StableHosts, code: number): boolean {
   const { network, pods } = world.scenario;
   const [{ maxPodRequests }, { podLeaseUs, podSilenceUs }] = parameterRangesOf(world);
   if (maxPodRequests <= FEW_REQUESTS && (code === OVERLOADED || code === OK)) return true;
-  if (code === TRUST_TOO_LOW) return [errand.gateway, ...steady.up].some((one) => wasDemoted(world, one));
-  const isSlow = network.lossPpm > 0 || pods![errand.pod.group].sizeBytes > SMALL_BYTES;
-  if (code === OK) return isSlow || !steady.isWhole || mayWaitForLeases(world, errand, steady);
+  if (code === TRUST_TOO_LOW) return [operation.gateway, ...stable.up].some((one) => wasDemoted(world, one));
+  const isSlow = network.lossPpm > 0 || pods![operation.pod.group].sizeBytes > SMALL_BYTES;
+  if (code === OK) return isSlow || !stable.isWhole || mayWaitForLeases(world, operation, stable);
   if (code !== UNKNOWN_OUTCOME && code !== DEADLINE_EXCEEDED) return false;
-  const isInUse = mayWaitForLeases(world, errand, { ...steady, isWhole: true });
+  const isInUse = mayWaitForLeases(world, operation, { ...stable, isWhole: true });
   return (
-    isSlow || isInUse || (mayWaitForLeases(world, errand, steady) && podLeaseUs + podSilenceUs > ENOUGH_US)
+    isSlow || isInUse || (mayWaitForLeases(world, operation, stable) && podLeaseUs + podSilenceUs > ENOUGH_US)
   );
 }

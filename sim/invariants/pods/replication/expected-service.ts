@@ -34,28 +34,28 @@ export interface PodOperation {
 }
 
 /** Returns true if the request must succeed unless the hosts have a bug. */
-export function isDue(world: World, errand: PodOperation, steady: StableHosts): boolean {
-  const { pod, kind, atUs } = errand;
+export function isDue(world: World, operation: PodOperation, stable: StableHosts): boolean {
+  const { pod, kind, atUs } = operation;
   const { policies } = pod;
-  if (kind === POD_DELETE) return steady.isWhole && !policies.some(isHold);
+  if (kind === POD_DELETE) return stable.isWhole && !policies.some(isHold);
   const policy = policies[policies.length - 1];
   if (pod.deletedUs < Infinity || mayBeExpired(world, pod)) return false;
   // An owner encrypts a plaintext pod in several steps, during which it is not replicated.
   if (policies.some((one) => isSealed(one) !== isSealed(policy))) return false;
-  if (!steady.up.every((host) => isKnown(world, host))) return false;
-  const able = steady.up.filter((host) => mayCount(world, policy, host));
+  if (!stable.up.every((host) => isKnown(world, host))) return false;
+  const able = stable.up.filter((host) => mayCount(world, policy, host));
   if (kind === POD_RULE) return able.length > 0;
   if (policy.inForceUs > atUs || applicablePolicies(world, pod).length > 1) return false;
   if (kind === POD_WRITE)
-    return hasRoom(world, pod, steady.up) && isWriteDue(errand, policy, steady.up, able);
+    return hasRoom(world, pod, stable.up) && isWriteDue(operation, policy, stable.up, able);
   const isWritten = pod.requests.some(
     ({ act, code, endedUs }) => act === 'write' && code === OK && endedUs < atUs,
   );
   // Data that was only on a lost disk reappears only with the next write.
-  const mayBeNew = steady.up.some(({ diskLostUs }) => diskLostUs >= 0) && isWrittenSince(pod, atUs);
-  if (!isWritten || mayBeNew || !steady.up.some((host) => canGive(host, pod))) return false;
-  if (kind === POD_CONSENT) return isConsentDue(world, errand, steady.up);
-  return kind === POD_READ && isReadDue(world, errand, policy, steady.up);
+  const mayBeNew = stable.up.some(({ diskLostUs }) => diskLostUs >= 0) && isWrittenSince(pod, atUs);
+  if (!isWritten || mayBeNew || !stable.up.some((host) => canGive(host, pod))) return false;
+  if (kind === POD_CONSENT) return isConsentDue(world, operation, stable.up);
+  return kind === POD_READ && isReadDue(world, operation, policy, stable.up);
 }
 
 function isWrittenSince({ requests }: OwnedPod, sinceUs: number): boolean {
@@ -110,8 +110,13 @@ function isWriteDue(
   return able.length >= least && up.some((host) => mayBePrimary(policy, host));
 }
 
-function isReadDue(world: World, errand: PodOperation, policy: OwnedPolicy, up: readonly Machine[]): boolean {
-  const { gateway, pod, origin, body, atUs } = errand;
+function isReadDue(
+  world: World,
+  operation: PodOperation,
+  policy: OwnedPolicy,
+  up: readonly Machine[],
+): boolean {
+  const { gateway, pod, origin, body, atUs } = operation;
   const { permission, use, isResultEncrypted } = body as PodRead;
   const isExposed = use === AGENT_USE && isResultEncrypted !== true;
   if (!allows(policy, gateway.spec.region)) return false;

@@ -116,7 +116,7 @@ export class RecordMergeCheck extends InternalCheck {
         this.counted.set(series, Math.max(n, this.countOf(series)));
       }
     if (after === null) {
-      if (before !== null) this.checkParting(world, machine, pod, before, policies, writes);
+      if (before !== null) this.checkDrop(world, machine, pod, before, policies, writes);
       return;
     }
     this.checked++;
@@ -217,7 +217,7 @@ export class RecordMergeCheck extends InternalCheck {
   }
 
   /** Checks that a host keeps its counters after dropping a replica, so that it cannot later reuse numbers or exceed a grant. */
-  private checkPast(
+  private checkSavedCounters(
     world: World,
     { peer, spec, node }: Machine,
     pod: OwnedPod,
@@ -253,7 +253,7 @@ export class RecordMergeCheck extends InternalCheck {
       this.violate(world, `${nameOf(pod)}: ${spec.name} drops its replica and forgets its use counts`);
   }
 
-  private checkParting(
+  private checkDrop(
     world: World,
     machine: Machine,
     pod: OwnedPod,
@@ -263,7 +263,7 @@ export class RecordMergeCheck extends InternalCheck {
   ): void {
     this.checked++;
     if (policies !== null && policies.deletion !== null) return;
-    this.checkPast(world, machine, pod, before, writes);
+    this.checkSavedCounters(world, machine, pod, before, writes);
     const others = podHostsOf(world, machine.cluster).filter((other) => other !== machine);
     if (hadRecentDiskFault(world, others)) return;
     const policy = policies?.policy ?? null;

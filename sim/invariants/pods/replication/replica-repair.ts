@@ -99,10 +99,10 @@ export class ReplicaRepairCheck extends InternalCheck {
         .filter((other) => other !== machine)
         .map((other) => this.hear(world, machine, other));
       const roundsUs = roundsOf(machine);
-      const isAtEase = machine.node.phase === READY && healthyForUs(world, machine) >= roundsUs;
+      const isHealthy = machine.node.phase === READY && healthyForUs(world, machine) >= roundsUs;
       for (const pod of pods) {
         const sinceUs = this.sinceWhen(world, machine, pod);
-        if (isAtEase && world.nowUs - sinceUs >= roundsUs) this.check(world, machine, pod, peerHosts);
+        if (isHealthy && world.nowUs - sinceUs >= roundsUs) this.check(world, machine, pod, peerHosts);
       }
     }
   }

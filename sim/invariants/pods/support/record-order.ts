@@ -68,14 +68,14 @@ function findLostConsent(
     );
     if (kept === undefined || kept.proposal.terms.round < round) return 'a proposal';
     if (kept.proposal.signature !== proposal.signature) continue;
-    if (isWordLost(owner, understood, kept.understood) || isWordLost(owner, decided, kept.decided))
+    if (isDecisionLost(owner, understood, kept.understood) || isDecisionLost(owner, decided, kept.decided))
       return 'a consent decision';
   }
   return null;
 }
 
 /** Returns true if a consent decision was lost. A newer decision may replace it, but only the owner may overrule the owner. */
-function isWordLost(owner: number, before: ConsentReply | null, after: ConsentReply | null): boolean {
+function isDecisionLost(owner: number, before: ConsentReply | null, after: ConsentReply | null): boolean {
   if (before === null) return false;
   if (after === null) return true;
   return after.by === before.by ? after.version < before.version : before.by === owner;
