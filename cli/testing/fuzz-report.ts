@@ -5,7 +5,7 @@ import {
   listUnchecked,
   type Expectation,
 } from '../../sim/explore/expectations.ts';
-import { UNUSUAL, type Campaign, type Finding } from '../../sim/explore/fuzz.ts';
+import { DEVIATION_PREFIX, type Campaign, type Finding } from '../../sim/explore/fuzz.ts';
 import { swarmOf } from '../../sim/explore/generators/independent.ts';
 import { resolveAlias } from '../../sim/invariants/aliases.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
@@ -95,7 +95,7 @@ function printFinding(
   printLine(`  ${failure}${tier === undefined ? '' : TIER_LABELS[tier]}`);
   printLine(`    ${count} of ${seeds} seeds; first, seed ${seed}: ${reasons[0]}`);
   const run = `${quoteForShell(file)} --seed ${seed}`;
-  const command = failure.startsWith(UNUSUAL) ? `run ${run} --random-faults` : `shrink ${run}`;
+  const command = failure.startsWith(DEVIATION_PREFIX) ? `run ${run} --random-faults` : `shrink ${run}`;
   const flags = `${checks === 'all' ? '' : ` --checks ${checks}`}${extensionFlags()}${outsideDataFlag()}`;
   // Commands are not wrapped, so that they can be pasted.
   console.log(`    npx watershed ${command}${flags}`);

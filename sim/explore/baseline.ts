@@ -78,16 +78,24 @@ export class MetricsRecorder {
     for (const name of names) {
       // A metric that the baseline lacks was 0 in all its runs.
       const kept = figures[name] ?? [0, 0, 0, 0, 0, 0, 0, 0];
-      let surest: Deviation | null = null;
+      let mostSignificant: Deviation | null = null;
       for (let place = 0; place < 4; place++) {
         const [bound, usually] = [kept[2 * place], kept[2 * place + 1]];
         const beyond = order.filter((seed) => isBeyond(this.runs.get(seed)![name] ?? 0, bound, place));
         const errors = squaredZScore(beyond.length, order.length, usually, seeds);
-        if (errors < MIN_Z_SQUARED || errors <= (surest?.errors ?? 0)) continue;
+        if (errors < MIN_Z_SQUARED || errors <= (mostSignificant?.errors ?? 0)) continue;
         const expected = Math.round((usually * order.length) / seeds);
-        surest = { name, isMore: place < 2, bound, runs: beyond.length, expected, seed: beyond[0], errors };
+        mostSignificant = {
+          name,
+          isMore: place < 2,
+          bound,
+          runs: beyond.length,
+          expected,
+          seed: beyond[0],
+          errors,
+        };
       }
-      if (surest !== null) found.push(surest);
+      if (mostSignificant !== null) found.push(mostSignificant);
     }
     return found.sort((left, right) => right.errors - left.errors || inOrder(left.name, right.name));
   }

@@ -57,8 +57,8 @@ export function runUnder(
   const { seed } = scenario;
   let simulation;
   try {
-    const stormy = underStorm(scenario, storm);
-    simulation = simulate(stormy, { mostEvents: eventBudgetOf(stormy), watchers });
+    const faulty = underStorm(scenario, storm);
+    simulation = simulate(faulty, { mostEvents: eventBudgetOf(faulty), watchers });
   } catch (error) {
     return abortedResult(seed, failureOfError(error as Error), (error as Error).message);
   }
@@ -86,18 +86,18 @@ export function runUnder(
 /** Returns the normalised description of a run's failure, or null if the run did not fail. */
 export function failureOf(verdict: Verdict, reasons: readonly string[]): string | null {
   const isFailure = verdict !== 'pass' && verdict !== 'vacuous';
-  return isFailure ? `${verdict}: ${normalizeWitness(reasons[0] ?? '')}` : null;
+  return isFailure ? `${verdict}: ${normalizeReason(reasons[0] ?? '')}` : null;
 }
 
 /** Like `failureOf`, for a run that threw and so has no verdict. */
 export function failureOfError(error: Error): string {
-  if (error instanceof BudgetExceeded) return ENDLESS;
-  const what = normalizeWitness(error.message);
+  if (error instanceof BudgetExceeded) return NONTERMINATION;
+  const what = normalizeReason(error.message);
   return isExtensionError(error) ? what : `assertion: ${what}`;
 }
 
 /** The failure reported for a run that exceeded its event or CPU budget. */
-export const ENDLESS = 'the run does not terminate';
+export const NONTERMINATION = 'the run does not terminate';
 
 export function abortedResult(seed: number, failure: string, reason: string): SeedResult {
   const nothing = { digest: '', events: 0, kinds: [], roles: [], witnesses: [], figures: {}, branches: [] };
@@ -120,7 +120,7 @@ function namesOf<T extends string>(names: readonly T[]): T[] {
 }
 
 /** Removes the parts of a failure message that vary by seed: numbers, hashes, and node, cluster and model names. */
-export function normalizeWitness(reason: string): string {
+export function normalizeReason(reason: string): string {
   const [first] = reason.split('\n');
   return first
     .replace(/\([^()]*\)\s*$/, '')
@@ -143,10 +143,10 @@ export interface Finding {
 }
 
 /** Prefix of failures that come from the comparison with a baseline. */
-export const UNUSUAL = 'unusual:';
+export const DEVIATION_PREFIX = 'unusual:';
 
 /** Maximum number of deviating metrics to report. One cause often affects many metrics. */
-const MOST_UNUSUAL = 5;
+const MAX_DEVIATIONS = 5;
 
 function describeDeviation({ name, isMore, bound, runs, expected }: Deviation, seeds: number): string {
   return `${name}: ${isMore ? 'more' : 'less'} than ${bound} in ${runs} of ${seeds} runs (baseline: ${expected})`;
@@ -201,9 +201,9 @@ export class Campaign {
 
   /** Compares the campaign with a baseline, and adds the most significant deviations as findings. */
   compare(usual: Baseline): void {
-    for (const unusual of this.figures.compare(usual).slice(0, MOST_UNUSUAL)) {
+    for (const unusual of this.figures.compare(usual).slice(0, MAX_DEVIATIONS)) {
       const { name, seed, runs } = unusual;
-      const failure = `${UNUSUAL} ${name}`;
+      const failure = `${DEVIATION_PREFIX} ${name}`;
       this.byFailure.set(failure, {
         file: this.file,
         failure,

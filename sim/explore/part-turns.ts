@@ -3,7 +3,7 @@ const ARRIVED = 0;
 const TURN = 1;
 const COUNTS_BYTES = 8;
 /** Spin iterations before a thread sleeps. The other threads usually arrive within microseconds. */
-const LOOKS = 5_000;
+const SPIN_ITERATIONS = 5_000;
 
 /**
  * A barrier over shared memory: no thread starts the next turn until all have finished this one. The shared data is
@@ -51,7 +51,7 @@ export class TurnBarrier {
       Atomics.add(counts, TURN, 1);
       Atomics.notify(counts, TURN);
     } else {
-      for (let i = 0; i < LOOKS && Atomics.load(counts, TURN) === turn; i++);
+      for (let i = 0; i < SPIN_ITERATIONS && Atomics.load(counts, TURN) === turn; i++);
       while (Atomics.load(counts, TURN) === turn) Atomics.wait(counts, TURN, turn);
     }
     return Math.min(...this.nextUs.subarray(side * threads, (side + 1) * threads));

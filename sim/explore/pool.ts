@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import type { Piscina } from 'piscina';
 import { openThreads } from './threads.ts';
-import { abortedResult, ENDLESS, type SeedResult } from './fuzz.ts';
+import { abortedResult, NONTERMINATION, type SeedResult } from './fuzz.ts';
 import { STEP_CPU_MS } from '../base/run-limits.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 
@@ -20,7 +20,7 @@ const YOUNG_MIB = 192;
 /** `cli/bundle-seeds.ts` builds the bundle. */
 const WORKER = import.meta.url.endsWith('.ts') ? './pool-worker.ts' : './pool-worker.bundle.js';
 
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 export interface SeedTask {
   readonly seed: number;
@@ -96,7 +96,7 @@ export async function runOne(
     if (patience.signal.aborted)
       return stopped(
         seed,
-        ENDLESS,
+        NONTERMINATION,
         `one step of a node did not finish within ${stepMs / 1000} s of CPU time`,
       );
     if ((error as { code?: string }).code === 'ERR_WORKER_OUT_OF_MEMORY')
@@ -122,7 +122,7 @@ function watchSteps(steps: Int32Array, mostMs: number, onStuck: () => void): Nod
       last = count;
       since = process.cpuUsage();
     } else if (user + system > mostMs * 1_000) onStuck();
-  }, LOOK_MS);
+  }, POLL_MS);
 }
 
 function stopped(seed: number, failure: string, reason: string): SeedResult {

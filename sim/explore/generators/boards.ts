@@ -7,7 +7,7 @@ import { mergePlots, type ClusterChange, type Plot } from './membership/variants
 import type { Storm } from './storm.ts';
 
 /** Every node verifies every admission, so boards would dominate the CPU time of larger scenarios. */
-const MOST_NODES = 64;
+const MAX_NODES = 64;
 const TERM_US = 3_600 * SECOND_US;
 
 /**
@@ -21,7 +21,7 @@ export function withBoards(
 ): Storm {
   const { clusters, nodes, hasBoards, seed } = scenario;
   const chance = { fromUs, untilUs, draw: randomStream(seed, 'boards') };
-  const fits = nodes.length <= MOST_NODES && clusters.every(({ detector = 'swim' }) => detector === 'swim');
+  const fits = nodes.length <= MAX_NODES && clusters.every(({ detector = 'swim' }) => detector === 'swim');
   if (hasBoards !== true && (!fits || chance.draw(7) > 0)) return storm;
   const deciding = { ...storm.deciding };
   let plot: Plot = storm;

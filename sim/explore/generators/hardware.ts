@@ -22,15 +22,15 @@ const [STARTS, COMPUTERS, COSTS, ROOM, DOUBLES] = [401, 402, 403, 404, 405];
 /** Each property is randomized with a probability of one in this number. */
 const ONE_IN = 4;
 
-const MOST_APART_US = 5_000_000;
+const MAX_START_SPREAD_US = 5_000_000;
 /** Upper bounds on the sampled costs. They exceed the costs measured on live nodes. */
-const MOST_MESSAGE_US = 1_500;
-const MOST_REQUEST_US = 5_000;
-const MOST_FRAMING_BYTES = 500;
+const MAX_MESSAGE_US = 1_500;
+const MAX_REQUEST_US = 5_000;
+const MAX_FRAMING_BYTES = 500;
 /** Maximum number of nodes that share one core. At these costs, the core can still handle their membership traffic. */
-const MOST_TOGETHER = 8;
-const MOST_CORES = 4;
-const MOST_DOUBLED_PERCENT = 10;
+const MAX_NODES_PER_COMPUTER = 8;
+const MAX_CORES = 4;
+const MAX_DUPLICATE_PERCENT = 10;
 const FEW_SLOTS = 2;
 const SHORT_QUEUE = 3;
 
@@ -44,26 +44,26 @@ export function drawHardware(scenario: ResolvedScenario, seed: number): Hardware
   const own = nodes.filter(
     ({ cluster }) => cluster === clusters[draw(COMPUTERS, 1, clusters.length - 1)].name,
   );
-  const firstTogether = draw(COMPUTERS, 2, Math.max(0, own.length - MOST_TOGETHER));
+  const firstTogether = draw(COMPUTERS, 2, Math.max(0, own.length - MAX_NODES_PER_COMPUTER));
   const together: ResolvedComputer = {
-    nodes: own.slice(firstTogether, firstTogether + MOST_TOGETHER).map(({ name }) => name),
-    cores: 1 + draw(COMPUTERS, 3, MOST_CORES - 1),
+    nodes: own.slice(firstTogether, firstTogether + MAX_NODES_PER_COMPUTER).map(({ name }) => name),
+    cores: 1 + draw(COMPUTERS, 3, MAX_CORES - 1),
     models: draw(COMPUTERS, 4, 1) === 0 ? 'cpu' : 'gpu',
   };
   const costs: ResolvedCosts = {
-    messageUs: draw(COSTS, 1, MOST_MESSAGE_US),
-    requestUs: draw(COSTS, 2, MOST_REQUEST_US),
-    framingBytes: draw(COSTS, 3, MOST_FRAMING_BYTES),
+    messageUs: draw(COSTS, 1, MAX_MESSAGE_US),
+    requestUs: draw(COSTS, 2, MAX_REQUEST_US),
+    framingBytes: draw(COSTS, 3, MAX_FRAMING_BYTES),
   };
-  const saysCosts = nodes.some((node) => node.costs !== undefined);
+  const hasCosts = nodes.some((node) => node.costs !== undefined);
   return {
     ...(startsWithinUs === undefined && isDrawn(STARTS)
-      ? { startsWithinUs: 1 + draw(STARTS, 1, MOST_APART_US - 1) }
+      ? { startsWithinUs: 1 + draw(STARTS, 1, MAX_START_SPREAD_US - 1) }
       : {}),
     ...(computers === undefined && isDrawn(COMPUTERS) ? { computers: [together] } : {}),
-    ...(!saysCosts && isDrawn(COSTS) ? { costs } : {}),
+    ...(!hasCosts && isDrawn(COSTS) ? { costs } : {}),
     ...(network.duplicatePpm === 0 && isDrawn(DOUBLES)
-      ? { duplicatePpm: 10_000 * (1 + draw(DOUBLES, 1, MOST_DOUBLED_PERCENT - 1)) }
+      ? { duplicatePpm: 10_000 * (1 + draw(DOUBLES, 1, MAX_DUPLICATE_PERCENT - 1)) }
       : {}),
     ...(isDrawn(ROOM)
       ? { room: { slots: 1 + draw(ROOM, 1, FEW_SLOTS - 1), queueLimit: draw(ROOM, 2, SHORT_QUEUE) } }

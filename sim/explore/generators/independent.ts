@@ -30,8 +30,8 @@ export const DRAWN_KINDS: FaultKind[] = (Object.keys(FAULT_GENERATORS) as FaultK
 
 const DRAWN_ROLES = MALICIOUS_ROLES.filter((role) => !DOCUMENT_ROLES.includes(role));
 
-const MOST_MOMENTS = 3;
-const HARMED_NODES = 4;
+const MAX_MOMENTS = 3;
+const FOCUS_NODES = 4;
 
 /** Returns the scenario's bounds on random faults, or the default bounds. */
 export function swarmOf({ swarm, durationUs, start, topology }: ResolvedScenario): ResolvedSwarm {
@@ -68,8 +68,8 @@ function faultsOver(
   if (drawn.length === 0) return fc.constant([]);
   return fc
     .array(fc.oneof(...drawn), { maxLength: most, size: 'max' })
-    .map((misfortunes) =>
-      keepAssumptions(misfortunes.flat().slice(0, most)).toSorted((left, right) => left.atUs - right.atUs),
+    .map((groups) =>
+      limitClockFaults(groups.flat().slice(0, most)).toSorted((left, right) => left.atUs - right.atUs),
     );
 }
 
@@ -84,12 +84,12 @@ function maliceOver(
 }
 
 /** Keeps at most one clock fault per node, because several could add up to more than the assumed clock error. */
-export function keepAssumptions(faults: readonly ResolvedFault[]): ResolvedFault[] {
-  const harmed = new Set<string>();
+export function limitClockFaults(faults: readonly ResolvedFault[]): ResolvedFault[] {
+  const affected = new Set<string>();
   return faults.filter((fault) => {
     if (fault.kind !== 'clock') return true;
-    if (fault.nodes.some((name) => harmed.has(name))) return false;
-    for (const name of fault.nodes) harmed.add(name);
+    if (fault.nodes.some((name) => affected.has(name))) return false;
+    for (const name of fault.nodes) affected.add(name);
     return true;
   });
 }
@@ -118,14 +118,14 @@ export function drawRoles(seed: number): MaliciousRole[] {
 /** In half of the seeds, concentrates faults and orders on a few moments and a few nodes. */
 function drawFocus({ nodes, fromUs, untilUs }: FaultTargets, root: number): Focus | undefined {
   if (drawKeyed(root, 0, 0) < 0x80000000) return undefined;
-  const momentsUs = Array.from({ length: 1 + (drawKeyed(root, 0, 1) % MOST_MOMENTS) }, (_, i) =>
+  const momentsUs = Array.from({ length: 1 + (drawKeyed(root, 0, 1) % MAX_MOMENTS) }, (_, i) =>
     Math.floor(fromUs + (drawKeyed(root, 1, i) / 4294967296) * (untilUs - fromUs)),
   );
-  const harmed = Array.from(
-    { length: HARMED_NODES },
+  const affected = Array.from(
+    { length: FOCUS_NODES },
     (_, i) => nodes[drawKeyed(root, 2, i) % nodes.length].name,
   );
-  return { momentsUs, nodes: harmed };
+  return { momentsUs, nodes: affected };
 }
 
 /** Samples faults, adversaries, orders and parameters independently of each other. */

@@ -1,6 +1,6 @@
 import { createRoots, drawKeyed } from '../../engine/seeds.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { takesPlots } from './membership/plots.ts';
+import { hasOnlyRequests } from './membership/plots.ts';
 
 /** The groups of generators that a seed can concentrate on. `pods` includes agents. */
 export type FuzzFeature = 'requests' | 'membership' | 'governance' | 'billing' | 'pods' | 'models';
@@ -37,7 +37,7 @@ const CYCLE = [
 
 /** Keys of the random streams. */
 const [PROFILE, RETRIES] = [303, 304];
-const MOST_TRIES = 24;
+const MAX_TRIES = 24;
 
 export function profileOf(scenario: ResolvedScenario, seed: number): Profile {
   const name = CYCLE[seed % CYCLE.length];
@@ -51,7 +51,7 @@ export function profileOf(scenario: ResolvedScenario, seed: number): Profile {
 
 function ownFeatures(scenario: ResolvedScenario): FuzzFeature[] {
   const { clusters, peerings, pods, agents, models, workloads } = scenario;
-  const isPlain = takesPlots(scenario);
+  const isPlain = hasOnlyRequests(scenario);
   return presentAmong({
     requests: workloads.some(({ streaming }) => isPlain || streaming !== undefined),
     membership: isPlain,
@@ -90,7 +90,7 @@ export function drawUntil<T>(
   accepts: (result: T) => boolean,
 ): T {
   let result = generate(seed);
-  for (let i = 0; i < MOST_TRIES && !accepts(result); i++)
+  for (let i = 0; i < MAX_TRIES && !accepts(result); i++)
     result = generate(drawKeyed(createRoots(seed).nemesis, RETRIES, i));
   return result;
 }

@@ -19,7 +19,7 @@ const LENGTH = 302;
 const BRIEF_US = 40_000_000;
 const FOCUSED_US = 90_000_000;
 const USUAL_US = 120_000_000;
-const MOST_NODE_SECONDS = 30_000;
+const MAX_NODE_SECONDS = 30_000;
 
 /**
  * Unless the scenario sets `start`, half of the seeds start with converged clusters, which skips the discovery phase.
@@ -42,7 +42,7 @@ export function drawRunSetup(
 }
 
 function lengthsOf({ isLong, isQuiet, feature }: Profile, nodes: number): number[] {
-  if (isLong) return [Math.max(USUAL_US, Math.floor((MOST_NODE_SECONDS * 1_000_000) / nodes))];
+  if (isLong) return [Math.max(USUAL_US, Math.floor((MAX_NODE_SECONDS * 1_000_000) / nodes))];
   if (isQuiet) return [USUAL_US];
   if (feature === null) return [USUAL_US, BRIEF_US];
   return feature === 'billing' ? [FOCUSED_US, USUAL_US] : [FOCUSED_US, FOCUSED_US, BRIEF_US];

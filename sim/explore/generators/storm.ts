@@ -9,9 +9,9 @@ import { drawLimits } from './limits.ts';
 import type { Habits } from './workload/habits.ts';
 import { withForgers } from './adversaries/forgers.ts';
 import { drawHardware, type Hardware } from './hardware.ts';
-import { drawAccountKeepers, withGateways, type Keepers } from './economy/account-keepers.ts';
+import { drawAccountKeepers, withGateways, type GatewayChanges } from './economy/account-keepers.ts';
 import { withAccomplices } from './adversaries/roles.ts';
-import { drawMoney, withMoney, type Economies } from './economy/billing.ts';
+import { drawBilling, withBilling, type Economies } from './economy/billing.ts';
 import { drawPlannedFaults } from './faults/planned-faults.ts';
 import { drawPlots } from './membership/plots.ts';
 import { drawReleases } from './models/releases.ts';
@@ -25,12 +25,12 @@ import type {
   ResolvedOrder,
   ResolvedScenario,
 } from '../../scenario/resolved.ts';
-import { withVariant, type Variant } from './membership/variants.ts';
+import { withMembershipChanges, type MembershipChanges } from './membership/variants.ts';
 import { drawExtraPods, withExtraPods, type ExtraPods } from './pods/extra-pods.ts';
 import { BoundedSchedule, namedBounds, withoutSwarm } from './base/bounds.ts';
 import { drawUntil, profileOf, uses, type FuzzFeature } from './profiles.ts';
 import { withBoards } from './boards.ts';
-import { drawIndependent, keepAssumptions, swarmOf } from './independent.ts';
+import { drawIndependent, limitClockFaults, swarmOf } from './independent.ts';
 import {
   addBillingEpisodes,
   addGovernance,
@@ -49,7 +49,7 @@ export type { FaultKind, MaliciousRole };
  * `drawStorm` builds one from a seed by calling the generators in the subfolders, each with its own random stream.
  * `underStorm` applies it to a scenario. Property tests use `stormsOver`, which samples only faults and adversaries.
  */
-export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<Keepers, 'gateways'> {
+export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<GatewayChanges, 'gateways'> {
   /** Sorted by time. */
   readonly faults: readonly ResolvedFault[];
   readonly malice: readonly ResolvedMalice[];
@@ -64,7 +64,7 @@ export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<Keepers
   /** This field and those below replace parts of the scenario. An absent field leaves its part unchanged. */
   readonly deciding?: GovernanceByScope;
   readonly economies?: Economies;
-  readonly variant?: Variant;
+  readonly variant?: MembershipChanges;
   readonly catalogue?: Catalogue;
   /** An additional model, to which proposals in `deciding` may refer. */
   readonly reviewedModel?: ResolvedModel;
@@ -93,7 +93,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
     faults: wipes,
     durationUs,
     ...keepers
-  }: Keepers = uses(profile, 'billing') ? drawAccountKeepers(scenario, seed) : { faults: [] };
+  }: GatewayChanges = uses(profile, 'billing') ? drawAccountKeepers(scenario, seed) : { faults: [] };
   const setup = {
     ...drawRunSetup(scenario, seed, profile, isWindowed || scenario.calm !== undefined),
     ...keepers,
@@ -122,7 +122,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
     uses(profile, 'billing') || scenario.clusters.some(({ economy }) => economy !== undefined)
       ? drawUntil(
           seed,
-          (one) => drawMoney(stocked, one),
+          (one) => drawBilling(stocked, one),
           ({ parameters }) => feature !== 'billing' || parameters !== undefined,
         )
       : {};
@@ -130,7 +130,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
     ? drawPlots(stocked, window, seed, money.economies !== undefined)
     : {};
   const plots = (plotted.malice?.length ?? 0) <= mostAdversaries && schedule.add(plotted) ? plotted : {};
-  const varied = withVariant(stocked, plots.variant);
+  const varied = withMembershipChanges(stocked, plots.variant);
 
   const most = Math.min(
     window.most,
@@ -148,7 +148,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
   const podParameters = uses(profile, 'pods') ? addPodEpisodes(varied, draft) : {};
   const billed = { ...varied, parameters: { ...scenario.parameters, ...money.parameters } };
   const trading = uses(profile, 'billing') ? addBillingEpisodes(billed, draft) : {};
-  const voters = { ...varied, seed, clusters: withMoney(varied.clusters, money.economies) };
+  const voters = { ...varied, seed, clusters: withBilling(varied.clusters, money.economies) };
   const voting = addGovernance(voters, draft, releases.orders);
   const planned = isQuiet ? { faults: [], malice: [] } : drawPlannedFaults(scenario, seed);
   // A scenario file cannot express faults that start after the end of the run.
@@ -158,7 +158,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
   const scripted = [plots.malice ?? [], planned.malice].find(({ length }) => length > 0);
   const malice = profile.hasAdversaries
     ? withForgers(
-        { ...voters, ...decideBy(voters, voting.deciding ?? {}) },
+        { ...voters, ...withVotingBodies(voters, voting.deciding ?? {}) },
         window,
         withAccomplices(varied, scripted ?? random.malice, seed),
       )
@@ -196,7 +196,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
   schedule.add(whole);
   return {
     ...whole,
-    faults: byTime(keepAssumptions(schedule.faults)),
+    faults: byTime(limitClockFaults(schedule.faults)),
     orders: byTime([...(varied.orders ?? []), ...schedule.orders]),
   };
 }
@@ -234,26 +234,26 @@ export function withSwarm(scenario: ResolvedScenario): ResolvedScenario {
 }
 
 /** The default recovery phase: a random core of nodes must recover within a minute, or by the end of the run. */
-const DRAWN_CALM: ResolvedCalm = { fromUs: null, withinUs: 60_000_000, clusters: null, settled: null };
+const DEFAULT_RECOVERY: ResolvedCalm = { fromUs: null, withinUs: 60_000_000, clusters: null, settled: null };
 
 /** Applies a fault schedule and a recovery phase to a scenario, and drops the expectations that faults may break. */
 export function underStorm(
-  story: ResolvedScenario,
+  base: ResolvedScenario,
   { variant, catalogue, gateways, morePods, reviewedModel, ...storm }: Storm,
 ): ResolvedScenario {
-  const staffed = withGateways(withExtraPods(withoutSwarm(story), morePods), gateways);
-  const scenario = withVariant(withCatalogue(staffed, catalogue), variant);
+  const extended = withGateways(withExtraPods(withoutSwarm(base), morePods), gateways);
+  const scenario = withMembershipChanges(withCatalogue(extended, catalogue), variant);
   const expectations = expectationsUnderFaults(scenario.expectations);
   const parameters = { ...scenario.parameters, ...storm.parameters };
   const { costs, room, duplicatePpm, askHabits, podHabits, agentHabits, economies, ...rest } = storm;
   const { deciding, trade, streaming, ...others } = rest;
   const asking = { ...askHabits, ...(streaming === undefined ? {} : { streaming }) };
-  const isOther = costs !== undefined || room !== undefined;
-  const nodes = isOther
+  const changesNodes = costs !== undefined || room !== undefined;
+  const nodes = changesNodes
     ? scenario.nodes.map((node) => Object.assign({}, node, costs === undefined ? {} : { costs }, room))
     : scenario.nodes;
-  const clusters = withMoney(scenario.clusters, economies);
-  const judged = {
+  const clusters = withBilling(scenario.clusters, economies);
+  const applied = {
     ...scenario,
     clusters,
     ...others,
@@ -264,7 +264,7 @@ export function underStorm(
     workloads: scenario.workloads.map((group) =>
       group.trace === undefined ? { ...group, ...asking } : group,
     ),
-    ...(deciding === undefined ? {} : decideBy({ ...scenario, clusters }, deciding)),
+    ...(deciding === undefined ? {} : withVotingBodies({ ...scenario, clusters }, deciding)),
     ...(podHabits === undefined ? {} : { pods: scenario.pods!.map((group) => ({ ...group, ...podHabits })) }),
     ...(agentHabits === undefined
       ? {}
@@ -273,7 +273,7 @@ export function underStorm(
     expectations: suspended(expectations, storm),
   };
   return planRecoveryPhase(
-    { ...judged, ...withoutLate(judged), calm: scenario.calm ?? DRAWN_CALM },
+    { ...applied, ...withoutLate(applied), calm: scenario.calm ?? DEFAULT_RECOVERY },
     scenario.calm === undefined,
   );
 }
@@ -292,7 +292,7 @@ function withoutLate(scenario: ResolvedScenario): Partial<ResolvedScenario> {
   };
 }
 
-function decideBy(
+function withVotingBodies(
   { clusters, assemblies }: ResolvedScenario,
   deciding: GovernanceByScope,
 ): Pick<ResolvedScenario, 'clusters' | 'assemblies'> {
@@ -308,8 +308,8 @@ function decideBy(
 
 /** Suspends the invariants that these faults and adversaries are known to break. */
 function suspended(expectations: ResolvedExpectations, { faults, malice }: Storm): ResolvedExpectations {
-  const harms = [...faults.map(({ kind }) => kind), ...malice.map(({ as }) => as)];
-  const broken = harms.flatMap((harm) => SUSPENDED_INVARIANTS[harm] ?? []);
+  const disruptions = [...faults.map(({ kind }) => kind), ...malice.map(({ as }) => as)];
+  const broken = disruptions.flatMap((disruption) => SUSPENDED_INVARIANTS[disruption] ?? []);
   if (broken.length === 0) return expectations;
   return { ...expectations, suspends: [...new Set([...(expectations.suspends ?? []), ...broken])] };
 }

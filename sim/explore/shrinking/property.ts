@@ -7,7 +7,7 @@ import { simulate, type Simulation } from '../simulate.ts';
 import { saveCounterexample } from './save-counterexample.ts';
 import { upgradeScenario } from '../../scenario/upgrade.ts';
 
-const MOST_SHRINKING_RUNS = 400;
+const MAX_SHRINKING_RUNS = 400;
 
 /** fast-check arbitraries for your own property tests. All of them shrink. */
 export const arbitraries = {
@@ -68,7 +68,7 @@ export function checkProperty(
   if (isAsync) throw new TypeError('the property returned a promise; it must not be async');
   const [runSeed, found] = details.counterexample!;
   let cause = details.errorInstance;
-  let left = MOST_SHRINKING_RUNS;
+  let left = MAX_SHRINKING_RUNS;
   const { storm, steps } = shrinkWhile(found, (smaller) => {
     if (left-- <= 0) return false;
     try {
@@ -93,7 +93,7 @@ export function checkProperty(
   throw new Error(
     `${scenario.name} fails under seed ${runSeed}: ${why}\n` +
       `smallest storm (fault schedule) after ${steps} shrinking steps, as resolved faults and adversaries:\n` +
-      [...storm.faults, ...storm.malice].map((harm) => `  ${JSON.stringify(harm)}`).join('\n') +
+      [...storm.faults, ...storm.malice].map((disruption) => `  ${JSON.stringify(disruption)}`).join('\n') +
       saved.map((line) => `\n${line}`).join(''),
     { cause },
   );

@@ -4,7 +4,7 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { resolveWritten, type LoadOptions } from '../load.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
 import { findFailure, type Failure } from '../first-failure.ts';
-import { SMALLER, withoutPath, keyPathsOf } from './smaller-scenarios.ts';
+import { SCENARIO_REDUCERS, withoutPath, keyPathsOf } from './smaller-scenarios.ts';
 import { shorten, writeFaultSections } from './write-storm.ts';
 
 /** The smallest scenario found that fails in the same way as the original. */
@@ -41,7 +41,7 @@ export function shrinkScenario(
   const failure = scenario === null ? null : findFailure(withChecks(scenario, options.checks ?? 'all'));
   if (scenario === null || failure === null) return null;
   const search = new Search({ written, scenario, failure, runs: 1 }, path, options);
-  search.goOn();
+  search.run();
   return search.smallest;
 }
 
@@ -72,34 +72,36 @@ class Search {
     this.onRun = onRun ?? (() => undefined);
   }
 
-  goOn(): void {
+  run(): void {
     // Events after the failure cannot have caused it.
-    this.tryOut(shorten(this.smallest.written, this.smallest.failure.shownUs));
+    this.tryCandidate(shorten(this.smallest.written, this.smallest.failure.shownUs));
     let isChanged = true;
     while (isChanged && this.runs < this.mostRuns) {
       isChanged = false;
-      for (const smaller of SMALLER) while (this.findOne(smaller(this.smallest.written))) isChanged = true;
+      for (const smaller of SCENARIO_REDUCERS)
+        while (this.findOne(smaller(this.smallest.written))) isChanged = true;
       for (const path of keyPathsOf(this.smallest.written))
-        if (path[0] !== 'about' && this.tryOut(withoutPath(this.smallest.written, path))) isChanged = true;
+        if (path[0] !== 'about' && this.tryCandidate(withoutPath(this.smallest.written, path)))
+          isChanged = true;
     }
     // Replace node lists that cover a whole group or cluster with the name of that group or cluster.
     const { written, scenario, failure } = this.smallest;
-    const harm = Object.entries(writeFaultSections(scenario, scenario)).filter(
+    const disruption = Object.entries(writeFaultSections(scenario, scenario)).filter(
       ([section]) => section in written,
     );
-    const named = { ...written, ...Object.fromEntries(harm) };
+    const named = { ...written, ...Object.fromEntries(disruption) };
     const resolved = resolveWritten(named, this.path, this.load);
     if (resolved !== null && runOf(resolved) === runOf(scenario))
       this.smallest = { written: named, scenario: resolved, failure, runs: this.runs };
   }
 
   private findOne(candidates: Iterable<RawScenario>): boolean {
-    for (const written of candidates) if (this.tryOut(written)) return true;
+    for (const written of candidates) if (this.tryCandidate(written)) return true;
     return false;
   }
 
   /** Adopts the candidate and returns true if it fails in the same way. */
-  private tryOut(written: RawScenario): boolean {
+  private tryCandidate(written: RawScenario): boolean {
     const text = JSON.stringify(written);
     if (this.triedTexts.has(text)) return false;
     this.triedTexts.add(text);
@@ -116,10 +118,10 @@ class Search {
     this.triedRuns.add(run);
     this.runs++;
     const failure = findFailure(withChecks(scenario, this.checks));
-    const isAlike = failure?.failure === this.smallest.failure.failure;
-    if (isAlike) this.smallest = { written, scenario, failure: failure!, runs: this.runs };
+    const isSameFailure = failure?.failure === this.smallest.failure.failure;
+    if (isSameFailure) this.smallest = { written, scenario, failure: failure!, runs: this.runs };
     this.onRun({ ...this.smallest, runs: this.runs });
-    return isAlike;
+    return isSameFailure;
   }
 }
 

@@ -4,19 +4,19 @@ import { smallerStorms } from './smaller-storms.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 
 /** The smallest fault schedule found under which a scenario fails in the same way. */
-export interface Shrunk {
+export interface ShrunkStorm {
   readonly storm: Storm;
   readonly result: SeedResult;
   readonly runs: number;
 }
 
 /** Shrinks a seed's fault schedule while it fails in the same way, for at most `mostRuns` runs. Null if the seed passes. */
-export function shrinkStorm(scenario: ResolvedScenario, seed: number, mostRuns = 400): Shrunk | null {
+export function shrinkStorm(scenario: ResolvedScenario, seed: number, mostRuns = 400): ShrunkStorm | null {
   const seeded = { ...scenario, seed };
   const first = drawStorm(scenario, seed);
   const found = runUnder(seeded, first);
   if (found.failure === null) return null;
-  let smallest: Shrunk = { storm: first, result: found, runs: 1 };
+  let smallest: ShrunkStorm = { storm: first, result: found, runs: 1 };
   let runs = 1;
   const { storm } = shrinkWhile(first, (smaller) => {
     if (runs >= mostRuns) return false;

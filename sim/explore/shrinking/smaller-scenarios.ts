@@ -9,7 +9,7 @@ type Fields = Readonly<Record<string, unknown>>;
 type Smaller = (written: RawScenario) => Iterable<RawScenario>;
 
 /** Shrinking strategies, largest time saving first. Each yields its smallest candidate first, which may be invalid. */
-export const SMALLER: readonly Smaller[] = [
+export const SCENARIO_REDUCERS: readonly Smaller[] = [
   withoutTime,
   withoutSections,
   withoutEntries,

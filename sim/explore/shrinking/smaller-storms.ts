@@ -3,13 +3,13 @@ import type { ResolvedOrder } from '../../scenario/orders/resolved-orders.ts';
 import type { Storm } from '../generators/storm.ts';
 import { without } from '../generators/base/sampling.ts';
 
-const LEAST_US = 1_000_000;
+const MIN_US = 1_000_000;
 
 /** Yields slightly smaller versions of a fault schedule, the smallest first. The schedule need not come from a seed. */
 export function* smallerStorms(storm: Storm): Generator<Storm> {
   const { faults, malice, orders = [], parameters = {}, durationUs = 0 } = storm;
   // Try a shorter run first, because that speeds up all later attempts.
-  if (durationUs > LEAST_US) yield { ...storm, durationUs: Math.max(LEAST_US, Math.floor(durationUs / 2)) };
+  if (durationUs > MIN_US) yield { ...storm, durationUs: Math.max(MIN_US, Math.floor(durationUs / 2)) };
   for (const field of [
     'start',
     'hasBoards',

@@ -22,7 +22,7 @@ import { writePeering } from '../../scenario/places/write-peerings.ts';
 import { inlineData } from '../../scenario/inline-data.ts';
 import { writeVariant } from './write-variant.ts';
 import type { RawScenario } from '../../scenario/raw-scenario.ts';
-import { ODD_HOST, withExtraPods, type ExtraPods } from '../generators/pods/extra-pods.ts';
+import { EXTRA_HOST, withExtraPods, type ExtraPods } from '../generators/pods/extra-pods.ts';
 import { asDecimal } from '../../scenario/decimal-points.ts';
 
 type Entry = Readonly<Record<string, unknown>>;
@@ -37,57 +37,57 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
   const { faults, malice } = storm;
   const { startsWithinUs, computers, costs, room, duplicatePpm } = storm;
   const { askHabits, streaming, podHabits, agentHabits, economies } = storm;
-  const story: Record<string, unknown> = {
+  const raw: Record<string, unknown> = {
     ...written,
     ...(storm.deciding === undefined ? {} : withGovernance(written, storm.deciding)),
   };
-  delete story['swarm'];
-  if (storm.hasBoards === true) story['boards'] = true;
-  if (storm.variant !== undefined) Object.assign(story, writeVariant(story, storm.variant));
+  delete raw['swarm'];
+  if (storm.hasBoards === true) raw['boards'] = true;
+  if (storm.variant !== undefined) Object.assign(raw, writeVariant(raw, storm.variant));
   if (duplicatePpm !== undefined)
-    story['network'] = { ...(written['network'] as Entry), duplicate: writeShare(duplicatePpm) };
-  if (storm.trade !== undefined) story['peerings'] = peerings.map(writePeering);
-  if (askHabits !== undefined && 'users' in story)
-    story['users'] = (written['users'] as Entry[]).map((group) => ({
+    raw['network'] = { ...(written['network'] as Entry), duplicate: writeShare(duplicatePpm) };
+  if (storm.trade !== undefined) raw['peerings'] = peerings.map(writePeering);
+  if (askHabits !== undefined && 'users' in raw)
+    raw['users'] = (written['users'] as Entry[]).map((group) => ({
       // The default end time depends on the deadline, so set the end explicitly before the deadline changes.
-      until: writeDuration(USUAL_END['users']!(group, scenario.durationUs)),
+      until: writeDuration(DEFAULT_END['users']!(group, scenario.durationUs)),
       ...group,
       ...writeRequestWorkload(askHabits),
     }));
-  if (streaming !== undefined && 'users' in story)
-    story['users'] = (story['users'] as Entry[]).map((group) => ({
+  if (streaming !== undefined && 'users' in raw)
+    raw['users'] = (raw['users'] as Entry[]).map((group) => ({
       ...group,
       streamed: writeShare(streaming.streamedPpm),
       cancelled: writeShare(streaming.cancelledPpm),
       cancelWithin: writeDuration(streaming.cancelWithinUs),
       invalid: writeShare(streaming.invalidPpm),
     }));
-  if (storm.catalogue !== undefined) Object.assign(story, writeCatalogue(story, storm.catalogue, nodes));
+  if (storm.catalogue !== undefined) Object.assign(raw, writeCatalogue(raw, storm.catalogue, nodes));
   if (storm.reviewedModel !== undefined)
-    story['models'] = {
-      ...(story['models'] as Entry),
+    raw['models'] = {
+      ...(raw['models'] as Entry),
       [storm.reviewedModel.name]: writeModel(storm.reviewedModel),
     };
   if (storm.gateways !== undefined)
-    story['clusters'] = withGroupFields(story['clusters'], nodes, ({ types }) => ({ types }));
+    raw['clusters'] = withGroupFields(raw['clusters'], nodes, ({ types }) => ({ types }));
   if (agentHabits !== undefined)
-    story['agents'] = (written['agents'] as Entry[]).map((group) => ({
-      until: writeDuration(USUAL_END['agents']!(group, scenario.durationUs)),
+    raw['agents'] = (written['agents'] as Entry[]).map((group) => ({
+      until: writeDuration(DEFAULT_END['agents']!(group, scenario.durationUs)),
       ...group,
       ...writeAgentWorkload(agentHabits),
     }));
   if (podHabits !== undefined)
-    story['pods'] = (written['pods'] as Entry[]).map((group) => ({
+    raw['pods'] = (written['pods'] as Entry[]).map((group) => ({
       ...group,
       ...writePodWorkload(podHabits),
     }));
   if (economies !== undefined) {
-    Object.assign(story, withEconomies(story, economies));
-    delete story['economy'];
+    Object.assign(raw, withEconomies(raw, economies));
+    delete raw['economy'];
   }
   const { never, suspends } = expectations;
   const core = calm!.settled!.core.length === nodes.length ? 'all' : calm!.clusters;
-  const short = shorten(story, durationUs);
+  const short = shorten(raw, durationUs);
   return {
     ...short,
     seed: scenario.seed,
@@ -110,24 +110,26 @@ function writeMorePods(written: RawScenario, { owners, host }: ExtraPods = {}): 
   if (host === undefined) return more;
   const clusters = written['clusters'] as Readonly<Record<string, Entry>>;
   const own = clusters[host.cluster];
-  const nodes = { ...(own['nodes'] as Entry), [ODD_HOST]: writePodHost(host) };
+  const nodes = { ...(own['nodes'] as Entry), [EXTRA_HOST]: writePodHost(host) };
   return { ...more, clusters: { ...clusters, [host.cluster]: { ...own, nodes } } };
 }
 
-/** Returns the `faults`, `malice` and `orders` sections. Nodes are listed singly unless `harmed` supplies their groups. */
+/** Returns the `faults`, `malice` and `orders` sections. Nodes are listed singly unless `affected` supplies their groups. */
 export function writeFaultSections(
   { faults, malice = [], orders = [], pods }: ResolvedScenario,
-  harmed: FaultTargets = { nodes: [] },
+  affected: FaultTargets = { nodes: [] },
 ): RawScenario {
   return {
-    faults: faults.flatMap((fault) => writeFault(fault, harmed)),
+    faults: faults.flatMap((fault) => writeFault(fault, affected)),
     malice: malice.map((one) => writeMalice(one)),
-    orders: orders.map((order) => writeOrder(order, { ...harmed, ...(pods === undefined ? {} : { pods }) })),
+    orders: orders.map((order) =>
+      writeOrder(order, { ...affected, ...(pods === undefined ? {} : { pods }) }),
+    ),
   };
 }
 
 /** For each scenario section, the default time at which its simulated users stop. */
-const USUAL_END: Readonly<Record<string, (entry: Entry, durationUs: number) => number>> = {
+const DEFAULT_END: Readonly<Record<string, (entry: Entry, durationUs: number) => number>> = {
   users: ({ deadline }, durationUs) => usersStopUs(durationUs, usOf(deadline) ?? undefined),
   traces: ({ deadline }, durationUs) => usersStopUs(durationUs, usOf(deadline) ?? undefined),
   agents: ({ time }, durationUs) => agentsStopUs(durationUs, usOf(time) ?? undefined),
@@ -159,7 +161,7 @@ export function shorten(written: RawScenario, untilUs: number): RawScenario {
       withoutLate(cluster),
     ]),
   );
-  for (const [section, usualEnd] of Object.entries(USUAL_END)) {
+  for (const [section, usualEnd] of Object.entries(DEFAULT_END)) {
     const entries = written[section];
     if (!Array.isArray(entries)) continue;
     shorter[section] = entries.flatMap((entry: Entry) => {

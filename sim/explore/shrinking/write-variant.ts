@@ -1,5 +1,5 @@
 import { TRUST_LEVELS } from '../../../core/trust/attestation.ts';
-import type { ClusterChange, GroupChange, Variant } from '../generators/membership/variants.ts';
+import type { ClusterChange, GroupChange, MembershipChanges } from '../generators/membership/variants.ts';
 import type { ResolvedAudit } from '../../scenario/trust/resolved-audits.ts';
 import type { ResolvedVouch } from '../../scenario/trust/resolved-vouches.ts';
 import { writeDuration, writeShare } from '../../../formats/write-quantities.ts';
@@ -9,7 +9,7 @@ type Entry = Readonly<Record<string, unknown>>;
 
 export function writeVariant(
   written: RawScenario,
-  { groups = {}, clusters = {}, vouches, audits }: Variant,
+  { groups = {}, clusters = {}, vouches, audits }: MembershipChanges,
 ): RawScenario {
   const withChanges = ([name, cluster]: [string, Entry]): [string, Entry] => {
     const nodes = Object.entries(cluster['nodes'] as Readonly<Record<string, number | Entry>>).map(

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { ENDLESS, type SeedResult } from '../../../sim/explore/fuzz.ts';
+import { NONTERMINATION, type SeedResult } from '../../../sim/explore/fuzz.ts';
 import { BudgetExceeded, eventBudgetOf } from '../../../sim/base/run-limits.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
@@ -33,7 +33,7 @@ describe('a run in a campaign', function () {
     const add = (result: SeedResult): number => results.push(result);
     const never = (): boolean => false;
     expect(await runSeeds(scenario, { from: 1, to: 2 }, 1, add, never, limits)).to.equal(2);
-    return results.map(({ failure, isStopped }) => failure === ENDLESS && isStopped === true);
+    return results.map(({ failure, isStopped }) => failure === NONTERMINATION && isStopped === true);
   };
 
   itLong('is stopped if a step hangs, and later seeds still run', async () => {

@@ -20,16 +20,16 @@ export function withForgers(
   if (drawn.some(({ as }) => as === 'double-teller')) return malice;
   const ruled = clusters.filter(({ governance, economy }) => (governance ?? economy) !== undefined);
   for (const as of DOCUMENT_ROLES) {
-    const able = nodes.filter(
+    const eligible = nodes.filter(
       ({ name, cluster }) =>
         malice.every(({ node }) => node !== name) &&
         (as !== 'key-thief' || ruled.some((one) => one.name === cluster)),
     );
-    if (draw(1) === 1 || able.length === 0 || (malice.length + 1) * NODES_PER_ADVERSARY > nodes.length)
+    if (draw(1) === 1 || eligible.length === 0 || (malice.length + 1) * NODES_PER_ADVERSARY > nodes.length)
       continue;
     // Gateways and bridges see the most kinds of document.
-    const central = able.filter(({ types }) => types.includes('gateway') || types.includes('bridge'));
-    const candidates = central.length > 0 && draw(1) === 0 ? central : able;
+    const central = eligible.filter(({ types }) => types.includes('gateway') || types.includes('bridge'));
+    const candidates = central.length > 0 && draw(1) === 0 ? central : eligible;
     const { name: node } = candidates[draw(candidates.length - 1)];
     malice.push({
       node,
@@ -43,7 +43,8 @@ export function withForgers(
   const isRoom = malice.length > 0 && (malice.length + 1) * NODES_PER_ADVERSARY <= nodes.length;
   // Another forger could act as a second Byzantine validator.
   const isVoting = clusters.some(({ governance }) => governance !== undefined);
-  const standIn = isRoom && !isVoting ? drawStandIn(nodes, malice, randomStream(seed, 'standIns')) : null;
+  const standIn =
+    isRoom && !isVoting ? drawSecondAdversary(nodes, malice, randomStream(seed, 'standIns')) : null;
   return standIn === null
     ? malice
     : [...malice, { ...standIn, fromUs: 0, untilUs, sharePpm: 500_000, region: '' }];
@@ -53,7 +54,7 @@ export function withForgers(
  * Samples a second adversary: either a node that lies about a model it holds, or a forger on a node that sees other
  * documents than gateways and bridges do.
  */
-function drawStandIn(
+function drawSecondAdversary(
   nodes: ResolvedScenario['nodes'],
   malice: readonly ResolvedMalice[],
   draw: (most: number) => number,
@@ -63,6 +64,8 @@ function drawStandIn(
   if (holders.length > 0 && draw(1) === 0)
     return { node: holders[draw(holders.length - 1)].name, as: 'lying-holder' };
   const type = ['pod-host', 'pod-host', 'index', 'bridge', 'compute'][draw(4)];
-  const able = free.filter(({ types }) => types.includes(type));
-  return able.length === 0 ? null : { node: able[draw(able.length - 1)].name, as: 'document-forger' };
+  const eligible = free.filter(({ types }) => types.includes(type));
+  return eligible.length === 0
+    ? null
+    : { node: eligible[draw(eligible.length - 1)].name, as: 'document-forger' };
 }

@@ -8,37 +8,37 @@ import {
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
 import { randomStream } from '../base/random-streams.ts';
 import { momentOf, ppmOf, type FaultTargets } from '../base/fault-targets.ts';
-import { takesPlots } from '../membership/plots.ts';
+import { hasOnlyRequests } from '../membership/plots.ts';
 
 /** Samples an adversary with the given role. Returns null if no node can play it. */
 export function adversariesOf(
   role: MaliciousRole,
-  ground: FaultTargets,
+  targets: FaultTargets,
 ): fc.Arbitrary<ResolvedMalice> | null {
   const type = TYPE_OF_ROLE[role];
-  const fit = ground.nodes.filter(({ types }) => type === null || types.includes(type));
-  const regions = [...new Set(ground.clusters.map(({ region }) => region))];
+  const fit = targets.nodes.filter(({ types }) => type === null || types.includes(type));
+  const regions = [...new Set(targets.clusters.map(({ region }) => region))];
   const elsewhere = (own: string): string[] => regions.filter((region) => region !== own);
-  const liars = fit.filter(({ name, region, joinsUs, wantedModels = [] }) => {
+  const candidates = fit.filter(({ name, region, joinsUs, wantedModels = [] }) => {
     if (REGION_LIAR_ROLES.includes(role)) return elsewhere(region).length > 0;
-    if (role === 'double-teller' || role === 'key-thief') return ground.tellers.includes(name);
+    if (role === 'double-teller' || role === 'key-thief') return targets.tellers.includes(name);
     if (role === 'address-borrower') return joinsUs !== undefined;
-    if (role === 'consent-forger' && !ground.hasPodUsers) return false;
+    if (role === 'consent-forger' && !targets.hasPodUsers) return false;
     return role !== 'lying-holder' || wantedModels.length > 0;
   });
-  if (liars.length === 0) return null;
+  if (candidates.length === 0) return null;
   // A node sends its manifest at boot, so a role that lies in the manifest should be active from the start.
-  const isBorn = role === 'region-lying-host';
-  const fromUs = isBorn ? fc.constant(0) : fc.oneof(fc.constant(0), momentOf(ground));
+  const startsAtBoot = role === 'region-lying-host';
+  const fromUs = startsAtBoot ? fc.constant(0) : fc.oneof(fc.constant(0), momentOf(targets));
   return fc
-    .tuple(fc.constantFrom(...liars), fromUs, momentOf(ground), ppmOf(1_000_000, 100_000), fc.nat())
+    .tuple(fc.constantFrom(...candidates), fromUs, momentOf(targets), ppmOf(1_000_000, 100_000), fc.nat())
     .map(([{ name, region }, begins, ends, sharePpm, word]) => {
       const others = elsewhere(region);
       return {
         node: name,
         as: role,
         fromUs: begins,
-        untilUs: isBorn ? null : Math.max(begins + 1, ends),
+        untilUs: startsAtBoot ? null : Math.max(begins + 1, ends),
         sharePpm,
         region: REGION_LIAR_ROLES.includes(role) ? others[word % others.length] : '',
       };
@@ -52,9 +52,9 @@ const FORGERS: readonly MaliciousRole[] = [
 ];
 const ALL_PPM = 1_000_000;
 /** At most one accomplice per this many nodes, so that most nodes stay honest and are checked. */
-const NODES_AN_ACCOMPLICE = 10;
+const NODES_PER_ACCOMPLICE = 10;
 
-/** If `takesPlots` is true and the run has an adversary, adds one or two forgers, so that each run tests more roles. */
+/** If `hasOnlyRequests` is true and the run has an adversary, adds one or two forgers, so that each run tests more roles. */
 export function withAccomplices(
   scenario: ResolvedScenario,
   drawn: readonly ResolvedMalice[],
@@ -66,9 +66,9 @@ export function withAccomplices(
   const malice = drawn.filter(
     ({ as, node }) => as !== 'captured-voucher' || vouches.every(({ by }) => by !== node),
   );
-  if (malice.length === 0 || !takesPlots(scenario)) return malice;
+  if (malice.length === 0 || !hasOnlyRequests(scenario)) return malice;
   const draw = randomStream(seed, 'accomplices');
-  const most = Math.min(1 + draw(1), Math.floor(nodes.length / NODES_AN_ACCOMPLICE));
+  const most = Math.min(1 + draw(1), Math.floor(nodes.length / NODES_PER_ACCOMPLICE));
   for (let i = 0; i < most; i++) {
     const cast = FORGERS.filter((role) => malice.every(({ as }) => as !== role)).flatMap((role) => {
       const type = TYPE_OF_ROLE[role];

@@ -35,10 +35,10 @@ export function faultTargetsOf(
 export type FaultGroup = readonly ResolvedFault[];
 
 /** The generator of one kind of fault. It returns null if the scenario has no possible target. */
-export type FaultGenerator = (ground: FaultTargets) => fc.Arbitrary<FaultGroup> | null;
+export type FaultGenerator = (targets: FaultTargets) => fc.Arbitrary<FaultGroup> | null;
 
 export const MS_US = 1_000;
-const MOST_LENGTH_MS = 60_000;
+const MAX_LENGTH_MS = 60_000;
 
 export interface Span {
   readonly atUs: number;
@@ -56,10 +56,10 @@ export function momentOf({ fromUs, untilUs, focus }: FaultTargets): fc.Arbitrary
   return fc.nat(Math.max(0, Math.floor((untilUs - fromUs) / MS_US) - 2)).map((ms) => fromUs + ms * MS_US);
 }
 
-export function spanOf(ground: FaultTargets): fc.Arbitrary<Span> {
-  return fc.tuple(momentOf(ground), fc.integer({ min: 1, max: MOST_LENGTH_MS })).map(([atUs, lengthMs]) => ({
+export function spanOf(targets: FaultTargets): fc.Arbitrary<Span> {
+  return fc.tuple(momentOf(targets), fc.integer({ min: 1, max: MAX_LENGTH_MS })).map(([atUs, lengthMs]) => ({
     atUs,
-    untilUs: Math.max(atUs + 1, Math.min(atUs + lengthMs * MS_US, ground.untilUs)),
+    untilUs: Math.max(atUs + 1, Math.min(atUs + lengthMs * MS_US, targets.untilUs)),
   }));
 }
 
@@ -69,12 +69,12 @@ export function placeIn({ atUs, untilUs }: Span, placePpm: number): number {
 }
 
 /** Samples a span. One in five also flaps on and off. */
-export function flappingSpanOf(ground: FaultTargets): fc.Arbitrary<Span & { readonly flap?: ResolvedFlap }> {
+export function flappingSpanOf(targets: FaultTargets): fc.Arbitrary<Span & { readonly flap?: ResolvedFlap }> {
   const turn = quantilesOf(100 * MS_US, 10_000 * MS_US);
   const flap = fc.tuple(turn, turn).map(([onUs, offUs]) => ({ flap: { onUs, offUs } }));
   const steady: fc.Arbitrary<{ readonly flap?: ResolvedFlap }> = fc.constant({});
   return fc
-    .tuple(spanOf(ground), fc.oneof({ weight: 4, arbitrary: steady }, { weight: 1, arbitrary: flap }))
+    .tuple(spanOf(targets), fc.oneof({ weight: 4, arbitrary: steady }, { weight: 1, arbitrary: flap }))
     .map(([span, flaps]) => ({ ...span, ...flaps }));
 }
 
@@ -90,10 +90,10 @@ export function nodesOf(
   { nodes, focus }: FaultTargets,
   type: string | null = null,
 ): fc.Arbitrary<string[]> | null {
-  const able = nodes.filter(({ types }) => type === null || types.includes(type)).map(({ name }) => name);
-  if (able.length === 0) return null;
-  const near = able.filter((name) => focus?.nodes.includes(name));
-  const fit = near.length > 0 ? near : able;
+  const eligible = nodes.filter(({ types }) => type === null || types.includes(type)).map(({ name }) => name);
+  if (eligible.length === 0) return null;
+  const near = eligible.filter((name) => focus?.nodes.includes(name));
+  const fit = near.length > 0 ? near : eligible;
   return fc.shuffledSubarray(fit, { minLength: 1, maxLength: Math.ceil(fit.length / 5) });
 }
 

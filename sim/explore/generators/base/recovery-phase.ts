@@ -18,7 +18,7 @@ const WHOLE = 104;
 const WHOLE_SHARE = 0xc0000000;
 
 /** Minimum time allowed for recovery. A short run is extended to provide it. */
-const LEAST_WITHIN_US = 44_000_000;
+const MIN_WITHIN_US = 44_000_000;
 
 /** Probe requests per cluster. A single probe is not enough, because it may hit a full queue. */
 const PROBES = 3;
@@ -46,7 +46,7 @@ export function planRecoveryPhase(scenario: ResolvedScenario, mayBeWhole = false
   const root = createRoots(scenario.seed).nemesis;
   const drawn = EARLIEST_PERCENT + (drawKeyed(root, WHEN, 0) % 15);
   const fromUs = calm.fromUs ?? Math.floor((durationUs * drawn) / 100);
-  const leftUs = Math.max(durationUs - fromUs, mayBeWhole ? LEAST_WITHIN_US : 0);
+  const leftUs = Math.max(durationUs - fromUs, mayBeWhole ? MIN_WITHIN_US : 0);
   const withinUs = calm.fromUs === null ? Math.min(calm.withinUs, leftUs) : calm.withinUs;
   const adversaries = new Set(scenario.malice?.map(({ node }) => node));
   const honest = scenario.nodes.filter(({ name }) => !adversaries.has(name));
@@ -80,13 +80,13 @@ function drawClusters(
   adversaries: ReadonlySet<string>,
   root: number,
 ): string[] {
-  const isBetrayed = ({ name }: ResolvedCluster): boolean =>
+  const hasAdversary = ({ name }: ResolvedCluster): boolean =>
     nodes.some((node) => node.cluster === name && adversaries.has(node.name));
-  return drawMost(clusters, root, CLUSTER, isBetrayed).map(({ name }) => name);
+  return drawMajority(clusters, root, CLUSTER, hasAdversary).map(({ name }) => name);
 }
 
 /** Samples the smallest possible majority of the items. Items for which `comesLast` is true are used only if needed. */
-function drawMost<T extends { readonly name: string }>(
+function drawMajority<T extends { readonly name: string }>(
   items: readonly T[],
   root: number,
   what: number,
@@ -119,7 +119,7 @@ function drawNodes(
     else group.push(node);
   }
   return [...groups.values()].flatMap((group) =>
-    group[0].types.includes('gateway') ? group : drawMost(group, root, NODE),
+    group[0].types.includes('gateway') ? group : drawMajority(group, root, NODE),
   );
 }
 

@@ -16,7 +16,7 @@ import { randomStream } from '../base/random-streams.ts';
 
 export type Economies = Readonly<Record<string, ResolvedEconomy>>;
 
-export interface Money {
+export interface BillingChanges {
   readonly economies?: Economies;
   readonly parameters?: Partial<Parameters>;
 }
@@ -41,17 +41,17 @@ type Dice = (most: number) => number;
 
 const PERCENT_PPM = 10_000;
 /** The shortest billing month for clusters that pay each other (see trade.ts). */
-const LEAST_MONTH_US = 30 * SECOND_US;
+const MIN_MONTH_US = 30 * SECOND_US;
 /** Maximum time for an announced tariff to reach all nodes. */
-const HEARD_US = 10 * SECOND_US;
-const MOST_TARIFFS = 5;
+const TARIFF_PROPAGATION_US = 10 * SECOND_US;
+const MAX_TARIFFS = 5;
 
 /**
  * If the scenario has no economy, a quarter of the seeds add one with very short days and months. If it has one, three
  * quarters of the seeds vary it with small quotas, tiered prices, frequent or excessive tariff changes, and forbidden
  * spending.
  */
-export function drawMoney(scenario: ResolvedScenario, seed: number): Money {
+export function drawBilling(scenario: ResolvedScenario, seed: number): BillingChanges {
   const money = withCalendar(drawPrices(scenario, seed), randomStream(seed, 'calendars'));
   // In two thirds of the seeds, operators mistype payments and reverse them.
   const mistakesPpm = randomStream(seed, 'mistakes')(2) * 40 * PERCENT_PPM;
@@ -61,7 +61,7 @@ export function drawMoney(scenario: ResolvedScenario, seed: number): Money {
 }
 
 /** A sixth of the seeds bill by calendar days and months. A third use a currency with 0 or 3 decimal places. */
-function withCalendar(money: Money, draw: Dice): Money {
+function withCalendar(money: BillingChanges, draw: Dice): BillingChanges {
   if (money.economies === undefined || money.parameters === undefined) return money;
   const calendar = draw(5) === 0 ? { billingDayUs: 0, billingMonthUs: 0 } : {};
   const currency = ['JPY', 'KWD'].at(draw(5));
@@ -75,7 +75,7 @@ function withCalendar(money: Money, draw: Dice): Money {
   };
 }
 
-function drawPrices(scenario: ResolvedScenario, seed: number): Money {
+function drawPrices(scenario: ResolvedScenario, seed: number): BillingChanges {
   const { workloads, durationUs } = scenario;
   const draw = randomStream(seed, 'money');
   const isUsual = draw(3) === 0;
@@ -105,7 +105,7 @@ function economiesOf(
   );
 }
 
-function drawNewEconomies(clusters: readonly ResolvedCluster[], draw: Dice): Money {
+function drawNewEconomies(clusters: readonly ResolvedCluster[], draw: Dice): BillingChanges {
   const billingDayUs = (5 + draw(25)) * SECOND_US;
   const billingMonthUs = billingDayUs * (1 + draw(5));
   const usual = defaultEconomy();
@@ -150,11 +150,11 @@ function alignDay({ clusters, pods = [] }: ResolvedScenario, dayUs: number): num
   return (Math.floor(boundaryMs) + ((dayUs / SECOND_US) % 2)) * MS_US;
 }
 
-function drawChangedEconomies(scenario: ResolvedScenario, draw: Dice): Money {
+function drawChangedEconomies(scenario: ResolvedScenario, draw: Dice): BillingChanges {
   const { clusters, peerings, durationUs } = scenario;
   const billingDayUs = alignDay(scenario, (5 + draw(15)) * SECOND_US);
   const isTrading = peerings.some(({ price }) => price !== undefined);
-  const billingMonthUs = Math.max(isTrading ? LEAST_MONTH_US : 0, billingDayUs * (1 + draw(3)));
+  const billingMonthUs = Math.max(isTrading ? MIN_MONTH_US : 0, billingDayUs * (1 + draw(3)));
   const tariffNoticeUs = draw(5) * SECOND_US;
   const economies = economiesOf(clusters, (economy, { operators }) =>
     drawEconomy(economy, operators?.count ?? 1, tariffNoticeUs, durationUs, draw),
@@ -183,15 +183,15 @@ function drawEconomy(
   const [first, ...planned] = economy.tariffs;
   const tariffs = [drawTariff(first, draw)];
   const untilUs = Math.min(durationUs / 2, ...planned.map(({ fromUs }) => fromUs));
-  for (let i = 1; i <= MOST_TARIFFS; i++) {
+  for (let i = 1; i <= MAX_TARIFFS; i++) {
     const last = tariffs[tariffs.length - 1];
-    const fromUs = Math.max(last.fromUs, noticeUs + HEARD_US) + (1 + draw(19)) * SECOND_US;
+    const fromUs = Math.max(last.fromUs, noticeUs + TARIFF_PROPAGATION_US) + (1 + draw(19)) * SECOND_US;
     if (fromUs >= untilUs) break;
     tariffs.push({
       ...drawChange(last, draw),
       name: `storm-${i}`,
       fromUs,
-      announcedUs: fromUs - noticeUs - HEARD_US,
+      announcedUs: fromUs - noticeUs - TARIFF_PROPAGATION_US,
     });
   }
   return {
@@ -256,7 +256,7 @@ function drawSpending(operators: number, durationUs: number, draw: Dice): Resolv
   };
 }
 
-export function withMoney(
+export function withBilling(
   clusters: readonly ResolvedCluster[],
   economies: Economies = {},
 ): readonly ResolvedCluster[] {

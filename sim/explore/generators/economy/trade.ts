@@ -27,23 +27,23 @@ interface Traded {
 
 type Dice = (most: number) => number;
 
-const MOST_MICROS = 1_000_000;
+const MAX_MICROS = 1_000_000;
 /** The shortest billing month. Bridges remember settlements for three months, which must outlast a request's retries. */
-const LEAST_MONTH_US = 30 * SECOND_US;
+const MIN_MONTH_US = 30 * SECOND_US;
 const PERCENT_PPM = 10_000;
 
 /** In a quarter of the seeds, makes clusters pay each other in short months. They pay on time, late or too little. */
 export function drawTrade(scenario: ResolvedScenario, seed: number): Traded {
   const { peerings, parameters, durationUs } = scenario;
   const { billingMonthUs } = parameters;
-  const isHasty = billingMonthUs > 0 && billingMonthUs < LEAST_MONTH_US;
+  const isMonthTooShort = billingMonthUs > 0 && billingMonthUs < MIN_MONTH_US;
   const draw = randomStream(seed, 'trade');
   if (peerings.some(({ price }) => price !== undefined)) return drawDispute(scenario, draw);
-  if (peerings.length === 0 || isHasty || draw(3) > 0) return {};
-  const monthUs = LEAST_MONTH_US + draw(30) * SECOND_US;
+  if (peerings.length === 0 || isMonthTooShort || draw(3) > 0) return {};
+  const monthUs = MIN_MONTH_US + draw(30) * SECOND_US;
   return {
     trade: {
-      price: { currency: 'EUR', micros: [draw(MOST_MICROS), 1 + draw(MOST_MICROS)] },
+      price: { currency: 'EUR', micros: [draw(MAX_MICROS), 1 + draw(MAX_MICROS)] },
       pays: [drawPaying(durationUs, draw), drawPaying(durationUs, draw)],
     },
     parameters: {
@@ -82,13 +82,15 @@ function drawDispute({ peerings, nodes, durationUs }: ResolvedScenario, draw: Di
           exports,
           untilUs: null,
           maxInFlight,
-          price: { ...before, micros: [1 + draw(2 * MOST_MICROS), 1 + draw(2 * MOST_MICROS)] },
+          price: { ...before, micros: [1 + draw(2 * MAX_MICROS), 1 + draw(2 * MAX_MICROS)] },
         })),
   );
   const bridges = nodes.filter(({ types }) => types.includes('bridge'));
-  const deaf = bridges[draw(bridges.length - 1)];
-  const others = bridges.filter(({ name, cluster }) => cluster === deaf.cluster && name !== deaf.name);
-  const between = { from: [deaf.name], to: others.map(({ name }) => name), bothWays: true };
+  const isolated = bridges[draw(bridges.length - 1)];
+  const others = bridges.filter(
+    ({ name, cluster }) => cluster === isolated.cluster && name !== isolated.name,
+  );
+  const between = { from: [isolated.name], to: others.map(({ name }) => name), bothWays: true };
   const span = { atUs: draw(Math.floor(untilUs / 3)), untilUs, ...between };
   const faults: readonly ResolvedFault[] = [
     [],

@@ -24,20 +24,20 @@ import {
 } from '../base/fault-targets.ts';
 import { cutLinks } from './topology-faults.ts';
 
-type HarmOf<F extends LinkFault> = F extends unknown
+type FaultOf<F extends LinkFault> = F extends unknown
   ? Omit<F, keyof LinkFaultBase | keyof FaultWithDuration>
   : never;
 
-function onLinks(harm: fc.Arbitrary<HarmOf<LinkFault>>): FaultGenerator {
-  return (ground) =>
+function onLinks(disruption: fc.Arbitrary<FaultOf<LinkFault>>): FaultGenerator {
+  return (targets) =>
     fc
-      .tuple(flappingSpanOf(ground), linksOf(ground), harm)
+      .tuple(flappingSpanOf(targets), linksOf(targets), disruption)
       .map(([times, links, what]) => [{ ...what, ...times, ...links } as LinkFault]);
 }
 
 /** A network partition that a `heal` fault ends early. */
-const heal: FaultGenerator = (ground) =>
-  fc.tuple(spanOf(ground), linksOf(ground), fc.nat(1_000_000)).map(([span, links, placePpm]) => [
+const heal: FaultGenerator = (targets) =>
+  fc.tuple(spanOf(targets), linksOf(targets), fc.nat(1_000_000)).map(([span, links, placePpm]) => [
     { kind: 'cut', ...span, ...links },
     { kind: 'heal', atUs: placeIn(span, placePpm) },
   ]);
@@ -70,15 +70,15 @@ export const LINK_FAULT_GENERATORS: Readonly<Record<ResolvedLinkFault['kind'], F
 type Links = Pick<LinkFaultBase, 'from' | 'to' | 'bothWays' | 'more' | 'only'>;
 
 /** Samples links in any shape that a scenario can express. One in five faults affects only some kinds of message. */
-function linksOf(ground: FaultTargets): fc.Arbitrary<Links> {
-  const names = ground.clusters.map(({ name }) => name);
-  const shapes = [withinOf(names), isolationOf(ground, names)];
-  const split = splitOf(ground);
+function linksOf(targets: FaultTargets): fc.Arbitrary<Links> {
+  const names = targets.clusters.map(({ name }) => name);
+  const shapes = [withinOf(names), isolationOf(targets, names)];
+  const split = splitOf(targets);
   if (split !== null) shapes.push(split);
   if (names.length > 1) shapes.push(sidesOf(names), halvesDrawn(names));
   if (names.length > 2)
     shapes.push(fc.shuffledSubarray(names, { minLength: 3 }).map((ring) => majoritiesRing(ring)!));
-  const apart = isolateSides(regionsOf(ground));
+  const apart = isolateSides(regionsOf(targets));
   if (apart !== null) shapes.push(fc.constant(apart));
   const everything: fc.Arbitrary<{ readonly only?: string[] }> = fc.constant({});
   const only = fc
@@ -109,13 +109,13 @@ function isolationOf({ nodes }: FaultTargets, names: readonly string[]): fc.Arbi
 }
 
 /** Larger clusters are not partitioned, because the lists of node names would be long and test nothing new. */
-const MOST_SPLIT = 40;
+const MAX_SPLIT = 40;
 
 /** Partitions one cluster into two sides. Returns null if no cluster has a suitable size. */
 function splitOf({ clusters, nodes }: FaultTargets): fc.Arbitrary<Shape> | null {
   const fit = clusters
     .map(({ name }) => nodes.filter(({ cluster }) => cluster === name).map((node) => node.name))
-    .filter(({ length }) => length >= 4 && length <= MOST_SPLIT);
+    .filter(({ length }) => length >= 4 && length <= MAX_SPLIT);
   if (fit.length === 0) return null;
   return fc.constantFrom(...fit).chain((own) =>
     fc

@@ -17,28 +17,35 @@ import {
 } from '../base/fault-targets.ts';
 
 type LastingFault = Extract<ResolvedNodeFault, FaultWithDuration>;
-type HarmOf<F extends LastingFault> = F extends unknown ? Omit<F, 'nodes' | keyof FaultWithDuration> : never;
+type FaultOf<F extends LastingFault> = F extends unknown ? Omit<F, 'nodes' | keyof FaultWithDuration> : never;
 
 /** Applies a lasting fault to random nodes of a type, or of any type. */
 function onNodes(
-  harm: fc.Arbitrary<HarmOf<LastingFault>>,
+  disruption: fc.Arbitrary<FaultOf<LastingFault>>,
   type: string | null = null,
-  timesOf: (ground: FaultTargets) => fc.Arbitrary<Span> = flappingSpanOf,
+  timesOf: (targets: FaultTargets) => fc.Arbitrary<Span> = flappingSpanOf,
 ): FaultGenerator {
-  return (ground) => {
-    const nodes = nodesOf(ground, type);
+  return (targets) => {
+    const nodes = nodesOf(targets, type);
     if (nodes === null) return null;
     return fc
-      .tuple(timesOf(ground), nodes, harm)
-      .map(([times, harmed, what]) => [{ ...what, ...times, nodes: harmed } as LastingFault]);
+      .tuple(timesOf(targets), nodes, disruption)
+      .map(([times, affected, what]) => [{ ...what, ...times, nodes: affected } as LastingFault]);
   };
 }
 
 /** Applies a disk fault with a restart, because booting uses the disk. In half of the cases, a second restart interrupts it. */
-function onBoot(harm: fc.Arbitrary<HarmOf<LastingFault>>): FaultGenerator {
-  return (ground) =>
+function onBoot(disruption: fc.Arbitrary<FaultOf<LastingFault>>): FaultGenerator {
+  return (targets) =>
     fc
-      .tuple(spanOf(ground), nodesOf(ground)!, harm, fc.nat(1_000_000), fc.nat(3 * MS_US), fc.boolean())
+      .tuple(
+        spanOf(targets),
+        nodesOf(targets)!,
+        disruption,
+        fc.nat(1_000_000),
+        fc.nat(3 * MS_US),
+        fc.boolean(),
+      )
       .map(([span, nodes, what, placePpm, soonUs, isTwice]) => {
         const atUs = placeIn(span, placePpm);
         const againUs = Math.min(atUs + soonUs, span.untilUs - 1);
@@ -55,15 +62,15 @@ const toPpm = ppmOf(500_000, 10_000);
 
 /**
  * The protocol assumes that clocks differ by at most 30 s (R5.3-3). Each wall clock is therefore off by at most 15 s
- * and gets at most one fault (see `keepAssumptions`). Monotonic clocks drift less than the allowed 200 ppm.
+ * and gets at most one fault (see `limitClockFaults`). Monotonic clocks drift less than the allowed 200 ppm.
  */
-const MOST_OFF_US = 15_000_000;
-const MOST_DRIFT_PPM = 150;
+const MAX_CLOCK_OFFSET_US = 15_000_000;
+const MAX_DRIFT_PPM = 150;
 
-const clock: fc.Arbitrary<HarmOf<Extract<LastingFault, { kind: 'clock' }>>> = fc
+const clock: fc.Arbitrary<FaultOf<Extract<LastingFault, { kind: 'clock' }>>> = fc
   .tuple(
-    fc.integer({ min: -MOST_DRIFT_PPM, max: MOST_DRIFT_PPM }),
-    fc.integer({ min: -MOST_OFF_US, max: MOST_OFF_US }),
+    fc.integer({ min: -MAX_DRIFT_PPM, max: MAX_DRIFT_PPM }),
+    fc.integer({ min: -MAX_CLOCK_OFFSET_US, max: MAX_CLOCK_OFFSET_US }),
     fc.boolean(),
   )
   .map(([driftPpm, offUs, isStep]) => ({
@@ -73,17 +80,19 @@ const clock: fc.Arbitrary<HarmOf<Extract<LastingFault, { kind: 'clock' }>>> = fc
     stepUs: isStep ? offUs : 0,
   }));
 
-const crash: FaultGenerator = (ground) =>
+const crash: FaultGenerator = (targets) =>
   fc.oneof(
-    { weight: 2, arbitrary: onNodes(kind('crash'))(ground)! },
+    { weight: 2, arbitrary: onNodes(kind('crash'))(targets)! },
     {
       weight: 1,
-      arbitrary: onBoot(fc.constantFrom(...CRASH_POINTS).map((point) => ({ kind: 'crash', point })))(ground)!,
+      arbitrary: onBoot(fc.constantFrom(...CRASH_POINTS).map((point) => ({ kind: 'crash', point })))(
+        targets,
+      )!,
     },
   );
 
 /** Maximum downtime while a disk is replaced. */
-const MOST_REPLACING_MS = 10_000;
+const MAX_REPLACING_MS = 10_000;
 
 /** Two or three nodes lose their disks in turn, as far apart as possible, so that each loss can be repaired first. */
 const wipedInTurn: FaultGenerator = ({ nodes, fromUs, untilUs }) => {
@@ -93,7 +102,7 @@ const wipedInTurn: FaultGenerator = ({ nodes, fromUs, untilUs }) => {
   return fc
     .tuple(
       fc.shuffledSubarray(names, { minLength: 2, maxLength: Math.min(3, names.length) }),
-      fc.integer({ min: 1, max: MOST_REPLACING_MS }),
+      fc.integer({ min: 1, max: MAX_REPLACING_MS }),
     )
     .map(([wiped, lengthMs]): FaultGroup => {
       const gapUs = Math.floor((untilUs - fromUs) / wiped.length);
@@ -104,15 +113,15 @@ const wipedInTurn: FaultGenerator = ({ nodes, fromUs, untilUs }) => {
     });
 };
 
-const wipe: FaultGenerator = (ground) => {
-  const any = onNodes(kind('wipe'))(ground)!;
-  const inTurn = wipedInTurn(ground);
+const wipe: FaultGenerator = (targets) => {
+  const any = onNodes(kind('wipe'))(targets)!;
+  const inTurn = wipedInTurn(targets);
   return inTurn === null ? any : fc.oneof({ weight: 2, arbitrary: any }, { weight: 1, arbitrary: inTurn });
 };
 
 /** Corrupts a disk, and then restarts the node so that it reads the damage. */
-const bitRot: FaultGenerator = (ground) =>
-  fc.tuple(spanOf(ground), nodesOf(ground)!).map(([{ atUs, untilUs }, nodes]): FaultGroup => [
+const bitRot: FaultGenerator = (targets) =>
+  fc.tuple(spanOf(targets), nodesOf(targets)!).map(([{ atUs, untilUs }, nodes]): FaultGroup => [
     { kind: 'bitRot', atUs, nodes },
     { kind: 'restart', atUs: Math.max(atUs, untilUs - 1), nodes },
   ]);
@@ -123,8 +132,8 @@ export const NODE_FAULT_GENERATORS: Readonly<Record<ResolvedNodeFault['kind'], F
   crash,
   wipe,
   restore: onNodes(kind('restore')),
-  restart: (ground) =>
-    fc.tuple(momentOf(ground), nodesOf(ground)!).map(([atUs, nodes]) => [{ kind: 'restart', atUs, nodes }]),
+  restart: (targets) =>
+    fc.tuple(momentOf(targets), nodesOf(targets)!).map(([atUs, nodes]) => [{ kind: 'restart', atUs, nodes }]),
   pause: onNodes(kind('pause')),
   slowNode: onNodes(toPpm.map((share) => ({ kind: 'slowNode', toPpm: share }))),
   otherVersion: onNodes(version.map((other) => ({ kind: 'otherVersion', version: other }))),

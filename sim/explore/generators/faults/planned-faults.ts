@@ -17,6 +17,6 @@ export function drawPlannedFaults(
   if (draw(1) === 0) return { faults: [], malice: [] };
   // A planned fault need not fire here, because the recovery phase may start first.
   const faults = planned.map((fault) => without(fault, 'mustFire'));
-  const isWorse = draw(1) === 0;
-  return { faults, malice: isWorse ? malice.map((one) => ({ ...one, sharePpm: ALL_PPM })) : malice };
+  const alwaysAttacks = draw(1) === 0;
+  return { faults, malice: alwaysAttacks ? malice.map((one) => ({ ...one, sharePpm: ALL_PPM })) : malice };
 }

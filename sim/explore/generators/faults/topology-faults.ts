@@ -4,14 +4,14 @@ import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved
 import { faultTargetsOf, flappingSpanOf, type FaultGenerator } from '../base/fault-targets.ts';
 import { randomStream } from '../base/random-streams.ts';
 
-const MOST_LINKS = 3;
-const MOST_FAULTS = 3;
+const MAX_LINKS = 3;
+const MAX_FAULTS = 3;
 
 /** Cuts a few links, or all links of one site. In a large graph, random links alone would rarely cause a partition. */
 export const cutLinks: FaultGenerator = (targets) => {
   const { sites = [], links = [], siteOfRegion = [] } = targets.topology ?? {};
   if (links.length === 0) return null;
-  const some = fc.uniqueArray(fc.constantFrom(...links), { minLength: 1, maxLength: MOST_LINKS });
+  const some = fc.uniqueArray(fc.constantFrom(...links), { minLength: 1, maxLength: MAX_LINKS });
   const ofSite = fc
     .constantFrom(...siteOfRegion)
     .map((site) => links.filter(({ between }) => between.includes(site)));
@@ -32,5 +32,5 @@ export function drawLinkCuts(
   const draw = randomStream(seed, 'linkCuts');
   return draw(1) === 0
     ? []
-    : fc.sample(cuts, { seed: draw(0x7fffffff), numRuns: 1 + draw(MOST_FAULTS - 1) }).flat();
+    : fc.sample(cuts, { seed: draw(0x7fffffff), numRuns: 1 + draw(MAX_FAULTS - 1) }).flat();
 }

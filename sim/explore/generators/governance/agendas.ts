@@ -21,7 +21,7 @@ import type { GovernanceByScope } from './governance.ts';
 import { CAPABILITY_NAMES, speakersOf, trackFor, type Dice } from './proposals.ts';
 
 /** A proposal: its time in seconds after the start of the agenda, its author, and its changes. */
-export type Item = readonly [afterS: number, by: number, changes: readonly ResolvedChange[]];
+export type AgendaItem = readonly [afterS: number, by: number, changes: readonly ResolvedChange[]];
 
 const BALLOT_US = 3 * SECOND_US;
 /** The time that clusters need to decide to join their region and council. */
@@ -67,7 +67,7 @@ export function drawAgendas(scenario: ResolvedScenario): {
 export function withAgenda(
   governance: ResolvedGovernance,
   fromUs: number,
-  items: readonly Item[],
+  items: readonly AgendaItem[],
   durationUs: number,
 ): ResolvedGovernance {
   const tracks = governance.tracks.map((track) => trackFrom(track, { ballot: BALLOT_US }));
@@ -93,10 +93,10 @@ export function changeOf(what: ChangeName, name: string, value: number | null = 
 }
 
 /** A cluster declares itself ready for a protocol change, and may contradict the council on retries and exports. */
-function drawForCluster({ models }: ResolvedScenario, draw: Dice): Item[] {
-  const own: Item[] = [
+function drawForCluster({ models }: ResolvedScenario, draw: Dice): AgendaItem[] {
+  const own: AgendaItem[] = [
     [draw(20), 1, changeOf('parameter', 'retries', 1 + draw(3))],
-    ...models.slice(0, 1).map(({ name }): Item => [draw(20), 1, changeOf('export', name, 1)]),
+    ...models.slice(0, 1).map(({ name }): AgendaItem => [draw(20), 1, changeOf('export', name, 1)]),
     [10 + draw(20), 1, changeOf('model', `${REVIEWED.name}@${1 + draw(1)}`, draw(1))],
     [25 + draw(20), 1, changeOf('ready', CAPABILITY_NAMES[0], 0)],
   ];
@@ -104,7 +104,7 @@ function drawForCluster({ models }: ResolvedScenario, draw: Dice): Item[] {
 }
 
 /** A region changes its election method, and then elects its seats twice. */
-function drawForRegion({ members }: ResolvedAssembly, draw: Dice): Item[] {
+function drawForRegion({ members }: ResolvedAssembly, draw: Dice): AgendaItem[] {
   const candidates = (): ResolvedChange[] =>
     members
       .slice(0, MAX_CHANGES)
@@ -125,15 +125,17 @@ function drawForCouncil(
   scenario: ResolvedScenario,
   { scope, members }: ResolvedAssembly,
   draw: Dice,
-): Item[] {
+): AgendaItem[] {
   const [protocol] = CAPABILITY_NAMES;
   const anybody = (): number => 1 + draw(members.length - 1);
   const regions = regionsOf(scope);
   const release = (version: number): ResolvedChange[] =>
     changeOf('release', `${regions[draw(regions.length - 1)]} ${REVIEWED.name}@${version}`, 1);
-  const optional: Item[] = [
+  const optional: AgendaItem[] = [
     [draw(6), anybody(), changeOf('limit', `retries.${draw(1) === 0 ? 'most' : 'least'}`, 1 + draw(2))],
-    ...scenario.models.slice(0, 1).map(({ name }): Item => [draw(6), anybody(), changeOf('export', name, 0)]),
+    ...scenario.models
+      .slice(0, 1)
+      .map(({ name }): AgendaItem => [draw(6), anybody(), changeOf('export', name, 0)]),
     [draw(6), anybody(), release(1)],
     [8 + draw(6), anybody(), release(1 + draw(1))],
     [8 + draw(10), anybody(), changeOf('model', `${REVIEWED.name}@1`, 0)],

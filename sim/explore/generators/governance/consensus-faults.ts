@@ -6,12 +6,12 @@ import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved
 import type { GovernanceByScope } from './governance.ts';
 import { randomStream } from '../base/random-streams.ts';
 
-const MOST_HARMED = 3;
+const MAX_DISRUPTED_BALLOTS = 3;
 /** Crash points while a validator (teller) writes its vote to disk. */
 const AT_WORK = ['before-sync', 'before-ack'] as const;
 
 /** The end time of a ballot, and the validators that count it. */
-interface Ending {
+interface BallotEnd {
   readonly endUs: number;
   readonly ballotUs: number;
   readonly tellers: readonly string[];
@@ -29,7 +29,7 @@ export function drawConsensusFaults(
 ): ResolvedFault[] {
   const draw = randomStream(seed, 'countings');
   if (clusters.every(({ governance }) => governance === undefined)) return [];
-  const endings = Object.entries(deciding).flatMap(([name, { proposals, tracks, tellers }]): Ending[] => {
+  const endings = Object.entries(deciding).flatMap(([name, { proposals, tracks, tellers }]): BallotEnd[] => {
     const members = assemblies.find((one) => one.name === name)?.members.map(({ cluster }) => cluster) ?? [
       name,
     ];
@@ -41,11 +41,11 @@ export function drawConsensusFaults(
     });
   });
   if (endings.length === 0) return [];
-  const count = draw(3) === 0 ? 0 : 1 + draw(MOST_HARMED - 1);
+  const count = draw(3) === 0 ? 0 : 1 + draw(MAX_DISRUPTED_BALLOTS - 1);
   const drawn = Array.from({ length: count }).flatMap(() =>
     drawFault(endings[draw(endings.length - 1)], nodes, draw),
   );
-  return [...drawn, ...drawFullTeller(endings, seed), ...drawRoughConsensus(endings, seed)].flatMap(
+  return [...drawn, ...drawFullValidatorDisk(endings, seed), ...drawRoughConsensus(endings, seed)].flatMap(
     (fault) => {
       const atUs = Math.max(fromUs, fault.atUs);
       const endsUs = Math.min(untilUs, fault.untilUs);
@@ -54,10 +54,10 @@ export function drawConsensusFaults(
   );
 }
 
-type Harm = ResolvedFault & { readonly untilUs: number };
+type TimedFault = ResolvedFault & { readonly untilUs: number };
 
 /** In a third of the seeds, a validator's disk is full during the count. */
-function drawFullTeller(endings: readonly Ending[], seed: number): Harm[] {
+function drawFullValidatorDisk(endings: readonly BallotEnd[], seed: number): TimedFault[] {
   const draw = randomStream(seed, 'fullTellers');
   const { endUs, tellers } = endings[draw(endings.length - 1)];
   const nodes = [tellers[draw(tellers.length - 1)]];
@@ -69,14 +69,14 @@ function drawFullTeller(endings: readonly Ending[], seed: number): Harm[] {
  * In a third of the seeds, governance messages within clusters are lost and delayed for several ballots. Validators then
  * lock on entries in rounds that time out, and have to carry the locks into later rounds.
  */
-function drawRoughConsensus(endings: readonly Ending[], seed: number): Harm[] {
+function drawRoughConsensus(endings: readonly BallotEnd[], seed: number): TimedFault[] {
   const draw = randomStream(seed, 'roughConsensus');
   if (draw(2) > 0) return [];
   const { endUs, clusters } = endings[draw(endings.length - 1)];
   const span = { atUs: endUs, untilUs: endUs + (20 + draw(30)) * SECOND_US };
   const addUs = [0, 0, (1 + draw(3)) * SECOND_US, (4 + draw(6)) * SECOND_US];
   const ppm = (3 + draw(3)) * 100_000;
-  return clusters.flatMap((name): Harm[] => {
+  return clusters.flatMap((name): TimedFault[] => {
     const links = {
       ...span,
       from: [name],
@@ -92,10 +92,10 @@ function drawRoughConsensus(endings: readonly Ending[], seed: number): Harm[] {
 }
 
 function drawFault(
-  { endUs, ballotUs, tellers, clusters }: Ending,
+  { endUs, ballotUs, tellers, clusters }: BallotEnd,
   all: ResolvedScenario['nodes'],
   draw: (most: number) => number,
-): Harm[] {
+): TimedFault[] {
   const nodes = all.filter(({ cluster }) => clusters.includes(cluster));
   const teller = [tellers[draw(tellers.length - 1)]];
   const what = draw(8);

@@ -17,7 +17,7 @@ import type {
   ResolvedProposal,
 } from '../../../scenario/governance/resolved-governance.ts';
 import type { ResolvedCluster, ResolvedNode, ResolvedScenario } from '../../../scenario/resolved.ts';
-import { drawProposal, speakersOf, trackFor, type Dice, type Stage } from './proposals.ts';
+import { drawProposal, speakersOf, trackFor, type Dice, type ProposalContext } from './proposals.ts';
 import { COUNTED_US, drawProposalSequences, drawThemes, type Themes } from './proposal-sequences.ts';
 import { withSafeguards } from './safeguards.ts';
 
@@ -28,10 +28,10 @@ const ALL_PPM = 1_000_000;
 const PERCENT_PPM = 10_000;
 const [SHORTEST_US, LONGEST_US] = [3 * SECOND_US, 20 * SECOND_US];
 /** Minimum number of consecutive ballots in the fault window. Many bugs depend on an earlier decision. */
-const LEAST_BALLOTS = 5;
+const MIN_BALLOTS = 5;
 /** Behaviours that change a tally are sampled more often. */
 const DRAWN_BEHAVIOURS = [...BEHAVIOURS, 'delegating', 'delegating', 'captured', 'late'] as const;
-const MOST_PROPOSALS = 12;
+const MAX_PROPOSALS = 12;
 /** Samples proposals of every kind, with ballots that last seconds. Without planned governance, only half of the seeds do. */
 export function drawAllGovernance(
   scenario: ResolvedScenario,
@@ -40,15 +40,15 @@ export function drawAllGovernance(
   const draw = randomStream(scenario.seed, 'deciding');
   const { clusters, assemblies = [], nodes } = scenario;
   const isPlanned = clusters.some(({ governance }) => governance !== undefined);
-  const able = clusters.filter(
+  const eligible = clusters.filter(
     ({ operators, governance }) => (isPlanned ? governance : operators) !== undefined,
   );
-  if (able.length === 0 || (!isPlanned && draw(1) === 0)) return {};
+  if (eligible.length === 0 || (!isPlanned && draw(1) === 0)) return {};
   const deciding: Record<string, ResolvedGovernance> = {};
   const themes = drawThemes(scenario, randomStream(scenario.seed, 'themes'));
   const drawSafeguards = randomStream(scenario.seed, 'safeguards');
-  for (const cluster of able) {
-    const governance = cluster.governance ?? usualGovernance(cluster, nodes);
+  for (const cluster of eligible) {
+    const governance = cluster.governance ?? defaultGovernance(cluster, nodes);
     if (governance === null) continue;
     const own = nodes.filter((node) => node.cluster === cluster.name);
     const members = cluster.operators?.count ?? 1;
@@ -84,7 +84,7 @@ export function drawAllGovernance(
 }
 
 /** Returns default governance for a cluster without any, or null if the cluster has fewer nodes than operators. */
-export function usualGovernance(
+export function defaultGovernance(
   { name, operators }: ResolvedCluster,
   nodes: readonly ResolvedNode[],
 ): ResolvedGovernance | null {
@@ -107,14 +107,14 @@ export function usualGovernance(
 }
 
 function drawGovernance(
-  about: Omit<Stage, 'tracks' | 'names' | 'newcomers'>,
+  about: Omit<ProposalContext, 'tracks' | 'names' | 'newcomers'>,
   themes: Themes,
   { startUs, untilUs }: { readonly startUs: number; readonly untilUs: number },
   draw: Dice,
 ): ResolvedGovernance {
   const { members, scope } = about;
   const isFollowing = themes.isUnited && scope === 'cluster';
-  const longestUs = isFollowing ? SHORTEST_US : Math.min(LONGEST_US, untilUs / LEAST_BALLOTS);
+  const longestUs = isFollowing ? SHORTEST_US : Math.min(LONGEST_US, untilUs / MIN_BALLOTS);
   const ballotUs =
     SHORTEST_US + draw(Math.ceil(Math.max(0, longestUs - SHORTEST_US) / SECOND_US)) * SECOND_US;
   const governance = rescaleProposals(about.governance, startUs, themes.isHastened ? ballotUs : null);
@@ -143,10 +143,10 @@ function drawGovernance(
   const names: string[] = governance.proposals
     .filter(({ name, atUs }) => name !== FOLLOWING && atUs < about.scenario.durationUs)
     .map(({ name }) => name);
-  const stage: Stage = { ...about, governance, tracks, names, newcomers: admitted.length };
+  const stage: ProposalContext = { ...about, governance, tracks, names, newcomers: admitted.length };
   const fromUs = governance.fromUs + SECOND_US;
   const drawn: ResolvedProposal[] = drawProposalSequences(stage, themes, fromUs, draw);
-  const count = isFollowing ? draw(2) : Math.max(1, 3 + draw(MOST_PROPOSALS - 3) - drawn.length);
+  const count = isFollowing ? draw(2) : Math.max(1, 3 + draw(MAX_PROPOSALS - 3) - drawn.length);
   const lengthMs = Math.max(0, Math.floor((untilUs - fromUs) / MS_US));
   // Sometimes one operator submits many proposals at once, so that some have to wait.
   const [crowdMs, isCrowded] = [draw(lengthMs), draw(3) === 0];

@@ -5,7 +5,7 @@ import { DEFAULT_APPEAL } from '../../../scenario/governance/resolve-proposals.t
 import type { ResolvedChange, ResolvedProposal } from '../../../scenario/governance/resolved-governance.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
 import { changeOf } from './agendas.ts';
-import { CAPABILITY_NAMES, drawChanges, trackFor, type Dice, type Stage } from './proposals.ts';
+import { CAPABILITY_NAMES, drawChanges, trackFor, type Dice, type ProposalContext } from './proposals.ts';
 
 /**
  * Selects sequences of proposals that independent sampling would almost never produce in time: an emergency measure and
@@ -46,7 +46,7 @@ type Step = readonly [atUs: number, by: number, track: Track | undefined, change
 
 /** Returns the proposals of the selected sequences, sorted by time. */
 export function drawProposalSequences(
-  stage: Stage,
+  stage: ProposalContext,
   themes: Themes,
   fromUs: number,
   draw: Dice,
@@ -72,7 +72,7 @@ function lengthOf(track: Track | undefined): number {
 }
 
 /** Samples an emergency measure and its ratification, which may be counted before or after the measure expires. */
-function drawMeasure(stage: Stage, atUs: number, draw: Dice): Step[] {
+function drawMeasure(stage: ProposalContext, atUs: number, draw: Dice): Step[] {
   const { tracks, members } = stage;
   const track = tracks.find(({ name }) => name === EMERGENCY_TRACK);
   const changes =
@@ -86,7 +86,7 @@ function drawMeasure(stage: Stage, atUs: number, draw: Dice): Step[] {
   ];
 }
 
-function drawSeats({ tracks, members, scope }: Stage, fromUs: number, draw: Dice): Step[] {
+function drawSeats({ tracks, members, scope }: ProposalContext, fromUs: number, draw: Dice): Step[] {
   const [electing, recalling] = [trackFor(tracks, 'stand'), trackFor(tracks, 'recall')];
   const standing = Array.from({ length: Math.min(members, 8) }, (_, i) => ({
     ...changeOf('stand', '')[0],
@@ -107,7 +107,7 @@ function drawSeats({ tracks, members, scope }: Stage, fromUs: number, draw: Dice
 }
 
 /** Samples a protocol change. One or two operators register implementations, and some object and may withdraw. */
-function drawProtocol({ tracks, members, scope }: Stage, fromUs: number, draw: Dice): Step[] {
+function drawProtocol({ tracks, members, scope }: ProposalContext, fromUs: number, draw: Dice): Step[] {
   const [name] = CAPABILITY_NAMES;
   const anybody = (): number => 1 + draw(members - 1);
   if (scope === 'cluster') {

@@ -26,7 +26,7 @@ const PERCENT_PPM = 10_000;
 const APPEALS = [10, 10, 2, 0.5, 0, -1];
 
 /** The members of one decision log, and the subjects that they can decide on. */
-export interface Stage {
+export interface ProposalContext {
   readonly scenario: ResolvedScenario;
   readonly governance: ResolvedGovernance;
   /** The initial number of operators. Operators admitted later get the next numbers. */
@@ -42,7 +42,7 @@ export interface Stage {
 
 /** Samples a proposal with one or two kinds of change, on a random track. */
 export function drawProposal(
-  stage: Stage,
+  stage: ProposalContext,
   atUs: number,
   isOfOne: boolean,
   draw: Dice,
@@ -51,10 +51,10 @@ export function drawProposal(
   // A council does not vote on its seats, because the regions elect them.
   const open = tracks.filter(({ name }) => !(scope.startsWith('council') && name === SEATS_TRACK));
   const track = open[draw(open.length - 1)];
-  const able = ORDER.filter((what) => mayDecide(track, numberOfChange(what)));
-  if (able.length === 0) return null;
-  const first = able[draw(able.length - 1)];
-  const second = draw(3) === 0 ? able[draw(able.length - 1)] : first;
+  const eligible = ORDER.filter((what) => mayDecide(track, numberOfChange(what)));
+  if (eligible.length === 0) return null;
+  const first = eligible[draw(eligible.length - 1)];
+  const second = draw(3) === 0 ? eligible[draw(eligible.length - 1)] : first;
   const changes = ORDER.filter((what) => what === first || what === second)
     .flatMap((what) => CHANGES_DRAWN[what]!(stage, draw, track))
     .slice(0, MAX_CHANGES);
@@ -76,13 +76,13 @@ export function drawProposal(
 
 /** Samples a change of one of the given kinds that the track may decide. */
 export function drawChanges(
-  stage: Stage,
+  stage: ProposalContext,
   track: Track,
   whats: readonly ChangeName[],
   draw: Dice,
 ): ResolvedChange[] {
-  const able = whats.filter((what) => mayDecide(track, numberOfChange(what)));
-  return oneOf(able, draw).flatMap((what) => CHANGES_DRAWN[what]!(stage, draw, track));
+  const eligible = whats.filter((what) => mayDecide(track, numberOfChange(what)));
+  return oneOf(eligible, draw).flatMap((what) => CHANGES_DRAWN[what]!(stage, draw, track));
 }
 
 export function trackFor(tracks: readonly Track[], what: ChangeName): Track | undefined {
@@ -97,14 +97,14 @@ function drawOpposition(scope: string, changes: readonly ResolvedChange[], draw:
   return Array.from({ length: SEATS_OF_REGION }, (_, i) => first + i + 1);
 }
 
-type DrawChange = (stage: Stage, draw: Dice, track: Track) => ResolvedChange[];
+type DrawChange = (stage: ProposalContext, draw: Dice, track: Track) => ResolvedChange[];
 
 function oneOf<T>(items: readonly T[], draw: Dice): T[] {
   return items.length === 0 ? [] : [items[draw(items.length - 1)]];
 }
 
 const onOff =
-  (what: ChangeName, namesOf: (stage: Stage) => readonly string[]): DrawChange =>
+  (what: ChangeName, namesOf: (stage: ProposalContext) => readonly string[]): DrawChange =>
   (stage, draw) =>
     oneOf(namesOf(stage), draw).map((name) => ({ what, name, value: draw(2) === 0 ? 1 : 0 }));
 
@@ -115,7 +115,7 @@ const ofScope = (what: ChangeName, more: Partial<ResolvedChange>): ResolvedChang
   ...more,
 });
 
-function versionsOf({ scenario }: Stage): string[] {
+function versionsOf({ scenario }: ProposalContext): string[] {
   return scenario.models.flatMap(({ name, moves }) =>
     (moves?.versions ?? []).map((_, i) => `${name}@${i + 1}`),
   );

@@ -24,10 +24,10 @@ export function drawAbsence(
     Math.max(fromUs, node.joinsUs ?? 0) + SETTLED_US,
     Math.min(untilUs, node.leavesUs ?? untilUs) - (2 * timesOf(node) - 1) * LONGEST_US,
   ];
-  const able = nodes.filter((node) => node.isAdmitted !== false && spanOf(node)[0] < spanOf(node)[1]);
-  if (able.length === 0 || draw(2) > 0) return { orders: [], faults: [] };
-  const newcomers = able.filter(({ joinsUs }) => joinsUs !== undefined);
-  const among = newcomers.length > 0 && draw(1) === 0 ? newcomers : able;
+  const eligible = nodes.filter((node) => node.isAdmitted !== false && spanOf(node)[0] < spanOf(node)[1]);
+  if (eligible.length === 0 || draw(2) > 0) return { orders: [], faults: [] };
+  const newcomers = eligible.filter(({ joinsUs }) => joinsUs !== undefined);
+  const among = newcomers.length > 0 && draw(1) === 0 ? newcomers : eligible;
   const node = among[draw(among.length - 1)];
   const [earliestUs, latestUs] = spanOf(node);
   let atUs = earliestUs + draw(latestUs - earliestUs);

@@ -35,12 +35,12 @@ export function drawSmallTables(_: ResolvedScenario, chance: Sampler): Plot {
 
 /** In an eighth of the seeds, one of several clusters uses the heartbeat failure detector, as very large clusters do. */
 export function drawHeartbeats({ clusters, nodes }: ResolvedScenario, chance: Sampler): Plot {
-  const able = clusters.filter(
+  const eligible = clusters.filter(
     ({ name, operators }) =>
       operators === undefined && nodes.every((node) => node.cluster !== name || node.joinsUs === undefined),
   );
-  if (clusters.length < 2 || able.length === 0 || chance.draw(7) > 0) return {};
-  return { variant: { clusters: { [drawOne(chance, able).name]: { detector: 'heartbeat' } } } };
+  if (clusters.length < 2 || eligible.length === 0 || chance.draw(7) > 0) return {};
+  return { variant: { clusters: { [drawOne(chance, eligible).name]: { detector: 'heartbeat' } } } };
 }
 
 /**

@@ -9,8 +9,8 @@ import {
   drawPeeringChanges,
   drawSmallTables,
 } from './operations.ts';
-import { drawEquivocation, drawOtherTrust, drawVouching } from './vouching.ts';
-import { mergePlots, withVariant, type Plot } from './variants.ts';
+import { drawEquivocation, drawTrustMismatch, drawVouching } from './vouching.ts';
+import { mergePlots, withMembershipChanges, type Plot } from './variants.ts';
 
 type DrawPlot = (scenario: ResolvedScenario, chance: Sampler) => Plot;
 
@@ -18,7 +18,7 @@ type DrawPlot = (scenario: ResolvedScenario, chance: Sampler) => Plot;
  * Returns true if the scenario has only nodes and requests. In other scenarios, scripted event sequences (plots) would
  * crowd out the faults aimed at pods, models or billing.
  */
-export function takesPlots({ pods, agents, models, clusters }: ResolvedScenario): boolean {
+export function hasOnlyRequests({ pods, agents, models, clusters }: ResolvedScenario): boolean {
   if (pods !== undefined || agents !== undefined) return false;
   return (
     models.every(({ moves }) => moves === undefined) &&
@@ -32,7 +32,7 @@ const PLOTS: readonly (readonly [keyof typeof STREAM_KEYS, DrawPlot])[] = [
   ['arrivals', drawArrivals],
   ['shortTerms', drawShortTerms],
   ['heartbeats', drawHeartbeats],
-  ['otherTrust', drawOtherTrust],
+  ['otherTrust', drawTrustMismatch],
   ['vouching', drawVouching],
   ['equivocation', drawEquivocation],
   ['outages', drawOutage],
@@ -47,14 +47,14 @@ export function drawPlots(
   seed: number,
   isPaid = false,
 ): Plot {
-  const isPlain = takesPlots(scenario);
+  const isPlain = hasOnlyRequests(scenario);
   let all = isPlain ? {} : drawSidePlot(scenario, { fromUs, untilUs, draw: randomStream(seed, 'sidePlots') });
   for (const [purpose, drawPlot] of isPlain ? PLOTS : []) {
     // With the heartbeat detector, nodes know only the index nodes and would miss the operators' ledger entries.
     // Boards need a member list too.
     if ((isPaid || scenario.hasBoards === true) && purpose === 'heartbeats') continue;
     const chance = { fromUs, untilUs, draw: randomStream(seed, purpose) };
-    all = mergePlots(all, drawPlot(withVariant(scenario, all.variant), chance));
+    all = mergePlots(all, drawPlot(withMembershipChanges(scenario, all.variant), chance));
   }
   const isInTime = ({ atUs }: { readonly atUs: number }): boolean => atUs < untilUs;
   const faults = (all.faults ?? []).filter(isInTime);

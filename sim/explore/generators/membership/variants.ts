@@ -7,7 +7,7 @@ export type GroupChange = Partial<
 export type ClusterChange = Pick<ResolvedCluster, 'operators' | 'auditors' | 'detector'>;
 
 /** Changes to a scenario's join times, trust levels, cluster settings, vouches and audits. */
-export interface Variant extends Pick<ResolvedScenario, 'vouches' | 'audits'> {
+export interface MembershipChanges extends Pick<ResolvedScenario, 'vouches' | 'audits'> {
   /** Keyed by node group, such as `france/helper`. */
   readonly groups?: Readonly<Record<string, GroupChange>>;
   readonly clusters?: Readonly<Record<string, ClusterChange>>;
@@ -20,7 +20,10 @@ export function groupOf({ name }: ResolvedNode): string {
   return name.slice(0, name.lastIndexOf('-'));
 }
 
-export function withVariant(scenario: ResolvedScenario, variant: Variant | undefined): ResolvedScenario {
+export function withMembershipChanges(
+  scenario: ResolvedScenario,
+  variant: MembershipChanges | undefined,
+): ResolvedScenario {
   if (variant === undefined) return scenario;
   const { groups = {}, clusters = {}, ...documents } = variant;
   return {

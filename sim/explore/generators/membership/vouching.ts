@@ -9,16 +9,16 @@ import { groupOf, type Plot } from './variants.ts';
 const [EXPERIMENTAL, PEER, COMMUNITY, VERIFIED] = [1, 2, 3, 4];
 const PERCENT_PPM = 10_000;
 const ALL_PPM = 1_000_000;
-const MOST_VOUCHERS = 4;
-const MOST_SUBJECTS = 5;
+const MAX_VOUCHERS = 4;
+const MAX_SUBJECTS = 5;
 
 /** In a fifth of the seeds, a group of gateways, bridges or compute nodes claims more or less trust than is attested. */
-export function drawOtherTrust({ nodes }: ResolvedScenario, chance: Sampler): Plot {
-  const able = nodes.filter(({ types }) =>
+export function drawTrustMismatch({ nodes }: ResolvedScenario, chance: Sampler): Plot {
+  const eligible = nodes.filter(({ types }) =>
     types.some((type) => ['gateway', 'bridge', 'compute'].includes(type)),
   );
-  if (able.length === 0 || chance.draw(4) > 0) return {};
-  const group = drawOne(chance, [...new Set(able.map(groupOf))]);
+  if (eligible.length === 0 || chance.draw(4) > 0) return {};
+  const group = drawOne(chance, [...new Set(eligible.map(groupOf))]);
   const low = EXPERIMENTAL + chance.draw(1);
   const [claimedTrust, attestedTrust] = chance.draw(3) === 0 ? [low, VERIFIED] : [VERIFIED, low];
   return { variant: { groups: { [group]: { claimedTrust, attestedTrust } } } };
@@ -41,9 +41,9 @@ export function drawVouching(scenario: ResolvedScenario, chance: Sampler): Plot 
   const near = own.filter((node) => hopeful.includes(node));
   // Include one node of each group, so that large groups do not crowd out small ones.
   const firsts = near.filter((node, i) => i === 0 || groupOf(near[i - 1]) !== groupOf(node));
-  const subjects = drawSome(chance, [...new Set([...firsts, ...drawSome(chance, near, 2)])], MOST_SUBJECTS);
+  const subjects = drawSome(chance, [...new Set([...firsts, ...drawSome(chance, near, 2)])], MAX_SUBJECTS);
   const rooted = own.filter(({ attestedTrust }) => attestedTrust >= COMMUNITY);
-  const vouchers = [...new Set([...drawSome(chance, rooted, MOST_VOUCHERS), ...subjects.slice(0, 1)])];
+  const vouchers = [...new Set([...drawSome(chance, rooted, MAX_VOUCHERS), ...subjects.slice(0, 1)])];
   const vouches = vouchers.flatMap((by) =>
     [...new Set([...subjects, drawOne(chance, vouchers)])].flatMap((subject) => {
       const isPlanned = planned.some((one) => one.by === by.name && one.subject === subject.name);

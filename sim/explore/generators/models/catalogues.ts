@@ -18,7 +18,7 @@ export interface Catalogue {
 }
 
 const ALL_PPM = 1_000_000;
-const LEAST_VERSIONS = 4;
+const MIN_VERSIONS = 4;
 /**
  * Slowdown and failure rate of a version. Half of the profiles are good. The others are slow, always fail, or fail just
  * often enough that nodes reach different trial results.
@@ -66,7 +66,7 @@ function drawMoves(moves: MovingModel, followers: readonly ResolvedNode[], draw:
   const isLong = draw(11) === 0;
   const chunkBytes = isLong ? 10_000 : [100_000, 1_000_000, MAX_CHUNK_BYTES][draw(2)];
   const chunks = isLong ? MAX_PAGE - 1 : 1 + draw(15);
-  const versions = Array.from({ length: Math.max(LEAST_VERSIONS, moves.versions.length) }, (_, i) => {
+  const versions = Array.from({ length: Math.max(MIN_VERSIONS, moves.versions.length) }, (_, i) => {
     const [slowPpm, failsPpm] = VERSION_PROFILES[i === 0 ? 0 : draw(VERSION_PROFILES.length - 1)];
     const sizeBytes = (chunks + draw(2)) * chunkBytes - draw(1) * draw(chunkBytes - 1);
     return { sizeBytes, slowPpm, failsPpm };

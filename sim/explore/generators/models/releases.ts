@@ -20,7 +20,7 @@ export interface Releases extends Pick<Habits, 'askHabits'> {
   readonly parameters?: Partial<Parameters>;
 }
 
-const MOST_RELEASES = 8;
+const MAX_RELEASES = 8;
 /** A request rate high enough that every canary node gets trial jobs. */
 const BUSY = { meanGapUs: 400 * MS_US, deadlineUs: 15 * SECOND_US };
 
@@ -47,7 +47,7 @@ export function drawReleases(
   const faults: ResolvedFault[] = [];
   const mostGapUs = Math.max(6 * SECOND_US, Math.floor((untilUs - fromUs) / 3));
   let atUs = fromUs + draw(mostGapUs);
-  for (let i = 0; i < MOST_RELEASES && atUs < untilUs; i++) {
+  for (let i = 0; i < MAX_RELEASES && atUs < untilUs; i++) {
     for (const model of moving.filter((_, place) => place === 0 || draw(1) === 0)) {
       const { length } = model.moves!.versions;
       // Usually release the next version, and sometimes a random one.
@@ -58,13 +58,13 @@ export function drawReleases(
     faults.push(...drawFault(stage, atUs));
     atUs += SECOND_US + draw(draw(1) === 0 ? 8 * SECOND_US : mostGapUs);
   }
-  const isAllAbout = models.length === 1 && workloads.every(({ meanGapUs }) => meanGapUs > BUSY.meanGapUs);
+  const canRaiseLoad = models.length === 1 && workloads.every(({ meanGapUs }) => meanGapUs > BUSY.meanGapUs);
   return {
     ...(catalogue === undefined ? {} : { catalogue }),
     orders: orders.filter((order) => order.atUs < untilUs),
     faults: faults.flatMap((fault) => within(fault, fromUs, untilUs)),
     parameters: drawWaits(draw),
-    ...(isAllAbout && workloads.length > 0 && draw(2) > 0 ? { askHabits: BUSY } : {}),
+    ...(canRaiseLoad && workloads.length > 0 && draw(2) > 0 ? { askHabits: BUSY } : {}),
   };
 }
 

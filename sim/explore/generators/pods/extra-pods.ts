@@ -13,7 +13,7 @@ export interface ExtraPods {
   readonly limits?: { readonly maxPodRequests: number };
 }
 
-export const ODD_HOST = 'odd-host';
+export const EXTRA_HOST = 'odd-host';
 
 type Dice = (most: number) => number;
 
@@ -35,7 +35,7 @@ const LEVELS = [PEER, COMMUNITY, VERIFIED, VERIFIED];
 export function drawExtraPods(scenario: ResolvedScenario, beginning: RunSetup, seed: number): ExtraPods {
   const { pods = [], nodes, clusters } = scenario;
   // A scenario that `shrink` wrote already has these additions.
-  const hasOdd = nodes.some((node) => node.name.includes(`/${ODD_HOST}-`));
+  const hasOdd = nodes.some((node) => node.name.includes(`/${EXTRA_HOST}-`));
   if (pods.length === 0 || hasOdd) return {};
   const [{ cluster: name }] = pods;
   const { region } = clusters.find((one) => one.name === name)!;
@@ -132,7 +132,7 @@ function drawHost(
   const [{ region }] = others.toSorted((left, right) => countIn(left) - countIn(right));
   const joinsUs = FOUND_US + draw(Math.floor(Math.min(durationUs, BUSY_US) / 4));
   return {
-    name: `${cluster}/${ODD_HOST}-1`,
+    name: `${cluster}/${EXTRA_HOST}-1`,
     cluster,
     region,
     types: ['pod-host'],

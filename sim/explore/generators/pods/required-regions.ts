@@ -9,11 +9,11 @@ import { podsOf } from '../workload/orders.ts';
 import { PARAMETER_RANGES } from '../base/parameters.ts';
 
 /** Maximum number of pods that get the new policy. */
-const MOST_PODS = 5;
+const MAX_PODS = 5;
 /** The time by which a new policy is in force, even if a host does not respond. */
 const IN_FORCE_US = 12 * SECOND_US;
 /** Range of the outage's duration. It is long enough for other hosts to notice it and take over. */
-const [LEAST_US, MOST_US] = [10 * SECOND_US, 40 * SECOND_US];
+const [MIN_US, MAX_US] = [10 * SECOND_US, 40 * SECOND_US];
 
 interface RequiredRegions {
   readonly orders: readonly ResolvedOrder[];
@@ -36,7 +36,7 @@ export function drawRequiredRegions(
   const clusters = [...new Set(pods.map(({ cluster }) => cluster))];
   const [regions, some] = placesOf(nodes, clusters[draw(Math.max(0, clusters.length - 1))]);
   const atUs = Math.max(fromUs, Math.min(...pods.map((group) => group.fromUs)) + SECOND_US);
-  const awayUs = atUs + IN_FORCE_US + draw(MOST_US - LEAST_US);
+  const awayUs = atUs + IN_FORCE_US + draw(MAX_US - MIN_US);
   if (some.length === 0 || awayUs >= untilUs || draw(1) === 0) return { orders: [], faults: [] };
   const policy: DataLocationPolicy = {
     allowedRegions: regions,
@@ -47,8 +47,8 @@ export function drawRequiredRegions(
   };
   const own = podsOf(scenario).filter(({ cluster }) => cluster === some[0].cluster);
   const first = draw(own.length - 1);
-  const wanted = own.slice(first, first + MOST_PODS).map(({ name }) => name);
-  const backUs = Math.min(untilUs, awayUs + LEAST_US + draw(MOST_US - LEAST_US));
+  const wanted = own.slice(first, first + MAX_PODS).map(({ name }) => name);
+  const backUs = Math.min(untilUs, awayUs + MIN_US + draw(MAX_US - MIN_US));
   const away = some[draw(some.length - 1)];
   if (draw(3) > 0)
     return {

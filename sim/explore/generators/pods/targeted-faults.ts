@@ -22,14 +22,14 @@ export interface FaultWindow {
   readonly draw: (most: number) => number;
 }
 
-type Maker = (scene: FaultWindow) => Partial<TargetedFaults>;
+type TargetedFaultGenerator = (scene: FaultWindow) => Partial<TargetedFaults>;
 
 const NONE: TargetedFaults = { faults: [], orders: [], parameters: {} };
 const SECOND_US = 1_000_000;
 /** The recovery phase never starts before this fraction of the run. */
 const FAULT_SHARE = 0.45;
 const [SHORTEST_US, LONGEST_US] = [8 * SECOND_US, 30 * SECOND_US];
-const MOST_PODS = 6;
+const MAX_PODS = 6;
 
 /** The messages of the pod protocol. Key messages are rare, so they are listed twice. */
 const MESSAGES = [
@@ -49,14 +49,14 @@ const MESSAGES = [
 function missMessages({ cluster, nodes, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   const only = [MESSAGES[draw(MESSAGES.length - 1)]];
   const links = { atUs, untilUs, from: [cluster], to: [cluster], bothWays: false, only };
-  const harms: ResolvedFault[] = [
+  const disruptions: ResolvedFault[] = [
     { kind: 'cut', ...links },
     { kind: 'hold', ...links },
     { kind: 'delay', ...links, addUs: SECOND_US + draw(4 * SECOND_US) },
   ];
   const awayUs = atUs + draw(Math.floor((untilUs - atUs) / 2));
   const away: ResolvedFault = { kind: 'crash', atUs: awayUs, untilUs, nodes: [nodes[0]] };
-  return { faults: [harms[draw(harms.length - 1)], ...(draw(1) === 0 ? [away] : [])] };
+  return { faults: [disruptions[draw(disruptions.length - 1)], ...(draw(1) === 0 ? [away] : [])] };
 }
 
 /** Stalls disks, so that a decision may be outdated by the time its write completes. */
@@ -76,7 +76,7 @@ function fillDisk({ nodes, atUs, untilUs }: FaultWindow): Partial<TargetedFaults
 /** Crashes a host so that deletions wait for it. Meanwhile a host that confirmed them restarts, possibly from a backup. */
 function holdUpDeletions({ nodes, pods, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   const first = draw(pods.length - 1);
-  const deleted = pods.slice(first, first + MOST_PODS);
+  const deleted = pods.slice(first, first + MAX_PODS);
   const againUs = atUs + 2 * SECOND_US + draw(untilUs - atUs - 4 * SECOND_US);
   const other = { nodes: [nodes[nodes.length - 1]] };
   return {
@@ -103,7 +103,7 @@ function rotDisk({ nodes, atUs, untilUs, draw }: FaultWindow): Partial<TargetedF
 }
 
 /** Holds one gateway's requests for up to a minute, so that they arrive stale or expired. */
-function holdRequests(only: readonly string[]): Maker {
+function holdRequests(only: readonly string[]): TargetedFaultGenerator {
   return ({ cluster, gateway, atUs }) => ({
     faults: [
       {
@@ -160,7 +160,7 @@ function garbleAgents({ cluster, atUs, untilUs, draw }: FaultWindow): Partial<Ta
   };
 }
 
-const OF_PODS: readonly Maker[] = [
+const POD_FAULTS: readonly TargetedFaultGenerator[] = [
   missMessages,
   missMessages,
   missMessages,
@@ -170,7 +170,7 @@ const OF_PODS: readonly Maker[] = [
   rotDisk,
   holdRequests(['REQUEST/pod-write', 'REQUEST/pod-read', 'REQUEST/pod-consent']),
 ];
-const OF_AGENTS: readonly Maker[] = [
+const AGENT_FAULTS: readonly TargetedFaultGenerator[] = [
   stallCheckpoints,
   refuseCheckpoints,
   restartHosts,
@@ -181,12 +181,18 @@ const OF_AGENTS: readonly Maker[] = [
 /** In five of six seeds, aims a fault at one step of a pod operation or an agent. Random faults rarely hit these steps. */
 export function drawTargetedPodFaults(scenario: ResolvedScenario, seed: number): TargetedFaults {
   const { pods = [], agents = [] } = scenario;
-  const ofPods = drawTargetedFaults(scenario, pods, 'pod-host', OF_PODS, randomStream(seed, 'podTroubles'));
+  const ofPods = drawTargetedFaults(
+    scenario,
+    pods,
+    'pod-host',
+    POD_FAULTS,
+    randomStream(seed, 'podTroubles'),
+  );
   const ofAgents = drawTargetedFaults(
     scenario,
     agents,
     'compute',
-    OF_AGENTS,
+    AGENT_FAULTS,
     randomStream(seed, 'agentTroubles'),
   );
   return {
@@ -202,7 +208,7 @@ function drawReceiptOrders(scenario: ResolvedScenario, seed: number): ResolvedOr
   const last = scenario.pods?.at(-1);
   if (last === undefined || draw(1) === 0) return [];
   const pods = podsOf(scenario)
-    .slice(-MOST_PODS)
+    .slice(-MAX_PODS)
     .map(({ name }) => name);
   const spanUs = Math.min(last.untilUs, scenario.durationUs) - last.fromUs;
   if (spanUs <= 0) return [];
@@ -217,7 +223,7 @@ export function drawTargetedFaults(
   scenario: ResolvedScenario,
   groups: readonly { readonly cluster: string; readonly fromUs: number }[],
   type: string,
-  troubles: readonly Maker[],
+  generators: readonly TargetedFaultGenerator[],
   draw: FaultWindow['draw'],
 ): TargetedFaults {
   if (groups.length === 0 || draw(5) === 0) return NONE;
@@ -238,5 +244,5 @@ export function drawTargetedFaults(
   const pods = podsOf(scenario).flatMap((pod) => (pod.cluster === cluster ? [pod.name] : []));
   const gateway = gateways[draw(gateways.length - 1)].name;
   const scene = { cluster, nodes, gateway, pods, atUs, untilUs, draw };
-  return { ...NONE, ...troubles[draw(troubles.length - 1)](scene) };
+  return { ...NONE, ...generators[draw(generators.length - 1)](scene) };
 }

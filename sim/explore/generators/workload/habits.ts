@@ -17,7 +17,7 @@ export interface Habits {
 const ALL_PPM = 1_000_000;
 const PERCENT_PPM = 10_000;
 /** Maximum share of pod operations that access other people's pods. */
-const MOST_VISITS_PPM = 300_000;
+const MAX_VISITS_PPM = 300_000;
 
 /** Possible mean gaps between a group's requests. The gap is at least half of the scenario's smallest. */
 const ASK_GAPS_US = [250_000, 500_000, 1_000_000, 2_000_000, 4_000_000, 8_000_000];
@@ -28,7 +28,7 @@ const [SHORTEST_US, LONGEST_US] = [2_000_000, 10_000_000];
  * scenario's. If no gap meets that limit, one agent starts every 20 s.
  */
 const GAPS_US = [600_000, 1_000_000, 2_500_000, 5_000_000, 10_000_000];
-const MOST_TIMES = 3;
+const MAX_RATE_FACTOR = 3;
 /** Possible limits on the time until a user cancels. The shortest makes cancellations race with their requests. */
 const CANCEL_WITHIN_US = [5_000, 500_000, 3_000_000, 10_000_000];
 
@@ -85,7 +85,7 @@ function drawAgentHabits({ agents = [] }: ResolvedScenario, seed: number): Agent
   const { nemesis } = createRoots(seed);
   if (agents.length === 0 || drawKeyed(nemesis, STREAM_KEYS.agents, 0) % 2 > 0) return {};
   if (agents.some(({ unaskedPpm }) => unaskedPpm > ALL_PPM / 2)) return {};
-  const leastUs = Math.min(...agents.map((group) => group.meanGapUs)) / MOST_TIMES;
+  const leastUs = Math.min(...agents.map((group) => group.meanGapUs)) / MAX_RATE_FACTOR;
   const meanGapUs = GAPS_US.find((gapUs) => gapUs >= leastUs) ?? 2 * GAPS_US[GAPS_US.length - 1];
   const stoppedPpm = (drawKeyed(nemesis, STREAM_KEYS.agents, 1) % 40) * PERCENT_PPM;
   return { meanGapUs, stoppedPpm, revokedPpm: ALL_PPM / 2 - stoppedPpm };
@@ -112,7 +112,7 @@ function drawPodHabits({ pods = [] }: ResolvedScenario, seed: number): Habits {
     ({ readsPpm, deletesPpm, rulesPpm, intrusionsPpm }) => readsPpm + deletesPpm + rulesPpm + intrusionsPpm,
   );
   // Leave a share for writes.
-  const visitsPpm = Math.min(MOST_VISITS_PPM, Math.floor((ALL_PPM - Math.max(...shares)) / 2));
+  const visitsPpm = Math.min(MAX_VISITS_PPM, Math.floor((ALL_PPM - Math.max(...shares)) / 2));
   const hasThird = pods.every(({ people }) => people >= MIN_CONSENT_PEOPLE);
   const consent: ResolvedConsent = {
     clarifiedPpm: sharePpm(10),

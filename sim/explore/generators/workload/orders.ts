@@ -8,18 +8,18 @@ import { momentOf, MS_US, type FaultTargets } from '../base/fault-targets.ts';
 /** One order, or an order together with the order that reverses it. */
 type Episode = readonly ResolvedOrder[];
 /** The generator of one kind of order. It returns null if the scenario has no possible target. */
-type DrawOrder = (scenario: ResolvedScenario, ground: FaultTargets) => fc.Arbitrary<Episode> | null;
+type DrawOrder = (scenario: ResolvedScenario, targets: FaultTargets) => fc.Arbitrary<Episode> | null;
 
-const MOST_LATER_MS = 30_000;
+const MAX_LATER_MS = 30_000;
 
 /** Changes the settings of some nodes. In half of the cases, a later order restores the scenario's values. */
-const set: DrawOrder = (scenario, ground) =>
-  fc.tuple(momentOf(ground), someOf(ground.nodes, 3), fc.nat()).map(([atUs, nodes, seed]) => {
+const set: DrawOrder = (scenario, targets) =>
+  fc.tuple(momentOf(targets), someOf(targets.nodes, 3), fc.nat()).map(([atUs, nodes, seed]) => {
     const parameters = drawSettings(seed);
     const order: ResolvedOrder = { kind: 'set', atUs, nodes: nodes.map(({ name }) => name), parameters };
     if (seed % 2 === 0) return [order];
     const before = Object.entries(scenario.parameters).filter(([name]) => name in parameters);
-    const backUs = Math.min(atUs + (seed % MOST_LATER_MS) * MS_US, ground.untilUs);
+    const backUs = Math.min(atUs + (seed % MAX_LATER_MS) * MS_US, targets.untilUs);
     return [order, { ...order, atUs: backUs, parameters: Object.fromEntries(before) }];
   });
 
@@ -29,27 +29,27 @@ function someOf<T>(items: readonly T[], most: number): fc.Arbitrary<T[]> {
 
 /** Samples the time of an order, and the time of its reversal or null. */
 function timesOf(
-  ground: FaultTargets,
+  targets: FaultTargets,
   isAlwaysBack = false,
 ): fc.Arbitrary<{ atUs: number; backUs: number | null }> {
   return fc
-    .tuple(momentOf(ground), fc.integer({ min: 0, max: MOST_LATER_MS }), fc.nat(3))
+    .tuple(momentOf(targets), fc.integer({ min: 0, max: MAX_LATER_MS }), fc.nat(3))
     .map(([atUs, laterMs, word]) => ({
       atUs,
-      backUs: word > 0 || isAlwaysBack ? Math.min(atUs + laterMs * MS_US, ground.untilUs) : null,
+      backUs: word > 0 || isAlwaysBack ? Math.min(atUs + laterMs * MS_US, targets.untilUs) : null,
     }));
 }
 
 /** A node that leaves always rejoins. Only the scenario itself removes nodes permanently. */
-const leave: DrawOrder = (_, ground) =>
-  fc.tuple(timesOf(ground, true), fc.constantFrom(...ground.nodes)).map(([{ atUs, backUs }, { name }]) => [
+const leave: DrawOrder = (_, targets) =>
+  fc.tuple(timesOf(targets, true), fc.constantFrom(...targets.nodes)).map(([{ atUs, backUs }, { name }]) => [
     { kind: 'leave', atUs, nodes: [name] },
     { kind: 'join', atUs: backUs!, nodes: [name] },
   ]);
 
-const join: DrawOrder = (_, ground) =>
+const join: DrawOrder = (_, targets) =>
   fc
-    .tuple(momentOf(ground), someOf(ground.nodes.filter(isThere), 3))
+    .tuple(momentOf(targets), someOf(targets.nodes.filter(isThere), 3))
     .map(([atUs, nodes]) => [{ kind: 'join', atUs, nodes: nodes.map(({ name }) => name) }]);
 
 function isThere({ joinsUs, isAdmitted }: ResolvedNode): boolean {
@@ -58,11 +58,11 @@ function isThere({ joinsUs, isAdmitted }: ResolvedNode): boolean {
 
 /** Returns all ordered pairs of clusters that have bridges. */
 function pairsOf({ clusters, nodes }: ResolvedScenario): (readonly [string, string])[] {
-  const able = clusters
+  const eligible = clusters
     .map(({ name }) => name)
     .filter((name) => nodes.some(({ cluster, types }) => cluster === name && types.includes('bridge')));
-  return able.flatMap((left) =>
-    able.filter((right) => right !== left).map((right) => [left, right] as const),
+  return eligible.flatMap((left) =>
+    eligible.filter((right) => right !== left).map((right) => [left, right] as const),
   );
 }
 
@@ -77,22 +77,22 @@ function peerOf(scenario: ResolvedScenario, { untilUs: latestUs }: FaultTargets)
   });
 }
 
-const peer: DrawOrder = (scenario, ground) => {
+const peer: DrawOrder = (scenario, targets) => {
   const pairs = pairsOf(scenario);
   if (pairs.length === 0) return null;
   return fc
-    .tuple(momentOf(ground), fc.constantFrom(...pairs), peerOf(scenario, ground))
+    .tuple(momentOf(targets), fc.constantFrom(...pairs), peerOf(scenario, targets))
     .map(([atUs, between, terms]) => [{ kind: 'peer', atUs, between, ...terms }]);
 };
 
 /** Revokes a peering, and may sign a new one later. */
-const unpeer: DrawOrder = (scenario, ground) => {
+const unpeer: DrawOrder = (scenario, targets) => {
   const pairs = pairsOf(scenario).filter(([left, right]) =>
     scenario.peerings.some(({ between }) => between.includes(left) && between.includes(right)),
   );
   if (pairs.length === 0) return null;
   return fc
-    .tuple(timesOf(ground), fc.constantFrom(...pairs), peerOf(scenario, ground))
+    .tuple(timesOf(targets), fc.constantFrom(...pairs), peerOf(scenario, targets))
     .map(([{ atUs, backUs }, between, terms]) => {
       const withdrawal: ResolvedOrder = { kind: 'unpeer', atUs, between };
       return backUs === null ? [withdrawal] : [withdrawal, { kind: 'peer', atUs: backUs, between, ...terms }];
@@ -112,25 +112,25 @@ function followersOf({ models, nodes }: ResolvedScenario): { node: string; model
 
 const onModel =
   (kind: 'pull' | 'check' | 'update'): DrawOrder =>
-  (scenario, ground) => {
+  (scenario, targets) => {
     const followers = followersOf(scenario);
     if (followers.length === 0) return null;
     // Sometimes the order goes to a node that cannot have the model.
-    const anybody = ground.nodes.map(({ name }) => ({ node: name, model: followers[0].model }));
+    const anybody = targets.nodes.map(({ name }) => ({ node: name, model: followers[0].model }));
     const told = fc.oneof(
       { weight: 3, arbitrary: fc.constantFrom(...followers) },
       { weight: 1, arbitrary: fc.constantFrom(...anybody) },
     );
     return fc
-      .tuple(momentOf(ground), told)
+      .tuple(momentOf(targets), told)
       .map(([atUs, { node, model }]) => [{ kind, atUs, nodes: [node], model }]);
   };
 
-const remove: DrawOrder = (scenario, ground) => {
+const remove: DrawOrder = (scenario, targets) => {
   const followers = followersOf(scenario);
   if (followers.length === 0) return null;
   return fc
-    .tuple(timesOf(ground), fc.constantFrom(...followers))
+    .tuple(timesOf(targets), fc.constantFrom(...followers))
     .map(([{ atUs, backUs }, { node, model }]) => {
       const order = { nodes: [node], model };
       const removal: ResolvedOrder = { kind: 'remove', atUs, ...order };
@@ -144,19 +144,19 @@ function versionsOf({ models }: ResolvedScenario): { model: string; version: num
   );
 }
 
-const release: DrawOrder = (scenario, ground) => {
+const release: DrawOrder = (scenario, targets) => {
   const versions = versionsOf(scenario);
   if (versions.length === 0) return null;
   return fc
-    .tuple(momentOf(ground), fc.constantFrom(...versions))
+    .tuple(momentOf(targets), fc.constantFrom(...versions))
     .map(([atUs, version]) => [{ kind: 'release', atUs, ...version }]);
 };
 
-const recall: DrawOrder = (scenario, ground) => {
+const recall: DrawOrder = (scenario, targets) => {
   const versions = versionsOf(scenario);
   if (versions.length === 0) return null;
   return fc
-    .tuple(momentOf(ground), fc.constantFrom(...versions), fc.nat(20_000))
+    .tuple(momentOf(targets), fc.constantFrom(...versions), fc.nat(20_000))
     .map(([atUs, version, afterMs]) => [{ kind: 'recall', atUs, ...version, afterUs: afterMs * MS_US }]);
 };
 
@@ -190,44 +190,44 @@ function policiesFor(
     .filter((policy) => findPolicyFault(home, policy) === null);
 }
 
-const setPolicy: DrawOrder = (scenario, ground) => {
+const setPolicy: DrawOrder = (scenario, targets) => {
   const pods = podsOf(scenario);
   if (pods.length === 0) return null;
   return fc
     .constantFrom(...pods)
     .chain(({ name, cluster, home }) =>
       fc.tuple(
-        momentOf(ground),
+        momentOf(targets),
         fc.constant([name]),
         policiesFor(scenario, cluster, home),
         fc.nat(1),
-        fc.nat(MOST_LATER_MS),
+        fc.nat(MAX_LATER_MS),
       ),
     )
     .map(([atUs, named, policy, word, laterMs]) => {
       const order: ResolvedOrder = { kind: 'setPolicy', atUs, pods: named, policy };
       if (!policy.retention.legalHold || word === 0) return [order];
       // Try to delete the pod, which the legal hold must prevent.
-      const laterUs = Math.min(atUs + laterMs * MS_US, ground.untilUs);
+      const laterUs = Math.min(atUs + laterMs * MS_US, targets.untilUs);
       return [order, { kind: 'deletePods', atUs: laterUs, pods: named }];
     });
 };
 
 const onPods =
   (kind: 'deletePods' | 'takeReceipts', most: number): DrawOrder =>
-  (scenario, ground) => {
+  (scenario, targets) => {
     const pods = podsOf(scenario).map(({ name }) => name);
     if (pods.length === 0) return null;
     return fc
-      .tuple(momentOf(ground), someOf(pods, most))
+      .tuple(momentOf(targets), someOf(pods, most))
       .map(([atUs, named]) => [{ kind, atUs, pods: named }]);
   };
 
 /** A second withdrawal also covers the consents that were granted after the first. */
-const withdrawConsents: DrawOrder = (scenario, ground) => {
+const withdrawConsents: DrawOrder = (scenario, targets) => {
   const pods = podsOf(scenario).map(({ name }) => name);
   if (pods.length === 0) return null;
-  return fc.tuple(timesOf(ground), someOf(pods, 5)).map(([{ atUs, backUs }, named]) => {
+  return fc.tuple(timesOf(targets), someOf(pods, 5)).map(([{ atUs, backUs }, named]) => {
     const order: ResolvedOrder = { kind: 'withdrawConsents', atUs, pods: named };
     return backUs === null ? [order] : [order, { ...order, atUs: backUs }];
   });
@@ -238,10 +238,10 @@ const inClusters =
     kind: 'stopAgents' | 'revokeAgents' | 'askAgents' | 'listClusters',
     isFit: (scenario: ResolvedScenario, cluster: string) => boolean,
   ): DrawOrder =>
-  (scenario, ground) => {
+  (scenario, targets) => {
     const fit = scenario.clusters.map(({ name }) => name).filter((name) => isFit(scenario, name));
     if (fit.length === 0) return null;
-    return fc.tuple(momentOf(ground), someOf(fit, 2)).map(([atUs, clusters]) => [{ kind, atUs, clusters }]);
+    return fc.tuple(momentOf(targets), someOf(fit, 2)).map(([atUs, clusters]) => [{ kind, atUs, clusters }]);
   };
 
 const hasAgents = ({ agents = [] }: ResolvedScenario, name: string): boolean =>
@@ -250,10 +250,10 @@ const hasGateway = ({ nodes }: ResolvedScenario, name: string): boolean =>
   nodes.some(({ cluster, types }) => cluster === name && types.includes('gateway'));
 
 /** Creates an API key, and usually revokes it later. */
-const createApiKey: DrawOrder = (scenario, ground) => {
+const createApiKey: DrawOrder = (scenario, targets) => {
   const fit = scenario.clusters.map(({ name }) => name).filter((name) => hasGateway(scenario, name));
   if (fit.length === 0) return null;
-  return fc.tuple(timesOf(ground), someOf(fit, 2)).map(([{ atUs, backUs }, clusters]) => {
+  return fc.tuple(timesOf(targets), someOf(fit, 2)).map(([{ atUs, backUs }, clusters]) => {
     const order: ResolvedOrder = { kind: 'createApiKey', atUs, clusters };
     return backUs === null ? [order] : [order, { kind: 'revokeApiKeys', atUs: backUs, clusters }];
   });
@@ -308,12 +308,12 @@ function repeated(episode: fc.Arbitrary<Episode>): fc.Arbitrary<Episode> {
 /** Samples a run's orders, sorted by time. In a quarter of the cases they all start together, so that they conflict. */
 export function ordersOver(
   scenario: ResolvedScenario,
-  ground: FaultTargets,
+  targets: FaultTargets,
   { orders: most = 0 }: ResolvedSwarm,
   omitted: readonly OrderKind[] = [],
 ): fc.Arbitrary<ResolvedOrder[]> {
   const drawn = (Object.entries(ORDER_GENERATORS) as [OrderKind, DrawOrder][]).flatMap(([kind, draw]) => {
-    const arbitrary = omitted.includes(kind) ? null : draw(scenario, ground);
+    const arbitrary = omitted.includes(kind) ? null : draw(scenario, targets);
     return arbitrary === null ? [] : [{ weight: WEIGHTS[kind] ?? 1, arbitrary }];
   });
   if (drawn.length === 0 || most === 0) return fc.constant([]);
@@ -321,7 +321,7 @@ export function ordersOver(
     .tuple(
       fc.array(repeated(fc.oneof(...drawn)), { maxLength: most, size: 'max' }),
       fc.nat(3),
-      momentOf(ground),
+      momentOf(targets),
     )
     .map(([episodes, word, atUs]) => {
       const whole: ResolvedOrder[] = [];
@@ -330,7 +330,7 @@ export function ordersOver(
         if (whole.length + episode.length > most) break;
         const laterUs = word === 0 ? atUs - episode[0].atUs : 0;
         whole.push(
-          ...episode.map((order) => ({ ...order, atUs: Math.min(order.atUs + laterUs, ground.untilUs) })),
+          ...episode.map((order) => ({ ...order, atUs: Math.min(order.atUs + laterUs, targets.untilUs) })),
         );
       }
       return whole.toSorted((left, right) => left.atUs - right.atUs);

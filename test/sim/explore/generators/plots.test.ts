@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { loadScenario } from '../../../../sim/explore/load.ts';
 import { withAccomplices } from '../../../../sim/explore/generators/adversaries/roles.ts';
 import { drawPlots } from '../../../../sim/explore/generators/membership/plots.ts';
-import { withVariant, type Plot } from '../../../../sim/explore/generators/membership/variants.ts';
+import { withMembershipChanges, type Plot } from '../../../../sim/explore/generators/membership/variants.ts';
 import type { ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
 
 const SEEDS = Array.from({ length: 60 }, (_, i) => i + 1);
@@ -17,7 +17,7 @@ describe('generated fault sequences', () => {
   it('add early joins, sponsor crashes and admission terms within a short fault window', () => {
     const [scenario, plots] = plotsOf('newcomers');
     const early = plots.filter(({ variant }) =>
-      withVariant(scenario, variant).nodes.every(({ joinsUs = 0 }) => joinsUs < BOUNDS.untilUs),
+      withMembershipChanges(scenario, variant).nodes.every(({ joinsUs = 0 }) => joinsUs < BOUNDS.untilUs),
     );
     expect(early.length).to.be.within(35, 55);
     const isSponsorDown = ({ faults }: Plot): boolean =>
