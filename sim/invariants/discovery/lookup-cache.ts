@@ -46,7 +46,7 @@ export class LookupCacheCheck extends InternalCheck {
   /** Searches that have a lookup result or have already contacted a compute node or bridge. */
   private readonly settled = new WeakSet<Search>();
   /** Time of the last observed fault, by node index. */
-  private readonly harmedUs: number[] = [];
+  private readonly faultUs: number[] = [];
 
   /** Keyed by request and gateway: the index nodes known at the first lookup (`all`), and those queried so far (`asked`). */
   private readonly rounds = new Map<number, { readonly all: readonly Peer[]; readonly asked: Peer[] }>();
@@ -55,7 +55,7 @@ export class LookupCacheCheck extends InternalCheck {
     for (const { index, isUp, pauses, isHarmed, computer } of machines) {
       // A slowed node also delays the nodes that share its cores.
       const isHeldUp = computer !== null && machines.some((one) => one.computer === computer && one.isHarmed);
-      if (!isUp || pauses > 0 || isHarmed || isHeldUp) this.harmedUs[index] = nowUs;
+      if (!isUp || pauses > 0 || isHarmed || isHeldUp) this.faultUs[index] = nowUs;
     }
   }
 
@@ -113,12 +113,12 @@ export class LookupCacheCheck extends InternalCheck {
     const { searcher, search } = found;
     const memory = this.memoryOf(searcher);
     if (kind === kinds.FIND) {
-      this.checkQuestion(world, machine, memory, search, to);
+      this.checkLookup(world, machine, memory, search, to);
       if (searcher === machine.node.gateway?.searcher) this.noteAsked(world, machine, envelope);
     } else if (to !== from && !this.settled.has(search)) {
       this.settled.add(search);
-      if (search.tried.length === 1) this.checkWhole(world, machine, searcher, search);
-      this.checkRecalled(world, machine, memory, search, to);
+      if (search.tried.length === 1) this.checkCacheComplete(world, machine, searcher, search);
+      this.checkCachedRoute(world, machine, memory, search, to);
     }
   }
 
@@ -171,7 +171,7 @@ export class LookupCacheCheck extends InternalCheck {
   }
 
   /** Checks that the search considers every live node in the cached result for the same lookup. */
-  private checkWhole(world: World, machine: Machine, { recall }: Searcher, search: Search): void {
+  private checkCacheComplete(world: World, machine: Machine, { recall }: Searcher, search: Search): void {
     const { want, candidates, bridges } = search;
     const last = recall.answers.find(
       ({ model, minTrust, allowedRegions }) =>
@@ -201,7 +201,7 @@ export class LookupCacheCheck extends InternalCheck {
     return memory;
   }
 
-  private checkRecalled(world: World, machine: Machine, memory: Memory, { want }: Search, to: Peer): void {
+  private checkCachedRoute(world: World, machine: Machine, memory: Memory, { want }: Search, to: Peer): void {
     this.checked++;
     const { recallUs } = machine.node.config.parameters;
     const ageUs = world.nowUs - (memory.toldUs.get(want.model) ?? -Infinity);
@@ -216,7 +216,7 @@ export class LookupCacheCheck extends InternalCheck {
       this.violate(world, `${asks} although it knows that the node is dead`);
   }
 
-  private checkQuestion(world: World, machine: Machine, memory: Memory, search: Search, index: Peer): void {
+  private checkLookup(world: World, machine: Machine, memory: Memory, search: Search, index: Peer): void {
     const { nowUs } = world;
     const { findTimeoutUs, indexRestUs, recallUs, maxRecalled } = machine.node.config.parameters;
     const before = memory.open.get(index);
@@ -230,7 +230,7 @@ export class LookupCacheCheck extends InternalCheck {
     if (before === undefined || before.untilUs < silentUs + LATE_US) return;
     const isSilent = nowUs > silentUs + LATE_US && nowUs < silentUs + indexRestUs - LATE_US / 10;
     const toldUs = memory.toldUs.get(search.want.model) ?? -Infinity;
-    const isHarmed = nowUs - (this.harmedUs[machine.index] ?? -Infinity) < AFTERMATH_US;
+    const isHarmed = nowUs - (this.faultUs[machine.index] ?? -Infinity) < AFTERMATH_US;
     const isHeard = (memory.answeredUs.get(index) ?? -Infinity) >= before.atUs;
     if (!isSilent || isHeard || isHarmed || nowUs - toldUs > recallUs / 2 || maxRecalled < MANY) return;
     this.checked++;

@@ -25,7 +25,7 @@ interface Heard {
   atUs: number;
 }
 
-interface Hearing {
+interface HeartbeatLog {
   readonly life: number;
   readonly membership: Machine['node']['membership'];
   readonly of: Map<number, Heard>;
@@ -44,7 +44,7 @@ export class LookupResultsCheck extends InternalCheck {
     notes: [kinds.NOTE_REMOVED, kinds.NOTE_READY, kinds.NOTE_DEAD, kinds.NOTE_LEFT],
   } as const;
   /** Indexed by index node. The entry is reset when that node restarts or rejoins its cluster. */
-  private readonly heard: (Hearing | undefined)[] = [];
+  private readonly heard: (HeartbeatLog | undefined)[] = [];
   private asked: kinds.Find | null = null;
   private readonly readyUs: number[] = [];
 
@@ -162,10 +162,10 @@ export class LookupResultsCheck extends InternalCheck {
     asked: kinds.Find,
     { candidates, bridges }: kinds.Found,
   ): void {
-    const hearing = this.heardBy(machine);
+    const log = this.heardBy(machine);
     for (const candidate of candidates) {
-      const heard = hearing.of.get(candidate.peer);
-      const isKnown = isAttested(world, hearing, candidate.peer);
+      const heard = log.of.get(candidate.peer);
+      const isKnown = isAttested(world, log, candidate.peer);
       const fault = heard === undefined ? null : faultOf(world, asked, candidate, heard, isKnown);
       if (fault !== null)
         this.violate(
@@ -183,7 +183,7 @@ export class LookupResultsCheck extends InternalCheck {
     this.checkMissing(world, machine, asked, candidates, bridges);
   }
 
-  private heardBy({ index, lives: life, node: { membership } }: Machine): Hearing {
+  private heardBy({ index, lives: life, node: { membership } }: Machine): HeartbeatLog {
     let heard = this.heard[index];
     if (heard?.life !== life || heard.membership !== membership)
       this.heard[index] = heard = { life, membership, of: new Map(), announced: new Set() };
@@ -204,10 +204,10 @@ export class LookupResultsCheck extends InternalCheck {
     const isFull =
       candidates.length === MOST_NODES &&
       candidates.every((one) => couldServe(world, find, one.peer, one.load, bytes));
-    const hearing = this.heardBy(machine);
-    for (const [peer, { load }] of hearing.of) {
+    const log = this.heardBy(machine);
+    for (const [peer, { load }] of log.of) {
       const { spec } = world.machines[peer];
-      if (!isAttested(world, hearing, peer)) continue;
+      if (!isAttested(world, log, peer)) continue;
       const isOverlooked =
         !isFull &&
         couldServe(world, find, peer, load, bytes) &&
@@ -216,7 +216,7 @@ export class LookupResultsCheck extends InternalCheck {
         find.withBridges &&
         bridges.length < MOST_BRIDGES &&
         spec.types.includes('bridge') &&
-        isWorth(world, peer, find.minTrust > 1 ? COMMUNITY : 1) &&
+        hasLevel(world, peer, find.minTrust > 1 ? COMMUNITY : 1) &&
         !bridges.includes(peer);
       if (!isOverlooked && !isUnnamed) continue;
       // Quarantined nodes are never returned.
@@ -227,7 +227,7 @@ export class LookupResultsCheck extends InternalCheck {
 }
 
 /** Returns true if the index node has a peer's attestations, either directly or from honest index nodes. */
-function isAttested(world: World, { announced }: Hearing, peer: number): boolean {
+function isAttested(world: World, { announced }: HeartbeatLog, peer: number): boolean {
   const isNeighbour = ({ cluster }: Machine): boolean => cluster === world.machines[peer].cluster;
   return announced.has(peer) || !hadAdversary(world, isNeighbour, ['equivocating-index', 'document-forger']);
 }
@@ -271,12 +271,12 @@ function couldServe(
     load.installedModels.includes(find.model) &&
     (spec.compute?.gpuMemoryBytes ?? 0) >= requiredBytes &&
     isCovered(spec.region, find.allowedRegions) &&
-    isWorth(world, peer, find.minTrust)
+    hasLevel(world, peer, find.minTrust)
   );
 }
 
 /** Returns true if the node certainly has the trust level. Other invariants check levels that are earned during the run. */
-function isWorth(world: World, peer: number, least: number): boolean {
+function hasLevel(world: World, peer: number, least: number): boolean {
   return (
     world.machines[peer].adversary === null &&
     (least <= 1 || (hasFixedTrust(world, peer) && trustOf(world, peer) >= least))

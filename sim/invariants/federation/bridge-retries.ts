@@ -38,7 +38,7 @@ export class BridgeRetriesCheck extends InternalCheck {
     readonly to: Machine;
     readonly request: UserRequest;
     /** True if the request comes from another cluster and must be accepted. */
-    readonly isWelcome: boolean;
+    readonly isAllowed: boolean;
   } | null = null;
 
   override onHandled(world: World, envelope: Envelope): void {
@@ -53,8 +53,8 @@ export class BridgeRetriesCheck extends InternalCheck {
     const key = request.index * world.machines.length + to;
     if (path.length === 0 && this.outward.get(key)?.life !== machine.lives)
       this.outward.set(key, { life: machine.lives, asker: from, attempt, want, tried: [] });
-    const isWelcome = path.length > 0 && isToComeIn(world, machine, envelope, want);
-    this.brought = { event: world.events, by: from, to: machine, request, isWelcome };
+    const isAllowed = path.length > 0 && mustAccept(world, machine, envelope, want);
+    this.brought = { event: world.events, by: from, to: machine, request, isAllowed };
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -74,7 +74,7 @@ export class BridgeRetriesCheck extends InternalCheck {
       this.checked++;
       if (kind === WORKING && isAnswered) complain('restarts a request that it has already answered');
       const isBarred = kind === REFUSED && (body as Refused).code === NO_ELIGIBLE_NODE;
-      if (isBarred && brought.isWelcome && !isAnswered) complain('rejects a request that its peering allows');
+      if (isBarred && brought.isAllowed && !isAnswered) complain('rejects a request that its peering allows');
     }
     if (kind === WORKING) return;
     const key = request.index * world.machines.length + from;
@@ -95,7 +95,7 @@ export class BridgeRetriesCheck extends InternalCheck {
     if (!isOutward || bridge.outward.searches.holds(origin, originBoot, n)) return;
     this.outward.delete(key);
     const other =
-      kind === ANSWER || isAnswered ? null : findUnasked(world, machine, outward, body as Refused);
+      kind === ANSWER || isAnswered ? null : findUntriedBridge(world, machine, outward, body as Refused);
     if (other !== null && !(outward.tried.length > 0 && this.hasRetries(world, machine)))
       complain(`fails the request without trying ${world.machines[other].spec.name}`);
   }
@@ -111,7 +111,7 @@ export class BridgeRetriesCheck extends InternalCheck {
     const { brought } = this;
     if (brought === null || brought.event === world.events) return;
     this.brought = null;
-    if (brought.isWelcome)
+    if (brought.isAllowed)
       this.violate(
         world,
         `${labelOf(brought.request)}: ${brought.to.spec.name} does not reply to ${world.machines[brought.by].spec.name}, which sent the request`,
@@ -121,7 +121,7 @@ export class BridgeRetriesCheck extends InternalCheck {
 }
 
 /** Returns true if the bridge's peering requires it to accept the request. Priced peerings are left to `debtors-warned`. */
-function isToComeIn(world: World, machine: Machine, envelope: Envelope, want: RequestSpec): boolean {
+function mustAccept(world: World, machine: Machine, envelope: Envelope, want: RequestSpec): boolean {
   const { node, spec } = machine;
   const { agreements, sessions, inward } = node.bridge!;
   const sessionOf = (peer: number) =>
@@ -148,7 +148,7 @@ function isToComeIn(world: World, machine: Machine, envelope: Envelope, want: Re
 }
 
 /** Returns a remote bridge that could have been tried, or null. */
-function findUnasked(
+function findUntriedBridge(
   world: World,
   machine: Machine,
   { want, tried }: Outward,

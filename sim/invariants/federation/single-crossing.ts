@@ -10,10 +10,10 @@ export class SingleCrossingCheck extends Guarantee {
     'a request crosses at most one border, from a bridge of the user’s home cluster to another bridge';
   readonly watches = { handled: [CROSS], sent: [ANSWER, FIND, RUN, WORKING] };
   /** The last event in which a bridge received a request that had already crossed another border. */
-  private circledIn = -1;
+  private loopEvent = -1;
 
   override onHandled(world: World, envelope: Envelope): void {
-    if ((envelope.body as Cross).path.length > 1) this.circledIn = world.events;
+    if ((envelope.body as Cross).path.length > 1) this.loopEvent = world.events;
     const request = world.users.requestOf(envelope);
     const [from, to] = [world.machines[envelope.from], world.machines[envelope.to]];
     if (request === null || from === undefined || from.cluster === to.cluster || from.adversary !== null)
@@ -29,7 +29,7 @@ export class SingleCrossingCheck extends Guarantee {
   }
 
   override onSent(world: World, envelope: Envelope): void {
-    if (this.circledIn !== world.events) return;
+    if (this.loopEvent !== world.events) return;
     const request = world.users.requestOf(envelope);
     const { spec, adversary } = world.machines[envelope.from];
     if (request !== null && adversary === null)

@@ -43,13 +43,13 @@ export class AdmissionProtocolCheck extends InternalCheck {
   private approved: { readonly event: number; readonly by: Peer; readonly ticket: string } | null = null;
   /** For each node: when its own admission ends, and since when it has known that. */
   private readonly terms: { readonly untilWallUs: number; readonly sinceUs: number }[] = [];
-  /** Time of the last observed fault, by node. `linkHarmUs` has the same for each cluster's links. */
-  private readonly harmedUs: number[] = [];
-  private readonly linkHarmUs: number[] = [];
+  /** Time of the last observed fault, by node. `linkFaultUs` has the same for each cluster's links. */
+  private readonly faultUs: number[] = [];
+  private readonly linkFaultUs: number[] = [];
 
   private readonly owed = new PendingReplies();
   /** The event in which a member receives an application that it must accept. */
-  private welcomeEvent = -1;
+  private validApplicationEvent = -1;
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
     if (kind === kinds.APPROVE) {
@@ -91,7 +91,7 @@ export class AdmissionProtocolCheck extends InternalCheck {
     if ((affiliation?.leaving ?? null) !== null)
       this.owed.add(world, machine, kinds.REFUSED, from, 'is leaving but does not reject the application of');
     else if (own !== null && isAdmissionValidAt(world, machine, own) && isSound && !isFull)
-      this.welcomeEvent = world.events;
+      this.validApplicationEvent = world.events;
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -99,7 +99,7 @@ export class AdmissionProtocolCheck extends InternalCheck {
     const machine = world.machines[from];
     this.owed.onSent(world, envelope);
     if (machine === undefined || kind === kinds.JOINED) return;
-    if (kind === kinds.REFUSED && this.welcomeEvent === world.events)
+    if (kind === kinds.REFUSED && this.validApplicationEvent === world.events)
       this.violate(
         world,
         `${machine.spec.name} rejects the valid application of ${world.identities.names[to]}`,
@@ -159,11 +159,11 @@ export class AdmissionProtocolCheck extends InternalCheck {
     const { clusters } = world.scenario;
     if (clusters.every(({ operators }) => operators?.termUs === undefined)) return;
     clusters.forEach((_, i) => {
-      if (world.network.link(i, i).harms.length > 0) this.linkHarmUs[i] = world.nowUs;
+      if (world.network.link(i, i).harms.length > 0) this.linkFaultUs[i] = world.nowUs;
     });
     for (const { index, node, isUp, pauses, isHarmed, adversary } of world.machines) {
       if (!isUp || pauses > 0 || isHarmed || adversary !== null || node.membership === null)
-        this.harmedUs[index] = world.nowUs;
+        this.faultUs[index] = world.nowUs;
       const certificates = [node.affiliation?.certificate, node.config.certificate];
       const untilWallUs = Math.max(...certificates.map((one) => one?.untilWallUs ?? 0));
       if (this.terms[index]?.untilWallUs !== untilWallUs)
@@ -176,7 +176,7 @@ export class AdmissionProtocolCheck extends InternalCheck {
     const [by, about] = [world.machines[from], world.machines[chosen]];
     const term = this.terms[chosen];
     if (chosen === from || about === undefined || term === undefined) return;
-    const isHarmed = [by, about].some((one) => this.wasHarmed(world, one));
+    const isHarmed = [by, about].some((one) => this.hadRecentFault(world, one));
     if (isHarmed || world.nowUs - term.sinceUs < NEWS_US) return;
     // Operators voted to remove the node. Allow for fast clocks.
     if ([0, SKEW_US].some((us) => world.settlements.isRemoved(about, world.nowUs + us))) return;
@@ -195,8 +195,8 @@ export class AdmissionProtocolCheck extends InternalCheck {
     return JSON.stringify(settlements.termAt(machine, WALL_EPOCH_US + nowUs));
   }
 
-  private wasHarmed({ nowUs }: World, { index, cluster }: Machine): boolean {
-    const lastUs = Math.max(this.harmedUs[index] ?? -Infinity, this.linkHarmUs[cluster] ?? -Infinity);
+  private hadRecentFault({ nowUs }: World, { index, cluster }: Machine): boolean {
+    const lastUs = Math.max(this.faultUs[index] ?? -Infinity, this.linkFaultUs[cluster] ?? -Infinity);
     return nowUs - lastUs < AFTERMATH_US;
   }
 }

@@ -76,7 +76,7 @@ export class MemberAdmissionCheck extends Guarantee {
       if (!world.operators.isAdmitted(machine, UNDER_WAY_US + SKEW_US))
         this.violate(world, `${machine.spec.name}, ${whyNot(world, machine)}, answers a request`);
     } else if (kind === kinds.REFUSED) {
-      if ((body as kinds.Refused).code === NOT_ADMITTED) this.checkTurnedAway(world, machine, to);
+      if ((body as kinds.Refused).code === NOT_ADMITTED) this.checkNotAdmitted(world, machine, to);
     } else if (kind === kinds.PENDING) {
       const { sponsor, terms } = body as Pending;
       // An applicant sends the same message to show the ticket to its operators.
@@ -87,9 +87,9 @@ export class MemberAdmissionCheck extends Guarantee {
     } else if (to >= 0 && to < world.machines.length && machine.adversary === null && !isWrong(machine)) {
       const other = world.machines[to];
       // The sender knows when both admissions expire.
-      if (!hasRunOut(world, machine) && !hasRunOut(world, other)) return;
+      if (!hasExpired(world, machine) && !hasExpired(world, other)) return;
       for (const one of [machine, other])
-        if (hasRunOut(world, one))
+        if (hasExpired(world, one))
           this.violate(
             world,
             `${machine.spec.name} sends ${other.spec.name} a member-only message although ${one.spec.name} is no longer a member`,
@@ -133,7 +133,7 @@ export class MemberAdmissionCheck extends Guarantee {
   }
 
   /** Checks a NOT_ADMITTED error. A node that has just started and knows no members must not return it. */
-  private checkTurnedAway(world: World, machine: Machine, to: number): void {
+  private checkNotAdmitted(world: World, machine: Machine, to: number): void {
     const other = world.machines[to];
     const isOfCluster = other !== undefined && other.cluster === machine.cluster && other !== machine;
     const isFromOutside = other?.cluster !== machine.cluster && this.requestEvent === world.events;
@@ -143,7 +143,7 @@ export class MemberAdmissionCheck extends Guarantee {
     if (machine.node.affiliation?.leaving?.stage === GONE)
       this.violate(world, `${machine.spec.name} has left but rejects ${caller} as not admitted`);
     if (machine.node.membership === null) {
-      if (knowsItIsOver(world, machine))
+      if (seesOwnExpiry(world, machine))
         this.violate(
           world,
           `${machine.spec.name} has an expired admission but rejects ${caller} as not admitted`,
@@ -181,7 +181,7 @@ export class MemberAdmissionCheck extends Guarantee {
   }
 }
 
-function hasRunOut({ operators }: World, machine: Machine): boolean {
+function hasExpired({ operators }: World, machine: Machine): boolean {
   return operators.hasAdmitted(machine.index) && !operators.isAdmitted(machine, SKEW_US);
 }
 
@@ -195,7 +195,7 @@ function isWrong({ clock }: Machine): boolean {
 }
 
 /** Returns true if all the node's admissions have expired by its own clock. */
-function knowsItIsOver(world: World, machine: Machine): boolean {
+function seesOwnExpiry(world: World, machine: Machine): boolean {
   const { affiliation, config } = machine.node;
   const { wallUs } = world.stepper.clockOf(machine);
   const held = [affiliation?.certificate ?? null, config.certificate].filter((one) => one !== null);

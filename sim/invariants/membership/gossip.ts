@@ -11,9 +11,9 @@ import { InternalCheck } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
 
 /** Number of updates sampled from a long message. The sample varies by event. */
-const MOST_JUDGED = 12;
+const SAMPLE_SIZE = 12;
 /** The largest incarnation increase that a node accepts from others. */
-const MOST_LEAP = 2 ** 26;
+const MAX_INCARNATION_JUMP = 2 ** 26;
 const MOST_KNOWN = 16;
 /** The peer number of a node's own disk. */
 const DISK = -1;
@@ -66,10 +66,10 @@ export class MemberGossipCheck extends InternalCheck {
     this.known = membership.storing === 0 ? known : null;
     this.told = [];
     this.before = [];
-    for (let i = 0; i < Math.min(MOST_JUDGED, updates.length); i++) {
+    for (let i = 0; i < Math.min(SAMPLE_SIZE, updates.length); i++) {
       const update = updates[(world.events + i) % updates.length];
       this.told.push(update);
-      this.before.push(thoughtOf(table, update.peer));
+      this.before.push(storedRankOf(table, update.peer));
     }
   }
 
@@ -129,14 +129,14 @@ export class MemberGossipCheck extends InternalCheck {
     }
     // A node refutes updates about itself.
     if (row === 0 || before === UNKNOWN) return null;
-    const after = thoughtOf(table, peer);
+    const after = storedRankOf(table, peer);
     // A full table evicts departed members.
     if (after === UNKNOWN) return table.count < maxMembers ? 'and forgets it' : null;
     if (after < before) return 'and reverts to an older state';
-    if (after < placeOf(update) && incarnation - before / STATES < MOST_LEAP - 1)
+    if (after < mergeRankOf(update) && incarnation - before / STATES < MAX_INCARNATION_JUMP - 1)
       return 'but keeps an older state';
     if (after === before) return null;
-    if (!updatesOf(this.kind, this.body).some((one) => one.peer === peer && placeOf(one) === after))
+    if (!updatesOf(this.kind, this.body).some((one) => one.peer === peer && mergeRankOf(one) === after))
       return 'and stores a state that no update contained';
     // Updates from a full table exchange need not be gossiped further.
     if (this.kind === MEMBERS || isLeaving || retransmitMult < 2) return null;
@@ -177,11 +177,11 @@ export class MemberGossipCheck extends InternalCheck {
 }
 
 /** Returns an update's merge rank; the higher rank wins. A second-hand report of death counts only as a suspicion. */
-function placeOf({ incarnation, state }: Member): number {
+function mergeRankOf({ incarnation, state }: Member): number {
   return incarnation * STATES + (state === DEAD ? SUSPECT : state);
 }
 
-function thoughtOf(table: MemberTable, peer: number): number {
+function storedRankOf(table: MemberTable, peer: number): number {
   const row = table.find(peer);
   return row < 0 ? UNKNOWN : table.incarnationAt(row) * STATES + table.stateAt(row);
 }

@@ -20,16 +20,16 @@ import { PendingReplies } from '../support/pending-replies.ts';
 import { CLUSTER_UNREACHABLE, NOT_READY } from '../support/constants.ts';
 
 /** Maximum consecutive attempts at an unresponsive sponsor when the applicant knows another. */
-const MOST_IN_VAIN = 4;
+const MAX_UNANSWERED = 4;
 
 /** A node's progress since it was told to join. */
 interface Application {
   readonly joining: Joining;
   /** Number of join requests and dials. */
   asked: number;
-  /** The last sponsor contacted. `inVain` counts the attempts since its last reply. */
+  /** The last sponsor contacted. `unanswered` counts the attempts since its last reply. */
   sponsor: number;
-  inVain: number;
+  unanswered: number;
 }
 
 /** Checks that nodes follow their operators' orders to join and leave (R5.1-2, R5.1-3). */
@@ -59,7 +59,7 @@ export class JoinAndLeaveCheck extends InternalCheck {
     }
     const application = this.applications.get(to);
     if (application?.sponsor !== from) return;
-    application.inVain = 0;
+    application.unanswered = 0;
     const isAwaited = machine.node.affiliation?.joining?.n === n && originBoot === machine.bootCount;
     if (kind === JOINED && isAwaited && world.machines[from].adversary === null)
       this.heard = { kind, from, shown: (body as Joined).certificate };
@@ -109,13 +109,13 @@ export class JoinAndLeaveCheck extends InternalCheck {
     }
     if (joining?.n !== n) return;
     if (application?.joining !== joining)
-      this.applications.set(from, (application = { joining, asked: 0, sponsor: to, inVain: 0 }));
+      this.applications.set(from, (application = { joining, asked: 0, sponsor: to, unanswered: 0 }));
     this.checked++;
     application.asked++;
-    application.inVain = application.sponsor === to ? application.inVain + 1 : 1;
+    application.unanswered = application.sponsor === to ? application.unanswered + 1 : 1;
     application.sponsor = to;
     const rounds = joining.contacts.length > 1 ? 0 : machine.node.config.parameters.joinRounds;
-    if (kind === JOIN && application.inVain > MOST_IN_VAIN + rounds)
+    if (kind === JOIN && application.unanswered > MAX_UNANSWERED + rounds)
       this.violate(
         world,
         `${machine.spec.name} keeps asking ${world.machines[to].spec.name}, which does not reply`,

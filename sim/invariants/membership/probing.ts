@@ -59,7 +59,7 @@ export class ProbingCheck extends InternalCheck {
   private readonly rounds: (Round | undefined)[] = [];
   private due: Due | null = null;
   /** Indirect probes that the relay has not answered yet. */
-  private readonly onBehalf = new Map<
+  private readonly indirectProbes = new Map<
     string,
     { readonly node: number; readonly membership: Membership; atUs: number }
   >();
@@ -79,11 +79,11 @@ export class ProbingCheck extends InternalCheck {
     else if (kind === kinds.PING_REQ) {
       const { target } = envelope.body as PingReq;
       if (origin !== from) return;
-      this.onBehalf.set(keyOf(to, origin, n), { node: to, membership, atUs: world.nowUs });
+      this.indirectProbes.set(keyOf(to, origin, n), { node: to, membership, atUs: world.nowUs });
       if (isMember(world, machine, membership, target))
         this.due = { event, node: to, membership, kind: kinds.PING, to: target, n };
     } else if (origin !== to) {
-      const asked = this.onBehalf.get(keyOf(to, origin, n));
+      const asked = this.indirectProbes.get(keyOf(to, origin, n));
       // After a probe period, both the requester and the relay have given up.
       const isAwaited =
         asked?.membership === membership && world.nowUs - asked.atUs < SURELY_UNEXPIRED * probeUs;
@@ -109,7 +109,7 @@ export class ProbingCheck extends InternalCheck {
     const { due } = this;
     if (due?.kind === kind && due.node === from && due.to === to && due.n === n) this.due = null;
     if (kind === kinds.ACK || kind === kinds.NACK) {
-      if (origin !== from) this.onBehalf.delete(keyOf(from, origin, n));
+      if (origin !== from) this.indirectProbes.delete(keyOf(from, origin, n));
       return;
     }
     const machine = world.machines[from];
@@ -142,10 +142,10 @@ export class ProbingCheck extends InternalCheck {
 
   override onTick(world: World): void {
     this.settle(world);
-    for (const [key, { node, membership, atUs }] of this.onBehalf) {
+    for (const [key, { node, membership, atUs }] of this.indirectProbes) {
       const { nacks, probeUs } = world.machines[node].node.config.parameters;
       if (world.nowUs - atUs < probeUs + LATE_US) continue;
-      this.onBehalf.delete(key);
+      this.indirectProbes.delete(key);
       const machine = world.machines[node];
       if (machine.node.membership === membership && nacks > 0 && healthyForUs(world, machine) > LATE_US)
         this.violate(world, `${machine.spec.name} has not reported the result of an indirect probe`);

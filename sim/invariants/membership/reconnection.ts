@@ -34,7 +34,7 @@ export class ReconnectionCheck extends InternalCheck {
   private checkAlone(world: World, machine: Machine): void {
     const { index, node, spec } = machine;
     const alone = this.alone.get(index);
-    const told = toldOf(machine);
+    const told = contactsOf(machine);
     const withinUs =
       (Math.ceil(told.length / ASKED_AT_ONCE) + 1) * LONGEST_REST * node.config.parameters.joinUs;
     if (alone !== undefined && world.nowUs - alone.sinceUs < withinUs) return;
@@ -79,7 +79,7 @@ export class ReconnectionCheck extends InternalCheck {
 }
 
 /** Returns the node's seeds and stored members. */
-function toldOf({ node }: Machine): number[] {
+function contactsOf({ node }: Machine): number[] {
   const told = new Set<number>();
   for (const { peer } of [...node.config.seeds, ...node.known])
     if (peer !== null && peer !== node.self) told.add(peer);

@@ -142,7 +142,7 @@ export class RoundTripEstimateCheck extends InternalCheck {
     const line = this.lines[from]?.get(to);
     const at = line?.find(sentUs) ?? -1;
     if (line === undefined || at < 0) {
-      this.believeAny(machine, from);
+      this.acceptAnyEstimate(machine, from);
       return;
     }
     const { rows } = line;
@@ -154,11 +154,11 @@ export class RoundTripEstimateCheck extends InternalCheck {
     if (backLife === 0) return;
     if (backLife === machine.lives) this.note(this.sessions, machine, from, us + rows[at + 3]);
     // A node recognises an echoed timestamp as predating its restart only if the timestamp is in its future.
-    else if (world.stepper.clockOf(machine).monoUs > echoUs + heldUs) this.believeAny(machine, from);
+    else if (world.stepper.clockOf(machine).monoUs > echoUs + heldUs) this.acceptAnyEstimate(machine, from);
   }
 
   /** Accepts any estimate, because the true round trip is no longer known. */
-  private believeAny(machine: Machine, from: Peer): void {
+  private acceptAnyEstimate(machine: Machine, from: Peer): void {
     for (const anyUs of [0, Infinity]) this.note(this.sessions, machine, from, anyUs);
   }
 

@@ -11,7 +11,7 @@ import { LEAST_REMEMBERED } from './single-outcome.ts';
 interface Work {
   readonly life: number;
   /** Distinct pairs of caller and attempt number. */
-  readonly askings: Set<string>;
+  readonly attempts: Set<string>;
   runs: number;
   /** The latest deadline of these attempts, on the slowest permitted clock. */
   untilUs: number;
@@ -35,7 +35,7 @@ export class DuplicateExecutionCheck extends InternalCheck {
     const { kind, from, to, attempt } = envelope;
     if (kind === INFERRED) {
       const job = envelope.n * world.machines.length + to;
-      if (from < 0 && (envelope.body as Inferred).answer === null) this.takeBack(job);
+      if (from < 0 && (envelope.body as Inferred).answer === null) this.discountRun(job);
       this.jobs.delete(job);
       return;
     }
@@ -45,16 +45,16 @@ export class DuplicateExecutionCheck extends InternalCheck {
     const life = world.machines[to].lives;
     let work = this.works.get(key);
     if (work === undefined || work.life !== life)
-      this.works.set(key, (work = { life, askings: new Set(), runs: 0, untilUs: 0 }));
+      this.works.set(key, (work = { life, attempts: new Set(), runs: 0, untilUs: 0 }));
     // An adversary that replays a message to itself makes a new attempt.
     const isRepeated = from === to && world.machines[to].adversary !== null;
-    work.askings.add(`${from} ${attempt} ${isRepeated ? world.events : ''}`);
+    work.attempts.add(`${from} ${attempt} ${isRepeated ? world.events : ''}`);
     const { timeLeftUs } = envelope.body as RequestSpec;
     const driftUs = 2 + Math.ceil((timeLeftUs * (MAX_DRIFT_PPM + 1)) / 1_000_000);
     work.untilUs = Math.max(work.untilUs, world.nowUs + timeLeftUs + driftUs);
   }
 
-  private takeBack(job: number): void {
+  private discountRun(job: number): void {
     const work = this.jobs.get(job);
     this.jobs.delete(job);
     if (work !== undefined) work.runs--;
@@ -64,7 +64,7 @@ export class DuplicateExecutionCheck extends InternalCheck {
     const { kind, from, to, n } = envelope;
     if (kind === CANCEL) {
       // The output of a stopped job may be discarded, in which case the job is not cached either.
-      if (to < 0) this.takeBack(n * world.machines.length + from);
+      if (to < 0) this.discountRun(n * world.machines.length + from);
       return;
     }
     const requests = this.lineage.requestsOf((envelope.body as Infer).prompt.hash);
@@ -85,10 +85,10 @@ export class DuplicateExecutionCheck extends InternalCheck {
     work.runs++;
     this.jobs.set(n * world.machines.length + from, work);
     this.checked++;
-    if (work.runs > work.askings.size)
+    if (work.runs > work.attempts.size)
       this.violate(
         world,
-        `${labelOf(request)}: ${spec.name} runs it ${work.runs} times for ${work.askings.size} attempts`,
+        `${labelOf(request)}: ${spec.name} runs it ${work.runs} times for ${work.attempts.size} attempts`,
         request,
       );
   }

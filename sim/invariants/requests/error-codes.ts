@@ -77,8 +77,8 @@ export class RejectionCodesCheck extends InternalCheck {
     if (to === request.user)
       fault =
         faultToUser(world, request, from, refused) ??
-        this.faultOfAdvice(world, refused) ??
-        this.faultAtDoor(world, request, from, refused);
+        this.faultOfRetryDelay(world, refused) ??
+        this.faultWithoutSearch(world, request, from, refused);
     else if (run?.event === world.events && run.asked === keyOf(envelope, to))
       fault = faultToAsker(world, from, refused.code, run.want);
     else return;
@@ -92,7 +92,7 @@ export class RejectionCodesCheck extends InternalCheck {
   }
 
   /** Checks a rejection for which the gateway considered no candidates. Returns the fault, or null. */
-  private faultAtDoor(
+  private faultWithoutSearch(
     world: World,
     { index, want }: UserRequest,
     gateway: number,
@@ -106,8 +106,8 @@ export class RejectionCodesCheck extends InternalCheck {
     this.refused.add(key);
     const machine = world.machines[gateway];
     if (code === TRUST_TOO_LOW) {
-      const isWorth = trustFor(want) < PEER || ownLevelOf(world, machine) >= COMMUNITY;
-      return struck.length === 0 && isWorth ? 'for its own trust level, which is sufficient' : null;
+      const hasLevel = trustFor(want) < PEER || ownLevelOf(world, machine) >= COMMUNITY;
+      return struck.length === 0 && hasLevel ? 'for its own trust level, which is sufficient' : null;
     }
     const question = `${gateway} ${want.model} ${trustFor(want)} ${want.allowedRegions.join()}`;
     const untilUs = this.fullUntilUs.get(question) ?? 0;
@@ -122,7 +122,7 @@ export class RejectionCodesCheck extends InternalCheck {
   }
 
   /** Checks the retry delay of a search that a rejection has ended in this event. */
-  private faultOfAdvice(world: World, { code, retryAfterUs }: Refused): string | null {
+  private faultOfRetryDelay(world: World, { code, retryAfterUs }: Refused): string | null {
     const { last } = this;
     if (code !== OVERLOADED || last?.event !== world.events) return null;
     const mostUs = Math.max(LEAST_WAIT_US, this.soonestUs.get(last.search)!);

@@ -55,7 +55,7 @@ export class JobExecutionCheck extends InternalCheck {
   override onSent(world: World, { kind, from, n, body }: Envelope): void {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null) return;
-    if (kind === INFER) this.checkBeginning(world, machine, n, body as Infer);
+    if (kind === INFER) this.checkStart(world, machine, n, body as Infer);
     else if (this.made?.event === world.events) this.checkAnswer(world, machine, body as Answer);
   }
 
@@ -65,7 +65,7 @@ export class JobExecutionCheck extends InternalCheck {
     return work;
   }
 
-  private checkBeginning(world: World, machine: Machine, number: number, infer: Infer): void {
+  private checkStart(world: World, machine: Machine, number: number, infer: Infer): void {
     const { node, spec } = machine;
     const { begun, found } = this.workOf(machine);
     const say = (what: string): void => this.violate(world, `${spec.name} ${what}`);

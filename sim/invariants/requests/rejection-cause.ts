@@ -9,7 +9,7 @@ import { NOT_READY, UNKNOWN_MODEL } from '../support/constants.ts';
 import { ceilingKnownTo, wasDemoted } from '../trust/attested-trust.ts';
 
 /** Errors for having no node: NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, CLUSTER_UNREACHABLE, TRUST_TOO_LOW. */
-const NOBODY_CODES: readonly number[] = [1, 2, 3, 5, 6];
+const NO_NODE_CODES: readonly number[] = [1, 2, 3, 5, 6];
 /** Errors that concern one bridge and not the clusters behind it: CLUSTER_UNREACHABLE and NOT_READY. */
 const OF_ONE_BRIDGE: readonly number[] = [5, NOT_READY];
 
@@ -47,59 +47,59 @@ export class RejectionCauseCheck extends InternalCheck {
     notes: [kinds.NOTE_DEAD],
   };
   /** Keyed by request and node. */
-  private readonly hearings = new Map<number, RoutingState>();
+  private readonly routings = new Map<number, RoutingState>();
   /** Requests that a peer cluster may decline unless it is faster than their home cluster. */
   private readonly offers = new Set<number>();
   /** The remote bridge that sent each request. The same request from another bridge may be rejected. */
-  private readonly bringers = new Map<number, number>();
+  private readonly remoteCallers = new Map<number, number>();
   /** When one node last declared another dead. It then stops calling that node for requests in progress. */
   private readonly deathsUs = new Map<number, number>();
   /** The last event in which a request arrived in a loop. Such a request is always rejected. */
-  private circledIn = -1;
+  private loopEvent = -1;
   /** The event in which a node last handled a CANCEL, which alone justifies giving up a request. */
-  private cancelledIn = -1;
+  private cancelEvent = -1;
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to } = envelope;
     const request = world.users.requestOf(envelope);
-    if (request === null || world.machines[from].adversary !== null || this.circledIn === world.events)
+    if (request === null || world.machines[from].adversary !== null || this.loopEvent === world.events)
       return;
     const key = keyOf(world, request, from);
     // A gateway that also computes replies to itself, and may still try other nodes.
     const isLastWord = to !== from && (kind === kinds.ANSWER || kind === kinds.REFUSED);
-    if (kind === kinds.REFUSED && this.hearings.has(key)) {
+    if (kind === kinds.REFUSED && this.routings.has(key)) {
       // Rejecting a caller that may not send the request says nothing about the request itself.
-      if ((this.bringers.get(key) ?? to) !== to || isClosed(world, from, to)) return;
+      if ((this.remoteCallers.get(key) ?? to) !== to || isClosed(world, from, to)) return;
     }
     if (kind === kinds.ANSWER) {
-      if (isLastWord) this.hearings.delete(key);
+      if (isLastWord) this.routings.delete(key);
       return;
     }
     const { lives } = world.machines[from];
-    let hearing = this.hearings.get(key);
-    if (hearing === undefined || hearing.life !== lives) {
-      hearing = createHearing(lives);
-      if (kind !== kinds.REFUSED) this.hearings.set(key, hearing);
+    let routing = this.routings.get(key);
+    if (routing === undefined || routing.life !== lives) {
+      routing = createRoutingState(lives);
+      if (kind !== kinds.REFUSED) this.routings.set(key, routing);
     }
     if (kind === kinds.FIND) {
-      hearing.attempt = envelope.attempt;
-      hearing.candidates = null;
-      hearing.found = null;
+      routing.attempt = envelope.attempt;
+      routing.candidates = null;
+      routing.found = null;
     } else if (kind === kinds.RUN) {
-      hearing.asked++;
-      hearing.candidates = NONE;
-      noteTried(hearing, envelope, false);
+      routing.asked++;
+      routing.candidates = NONE;
+      noteTried(routing, envelope, false);
     } else if (kind === kinds.CROSS) {
       const { path, waitUs } = envelope.body as kinds.Cross;
       if (
         path.length === 0 &&
         (waitUs ?? 0) <= world.machines[envelope.from].node.config.parameters.leaveAfterUs
       )
-        this.checkNeglect(world, request, envelope, hearing, 'sent it to another cluster');
-      if (path.length === 0) noteTried(hearing, envelope, true);
+        this.checkUntried(world, request, envelope, routing, 'sent it to another cluster');
+      if (path.length === 0) noteTried(routing, envelope, true);
     } else {
-      if (this.cancelledIn !== world.events) this.check(world, request, envelope, hearing);
-      if (isLastWord) this.hearings.delete(key);
+      if (this.cancelEvent !== world.events) this.check(world, request, envelope, routing);
+      if (isLastWord) this.routings.delete(key);
     }
   }
 
@@ -112,37 +112,37 @@ export class RejectionCauseCheck extends InternalCheck {
     if (request === null || envelope.to >= world.machines.length) return;
     const key = keyOf(world, request, envelope.to);
     if (envelope.kind === kinds.CANCEL) {
-      this.cancelledIn = world.events;
+      this.cancelEvent = world.events;
       return;
     }
     if (envelope.kind === kinds.CROSS) {
       const { path, waitUs } = envelope.body as kinds.Cross;
       if (path.length > 1) {
-        this.circledIn = world.events;
+        this.loopEvent = world.events;
         return;
       }
-      if (path.length > 0 && !this.hearings.has(key)) this.bringers.set(key, envelope.from);
+      if (path.length > 0 && !this.routings.has(key)) this.remoteCallers.set(key, envelope.from);
       if (path.length > 0 && waitUs !== null) this.offers.add(key);
       else this.offers.delete(key);
       return;
     }
-    const hearing = this.hearings.get(key);
-    if (hearing === undefined || hearing.life !== world.machines[envelope.to]?.lives) return;
+    const routing = this.routings.get(key);
+    if (routing === undefined || routing.life !== world.machines[envelope.to]?.lives) return;
     if (envelope.kind === kinds.REFUSED) {
-      const isOfLast = hearing.tried.at(-1) === envelope.from && hearing.triedAs === envelope.attempt;
+      const isOfLast = routing.tried.at(-1) === envelope.from && routing.triedAs === envelope.attempt;
       const { code } = envelope.body as kinds.Refused;
-      if (isOfLast) hearing.silent.delete(envelope.from);
-      if (isOfLast && !hearing.isAbroad) hearing.declined.push(envelope.from);
-      if (isOfLast) hearing.isFinal = hearing.isAbroad && !OF_ONE_BRIDGE.includes(code);
+      if (isOfLast) routing.silent.delete(envelope.from);
+      if (isOfLast && !routing.isAbroad) routing.declined.push(envelope.from);
+      if (isOfLast) routing.isFinal = routing.isAbroad && !OF_ONE_BRIDGE.includes(code);
       return;
     }
-    if (hearing.attempt !== envelope.attempt) return;
-    hearing.found = envelope.body as kinds.Found;
-    hearing.foundUs = world.nowUs;
-    hearing.candidates = hearing.found.candidates;
+    if (routing.attempt !== envelope.attempt) return;
+    routing.found = envelope.body as kinds.Found;
+    routing.foundUs = world.nowUs;
+    routing.candidates = routing.found.candidates;
   }
 
-  private check(world: World, request: UserRequest, envelope: Envelope, hearing: RoutingState): void {
+  private check(world: World, request: UserRequest, envelope: Envelope, routing: RoutingState): void {
     const { code } = envelope.body as kinds.Refused;
     const refuser = world.machines[envelope.from].spec.name;
     if (code === UNKNOWN_MODEL) {
@@ -153,20 +153,20 @@ export class RejectionCauseCheck extends InternalCheck {
     }
     const isDeclined = this.offers.delete(keyOf(world, request, envelope.from));
     // A gateway that is also a bridge tells itself that no other cluster is faster, and then tries its own cluster.
-    if (NOBODY_CODES.includes(code) && !isDeclined && envelope.to !== envelope.from)
-      this.checkNeglect(world, request, envelope, hearing, 'rejected it');
-    if (NOBODY_CODES.includes(code) && isDeclined) this.checkDeclined(world, request, envelope, hearing);
-    if (envelope.to !== envelope.from && !isDeclined && (NOBODY_CODES.includes(code) || code === NOT_READY))
-      this.checkTries(world, request, envelope, hearing);
+    if (NO_NODE_CODES.includes(code) && !isDeclined && envelope.to !== envelope.from)
+      this.checkUntried(world, request, envelope, routing, 'rejected it');
+    if (NO_NODE_CODES.includes(code) && isDeclined) this.checkDeclined(world, request, envelope, routing);
+    if (envelope.to !== envelope.from && !isDeclined && (NO_NODE_CODES.includes(code) || code === NOT_READY))
+      this.checkTries(world, request, envelope, routing);
   }
 
   /** Checks that a cluster does not decline an offered request while one of its nodes has a free slot. */
-  private checkDeclined(world: World, request: UserRequest, { from }: Envelope, hearing: RoutingState): void {
+  private checkDeclined(world: World, request: UserRequest, { from }: Envelope, routing: RoutingState): void {
     const { node, spec, wire } = world.machines[from];
-    if (hearing.candidates === null || hearing.asked > 0 || node.bridge === null || wire !== null) return;
+    if (routing.candidates === null || routing.asked > 0 || node.bridge === null || wire !== null) return;
     this.checked++;
     const { inFlight, targets } = node.bridge.inward;
-    const free = hearing.candidates.find(
+    const free = routing.candidates.find(
       (one) =>
         isEligible(world, world.machines[from], request, one) &&
         Math.max(inFlight.get(one.peer) ?? 0, one.load.running + one.load.queued) < one.load.slots &&
@@ -185,12 +185,12 @@ export class RejectionCauseCheck extends InternalCheck {
     world: World,
     request: UserRequest,
     { from, to }: Envelope,
-    hearing: RoutingState,
+    routing: RoutingState,
   ): void {
-    const { found, tried, declined, isFinal } = hearing;
+    const { found, tried, declined, isFinal } = routing;
     const { retries, retryBudgetLeast } = world.machines[from].node.config.parameters;
     if (found === null || isFinal || tried.length > retries) return;
-    // `checkNeglect` covers the case in which no node was called.
+    // `checkUntried` covers the case in which no node was called.
     if (tried.length === 0 && (to !== request.user || found.bridges.length === 0)) return;
     const { gateway, bridge } = world.machines[from].node;
     // Other retries may have used up the retry budget.
@@ -198,23 +198,23 @@ export class RejectionCauseCheck extends InternalCheck {
     if (tried.length > 0 && (isBusy || retryBudgetLeast < 2)) return;
     this.checked++;
     const isNew = (peer: number): boolean =>
-      !tried.includes(peer) && this.mayAsk(world, world.machines[from], hearing, peer);
+      !tried.includes(peer) && this.mayAsk(world, world.machines[from], routing, peer);
     const isNewBridge = (peer: number): boolean =>
       tried.filter((one) => one === peer).length === Number(declined.includes(peer)) &&
-      this.mayAsk(world, world.machines[from], hearing, peer);
+      this.mayAsk(world, world.machines[from], routing, peer);
     const node = found.candidates.find(
       (one) => isNew(one.peer) && isEligible(world, world.machines[from], request, one),
     )?.peer;
     const other = node ?? (to === request.user ? found.bridges.find(isNewBridge) : undefined);
     if (other === undefined) return;
-    if (tried.length > 0 && this.countRetried(world, from, hearing) >= retryBudgetLeast) return;
+    if (tried.length > 0 && this.countRetried(world, from, routing) >= retryBudgetLeast) return;
     const names = [from, other].map((peer) => world.identities.names[peer]);
     this.violate(world, `${labelOf(request)}: ${names[0]} fails the request without trying ${names[1]}`);
   }
 
   /** Counts a node's other retries from its messages. The node's own counter is visible only after the step, which is too late. */
   private countRetried({ machines, users }: World, node: number, but: RoutingState): number {
-    return [...this.hearings].filter(
+    return [...this.routings].filter(
       ([key, one]) =>
         key % machines.length === node &&
         one !== but &&
@@ -235,20 +235,20 @@ export class RejectionCauseCheck extends InternalCheck {
     );
   }
 
-  private checkNeglect(
+  private checkUntried(
     world: World,
     request: UserRequest,
     { from }: Envelope,
-    hearing: RoutingState,
+    routing: RoutingState,
     does: string,
   ): void {
-    if (hearing.candidates === null) return;
+    if (routing.candidates === null) return;
     this.checked++;
-    if (hearing.asked > 0) return;
-    const eligible = hearing.candidates.find(
+    if (routing.asked > 0) return;
+    const eligible = routing.candidates.find(
       (one) =>
         isEligible(world, world.machines[from], request, one) &&
-        this.mayAsk(world, world.machines[from], hearing, one.peer),
+        this.mayAsk(world, world.machines[from], routing, one.peer),
     );
     if (eligible === undefined) return;
     this.violate(
@@ -259,7 +259,7 @@ export class RejectionCauseCheck extends InternalCheck {
   }
 }
 
-function createHearing(life: number): RoutingState {
+function createRoutingState(life: number): RoutingState {
   return {
     life,
     attempt: 0,
@@ -276,12 +276,12 @@ function createHearing(life: number): RoutingState {
   };
 }
 
-function noteTried(hearing: RoutingState, { to, attempt }: Envelope, isAbroad: boolean): void {
-  hearing.tried.push(to);
-  if (isAbroad) hearing.silent.add(to);
-  hearing.attempt = hearing.triedAs = attempt;
-  hearing.isAbroad = isAbroad;
-  hearing.isFinal = false;
+function noteTried(routing: RoutingState, { to, attempt }: Envelope, isAbroad: boolean): void {
+  routing.tried.push(to);
+  if (isAbroad) routing.silent.add(to);
+  routing.attempt = routing.triedAs = attempt;
+  routing.isAbroad = isAbroad;
+  routing.isFinal = false;
 }
 
 function keyOf({ machines }: World, { index }: UserRequest, node: number): number {

@@ -122,7 +122,7 @@ export class RestartRecoveryCheck extends InternalCheck {
   }
 
   override onTick(world: World): void {
-    this.lookForKept(world);
+    this.checkFeatureWrites(world);
     for (const [peer, { life, hasLeft }] of this.left) {
       const { isUp, lives, node, spec } = world.machines[peer];
       if (!isUp || lives !== life) continue;
@@ -188,7 +188,7 @@ export class RestartRecoveryCheck extends InternalCheck {
     }
   }
 
-  private lookForKept(world: World): void {
+  private checkFeatureWrites(world: World): void {
     for (const [peer, { life, keys, asked }] of this.kept) {
       const machine = world.machines[peer];
       const { lives, diskLosses, platter, spec } = machine;

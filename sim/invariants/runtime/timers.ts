@@ -43,7 +43,7 @@ export class TimersCheck extends InternalCheck {
   override onTick(world: World): void {
     for (const machine of world.machines) {
       readClock(machine.clock, world.nowUs, this.now);
-      const overslept = isHonest(machine) ? findOverslept(machine.node, this.now) : null;
+      const overslept = isHonest(machine) ? findMissedByAlarm(machine.node, this.now) : null;
       if (overslept !== null) this.violate(world, `${machine.spec.name} would not wake in time ${overslept}`);
       if (healthyForUs(world, machine) <= LATE_US) continue;
       this.checked++;
@@ -74,7 +74,7 @@ function hidesDue<E extends RequestEntry>(table: RequestTable<E>, dueOfEntry: (e
 }
 
 /** Describes work that is due before the node's alarm, or returns null. */
-function findOverslept(node: Node, now: Now): string | null {
+function findMissedByAlarm(node: Node, now: Now): string | null {
   const { pods, podClient, models, features, wakeAtUs } = node;
   const due = findDue(node, wakeAtUs);
   if (due !== null) return due;

@@ -8,34 +8,34 @@ export const REPAIR_US = 60_000_000;
 export class DiskLosses {
   /** True if a disk has lost data and there has been enough fault-free time to repair it. */
   isMadeGood = false;
-  private hinderedUs = 0;
+  private blockedUs = 0;
   /** The last time at which all earlier losses had been repaired. */
-  private madeGoodUs = 0;
+  private repairedUs = 0;
   /** When each node was last leaving or outside its cluster. It has handed over its data, even if it returns. */
   readonly leftUs = new Map<Machine, number>();
 
   /** Call this every simulated second. */
   onTick(world: World): void {
     const { nowUs, machines } = world;
-    if (isRepairBlocked(world)) this.hinderedUs = nowUs;
+    if (isRepairBlocked(world)) this.blockedUs = nowUs;
     let lostUs = -1;
     for (const machine of machines) {
       lostUs = Math.max(lostUs, machine.diskLostUs);
       if ((machine.node.affiliation?.leaving ?? null) !== null) this.leftUs.set(machine, nowUs);
     }
-    const isTime = nowUs - Math.max(lostUs, this.hinderedUs) >= REPAIR_US;
+    const isTime = nowUs - Math.max(lostUs, this.blockedUs) >= REPAIR_US;
     this.isMadeGood = isTime && lostUs >= 0;
-    if (isTime) this.madeGoodUs = nowUs;
+    if (isTime) this.repairedUs = nowUs;
   }
 
   /** Returns true if a host has handed over its data and has had no time to get it back. */
   hasLeftLately(machine: Machine): boolean {
-    return (this.leftUs.get(machine) ?? -Infinity) > this.madeGoodUs - REPAIR_US;
+    return (this.leftUs.get(machine) ?? -Infinity) > this.repairedUs - REPAIR_US;
   }
 
   /** Returns true if more than one disk has an unrepaired loss, so data on two disks may be gone. */
   isBeyondOne({ machines }: World): boolean {
-    return machines.filter(({ diskLostUs }) => diskLostUs >= this.madeGoodUs).length > 1;
+    return machines.filter(({ diskLostUs }) => diskLostUs >= this.repairedUs).length > 1;
   }
 }
 

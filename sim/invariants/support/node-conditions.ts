@@ -76,7 +76,7 @@ export function searchersOf({ gateway, bridge }: Machine['node']): readonly Sear
 const NO_SEARCHERS: readonly Searcher[] = [];
 
 /** For each world: the time of the last sample, and since when each node has been healthy. */
-const eased = new WeakMap<World, { atUs: number; readonly sinceUs: Float64Array }>();
+const healthSamples = new WeakMap<World, { atUs: number; readonly sinceUs: Float64Array }>();
 
 /**
  * Returns how long a node has been healthy: up, honest, free of faults and without a backlog. Disturbances between two
@@ -89,13 +89,14 @@ export function healthyForUs(world: World, machine: Machine): number {
 /** Samples the health of all nodes, and returns since when each has been healthy. The checker calls this on every tick. */
 export function sampleHealth(world: World): Float64Array {
   const { machines, nowUs } = world;
-  let ease = eased.get(world);
-  if (ease === undefined) eased.set(world, (ease = { atUs: -1, sinceUs: new Float64Array(machines.length) }));
-  if (ease.atUs !== nowUs) {
-    ease.atUs = nowUs;
-    for (let i = 0; i < machines.length; i++) if (!isHealthy(machines[i], nowUs)) ease.sinceUs[i] = nowUs;
+  let sample = healthSamples.get(world);
+  if (sample === undefined)
+    healthSamples.set(world, (sample = { atUs: -1, sinceUs: new Float64Array(machines.length) }));
+  if (sample.atUs !== nowUs) {
+    sample.atUs = nowUs;
+    for (let i = 0; i < machines.length; i++) if (!isHealthy(machines[i], nowUs)) sample.sinceUs[i] = nowUs;
   }
-  return ease.sinceUs;
+  return sample.sinceUs;
 }
 
 function isHealthy(

@@ -18,14 +18,14 @@ export class PerBoot<T> {
 }
 
 export class ConditionTimers {
-  private readonly spells = new Map<string, { readonly how: string; readonly sinceUs: number }>();
+  private readonly states = new Map<string, { readonly how: string; readonly sinceUs: number }>();
 
   /** Returns how long `what` has been in state `how`. A new state restarts the timer, and '' clears it. */
   lastUs({ nowUs }: World, what: string, how: string): number {
-    const spell = this.spells.get(what);
+    const spell = this.states.get(what);
     if (spell?.how === how) return nowUs - spell.sinceUs;
-    if (how === '') this.spells.delete(what);
-    else this.spells.set(what, { how, sinceUs: nowUs });
+    if (how === '') this.states.delete(what);
+    else this.states.set(what, { how, sinceUs: nowUs });
     return 0;
   }
 }
