@@ -4,8 +4,7 @@ import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { Guarantee, labelOf } from '../support/invariant.ts';
 import { RECEIPT } from '../economy/support/accounts.ts';
-import { NOT_ACCEPTED } from '../support/constants.ts';
-import { CANCELLED } from '../../../core/schema/outcomes.ts';
+import { CANCELLED, NOT_ACCEPTED } from '../support/constants.ts';
 
 /** The part of a stream that one gateway has sent during its current boot. */
 interface Sent {

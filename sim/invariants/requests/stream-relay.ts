@@ -1,6 +1,5 @@
 import type { Job } from '../../../core/inference/jobs.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { ACCELERATOR } from '../../../core/kernel/peers.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
 import {
@@ -13,17 +12,19 @@ import {
   type Piece,
   type Refused,
 } from '../../../core/schema/kinds.ts';
-import { INVALID_REQUEST } from '../../../core/schema/outcomes.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { InternalCheck, labelOf } from '../support/invariant.ts';
 import { isHonest, searchersOf, SECOND_US } from '../support/node-conditions.ts';
+import { INVALID_REQUEST } from '../support/constants.ts';
 
 /** The number of pieces that a compute node keeps and a gateway buffers. */
 const WINDOW = 128;
 /** The value of `Job.stop` for a job whose output is dropped. */
 const DISCARDED = 1;
+/** The peer number of a node's own accelerator. */
+const ACCELERATOR = -2;
 
 /** A message that a node must send in the current step. */
 type Duty = readonly [kind: number, to: number, index?: number];

@@ -17,6 +17,8 @@ export const UNKNOWN_MODEL = 8;
 export const NOT_ADMITTED = 9;
 export const NOT_READY = 10;
 export const UNKNOWN_OUTCOME = 11;
+export const INVALID_REQUEST = 13;
+export const CANCELLED = 14;
 /** Errors after which a retry may succeed. */
 export const RETRYABLE: readonly number[] = [1, 3, 4, 5, 10, 11, 12];
 /** NOT_ADMITTED and NOT_READY: the node never accepted the request, so the error is not its final outcome. */
