@@ -47,7 +47,6 @@ export class ScenarioFuzzReport {
 /**
  * Runs a scenario under the fault schedules of seeds 1, 2, … until `leastEvents` events have been handled, and throws
  * at the first failure. The slower self-checks are on until `contents-declared`, which needs them, has been checked.
- * One run may not be enough, because a run with demotions skips all internal checks.
  */
 export function fuzzScenario(story: FuzzedScenario, leastEvents: number, report: ScenarioFuzzReport): void {
   const scenario = loadScenario(fileURLToPath(new URL(`../../scenarios/${story}.yaml`, import.meta.url)));
