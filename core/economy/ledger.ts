@@ -7,6 +7,7 @@
  */
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { Step, type Feature } from '../feature/feature.ts';
+import { check } from '../kernel/check.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { namesAfter, nthNameAfter } from '../kernel/name-set.ts';
 import type { Peer } from '../kernel/peers.ts';
@@ -26,6 +27,7 @@ import {
   ledgerGossipShape,
   type LedgerSync,
   type LedgerGossip,
+  isSyncAnswered,
 } from './ledger/gossip.ts';
 import {
   ledgerOf,
@@ -102,7 +104,10 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
     {
       ...{ kind: LEDGER_SYNC, operation: 'ledger-held', direction: 'member → member', section: 'R2-10' },
       ...{ body: ledgerSyncShape, class: REPLICATION, costUs: 100, saidBy: 'members' },
-      on: (step, held: LedgerSync, { from }) => onLedgerSync(step, from, held),
+      on: (step, held: LedgerSync, { from }) => {
+        onLedgerSync(step, from, held);
+        check?.('ledgers-compared', isSyncAnswered(step, held), 'a different ledger gets no reply');
+      },
     },
   ],
   onRestored(step, name, document) {

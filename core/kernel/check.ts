@@ -15,6 +15,8 @@ export const ASSERTED_INVARIANTS = {
     'a circuit breaker ejects exactly the nodes with enough consecutive failures, for the correct backoff time, and resets on an answer',
   'counts-true':
     'a node’s counters, indexes and reported load match its state, retries stay within budget, no request times out early, and jobs start in order when a slot is free',
+  'ledgers-compared':
+    'a member continues ledger anti-entropy when the other side has a different checksum or a document that it lacks',
   'memory-reserved':
     'loaded and loading models fit in accelerator memory minus the reserve, a model in use is never unloaded, and unused models are unloaded',
   'models-told':

@@ -120,7 +120,6 @@ import { SettlementCompletenessCheck } from './economy/settlement/completeness.t
 import { LedgerReplicationCheck } from './economy/ledger/replication.ts';
 import { LedgerDocumentValidationCheck } from './economy/ledger/document-validation.ts';
 import { LedgerVisibilityCheck } from './economy/ledger/visibility.ts';
-import { LedgerAntiEntropyCheck } from './economy/ledger/anti-entropy.ts';
 import { TesterIsolationCheck } from './membership/tester-isolation.ts';
 import { LedgerPersistenceCheck } from './economy/ledger/persistence.ts';
 import { PriorityAssignmentCheck } from './economy/usage/priority-assignment.ts';
@@ -245,7 +244,6 @@ const CLASSES = [
   LedgerReplicationCheck,
   LedgerPersistenceCheck,
   LedgerVisibilityCheck,
-  LedgerAntiEntropyCheck,
   PriorityAssignmentCheck,
   ProtocolUpgradeCheck,
   KeyRevocationCheck,

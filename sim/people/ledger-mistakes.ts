@@ -7,7 +7,7 @@ import {
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { HOUR_US, SECOND_US } from '../../core/kernel/time.ts';
-import { Identities } from '../base/identities.ts';
+import type { Identities } from '../base/identities.ts';
 import { signMoney } from './signed-money.ts';
 
 /** A wrong entry and its reversal reach the cluster within this time of each other. */

@@ -93,3 +93,10 @@ function sendMissing(
         documents.push(step.state!.documents.get(name)!);
   if (documents.length > 0) step.send(LEDGER_GOSSIP, to, { documents, isNews: false });
 }
+
+/** Returns true if this step has continued the exchange, or has no reason to. */
+export function isSyncAnswered({ state, out }: LedgerStep, { step, sums, names }: LedgerSync): boolean {
+  if (step === NAMES_REPLY || (out.count > 0 && out.at(out.count - 1).kind === LEDGER_SYNC)) return true;
+  if (step === NAMES) return names.every((name) => state?.documents.has(name));
+  return (step === SUM ? [namesOf(state).sum] : namesOf(state).sums).every((sum, i) => sum === sums[i]);
+}

@@ -1,3 +1,4 @@
+import { check } from '../../kernel/check.ts';
 import { compareTexts } from '../../kernel/texts.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { list, record, type Of } from '../../kernel/shape.ts';
@@ -108,10 +109,16 @@ export function recordCrossing(
   const isLeft = server === held.account.left;
   // Both clusters derive the same id, which is a prefix of the usage record id.
   const id = nameOfRequest(step.node.pure, request).slice(0, 32);
+  const dueUs = held.unwritten.length === 0 ? step.now.monoUs + WRITE_US : held.writeUs;
   held.unwritten.push({ id, isLeft, micros, wallUs: step.now.wallUs });
   if (held.unwritten.length >= MAX_BATCH) writeEntries(step, held);
   else held.writeUs = Math.min(held.writeUs, step.now.monoUs + WRITE_US);
   step.state!.nextUs = Math.min(step.state!.nextUs, held.writeUs);
+  check?.(
+    'state-consistent',
+    held.unwritten.length === 0 || Math.max(held.writeUs, step.state!.nextUs) <= dueUs,
+    'a crossing is written late',
+  );
 }
 
 /** Writes pending entries. They extend the current batch until it is full, which keeps the record count low. */

@@ -1,3 +1,4 @@
+import { check } from '../../kernel/check.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import { sampleSlice } from '../../kernel/rng.ts';
 import { NEVER_US, SECOND_US } from '../../kernel/time.ts';
@@ -249,6 +250,11 @@ function runDueWork(step: SettlementStep): void {
     const isBusy = held.uncopied.length > 0 || held.reading !== null || held.offer !== null;
     const againUs = isBusy ? now.monoUs + STEP_US : NEVER_US;
     state.nextUs = Math.min(state.nextUs, held.writeUs, againUs, limitOf(step, held));
+    check?.(
+      'state-consistent',
+      held.unwritten.length === 0 || (now.monoUs < held.writeUs && state.nextUs <= held.writeUs),
+      'no timer writes the buffered crossings',
+    );
   }
 }
 

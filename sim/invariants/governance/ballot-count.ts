@@ -5,7 +5,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Ids, Peer } from '../../../core/kernel/peers.ts';
 import type { World } from '../../world/world.ts';
 import {
-  BROUGHT,
+  GOVERNANCE_SUBMIT,
   CONFIRMED,
   DECLARED,
   decidingNodes,
@@ -31,7 +31,7 @@ export class BallotCountCheck extends Guarantee {
   override readonly subject = 'decisions';
   readonly promise =
     'a decision counts each ballot that a quorum of validators received in time exactly once, includes those ballots, and carries the validators’ median date';
-  readonly watches = { sent: [BROUGHT], ticks: true } as const;
+  readonly watches = { sent: [GOVERNANCE_SUBMIT], ticks: true } as const;
   private readonly cast = new Set<string>();
   /** Number of entries checked, by decision log. */
   private readonly heights = new Map<string, number>();
@@ -81,7 +81,7 @@ export class BallotCountCheck extends Guarantee {
     const track = world.settlements.trackOn(machine, scope, proposal.track, height);
     if (track === undefined) return;
     const wasExtended = isExtended(holding, proposal, height);
-    const early = findHaste(entry, operators, track, wasExtended);
+    const early = findEarlyCount(entry, operators, track, wasExtended);
     if (early !== null) say(early);
     const isOf = (what: number): boolean => proposal.changes.some((change) => change.what === what);
     const regions = isSovereign(holding, proposal, track) ? new Set(voters.map(({ region }) => region)) : [];
@@ -127,7 +127,7 @@ function isSovereign({ scope, held }: Holding, { changes }: Proposal, track: Tra
 }
 
 /** Returns a description if the ballot lists' dates show that the vote was counted too early, or else null. */
-function findHaste(
+function findEarlyCount(
   { proposal, polls, ballots }: Entry,
   operators: readonly Peer[],
   track: Track,

@@ -7,12 +7,19 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { bordersOf } from '../federation/session-terms.ts';
 import { healthyForUs, isHonest, acceptsFrom, SECOND_US } from '../support/node-conditions.ts';
-import { BROUGHT, decidingNodes, decisionsOf, isFollowedBy, TOLD, type Holding } from './decision-logs.ts';
+import {
+  GOVERNANCE_SUBMIT,
+  decidingNodes,
+  decisionsOf,
+  isFollowedBy,
+  GOVERNANCE_GOSSIP,
+  type Holding,
+} from './decision-logs.ts';
 import { InternalCheck } from '../support/invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 
 /** The anti-entropy message. Nodes exchange a checksum, then document names in both directions. */
-const HELD = kindOf('REPLICATE', 3);
+const GOVERNANCE_SYNC = kindOf('REPLICATE', 3);
 const [SUM, NAMES] = [0, 1];
 const MOST_TOLD = 32;
 /** Deadlines for starting an anti-entropy round and for forwarding a new document. */
@@ -48,8 +55,8 @@ export class DecisionGossipCheck extends InternalCheck {
   readonly promise =
     'nodes forward governance documents and repair differences by regular anti-entropy; bridges do so across clusters, but only for regional and council decisions';
   readonly watches = {
-    handled: [HELD, BROUGHT, JOINED],
-    sent: [HELD, TOLD],
+    handled: [GOVERNANCE_SYNC, GOVERNANCE_SUBMIT, JOINED],
+    sent: [GOVERNANCE_SYNC, GOVERNANCE_GOSSIP],
     notes: [NOTE_DEAD, NOTE_EXPIRED],
     ticks: true,
   } as const;
@@ -67,12 +74,12 @@ export class DecisionGossipCheck extends InternalCheck {
     }
     this.settle(world);
     const [other, machine] = [world.machines[from], world.machines[to]];
-    if (kind === BROUGHT) {
+    if (kind === GOVERNANCE_SUBMIT) {
       // An adversary's invalid document must not replace the document whose forwarding is being checked.
       if ((other?.adversary ?? null) !== null) return;
       const signature = signatureOf((body as DocumentBatch).documents[0]);
       // A node that knows no other member cannot forward. Anti-entropy spreads the document later.
-      if (signature === '' || !hasFellow(machine) || hasSigned(world, machine, signature)) return;
+      if (signature === '' || !knowsOtherMember(machine) || hasSigned(world, machine, signature)) return;
       const news = this.news.of(machine);
       // A document that was rejected earlier counts as new from now on.
       if ((news.last?.signature ?? signature) === signature) news.last = { signature, atUs: world.nowUs };
@@ -101,7 +108,7 @@ export class DecisionGossipCheck extends InternalCheck {
     const machine = world.machines[from];
     if (machine === undefined || !isHonest(machine)) return;
     const owed = this.owed?.event === world.events && this.owed.to === to ? this.owed : null;
-    if (kind === TOLD) {
+    if (kind === GOVERNANCE_GOSSIP) {
       const { documents } = body as DocumentBatch;
       if (owed !== null) owed.documents -= documents.length;
       const news = this.news.of(machine);
@@ -131,7 +138,7 @@ export class DecisionGossipCheck extends InternalCheck {
   }
 
   override onNoted(world: World, { from }: Envelope): void {
-    if (!hasFellow(world.machines[from])) this.allowForBeingAlone(world, world.machines[from]);
+    if (!knowsOtherMember(world.machines[from])) this.allowForBeingAlone(world, world.machines[from]);
   }
 
   /** A node may have no known peers just when its round is due, too briefly for a tick to notice. */
@@ -165,7 +172,7 @@ export class DecisionGossipCheck extends InternalCheck {
       const said = this.saidOf(machine, held.archive.chain.id);
       const { nowUs } = world;
       const isAble =
-        healthyForUs(world, machine) > 0 && hasFellow(machine) && isFollowedBy(world, machine, scope);
+        healthyForUs(world, machine) > 0 && knowsOtherMember(machine) && isFollowedBy(world, machine, scope);
       const hasBorder =
         scope.cluster === null && bordersOf(world, machine).some((one) => one.isHeard && one.isOpen);
       const news = this.news.of(machine);
@@ -211,6 +218,6 @@ function extentOf({ archive }: Governance): string {
   return `${archive.chain.head} ${archive.open.size}`;
 }
 
-function hasFellow({ node }: Machine): boolean {
+function knowsOtherMember({ node }: Machine): boolean {
   return (node.membership?.table.liveCount ?? 0) > 1;
 }

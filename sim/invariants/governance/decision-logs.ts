@@ -10,9 +10,9 @@ import { isHonest } from '../support/node-conditions.ts';
 import { losesSyncedWrites, mayLoseData } from '../support/invariant.ts';
 
 /** The message in which an operator submits governance documents. */
-export const BROUGHT = kindOf('REQUEST', 10);
+export const GOVERNANCE_SUBMIT = kindOf('REQUEST', 10);
 /** The message in which members gossip governance documents. */
-export const TOLD = kindOf('REPLICATE', 2);
+export const GOVERNANCE_GOSSIP = kindOf('REPLICATE', 2);
 /** A validator's nil vote. */
 export const NONE = '';
 export const NO = 0;

@@ -9,7 +9,7 @@ import type { World } from '../../world/world.ts';
 import { acceptsFrom, READY } from '../support/node-conditions.ts';
 import {
   APPROVED,
-  BROUGHT,
+  GOVERNANCE_SUBMIT,
   CHANGED_PARAMETER,
   decidingNodes,
   EXPORTED,
@@ -17,7 +17,7 @@ import {
   isFollowedBy,
   LIMITED,
   PEERED,
-  TOLD,
+  GOVERNANCE_GOSSIP,
   type Holding,
 } from './decision-logs.ts';
 import { hadFullDisk, InternalCheck, mayLoseData } from '../support/invariant.ts';
@@ -37,7 +37,7 @@ interface StoredDocuments {
 }
 
 /** A document that a node received while its log had the given head. */
-interface Hearing {
+interface Received {
   readonly machine: Machine;
   readonly boot: number;
   readonly held: Governance;
@@ -51,10 +51,10 @@ export class DocumentPersistenceCheck extends InternalCheck {
   override readonly subject = 'decisions';
   readonly promise =
     'a node keeps each document about an open proposal until the proposal is decided, and then keeps the decision, across restarts';
-  readonly watches = { handled: [TOLD, BROUGHT], ticks: true } as const;
+  readonly watches = { handled: [GOVERNANCE_GOSSIP, GOVERNANCE_SUBMIT], ticks: true } as const;
   /** Keyed by node and scope. */
   private readonly shelves = new Map<string, StoredDocuments>();
-  private hearings: Hearing[] = [];
+  private hearings: Received[] = [];
   /** The governance states of logs that nodes followed at the last tick. */
   private followed: ReadonlySet<Governance> = new Set();
 

@@ -72,7 +72,7 @@ export class EffectiveSettingsCheck extends Guarantee {
       const isAtEase = healthyForUs(world, machine) > GRACE_US;
       if (!isAtEase || world.nowUs - before.atUs <= GRACE_US) continue;
       this.check(world, machine, before.settled, [wallUs, before.wallUs]);
-      this.checkTold(world, machine, before.settled);
+      this.checkLocalSettings(world, machine, before.settled);
       const times = [wallUs - GRACE_US, wallUs, wallUs + GRACE_US, before.wallUs];
       this.checkTerm(world, machine, times);
       this.checkRoles(world, machine, before.settled.own, times);
@@ -123,11 +123,11 @@ export class EffectiveSettingsCheck extends Guarantee {
   }
 
   /** Checks that an operator's local setting applies if no decision covers it (R8.2-3). */
-  private checkTold(world: World, machine: Machine, { own, council }: DecidedEffects): void {
+  private checkLocalSettings(world: World, machine: Machine, { own, council }: DecidedEffects): void {
     const { features, config } = machine.node;
     const told = features['settings'] as Settings | null;
     if (told === null) return;
-    const decided = new Set([...own, ...council].map(thingOf));
+    const decided = new Set([...own, ...council].map(settingOf));
     for (const { name, value } of told.changed) {
       if (decided.has(`${CHANGED_PARAMETER} ${name}`) || isOfProtocol(machine, name)) continue;
       this.checked++;
@@ -141,14 +141,14 @@ export class EffectiveSettingsCheck extends Guarantee {
     const all = [...settled.own, ...settled.council];
     const isChanging = (one: Effect): boolean =>
       times.some((at) => isOn(one, at) !== isOn(one, at - GRACE_US));
-    for (const thing of new Set(all.flatMap((one) => thingOf(one) ?? []))) {
+    for (const thing of new Set(all.flatMap((one) => settingOf(one) ?? []))) {
       const [what, name] = thing.split(' ');
-      const about = all.filter((one) => thingOf(one) === thing);
+      const about = all.filter((one) => settingOf(one) === thing);
       if (about.some(isChanging) || isOfProtocol(machine, name)) continue;
       const expected = times.map((at) => expect(Number(what), name, settled, at, machine));
       // Without a decision, the operator's local setting applies.
       const isDecided = (at: number): boolean =>
-        (settled.own.findLast((one) => thingOf(one) === thing && isOn(one, at))?.value ?? null) !== null;
+        (settled.own.findLast((one) => settingOf(one) === thing && isOn(one, at))?.value ?? null) !== null;
       if (Number(what) === CHANGED_PARAMETER && !times.every(isDecided) && wasOrdered(world, machine, name))
         continue;
       this.checked++;
@@ -178,7 +178,7 @@ function isOn({ fromWallUs, untilWallUs }: Effect, wallUs: number): boolean {
 }
 
 /** Returns the key of the parameter, model or peering that an effect controls, or null if it does not configure nodes. */
-function thingOf({ what, name }: Effect): string | null {
+function settingOf({ what, name }: Effect): string | null {
   if (what === LIMITED) return `${CHANGED_PARAMETER} ${name.split('.')[0]}`;
   if (what === RELEASED) return `${APPROVED} ${name}`;
   return ACTING.includes(what) ? `${what} ${name}` : null;

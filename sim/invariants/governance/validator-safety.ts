@@ -13,7 +13,14 @@ import type { Scope } from '../../people/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { hadNodeFault } from '../support/exemptions.ts';
-import { DECLARED, decidingNodes, EXTENDED, exceedsFaultBound, NONE, TOLD } from './decision-logs.ts';
+import {
+  DECLARED,
+  decidingNodes,
+  EXTENDED,
+  exceedsFaultBound,
+  NONE,
+  GOVERNANCE_GOSSIP,
+} from './decision-logs.ts';
 import { InternalCheck } from '../support/invariant.ts';
 import { isQuorum } from './recount.ts';
 
@@ -53,7 +60,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
   override readonly subject = 'decisions';
   readonly promise =
     'a validator lists all its ballots after voting closes, with the current date, and votes for one entry per step, respecting locks and writing each vote to disk first';
-  readonly watches = { sent: [SIGN, STORE], handled: [TOLD], ticks: true } as const;
+  readonly watches = { sent: [SIGN, STORE], handled: [GOVERNANCE_GOSSIP], ticks: true } as const;
   private readonly tellers = new Map<string, ValidatorState>();
   /** Consensus states that validators have written, keyed by their serialised form. */
   private readonly written = new Map<string, NonNullable<Governance['closing']>>();
@@ -191,12 +198,12 @@ export class ValidatorSafetyCheck extends InternalCheck {
     this.checked++;
     const fault =
       vote === null
-        ? (this.findHiding(world, machine, held, scope, poll!) ?? findMisdate(world, machine, poll!))
-        : this.findFalseVote(world, machine, held, scope, vote);
+        ? (this.findPollFault(world, machine, held, scope, poll!) ?? findMisdate(world, machine, poll!))
+        : this.findVoteFault(world, machine, held, scope, vote);
     if (fault !== null) this.violate(world, `${machine.spec.name}, for ${scope.name}, ${fault}`);
   }
 
-  private findFalseVote(
+  private findVoteFault(
     world: World,
     machine: Machine,
     held: Governance,
@@ -228,7 +235,7 @@ export class ValidatorSafetyCheck extends InternalCheck {
   }
 
   /** Describes what is wrong with a ballot list, or returns null. */
-  private findHiding(
+  private findPollFault(
     world: World,
     machine: Machine,
     held: Governance,

@@ -13,8 +13,8 @@ import { HOUR_US } from '../../support/constants.ts';
 import { codeOf, explain } from '../../../../core/wording/reason.ts';
 
 /** Operators submit documents to a node, which replies with an error for each invalid one. */
-const LEDGER_BROUGHT = kindOf('REQUEST', 11);
-const LEDGER_TAKEN = kindOf('RESPONSE', 28);
+const LEDGER_SUBMIT = kindOf('REQUEST', 11);
+const LEDGER_SUBMITTED = kindOf('RESPONSE', 28);
 
 /** Matches rejections caused by capacity or disk failure, not by the document. */
 const BUSY: readonly ReturnType<typeof codeOf>[] = ['ledger-full', 'disk-busy', 'disk-write-failed'];
@@ -32,10 +32,10 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
   readonly name = 'money-entered';
   readonly promise =
     'a node accepts exactly the valid ledger documents from operators, and acknowledges each only once it is on disk';
-  readonly watches = { handled: [LEDGER_BROUGHT], sent: [LEDGER_TAKEN] } as const;
+  readonly watches = { handled: [LEDGER_SUBMIT], sent: [LEDGER_SUBMITTED] } as const;
   private readonly accounts = new KnownAccounts();
   /** The submitted documents and their expected results, by request. */
-  private readonly brought = new Map<
+  private readonly submitted = new Map<
     string,
     { documents: LedgerSubmit['documents']; expected: Expected[] }
   >();
@@ -55,14 +55,14 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
       if (fault === '' && tariff !== null) tariffs.push({ tariff, fromWallUs: tariff.fromWallUs });
       return fault;
     });
-    this.brought.set(keyOf(envelope), { documents, expected });
+    this.submitted.set(keyOf(envelope), { documents, expected });
   }
 
   override onSent(world: World, envelope: Envelope): void {
     const key = keyOf(envelope);
-    const told = this.brought.get(key);
+    const told = this.submitted.get(key);
     if (told === undefined) return;
-    this.brought.delete(key);
+    this.submitted.delete(key);
     const machine = world.machines[envelope.from];
     const { name } = machine.spec;
     const { faults } = envelope.body as LedgerSubmitted;

@@ -4,7 +4,7 @@ import type { Usage } from '../../../../core/economy/usage/state.ts';
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { healthyForUs, isHonest } from '../../support/node-conditions.ts';
+import { isHonest } from '../../support/node-conditions.ts';
 import { InternalCheck, mayLoseData } from '../../support/invariant.ts';
 import { tokensOf, usesAt } from '../support/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
@@ -14,14 +14,11 @@ import { flatMap } from '../../support/lists.ts';
 const EVERY = 4;
 const RECORDS = 2;
 
-/** A bridge should write its record of a cross-cluster request within a second. This limit adds slack. */
-const UNWRITTEN_US = 3_000_000;
-
 /** Extracts the record type from the key of a settlement record. */
 const SORT = /^settlement\/[^/]+\/(entries|statement|items|remittance)\//;
 
 /** A node's record counts and usage records at its last check. */
-interface Had {
+interface Snapshot {
   readonly lives: number;
   readonly counts: string;
   readonly uses: readonly UsageRecord[];
@@ -34,36 +31,14 @@ export class LedgerPersistenceCheck extends InternalCheck {
   readonly promise =
     'once its writes have completed, a node’s ledger, usage and settlement state matches its disk';
   readonly watches = { ticks: true } as const;
-  private readonly had = new Map<number, Had>();
-
-  /** The first cross-cluster request that is not yet on disk, and when it was first seen. Keyed by node, boot and account. */
-  private readonly unwritten = new Map<string, { readonly id: string; readonly atUs: number }>();
+  private readonly had = new Map<number, Snapshot>();
 
   override onTick(world: World): void {
     if (!isPaidFor(world)) return;
     const second = Math.floor(world.nowUs / 1_000_000);
     for (const machine of world.own) {
-      this.checkUnwritten(world, machine);
       const every = Math.max(EVERY, Math.floor(machine.platter.records.size / RECORDS));
       if ((second + machine.index) % every === 0 && isAtRest(world, machine)) this.check(world, machine);
-    }
-  }
-
-  private checkUnwritten(world: World, machine: Machine): void {
-    const settlement = machine.node.features['settlement'] as Settlement | null;
-    if (settlement === null) return;
-    for (const { account, unwritten } of settlement.accounts.values()) {
-      if (unwritten.length === 0 && this.unwritten.size === 0) continue;
-      const key = `${machine.index} ${machine.lives} ${account.left} ${account.right} ${account.currency}`;
-      const [first] = unwritten;
-      const before = this.unwritten.get(key);
-      if (first === undefined) this.unwritten.delete(key);
-      else if (before?.id !== first.id) this.unwritten.set(key, { id: first.id, atUs: world.nowUs });
-      else if (world.nowUs >= before.atUs + UNWRITTEN_US && healthyForUs(world, machine) > UNWRITTEN_US)
-        this.violate(
-          world,
-          `${machine.spec.name} has not written a border crossing from ${world.nowUs - before.atUs} µs ago`,
-        );
     }
   }
 

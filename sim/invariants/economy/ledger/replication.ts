@@ -12,7 +12,7 @@ import { RECEIPT, usesAt } from '../support/accounts.ts';
 import { isPaidFor } from '../settlement/agreed-prices.ts';
 
 /** The message in which a node acknowledges that usage records are on its disk. */
-const USES_HELD = kindOf('REPLICATE', 8);
+const USES_ACK = kindOf('REPLICATE', 8);
 /** If a cluster has exactly two gateways or two bridges, both nodes of the pair must store all records. */
 const PAIR = 2;
 
@@ -32,20 +32,20 @@ export class LedgerReplicationCheck extends InternalCheck {
   readonly name = 'money-copied';
   readonly promise =
     'a node keeps replicating each usage record and border crossing until another node has it on disk, especially when its own disk rejects the write';
-  readonly watches = { sent: [RECEIPT, USES_HELD], notes: [NOTE_DEAD], ticks: true } as const;
+  readonly watches = { sent: [RECEIPT, USES_ACK], notes: [NOTE_DEAD], ticks: true } as const;
   private uses: Written[] = [];
   private readonly batches = new Map<string, Written & { length: number; isThere: boolean }>();
   /** When one node last declared another dead. Nothing is replicated to a dead node. */
-  private readonly buriedUs = new Map<string, number>();
+  private readonly declaredDeadUs = new Map<string, number>();
 
   override onNoted(world: World, { from, body }: Envelope): void {
-    this.buriedUs.set(`${from} ${(body as Noted).chosen}`, world.nowUs);
+    this.declaredDeadUs.set(`${from} ${(body as Noted).chosen}`, world.nowUs);
   }
 
   override onSent(world: World, { kind, from, body }: Envelope): void {
     const by = world.machines[from];
     if (by === undefined || by.adversary !== null) return;
-    if (kind === USES_HELD) {
+    if (kind === USES_ACK) {
       this.checkHeld(world, by, body as UsesAck);
       return;
     }
@@ -81,14 +81,14 @@ export class LedgerReplicationCheck extends InternalCheck {
 
   /** Returns true if the record can and must still be replicated. */
   private isOpen(world: World, { by, life, to, atUs }: Written): boolean {
-    if (isDeadTo(world, by, to)) this.buriedUs.set(`${by.index} ${to.peer}`, world.nowUs);
-    const isForgiven =
+    if (isDeadTo(world, by, to)) this.declaredDeadUs.set(`${by.index} ${to.peer}`, world.nowUs);
+    const isExempt =
       by.lives !== life ||
       to.diskLostUs >= atUs ||
       mayLoseData(world, to.spec.name) ||
       mayLoseData(world, by.spec.name) ||
-      (this.buriedUs.get(`${by.index} ${to.peer}`) ?? -1) >= atUs;
-    return !isForgiven;
+      (this.declaredDeadUs.get(`${by.index} ${to.peer}`) ?? -1) >= atUs;
+    return !isExempt;
   }
 
   /** Returns true if the record needs no further checks: it has arrived, or a violation was reported. */

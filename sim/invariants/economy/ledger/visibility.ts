@@ -8,14 +8,14 @@ import { ownPeerOf } from '../../support/node-conditions.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { countDocuments, countNames, indexOfLedger } from '../support/ledger-index.ts';
 
-const [LEDGER_ASKED, LEDGER_PAGE] = [kindOf('DISCOVER', 8), kindOf('RESPONSE', 26)];
+const [LEDGER_QUERY, LEDGER_PAGE] = [kindOf('DISCOVER', 8), kindOf('RESPONSE', 26)];
 
 /** Payments are private, but a reader who audits the books or a bill must see all relevant documents (R2-10). */
 export class LedgerVisibilityCheck extends Guarantee {
   readonly name = 'ledger-shown';
   readonly promise =
     'a ledger page contains every document that its reader may see, and a subscriber sees only tariffs and their own documents';
-  readonly watches = { handled: [LEDGER_ASKED], sent: [LEDGER_PAGE] } as const;
+  readonly watches = { handled: [LEDGER_QUERY], sent: [LEDGER_PAGE] } as const;
   /** The cursor of the last page request, by node. The node replies in the same step. */
   private readonly after = new Map<Peer, string>();
   private readonly subscribers: (ReadonlySet<Peer> | undefined)[] = [];

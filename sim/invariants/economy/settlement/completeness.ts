@@ -16,7 +16,7 @@ import { PERIODS } from '../../support/constants.ts';
 type Statement = AccountState['statements'][number];
 
 /** The messages with which a bridge fetches another bridge's unsettled entries. */
-const SETTLEMENT_ASKED = kindOf('DISCOVER', 12);
+const SETTLEMENT_QUERY = kindOf('DISCOVER', 12);
 const SETTLEMENT_PAGE = kindOf('RESPONSE', 31);
 /** Settlement uses the first half of a usage record's id. */
 const ID_LENGTH = 32;
@@ -36,7 +36,7 @@ export class SettlementCompletenessCheck extends Guarantee {
   readonly name = 'settlements-whole';
   readonly promise =
     'two clusters settle exactly the entries that both recorded at the same price, once each, soon after the month ends and within three months';
-  readonly watches = { sent: [SETTLEMENT_ASKED, SETTLEMENT_PAGE, RECEIPT], ticks: true } as const;
+  readonly watches = { sent: [SETTLEMENT_QUERY, SETTLEMENT_PAGE, RECEIPT], ticks: true } as const;
   /** Token counts from users' receipts, by settlement id. */
   private readonly tokens = new Map<string, number>();
   /** Keyed by bridge and account. */

@@ -17,7 +17,7 @@ import { PerBoot } from '../../support/per-boot.ts';
 import { HOUR_US } from '../../support/constants.ts';
 
 /** Time for gateways to receive the pod hosts' end-of-day usage records. */
-const TOLD_US = 10_000_000;
+const REPLICATION_US = 10_000_000;
 /** A change at least this long before midnight falls on the same day on every correct clock. */
 const SURELY_US = 2_000_000;
 /** Time for a host to meter its pods after the day ends. */
@@ -36,7 +36,7 @@ interface Size {
 const inOrder = (left: string, right: string): number => (left < right ? -1 : 1);
 
 /** A host's expected and actual usage records for the end of one day. */
-class Night {
+class DayEnd {
   day = -1;
   /** MiB-hours of each billable pod at the last tick. Null if the host was faulty or has since dropped a replica. */
   due: string | null = null;
@@ -50,7 +50,7 @@ export class StorageMeteringCheck extends Guarantee {
   readonly promise =
     'billable pod storage is metered completely, once per day and once per pod rather than per replica';
   readonly watches = { sent: [SIGN], notes: [NOTE_POD_GONE], ticks: true } as const;
-  private readonly nights = new PerBoot(() => new Night());
+  private readonly dayEnds = new PerBoot(() => new DayEnd());
   private readonly accounts = new KnownAccounts();
   private readonly sizes = new Map<OwnedPod, Size>();
   /** The last day checked, by cluster. */
@@ -61,21 +61,21 @@ export class StorageMeteringCheck extends Guarantee {
     if (machine.node.pods === null) return;
     const use = (machine.node.features['usage'] as Usage | null)?.signing.get(n)?.use;
     if (use === undefined || use.mibHours === null) return;
-    this.nights.of(machine).counted.push(use);
+    this.dayEnds.of(machine).counted.push(use);
     // A pod may be written and deleted between two ticks, with the end of a day in between.
     for (const pod of podsOf(world, machine.cluster)) this.measure(world, machine.cluster, pod);
   }
 
   /** A replica may be dropped and restored between two ticks. */
   override onNoted({ machines }: World, { from }: Envelope): void {
-    this.nights.of(machines[from]).due = null;
+    this.dayEnds.of(machines[from]).due = null;
   }
 
   /** Every host meters its own replicas, because any other host may be down. */
   private checkHost(world: World, machine: Machine): void {
     const { billingDayUs } = world.scenario.parameters;
     const { spec, node } = machine;
-    const night = this.nights.of(machine);
+    const dayEnd = this.dayEnds.of(machine);
     const day = Math.floor(world.stepper.clockOf(machine).wallUs / billingDayUs);
     const isOff = hadNodeFault(world, spec.name, ['clock']);
     const isAble = isHonest(machine) && healthyForUs(world, machine) > 0 && !isOff;
@@ -89,9 +89,9 @@ export class StorageMeteringCheck extends Guarantee {
     });
     const due = isAble ? all.sort(inOrder).join(', ') : null;
     // The day has only just ended, so the host may not have metered yet.
-    if (day > night.day && world.stepper.clockOf(machine).wallUs % billingDayUs < COUNTED_US) return;
-    if (day === night.day + 1 && due !== null && due === night.due) {
-      const uses = night.counted.filter(({ wallUs }) => Math.floor(wallUs / billingDayUs) === night.day);
+    if (day > dayEnd.day && world.stepper.clockOf(machine).wallUs % billingDayUs < COUNTED_US) return;
+    if (day === dayEnd.day + 1 && due !== null && due === dayEnd.due) {
+      const uses = dayEnd.counted.filter(({ wallUs }) => Math.floor(wallUs / billingDayUs) === dayEnd.day);
       const counted = uses.map(({ subscriber, mibHours }) => `${subscriber}: ${mibHours}`).sort(inOrder);
       this.checked++;
       if (counted.join(', ') !== due)
@@ -100,8 +100,8 @@ export class StorageMeteringCheck extends Guarantee {
           `${spec.name} meters ${uses.length} pods at the end of a day, which does not match the ${all.length} that it stores`,
         );
     }
-    if (day !== night.day) night.counted = [];
-    [night.day, night.due] = [day, due];
+    if (day !== dayEnd.day) dayEnd.counted = [];
+    [dayEnd.day, dayEnd.due] = [day, due];
   }
 
   override onTick(world: World): void {
@@ -114,7 +114,7 @@ export class StorageMeteringCheck extends Guarantee {
       for (const pod of podsOf(world, cluster)) this.measure(world, cluster, pod);
       for (const machine of world.own)
         if (machine.cluster === cluster && machine.spec.podStorage !== null) this.checkHost(world, machine);
-      const day = Math.floor((WALL_EPOCH_US + world.nowUs - TOLD_US) / billingDayUs) - 1;
+      const day = Math.floor((WALL_EPOCH_US + world.nowUs - REPLICATION_US) / billingDayUs) - 1;
       if (day === (this.judged.get(cluster) ?? day)) {
         this.judged.set(cluster, day);
         continue;

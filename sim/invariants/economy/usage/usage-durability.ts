@@ -9,14 +9,14 @@ import { INDEFINITE, Guarantee, labelOf, mayLoseData, OK } from '../../support/i
 import { RECEIPT, usesAt } from '../support/accounts.ts';
 
 /** Number of receipts and requests checked per second, in rotation. */
-const A_TICK = 8;
+const CHECKS_PER_TICK = 8;
 /** Time for a record to become old enough for anti-entropy and go through two rounds. */
 const COMPARED_US = 300_000_000;
 /** The age at which anti-entropy includes a record, and the duration of two rounds. */
 const YOUNG_US = 125_000_000;
 const ROUNDS_US = 130_000_000;
 /** Time for a gateway to cancel a usage record and inform the other gateway. */
-const TAKEN_BACK_US = 20_000_000;
+const CANCELLATION_US = 20_000_000;
 
 interface Receipt {
   readonly request: UserRequest;
@@ -47,7 +47,7 @@ export class UsageDurabilityCheck extends Guarantee {
 
   override onTick(world: World): void {
     if (this.receipts.length === 0) return;
-    for (let i = 0; i < A_TICK; i++) {
+    for (let i = 0; i < CHECKS_PER_TICK; i++) {
       this.checkKept(world, this.receipts[this.nextReceipt++ % this.receipts.length]);
       this.checkRefused(world, world.users.requests[this.nextRequest++ % world.users.requests.length]);
     }
@@ -96,11 +96,11 @@ export class UsageDurabilityCheck extends Guarantee {
   /** Checks that a rejected request is not metered. A gateway that has crashed since could not cancel its record. */
   private checkRefused(world: World, request: UserRequest): void {
     const { user, cluster, code, askedUs, endedUs } = request;
-    if (code <= OK || INDEFINITE.includes(code) || world.nowUs - endedUs < TAKEN_BACK_US) return;
+    if (code <= OK || INDEFINITE.includes(code) || world.nowUs - endedUs < CANCELLATION_US) return;
     const gateways = world.machines.filter((one) => one.cluster === cluster && one.node.gateway !== null);
     const isQuiet =
-      world.nowUs - lastFaultUs(world) >= TAKEN_BACK_US &&
-      gateways.every((one) => healthyForUs(world, one) >= TAKEN_BACK_US && one.anchorUs < askedUs);
+      world.nowUs - lastFaultUs(world) >= CANCELLATION_US &&
+      gateways.every((one) => healthyForUs(world, one) >= CANCELLATION_US && one.anchorUs < askedUs);
     if (!isQuiet) return;
     const held = gateways.flatMap((gateway) => {
       return [...usesAt(gateway.node, ownPeerOf(world, gateway, user)).values()]

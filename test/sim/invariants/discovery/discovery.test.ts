@@ -384,11 +384,9 @@ describe('levels-earned', () => {
     const stage = createStage();
     const { lineage } = stage;
     const { world } = stage;
-    Object.assign(world.machines[FRANCE_COMPUTE].spec, { attestedTrust: 1 });
-    const parameters = { ...world.scenario.parameters, risePeerUs: 1 };
-    Object.assign(world, { scenario: { ...world.scenario, parameters } });
+    const book = (world.machines[FRANCE_FRONT].node.index!.book = createStandingLog(0));
     const invariant = new LevelEvidenceCheck(lineage);
-    const say = (version: number, level: number): void => {
+    const say = (version: number, level: number): Vouch => {
       const untilWallUs = WALL_EPOCH_US * 2;
       const vouch: Vouch = {
         ...{ voucher: FRANCE_FRONT, subject: FRANCE_COMPUTE, version, level, fromWallUs: 0, untilWallUs },
@@ -398,18 +396,17 @@ describe('levels-earned', () => {
       const envelope = envelopeOf(TESTIMONY, FRANCE_FRONT, FRANCE_FRONT, { testimony, hopsLeft: 1 });
       invariant.onSent(world, envelope);
       invariant.onHandled(world, envelope);
-      world.nowUs += 10_000_000;
+      return vouch;
     };
-    const hold = (trust: number): number => {
-      const candidates = [{ peer: FRANCE_COMPUTE, trust }];
-      invariant.onSent(world, envelopeOf(FOUND, FRANCE_FRONT, FRANCE_FRONT, { candidates }));
+    const hold = (vouch: Vouch): number => {
+      book.speakers.set(FRANCE_FRONT, { attestations: [], vouches: [vouch], audits: [] });
+      invariant.onTick(world);
       return invariant.violated;
     };
-    say(1, 2);
-    expect([hold(2), hold(3)]).to.deep.equal([0, 1]);
-    say(2, 0);
-    expect([hold(1), hold(2)]).to.deep.equal([1, 2]);
-    expect(told(invariant)[1]).to.match(/level 2, but its evidence justifies only 1/);
+    const given = say(1, 2);
+    expect([hold(given), hold({ ...given, signature: 'forged' })]).to.deep.equal([0, 1]);
+    expect([hold(say(2, 0)), hold(given)]).to.deep.equal([1, 2]);
+    expect(told(invariant)[1]).to.match(/relies on a forged or replaced vouch/);
   });
 
   it('detects a node that does not announce a withdrawn vouch', () => {
@@ -440,9 +437,14 @@ describe('levels-earned', () => {
     const book = (index.book = createStandingLog(0));
     const vouches = [{ subject: US_COMPUTE }] as unknown as Vouch[];
     book.speakers.set(FRANCE_FRONT, { attestations: [], vouches, audits: [] });
+    invariant.onSent(
+      world,
+      envelopeOf(TESTIMONY, FRANCE_FRONT, FRANCE_FRONT, { testimony: { speaker: FRANCE_FRONT, vouches } }),
+    );
     const conduct = { observedUs: 0, awayUs: 0 };
     book.conduct.set(US_COMPUTE, conduct);
     const pass = (observedUs: number, awayUs: number): string[] => {
+      world.nowUs += 1_000_000;
       book.countedUs += 1_000_000;
       conduct.observedUs += observedUs;
       conduct.awayUs += awayUs;

@@ -11,7 +11,6 @@ import {
   LEDGER_PAGE,
   LEDGER_SUBMITTED,
 } from '../../../../core/economy/ledger.ts';
-import { LEDGER_SYNC } from '../../../../core/economy/ledger/gossip.ts';
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import { RECEIPT } from '../../../../core/economy/usage/metering.ts';
 import type { Usage } from '../../../../core/economy/usage/state.ts';
@@ -27,7 +26,6 @@ import { missingLedgerEntries } from '../../../../sim/checks/unmet-money.ts';
 import { simulate } from '../../../../sim/explore/simulate.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { LedgerVisibilityCheck } from '../../../../sim/invariants/economy/ledger/visibility.ts';
-import { LedgerAntiEntropyCheck } from '../../../../sim/invariants/economy/ledger/anti-entropy.ts';
 import { LedgerReplicationCheck } from '../../../../sim/invariants/economy/ledger/replication.ts';
 import { LedgerDocumentValidationCheck } from '../../../../sim/invariants/economy/ledger/document-validation.ts';
 import { LedgerPersistenceCheck } from '../../../../sim/invariants/economy/ledger/persistence.ts';
@@ -138,31 +136,6 @@ describe('ledger invariants', () => {
     expectToSee(show(user, all), /shows a subscriber the documents of others$/);
     expectToSee(show(user, own.slice(1)), /omits 1 documents/);
     expectToSee(show(speaker, own), /omits \d+ documents/);
-  });
-
-  it('ledgers-compared detects a member that does not reply although its ledger differs', () => {
-    const compare = (held: object, isAnswered: boolean): Invariant => {
-      const invariant = new LedgerAntiEntropyCheck(new Lineage());
-      const say = (from: Machine, to: Machine, body: object): Envelope =>
-        Object.assign(new Envelope(), { kind: LEDGER_SYNC, from: from.peer, to: to.peer, body });
-      const told = say(first, second, held);
-      invariant.onSent(world, told);
-      invariant.onHandled(world, told);
-      if (isAnswered) invariant.onSent(world, say(second, first, { step: 3 }));
-      invariant.onTick({ ...world, events: world.events + 1 } as World);
-      return invariant;
-    };
-    const ledger = ledgerOf(second);
-    const all = [{ step: 0 }, { step: 1 }, { step: 2, names: [...ledger.documents.keys()] }];
-    for (const held of all) expect(compare(held, false).violated, 'the ledgers are equal').to.equal(0);
-    Object.assign(second.node.features, { ledger: null });
-    const [silent, answering] = [false, true].map((isAnswered) =>
-      all.map((held) => compare(held, isAnswered)),
-    );
-    Object.assign(second.node.features, { ledger });
-    for (const invariant of silent!)
-      expectToSee(invariant, /has a different ledger but does not reply to france/);
-    expect(answering!.map(({ violated }) => violated)).to.deep.equal([0, 0, 0]);
   });
 
   it('money-stored detects records that are missing from disk or change after a restart', () => {
