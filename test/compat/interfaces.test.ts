@@ -6,6 +6,7 @@ import ts from 'typescript';
 import { createProgram } from '../../cli/main.ts';
 import * as live from '../../live/index.ts';
 import * as simulator from '../../index.ts';
+import { INVARIANTS_AND_ALIASES } from '../../sim/invariants/all.ts';
 import { TABLES } from '../../sim/tables/all.ts';
 import { ROOT } from './release.ts';
 import { COMMITS, expectKept, hasSample, readOffered, samplePath } from './samples.ts';
@@ -121,6 +122,12 @@ for (const commit of COMMITS)
     it('keep every scenario key', () => {
       const released = listScenarioKeys(samplePath(commit, 'offered/scenario.schema.json'));
       expectKept(released, listScenarioKeys(join(ROOT, 'scenarios/scenario.schema.json')));
+    });
+
+    it('keeps every invariant name valid in scenarios', () => {
+      const schema = readFileSync(samplePath(commit, 'offered/scenario.schema.json'), 'utf8');
+      const [names] = /\[[^[\]]*"one-outcome"[^[\]]*\]/.exec(schema)!;
+      expectKept(JSON.parse(names) as string[], INVARIANTS_AND_ALIASES);
     });
 
     it('keep every column', () => {

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { check } from '../../../core/kernel/check.ts';
 import { Simulation, simulate } from '../../../sim/explore/simulate.ts';
+import { INVARIANT_ALIASES } from '../../../sim/invariants/aliases.ts';
 import type { InvariantName } from '../../../sim/invariants/all.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 
@@ -40,5 +41,25 @@ describe('assertions in the core', () => {
 
   it('can be suspended by name', () => {
     expect(runWithCorruptNode(['state-consistent']).verdict().verdict).to.equal('pass');
+  });
+});
+
+describe('an invariant alias', () => {
+  const alias = 'former-name' as InvariantName;
+  const aliases: Record<string, string> = INVARIANT_ALIASES;
+  afterEach(() => delete aliases[alias]);
+
+  it('in expect.always requires the covering invariant to be checked', () => {
+    aliases[alias] = 'pods-at-home';
+    const scenario = tinyScenario();
+    const simulation = simulate({ ...scenario, expectations: { ...scenario.expectations, always: [alias] } });
+    expect(simulation.verdict().reasons).to.deep.equal(['the invariant pods-at-home was never checked']);
+  });
+
+  it('in expect.suspends turns off an internal check, but not a guarantee', () => {
+    aliases[alias] = 'state-consistent';
+    expect(runWithCorruptNode([alias]).verdict().verdict).to.equal('pass');
+    aliases[alias] = 'one-outcome';
+    expect(runWithCorruptNode([alias]).checker.counts()).to.have.property('one-outcome');
   });
 });
