@@ -51,7 +51,9 @@ export class LevelAssignmentCheck extends InternalCheck {
       this.checked++;
       const isTest = (body as Find).minTrust < PEER;
       const isWorth =
-        isTest || (worthOf(world, index, from, wallUs) >= COMMUNITY && !index.evidence.has(from));
+        isTest ||
+        (Math.min(worthOf(world, index, from, wallUs), ceilingKnownTo(world, machine, from)) >= COMMUNITY &&
+          !index.evidence.has(from));
       if (isWorth) this.owed.add(world, machine, FOUND, from, 'does not answer the lookup of');
       else this.owed.add(world, machine, REFUSED, from, 'does not reject the lookup of the untrusted node');
     } else if (!world.machines[from].spec.types.includes('index')) return;
