@@ -1,3 +1,4 @@
+import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 
 export function arePeered(world: World, left: string, right: string, atUs = world.nowUs): boolean {
@@ -16,4 +17,19 @@ export function reachableClusters(
   // Iterating a `Set` also visits the elements added during the loop.
   for (const one of near) for (const name of clusters) if (arePeered(world, one, name)) near.add(name);
   return near;
+}
+
+/** Like `arePeered`, except that bridges can verify a peering made during the run only once they know the other cluster. */
+export function canConnect(world: World, bridges: readonly Machine[], left: string, right: string): boolean {
+  if (!arePeered(world, left, right)) return false;
+  const isConfigured = world.scenario.peerings.some(
+    ({ between }) => between.includes(left) && between.includes(right),
+  );
+  const knows = (own: string, other: string): boolean =>
+    bridges.some(
+      ({ spec, node }) =>
+        spec.cluster === own &&
+        [...node.bridge!.directory.entries.values()].some(({ record }) => record.genesis.cluster === other),
+    );
+  return isConfigured || world.boards !== null || (knows(left, right) && knows(right, left));
 }

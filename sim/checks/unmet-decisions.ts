@@ -55,8 +55,10 @@ function missingInScope(world: World, scope: Scope, own: readonly Machine[]): st
     one.node.membership === null && decisionsOf(one, scope) !== null;
   const isGone = !own.some(({ spec }) => tellers.includes(spec.name)) || world.machines.some(isWithOutsider);
   if (ahead === undefined && isGone) return [];
-  // Every disk that stored the decision log has been lost.
-  const isLost = own.every((one) => decisionsOf(one, scope) === null && one.diskLostUs >= 0);
+  // The founding validators lost their disks before the charter reached a disk that survived.
+  const isLost = own.every(
+    (one) => decisionsOf(one, scope) === null && (one.diskLostUs >= 0 || !tellers.includes(one.spec.name)),
+  );
   if (isLost) return [];
   // With too many faulty validators, the log may have forked permanently.
   const isOther = (one: Machine): boolean => {

@@ -18,7 +18,7 @@ import { READY } from '../../core/node/node-state.ts';
 import { readClock } from '../base/clocks.ts';
 import type { Machine } from '../world/machine.ts';
 import { nameRequest } from '../base/names.ts';
-import { arePeered } from './reachable-clusters.ts';
+import { arePeered, canConnect } from './reachable-clusters.ts';
 import { missingDecisions } from './unmet-decisions.ts';
 import type { GoalName } from '../scenario/expect/resolved-expectations.ts';
 import type { UserRequest } from '../people/users.ts';
@@ -163,7 +163,7 @@ function unmetByBridges(world: World, machines: readonly Machine[]): string[] {
       if (isUp) heard.add(worldPeerOf(world, machine, peer));
     }
     return live
-      .filter((other) => !heard.has(other.peer) && arePeered(world, spec.cluster, other.spec.cluster))
+      .filter((other) => !heard.has(other.peer) && canConnect(world, live, spec.cluster, other.spec.cluster))
       .map((other) => `${spec.name} has no session with ${other.spec.name}`);
   });
 }
@@ -182,7 +182,9 @@ function unmetByDirectories(world: World, machines: readonly Machine[]): string[
     let near = new Set([spec.cluster]);
     for (let hop = 0; hop < HOPS; hop++)
       near = new Set(
-        clusters.filter((name) => [...near].some((one) => one === name || arePeered(world, one, name))),
+        clusters.filter((name) =>
+          [...near].some((one) => one === name || canConnect(world, live, one, name)),
+        ),
       );
     return [...near]
       .filter((name) => !listed.has(name))

@@ -1,3 +1,4 @@
+import { check } from '../../kernel/check.ts';
 import { namesIn, type NameSet } from '../../kernel/name-set.ts';
 import { takeGossip } from '../../kernel/gossip-queue.ts';
 import type { Peer } from '../../kernel/peers.ts';
@@ -54,6 +55,11 @@ export function gossipLedger(step: LedgerStep, ledger: Ledger): void {
   }
   if (now.monoUs < ledger.nextRoundUs) return;
   ledger.nextRoundUs = now.monoUs + ROUND_US;
+  check?.(
+    'ledgers-compared',
+    namesOf(ledger).parts.reduce((count, part) => count + part.length, 0) === ledger.documents.size,
+    'the ledger’s checksum omits a document',
+  );
   for (const to of step.drawMembers(1)) startLedgerSync(step, ledger, to);
 }
 
