@@ -13,6 +13,8 @@ const ROUNDING_US = 30_000;
 
 interface Suspicion {
   readonly sinceUs: number;
+  /** The node's parameters at the start. A later change does not affect a running suspicion. */
+  readonly parameters: Parameters;
   /** Bounds on the member count, which may change within the step that started the suspicion. */
   readonly fewest: number;
   readonly most: number;
@@ -66,7 +68,7 @@ export class SuspicionTimeoutCheck extends InternalCheck {
         this.checked++;
         let mostUs = 0;
         for (let count = known.fewest - 1; count <= known.most + 1; count++)
-          mostUs = Math.max(mostUs, lastsUs(config.parameters, count, accusers.length - 1));
+          mostUs = Math.max(mostUs, lastsUs(known.parameters, count, accusers.length - 1));
         if (dueUs > Math.max(startUs + mostUs, monoUs + config.parameters.probeTimeoutUs) + ROUNDING_US)
           this.violate(
             world,
@@ -87,7 +89,8 @@ export class SuspicionTimeoutCheck extends InternalCheck {
       const isInTable = this.newsEvent === world.events && this.isTable;
       const rows = isInTable ? (world.machines[from].node.membership?.table.count ?? 0) : 0;
       const [fewest, most] = [Math.min(members, before), Math.max(members, before, rows)];
-      this.suspicions.set(key, { sinceUs: world.nowUs, fewest, most, toldUs: Infinity });
+      const { parameters } = world.machines[from].node.config;
+      this.suspicions.set(key, { sinceUs: world.nowUs, parameters, fewest, most, toldUs: Infinity });
       return;
     }
     const suspicion = this.suspicions.get(key);
