@@ -1,27 +1,19 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { ACCELERATOR } from '../../../../core/kernel/peers.ts';
 import { CANCEL, INFER, INFERRED, POD_CHECK, POD_CHECKED, REFUSED } from '../../../../core/schema/kinds.ts';
 import type { Refused } from '../../../../core/schema/request-bodies.ts';
 import type { PodCheck, PodChecked } from '../../../../core/schema/pod-records.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { SURELY_UNEXPIRED } from '../../support/constants.ts';
 import { Guarantee } from '../../support/invariant.ts';
-import {
-  acceptsFrom,
-  healthyForUs,
-  isAlive,
-  LATE_US,
-  parameterRangesOf,
-} from '../../support/node-conditions.ts';
+import { acceptsFrom, isAlive, LATE_US, parameterRangesOf, isHonest } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { nameOf } from '../support/policies.ts';
 import { podHostsOf, policiesOn } from '../support/record-order.ts';
 import { endOf, mayBeExpired } from '../support/retention-period.ts';
 import { storesWithdrawal } from './consent.ts';
 
-/** When the consent for one pod of a running job was last queried and confirmed. */
+/** When the consent for one pod of a running job was last queried and confirmed, on the node's monotonic clock. */
 interface PodUse {
   askedUs: number;
   /** The last confirmation that arrived. `acceptedUs` is the last one that the node certainly accepted. */
@@ -68,30 +60,32 @@ export class RunningJobsCheck extends Guarantee {
     const isAccepted = isAlive(world, machine, from) && acceptsFrom(world, machine, from);
     if ((body as PodChecked).refusal !== null) use.isRefused ||= isAccepted;
     else {
-      use.confirmedUs = world.nowUs;
-      if (isAccepted) use.acceptedUs = world.nowUs;
+      use.confirmedUs = world.stepper.clockOf(machine).monoUs;
+      if (isAccepted) use.acceptedUs = use.confirmedUs;
     }
   }
 
   override onSent(world: World, { kind, from, to, n, attempt, body }: Envelope): void {
-    const { nowUs, events, machines, podOwners } = world;
+    const { events, machines, podOwners } = world;
     const machine = machines[from];
     if (podOwners.pods.length === 0 || machine?.adversary !== null) return;
     const jobs = this.jobs.of(machine);
     const uses = jobs.get(n);
+    const { monoUs } = world.stepper.clockOf(machine);
     if (kind === POD_CHECKED) this.checkReply(world, machine, body as PodChecked);
     else if (kind === REFUSED) this.checkTimeout(world, machine, body as Refused);
     else if (kind === INFER) {
       const pods = machine.node.compute?.jobs.find(({ number }) => number === n)?.want.pods ?? [];
-      const fresh = { askedUs: nowUs, confirmedUs: nowUs, acceptedUs: nowUs, isRefused: false };
+      const fresh = { askedUs: monoUs, confirmedUs: monoUs, acceptedUs: monoUs, isRefused: false };
       if (pods.length > 0)
         jobs.set(
           n,
           pods.map(() => ({ ...fresh })),
         );
     } else if (kind === POD_CHECK) {
-      if (uses?.[attempt] !== undefined) uses[attempt].askedUs = nowUs;
-    } else if (to === ACCELERATOR && uses !== undefined) {
+      if (uses?.[attempt] !== undefined) uses[attempt].askedUs = monoUs;
+    } else if (to < 0 && uses !== undefined) {
+      // A CANCEL to a device (a negative peer number) stops the job.
       this.stopped = { event: events, uses };
       jobs.delete(n);
     }
@@ -104,29 +98,31 @@ export class RunningJobsCheck extends Guarantee {
   }
 
   private checkRunning(world: World, machine: Machine, uses: readonly PodUse[]): void {
-    const { nowUs } = world;
+    const { monoUs } = world.stepper.clockOf(machine);
     const [, { podLeaseUs, silenceUs }] = parameterRangesOf(world);
     const report = (what: string): void =>
       this.violate(world, `${machine.spec.name} keeps running a job on pod data ${what}`);
     const knowsHost = podHostsOf(world, machine.cluster).some(({ peer }) => isAlive(world, machine, peer));
     for (const use of uses) {
-      if (!knowsHost) use.askedUs = nowUs;
+      if (!knowsHost) use.askedUs = monoUs;
       if (use.isRefused) report('after a host has refused the use');
-      if (healthyForUs(world, machine) <= LATE_US) continue;
-      if (nowUs > use.askedUs + LATE_US) report('without querying the consent');
-      if (nowUs > use.confirmedUs + Math.max(podLeaseUs, silenceUs) + LATE_US)
+      // A paused or busy node has not run its timers yet.
+      if (!isHonest(machine) || machine.node.wakeAtUs <= monoUs) continue;
+      if (monoUs > use.askedUs + LATE_US) report('without querying the consent');
+      if (monoUs > use.confirmedUs + Math.max(podLeaseUs, silenceUs) + LATE_US)
         report('although no host has confirmed the consent for a lease');
     }
   }
 
-  private checkTimeout(world: World, { spec }: Machine, { detail }: Refused): void {
+  private checkTimeout(world: World, machine: Machine, { detail }: Refused): void {
     const { stopped } = this;
     this.stopped = null;
     if (stopped?.event !== world.events || codeOf(detail) !== 'consent-unconfirmed') return;
     this.checked++;
     const [{ podLeaseUs }] = parameterRangesOf(world);
-    if (stopped.uses.every(({ acceptedUs }) => world.nowUs < acceptedUs + podLeaseUs * SURELY_UNEXPIRED))
-      this.violate(world, `${spec.name} stops a job although its consent was confirmed in time`);
+    const { monoUs } = world.stepper.clockOf(machine);
+    if (stopped.uses.every(({ acceptedUs }) => monoUs < acceptedUs + podLeaseUs))
+      this.violate(world, `${machine.spec.name} stops a job although its consent was confirmed in time`);
   }
 
   /** Checks a host's reply against the documents that the owner signed. */

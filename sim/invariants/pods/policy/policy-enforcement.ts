@@ -8,7 +8,6 @@ import { InternalCheck } from '../../support/invariant.ts';
 import { isKnown } from '../support/replica-counts.ts';
 import { nameOf } from '../support/policies.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../../support/constants.ts';
-import { WITHDRAW_ALL } from '../../../../core/schema/consent-documents.ts';
 
 /** Checks where pod data goes against the hosts' true trust levels, and stored documents against their owners' (R8.1-2). */
 export class PolicyEnforcementCheck extends InternalCheck {
@@ -35,7 +34,7 @@ export class PolicyEnforcementCheck extends InternalCheck {
     const isSigned =
       (policy === null || pod.policies.some(({ document }) => document.signature === policy.signature)) &&
       (deletion === null || pod.deletedUs < Infinity) &&
-      book.withdrawals.every(({ target, wallUs }) => target !== WITHDRAW_ALL || wallUs <= pod.revokedTo);
+      book.withdrawals.every(({ target, wallUs }) => target !== 'everything' || wallUs <= pod.revokedTo);
     if (!isSigned)
       this.violate(world, `${nameOf(pod)}: ${host.spec.name} stores a document that the owner never signed`);
   }

@@ -26,6 +26,7 @@ describe('invariants for jobs that use pods', () => {
 
   it('uses-stopped detects a job that continues after a refusal or without confirmations', () => {
     world.machines[WORKER].node.compute = { jobs: [{ number: 3, want: { pods: [{}] } }] } as never;
+    world.machines[WORKER].node.wakeAtUs = Number.MAX_SAFE_INTEGER;
     const run = (forUs: number, refusal: object | null, isStopped = false): string => {
       const invariant = new RunningJobsCheck(new Lineage());
       invariant.onSent(world, say(kinds.INFER, WORKER, ACCELERATOR));
