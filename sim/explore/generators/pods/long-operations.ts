@@ -29,11 +29,19 @@ export function drawLongJobs(
   );
   if (untilUs <= atUs || nodes.length === 0) return NONE;
   const laterUs = (): number => atUs + draw(untilUs - atUs - 1);
-  const links = { from: [cluster], to: [cluster], bothWays: false, only: ['ANNOUNCE/pod-check'] };
+  // A node that is also a pod host confirms its own jobs until it loses its lease.
+  const links = {
+    from: [cluster],
+    to: [cluster],
+    bothWays: false,
+    only: ['ANNOUNCE/pod-check', 'RESPONSE/lease'],
+  };
   return {
     faults: [
-      { kind: 'slowAccelerator', atUs, untilUs, nodes, toPpm: (3 + draw(12)) * 10_000 },
-      ...(draw(1) === 0 ? [{ kind: 'cut' as const, atUs, untilUs, ...links }] : []),
+      { kind: 'slowAccelerator', atUs, untilUs, nodes, toPpm: (2 + draw(6)) * 10_000 },
+      ...(draw(1) === 0
+        ? [{ kind: 'cut' as const, atUs: Math.floor((atUs + laterUs()) / 2), untilUs, ...links }]
+        : []),
     ],
     orders: podsOf(scenario)
       .filter((pod) => pod.cluster === cluster && draw(1) === 0)

@@ -27,12 +27,22 @@ export class GrantLimitsCheck extends Guarantee {
   readonly name = 'uses-limited';
   override readonly subject = 'pods';
   readonly promise = 'a consent that is limited in time or number of uses is never used beyond its limit';
-  readonly watches = { sent: [POD_READ, POD_FOUND] } as const;
+  readonly watches = { handled: [POD_READ], sent: [POD_READ, POD_FOUND] } as const;
   private readonly grounds = new Map<string, UsedConsent>();
   /** The reads served under each proposal, keyed by host and request. */
   private readonly uses = new Map<string, Map<string, Use>>();
   /** The hosts that served a limited grant, keyed by pod, policy version, host count and number of uses. */
   private readonly givers = new Map<string, Set<number>>();
+
+  /** How each host divided the uses when a read first arrived, keyed by host and request. */
+  private readonly divisions = new Map<string, string>();
+
+  override onHandled({ machines }: World, envelope: Envelope): void {
+    const [host, ground] = [machines[envelope.to], this.grounds.get(keyOf(envelope))];
+    const use = `${envelope.to} ${keyOf(envelope)}`;
+    if (ground === undefined || usesOf(ground) === 0 || host.node.pods === null) return;
+    if (!this.divisions.has(use)) this.divisions.set(use, divisionAt(host, ground));
+  }
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
@@ -50,18 +60,21 @@ export class GrantLimitsCheck extends Guarantee {
     if (to >= world.machines.length || isWithinNode(envelope)) return;
     if (usesOf(ground) > 0 || ground.flow.lastsUs < Infinity) this.checked++;
     this.checkEnd(world, host, ground);
-    this.checkCount(world, host, ground, `${from} ${key}`);
-    this.checkShare(world, host, ground);
+    if (usesOf(ground) === 0) return;
+    const [use, division] = [`${from} ${key}`, divisionAt(host, ground)];
+    // A host counts a use before it replicates the receipt. If the division changes meanwhile, either may have applied.
+    const shares = (this.divisions.get(use) ?? division) === division ? division : use;
+    this.checkCount(world, host, ground, use, shares);
+    this.checkShare(world, host, ground, shares);
   }
 
   /** Hosts cannot always coordinate, so uses are divided among them in advance. At most n hosts may serve a grant of n uses. */
-  private checkShare(world: World, host: Machine, ground: UsedConsent): void {
+  private checkShare(world: World, host: Machine, ground: UsedConsent, shares: string): void {
     const [{ pod }, uses] = [ground.flow, usesOf(ground)];
     const hosts = podHostsOf(world, host.cluster);
     const knowsAll = host.node.pods?.circle.length === hosts.length;
-    if (uses === 0 || !knowsAll) return;
-    const version = host.node.pods!.entries.get(pod.id)?.law.policy?.terms.version;
-    const key = `${pod.index} ${version} ${hosts.length} ${departedAt(host)} ${uses}`;
+    if (!knowsAll) return;
+    const key = `${pod.index} ${shares} ${uses}`;
     const givers = this.givers.get(key) ?? new Set();
     this.givers.set(key, givers.add(host.index));
     if (givers.size > uses)
@@ -79,15 +92,18 @@ export class GrantLimitsCheck extends Guarantee {
     this.violate(world, `${nameOf(flow.pod)}: ${host.spec.name} serves it after the consent has expired`);
   }
 
-  private checkCount(world: World, host: Machine, { flow, round }: UsedConsent, use: string): void {
+  private checkCount(
+    world: World,
+    host: Machine,
+    { flow, round }: UsedConsent,
+    use: string,
+    shares: string,
+  ): void {
     const { signature } = round.proposal;
     const limit = usesOf({ flow, round });
     // A lost disk also loses its use count.
-    if (limit === 0 || podHostsOf(world, host.cluster).some(({ diskLostUs }) => diskLostUs >= flow.begunUs))
-      return;
+    if (podHostsOf(world, host.cluster).some(({ diskLostUs }) => diskLostUs >= flow.begunUs)) return;
     const uses = this.uses.get(signature) ?? new Map<string, Use>();
-    const { entries, circle } = host.node.pods!;
-    const shares = `${entries.get(flow.pod.id)?.law.policy?.terms.version} ${circle.length} ${departedAt(host)}`;
     this.uses.set(signature, uses.set(use, { host, shares }));
     // A new policy or host count divides the uses afresh, and a host may not know how many uses other hosts served
     // before.
@@ -103,6 +119,12 @@ export class GrantLimitsCheck extends Guarantee {
 /** Returns the number of uses that the proposal or the advance authorisation allows, or 0 if neither has a limit. */
 function usesOf({ flow, round }: UsedConsent): number {
   return round.proposal.terms.uses || (flow.pattern?.terms.uses ?? 0);
+}
+
+/** Identifies the inputs from which a host divides a grant's uses. */
+function divisionAt(host: Machine, { flow }: UsedConsent): string {
+  const { entries, circle } = host.node.pods!;
+  return `${entries.get(flow.pod.id)?.law.policy?.terms.version} ${circle.length} ${departedAt(host)}`;
 }
 
 /** Names the hosts that have left, as far as this host knows. Their shares go to the others. */

@@ -6,7 +6,14 @@ import { codeOf } from '../../../../core/wording/reason.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { Guarantee } from '../../support/invariant.ts';
-import { acceptsFrom, isAlive, LATE_US, parameterRangesOf, isHonest } from '../../support/node-conditions.ts';
+import {
+  acceptsFrom,
+  isAlive,
+  LATE_US,
+  parameterRangesOf,
+  isHonest,
+  SECOND_US,
+} from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { nameOf } from '../support/policies.ts';
 import { podHostsOf, policiesOn } from '../support/record-order.ts';
@@ -109,7 +116,7 @@ export class RunningJobsCheck extends Guarantee {
       // A paused or busy node has not run its timers yet.
       if (!isHonest(machine) || machine.node.wakeAtUs <= monoUs) continue;
       if (monoUs > use.askedUs + LATE_US) report('without querying the consent');
-      if (monoUs > use.confirmedUs + Math.max(podLeaseUs, silenceUs) + LATE_US)
+      if (monoUs > use.confirmedUs + Math.max(podLeaseUs, silenceUs) + SECOND_US)
         report('although no host has confirmed the consent for a lease');
     }
   }

@@ -167,7 +167,7 @@ describe('pod invariants in a healthy cluster', () => {
     const read = pod.requests.find(({ act }) => act === 'read')!;
     const refuse = (code: number, isConsented: boolean): string => {
       const invariant = new UsagePrivacyCheck(new Lineage());
-      Object.assign(read, { isConsented });
+      Object.assign(read, { isConsented, pod: { ...pod, owner: pod.owner + 1 } });
       invariant.onSent(world, Object.assign(say(REFUSED, 1, FRONT, { code }), { n: read.n }));
       return told(invariant);
     };
