@@ -18,6 +18,7 @@ import { drawHostFailures } from './pods/host-failures.ts';
 import { drawFullDisks } from './economy/billing.ts';
 import { drawSettlementFaults } from './economy/settlement-faults.ts';
 import { drawTrade } from './economy/trade.ts';
+import { drawGatewayReplacement } from './economy/replacements.ts';
 import type { ResolvedOrder, ResolvedScenario, ResolvedSwarm } from '../../scenario/resolved.ts';
 import { drawPodAbsences } from './pods/long-absences.ts';
 import { drawTargetedPodFaults } from './pods/targeted-faults.ts';
@@ -66,6 +67,7 @@ export function addBillingEpisodes(
   for (const faults of [settling, disputes, drawFullDisks(scenario, seed)]) schedule.add({ faults });
   const keys = drawApiKeys(scenario, window, seed);
   if (schedule.add({ orders: keys.orders })) schedule.add({ faults: keys.faults });
+  schedule.add(drawGatewayReplacement(scenario, window, seed));
   return { ...trade, ...crowd };
 }
 

@@ -68,6 +68,7 @@ export const STREAM_KEYS = {
   authority: 961,
   safeguards: 962,
   linkCuts: 971,
+  replacements: 981,
 } as const;
 
 /** Returns a generator's random stream for a seed. Each call of the stream returns a whole number from 0 to `most`. */
