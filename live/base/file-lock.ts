@@ -1,6 +1,15 @@
 /** A blocking lock for short updates of a file that several local processes share. */
 import { randomUUID } from 'node:crypto';
-import { closeSync, openSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  fsyncSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 
 /** A lock that is older than this belongs to a stalled process. */
 const STALE_MS = 10_000;
@@ -18,7 +27,7 @@ export function withLock<T>(path: string, act: () => T): T {
 }
 
 /** Returns false if the lock exists. A new lock is briefly empty, because exFAT has no hard links to create it whole. */
-export function createLock(path: string, holder: string, mode: number): boolean {
+export function createLock(path: string, holder: string, mode: number, isSynced = false): boolean {
   let file: number;
   try {
     file = openSync(path, 'wx', mode);
@@ -28,6 +37,7 @@ export function createLock(path: string, holder: string, mode: number): boolean 
   }
   try {
     writeFileSync(file, holder);
+    if (isSynced) fsyncSync(file);
   } catch (error) {
     rmSync(path, { force: true });
     throw error;

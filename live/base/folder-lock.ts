@@ -1,4 +1,5 @@
 import { readFileSync, readlinkSync, rmSync, statSync, utimesSync } from 'node:fs';
+import { uptime } from 'node:os';
 import { resolve } from 'node:path';
 import { makeFolderDurably } from './durable-file.ts';
 import { createLock, isAlive, readLock } from './file-lock.ts';
@@ -24,7 +25,8 @@ export function lockFolder(folder: string, watchMs = WATCH_MS): () => void {
   makeFolderDurably(folder);
   const path = resolve(folder, 'lock');
   const own = describeProcess(process.pid);
-  while (!createLock(path, own, 0o644)) {
+  // A power cut could shorten an unsynced lock to the id of another process, such as 1.
+  while (!createLock(path, own, 0o644, true)) {
     const holder = readLock(path);
     if (holder === null) continue;
     if (holder === '') {
@@ -83,8 +85,12 @@ function isHolder(holder: string, path: string, watchMs: number): boolean {
   // Without /proc, an unrelated process may have reused the id. Only the holder touches the lock.
   if (holder.endsWith(NO_PROC)) return held.has(path) || isTouched(path, watchMs);
   // Locks of earlier versions contain only the pid, or lack the pid namespace.
-  if (started === undefined) return Number(pid) !== process.pid;
+  if (started === undefined) return Number(pid) !== process.pid && !predatesBoot(path);
   return describeProcess(Number(pid)).startsWith(holder);
+}
+
+function predatesBoot(path: string): boolean {
+  return (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0) < Date.now() - uptime() * 1_000;
 }
 
 /** Returns the pid and, if /proc exists, the start time in ticks, the boot id and the pid namespace. */

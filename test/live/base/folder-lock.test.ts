@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { lockFolder } from '../../../live/base/folder-lock.ts';
@@ -29,6 +29,13 @@ describe('a folder lock', () => {
     }
     writeFileSync(lock, String(process.ppid));
     expect(() => lockFolder(folder), 'a lock in the format of earlier versions').to.throw('is in use');
+  });
+
+  it('can be taken over after a power cut has shortened it to the pid of a running process', () => {
+    writeFileSync(lock, '1');
+    utimesSync(lock, new Date(0), new Date(0));
+    lockFolder(folder)();
+    expect(readdirSync(folder)).to.deep.equal([]);
   });
 
   it('is respected while a holder in another pid namespace is alive, and taken over afterwards', () => {
