@@ -1,7 +1,6 @@
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { planRecoveryPhase } from './base/recovery-phase.ts';
 import { expectationsUnderFaults } from '../expectations.ts';
-import { SUSPENDED_INVARIANTS } from './suspended-invariants.ts';
 import { drawRunSetup, type RunSetup } from './run-length.ts';
 import { withCatalogue, type Catalogue } from './models/catalogues.ts';
 import type { GovernanceByScope } from './governance/governance.ts';
@@ -17,10 +16,13 @@ import { drawPlots } from './membership/plots.ts';
 import { drawReleases } from './models/releases.ts';
 import { withTrade, type Trade } from './economy/trade.ts';
 import type { FaultKind, ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
-import type { MaliciousRole, ResolvedMalice } from '../../scenario/malice/resolved-malice.ts';
+import {
+  UNDEFENDED_ROLES,
+  type MaliciousRole,
+  type ResolvedMalice,
+} from '../../scenario/malice/resolved-malice.ts';
 import type {
   ResolvedCalm,
-  ResolvedExpectations,
   ResolvedModel,
   ResolvedOrder,
   ResolvedScenario,
@@ -211,17 +213,15 @@ export function withSwarm(scenario: ResolvedScenario): ResolvedScenario {
   const drawn = drawIndependent(scenario, swarm, scenario.seed);
   const planned = scenario.malice ?? [];
   const free = drawn.malice.filter(({ node }) => planned.every((other) => other.node !== node));
-  const malice = [...planned, ...free];
+  const malice = [...planned, ...free.map(withExemption)];
   const faults = byTime([...scenario.faults, ...drawn.faults]);
   const orders = byTime([...(scenario.orders ?? []), ...drawn.orders]);
-  const expectations = suspended(scenario.expectations, { faults: drawn.faults, malice: free });
   const added = <T>(all: readonly T[] = [], scripted: readonly T[] = []): number[] =>
     all.flatMap((item, i) => (scripted.includes(item) ? [] : [i]));
   const generated = {
     faults: added(faults, scenario.faults),
     malice: added(malice, planned),
     orders: added(orders, scenario.orders),
-    suspends: added(expectations.suspends, scenario.expectations.suspends),
   };
   return {
     ...scenario,
@@ -229,7 +229,6 @@ export function withSwarm(scenario: ResolvedScenario): ResolvedScenario {
     faults,
     ...(malice.length === 0 ? {} : { malice }),
     ...(orders.length === 0 ? {} : { orders }),
-    expectations,
   };
 }
 
@@ -270,7 +269,8 @@ export function underStorm(
       ? {}
       : { agents: scenario.agents!.map((group) => ({ ...group, ...agentHabits })) }),
     parameters,
-    expectations: suspended(expectations, storm),
+    malice: storm.malice.map(withExemption),
+    expectations,
   };
   return planRecoveryPhase(
     { ...applied, ...withoutLate(applied), calm: scenario.calm ?? DEFAULT_RECOVERY },
@@ -306,10 +306,7 @@ function withVotingBodies(
   };
 }
 
-/** Suspends the invariants that these faults and adversaries are known to break. */
-function suspended(expectations: ResolvedExpectations, { faults, malice }: Storm): ResolvedExpectations {
-  const disruptions = [...faults.map(({ kind }) => kind), ...malice.map(({ as }) => as)];
-  const broken = disruptions.flatMap((disruption) => SUSPENDED_INVARIANTS[disruption] ?? []);
-  if (broken.length === 0) return expectations;
-  return { ...expectations, suspends: [...new Set([...(expectations.suspends ?? []), ...broken])] };
+/** Marks a generated adversary as exempt if its role is known to break a guarantee. */
+function withExemption(adversary: ResolvedMalice): ResolvedMalice {
+  return UNDEFENDED_ROLES.includes(adversary.as) ? { ...adversary, isExempt: true } : adversary;
 }

@@ -33,9 +33,17 @@ type Entry = Readonly<Record<string, unknown>>;
  */
 export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, storm: Storm): RawScenario {
   const written = writeMorePods(inlineData(plain, scenario), storm.morePods);
-  const { durationUs, start, calm, expectations, nodes, peerings, orders = [] } = underStorm(scenario, storm);
-  const { faults, malice } = storm;
-  const { startsWithinUs, computers, costs, room, duplicatePpm } = storm;
+  const {
+    durationUs,
+    start,
+    calm,
+    expectations,
+    nodes,
+    peerings,
+    malice = [],
+    orders = [],
+  } = underStorm(scenario, storm);
+  const { faults, startsWithinUs, computers, costs, room, duplicatePpm } = storm;
   const { askHabits, streaming, podHabits, agentHabits, economies } = storm;
   const raw: Record<string, unknown> = {
     ...written,

@@ -5,6 +5,7 @@ import type { ContentOrigin } from '../../checks/lineage.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { refsIn } from '../../base/contents.ts';
+import { findExemptRole } from '../support/exemptions.ts';
 import { Guarantee, isCovered, labelOf } from '../support/invariant.ts';
 
 /** Network messages that can refer to a blob. */
@@ -32,13 +33,13 @@ export class PromptResidencyCheck extends Guarantee {
     }
   }
 
-  private check(world: World, { spec, cluster }: Machine, kind: number, request: ContentOrigin): void {
+  private check(world: World, { spec, cluster, peer }: Machine, kind: number, request: ContentOrigin): void {
     const { allowedRegions } = request.want;
     if (isCovered(spec.region, allowedRegions)) return;
     // A pod host that lies about its region is believed in its other roles too.
-    const lie = world.scenario.malice?.find(
-      ({ node, as }) => node === spec.name && as === 'region-lying-host',
-    );
+    const lie =
+      findExemptRole(world, peer, 'region-liar') ??
+      world.scenario.malice?.find(({ node, as }) => node === spec.name && as === 'region-lying-host');
     if (lie !== undefined && isCovered(lie.region, allowedRegions)) return;
     const isAtHome = kind !== RUN && cluster === request.cluster;
     if (isAtHome) return;

@@ -4,7 +4,7 @@
  */
 import type { ArmedFault } from '../../faults/fault-handler.ts';
 import type { FaultKind } from '../../scenario/faults/resolved-faults.ts';
-import type { MaliciousRole } from '../../scenario/malice/resolved-malice.ts';
+import type { MaliciousRole, ResolvedMalice } from '../../scenario/malice/resolved-malice.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 
@@ -54,6 +54,20 @@ export function hadLinkFault(
 
 function isOnSide({ spec }: Machine, side: readonly string[]): boolean {
   return side.includes(spec.name) || side.includes(spec.cluster);
+}
+
+/**
+ * Returns the node's role if it is an exempt adversary of this kind and its attack has begun. The exemption outlasts the
+ * attack, because a false manifest or a kept replica does too.
+ */
+export function findExemptRole(
+  { adversaries, nowUs }: World,
+  peer: number,
+  as: MaliciousRole,
+): ResolvedMalice | undefined {
+  for (const { role, self } of adversaries)
+    if (self === peer && role.as === as && role.isExempt === true && role.fromUs <= nowUs) return role;
+  return undefined;
 }
 
 /** Returns true if an adversary was active on a node that `isRelevant` accepts. An undefined `roles` matches any. */

@@ -1,8 +1,10 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { RUN, TESTIMONY } from '../../../core/schema/kinds.ts';
-import type { RequestSpec } from '../../../core/schema/request-spec.ts';
+import { FOUND, RUN, TESTIMONY, type Found } from '../../../core/schema/kinds.ts';
+import { MAX_DEADLINE_US, type RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
+import { findExemptRole } from '../support/exemptions.ts';
 import { Guarantee, labelOf } from '../support/invariant.ts';
+import { parameterRangesOf } from '../support/node-conditions.ts';
 import { TrustUpperBound } from './trust-history.ts';
 
 /** A node's trust level is the lower of its claimed and earned levels (R4-4, R8.1-2). */
@@ -10,18 +12,40 @@ export class RequestedTrustCheck extends Guarantee {
   readonly name = 'trust-honoured';
   readonly promise =
     'a prompt is sent for computing only to nodes with the trust level that its user asked for';
-  readonly watches = { sent: [TESTIMONY], handled: [RUN] };
+  readonly watches = { sent: [TESTIMONY], handled: [FOUND, RUN] };
   private readonly standing = new TrustUpperBound();
+  /** When an exempt index node last overstated a candidate's trust level, keyed by caller and candidate. */
+  private readonly misledUs = new Map<string, number>();
 
   override onSent(world: World, envelope: Envelope): void {
     this.standing.onTestimony(world, envelope);
   }
 
   override onHandled(world: World, envelope: Envelope): void {
+    if (envelope.kind === FOUND) this.onFound(world, envelope);
+    else this.onRun(world, envelope);
+  }
+
+  private onFound(world: World, { from, to, body }: Envelope): void {
+    if (findExemptRole(world, from, 'equivocating-index') === undefined) return;
+    for (const { peer, trust } of (body as Found).candidates)
+      if (trust > this.standing.mostOf(world, world.machines[peer]))
+        this.misledUs.set(`${to} ${peer}`, world.nowUs);
+  }
+
+  /** A caller may cache a false lookup result for `recallUs`, and a request may then use it until its deadline. */
+  private isMisled(world: World, { from, to }: Envelope): boolean {
+    const misledUs = this.misledUs.get(`${from} ${to}`);
+    if (misledUs === undefined) return false;
+    const [, { recallUs }] = parameterRangesOf(world);
+    return world.nowUs - misledUs <= recallUs + MAX_DEADLINE_US;
+  }
+
+  private onRun(world: World, envelope: Envelope): void {
     const { prompt } = envelope.body as RequestSpec;
     const machine = world.machines[envelope.to];
     const { spec } = machine;
-    if (world.machines[envelope.from].adversary !== null) return;
+    if (world.machines[envelope.from].adversary !== null || this.isMisled(world, envelope)) return;
     for (const request of this.lineage.requestsOf(prompt.hash)) {
       this.checked++;
       const { minTrust } = request.want;

@@ -25,7 +25,15 @@ export function writeFault(fault: ResolvedFault, harmed: FaultTargets): Written[
   return write(fault, harmed).map((effect) => ({ ...writeTimes(fault), [fault.kind]: effect }));
 }
 
-export function writeMalice({ node, as, fromUs, untilUs, sharePpm, region }: ResolvedMalice): Written {
+export function writeMalice({
+  node,
+  as,
+  fromUs,
+  untilUs,
+  sharePpm,
+  region,
+  isExempt,
+}: ResolvedMalice): Written {
   return {
     node,
     as,
@@ -33,6 +41,7 @@ export function writeMalice({ node, as, fromUs, untilUs, sharePpm, region }: Res
     ...(fromUs === 0 ? {} : { from: writeDuration(fromUs) }),
     ...(untilUs === null ? {} : { until: writeDuration(untilUs) }),
     ...(sharePpm === DEFAULT_SHARE_PPM ? {} : { share: writeShare(sharePpm) }),
+    ...(isExempt === true ? { exempt: true } : {}),
   };
 }
 

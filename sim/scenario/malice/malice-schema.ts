@@ -3,6 +3,7 @@ import {
   probabilityField,
   choiceField,
   durationField,
+  flagField,
   mapField,
   patternField,
 } from '../../../formats/fields.ts';
@@ -19,5 +20,8 @@ export const maliceSchema = mapField('Byzantine nodes and their behaviour.', {
     'The region that a region-liar or region-lying-host claims to be in.',
     REGION,
     'a region, e.g. eu/fr',
+  ).optional(),
+  exempt: flagField(
+    'Excuses the effects of this attack that the protocol cannot prevent. Default false.',
   ).optional(),
 });

@@ -2,7 +2,7 @@ import type { z } from 'zod';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import type { maliceSchema } from './malice-schema.ts';
 import { resolveNodeNames } from '../places/resolve-node-names.ts';
-import { REGION_LIAR_ROLES, TYPE_OF_ROLE, type ResolvedMalice } from './resolved-malice.ts';
+import { REGION_LIAR_ROLES, TYPE_OF_ROLE, UNDEFENDED_ROLES, type ResolvedMalice } from './resolved-malice.ts';
 import type { Item } from '../sections.ts';
 import { formatDuration } from '../../../formats/units.ts';
 
@@ -32,7 +32,7 @@ export function resolveMalice(items: readonly Item<Written>[], stage: ResolveCon
 function resolveEntry({ place, value }: Item<Written>, stage: ResolveContext): ResolvedMalice[] {
   if (value === null) return [];
   const { problems, durationUs } = stage;
-  const { as, share, region, until = null, from = 0 } = value;
+  const { as, share, region, exempt = false, until = null, from = 0 } = value;
   const end = Math.min(until ?? durationUs, durationUs);
   if (from >= end)
     problems.add(
@@ -54,12 +54,26 @@ function resolveEntry({ place, value }: Item<Written>, stage: ResolveContext): R
       'this role makes its false claim for the whole run',
       'neither "from" nor "until"',
     );
+  if (exempt && !UNDEFENDED_ROLES.includes(as))
+    problems.add(
+      place.at('exempt'),
+      `the role ${as} breaks no guarantee`,
+      `"exempt" only with ${UNDEFENDED_ROLES.join(', ')}`,
+    );
   const type = TYPE_OF_ROLE[as];
   const nodes = [...stage.nodes.values()].flatMap((ofCluster) => ofCluster ?? []);
   return resolveNodeNames(value.node, place.at('node'), stage).map((name) => {
     const isFit = type === null || nodes.find((node) => node.name === name)!.types.includes(type);
     if (!isFit)
       problems.add(place.at('node'), `${name} is not of type ${type}`, `a node that can be a ${as}`);
-    return { node: name, as, fromUs: from, untilUs: until, sharePpm: share ?? 500_000, region: region ?? '' };
+    return {
+      node: name,
+      as,
+      fromUs: from,
+      untilUs: until,
+      sharePpm: share ?? 500_000,
+      region: region ?? '',
+      ...(exempt ? { isExempt: true as const } : {}),
+    };
   });
 }

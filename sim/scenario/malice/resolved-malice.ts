@@ -52,6 +52,16 @@ export const TYPE_OF_ROLE: Readonly<Record<MaliciousRole, string | null>> = {
 /** Roles that claim a false region. A pod host makes the claim in its manifest, from the start of the run. */
 export const REGION_LIAR_ROLES: readonly MaliciousRole[] = ['region-liar', 'region-lying-host'];
 
+/** Roles that break a guarantee, because the protocol has no defence against them. */
+export const UNDEFENDED_ROLES: readonly MaliciousRole[] = [
+  // Nothing proves a machine's location, so nodes trust the manifest.
+  ...REGION_LIAR_ROLES,
+  // A gateway relies on its index node for the trust levels of other nodes.
+  'equivocating-index',
+  // A deletion certificate relies on every pod host's confirmation, and no other node can inspect a host's disk.
+  'keeping-holder',
+];
+
 /** One Byzantine node, either scripted or randomly generated. */
 export interface ResolvedMalice {
   readonly node: string;
@@ -63,4 +73,6 @@ export interface ResolvedMalice {
   readonly sharePpm: number;
   /** The falsely claimed region, or '' for roles that claim none. */
   readonly region: string;
+  /** Invariants excuse the effects of this node's attack that the protocol cannot prevent. */
+  readonly isExempt?: true;
 }

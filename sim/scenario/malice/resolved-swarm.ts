@@ -15,11 +15,10 @@ export interface ResolvedSwarm {
   readonly orders?: number;
   /** The bounds that the scenario file sets. Only these restrict `fuzz`. Defaults to all. */
   readonly named?: readonly ('kinds' | 'most' | 'fromUs' | 'untilUs' | 'malice' | 'orders')[];
-  /** The indexes of the scenario's generated faults, adversaries, orders and suspended invariants. `fuzz` replaces them. */
+  /** The indexes of the scenario's generated faults, adversaries and orders. `fuzz` replaces them. */
   readonly generated?: {
     readonly faults: readonly number[];
     readonly malice: readonly number[];
     readonly orders: readonly number[];
-    readonly suspends: readonly number[];
   };
 }

@@ -422,6 +422,11 @@ malice:
   });
 
   const mistakes: readonly [what: string, written: string, found: RegExp][] = [
+    [
+      'an exemption without effect',
+      '{ node: france/index-1, as: forger, exempt: true }',
+      /forger breaks no guarantee/,
+    ],
     ['an unknown role', '{ node: france/index-1, as: forgery }', /did you mean "forger"/],
     [
       'a role on the wrong node type',

@@ -21,13 +21,12 @@ export function withoutSwarm({ swarm, ...scenario }: ResolvedScenario): Resolved
   const { generated } = swarm;
   const scripted = <T>(items: readonly T[] = [], indexes: readonly number[]): T[] =>
     items.filter((_, i) => !indexes.includes(i));
-  const { faults, malice, orders, expectations } = scenario;
+  const { faults, malice, orders } = scenario;
   return {
     ...scenario,
     faults: scripted(faults, generated.faults),
     malice: scripted(malice, generated.malice),
     orders: scripted(orders, generated.orders),
-    expectations: { ...expectations, suspends: scripted(expectations.suspends, generated.suspends) },
   };
 }
 

@@ -5,6 +5,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { refsIn } from '../../../base/contents.ts';
 import { healthyForUs, isHonest, LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
+import { findExemptRole } from '../../support/exemptions.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { hadRecentDiskFault, podHostsOf, policiesOn } from '../support/record-order.ts';
 import { nameOf, allows, applicablePolicies } from '../support/policies.ts';
@@ -36,7 +37,7 @@ export class DataResidencyCheck extends Guarantee {
   override onSent(world: World, envelope: Envelope): void {
     const { from, to, kind, body } = envelope;
     if (from >= world.machines.length || to >= world.machines.length || from === to) return;
-    const { region } = world.machines[to].spec;
+    const region = regionOf(world, world.machines[to]);
     for (const { hash } of refsIn(kind, body)) {
       const pod = this.lineage.podOf(hash);
       if (pod === undefined) continue;
@@ -60,20 +61,21 @@ export class DataResidencyCheck extends Guarantee {
   override onTick(world: World): void {
     if (world.podOwners.pods.length === 0) return;
     for (const { spec, platter, isUp, index } of world.machines) {
+      const region = regionOf(world, world.machines[index]);
       for (const hash of platter.contents.keys()) {
         const pod = this.lineage.podOf(hash);
         if (pod === undefined) continue;
         this.checked++;
         // The list of policies only grows, so a region that every policy allows has no entry in `stays` to clear.
-        if (isAllowedByAll(pod, spec.region)) continue;
+        if (isAllowedByAll(pod, region)) continue;
         this.checkReport(world, world.machines[index], pod);
         const key = `${index} ${hash}`;
-        const hasBeenAllowed = pod.policies.some((policy) => allows(policy, spec.region));
-        const isAllowed = applicablePolicies(world, pod).some((policy) => allows(policy, spec.region));
+        const hasBeenAllowed = pod.policies.some((policy) => allows(policy, region));
+        const isAllowed = applicablePolicies(world, pod).some((policy) => allows(policy, region));
         if (!hasBeenAllowed && world.machines[index].adversary === null)
           this.violate(
             world,
-            `${nameOf(pod)}: ${hash} is stored on ${spec.name} in ${spec.region}, which no policy ever allowed`,
+            `${nameOf(pod)}: ${hash} is stored on ${spec.name} in ${region}, which no policy ever allowed`,
           );
         if (isAllowed || !isUp) {
           this.stays.delete(key);
@@ -83,7 +85,7 @@ export class DataResidencyCheck extends Guarantee {
         this.stays.set(key, sinceUs);
         if (world.nowUs - sinceUs <= MOVE_US) continue;
         this.stays.set(key, world.nowUs);
-        this.violate(world, `${nameOf(pod)}: ${hash} is still stored on ${spec.name} in ${spec.region}`);
+        this.violate(world, `${nameOf(pod)}: ${hash} is still stored on ${spec.name} in ${region}`);
       }
     }
   }
@@ -109,6 +111,11 @@ export class DataResidencyCheck extends Guarantee {
       `${nameOf(pod)}: ${spec.name} does not report a forbidden replica that it cannot move`,
     );
   }
+}
+
+/** Returns a node's true region, or the claimed region of an exempt host. */
+function regionOf(world: World, { peer, spec }: Machine): string {
+  return (findExemptRole(world, peer, 'region-lying-host') ?? spec).region;
 }
 
 /** Returns true for an owner's read. Owners can read on both sides of a partition, under the last policy that the host knows. */

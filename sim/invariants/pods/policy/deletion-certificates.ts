@@ -4,6 +4,7 @@ import type { PodDeleted, PodFound } from '../../../../core/schema/pod-records.t
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
+import { findExemptRole } from '../../support/exemptions.ts';
 import { Guarantee, mayRegress } from '../../support/invariant.ts';
 import { hasCopy, hasKey } from '../support/stored-data.ts';
 import { isQualified, mayBeRemoved } from '../support/removed-hosts.ts';
@@ -12,7 +13,7 @@ import { nameOf } from '../support/policies.ts';
 /** Lost writes or a restored backup can bring back erased data. A running host must erase it again within this time. */
 const AGAIN_US = 60_000_000;
 
-/** Checks that no disk holds a pod once its deletion is certified, including the disks of adversaries (R6.2-2). */
+/** Checks that no disk holds a pod once its deletion is certified, including the disks of non-exempt adversaries (R6.2-2). */
 export class DeletionCertificatesCheck extends Guarantee {
   readonly name = 'deletion-true';
   override readonly subject = 'pods';
@@ -76,6 +77,7 @@ export class DeletionCertificatesCheck extends Guarantee {
   }
 
   private see(world: World, pod: OwnedPod, machine: Machine, what: string, remains: string): void {
+    if (findExemptRole(world, machine.peer, 'keeping-holder') !== undefined) return;
     const { name } = machine.spec;
     if (!mayRegress(world, name) || this.staysFor(world, machine, `${pod.id} ${remains}`) > AGAIN_US)
       this.violate(world, `${nameOf(pod)} ${what}, but ${remains} is stored on ${name}`);

@@ -113,15 +113,22 @@ describe('the nemesis', () => {
     expect(new Set(budgets)).to.have.keys([69, 70, 139, 140, 209, 210]);
   });
 
-  it('suspends only the invariants that a role is known to violate', () => {
+  it('exempts only the roles that are known to break a guarantee, and suspends no invariant', () => {
     const by = (as: MaliciousRole) =>
       underStorm(tinyScenario(), {
         faults: [],
         malice: [{ node: 'us-east/compute', as, fromUs: 0, untilUs: null, sharePpm: 1, region: '' }],
-      }).expectations.suspends;
-    expect(by('region-liar')).to.deep.equal(['regions-honoured']);
-    expect(by('equivocating-index')).to.deep.equal(['trust-honoured']);
-    expect(by('forger')).to.equal(undefined);
+      });
+    for (const role of [
+      'region-liar',
+      'region-lying-host',
+      'equivocating-index',
+      'keeping-holder',
+    ] as const) {
+      expect(by(role).malice![0].isExempt, role).to.equal(true);
+      expect(by(role).expectations.suspends, role).to.equal(undefined);
+    }
+    expect(by('forger').malice![0].isExempt).to.equal(undefined);
   });
 
   itLong('runs a seed to the same result twice, and every request ends', () => {
