@@ -4,6 +4,7 @@ import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
 import type { GovernanceByScope } from './governance.ts';
+import { allLinksOf } from '../base/all-links.ts';
 import { randomStream } from '../base/random-streams.ts';
 
 const MAX_DISRUPTED_BALLOTS = 3;
@@ -111,12 +112,7 @@ function drawFault(
     return to.length === 0 ? [] : [{ kind: what === 0 ? 'cut' : 'hold', ...times, from, to, bothWays: true }];
   }
   const awhile = { atUs: endUs - SECOND_US, untilUs: endUs + (5 + draw(25)) * SECOND_US };
-  // List the links within and between clusters separately, because YAML cannot name a cluster on both sides.
-  const [first, ...more] = clusters.flatMap((name) => {
-    const others = clusters.filter((other) => other !== name);
-    return [[name], others].flatMap((to) => (to.length === 0 ? [] : [{ from: [name], to }]));
-  });
-  const within = { ...first, bothWays: false, ...(more.length === 0 ? {} : { more }) };
+  const within = allLinksOf(clusters);
   if (what === 2) return [{ kind: 'delay', addUs: [0, (1 + draw(40)) * 100 * MS_US], ...awhile, ...within }];
   if (what === 3) return [{ kind: 'loss', ppm: (2 + draw(4)) * 100_000, ...awhile, ...within }];
   if (what === 4) {

@@ -1,5 +1,6 @@
 import type { ResolvedFault } from '../../../scenario/faults/resolved-faults.ts';
 import type { ResolvedScenario, ResolvedSwarm } from '../../../scenario/resolved.ts';
+import { allLinksOf } from '../base/all-links.ts';
 import { randomStream } from '../base/random-streams.ts';
 
 /**
@@ -15,7 +16,7 @@ export function drawStreamFaults(
   if (untilUs <= fromUs || draw(1) === 0) return [];
   const all = clusters.map(({ name }) => name);
   const only = ['RESPONSE/piece', ...(draw(1) === 0 ? ['REQUEST/cancel'] : [])];
-  const links = { atUs: fromUs, untilUs, from: all, to: all, bothWays: true, only };
+  const links = { atUs: fromUs, untilUs, ...allLinksOf(all), only };
   const drawPpm = (): number => (5 + draw(25)) * 10_000;
   return [
     { kind: 'reorder', ...links, ppm: drawPpm(), byUs: (100 + draw(1_400)) * 1_000 },
