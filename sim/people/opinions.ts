@@ -101,7 +101,9 @@ export class Opinions {
 
   /** Returns the vote that an operator casts if it takes part. */
   voteOf(number: number, proposal: ResolvedProposal): Vote {
-    if (this.peopleOf(number).also?.includes('rubber-stamping') === true) return 'yes';
+    const { also } = this.peopleOf(number);
+    if (also?.includes('abstaining') === true) return 'abstain';
+    if (also?.includes('rubber-stamping') === true) return 'yes';
     const found = this.behaviourOf(number);
     const voter = new Situation(this, number, proposal, true);
     const context = this.contextOf(number, proposal, 'vote');

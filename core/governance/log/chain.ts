@@ -1,3 +1,4 @@
+import { check } from '../../kernel/check.ts';
 import type { Peer, Pure } from '../../kernel/peers.ts';
 import { NEVER_US } from '../../kernel/time.ts';
 import type { Genesis } from '../../schema/admission-documents.ts';
@@ -104,6 +105,7 @@ function withRules(chain: Omit<Chain, 'rules' | 'electorate'>): Chain {
 
 /** Applies one more entry, which must have passed `isValidDecision`. */
 export function extendChain(pure: Pure, chain: Chain, { entry }: Decision): Chain {
+  check?.('state-consistent', entry.height === chain.height + 1, 'the decision log has a gap');
   const { proposal, polls, count, appointments, wallUs, height } = entry;
   const head = nameOf(pure, 'entry', entry);
   const appointed = new Map(chain.appointed);

@@ -23,6 +23,7 @@ import type { ResolvedOrder, ResolvedScenario, ResolvedSwarm } from '../../scena
 import { drawPodAbsences } from './pods/long-absences.ts';
 import { drawTargetedPodFaults } from './pods/targeted-faults.ts';
 import { drawMaintenance } from './membership/maintenance.ts';
+import { drawMissedRenewal } from './membership/missed-renewals.ts';
 import { drawTesters } from './membership/testers.ts';
 import { drawDemotions, drawMissedRuling } from './membership/demotions.ts';
 import type { BoundedSchedule } from './base/bounds.ts';
@@ -85,6 +86,7 @@ export function addMembershipEpisodes(
   schedule.add({ faults: drawLongPartition(scenario, window, seed) });
   schedule.add({ faults: drawLinkCuts(scenario, window, seed) });
   schedule.add({ faults: drawIsolatedRestart(scenario, window, seed, schedule.faults) });
+  schedule.add(drawMissedRenewal(scenario, window, seed));
 }
 
 export function addGovernance(

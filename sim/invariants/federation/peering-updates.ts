@@ -121,7 +121,8 @@ export class PeeringUpdatesCheck extends InternalCheck {
       const other = otherOf(machine, news);
       if ((heldWith(machine, other)?.peering.version ?? heard.version) < heard.version)
         this.violate(world, `${machine.spec.name} reverts to an earlier peering with ${other}`);
-      if ((world.machines[heard.from]?.adversary ?? null) === null) this.checkPeering(world, machine, news);
+      if ((world.machines[heard.from]?.adversary ?? null) === null)
+        this.checkPeering(world, machine, news, heard);
       const held = heldWith(machine, other);
       if (held === undefined || machine.adversary !== null) return;
       if (held.revocation !== null && held.revocation.peering !== held.hash)
@@ -174,22 +175,29 @@ export class PeeringUpdatesCheck extends InternalCheck {
   }
 
   /** Checks that a bridge applies an update from its operators or an honest bridge. Such updates are always validly signed. */
-  private checkPeering(world: World, machine: Machine, { peering, revocation }: PeeringNews): void {
+  private checkPeering(
+    world: World,
+    machine: Machine,
+    { peering, revocation }: PeeringNews,
+    heard: { readonly from: number; readonly version: number },
+  ): void {
     const { version } = peering;
     const other = otherOf(machine, { peering });
     const { directory, agreements } = machine.node.bridge!;
     const isKnown = [...directory.entries.values()].some(({ record }) => record.genesis.cluster === other);
     const isFull = agreements.held.size >= machine.node.config.parameters.maxPeerings;
-    // Adversaries may exhaust the bridge's budget for signature verification.
+    const held = heldWith(machine, other);
+    // Any forger may exhaust the bridge's budget for signature verification, but not halfway through an update.
+    const wasVerified = heard.version < version && held?.peering.version === version;
+    const mayInterfere = (one: Machine): boolean => !wasVerified || one.peer === heard.from;
     if (
       !isKnown ||
       isFull ||
-      hadAdversary(world, () => true, ['record-forger', 'peering-forger', 'document-forger'])
+      hadAdversary(world, mayInterfere, ['record-forger', 'peering-forger', 'document-forger'])
     )
       return;
     // A bridge whose owner supplies its documents takes peerings from no other source.
     if (machine.node.config.hasSuppliedDocuments === true) return;
-    const held = heldWith(machine, other);
     const isTaken =
       held !== undefined &&
       (held.peering.version > version ||

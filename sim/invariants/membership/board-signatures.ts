@@ -86,10 +86,13 @@ export class BoardSignaturesCheck extends Guarantee {
   ): void {
     const { name } = machine.spec;
     for (const { subject, untilWallUs } of admitted) {
-      const admits = (terms: BatchTerms): boolean =>
-        terms.untilWallUs === untilWallUs &&
-        terms.admissions.some((one) => worldPeerOf(world, machine, one.subject) === subject);
-      if (!batches.some(admits)) this.violate(world, `${name} applies an admission that is not fully signed`);
+      const admitting = batches.filter(({ admissions }) =>
+        admissions.some((one) => worldPeerOf(world, machine, one.subject) === subject),
+      );
+      const applied = admitting.filter((terms) => terms.untilWallUs === untilWallUs);
+      if (applied.length === 0) this.violate(world, `${name} applies an admission that is not fully signed`);
+      else if (latestDateOf(applied) < latestDateOf(admitting))
+        this.violate(world, `${name} applies an old admission although it has the renewal`);
     }
     for (const { peering } of overrides.peerings) {
       const key = keyOf(peering);
@@ -98,6 +101,10 @@ export class BoardSignaturesCheck extends Guarantee {
         this.violate(world, `${name} applies a peering that only one side has signed`);
     }
   }
+}
+
+function latestDateOf(batches: readonly BatchTerms[]): number {
+  return Math.max(...batches.map(({ fromWallUs }) => fromWallUs));
 }
 
 function keyOf({ left, right, version }: PeeringTerms): string {

@@ -59,7 +59,7 @@ export const BEHAVIOURS = [
 ] as const;
 
 /** The behaviours that can be combined with any other. */
-export const EXTRA_BEHAVIOURS = ['late', 'captured', 'rubber-stamping'] as const;
+export const EXTRA_BEHAVIOURS = ['late', 'captured', 'rubber-stamping', 'abstaining'] as const;
 
 const peopleSchema = mapField('The behaviour of a group of operators.', {
   operators: electorsField(
@@ -76,7 +76,7 @@ const peopleSchema = mapField('The behaviour of a group of operators.', {
     BEHAVIOURS,
   ).optional(),
   also: listField(
-    'Additional behaviours that are combined with `are`.',
+    'Additional behaviours that are combined with `are`. abstaining: cast blank ballots, except in elections.',
     choiceField('A behaviour.', EXTRA_BEHAVIOURS),
     1,
   ).optional(),

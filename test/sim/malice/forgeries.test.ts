@@ -5,7 +5,7 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { integer, list, record, text } from '../../../core/kernel/shape.ts';
 import { createIntegerSampler } from '../../../sim/engine/seeds.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
-import { decisionsOf } from '../../../sim/invariants/governance/decision-logs.ts';
+import { decisionsOf, PASSED } from '../../../sim/invariants/governance/decision-logs.ts';
 import { alterSigned } from '../../../sim/malice/alterations.ts';
 import { DECISIONS } from '../support/governance-scenario.ts';
 import { load } from '../support/scenario-text.ts';
@@ -79,5 +79,12 @@ describe('an operator with several behaviours', () => {
     };
     expect(countWith('[rubber-stamping]')).to.deep.equal({ yes: 4, no: 0 });
     expect(countWith('[rubber-stamping, captured]')).to.deep.equal({ yes: 3, no: 0 });
+  }).timeout(60_000);
+
+  it('counts towards the quorum when it abstains', () => {
+    const people = 'for: 1 }]\n      people: [{ operators: [2, 3, 4], also: [abstaining] }]';
+    const { world } = simulate(load(BRIEF.replace('{ retries: 5 } }]', `{ retries: 5 }, ${people}`)));
+    const { count } = decisionsOf(world.machines[0])!.archive.decisions[0].entry;
+    expect(count).to.include({ yes: 1, no: 0, abstained: 3, outcome: PASSED });
   }).timeout(60_000);
 });

@@ -11,13 +11,14 @@ import { withProposals } from './authority.ts';
 import type { GovernanceByScope } from './governance.ts';
 import type { Dice } from './proposals.ts';
 
-/** Varies the voters of each cluster in half of the seeds, and adds vetoes to a council. */
+/** Varies the voters of each cluster in two thirds of the seeds, and adds vetoes to a council. */
 export function withCloseVotes(
   scenario: ResolvedScenario,
   untilUs: number,
   deciding: GovernanceByScope,
 ): GovernanceByScope {
   const draw = randomStream(scenario.seed, 'closeVotes');
+  const drawAbstentions = randomStream(scenario.seed, 'abstentions');
   const { assemblies = [] } = scenario;
   const vary = (name: string, governance: ResolvedGovernance): ResolvedGovernance => {
     if (name === 'council') return withVetoes(scenario, governance, draw);
@@ -25,9 +26,18 @@ export function withCloseVotes(
     if (assemblies.length > 0 || governance.tellers.length < 3) return governance;
     const variant = draw(5);
     if (variant === 0) return withFewerOperators(governance, untilUs, draw);
+    if (variant === 3) return withAbstentions(governance, drawAbstentions);
     return variant <= 2 ? withDoubleVoters(governance, draw) : governance;
   };
   return Object.fromEntries(Object.entries(deciding).map(([name, one]) => [name, vary(name, one)]));
+}
+
+/** Between half and all of the operators abstain, so that the quorum depends on their ballots. */
+function withAbstentions(governance: ResolvedGovernance, draw: Dice): ResolvedGovernance {
+  const { people, tellers } = governance;
+  const operators = tellers.map((_, i) => i + 1).slice(draw(Math.floor(tellers.length / 2)));
+  const added: ResolvedPeople = { operators, are: 'honest', votesPpm: 1_000_000, also: ['abstaining'] };
+  return { ...governance, people: [...people, added] };
 }
 
 /** Two operators delegate, and sometimes also vote while a thief casts the opposite ballot. */

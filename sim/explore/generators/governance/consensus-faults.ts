@@ -10,6 +10,8 @@ import { randomStream } from '../base/random-streams.ts';
 const MAX_DISRUPTED_BALLOTS = 3;
 /** Crash points while a validator (teller) writes its vote to disk. */
 const AT_WORK = ['before-sync', 'before-ack'] as const;
+/** Slightly less than the delay before a node retries a failed write. */
+const BEFORE_RETRY_US = 4_900 * MS_US;
 
 /** The end time of a ballot, and the validators that count it. */
 interface BallotEnd {
@@ -46,13 +48,16 @@ export function drawConsensusFaults(
   const drawn = Array.from({ length: count }).flatMap(() =>
     drawFault(endings[draw(endings.length - 1)], nodes, draw),
   );
-  return [...drawn, ...drawFullValidatorDisk(endings, seed), ...drawRoughConsensus(endings, seed)].flatMap(
-    (fault) => {
-      const atUs = Math.max(fromUs, fault.atUs);
-      const endsUs = Math.min(untilUs, fault.untilUs);
-      return atUs < endsUs ? [{ ...fault, atUs, untilUs: endsUs } as ResolvedFault] : [];
-    },
-  );
+  return [
+    ...drawn,
+    ...drawFullValidatorDisk(endings, seed),
+    ...drawRoughConsensus(endings, seed),
+    ...drawLogGap(endings, seed),
+  ].flatMap((fault) => {
+    const atUs = Math.max(fromUs, fault.atUs);
+    const endsUs = Math.min(untilUs, fault.untilUs);
+    return atUs < endsUs ? [{ ...fault, atUs, untilUs: endsUs } as ResolvedFault] : [];
+  });
 }
 
 type TimedFault = ResolvedFault & { readonly untilUs: number };
@@ -64,6 +69,29 @@ function drawFullValidatorDisk(endings: readonly BallotEnd[], seed: number): Tim
   const nodes = [tellers[draw(tellers.length - 1)]];
   const untilUs = endUs + (1 + draw(9)) * SECOND_US;
   return draw(2) === 0 ? [{ kind: 'fullDisk', atUs: endUs - SECOND_US, untilUs, nodes }] : [];
+}
+
+/**
+ * In half of the seeds in which three ballots end close together, a validator fails to store the first decision, stores
+ * a later one, and crashes before it retries the first. Its stored log then has a gap.
+ */
+function drawLogGap(endings: readonly BallotEnd[], seed: number): TimedFault[] {
+  const draw = randomStream(seed, 'logGaps');
+  if (draw(1) === 0) return [];
+  const inOrder = endings.toSorted((left, right) => left.endUs - right.endUs);
+  for (const { endUs, tellers } of inOrder) {
+    const close = inOrder.filter(
+      (one) => one.tellers === tellers && one.endUs >= endUs && one.endUs < endUs + 3 * SECOND_US,
+    );
+    if (close.length < 3) continue;
+    const crashUs = endUs + BEFORE_RETRY_US;
+    const nodes = [tellers[draw(tellers.length - 1)]];
+    return [
+      { kind: 'fullDisk', atUs: endUs, untilUs: endUs + 2 * SECOND_US, nodes },
+      { kind: 'crash', atUs: crashUs, untilUs: crashUs + 100 * MS_US, nodes },
+    ];
+  }
+  return [];
 }
 
 /**

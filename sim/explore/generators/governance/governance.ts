@@ -241,10 +241,12 @@ function withMoves(governance: ResolvedGovernance, draw: Dice): ResolvedGovernan
   return { ...governance, people: all.map((one) => (one === own ? { ...one, movesUs } : one)) };
 }
 
-/** Gives each group of operators additional habits, each with a probability of one in four. */
+/** Gives each group of operators additional habits, each with a probability of one in four. close-votes.ts adds abstentions. */
 function withMixedHabits(governance: ResolvedGovernance, draw: Dice): ResolvedGovernance {
   const people = governance.people.map((one) => {
-    const also = EXTRA_BEHAVIOURS.filter((habit) => draw(3) === 0 && habit !== one.are);
+    const also = EXTRA_BEHAVIOURS.filter(
+      (habit) => habit !== 'abstaining' && draw(3) === 0 && habit !== one.are,
+    );
     return also.length === 0 ? one : Object.assign({}, one, { also });
   });
   return { ...governance, people };
