@@ -35,6 +35,8 @@ export class LevelEvidenceCheck extends InternalCheck {
   /** Signatures of vouches that their vouchers really sent. `firstUs` has the time of each subject's first vouch. */
   private readonly signed = new Set<string>();
   private readonly firstUs = new Map<number, number>();
+  /** When each due vouch was first seen at its voucher. A submitted vouch may be accepted after its start date. */
+  private readonly heldUs = new Map<string, number>();
   /** When each voucher last knew no index node. */
   private readonly unheardUs: number[] = [];
 
@@ -136,8 +138,9 @@ export class LevelEvidenceCheck extends InternalCheck {
     if (!vouches.some(({ signature }) => this.signed.has(signature))) return;
     const wallUs = WALL_EPOCH_US + world.nowUs + clock.wallOffsetUs;
     for (const { subject, version, signature, fromWallUs } of vouches) {
-      const isDue = fromWallUs <= wallUs - SAID_US && fromWallUs > wallUs - 2 * SAID_US;
-      if (!isDue || this.signed.has(signature)) continue;
+      if (fromWallUs > wallUs || fromWallUs <= wallUs - 2 * SAID_US || this.signed.has(signature)) continue;
+      if (!this.heldUs.has(signature)) this.heldUs.set(signature, world.nowUs);
+      if (world.nowUs - this.heldUs.get(signature)! < SAID_US) continue;
       const isOld = vouches.some(
         (other) => other.subject === subject && other.version > version && other.fromWallUs <= wallUs,
       );
