@@ -1,10 +1,6 @@
 import { BRANCHES } from '../../sim/checks/coverage.ts';
-import {
-  describeExpectations,
-  expectationsUnderFaults,
-  listUnchecked,
-  type Expectation,
-} from '../../sim/explore/expectations.ts';
+import { describeExpectations, listUnchecked, type Expectation } from '../../sim/explore/expectations.ts';
+import { expectationsUnderFaults } from '../../sim/explore/generators/base/expectations.ts';
 import { DEVIATION_PREFIX, type Campaign, type Finding } from '../../sim/explore/fuzz.ts';
 import { swarmOf } from '../../sim/explore/generators/independent.ts';
 import { resolveAlias } from '../../sim/invariants/aliases.ts';

@@ -1,28 +1,8 @@
-/** Decides which of a scenario's expectations apply under random faults, and names those that a run does not check. */
+/** Names the expectations that a run does not check. */
 import { isSuspended } from '../checks/suspensions.ts';
 import { resolveAlias } from '../invariants/aliases.ts';
 import { BUILT_IN_INVARIANTS } from './evaluations.ts';
 import type { ResolvedExpectations, ResolvedScenario } from '../scenario/resolved.ts';
-
-/** Witnesses that no fault excuses. Most others, such as a timeout or a death, are correct responses to some fault. */
-const DEFECTS = ['INTERNAL', 'money-billed-twice'];
-
-/** Returns the expectations that each run with random faults must meet. */
-export function expectationsUnderFaults({
-  never,
-  neverUnderFaults = [],
-  suspends,
-  checks,
-}: ResolvedExpectations): ResolvedExpectations {
-  return {
-    okAtLeastPpm: 0,
-    sometimes: [],
-    never: [...new Set(['INTERNAL', ...never.filter((name) => DEFECTS.includes(name)), ...neverUnderFaults])],
-    ...(neverUnderFaults.length === 0 ? {} : { neverUnderFaults }),
-    ...(suspends === undefined ? {} : { suspends }),
-    ...(checks === undefined ? {} : { checks }),
-  };
-}
 
 /** An entry of the `expect` section. `name` is the witness, invariant or goal, if the key lists those. */
 export interface Expectation {

@@ -1,6 +1,6 @@
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { planRecoveryPhase } from './base/recovery-phase.ts';
-import { expectationsUnderFaults } from '../expectations.ts';
+import { expectationsUnderFaults } from './base/expectations.ts';
 import { drawRunSetup, type RunSetup } from './run-length.ts';
 import { withCatalogue, type Catalogue } from './models/catalogues.ts';
 import type { GovernanceByScope } from './governance/governance.ts';

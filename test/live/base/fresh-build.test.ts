@@ -17,7 +17,7 @@ describe('the build that live nodes run', function () {
     const build = pathToFileURL(join(folder, 'dist/'));
     expect(isFresh(build), 'no build exists').to.equal(false);
     writeFileSync(join(folder, 'part.ts'), 'export const part = 1;\n');
-    writeFileSync(join(folder, 'main.ts'), "export { part } from '../part.js';\n");
+    writeFileSync(join(folder, 'main.ts'), "export { part } from './part.js';\n");
     const options = ['--incremental', '--tsBuildInfoFile', 'dist/build.tsbuildinfo', '--outDir', 'dist'];
     const plain = ['--noLib', '--noCheck', '--module', 'nodenext', '--ignoreConfig'];
     // With --noLib, tsc reports errors but still emits.

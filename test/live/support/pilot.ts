@@ -141,7 +141,8 @@ export async function askUntil(
 
 /** Returns a node's metric, keyed by label value. An unlabelled metric has the key ''. */
 export async function readMetric(url: string, name: string): Promise<Record<string, number>> {
-  const text = await (await fetch(`${url}/metrics`)).text();
+  // A busy node may close an idle connection just as it is reused.
+  const text = await (await fetch(`${url}/metrics`).catch(() => fetch(`${url}/metrics`))).text();
   const lines = text.matchAll(new RegExp(`^watershed_${name}(?:\\{\\w+="([^"]*)"\\})? (\\S+)$`, 'gm'));
   return Object.fromEntries([...lines].map(([, label, value]) => [label ?? '', Number(value)]));
 }
