@@ -73,7 +73,9 @@ export class EquivocationCheck extends Guarantee {
       for (const { announced } of (body as Rows).rows) this.compare(world, to, announced);
     else {
       const { first, second } = (body as EvidenceFound).evidence;
-      const isProof = JSON.stringify(first.manifest) !== JSON.stringify(second.manifest);
+      const isProof =
+        first.manifest.id === second.manifest.id &&
+        JSON.stringify(first.manifest) !== JSON.stringify(second.manifest);
       const areSaid = [first, second].every(({ manifest }) => this.said.has(manifest, first.version));
       if (isProof && areSaid && this.isKept(world, to, first.manifest.id))
         this.note(world, to, first.manifest.id);

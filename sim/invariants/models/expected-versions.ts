@@ -11,7 +11,7 @@ import { ceilingKnownTo } from '../trust/attested-trust.ts';
 /** A node reviews its versions once a second, and may need two reviews. */
 export const REVIEW_US = 3 * SECOND_US;
 /** The state of a version in accelerator memory, as numbered in the core. */
-export const LOADED = 1;
+const LOADED = 1;
 /** Wire codes of model orders. */
 export const [PULL, REMOVE, CHECK, UPDATE] = [0, 1, 2, 3];
 
