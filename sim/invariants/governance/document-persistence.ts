@@ -34,6 +34,8 @@ interface StoredDocuments {
   readonly losses: number;
   readonly head: string;
   readonly open: Named;
+  /** The open proposals that were not on disk yet. */
+  readonly unstored: readonly string[];
 }
 
 /** A document that a node received while its log had the given head. */
@@ -112,7 +114,15 @@ export class DocumentPersistenceCheck extends InternalCheck {
     const { chain, open } = held.archive;
     const key = `${machine.index} ${scope.name}`;
     const before = this.shelves.get(key);
-    this.shelves.set(key, { boot: bootCount, losses: diskLosses, head: chain.head, open: new Map(open) });
+    const isStored = (name: string): boolean => platter.records.has(`governance/${scope.key}/open/${name}`);
+    const unstored = [...open.keys()].filter((name) => open.get(name)!.proposal !== null && !isStored(name));
+    this.shelves.set(key, {
+      boot: bootCount,
+      losses: diskLosses,
+      head: chain.head,
+      open: new Map(open),
+      unstored,
+    });
     if (before?.losses !== diskLosses) return;
     const isOfHead = before.head === chain.head;
     if (isOfHead) this.lookForDecision(world, machine, scope, chain.height);
@@ -123,8 +133,8 @@ export class DocumentPersistenceCheck extends InternalCheck {
     const there = new Sorted(open);
     for (const [name, document] of before.open) {
       if (open.has(name) || !(isOfHead || outlastsEntries(held, name, document))) continue;
-      // A document that had not reached the disk before a restart is recovered from other nodes.
-      const isKept = isSame || platter.records.has(`governance/${scope.key}/open/${name}`);
+      // A document that had not reached the disk before a restart is recovered from other nodes, as are its ballots.
+      const isKept = isSame || (isStored(name) && !before.unstored.includes(kindOf(document)?.about ?? ''));
       this.checked++;
       if (!isKept || there.has(document)) continue;
       // If an author has too many proposals, the latest are dropped with their ballots, even if space was freed later.
