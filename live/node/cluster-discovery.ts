@@ -17,7 +17,7 @@ import { ERROR_CODES, isRetryable } from '../../core/schema/outcomes.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import type { Certificate, Seed } from '../../core/schema/admission-documents.ts';
 import type { NodeConsole } from '../../core/node/console.ts';
-import { explain, type Reason, type CodedReason } from '../../core/wording/reason.ts';
+import { codeOf, explain, type Reason, type CodedReason } from '../../core/wording/reason.ts';
 import { upgradeReason } from '../../core/wording/released.ts';
 
 /** A discovered cluster. Discovery does not imply trust. */
@@ -116,11 +116,11 @@ export class NodeDiscovery implements ClusterDiscovery {
   async leaveCluster(clusterId: string): Promise<void> {
     this.checkCluster(clusterId);
     const remaining = (await this.request<Left>(LEAVE, {}, LEFT)).remaining ?? [];
-    if (remaining.length > 0)
-      throw refusal(
-        'NO_ELIGIBLE_NODE',
-        `no other node has taken over ${remaining.map((one) => explain(one)).join('; ')}`,
-      );
+    if (remaining.length === 0) return;
+    const detail = `no other node has taken over ${remaining.map((one) => explain(one)).join('; ')}`;
+    if (remaining.some((one) => codeOf(one) !== 'unmoved-model')) throw refusal('NO_ELIGIBLE_NODE', detail);
+    // Released programs pull a model and then leave. Unlike other state, a model can be published again.
+    process.emitWarning(detail);
   }
 
   /** Only verifies that the node offers these capabilities, because its manifest and heartbeats already announce them. */
