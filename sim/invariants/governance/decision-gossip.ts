@@ -80,6 +80,8 @@ export class DecisionGossipCheck extends InternalCheck {
       const signature = signatureOf((body as DocumentBatch).documents[0]);
       // A node that knows no other member cannot forward. Anti-entropy spreads the document later.
       if (signature === '' || !knowsOtherMember(machine) || hasSigned(world, machine, signature)) return;
+      // A node without a log, e.g. after losing its disk, rejects the document.
+      if (world.scopes.every((scope) => decisionsOf(machine, scope) === null)) return;
       const news = this.news.of(machine);
       // A document that was rejected earlier counts as new from now on.
       if ((news.last?.signature ?? signature) === signature) news.last = { signature, atUs: world.nowUs };
