@@ -15,6 +15,10 @@ describe('a cluster whose operator has removed a pod host', function () {
     const operator = ['--key', keys[0]!, ...gate.gateway];
     const owner = ['--owner', keys[0]!, ...gate.gateway];
     await eventually('the pod', () => must('pod', 'create', 'diary', '--home', 'eu/fr', ...owner));
+    await eventually('a replica on each host', async () => {
+      await must('pod', 'write', 'diary', gate.ca, ...owner);
+      return /france\/doomed/.test((await must('pod', 'where', 'diary', ...owner)).said);
+    });
     const charter = join(hosts.root, 'charter.json');
     await must('charter', charter, '--validator', 'gate', ...operator);
     await must('charter', charter, '--sign', ...operator);
@@ -24,10 +28,14 @@ describe('a cluster whose operator has removed a pod host', function () {
     await eventually('the decision', async () =>
       /passed +Removal/.test((await must('decisions', ...operator)).said),
     );
+    // The certificate is qualified only if the host does not confirm the deletion.
+    await doomed.stop();
     const { said: printed } = await eventually('the deletion', () =>
       must('pod', 'delete', 'diary', ...owner),
     );
-    expect(printed).to.contain('may still hold a copy: france/doomed qualified certificate by france/gate');
+    expect(printed, printed).to.contain(
+      'may still hold a copy: france/doomed qualified certificate by france/gate',
+    );
     expect((await must('pod', 'list', ...owner)).said).to.contain(
       'diary  deleted from all but the former pod hosts',
     );
