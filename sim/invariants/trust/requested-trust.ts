@@ -1,11 +1,14 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { FOUND, RUN, TESTIMONY, type Found } from '../../../core/schema/kinds.ts';
-import { MAX_DEADLINE_US, type RequestSpec } from '../../../core/schema/request-spec.ts';
+import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
 import { findExemptRole } from '../support/exemptions.ts';
 import { Guarantee, labelOf } from '../support/invariant.ts';
 import { parameterRangesOf } from '../support/node-conditions.ts';
 import { TrustUpperBound } from './trust-history.ts';
+
+/** The longest deadline of a request (R5.3-3). */
+const MAX_DEADLINE_US = 60_000_000;
 
 /** A node's trust level is the lower of its claimed and earned levels (R4-4, R8.1-2). */
 export class RequestedTrustCheck extends Guarantee {
