@@ -26,7 +26,7 @@ import {
 } from '../../core/board/supply.ts';
 import { Sync } from './sync.ts';
 import { type LiveBoard, LEAVE_MS, liveBoard, signerOf, wallUs } from './live-board.ts';
-import { because } from '../../core/wording/reason.ts';
+import { because, codeOf, type ReasonCode } from '../../core/wording/reason.ts';
 import { explainReceived } from '../../core/wording/released.ts';
 import { JOIN_RETRY_US, TICK_US } from '../../core/board/sync-plan.ts';
 import type { UserListener } from '../http/user-listener.ts';
@@ -121,12 +121,12 @@ export class BoardReplica {
   }
 
   /** Hands over the node's state and leaves. If some state remains, the node stays a member unless `isForced`. */
-  async leave(isForced = false): Promise<Departure> {
+  async leave(isForced = false, excused?: ReasonCode): Promise<Departure> {
     while (this.departure !== null) await this.departure.catch(() => undefined);
-    return (this.departure = this.depart(isForced).finally(() => (this.departure = null)));
+    return (this.departure = this.depart(isForced, excused).finally(() => (this.departure = null)));
   }
 
-  private async depart(isForced: boolean): Promise<Departure> {
+  private async depart(isForced: boolean, excused?: ReasonCode): Promise<Departure> {
     const { live, board } = this;
     const { self } = live.driver.node;
     const outcome = this.hasLeft && !this.isMember ? 'left-earlier' : 'left';
@@ -136,7 +136,7 @@ export class BoardReplica {
     const unshared = isNeeded && !isShared ? [because('unmoved-board')] : [];
     remaining.push(...unshared);
     // After this return, the next tick cancels the handover.
-    if (remaining.length > 0 && !isForced)
+    if (!isForced && remaining.some((one) => excused === undefined || codeOf(one) !== excused))
       return { outcome: 'stayed', remaining, staying: [], stayingCount: 0, isListedBridge: false };
     // The new card ends the renewal of the admission, and lets the other pod hosts stop counting this one.
     this.hasLeft = true;

@@ -80,7 +80,7 @@ function throughBoard(console: NodeConsole, replica: BoardReplica): NodeConsole 
     ask: (kind, body, hear) => {
       if (kind === LEAVE) {
         const refuse = (error: Error): boolean => hear(REFUSED, { code: NOT_READY, detail: error.message });
-        return void replica.leave().then((departure) => hear(LEFT, departure), refuse);
+        return void replica.leave(false, 'unmoved-model').then((departure) => hear(LEFT, departure), refuse);
       }
       const order = (): void => console.ask(kind, body, hear);
       prepare(kind).then(order, order);
