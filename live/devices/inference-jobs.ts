@@ -3,7 +3,14 @@ import type { Ref } from '../../core/kernel/shape.ts';
 import { INFERRED, PIECE, type Infer, type Inferred, type Piece } from '../../core/schema/kinds.ts';
 import { FAILURE_INVALID, FAILURE_OVER_BUDGET, FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
 import { MAX_DEADLINE_US, MAX_STREAM_US, PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
-import { InvalidRequest, type Backend, type InferenceResult, type Task } from '../inference/task.ts';
+import {
+  InvalidRequest,
+  type Backend,
+  type InferenceResult,
+  type Task,
+  type TextDelta,
+  type TextDetails,
+} from '../inference/task.ts';
 import { MAX_CONTENT_BYTES, type Contents } from './contents.ts';
 import type { Respond } from './device.ts';
 import {
@@ -54,8 +61,8 @@ export class InferenceJobs {
         controller.abort();
       }, us / 1_000);
     let timer = expireAfter(infer.timeLeftUs ?? MAX_DEADLINE_US);
-    const pieces = new PieceBatcher((index, text) => {
-      const content = this.contents.put(encodePiece(text));
+    const pieces = new PieceBatcher((index, delta) => {
+      const content = this.contents.put(encodePiece(delta));
       if (content === null) return false;
       if (index === 0) {
         clearTimeout(timer);
@@ -72,7 +79,7 @@ export class InferenceJobs {
         maxTokens: infer.maxTokens,
         signal: controller.signal,
         ...(typeof infer.budgetTokens === 'number' ? { budgetTokens: infer.budgetTokens } : {}),
-        ...(infer.isStreamed === true ? { onText: (text: string) => pieces.add(text) } : {}),
+        ...(infer.isStreamed === true ? { onText: pieces.add.bind(pieces) } : {}),
       });
       inferred = isTimedOut
         ? {
@@ -133,18 +140,24 @@ export class InferenceJobs {
 
 /** Batches streamed text: the first piece is sent at once, and then at most one piece per interval. */
 class PieceBatcher {
-  private readonly send: (index: number, text: string) => boolean;
+  private readonly send: (index: number, delta: TextDelta) => boolean;
   private index = 0;
-  private pending: string | null = null;
+  private pending: TextDelta | null = null;
   private timer: NodeJS.Timeout | null = null;
 
   /** @param send returns false if the piece could not be sent. Its text is then kept for the next piece. */
-  constructor(send: (index: number, text: string) => boolean) {
+  constructor(send: (index: number, delta: TextDelta) => boolean) {
     this.send = send;
   }
 
-  add(text: string): void {
-    this.pending = (this.pending ?? '') + text;
+  add(text: string, { reasoning, logprobs }: TextDetails = {}): void {
+    const before = this.pending ?? { text: '' };
+    this.pending = {
+      ...before,
+      text: before.text + text,
+      ...(reasoning && { reasoning: (before.reasoning ?? '') + reasoning }),
+      ...(logprobs && { logprobs: [...(before.logprobs ?? []), ...logprobs] }),
+    };
     if (this.timer === null) this.flush();
   }
 

@@ -8,7 +8,7 @@
  * so the plain-text prompts and JSON answers of version 0.1.0 are still recognised.
  */
 import { randomFillSync } from 'node:crypto';
-import type { Output, Task } from '../inference/task.ts';
+import { isExtended, type Output, type Task, type TextDelta } from '../inference/task.ts';
 import {
   createKey,
   decryptContent,
@@ -23,9 +23,13 @@ const SALT_BYTES = 16;
 const SALT_AT = MAGIC.length + 1;
 const LENGTH_AT = SALT_AT + SALT_BYTES;
 const HEADER_AT = LENGTH_AT + 4;
-/** The type byte is the index in this list, and is stored with agents' checkpoints. */
-const TYPES = ['task', 'piece', 'answer', 'encrypted'] as const;
+/**
+ * The type byte is the index in this list, and is stored with agents' checkpoints. The second `task` marks an extended task.
+ * Version 0.2.0 does not know that byte, so it rejects the task with NOT_TEXT instead of ignoring the new fields.
+ */
+const TYPES = ['task', 'piece', 'answer', 'encrypted', 'task'] as const;
 export type PayloadType = (typeof TYPES)[number];
+export const NOT_TEXT = 'the prompt or a pod is not UTF-8 text';
 /** Additional authenticated data, which keeps agents' results apart from pod contents. */
 const RESULT_CONTEXT = 'agent result';
 
@@ -52,7 +56,9 @@ export function payloadType(bytes: Uint8Array): PayloadType | null {
 
 /** @param salt random by default. A caller passes its own when a retry must produce the same hash. */
 export function encodeTask(task: Task, salt?: Uint8Array): Buffer {
-  return encode('task', task, [], salt);
+  const bytes = encode('task', task, [], salt);
+  if (isExtended(task)) bytes[MAGIC.length] = TYPES.lastIndexOf('task');
+  return bytes;
 }
 
 /** Decodes a prompt. Plain text, and the answer of an agent's previous step, both become a `text` task. */
@@ -68,18 +74,29 @@ export function decodeText(bytes: Uint8Array): string {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch {
-    throw new MalformedPayload('the prompt or a pod is not UTF-8 text');
+    throw new MalformedPayload(NOT_TEXT);
   }
 }
 
-export function encodePiece(text: string): Buffer {
-  return encode('piece', { text });
+export function encodePiece(delta: TextDelta): Buffer {
+  return encode('piece', delta);
 }
 
-export function decodePiece(bytes: Uint8Array): string {
-  const { text } = decode('piece', bytes).header;
-  if (typeof text !== 'string') throw new MalformedPayload('a stream piece has no text');
-  return text;
+export function decodePiece(bytes: Uint8Array): TextDelta {
+  const { header } = decode('piece', bytes);
+  if (!isTextDelta(header)) throw new MalformedPayload('a stream piece has no text');
+  return header as unknown as TextDelta;
+}
+
+function isTextDelta({ text, reasoning = '', logprobs = [] }: Record<string, unknown>): boolean {
+  const isTokens = (list: unknown): list is Record<string, unknown>[] =>
+    Array.isArray(list) && list.every((one) => typeof one?.token === 'string');
+  return (
+    typeof text === 'string' &&
+    typeof reasoning === 'string' &&
+    isTokens(logprobs) &&
+    logprobs.every((one) => isTokens(one['top_logprobs']))
+  );
 }
 
 export function encodeAnswer({ model, output }: ModelAnswer): Buffer {
@@ -92,8 +109,8 @@ export function encodeAnswer({ model, output }: ModelAnswer): Buffer {
 export function decodeAnswer(bytes: Uint8Array): ModelAnswer {
   const { header, data } = decode('answer', bytes);
   const { model, count, ...output } = header;
-  if (output['kind'] === 'text' && typeof output['text'] === 'string')
-    return { model: String(model), output: output as Output };
+  if (output['kind'] === 'text' && isTextDelta(output))
+    return { model: String(model), output: output as unknown as Output };
   const width = typeof count === 'number' && count > 0 ? data.length / 4 / count : 0;
   if (output['kind'] !== 'embeddings' || !Number.isInteger(width) || (width === 0 && count !== 0))
     throw new MalformedPayload('an answer has neither text nor vectors');

@@ -26,7 +26,7 @@ import {
 import { PRIORITIES, type Priority } from '../../core/schema/priority.ts';
 import { MAX_STREAM_US, type RequestSpec } from '../../core/schema/request-spec.ts';
 import { decodePiece, encodeTask } from '../devices/payloads.ts';
-import type { Task } from '../inference/task.ts';
+import type { Task, TextDelta, TextDetails } from '../inference/task.ts';
 import type { Reply } from './agent-calls.ts';
 import { AgentOwner } from './agent-owner.ts';
 import { IdempotencyKeys, requestIdOfKey } from './idempotency-keys.ts';
@@ -54,7 +54,7 @@ export interface Client {
   /** Aborted when the client disconnects. The request is cancelled once no client waits for it (R5.3-6). */
   readonly signal?: AbortSignal;
   /** Receives the pieces of a streamed answer in order. The final answer may contain more text than the pieces did. */
-  readonly onPiece?: (text: string, piece: Piece) => void;
+  readonly onPiece?: (text: string, piece: Piece, details: TextDetails) => void;
 }
 
 interface RequestKey {
@@ -278,15 +278,15 @@ export class GatewayUser implements LocalUser {
       clearTimeout(open.timer);
       open.timer = this.timeOutAfter(id, MAX_STREAM_US / 1_000);
     }
-    let text: string;
+    let delta: TextDelta;
     try {
-      text = decodePiece(this.live.contents.get(piece.content) ?? new Uint8Array());
+      delta = decodePiece(this.live.contents.get(piece.content) ?? new Uint8Array());
     } catch {
       // The piece from the serving node is unusable. Cancel, because skipping it would leave a gap in the text.
       this.send(open, CANCEL, {});
       return this.end(id, UNKNOWN_OUTCOME, null, null);
     }
-    for (const { client } of open.waiters) client.onPiece?.(text, piece);
+    for (const { client } of open.waiters) client.onPiece?.(delta.text, piece, delta);
   }
 
   private end(id: string, code: ErrorCode, answer: Answer | null, refused: Refused | null): void {

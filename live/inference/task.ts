@@ -8,6 +8,37 @@ export interface Sampling {
   readonly seed?: number;
   /** Generation ends before the first of these strings. The string is not part of the output. */
   readonly stop?: readonly string[];
+  /** Asks for each generated token's log probability, and for this number of most likely tokens (0 to 20). */
+  readonly logprobs?: number;
+}
+
+/** A generated token in OpenAI's chat format. `logprob` is finite, and `bytes` is the token's UTF-8. */
+export interface TokenLogprob {
+  readonly token: string;
+  readonly logprob: number;
+  readonly bytes: readonly number[] | null;
+  readonly top_logprobs: readonly Omit<TokenLogprob, 'top_logprobs'>[];
+}
+
+/** Output that accompanies generated text. */
+export interface TextDetails {
+  readonly reasoning?: string;
+  readonly logprobs?: readonly TokenLogprob[];
+}
+
+/** The output since the previous piece of a stream. */
+export interface TextDelta extends TextDetails {
+  readonly text: string;
+}
+
+/** A part of a message in OpenAI's chat format. `url` must satisfy `isInlineImage`. */
+export type ContentPart =
+  | { readonly type: 'text'; readonly text: string }
+  | { readonly type: 'image_url'; readonly image_url: { readonly url: string; readonly detail?: string } };
+
+/** Returns true for a URL that contains its image. An upstream server would fetch any other URL. */
+export function isInlineImage(url: unknown): url is string {
+  return typeof url === 'string' && /^data:image\/[\w.+-]+;base64,/.test(url);
 }
 
 /** A function call in OpenAI's format. */
@@ -20,10 +51,30 @@ export interface ToolCall {
 export interface ChatMessage {
   readonly role: 'system' | 'user' | 'assistant' | 'tool';
   readonly content: string;
+  /** Present only if the message has an image. It then holds the text too, and `content` is empty. */
+  readonly parts?: readonly ContentPart[];
+  /** The reasoning of an earlier answer, which the client sent back. */
+  readonly reasoning?: string;
   readonly name?: string;
   readonly toolCalls?: readonly ToolCall[];
   readonly toolCallId?: string;
 }
+
+/** Sampling fields beyond those of version 0.2.0, as OpenAI, llama.cpp and vLLM name them. */
+export const EXTRA_SAMPLING_FIELDS = [
+  'logit_bias',
+  'top_k',
+  'min_p',
+  'typical_p',
+  'repeat_penalty',
+  'repetition_penalty',
+] as const;
+const EXTENDED_FIELDS = [
+  ...EXTRA_SAMPLING_FIELDS,
+  'reasoning_effort',
+  'verbosity',
+  'chat_template_kwargs',
+] as const;
 
 /** OpenAI request fields that only upstream servers implement. A local model rejects a task that has any of them. */
 export const UPSTREAM_FIELDS = [
@@ -33,6 +84,7 @@ export const UPSTREAM_FIELDS = [
   'response_format',
   'frequency_penalty',
   'presence_penalty',
+  ...EXTENDED_FIELDS,
 ] as const;
 export type UpstreamFields = Readonly<Partial<Record<(typeof UPSTREAM_FIELDS)[number], unknown>>>;
 
@@ -42,7 +94,13 @@ export type Task =
    * continues it if the model has no chat template. Decoding is greedy.
    */
   | { readonly kind: 'text'; readonly text: string }
-  | { readonly kind: 'embed'; readonly inputs: readonly string[]; readonly dimensions?: number }
+  | {
+      readonly kind: 'embed';
+      readonly inputs: readonly string[];
+      readonly dimensions?: number;
+      /** Cuts each input to the model's limit instead of rejecting it. */
+      readonly truncate?: true;
+    }
   | {
       readonly kind: 'chat';
       readonly messages: readonly ChatMessage[];
@@ -56,17 +114,28 @@ export type Task =
       readonly upstream: UpstreamFields;
     };
 
+/** Returns true if the task has a field that a node of version 0.2.0 would ignore. */
+export function isExtended(task: Task): boolean {
+  if (task.kind === 'text') return false;
+  if (task.kind === 'embed') return task.truncate === true;
+  return (
+    task.sampling.logprobs !== undefined ||
+    EXTENDED_FIELDS.some((name) => task.upstream[name] !== undefined) ||
+    (task.kind === 'chat' && task.messages.some(({ parts, reasoning }) => (parts ?? reasoning) !== undefined))
+  );
+}
+
 /** Why generation ended. `cancelled` means that the job's signal was aborted. */
 export type FinishReason = 'stop' | 'length' | 'tool_calls' | 'content_filter' | 'cancelled';
 
 export type Output =
   | { readonly kind: 'embeddings'; readonly vectors: readonly Float32Array[] }
-  | {
+  | (TextDetails & {
       readonly kind: 'text';
       readonly text: string;
       readonly finishReason: FinishReason;
       readonly toolCalls?: readonly ToolCall[];
-    };
+    });
 
 export interface InferenceJob {
   readonly model: string;
@@ -77,8 +146,8 @@ export interface InferenceJob {
   readonly budgetTokens?: number;
   /** Aborting ends the job within a second. The job still resolves, with the output and the token counts so far. */
   readonly signal?: AbortSignal;
-  /** Receives generated text as it is produced. The calls add up to the output's `text`, and never split a character. */
-  readonly onText?: (text: string) => void;
+  /** Receives generated text as it is produced. The calls add up to the output's text and details, and never split a character. */
+  readonly onText?: (text: string, details?: TextDetails) => void;
 }
 
 export interface InferenceResult {

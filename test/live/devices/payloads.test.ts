@@ -12,7 +12,7 @@ describe('prompts, pieces and answers as bytes', () => {
   it('gives equal texts different hashes, unless the caller fixes the salt', () => {
     for (const encode of [
       () => payloads.encodeTask(TASK),
-      () => payloads.encodePiece('yes'),
+      () => payloads.encodePiece({ text: 'yes' }),
       () => payloads.encodeAnswer(ANSWER),
     ])
       expect(hashBytes(encode())).not.to.equal(hashBytes(encode()));
@@ -23,7 +23,7 @@ describe('prompts, pieces and answers as bytes', () => {
   it('decodes any text and any vectors as they were encoded', () => {
     const vectors = fc.array(fc.float32Array({ minLength: 3, maxLength: 3, noNaN: true }));
     const property = fc.property(fc.string({ unit: 'binary' }), vectors, (text, floats) => {
-      expect(payloads.decodePiece(payloads.encodePiece(text))).to.equal(text);
+      expect(payloads.decodePiece(payloads.encodePiece({ text })).text).to.equal(text);
       const answer = { model: text, output: { kind: 'embeddings', vectors: floats } } as const;
       expect(payloads.decodeAnswer(payloads.encodeAnswer(answer))).to.deep.equal(answer);
     });
