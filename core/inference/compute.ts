@@ -47,7 +47,12 @@ import {
   STOP_AND_DISCARD,
   type StepTerms,
 } from './jobs.ts';
-import { FAILURE_INVALID, FAILURE_OVER_BUDGET, FAILURE_TIMED_OUT } from '../schema/infer-failures.ts';
+import {
+  FAILURE_BUSY,
+  FAILURE_INVALID,
+  FAILURE_OVER_BUDGET,
+  FAILURE_TIMED_OUT,
+} from '../schema/infer-failures.ts';
 import { onConsentAlarm, watchConsent } from './consent-watch.ts';
 import { runIdOf } from './job-pieces.ts';
 import { findUpstreamFault, regionOfModel } from './upstreams.ts';
@@ -221,7 +226,8 @@ export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, 
   }
   if (inferred.answer === null) {
     const { code, detail } = reasonOfFailure(inferred);
-    sendRefusal(node, out, job, code, 0, detail);
+    const afterUs = code === OVERLOADED ? Math.max(MIN_JOB_RETRY_US, roomAfterUs(node, compute)) : 0;
+    sendRefusal(node, out, job, code, afterUs, detail);
   } else {
     const beforeUs = compute.serviceUs;
     const tookUs = now.monoUs - job.startedUs;
@@ -257,7 +263,8 @@ function reasonOfFailure({ failure, error }: Inferred): JobFault {
   if (failure === FAILURE_INVALID) return { code: INVALID_REQUEST, detail: error };
   if (failure === FAILURE_OVER_BUDGET) return { code: INVALID_REQUEST, detail: because('over-budget') };
   if (failure === FAILURE_TIMED_OUT) return { code: DEADLINE_EXCEEDED, detail: because('model-timed-out') };
-  return { code: NO_CAPABLE_NODE, detail: because('accelerator-error', error) };
+  const code = failure === FAILURE_BUSY ? OVERLOADED : NO_CAPABLE_NODE;
+  return { code, detail: because('accelerator-error', error) };
 }
 
 export function onComputeAlarm(node: Node, compute: Compute, now: Now, out: Outbox): void {
