@@ -17,6 +17,10 @@ export function addFederationCommands(program: CliCommand): void {
     )
     .option('--threads <n>', 'CPU threads for models on each compute node (default: 1)', positiveNumber)
     .option(
+      '--single-user',
+      'cache the prompts of anonymous requests; use it only if one person sends them all',
+    )
+    .option(
       '--model <name=source...>',
       "replace a scenario's model with a folder, an .onnx file or hf:OWNER/NAME",
     )

@@ -32,6 +32,7 @@ export interface RunLiveOptions {
   readonly yes?: boolean;
   /** CPU threads for models, per compute node. */
   readonly threads?: number;
+  readonly singleUser?: boolean;
   /** Restart a node when its process exits. */
   readonly restart?: boolean;
   /** Disk space for each node's journals, in MB. 0 disables journals. */
@@ -86,6 +87,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
       provider: provider as Provider,
       ...models,
       ...(options.threads !== undefined && { cpuThreads: options.threads }),
+      isSingleUser: options.singleUser === true,
       signal,
       ...(options.journals === undefined
         ? {}

@@ -7,7 +7,6 @@ import {
   InvalidRequest,
   type Backend,
   type InferenceResult,
-  type Task,
   type TextDelta,
   type TextDetails,
 } from '../inference/task.ts';
@@ -23,6 +22,7 @@ import {
   encryptPayload,
   MalformedPayload,
   payloadType,
+  type SentTask,
 } from './payloads.ts';
 import type { Agreement } from './encryption.ts';
 import { because, type Reason } from '../../core/wording/reason.ts';
@@ -73,9 +73,11 @@ export class InferenceJobs {
     });
     let inferred: Inferred;
     try {
+      const { cachePartition, ...task } = this.readTask(infer);
       const result = await backend.run({
         model,
-        task: this.readTask(infer),
+        task,
+        ...(typeof cachePartition === 'string' && { cachePartition }),
         maxTokens: infer.maxTokens,
         signal: controller.signal,
         ...(typeof infer.budgetTokens === 'number' ? { budgetTokens: infer.budgetTokens } : {}),
@@ -100,8 +102,8 @@ export class InferenceJobs {
     this.running.get(job)?.abort();
   }
 
-  /** Prepends the data of each pod to the prompt, on separate lines. */
-  private readTask({ prompt, contexts }: Infer): Task {
+  /** Prepends the data of each pod to the prompt, on separate lines. A task with pods loses its cache partition (R6.1-7). */
+  private readTask({ prompt, contexts }: Infer): SentTask {
     const task = decodeTask(decryptPayload(this.read(prompt), this.agreement));
     if (contexts.length === 0) return task;
     const pods = contexts.map((context) => this.read(context));

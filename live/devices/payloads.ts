@@ -33,6 +33,9 @@ export const NOT_TEXT = 'the prompt or a pod is not UTF-8 text';
 /** Additional authenticated data, which keeps agents' results apart from pod contents. */
 const RESULT_CONTEXT = 'agent result';
 
+/** A task as a gateway sends it. Version 0.2.0 ignores the partition. */
+export type SentTask = Task & { readonly cachePartition?: string };
+
 export interface ModelAnswer {
   readonly model: string;
   readonly output: Output;
@@ -55,14 +58,14 @@ export function payloadType(bytes: Uint8Array): PayloadType | null {
 }
 
 /** @param salt random by default. A caller passes its own when a retry must produce the same hash. */
-export function encodeTask(task: Task, salt?: Uint8Array): Buffer {
+export function encodeTask(task: SentTask, salt?: Uint8Array): Buffer {
   const bytes = encode('task', task, [], salt);
   if (isExtended(task)) bytes[MAGIC.length] = TYPES.lastIndexOf('task');
   return bytes;
 }
 
 /** Decodes a prompt. Plain text, and the answer of an agent's previous step, both become a `text` task. */
-export function decodeTask(bytes: Uint8Array): Task {
+export function decodeTask(bytes: Uint8Array): SentTask {
   const type = payloadType(bytes);
   if (type === null) return { kind: 'text', text: decodeText(bytes) };
   if (type === 'task') return decode('task', bytes).header as unknown as Task;

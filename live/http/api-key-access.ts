@@ -111,7 +111,7 @@ export class KeyRequests {
         `this API key is limited to ${grant.regions.join(', ')}, which excludes ${forbidden}`,
       );
     this.countRequest(id, grant.requestsPerMinute);
-    const question = { ...asked, minTrust: Math.max(asked.minTrust, grant.minTrust) };
+    const question = { ...asked, apiKeyId: id, minTrust: Math.max(asked.minTrust, grant.minTrust) };
     const scoped = idempotencyKey === null ? null : `${id}\n${idempotencyKey}`;
     const outcome = await this.user.askFor(grant.owner, question, scoped, client);
     if (outcome.answer !== null) this.countTokens(id, grant, outcome.answer);

@@ -29,6 +29,7 @@ import { decodePiece, encodeTask } from '../devices/payloads.ts';
 import type { Task, TextDelta, TextDetails } from '../inference/task.ts';
 import type { Reply } from './agent-calls.ts';
 import { AgentOwner } from './agent-owner.ts';
+import { partitionOf } from './cache-partitions.ts';
 import { IdempotencyKeys, requestIdOfKey } from './idempotency-keys.ts';
 import type { Identity } from '../base/identity.ts';
 import type { LiveNode, LocalUser } from '../node/live-node.ts';
@@ -45,6 +46,9 @@ export interface InferenceRequest {
   readonly deadlineMs: number;
   /** Expiry by the client's clock, which stays the same across retries (R2-7). Defaults to the deadline. */
   readonly untilMs?: number;
+  /** The API key and the client's own scope, such as its `user` field, subdivide an account's prompt cache. */
+  readonly apiKeyId?: string;
+  readonly cacheScope?: string;
 }
 
 /** An HTTP request that waits for an answer. */
@@ -247,7 +251,9 @@ export class GatewayUser implements LocalUser {
   /** Hands the request to the core. Returns why the gateway cannot take it, or null. */
   private submit(open: PendingRequest, leftMs: number, salt?: Uint8Array): string | null {
     const { question } = open;
-    const prompt = this.live.contents.put(encodeTask(question.task, salt));
+    const cachePartition = this.findPartition(open);
+    const task = { ...question.task, ...(cachePartition !== null && { cachePartition }) };
+    const prompt = this.live.contents.put(encodeTask(task, salt));
     if (prompt === null) return "the gateway's content buffer is full; retry later";
     const spec: RequestSpec = {
       model: question.model,
@@ -263,6 +269,14 @@ export class GatewayUser implements LocalUser {
     };
     const reason = this.send(open, ASK, spec);
     return reason === null ? null : `the gateway cannot take the request: ${reason}`;
+  }
+
+  /** Plain text has no partition, because its retry through another gateway must have the same hash (R2-7). */
+  private findPartition({ person, question: { task, apiKeyId, cacheScope } }: PendingRequest): string | null {
+    if (task.kind !== 'chat' && task.kind !== 'complete') return null;
+    const isAnonymous = person === this.peer && apiKeyId === undefined;
+    if (isAnonymous && this.live.config.launch?.isSingleUser !== true) return null;
+    return partitionOf(this.live.ids.idOf(person), apiKeyId, cacheScope);
   }
 
   private send({ person, boot, n, attempt }: PendingRequest, kind: number, body: unknown): string | null {

@@ -134,6 +134,8 @@ export type Output =
       readonly kind: 'text';
       readonly text: string;
       readonly finishReason: FinishReason;
+      /** The number of prompt tokens that came from the prompt cache. */
+      readonly cachedTokens?: number;
       readonly toolCalls?: readonly ToolCall[];
     });
 
@@ -144,6 +146,8 @@ export interface InferenceJob {
   readonly maxTokens: number;
   /** The most tokens of prompt and output together, for an agent's step. A prompt that does not fit fails with `over_budget`. */
   readonly budgetTokens?: number;
+  /** Jobs may share a prompt cache only if this opaque name is equal. Without it, a job uses no cache (R6.1-7). */
+  readonly cachePartition?: string;
   /** Aborting ends the job within a second. The job still resolves, with the output and the token counts so far. */
   readonly signal?: AbortSignal;
   /** Receives generated text as it is produced. The calls add up to the output's text and details, and never split a character. */

@@ -28,6 +28,8 @@ export interface Launch {
   readonly userUrls: Readonly<Record<string, string>>;
   /** The number of segments of a journal. */
   readonly journalParts: number;
+  /** True if all anonymous requests come from one person, so that they may share a prompt cache (R6.1-7). */
+  readonly isSingleUser?: boolean;
 }
 
 export interface LiveConfig {

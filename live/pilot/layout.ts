@@ -117,7 +117,12 @@ export async function layOut(scenario: ResolvedScenario, options: LayoutOptions)
   const userUrls = Object.fromEntries(
     nodes.map(({ key }, i) => [key.id, `http://${HOST}:${ports[i]!.userPort}`]),
   );
-  const launch = { roster, userUrls, journalParts: journals.parts };
+  const launch = {
+    roster,
+    userUrls,
+    journalParts: journals.parts,
+    isSingleUser: options.isSingleUser === true,
+  };
   return nodes.map((node, i): PreparedNode => {
     const { spec, folder, key, stored, draft } = node;
     const text = settingsTextOf(spec, ports[i]!, files, upstreams.get(spec.name)!, options);

@@ -18,6 +18,8 @@ export interface MachineOptions {
   readonly journals?: JournalLimits;
   /** Threads that each compute node gives to a model on the CPU. Default 1. */
   readonly cpuThreads?: number;
+  /** Declares that all anonymous requests come from one person, so that they share a prompt cache. Default false. */
+  readonly isSingleUser?: boolean;
 }
 
 const HEADER = '# `watershed live` replaces this file at every start. Edit the scenario instead.\n';
