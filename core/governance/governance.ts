@@ -263,7 +263,8 @@ function restore(
   if (state === undefined) return;
   const { archive } = state;
   if (document?.decision && sort === 'decision') {
-    if (document.decision.entry.height !== archive.chain.height + 1) return;
+    // Failed writes can leave a gap, or an entry of a discarded fork.
+    if (document.decision.entry.before !== archive.chain.head) return;
     archive.decisions.push(document.decision);
     archive.chain = extendChain(step.node.pure, archive.chain, document.decision);
   } else if (document !== null && !document.charter) {
@@ -283,7 +284,8 @@ function resume(step: GovernanceStep): void {
     state.inForce = findActiveEffects(chain, now.wallUs);
     if (state.closing === null) continue;
     // A different epoch means that the disk was restored from a backup, so later votes may be forgotten.
-    const isOld = state.epoch !== node.epoch;
+    // After a gap in the log, the validator returns to heights whose votes it has overwritten.
+    const isOld = state.epoch !== node.epoch || state.closing.height > chain.height + 1;
     // Store the reset state, so that the next boot also runs recovery.
     if (isOld) state.storing = WRITE_FAILED;
     state.closing = isOld

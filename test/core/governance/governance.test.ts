@@ -216,6 +216,38 @@ describe('governance of a cluster', () => {
     }
   });
 
+  /** Decides two proposals and stops all nodes. */
+  function stopAfterTwoDecisions(values: number[]) {
+    const assembly = new Assembly(3).found();
+    for (const value of values) {
+      const proposal = assembly.propose(1, 'policy', [change('parameter', { name: 'retries', value })]);
+      for (const by of [1, 2]) assembly.vote(by, proposal, true);
+      assembly.advance(80);
+    }
+    for (const name of ['n1', 'n2', 'n3']) assembly.rig.crash(name);
+    return { assembly, disk: assembly.rig.station('n1').disk };
+  }
+
+  it('a validator with a gap in its stored log waits for its peers before it votes again', () => {
+    const { assembly, disk } = stopAfterTwoDecisions([4, 5]);
+    expect(disk.delete('governance/cluster/decision/000001')).to.equal(true);
+    assembly.rig.boot('n1');
+    assembly.rig.pump();
+    expect(assembly.stateOf('n1').closing!.isWhole).to.equal(false);
+    for (const name of ['n2', 'n3']) assembly.rig.boot(name);
+    assembly.advance(80);
+    expect(assembly.heights()).to.deep.equal([2, 2, 2]);
+  });
+
+  it('a restarted node ignores a stored decision from another branch', () => {
+    const { assembly, disk } = stopAfterTwoDecisions([4, 5]);
+    const key = 'governance/cluster/decision/000002';
+    disk.set(key, stopAfterTwoDecisions([3, 5]).disk.get(key)!);
+    assembly.rig.boot('n1');
+    assembly.rig.pump();
+    expect(assembly.stateOf('n1').archive.chain.height).to.equal(1);
+  });
+
   it('R8.2-1: a backdated proposal stays open for the full voting period', () => {
     const assembly = new Assembly(3).found();
     const changes = [change('parameter', { name: 'retries', value: 5 })];
