@@ -47,9 +47,15 @@ import { check } from '../../kernel/check.ts';
 
 /** Retry delay after every host has rejected the request. */
 const ROUND_US = 500_000;
+/** The delay grows by this much per attempt, up to a limit, so that a lasting refusal does not flood the hosts. */
+const BACKOFF_US = 100_000;
+const MAX_ROUND_US = 2_000_000;
 
 /** The host's deadline is this much earlier than the client's, so that its reply arrives in time. */
 const REPLY_MARGIN_US = 300_000;
+
+/** A change to one of these may let a host serve a waiting request. */
+const HOST_STATUS = ['boot', 'region', 'trust', 'agreement', 'isLeaving', 'isQuarantined'] as const;
 
 const NO_ANSWER = because('pod-request-timed-out');
 
@@ -174,7 +180,8 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
     );
     request.tried = [];
     request.asked = NOBODY;
-    client.pending.deadlines.set(request.key, Math.min(request.dueUs, now.monoUs + ROUND_US));
+    const delayUs = Math.min(MAX_ROUND_US, Math.max(ROUND_US, request.tries * BACKOFF_US));
+    client.pending.deadlines.set(request.key, Math.min(request.dueUs, now.monoUs + delayUs));
     return;
   }
   check?.('owners-advised', !request.tried.includes(next.peer), 'a host is asked twice in one round');
@@ -354,13 +361,14 @@ export function onPodClientKeys(
 }
 
 export function onPodClientLeased(node: Node, client: PodClient, now: Now, envelope: Envelope): boolean {
+  const before = { ...client.peerHosts.get(envelope.from) };
   const peerHost = updatePeerHost(node, client.peerHosts, now, envelope);
   if (peerHost === null) return false;
   const leased = envelope.body as Leased;
   peerHost.boot = leased.boot;
   // The host may still hold deleted pods. A host without a known region gets no requests.
   if (isUnawareOfRemoval(node, envelope.from, leased)) peerHost.region = '';
-  wakeWaiting(client, now);
+  if (HOST_STATUS.some((field) => peerHost[field] !== before[field])) wakeWaiting(client, now);
   return true;
 }
 

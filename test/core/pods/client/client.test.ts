@@ -18,4 +18,16 @@ describe('a gateway handling a pod read', () => {
     const codes = asked.map((n) => (ann.answerTo(n)?.body as kinds.Refused).code);
     expect(new Set(codes)).to.deep.equal(new Set([DEADLINE_EXCEEDED]));
   });
+
+  it('retries less often while every host refuses', () => {
+    const rig = new Rig(podCluster(['eu/fr', 'eu/fr'])).start();
+    const ann = new PodOwner(rig);
+    ann.send(kinds.POD_READ, ann.reading(ann.peer, null), 60 * SECOND_US);
+    const attempts = () => rig.sent.filter(({ kind }) => kind === kinds.POD_READ).length;
+    rig.pump();
+    rig.advance(20 * SECOND_US);
+    const before = attempts();
+    rig.advance(20 * SECOND_US);
+    expect(attempts() - before).to.equal(2 * 10);
+  });
 });
