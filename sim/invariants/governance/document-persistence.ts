@@ -36,6 +36,8 @@ interface StoredDocuments {
   readonly open: Named;
   /** The open proposals that were not on disk yet. */
   readonly unstored: readonly string[];
+  /** Without its charter, a restarted node can restore nothing of a log. */
+  readonly isCharterStored: boolean;
 }
 
 /** A document that a node received while its log had the given head. */
@@ -122,6 +124,7 @@ export class DocumentPersistenceCheck extends InternalCheck {
       head: chain.head,
       open: new Map(open),
       unstored,
+      isCharterStored: platter.records.has(`governance/${scope.key}/charter`),
     });
     if (before?.losses !== diskLosses) return;
     const isOfHead = before.head === chain.head;
@@ -129,7 +132,7 @@ export class DocumentPersistenceCheck extends InternalCheck {
     else if (chain.names.includes(before.head)) this.lookForStale(world, machine, held);
     else return;
     const isSame = before.boot === bootCount;
-    if (!isSame && mayLoseData(world, machine.spec.name)) return;
+    if (!isSame && (!before.isCharterStored || mayLoseData(world, machine.spec.name))) return;
     const there = new Sorted(open);
     for (const [name, document] of before.open) {
       if (open.has(name) || !(isOfHead || outlastsEntries(held, name, document))) continue;

@@ -128,7 +128,7 @@ export class LevelAssignmentCheck extends InternalCheck {
           world,
           `${machine.spec.name} assigns ${world.machines[peer].spec.name} level ${level}, but it has earned ${due}`,
         );
-      else if (due === attestedIn(world, index, peer) || !toldUs.has(peer)) toldUs.set(peer, monoUs);
+      else if (due === attestedIn(world, index, peer, wallUs) || !toldUs.has(peer)) toldUs.set(peer, monoUs);
       else if (monoUs - toldUs.get(peer)! > (machine.node.config.parameters.levelUs * 3) / 4) {
         toldUs.set(peer, monoUs);
         this.owed.add(world, machine, LEVEL, peer, 'does not renew the trust level of');
@@ -152,16 +152,24 @@ function isVouchedFor({ speakers }: Book, peer: number): boolean {
   return false;
 }
 
-/** Returns a listed node's attested level, if the attestation came with its manifest. */
-function attestedIn({ machines }: World, { directory }: Index, peer: number): number {
-  return directory.validAt(directory.slotOf(peer)) === 0 ? 1 : machines[peer].spec.attestedTrust;
+/** Returns a listed node's attested level, if an unexpired attestation came with its manifest. */
+function attestedIn({ machines }: World, { directory }: Index, peer: number, wallUs: number): number {
+  const slot = directory.slotOf(peer);
+  const isAttested = directory
+    .at(slot)
+    .attestations.some((one, i) => ((directory.validAt(slot) >> i) & 1) === 1 && isInForce(one, wallUs));
+  return isAttested ? machines[peer].spec.attestedTrust : 1;
+}
+
+function isInForce(period: { fromWallUs: number; untilWallUs: number }, wallUs: number): boolean {
+  return wallUs >= period.fromWallUs && wallUs < period.untilWallUs;
 }
 
 /** Returns the lower of a node's claimed level and the index node's last result, or 0 if it is not listed (R4-4). */
 function worthOf(world: World, index: Index, peer: number, wallUs: number): number {
   const slot = index.directory.slotOf(peer);
   if (slot < 0) return 0;
-  const attested = attestedIn(world, index, peer);
+  const attested = attestedIn(world, index, peer, wallUs);
   const earned = index.book?.earned.get(peer) ?? { level: attested, untilWallUs: Infinity };
   const level = wallUs < earned.untilWallUs ? earned.level : Math.min(attested, earned.level);
   return Math.max(1, Math.min(index.directory.at(slot).manifest.claimedTrust, level));
@@ -173,18 +181,17 @@ function levelOf(world: World, machine: Machine, peer: number, wallUs: number): 
   const { book, evidence } = node.index!;
   const { speakers, conduct } = book!;
   const rules = node.config.parameters;
-  const holds = ({ fromWallUs, untilWallUs }: { fromWallUs: number; untilWallUs: number }): boolean =>
-    wallUs >= fromWallUs && wallUs < untilWallUs;
   const inForceBy = (voucher: number) =>
-    speakers.get(voucher)?.vouches.filter((one) => one.level > 0 && holds(one)) ?? [];
+    speakers.get(voucher)?.vouches.filter((one) => one.level > 0 && isInForce(one, wallUs)) ?? [];
   const isGuilty = (one: number): boolean => evidence.has(one) || inForceBy(one).length > rules.maxVouches;
   if (isGuilty(peer)) return 1;
   let backers = 0;
   const organisations: string[] = [];
-  for (const [voucher, { vouches }] of speakers) {
+  for (const [voucher, { vouches, attestations }] of speakers) {
     const vouch = vouches.find(({ subject }) => subject === peer);
     const { attestedTrust, runBy = '' } = world.machines[voucher].spec;
-    if (vouch === undefined || !holds(vouch) || voucher === peer) continue;
+    if (vouch === undefined || !isInForce(vouch, wallUs) || voucher === peer) continue;
+    if (!attestations.some((one) => isInForce(one, wallUs))) continue;
     if (Math.min(attestedTrust, ceilingKnownTo(world, machine, voucher)) < COMMUNITY || isGuilty(voucher))
       continue;
     if (vouch.level >= PEER) backers++;
@@ -193,7 +200,7 @@ function levelOf(world: World, machine: Machine, peer: number, wallUs: number): 
   const { observedUs = 0, awayUs = 0 } = conduct.get(peer) ?? {};
   const uptimePpm = observedUs === 0 ? 0 : Math.floor(((observedUs - awayUs) / observedUs) * MILLION);
   const hasDone = (forUs: number, ppm: number): boolean => observedUs >= forUs && uptimePpm >= ppm;
-  let level = attestedIn(world, node.index!, peer);
+  let level = attestedIn(world, node.index!, peer, wallUs);
   if (level < PEER && backers > 0 && hasDone(rules.risePeerUs, rules.peerUptimePpm)) level = PEER;
   const isBacked =
     organisations.length >= rules.communityVouches &&

@@ -138,9 +138,10 @@ export class LevelEvidenceCheck extends InternalCheck {
     if (!vouches.some(({ signature }) => this.signed.has(signature))) return;
     const wallUs = WALL_EPOCH_US + world.nowUs + clock.wallOffsetUs;
     for (const { subject, version, signature, fromWallUs } of vouches) {
-      if (fromWallUs > wallUs || fromWallUs <= wallUs - 2 * SAID_US || this.signed.has(signature)) continue;
+      if (fromWallUs > wallUs || this.signed.has(signature)) continue;
       if (!this.heldUs.has(signature)) this.heldUs.set(signature, world.nowUs);
-      if (world.nowUs - this.heldUs.get(signature)! < SAID_US) continue;
+      const waitedUs = world.nowUs - this.heldUs.get(signature)!;
+      if (waitedUs < SAID_US || waitedUs >= 2 * SAID_US) continue;
       const isOld = vouches.some(
         (other) => other.subject === subject && other.version > version && other.fromWallUs <= wallUs,
       );
