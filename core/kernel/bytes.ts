@@ -153,9 +153,9 @@ export class ByteReader {
     return this.bytes[this.position++];
   }
 
-  /** Consumes the next byte if it is in [first, first + count). Returns its 1-based offset in that range, or 0. */
-  skipFrom(first: number, count: number): number {
-    const place = this.bytes[this.position] - first + 1;
+  /** Consumes the next byte if it is one of `count` values from `first` on. Returns its 1-based place among them, or 0. */
+  skipFrom(first: number, count: number, step: 1 | -1): number {
+    const place = (this.bytes[this.position] - first) * step + 1;
     if (!(place >= 1 && place <= count)) return 0;
     this.position++;
     return place;

@@ -98,7 +98,7 @@ export class DocumentEncoder {
         const fields = value as Record<string, unknown>;
         if (shape.added > 0) {
           const bits = bitsOfAdded(shape, fields);
-          if (bits > 0) writer.byte(shape.widerMark + bits - 1);
+          if (bits > 0) writer.byte(shape.widerMark + (bits - 1) * markStep(shape.widerMark));
         }
         const count = countWritten(shape, fields);
         for (let i = 0; i < count; i++) this.value(shape.shapes[i], fields[shape.names[i]]);
@@ -111,6 +111,11 @@ export class DocumentEncoder {
         throw new TypeError(`a ${shape.tag} shape is for node state only and cannot be encoded`);
     }
   }
+}
+
+/** Marker bytes count up from the first one, or down if that is the highest byte. */
+function markStep(widerMark: number): 1 | -1 {
+  return widerMark === 255 ? -1 : 1;
 }
 
 function bitsOfAdded(
@@ -244,7 +249,10 @@ export class Decoder {
       }
       case 'record': {
         const fields: Record<string, unknown> = {};
-        const bits = shape.added > 0 ? reader.skipFrom(shape.widerMark, 2 ** shape.added - 1) : 0;
+        const bits =
+          shape.added > 0
+            ? reader.skipFrom(shape.widerMark, 2 ** shape.added - 1, markStep(shape.widerMark))
+            : 0;
         const count = shape.names.length - shape.added;
         let endsInNothing = false;
         for (let i = 0; i < count && reader.refusal === null; i++) {

@@ -27,7 +27,7 @@ export type Shape<T = unknown> =
       readonly tag: 'record';
       readonly names: readonly string[];
       readonly shapes: readonly Shape[];
-      /** The number of trailing `addedField` fields, and the lowest marker byte that signals their presence. */
+      /** The number of trailing `addedField` fields, and the marker byte that signals the presence of the first alone. */
       readonly added: number;
       readonly widerMark: number;
       readonly of?: T;
@@ -131,7 +131,7 @@ export function trailingField<T>(item: Shape<T>): Shape<T | null> {
 /**
  * An optional field appended to a record type that has already been stored or signed. While it is null, the record's
  * bytes are unchanged. Such fields must come last. A record may have up to seven of them if its first field
- * is optional, or one if its first field is a short string or list.
+ * is optional, or two if its first field is a short string or list.
  */
 export function addedField<T>(item: Shape<T>): Shape<T | null> {
   return createShape('optional', { item: item as Shape, isAdded: true });
@@ -160,7 +160,7 @@ function markBefore(first: Shape): number {
     case 'text':
     case 'coded':
     case 'list':
-      // The encoding of a string or list starts with byte 255 only if its length exceeds 254.
+      // The encoding of a string or list starts with a byte from 253 to 255 only if its length exceeds 252.
       return 255;
     default:
       return 2;

@@ -294,7 +294,7 @@ export function estimateRetryUs({ retryAfterUs, candidates }: Search): number {
 
 /** Returns the request with its remaining time, for the next hop. */
 function forwarded(search: Search, now: Now): RequestSpec {
-  return { ...search.want, timeLeftUs: search.deadlineUs - now.monoUs };
+  return { ...search.want, conversation: null, timeLeftUs: search.deadlineUs - now.monoUs };
 }
 
 /** Copies field by field, which is faster than a spread. */

@@ -66,10 +66,18 @@ const terms = {
  * ANOTHER `attempt` is a new call that reuses the key, and is refused with INVALID_REQUEST under that attempt. So a client
  * must give each call that repeats a key a new `attempt`.
  */
-const specWithStream = record({ ...terms, isStreamed: addedField(flag) });
+const specWithStream = record({
+  ...terms,
+  isStreamed: addedField(flag),
+  /**
+   * An opaque hash that the turns of one caller's conversation share (R6.1-7). Gateways and bridges prefer the peer that
+   * served the last turn. It grants no access to a prompt cache, and compute nodes do not receive it.
+   */
+  conversation: addedField(integer),
+});
 /** An inference request: a model, a prompt, and the constraints on the node that may serve it. */
 export const requestSpecShape: Shape<RequestSpec> = specWithStream;
-export type RequestSpec = WithOptional<Of<typeof specWithStream>, 'isStreamed'>;
+export type RequestSpec = WithOptional<Of<typeof specWithStream>, 'isStreamed' | 'conversation'>;
 
 /** The request as sent to a compute node. It adds the priority, which gateways set and users cannot. */
 export const runShape = record({
