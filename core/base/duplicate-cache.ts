@@ -40,7 +40,7 @@ interface RequestId {
   readonly n: number;
 }
 
-/** Caches an outcome for `rememberUs`, evicting the oldest if full. A later outcome never replaces the first one. */
+/** Caches an outcome for `rememberUs` + `extraUs`, evicting the oldest if full. A later outcome never replaces the first one. */
 export function cacheOutcome(
   cache: DuplicateCache,
   now: Now,
@@ -49,10 +49,11 @@ export function cacheOutcome(
   asker: Peer,
   { answer, refused, agent }: Outcome,
   streamAttempt: number | null = null,
+  extraUs = 0,
 ): void {
   removeExpired(cache, now);
   if (maxRemembered === 0) return;
-  const dueUs = now.monoUs + rememberUs;
+  const dueUs = now.monoUs + rememberUs + extraUs;
   const known = cache.get(origin, originBoot, n);
   if (known === undefined) {
     if (cache.size >= maxRemembered) cache.delete(cache.first()!);

@@ -33,7 +33,7 @@ import {
   TRUST_TOO_LOW,
   type ErrorCode,
 } from '../schema/outcomes.ts';
-import { isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts';
+import { deadlineLimitUs, isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
 import { isStep } from '../schema/agent-plan.ts';
 import {
@@ -161,7 +161,7 @@ function accept(
     attempt: envelope.attempt,
     want,
     acceptedUs: now.monoUs,
-    deadlineUs: now.monoUs + want.timeLeftUs,
+    deadlineUs: now.monoUs + Math.min(want.timeLeftUs, deadlineLimitUs(want, node.config.parameters)),
     isStarted: false,
     version: '',
     startedUs: 0,
@@ -262,7 +262,7 @@ export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, 
 function reasonOfFailure({ failure, error }: Inferred): JobFault {
   if (failure === FAILURE_INVALID) return { code: INVALID_REQUEST, detail: error };
   if (failure === FAILURE_OVER_BUDGET) return { code: INVALID_REQUEST, detail: because('over-budget') };
-  if (failure === FAILURE_TIMED_OUT) return { code: DEADLINE_EXCEEDED, detail: because('model-timed-out') };
+  if (failure === FAILURE_TIMED_OUT) return { code: DEADLINE_EXCEEDED, detail: error };
   const code = failure === FAILURE_BUSY ? OVERLOADED : NO_CAPABLE_NODE;
   return { code, detail: because('accelerator-error', error) };
 }

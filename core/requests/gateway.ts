@@ -37,7 +37,7 @@ import {
   cacheOutcome,
   type CachedOutcome,
 } from '../base/duplicate-cache.ts';
-import type { RequestSpec } from '../schema/request-spec.ts';
+import { deadlineLimitUs, extraRememberUs, type RequestSpec } from '../schema/request-spec.ts';
 import { findShedRefusal, overloadCacheShape, recordOverload } from './shedding.ts';
 import { isPastDeadline } from './stages.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
@@ -149,7 +149,7 @@ export function onUserCancel(node: Node, gateway: Gateway, now: Now, out: Outbox
   const isOpen = searcher.searches.holds(envelope.origin, envelope.originBoot, envelope.n);
   if (isOpen || findCachedOutcome(remembered, now, envelope) !== undefined) return;
   // Cache the outcome in case the CANCEL overtook its ASK. Send no reply: the request may already have been answered.
-  keep(node, gateway, now, envelope, cancelled([]));
+  keep(node, gateway, now, envelope, null, cancelled([]));
 }
 
 /** Completes a search, unless `outcome` is null. A feature may hold the answer back. */
@@ -193,7 +193,7 @@ function heldTooLong({ struck }: Search): Outcome {
 function finish(node: Node, gateway: Gateway, now: Now, out: Outbox, search: Search, outcome: Outcome): void {
   if (outcome.refused?.code === OVERLOADED) gateway.full = recordOverload(gateway.full, now, search);
   closeSearch(node, gateway.searcher, search, out, outcome);
-  keep(node, gateway, now, search, outcome, streamAttemptOf(search));
+  keep(node, gateway, now, search, search.want, outcome, streamAttemptOf(search));
   if (outcome.answer !== null) node.hooks.onAnswer(node, now, out, search, outcome.answer);
   noteOutcome(node, out, search, search.want, outcome);
 }
@@ -243,7 +243,7 @@ function answerImmediately(
   outcome: Outcome,
 ): void {
   replyOutcome(node, out, envelope, outcome);
-  if (envelope.from === envelope.origin) keep(node, gateway, now, envelope, outcome);
+  if (envelope.from === envelope.origin) keep(node, gateway, now, envelope, spec, outcome);
   noteOutcome(node, out, envelope, spec, outcome);
 }
 
@@ -265,6 +265,8 @@ function findFault(
   if (draining !== null) return refusal(NOT_READY, draining, []);
   if (memoryOf(node, spec.model) === null)
     return refusal(UNKNOWN_MODEL, because('unknown-model', spec.model), []);
+  const limitUs = deadlineLimitUs(spec, node.config.parameters);
+  if (spec.timeLeftUs > limitUs) return refusal(INVALID_REQUEST, because('deadline-too-long', limitUs), []);
   const level = ownTrust(node, now);
   if (!isPermitted(level, forwardingOperation(spec.minTrust)))
     return refusal(TRUST_TOO_LOW, because('gateway-tests-only', TRUST_LEVELS[level]), []);
@@ -281,11 +283,13 @@ function keep(
   gateway: Gateway,
   now: Now,
   request: Pick<RequestId, 'origin' | 'originBoot' | 'n'>,
+  spec: RequestSpec | null,
   outcome: Outcome,
   streamAttempt: number | null = null,
 ): void {
   const { parameters } = node.config;
-  cacheOutcome(gateway.remembered, now, parameters, request, request.origin, outcome, streamAttempt);
+  const extraUs = spec === null ? 0 : extraRememberUs(spec.notAfterWallUs - now.wallUs, parameters);
+  cacheOutcome(gateway.remembered, now, parameters, request, request.origin, outcome, streamAttempt, extraUs);
 }
 
 function noteOutcome(node: Node, out: Outbox, request: RequestId, spec: RequestSpec, outcome: Outcome): void {

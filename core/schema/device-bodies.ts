@@ -61,7 +61,7 @@ export const inferredBody = record({
   generatedTokens: integer,
   provider: text(64),
   computedUs: integer,
-  /** Why the job failed. With FAILURE_INVALID, this becomes the `detail` of the user's refusal. */
+  /** Why the job failed. With FAILURE_INVALID or FAILURE_TIMED_OUT, this becomes the `detail` of the user's refusal. */
   error: reasonShape(256),
   /** The prompt's tokens, with contexts and template, as the model counted them. Null: use the caller's estimate. */
   promptTokens: trailingField(integer),

@@ -42,6 +42,14 @@ export const PARAMETERS = {
     about:
       'if the expected local wait is longer than this, a request is first offered to peered clusters in its allowed regions',
   },
+  maxDeadlineUs: {
+    default: 10 * MINUTE_US,
+    unit: 'us',
+    least: MINUTE_US,
+    most: HOUR_US,
+    source: 'R5.3-3',
+    about: 'longest deadline of an inference request that reads no pods, and the deadline on the OpenAI routes',
+  },
   retries: count(2, 16, 'R5.3-3', 'maximum retries per request, each on a different node'),
   retryBudgetPpm: {
     default: 200_000,

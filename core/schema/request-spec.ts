@@ -1,4 +1,4 @@
-import type { Now } from '../kernel/time.ts';
+import { MINUTE_US, type Now } from '../kernel/time.ts';
 import {
   addedField,
   flag,
@@ -17,9 +17,10 @@ import {
 } from '../kernel/shape.ts';
 import { name } from './manifest.ts';
 import { permissionShape } from './consent-documents.ts';
+import { PARAMETERS, type Parameters } from './parameters.ts';
 import { priorityShape } from './priority.ts';
 
-/** The maximum deadline of a request (R5.3-3). */
+/** The longest deadline of a request that reads or writes pods, and of an agent's step (R5.3-3). */
 export const MAX_DEADLINE_US = 60_000_000;
 /** A stream may continue for this long after its first piece (R5.3-5). */
 export const MAX_STREAM_US = 600_000_000;
@@ -55,7 +56,7 @@ const terms = {
   /** The pods that the model receives with the prompt. A request with pods never leaves its cluster. */
   pods: list(podOfRequestShape, MAX_PODS_OF_REQUEST),
   /** The deadline in two forms: the time remaining at this hop, and the origin's wall-clock time (R5.3-3). */
-  timeLeftUs: upTo(MAX_DEADLINE_US),
+  timeLeftUs: upTo(PARAMETERS.maxDeadlineUs.most),
   notAfterWallUs: integer,
 };
 /**
@@ -86,6 +87,19 @@ export const runShape = record({
   isStreamed: addedField(flag),
 });
 export type Run = RequestSpec & Partial<Pick<Of<typeof runShape>, 'priority'>>;
+
+/** Returns the longest deadline that a node allows for this request (R5.3-3). */
+export function deadlineLimitUs({ pods }: RequestSpec, { maxDeadlineUs }: Parameters): number {
+  return pods.length > 0 ? MAX_DEADLINE_US : maxDeadlineUs;
+}
+
+/**
+ * Returns how much longer than `rememberUs` a gateway must recognise duplicates of a request that expires in `leftUs`.
+ * `rememberUs` alone covers a deadline of one minute and the clock skew.
+ */
+export function extraRememberUs(leftUs: number, { maxDeadlineUs }: Parameters): number {
+  return Math.max(0, Math.min(leftUs, maxDeadlineUs) - MINUTE_US);
+}
 
 /** Returns true if the deadline has passed even when allowing for the maximum clock skew (R5.3-3). */
 export function isTooLate(spec: RequestSpec, now: Now): boolean {

@@ -1,6 +1,5 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import type { Ref } from '../../core/kernel/shape.ts';
-import { MAX_DEADLINE_US } from '../../core/schema/request-spec.ts';
 import type { ContentFiles } from './content-files.ts';
 import { hashBytes } from '../base/identity.ts';
 import { payloadType } from './payloads.ts';
@@ -11,10 +10,10 @@ const MAX_TOTAL_BYTES = 64 * 1024 * 1024;
 export const MAX_CONTENT_BYTES = 4 * 1024 * 1024;
 /** Limit for all versions of a pod together, which must fit in one frame. */
 export const MAX_POD_BYTES = 16 * 1024 * 1024;
-/** How long an unused blob stays in memory: longer than a request plus its duplicate detection window (R5.3-3). */
+/** How long an unused blob stays in memory: longer than a pod request plus its duplicate detection window (R5.3-3). */
 const HOLD_MS = 200_000;
-/** When memory is full, prompts may be evicted after their deadline, and outputs after the time allowed for delivery. */
-const PROMPT_NEEDED_MS = MAX_DEADLINE_US / 1_000;
+/** When memory is full, an agent's prompts may be evicted once it must have started, and outputs after their delivery. */
+const PROMPT_NEEDED_MS = 60_000;
 const OUTPUT_NEEDED_MS = 5_000;
 const PRIVATE_PREFIX = 'private-';
 /** Encrypts hashes with a per-boot key. The cipher is deterministic, because equal blobs need equal references. */
@@ -23,6 +22,10 @@ const HASH_CIPHER = 'aes-256-ecb';
 interface Held {
   readonly bytes: Uint8Array;
   usedMs: number;
+  /** A pinned blob is never evicted and does not expire. */
+  isPinned?: boolean;
+  /** The blob does not expire before this time. */
+  untilMs?: number;
 }
 
 /** A node's in-memory store of blobs (prompts, answers and pod data) by hash. It falls back to blobs on disk. */
@@ -34,6 +37,8 @@ export class Contents {
   totalBytes = 0;
   /** The on-disk store, or null if there is none. */
   files: ContentFiles | null = null;
+  /** Called before blobs are evicted, so that pinned ones can be released. */
+  onFull = (): void => undefined;
 
   constructor(maxTotalBytes = MAX_TOTAL_BYTES) {
     this.maxTotalBytes = maxTotalBytes;
@@ -99,6 +104,26 @@ export class Contents {
     return true;
   }
 
+  /** Keeps a prompt until `release`. */
+  pin(hash: string): void {
+    const found = this.held.get(hash);
+    if (found !== undefined) found.isPinned = true;
+  }
+
+  /** Drops a pinned prompt. One in plain text is left to expire, because a pod may have the same bytes. */
+  release(hash: string): void {
+    const found = this.held.get(hash);
+    if (found === undefined) return;
+    found.isPinned = false;
+    if (payloadType(found.bytes) === 'task') this.forget(hash);
+  }
+
+  /** Postpones a blob's expiry. It may still be evicted when memory is full. */
+  prolong(hash: string, extraMs: number): void {
+    const found = this.held.get(hash);
+    if (found !== undefined) found.untilMs = found.usedMs + HOLD_MS + extraMs;
+  }
+
   /** Drops a blob from memory, e.g. after it was deleted or only forwarded. */
   forget(hash: string): void {
     const found = this.held.get(hash);
@@ -109,9 +134,11 @@ export class Contents {
 
   /** Evicts blobs that are also on disk or no longer needed, in LRU order. Returns false if there is still no room. */
   private makeRoom(size: number): boolean {
+    if (this.totalBytes + size > this.maxTotalBytes) this.onFull();
     const nowMs = performance.now();
-    for (const [hash, { bytes, usedMs }] of this.held) {
+    for (const [hash, { bytes, usedMs, isPinned = false }] of this.held) {
       if (this.totalBytes + size <= this.maxTotalBytes) break;
+      if (isPinned) continue;
       const type = payloadType(bytes);
       const neededMs = type === null ? HOLD_MS : type === 'task' ? PROMPT_NEEDED_MS : OUTPUT_NEEDED_MS;
       if (nowMs - usedMs > neededMs || this.files?.has(hash) === true) this.forget(hash);
@@ -126,11 +153,11 @@ export class Contents {
   }
 
   private expire(): void {
-    const beforeMs = performance.now() - HOLD_MS;
-    for (const [hash, { bytes, usedMs }] of this.held) {
-      if (usedMs >= beforeMs) return;
-      this.held.delete(hash);
-      this.totalBytes -= bytes.length;
+    const nowMs = performance.now();
+    for (const [hash, found] of this.held) {
+      if (found.usedMs >= nowMs - HOLD_MS) return;
+      if (found.isPinned === true || nowMs < (found.untilMs ?? 0)) this.touch(hash, found);
+      else this.forget(hash);
     }
   }
 }

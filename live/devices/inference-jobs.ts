@@ -29,6 +29,9 @@ import { because, type Reason } from '../../core/wording/reason.ts';
 
 /** The protocol's error field holds 256 bytes, including a prefix. */
 const MAX_ERROR_CHARACTERS = 200;
+/** A job stops slightly early, so that its token counts reach the gateway while the request is still open there. */
+const REPORT_SHARE = 0.02;
+const MAX_REPORT_US = 2_000_000;
 
 /** The backend that serves a job, and the model's name there. */
 export interface Route {
@@ -56,10 +59,13 @@ export class InferenceJobs {
     this.running.set(job, controller);
     let isTimedOut = false;
     const expireAfter = (us: number): NodeJS.Timeout =>
-      setTimeout(() => {
-        isTimedOut = !controller.signal.aborted;
-        controller.abort();
-      }, us / 1_000);
+      setTimeout(
+        () => {
+          isTimedOut = !controller.signal.aborted;
+          controller.abort();
+        },
+        (us - Math.min(MAX_REPORT_US, us * REPORT_SHARE)) / 1_000,
+      );
     let timer = expireAfter(infer.timeLeftUs ?? MAX_DEADLINE_US);
     const pieces = new PieceBatcher((index, delta) => {
       const content = this.contents.put(encodePiece(delta));
@@ -85,7 +91,11 @@ export class InferenceJobs {
       });
       inferred = isTimedOut
         ? {
-            ...failure(provider, 'the model did not finish before the deadline', FAILURE_TIMED_OUT),
+            ...failure(
+              provider,
+              because('model-interrupted', result.promptTokens, result.generatedTokens),
+              FAILURE_TIMED_OUT,
+            ),
             promptTokens: result.promptTokens,
           }
         : this.store(infer, result);

@@ -8,6 +8,10 @@ import type { RequestOutcome } from './gateway-user.ts';
 /** These headers stop caches and reverse proxies from buffering a stream. */
 export const STREAM_HEADERS = { 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' } as const;
 
+export function maxDeadlineMsOf({ driver }: LiveNode): number {
+  return Math.floor(driver.node.config.parameters.maxDeadlineUs / 1_000);
+}
+
 /** Returns a signal that is aborted if the client disconnects before the response is complete. */
 export function disconnectSignal(response: Response): AbortSignal {
   const controller = new AbortController();

@@ -4,10 +4,14 @@ import { KEY_SPEND, type KeySpend } from '../../core/economy/api-keys/api-keys.t
 import type { Grant } from '../../core/economy/api-keys/documents.ts';
 import { apiKeysIn, keyStatusOf, type KeyStatus } from '../../core/economy/api-keys/key-status.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import type { Answer } from '../../core/schema/kinds.ts';
+import { boundGeneratedTokens, boundPromptTokens } from '../../core/requests/token-bounds.ts';
+import type { Answer, Refused } from '../../core/schema/kinds.ts';
+import { DEADLINE_EXCEEDED } from '../../core/schema/outcomes.ts';
 import { isRegionAllowed } from '../../core/schema/regions.ts';
+import { codeOf, type CodedReason } from '../../core/wording/reason.ts';
 import { isSecretOf, readToken } from '../base/api-token.ts';
 import type { LiveNode } from '../node/live-node.ts';
+import { isCount } from './ask-request.ts';
 import { Denied } from './denied.ts';
 import type { Client, GatewayUser, InferenceRequest, RequestOutcome } from './gateway-user.ts';
 
@@ -84,8 +88,8 @@ export class KeyRequests {
   private readonly user: GatewayUser;
   /** The start times of each key's requests in the last minute. The least recently used key comes first. */
   private readonly recent = new Map<string, number[]>();
-  /** A retry with an Idempotency-Key gets the same answer object, which must not count twice. */
-  private readonly counted = new WeakSet<Answer>();
+  /** A retry with an Idempotency-Key gets the same answer or refusal object, which must not count twice. */
+  private readonly counted = new WeakSet<Answer | Refused>();
 
   constructor(live: LiveNode, user: GatewayUser) {
     this.live = live;
@@ -100,7 +104,7 @@ export class KeyRequests {
     client: Client,
   ): Promise<RequestOutcome> {
     // Check again, because the key may have been revoked between the request's headers and its body.
-    requireActive(this.live, id);
+    if (client.isLaterPart !== true) requireActive(this.live, id);
     const forbidden = asked.regions.find((region) => !isRegionAllowed(grant.regions, region));
     if (forbidden !== undefined)
       throw refuse(
@@ -110,11 +114,11 @@ export class KeyRequests {
         'REGION_NOT_ALLOWED',
         `this API key is limited to ${grant.regions.join(', ')}, which excludes ${forbidden}`,
       );
-    this.countRequest(id, grant.requestsPerMinute);
+    if (client.isLaterPart !== true) this.countRequest(id, grant.requestsPerMinute);
     const question = { ...asked, apiKeyId: id, minTrust: Math.max(asked.minTrust, grant.minTrust) };
     const scoped = idempotencyKey === null ? null : `${id}\n${idempotencyKey}`;
     const outcome = await this.user.askFor(grant.owner, question, scoped, client);
-    if (outcome.answer !== null) this.countTokens(id, grant, outcome.answer);
+    this.countTokens(id, grant, outcome);
     // Let the core count the tokens before the client can send its next request.
     await nextTurn();
     return outcome;
@@ -144,12 +148,29 @@ export class KeyRequests {
     this.recent.set(id, times);
   }
 
-  private countTokens(id: string, { owner }: Grant, answer: Answer): void {
-    if (this.counted.has(answer)) return;
-    this.counted.add(answer);
+  private countTokens(id: string, { owner }: Grant, outcome: RequestOutcome): void {
+    const result = outcome.answer ?? outcome.refused;
+    const tokens = spentTokensOf(outcome);
+    if (result === null || tokens === 0 || this.counted.has(result)) return;
+    this.counted.add(result);
     const { driver } = this.live;
-    const body: KeySpend = { id, tokens: answer.contextTokens + answer.generatedTokens };
+    const body: KeySpend = { id, tokens };
     const header = { kind: KEY_SPEND, from: owner, origin: owner, to: driver.node.self };
     driver.deliverOwn(Object.assign(new Envelope(), header, { body }));
   }
+}
+
+/** Returns the tokens that count against a quota. Work that timed out counts, or a quota would not bound compute time. */
+function spentTokensOf({ answer, refused, spec }: RequestOutcome): number {
+  if (answer !== null) return answer.contextTokens + answer.generatedTokens;
+  if (refused?.code !== DEADLINE_EXCEEDED || spec === undefined) return 0;
+  const code = codeOf(refused.detail);
+  if (code === 'deadline-in-queue' || code === 'deadline-passed') return 0;
+  // Without the compute node's counts, only the size of the prompt is known.
+  const counts = code === 'model-interrupted' ? (refused.detail as CodedReason).args : [];
+  const [contextTokens, generatedTokens] = [spec.contextTokens, 0].map((estimate, i) =>
+    isCount(counts[i], Number.MAX_SAFE_INTEGER) ? counts[i] : estimate,
+  );
+  const claimed = { contextTokens, generatedTokens };
+  return boundPromptTokens(spec, claimed) + boundGeneratedTokens(spec, claimed);
 }

@@ -14,7 +14,7 @@ import { toJson } from '../base/json-shape.ts';
 import { isSigned } from '../base/signed-request.ts';
 import { answerToJson } from '../devices/payloads.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { disconnectSignal, readOutput, STREAM_HEADERS } from './answers.ts';
+import { disconnectSignal, maxDeadlineMsOf, readOutput, STREAM_HEADERS } from './answers.ts';
 import type { KeyRequests } from './api-key-access.ts';
 import { callerOf, isGuarded } from './guard.ts';
 import type { Client, RequestOutcome, GatewayUser, InferenceRequest } from './gateway-user.ts';
@@ -69,11 +69,12 @@ export function routeAsk(
     ask: (question: InferenceRequest, client: Client) => Promise<RequestOutcome>,
   ): Promise<void> {
     const grant = callerOf(response.req)?.key?.grant;
-    const question = readQuestion(body, {
+    const defaults = {
       regions: grant?.regions ?? [live.driver.node.config.manifest.region],
       // A prompt is personal unless its sender says otherwise. Only `watershed live` treats it as a test request.
       minTrust: grant?.minTrust ?? (isGuarded(response.req) ? COMMUNITY : EXPERIMENTAL),
-    });
+    };
+    const question = readQuestion(body, defaults, maxDeadlineMsOf(live));
     if (typeof question === 'string') return sendError(response, 400, 'BAD_REQUEST', question);
     try {
       const beganMs = arrivalMsOf(response);

@@ -1,7 +1,7 @@
 /** Validates the body of `POST /v1/ask`. */
 import { MAX_NAME_BYTES } from '../../core/schema/manifest.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
-import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../core/schema/request-spec.ts';
+import { WALL_SKEW_BOUND_US } from '../../core/schema/request-spec.ts';
 import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import type { InferenceRequest } from './gateway-user.ts';
 
@@ -12,12 +12,15 @@ export const DEFAULT_MAX_TOKENS = 512;
 export const MAX_TEXT_CHARACTERS = 100_000;
 const MAX_REGIONS = 32;
 const LEAST_DEADLINE_MS = 10;
-const MAX_DEADLINE_MS = MAX_DEADLINE_US / 1_000;
 const DEFAULT_DEADLINE_MS = 30_000;
 const REGION = /^[a-z0-9-]+(\/[a-z0-9-]+)*$/;
 
 /** Parses the body, or returns an error message. Without `regions`, the prompt never leaves the default regions (R5.3-4). */
-export function readQuestion(body: unknown, defaults: PlacementTerms): InferenceRequest | string {
+export function readQuestion(
+  body: unknown,
+  defaults: PlacementTerms,
+  maxDeadlineMs: number,
+): InferenceRequest | string {
   if (typeof body !== 'object' || body === null || Array.isArray(body))
     return 'a JSON object is expected, sent as application/json: {"model": "…", "text": "…"}';
   const fields = body as Record<string, unknown>;
@@ -31,11 +34,11 @@ export function readQuestion(body: unknown, defaults: PlacementTerms): Inference
   const terms = readPlacementTerms(minTrust, regions);
   if (typeof terms === 'string') return terms;
   const isTime = Number.isInteger(deadlineMs);
-  if (!isTime || (deadlineMs as number) < LEAST_DEADLINE_MS || (deadlineMs as number) > MAX_DEADLINE_MS)
-    return `deadlineMs: a whole number of ${LEAST_DEADLINE_MS} to ${MAX_DEADLINE_MS} is expected, found ${describeValue(deadlineMs)}`;
+  if (!isTime || (deadlineMs as number) < LEAST_DEADLINE_MS || (deadlineMs as number) > maxDeadlineMs)
+    return `deadlineMs: a whole number of ${LEAST_DEADLINE_MS} to ${maxDeadlineMs} is expected, found ${describeValue(deadlineMs)}`;
   const until = fields['untilMs'] === undefined ? {} : { untilMs: fields['untilMs'] as number };
-  if (until.untilMs !== undefined && !isValidExpiry(until.untilMs))
-    return `untilMs: expected an expiry time in milliseconds since 1970, at most a minute ahead; the gateway's time is ${Date.now()}`;
+  if (until.untilMs !== undefined && !isValidExpiry(until.untilMs, maxDeadlineMs))
+    return `untilMs: expected an expiry time in milliseconds since 1970, at most ${maxDeadlineMs} ms ahead; the gateway's time is ${Date.now()}`;
   const { maxTokens = DEFAULT_MAX_TOKENS, stream: isStreamed = false } = fields;
   if (!isCount(maxTokens, MAX_TOKENS))
     return `maxTokens: a whole number of 1 to ${MAX_TOKENS} is expected, found ${describeValue(maxTokens)}`;
@@ -52,9 +55,9 @@ export function isCount(value: unknown, most: number): value is number {
 /** Tolerated clock skew. */
 const MAX_SKEW_MS = WALL_SKEW_BOUND_US / 1_000;
 
-function isValidExpiry(untilMs: unknown): boolean {
+function isValidExpiry(untilMs: unknown, maxDeadlineMs: number): boolean {
   const aheadMs = Number.isSafeInteger(untilMs) ? (untilMs as number) - Date.now() : NaN;
-  return aheadMs > -MAX_SKEW_MS && aheadMs <= MAX_DEADLINE_MS + MAX_SKEW_MS;
+  return aheadMs > -MAX_SKEW_MS && aheadMs <= maxDeadlineMs + MAX_SKEW_MS;
 }
 
 /** Returns an error message for the first unknown field, or null. */

@@ -24,7 +24,7 @@ import {
   type ErrorCode,
 } from '../../core/schema/outcomes.ts';
 import { PRIORITIES, type Priority } from '../../core/schema/priority.ts';
-import { MAX_STREAM_US, type RequestSpec } from '../../core/schema/request-spec.ts';
+import { extraRememberUs, MAX_STREAM_US, type RequestSpec } from '../../core/schema/request-spec.ts';
 import { decodePiece, encodeTask } from '../devices/payloads.ts';
 import type { Task, TextDelta, TextDetails } from '../inference/task.ts';
 import type { Reply } from './agent-calls.ts';
@@ -55,6 +55,8 @@ export interface InferenceRequest {
 export interface Client {
   /** How much of the deadline has already passed. */
   readonly waitedMs?: number;
+  /** True for all parts of a split batch but the first. An API key's limits admit the batch as one request. */
+  readonly isLaterPart?: boolean;
   /** Aborted when the client disconnects. The request is cancelled once no client waits for it (R5.3-6). */
   readonly signal?: AbortSignal;
   /** Receives the pieces of a streamed answer in order. The final answer may contain more text than the pieces did. */
@@ -76,6 +78,8 @@ export interface RequestOutcome extends RequestKey {
   readonly code: ErrorCode;
   readonly answer: Answer | null;
   readonly refused: Refused | null;
+  /** The request as the core received it, if it did. */
+  readonly spec?: RequestSpec | undefined;
   /** Present if the cluster bills for usage and the caller has an account. */
   readonly receipt: UsageRecord | null;
   /** The request's priority class, or null if the cluster does not bill. */
@@ -89,6 +93,7 @@ interface PendingRequest extends RequestKey {
   /** Differs for each streamed call, so that the core can distinguish a reused key from a retransmission (R5.3-5). */
   readonly attempt: number;
   timer: NodeJS.Timeout;
+  spec?: RequestSpec;
   hasPieces: boolean;
   firstTokenUs?: number;
   /** True if an earlier request with the same key was already counted. */
@@ -137,13 +142,13 @@ export class GatewayUser implements LocalUser {
     return this.open.size;
   }
 
-  /** Submits a request. For two minutes, the same key returns the same outcome (R5.3-2) or, if misused, throws KeyReused. */
+  /** Submits a request. While it is remembered, the same key returns the same outcome (R5.3-2) or, if misused, throws KeyReused. */
   ask(question: InferenceRequest, key: string | null, client: Client = {}): Promise<RequestOutcome> {
     const known = key === null ? undefined : this.keys.find(key, question);
     const n = known ?? this.nextN++;
-    if (key !== null && known === undefined) this.keys.remember(key, n, question);
+    if (key !== null && known === undefined) this.keys.remember(key, n, question, this.extraMsOf(question));
     const asked = { person: this.peer, boot: this.live.bootNumber, n };
-    return this.begin(asked, question, client, known !== undefined);
+    return this.keepForRetry(key, this.begin(asked, question, client, known !== undefined));
   }
 
   /** Like `ask`, for a signed request. The same key identifies the same request at every gateway. */
@@ -160,10 +165,11 @@ export class GatewayUser implements LocalUser {
       key === null ? null : JSON.stringify([key, question.model, question.task, question.maxTokens]);
     const personId = this.live.ids.idOf(person);
     const asked = { person, ...requestIdOfKey(personId, name) };
-    if (key !== null && !isKnown) this.keysOfOthers.remember(place, asked.n, question);
+    if (key !== null && !isKnown)
+      this.keysOfOthers.remember(place, asked.n, question, this.extraMsOf(question));
     // The usage record's id contains the prompt's hash, so a retry through another gateway must use the same salt (R2-7).
     const salt = key === null ? undefined : createHash('sha256').update(`salt ${personId} ${key}`).digest();
-    return this.begin(asked, question, client, isKnown, salt);
+    return this.keepForRetry(key, this.begin(asked, question, client, isKnown, salt));
   }
 
   /** Sends a feature's message, and resolves to the reply, or to null on timeout. */
@@ -199,6 +205,19 @@ export class GatewayUser implements LocalUser {
     this.owner.calls.close();
   }
 
+  private extraMsOf(question: InferenceRequest): number {
+    const leftUs = (untilMsOf(question, question.deadlineMs) - Date.now()) * 1_000;
+    return extraRememberUs(leftUs, this.live.driver.node.config.parameters) / 1_000;
+  }
+
+  /** Keeps an answer's bytes for as long as a retry with the same key may ask for them. */
+  private async keepForRetry(key: string | null, pending: Promise<RequestOutcome>): Promise<RequestOutcome> {
+    const outcome = await pending;
+    if (key !== null && outcome.answer !== null)
+      this.live.contents.prolong(outcome.answer.answer.hash, this.extraMsOf(outcome.question));
+    return outcome;
+  }
+
   private begin(
     asked: RequestKey,
     question: InferenceRequest,
@@ -220,7 +239,7 @@ export class GatewayUser implements LocalUser {
         timer: this.timeOutAfter(id, leftMs),
         hasPieces: false,
         isRepeated,
-        priority: priorityAt(this.live.driver.node, asked.person, untilMsOf(question, leftMs) * 1_000),
+        priority: priorityAt(this.live.driver.node, asked.person, Date.now() * 1_000),
         receipt: null,
       };
       open.waiters.push({ client, resolve });
@@ -267,6 +286,7 @@ export class GatewayUser implements LocalUser {
       notAfterWallUs: Math.ceil(untilMsOf(question, leftMs) * 1_000),
       ...(question.isStreamed ? { isStreamed: true } : {}),
     };
+    open.spec = spec;
     const reason = this.send(open, ASK, spec);
     return reason === null ? null : `the gateway cannot take the request: ${reason}`;
   }
@@ -282,7 +302,9 @@ export class GatewayUser implements LocalUser {
   private send({ person, boot, n, attempt }: PendingRequest, kind: number, body: unknown): string | null {
     const { driver } = this.live;
     const header = { kind, from: person, origin: person, to: driver.node.self, originBoot: boot, n, attempt };
-    return driver.deliverOwn(Object.assign(new Envelope(), header, { body }));
+    const envelope = Object.assign(new Envelope(), header, { body });
+    this.live.prompts.track(envelope);
+    return driver.deliverOwn(envelope);
   }
 
   private relay(id: string, open: PendingRequest, piece: Piece): void {
@@ -323,6 +345,7 @@ export class GatewayUser implements LocalUser {
       n,
       question,
       priority,
+      spec: ended.spec,
       ...times,
       code,
       answer,
@@ -350,7 +373,7 @@ function countIn(counts: Map<string, number>, name: string): void {
   counts.set(name, (counts.get(name) ?? 0) + 1);
 }
 
-/** Returns the request's expiry time, which is also its billing date. */
+/** Returns the request's expiry time, which is part of its usage record's id. */
 function untilMsOf({ untilMs }: InferenceRequest, leftMs: number): number {
   return untilMs ?? Date.now() + leftMs;
 }

@@ -26,17 +26,20 @@ export class IdempotencyKeys {
       this.keys.delete(old);
     }
     const known = this.keys.get(key);
-    if (known !== undefined && known.fingerprint !== fingerprintOf(asked)) throw new KeyReused();
-    return known?.n;
+    if (known === undefined || known.untilMs <= nowMs) return undefined;
+    if (known.fingerprint !== fingerprintOf(asked)) throw new KeyReused();
+    return known.n;
   }
 
-  remember(key: string, n: number, asked: unknown): void {
+  /** @param extraMs the additional time for a request with a long deadline */
+  remember(key: string, n: number, asked: unknown, extraMs = 0): void {
+    this.keys.delete(key);
     const oldest = this.keys.keys().next();
     if (this.keys.size >= MAX_KEYS && oldest.done === false) this.keys.delete(oldest.value);
     this.keys.set(key, {
       n,
       fingerprint: fingerprintOf(asked),
-      untilMs: performance.now() + this.rememberMs,
+      untilMs: performance.now() + this.rememberMs + extraMs,
     });
   }
 }

@@ -120,7 +120,7 @@ function causeOf(name: ErrorName, regions: string): string | undefined {
       'No node with this model has the required trust level. To lower it, send a header such as "Watershed-Min-Trust: peer".',
     OVERLOADED: 'All nodes with this model are busy. Retry later.',
     DEADLINE_EXCEEDED:
-      'The model did not finish in time. Stream the answer, lower max_tokens, or send fewer inputs.',
+      'The model did not finish in time. Lower max_tokens, send less input, or ask an operator to raise maxDeadline.',
     CLUSTER_UNREACHABLE: 'The cluster with this model cannot be reached.',
     CONSENT_REQUIRED: "The request needs the data owner's consent.",
     NOT_ADMITTED: 'This gateway is not a member of its cluster.',

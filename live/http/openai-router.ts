@@ -4,12 +4,12 @@ import type { Grant } from '../../core/economy/api-keys/documents.ts';
 import { memoryOf } from '../../core/models/registry.ts';
 import type { Answer } from '../../core/schema/kinds.ts';
 import { CANCELLED, OK, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
-import { MAX_DEADLINE_US } from '../../core/schema/request-spec.ts';
 import { COMMUNITY } from '../../core/trust/attestation.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { disconnectSignal, readOutput } from './answers.ts';
+import { disconnectSignal, maxDeadlineMsOf, readOutput } from './answers.ts';
 import type { KeyRequests } from './api-key-access.ts';
 import { Denied, sendDenied } from './denied.ts';
+import { askInParts } from './embedding-batches.ts';
 import type { Client, GatewayUser } from './gateway-user.ts';
 import { callerOf } from './guard.ts';
 import { nameOf, requestIdOf } from './http-replies.ts';
@@ -97,9 +97,8 @@ function serve(
     const caller = callerOf(request);
     const terms = readHeaders(request, live.driver.node.config.manifest.region, caller?.key?.grant);
     const reply = new ApiResponse(response, asked);
-    const question = { model, task, maxTokens, isStreamed, ...terms, deadlineMs: MAX_DEADLINE_US / 1_000 };
+    const question = { model, task, maxTokens, isStreamed, ...terms, deadlineMs: maxDeadlineMsOf(live) };
     const client: Client = {
-      waitedMs: performance.now() - arrivalMsOf(response),
       signal: disconnectSignal(response),
       onPiece: (text, { source, provider }) => {
         if (!response.headersSent && source)
@@ -107,14 +106,18 @@ function serve(
         reply.write(text);
       },
     };
-    const ending = await (caller === undefined
-      ? user.ask(question, null, client)
-      : caller.key === undefined
-        ? user.askFor(caller.peer, question, null, client)
-        : keys.ask(caller.key, question, null, client));
-    metrics.observe((ending.endedWallUs - ending.askedWallUs) / 1_000_000);
+    const { ending, output } = await askInParts(task, async (partTask, isLaterPart) => {
+      const part = { ...question, task: partTask };
+      const waiter = { ...client, isLaterPart, waitedMs: performance.now() - arrivalMsOf(response) };
+      const outcome = await (caller === undefined
+        ? user.ask(part, null, waiter)
+        : caller.key === undefined
+          ? user.askFor(caller.peer, part, null, waiter)
+          : keys.ask(caller.key, part, null, waiter));
+      metrics.observe((outcome.endedWallUs - outcome.askedWallUs) / 1_000_000);
+      return { ending: outcome, output: readOutput(live, outcome, reply.streamed) };
+    });
     const hasStreamed = response.headersSent;
-    const output = readOutput(live, ending, reply.streamed);
     if (!hasStreamed) response.setHeader('x-request-id', headerValue(requestIdOf(live, ending)));
     if (ending.answer === null || output === null)
       return reply.fail(

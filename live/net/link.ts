@@ -8,6 +8,7 @@ import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { bareFrame, type OutgoingFrame } from '../base/frames.ts';
 import { idOfPublicKey, type Identity, type LiveIds } from '../base/identity.ts';
 import { MAX_POD_BYTES } from '../devices/contents.ts';
+import { isLegacy } from './downgrade.ts';
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import type { Instance } from './instances.ts';
 import { PeerAgent, withHttps } from './peer-tls.ts';
@@ -65,6 +66,7 @@ export class Link {
   private readonly instance: Instance;
   private readonly addresses: () => readonly string[];
   private readonly events: LinkEvents;
+  private isPeerLegacy = false;
   private socket: Socket | null = null;
   private tunnel: Tunnel | null = null;
   private queue: QueuedParcel[] = [];
@@ -174,6 +176,7 @@ export class Link {
     clearTimeout(this.timer);
     this.failures = 0;
     this.isSpeaking = true;
+    this.isPeerLegacy = isLegacy(greeting);
     this.events.onMet(this.address);
     this.flushQueue();
   }
@@ -190,7 +193,7 @@ export class Link {
   private emit(parcel: OutgoingFrame): boolean {
     const socket = this.socket!;
     if (isStalled(socket.io.engine)) return false;
-    socket.emit('bare', ...bareFrame(parcel));
+    socket.emit('bare', ...bareFrame(parcel, this.isPeerLegacy));
     return true;
   }
 }

@@ -18,6 +18,7 @@ import { bareFrame, readBareFrame } from '../base/frames.ts';
 import { findSiteFault, type Site } from '../../formats/host-check.ts';
 import { PeerTableFull, signHello, type Identity, type LiveIds } from '../base/identity.ts';
 import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, urlOf } from './link.ts';
+import { downgrade, isLegacy } from './downgrade.ts';
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { Instances } from './instances.ts';
 import { PeerGuard } from './peer-guard.ts';
@@ -245,10 +246,11 @@ export class Transport {
     if (addresses.length === 0 && back === null) return 'no address';
     const contents = this.carrier.pack(envelope.kind, refsOf(envelope), this.options.address !== NO_ADDRESS);
     if (typeof contents === 'string') return contents;
-    const parcel = { bytes, contents };
+    const parcel = { bytes, legacyBytes: downgrade(envelope, this.options.ids), contents };
     if (back === null) return this.linkTo(to, addresses).send(parcel);
     if (isStalled(back.socket.conn)) return 'peer too slow';
-    back.socket.emit('bare', ...bareFrame(parcel));
+    const greeting = readGreeting(back.socket.handshake.auth['greeting']);
+    back.socket.emit('bare', ...bareFrame(parcel, isLegacy(greeting)));
     return null;
   }
 

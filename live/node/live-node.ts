@@ -26,6 +26,7 @@ import { JOURNAL_LIMITS, JournalRing } from '../devices/journal-ring.ts';
 import { Keys } from '../devices/keys.ts';
 import { NetworkDevice } from '../net/network-device.ts';
 import { saveNode } from '../devices/node-snapshot.ts';
+import { OpenPrompts } from './open-prompts.ts';
 import { PodContexts } from './pod-contexts.ts';
 import { DiskSpace, keepReserve } from '../devices/reserve.ts';
 import { createPeerServer } from '../net/peer-tls.ts';
@@ -77,6 +78,7 @@ export class LiveNode {
   handler: RequestListener = (_request, response) => response.writeHead(404).end();
   readonly http: HttpsServer;
   readonly driver: Driver;
+  readonly prompts: OpenPrompts;
   readonly transport: Transport;
   /** The number of boots with this disk, which is used in journal file names. */
   readonly bootCount: number;
@@ -220,6 +222,7 @@ export class LiveNode {
       onBroken: (error) => this.fail(error instanceof Error ? error : new Error(String(error))),
     });
     this.podContexts = new PodContexts(this.driver.node, this.contents);
+    this.prompts = new OpenPrompts(this.driver, this.contents);
     this.transport = new Transport({
       http: this.http,
       identity: this.identity,
@@ -230,6 +233,7 @@ export class LiveNode {
       addressOf: (id) => addressOf(this.driver.node, this.ids.peerOf(id)),
       deliver: (envelope, bytes) => {
         this.podContexts.hear(envelope);
+        this.prompts.track(envelope);
         return this.driver.deliver(envelope, bytes);
       },
       onFalse: (envelope) => this.reportBadContent(envelope),
@@ -258,6 +262,7 @@ export class LiveNode {
     this.callers?.close();
     this.sockets?.close();
     this.podContexts.close();
+    this.prompts.close();
     for (const upstream of this.upstreams.values()) upstream.close();
     // Let the final responses be sent before closing their connections.
     await nextTurn();

@@ -10,7 +10,7 @@ import {
   UNKNOWN_OUTCOME,
   type ErrorCode,
 } from '../../core/schema/outcomes.ts';
-import type { RequestSpec } from '../../core/schema/request-spec.ts';
+import { MAX_DEADLINE_US, type RequestSpec } from '../../core/schema/request-spec.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { OVERLONG_PROMPT_PREFIX } from '../devices/accelerator.ts';
 import type { ConsentFlow } from './consent-flow.ts';
@@ -281,6 +281,8 @@ export class Users implements Population {
     });
     const { streamedPpm = 0, invalidPpm = 0 } = workload.streaming ?? {};
     const hash = `${isDrawn(draw, INVALID, invalidPpm) ? OVERLONG_PROMPT_PREFIX : 'prompt'}-${hexWords(draw(WHO), draw(CONTEXT))}`;
+    const podsAsked = ask.pods ?? 0;
+    const deadlineUs = podsAsked > 0 ? Math.min(workload.deadlineUs, MAX_DEADLINE_US) : workload.deadlineUs;
     const want: RequestSpec = {
       model: ask.model,
       prompt: { hash, sizeBytes: contextTokens * workload.bytesPerToken, keyId: 0 },
@@ -289,11 +291,11 @@ export class Users implements Population {
       minTrust: ask.minTrust,
       allowedRegions: ask.allowedRegions as string[],
       pods: [],
-      timeLeftUs: workload.deadlineUs,
-      notAfterWallUs: WALL_EPOCH_US + this.world.nowUs + workload.deadlineUs,
+      timeLeftUs: deadlineUs,
+      notAfterWallUs: WALL_EPOCH_US + this.world.nowUs + deadlineUs,
       isStreamed: isDrawn(draw, STREAMED, streamedPpm) ? true : null,
     };
-    return { want, podsAsked: ask.pods ?? 0 };
+    return { want, podsAsked };
   }
 
   private send(request: UserRequest): void {

@@ -8,6 +8,7 @@ import type { SourcePath } from '../../formats/source.ts';
 import { formatDuration } from '../../formats/units.ts';
 import { resolveExtensionUse } from './base/extension-use.ts';
 import {
+  checkDeadline,
   checkGateway,
   resolveRegions,
   usersStopUs,
@@ -27,6 +28,7 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
   const demand = demands.get(value.demand);
   if (demand === undefined) problems.addUnknown(place.at('demand'), 'demand', value.demand, demands.keys());
   const deadlineUs = value.deadline ?? DEADLINE_US;
+  checkDeadline(deadlineUs, place, town);
   const fromUs = value.from ?? FROM_US;
   const untilUs = value.until ?? usersStopUs(durationUs, deadlineUs);
   checkTimes(place, value, fromUs, untilUs, durationUs, problems);

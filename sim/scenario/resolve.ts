@@ -127,9 +127,10 @@ export function resolveSections(
   if (hasBoards) checkBoards(clusters, nodes, problems);
   // Treat an invalid duration as infinite, to avoid follow-on errors about times after the end.
   const durationUs = duration ?? Number.MAX_SAFE_INTEGER;
-  const town = { durationUs, regions, models, demands, clusters, nodes, topology, problems };
   const changed = readParameters(reader.single('parameters', parametersSchema)?.value ?? {});
   const billed = { ...DEFAULT_PARAMETERS, ...defaultBilling(durationUs, changed), ...changed };
+  const { maxDeadlineUs } = billed;
+  const town = { durationUs, maxDeadlineUs, regions, models, demands, clusters, nodes, topology, problems };
   const economies = reader.dependent(
     reader.single('economy', economySchema),
     ['parameters', 'economy'],

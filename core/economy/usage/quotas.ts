@@ -5,7 +5,7 @@ import { hasStreamed, type Search } from '../../requests/search-state.ts';
 import { refusal } from '../../base/request-outcome.ts';
 import { DEADLINE_EXCEEDED, OVERLOADED } from '../../schema/outcomes.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../schema/priority.ts';
-import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
+import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { dayOf, startOfDay } from '../billing/calendar.ts';
 import { recordsOf, subscriptionOf, tariffAt } from '../ledger/accounts.ts';
 import { balanceAfter } from '../billing/bill.ts';
@@ -23,7 +23,7 @@ export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking 
   const tariff = tariffAt(node, now.wallUs);
   if (tariff === null) return null;
   if (subscriptionOf(node, origin, now.wallUs) === null) return rankAnonymous(step);
-  if (want.notAfterWallUs > now.wallUs + MAX_DEADLINE_US + WALL_SKEW_BOUND_US)
+  if (want.notAfterWallUs > now.wallUs + node.config.parameters.maxDeadlineUs + WALL_SKEW_BOUND_US)
     return { priority: PAID, refused: refusal(DEADLINE_EXCEEDED, because('deadline-too-far'), []) };
   const account = accountOf(usageOf(step), origin);
   const { parameters } = node.config;

@@ -49,7 +49,10 @@ const RETRY_US = 5_000_000;
 const ROUND_US = 60_000_000;
 /** While a month is being resent, the delay between an acknowledgement and the next page. */
 const PAGE_US = 250_000;
-/** Anti-entropy skips records newer than this: a request lasts up to 60 s, and clocks differ by up to 30 s. */
+/**
+ * Anti-entropy skips records newer than this, which may still be on their way. A long request's record is older from the
+ * start. If keepers compare while only one has it, they resend a page needlessly.
+ */
 const SETTLED_US = 120_000_000;
 
 const MAX_PUSHED = 16;

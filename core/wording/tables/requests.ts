@@ -1,4 +1,6 @@
 /** The wording of reasons about inference requests and agents. */
+import { formatSpan } from '../base/values.ts';
+
 export const REQUESTS = {
   'agent-start-expired': 'the agent’s start deadline has passed',
   'agent-region': 'the agent may not run in this region',
@@ -10,6 +12,10 @@ export const REQUESTS = {
   'caller-tests-only': 'the caller’s trust level allows only test requests',
   'queue-outranked': 'the queue is full of higher-priority requests',
   'model-timed-out': 'the model did not finish in time',
+  'model-interrupted': (promptTokens: number, generatedTokens: number) =>
+    `the model ran out of time after reading ${promptTokens} tokens and generating ${generatedTokens}`,
+  'deadline-too-long': (limitUs: number) =>
+    `the deadline of this request may be at most ${formatSpan(limitUs)}`,
   'accelerator-error': (error: string) => `accelerator: ${error}`,
   'deadline-passed': 'the deadline has passed',
   'compute-region': 'the request may not run in this region',

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { MAX_DEADLINE_US } from '../../../core/schema/request-spec.ts';
+import { PARAMETERS } from '../../../core/schema/parameters.ts';
 import {
   probabilityField,
   choiceField,
@@ -35,10 +35,10 @@ export const regionsField = (about: string) =>
 /** The keys that `users` and `traces` have in common. */
 export const requestFields = () => ({
   deadline: durationField(
-    'The request deadline. Default 30s.',
+    'The request deadline, up to parameters.maxDeadline. Requests that read pods get at most 60s. Default 30s.',
     1,
-    MAX_DEADLINE_US,
-    'a time of at most 60s',
+    PARAMETERS.maxDeadlineUs.most,
+    'a time of at most 1h',
   ).optional(),
   streamed: probabilityField('The share of requests that ask for a streamed answer. Default 0%.').optional(),
 });

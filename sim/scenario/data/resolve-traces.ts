@@ -2,6 +2,7 @@
 import { trustOf } from '../places/resolve-nodes.ts';
 import { resolvePlaces } from '../places/resolve-places.ts';
 import {
+  checkDeadline,
   checkGateway,
   resolveRegions,
   usersStopUs,
@@ -106,6 +107,7 @@ export function resolveTrace({ place, value }: Item<Trace>, context: WorkloadCon
       : resolvePlaces(value.in, place.at('in'), context.clusters, problems);
   for (const name of shared) checkGateway(name, place.at('in'), value.in ?? [], context);
   const { from: fromUs = FROM_US, deadline: deadlineUs = DEADLINE_US } = value;
+  checkDeadline(deadlineUs, place, context);
   const untilUs = value.until ?? usersStopUs(durationUs, deadlineUs);
   if (untilUs > durationUs)
     problems.add(

@@ -6,6 +6,7 @@ import type { ResolvedNode } from '../resolved.ts';
 import type { Cluster, Demand, Model, Region } from '../schema.ts';
 import type { SectionEntries } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
+import { formatDuration } from '../../../formats/units.ts';
 
 export const DEADLINE_US = 30_000_000;
 /** Default margin between the last deadline and the end of the run, so that the last requests can time out. */
@@ -13,6 +14,7 @@ const REST_US = 10_000_000;
 
 export interface WorkloadContext {
   readonly durationUs: number;
+  readonly maxDeadlineUs: number;
   readonly regions: SectionEntries<Region>;
   readonly models: SectionEntries<Model>;
   readonly demands: SectionEntries<Demand>;
@@ -24,6 +26,13 @@ export interface WorkloadContext {
 /** Returns the default time at which users stop, which is early enough for all requests to finish. */
 export function usersStopUs(durationUs: number, deadlineUs = DEADLINE_US): number {
   return Math.max(0, durationUs - deadlineUs - REST_US);
+}
+
+export function checkDeadline(deadlineUs: number, place: SourcePath, town: WorkloadContext): void {
+  const { maxDeadlineUs, problems } = town;
+  if (deadlineUs <= maxDeadlineUs) return;
+  const expected = `at most ${formatDuration(maxDeadlineUs)}, or a larger parameters.maxDeadline`;
+  problems.add(place.at('deadline'), 'gateways would refuse this deadline', expected);
 }
 
 export function checkGateway(

@@ -1,0 +1,32 @@
+/** Rewrites envelopes for nodes of release 0.2.0, which drop a message that they cannot decode. */
+import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
+import type { Ids } from '../../core/kernel/peers.ts';
+import { Encoder } from '../../core/node/codec.ts';
+import { CROSS, RUN, type Cross } from '../../core/schema/kinds.ts';
+import type { RequestSpec } from '../../core/schema/request-spec.ts';
+import type { Greeting } from './greeting.ts';
+
+const LEGACY_DEADLINE_US = 60_000_000;
+
+export function isLegacy({ release }: Greeting): boolean {
+  return /^0\.[12]\./.test(release ?? '0.1.0');
+}
+
+/** Returns the envelope's encoding for a legacy node, or null if it needs no change. */
+export function downgrade(envelope: Envelope, ids: Ids): Uint8Array | null {
+  const body = downgradeBody(envelope);
+  if (body === null) return null;
+  return new Encoder(ids).envelope(Object.assign(copyEnvelope(envelope, new Envelope()), { body }));
+}
+
+function downgradeBody({ kind, body }: Envelope): object | null {
+  if (kind === RUN) return shortenDeadline(body as RequestSpec);
+  if (kind !== CROSS) return null;
+  const want = shortenDeadline((body as Cross).want);
+  return want === null ? null : { ...(body as Cross), want };
+}
+
+/** The wall-clock deadline stays, because both clusters derive the id for settlement from it. */
+function shortenDeadline(spec: RequestSpec): RequestSpec | null {
+  return spec.timeLeftUs > LEGACY_DEADLINE_US ? { ...spec, timeLeftUs: LEGACY_DEADLINE_US } : null;
+}
