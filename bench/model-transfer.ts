@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs, promisify } from 'node:util';
 import { listModelsAt } from '../live/client/publisher.ts';
 import { FEATURE_COUNT, INPUT_NAME } from '../live/devices/embedding-model.ts';
-import { concat, encodeBytes, encodeInt, encodeString } from '../live/devices/onnx-writer.ts';
+import { concat, encodeBytes, encodeInt, encodeString } from '../live/models/onnx-writer.ts';
 import { startFederation } from '../live/pilot/federation.ts';
 import { loadScenarioText } from '../sim/explore/load.ts';
 import type { BenchmarkResults } from './main.ts';

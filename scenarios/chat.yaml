@@ -34,7 +34,7 @@ clusters:
     nodes:
       front: { types: [index, bridge], trust: verified }
       compute:
-        { types: [compute], gpuMemory: 8GB, trust: verified, slots: 2, models: [smollm2/135m-instruct] }
+        { types: [compute], gpuMemory: 8GB, trust: verified, slots: 8, models: [smollm2/135m-instruct] }
 
 peerings: full-mesh
 

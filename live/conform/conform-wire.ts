@@ -11,7 +11,7 @@ import { Contents } from '../devices/contents.ts';
 import { FEATURE_COUNT, INPUT_NAME } from '../devices/embedding-model.ts';
 import { ephemeralIdentity, LiveIds, readIdentity, signHash, type Identity } from '../base/identity.ts';
 import { hrefOf } from '../net/link.ts';
-import { encodeModel } from '../devices/onnx-writer.ts';
+import { encodeModel } from '../models/onnx-writer.ts';
 import { createPeerServer } from '../net/peer-tls.ts';
 import { Transport } from '../net/transport.ts';
 import { fetchFrom } from '../client/caller.ts';

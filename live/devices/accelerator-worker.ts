@@ -1,8 +1,8 @@
 /**
  * The thread in which onnxruntime runs. A run of a graph blocks its thread, so this keeps the node's event loop free.
  *
- * onnxruntime-node starts every run from `setImmediate`. Concurrent jobs therefore take turns, one run each, and the
- * thread reads its messages between rounds.
+ * onnxruntime-node starts every run from `setImmediate`. Models therefore take turns, one batch each, and the thread
+ * reads its messages between runs.
  */
 import { stat } from 'node:fs/promises';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -16,7 +16,7 @@ import { InvalidRequest, type InvalidRequestCode } from '../inference/task.ts';
 import type { AcceleratorErrorCode, ModelFile } from './accelerator.ts';
 import { FEATURE_COUNT, INPUT_NAME } from './embedding-model.ts';
 import { loadNgramModel } from './ngram-runner.ts';
-import { encodeModel } from './onnx-writer.ts';
+import { encodeModel } from '../models/onnx-writer.ts';
 
 export type WorkerRequest =
   | { readonly type: 'run'; readonly id: number; readonly model: string; readonly job: ModelJob }
@@ -106,7 +106,7 @@ async function run(id: number, model: LoadedModel, job: ModelJob): Promise<void>
   let sinceMs = performance.now();
   try {
     for await (const progress of model.run(job)) {
-      // Concurrent jobs take turns, so each is charged an equal share of the elapsed time.
+      // Concurrent jobs share the thread, so each is charged an equal share of the elapsed time.
       const nowMs = performance.now();
       computeMs += (nowMs - sinceMs) / Math.max(1, wanted.size);
       sinceMs = nowMs;

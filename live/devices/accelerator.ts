@@ -6,7 +6,13 @@ import { DEFAULT_TOKENIZER_LIMITS, type TokenizerLimits } from '../inference/iso
 import type { FolderSettings } from '../inference/load-folder.ts';
 import { describeError, type ModelDescription, type Provider } from '../inference/model.ts';
 import { InvalidRequest } from '../inference/task.ts';
-import type { Backend, FinishReason, InferenceJob, InferenceResult } from '../inference/task.ts';
+import type {
+  Backend,
+  FinishReason,
+  InferenceJob,
+  InferenceResult,
+  TokenLogprob,
+} from '../inference/task.ts';
 import type { WorkerReply, WorkerRequest } from './accelerator-worker.ts';
 
 export type { ModelDescription, Provider };
@@ -25,6 +31,8 @@ export interface AcceleratorOptions {
   readonly provider: Provider;
   /** Threads for CPU kernels. The default is 1, which leaves the other cores to the node. */
   readonly cpuThreads?: number;
+  /** Main memory for each language model's prompt cache. The default is 1 GB, and 0 turns the cache off. */
+  readonly promptCacheBytes?: number | undefined;
   readonly tokenizerLimits?: TokenizerLimits;
   /** A replacement for accelerator-worker that uses the same messages. */
   readonly workerUrl?: URL;
@@ -84,7 +92,8 @@ export class Accelerator implements Backend {
     if (!Number.isSafeInteger(cpuThreads) || cpuThreads < 1)
       throw new AcceleratorError('BAD_REQUEST', `cpuThreads is an integer of 1 or more, found ${cpuThreads}`);
     const url = options.workerUrl ?? findProgram('devices/accelerator-worker');
-    const worker = startWorker(url, { provider, cpuThreads, tokenizerLimits });
+    const { promptCacheBytes = 1e9 } = options;
+    const worker = startWorker(url, { provider, cpuThreads, tokenizerLimits, promptCacheBytes });
     await waitUntilReady(worker);
     const accelerator = new Accelerator(worker, provider);
     try {
@@ -127,18 +136,12 @@ export class Accelerator implements Backend {
    * The output is collected in this thread, so an aborted job resolves at once, even while the worker is inside a run of
    * the graph. That run is the job's last, and is not counted.
    */
-  async run({
-    model,
-    task,
-    maxTokens,
-    budgetTokens,
-    signal,
-    onText,
-  }: InferenceJob): Promise<InferenceResult> {
+  async run({ model, signal, onText, ...job }: InferenceJob): Promise<InferenceResult> {
     this.#checkOpen();
     const generates = this.describe(model).task === 'generation';
     const counts = { promptTokens: 0, generatedTokens: 0, computeUs: 0 };
     const vectors: Float32Array[] = [];
+    const details: { cachedTokens?: number; logprobs?: TokenLogprob[] } = {};
     let text = '';
     let finishReason: FinishReason = 'cancelled';
     const id = this.#nextId++;
@@ -154,24 +157,26 @@ export class Accelerator implements Backend {
           counts.promptTokens += progress.promptTokens;
           counts.generatedTokens += progress.generatedTokens;
           counts.computeUs = reply.computeUs;
-          if (progress.vector !== undefined) vectors.push(progress.vector);
+          const { cachedTokens, logprobs } = progress;
+          if (cachedTokens !== undefined) details.cachedTokens = cachedTokens;
+          if (logprobs !== undefined) (details.logprobs ??= []).push(...logprobs);
+          vectors.push(...(progress.vectors ?? []));
           text += progress.text ?? '';
           if (progress.finishReason !== undefined) {
             finishReason = progress.finishReason;
             this.#pending.delete(id);
           }
-          if (progress.text) onText?.(progress.text);
+          if (progress.text) onText?.(progress.text, logprobs && { logprobs });
           if (progress.finishReason !== undefined) resolve();
         };
         this.#pending.set(id, { onReply, reject });
-        const job = { task, maxTokens, ...(budgetTokens === undefined ? {} : { budgetTokens }) };
         this.#send({ type: 'run', id, model, job });
       });
     } finally {
       signal?.removeEventListener('abort', onAbort);
     }
     const output = generates
-      ? ({ kind: 'text', text, finishReason } as const)
+      ? ({ kind: 'text', text, finishReason, ...details } as const)
       : ({ kind: 'embeddings', vectors } as const);
     return { output, ...counts, provider: this.provider };
   }

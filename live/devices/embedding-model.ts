@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
-import { encodeModel, type ModelGraph } from './onnx-writer.ts';
+import { encodeModel, type ModelGraph } from '../models/onnx-writer.ts';
 /** Length of a feature vector, i.e. the number of n-gram hash buckets. */
 export const FEATURE_COUNT = 512;
 export const EMBEDDING_LENGTH = 64;

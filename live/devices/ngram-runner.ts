@@ -39,7 +39,7 @@ export async function loadNgramModel(
       );
       for (const [index, grams] of inputs.entries()) {
         const vector = await embed(session, hashGramList(grams, FEATURE_COUNT));
-        const progress = { promptTokens: grams.length, generatedTokens: 0, vector };
+        const progress = { promptTokens: grams.length, generatedTokens: 0, vectors: [vector] };
         yield index === inputs.length - 1 ? { ...progress, finishReason: 'stop' } : progress;
       }
     },

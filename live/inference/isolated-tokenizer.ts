@@ -60,8 +60,8 @@ export class IsolatedTokenizer {
     return vocabulary;
   }
 
-  encodeTexts(texts: readonly string[], contextTokens: number): Promise<Int32Array[]> {
-    return this.#enqueue({ type: 'texts', texts, contextTokens, timeoutMs: this.#timeFor(texts) });
+  encodeTexts(texts: readonly string[], contextTokens: number, truncates = false): Promise<Int32Array[]> {
+    return this.#enqueue({ type: 'texts', texts, contextTokens, truncates, timeoutMs: this.#timeFor(texts) });
   }
 
   async encodeChat(messages: readonly ChatMessage[], contextTokens: number): Promise<Int32Array> {

@@ -1,79 +1,32 @@
-/** Text generation with a decoder-only transformer. Each job has its own KV cache, which is dropped when the job ends. */
+/** Text generation with a decoder-only transformer. Concurrent jobs decode in batches, and reuse cached prompts. */
+import { Batcher, UNBATCHED_NOTE } from './batcher.ts';
+import { Sequence, type CacheRow, type Decoder, type Step } from './decoder.ts';
 import type { IsolatedTokenizer } from './isolated-tokenizer.ts';
+import { describeChoice } from './logprobs.ts';
 import { findPositions, readConfig, type Config } from './model-folder.ts';
-import { UnsupportedModel, exportCommand } from './model.ts';
 import type { LoadedModel, ModelDescription, ModelJob, Progress } from './model.ts';
+import { PromptCache } from './prompt-cache.ts';
 import type { Vocabulary } from './prompt-encoder.ts';
 import { Sampler, resolveSampling } from './sampler.ts';
-import { InvalidRequest, UPSTREAM_FIELDS, type ChatMessage, type Task } from './task.ts';
+import { InvalidRequest, UPSTREAM_FIELDS, type ChatMessage, type Task, type TokenLogprob } from './task.ts';
 import { TextStream } from './text-stream.ts';
-import { readFloats, type Tensors, type TransformerGraph } from './transformer-graph.ts';
+import type { Padding } from './transformer-graph.ts';
 
 /** Prefill chunk sizes, which bound the logits and let jobs interleave. Some GPUs are correct only with the smaller. */
 export const PIECE_TOKENS = [64, 16] as const;
 const ASSUMED_CONTEXT_TOKENS = 2_048;
-
-/** One sequence of tokens and its KV cache. */
-class Sequence {
-  readonly #graph: TransformerGraph;
-  readonly #outputs: string[];
-  #cache: Tensors;
-  #length = 0;
-
-  constructor(graph: TransformerGraph) {
-    this.#graph = graph;
-    this.#outputs = ['logits', ...graph.cacheOutputs.values()];
-    this.#cache = { ...graph.emptyCache };
-  }
-
-  /** Returns the logits of the token that follows `ids`. */
-  async append(ids: Int32Array): Promise<Float32Array> {
-    const outputs = await this.#graph.run(ids, this.#length, this.#cache, this.#outputs);
-    for (const [input, output] of this.#graph.cacheOutputs) this.#cache[input] = outputs[output];
-    this.#length += ids.length;
-    const { logits } = outputs;
-    return readFloats(logits, logits.size - logits.dims.at(-1)!);
-  }
-}
-
-function splitPrompt(graph: TransformerGraph, prompt: Int32Array, pieceTokens: number): Int32Array[] {
-  // The cached branch of a merged graph was traced for one token, and has no causal mask for more.
-  if (graph.session.inputNames.includes('use_cache_branch')) return [prompt];
-  return Array.from({ length: Math.ceil(prompt.length / pieceTokens) }, (_, i) =>
-    prompt.subarray(i * pieceTokens, (i + 1) * pieceTokens),
-  );
-}
-
-/** Feeds all but the last token as a prompt, and the last as a decoding step. Returns the logits after both. */
-export async function tryLanguageModel(
-  graph: TransformerGraph,
-  ids: Int32Array,
-  pieceTokens: number,
-): Promise<Float32Array> {
-  const hasCache = [...graph.cacheOutputs.values()].every((name) => graph.session.outputNames.includes(name));
-  if (graph.cacheOutputs.size === 0 || !hasCache)
-    throw new UnsupportedModel(
-      'the graph has no KV cache (past_key_values inputs and present outputs); choose decoder_model_merged.onnx ' +
-        `if there is one, or export the model with ${exportCommand('text-generation-with-past')}`,
-      'MODEL_SIGNATURE',
-    );
-  const sequence = new Sequence(graph);
-  let afterPrompt: Float32Array = new Float32Array();
-  for (const piece of splitPrompt(graph, ids.subarray(0, -1), pieceTokens))
-    afterPrompt = await sequence.append(piece);
-  const afterStep = await sequence.append(ids.subarray(-1));
-  const logits = new Float32Array(afterPrompt.length + afterStep.length);
-  logits.set(afterPrompt);
-  logits.set(afterStep, afterPrompt.length);
-  if (logits.some(Number.isNaN)) throw new Error('the logits are not numbers');
-  // Some models mask unused tokens with the lowest float, which would dominate a comparison.
-  return logits.map((logit) => (logit < -1e4 ? 0 : logit));
-}
+/** Beyond these sizes, a batch spends more on copying its cache than it saves on reading the weights. */
+const BATCH_LIMITS = { maxPadding: 256, maxTokens: 8_192 };
+/** A merged graph reads the tokens after a cached prefix one by one, which is about this many times slower. */
+const SINGLE_TOKEN_COST = 10;
 
 export interface LanguageModelParts {
   readonly folder: string;
   readonly config: Config;
-  readonly graph: TransformerGraph;
+  readonly decoder: Decoder;
+  /** Null if the graph cannot run batches. */
+  readonly padding: Padding | null;
+  readonly promptCacheBytes: number;
   readonly tokenizer: IsolatedTokenizer;
   readonly vocabulary: Vocabulary;
   readonly pieceTokens: number;
@@ -85,10 +38,19 @@ export class LanguageModel implements LoadedModel {
   readonly #parts: LanguageModelParts;
   readonly #defaults: Config;
   readonly #endIds: ReadonlySet<unknown>;
+  readonly #batcher: Batcher<Step, Float32Array>;
+  readonly #prompts: PromptCache<CacheRow>;
 
   constructor(parts: LanguageModelParts) {
-    const { folder, config, vocabulary, pieceTokens } = parts;
+    const { folder, config, vocabulary, pieceTokens, decoder, padding } = parts;
     this.#parts = parts;
+    this.#prompts = new PromptCache(parts.promptCacheBytes);
+    this.#batcher = new Batcher({
+      ...BATCH_LIMITS,
+      run: (steps) => decoder.append(steps, padding ?? 'left'),
+      lengthOf: ({ sequence, ids }) =>
+        padding !== null && ids.length === 1 && sequence.ids.length > 0 ? sequence.ids.length : Infinity,
+    });
     this.#defaults = readConfig(folder, 'generation_config.json');
     this.#endIds = new Set(
       [this.#defaults['eos_token_id'] ?? config['eos_token_id'], vocabulary.eosId].flat(),
@@ -100,6 +62,7 @@ export class LanguageModel implements LoadedModel {
       notes.push(
         `config.json has no max_position_embeddings, so ${ASSUMED_CONTEXT_TOKENS} tokens are assumed.`,
       );
+    if (padding === null) notes.push(UNBATCHED_NOTE);
     if (!hasChatTemplate)
       notes.push('The model has no chat template, so it serves completions but not chat.');
     if (pieceTokens !== PIECE_TOKENS[0])
@@ -110,8 +73,9 @@ export class LanguageModel implements LoadedModel {
     this.description = { task: 'generation', contextTokens, hasChatTemplate, pooling: null, notes };
   }
 
-  async *run({ task, maxTokens, budgetTokens = Infinity }: ModelJob): AsyncGenerator<Progress, void> {
-    const { graph, tokenizer, vocabulary, pieceTokens } = this.#parts;
+  async *run(job: ModelJob): AsyncGenerator<Progress, void> {
+    const { task, maxTokens, budgetTokens = Infinity, cachePartition } = job;
+    const { decoder, tokenizer, vocabulary, pieceTokens } = this.#parts;
     const { contextTokens } = this.description;
     const input = this.#readInput(task);
     const sampling = 'sampling' in task ? task.sampling : { temperature: 0 };
@@ -129,32 +93,70 @@ export class LanguageModel implements LoadedModel {
       );
     const limit = Math.min(maxTokens || Infinity, Math.min(contextTokens, budgetTokens) - prompt.length);
 
-    const sequence = new Sequence(graph);
-    let logits: Float32Array = new Float32Array();
-    for (const piece of splitPrompt(graph, prompt, pieceTokens)) {
-      logits = await sequence.append(piece);
-      yield { promptTokens: piece.length, generatedTokens: 0 };
-    }
-
     const sampler = new Sampler(settings, prompt);
     const stream = new TextStream(vocabulary, sampling.stop ?? [], typeof input !== 'string');
-    for (let count = 1; ; count++) {
-      const id = sampler.next(logits);
-      const isEnd = this.#endIds.has(id);
-      const text = isEnd ? '' : stream.push(id);
-      if (isEnd || stream.isStopped || count >= limit) {
-        const finishReason = isEnd || stream.isStopped ? 'stop' : 'length';
-        yield { promptTokens: 0, generatedTokens: 1, text: text + stream.end(), finishReason };
-        return;
+    const sequence = this.#startSequence(prompt, cachePartition);
+    try {
+      const cachedTokens = sequence.ids.length;
+      if (cachedTokens > 0) yield { promptTokens: cachedTokens, generatedTokens: 0, cachedTokens };
+      let logits: Float32Array = new Float32Array();
+      for (const ids of decoder.graph.splitPrompt(prompt, cachedTokens, pieceTokens)) {
+        logits = await this.#batcher.submit({ sequence, ids });
+        yield { promptTokens: ids.length, generatedTokens: 0 };
       }
-      yield { promptTokens: 0, generatedTokens: 1, text };
-      logits = await sequence.append(Int32Array.of(id));
+      // Probabilities are held back with their text, so that those of a stop sequence are dropped.
+      const held: TokenLogprob[] = [];
+      for (let count = 1; ; count++) {
+        const id = sampler.next(sampling.logprobs === undefined ? logits : logits.slice());
+        const isEnd = this.#endIds.has(id);
+        if (!isEnd && sampling.logprobs !== undefined)
+          held.push(describeChoice(logits, id, sampling.logprobs, vocabulary));
+        let text = isEnd ? '' : stream.push(id);
+        const finishReason = isEnd || stream.isStopped ? 'stop' : count >= limit ? 'length' : null;
+        if (finishReason !== null) text += stream.end();
+        const logprobs = text === '' ? [] : held.splice(0);
+        yield {
+          promptTokens: 0,
+          generatedTokens: 1,
+          text,
+          ...(sampling.logprobs !== undefined && { logprobs }),
+          ...(finishReason !== null && { finishReason }),
+        };
+        if (finishReason !== null) return;
+        logits = await this.#batcher.submit({ sequence, ids: Int32Array.of(id) });
+      }
+    } finally {
+      if (cachePartition !== undefined) await this.#keep(sequence, prompt.length, cachePartition);
+      sequence.moveTo(null);
     }
   }
 
   async release(): Promise<void> {
+    this.#prompts.clear();
     this.#parts.tokenizer.close();
-    await this.#parts.graph.session.release();
+    await this.#parts.decoder.release();
+  }
+
+  #startSequence(prompt: Int32Array, partition: string | undefined): Sequence {
+    // The last token always runs, because the cache has no logits.
+    const prefix = partition === undefined ? null : this.#prompts.find(partition, prompt.subarray(0, -1));
+    const cost = this.#parts.decoder.graph.isMerged ? SINGLE_TOKEN_COST : 1;
+    if (prefix === null || (prompt.length - prefix.ids.length) * cost > prompt.length) return new Sequence();
+    return new Sequence(prefix.ids, prefix.cache);
+  }
+
+  /** Also keeps a cancelled job's cache, so that its retry need not start again. */
+  async #keep(sequence: Sequence, promptTokens: number, partition: string): Promise<void> {
+    const { ids } = sequence;
+    if (ids.length === 0 || this.#parts.promptCacheBytes === 0) return;
+    // The job has ended, so a failure to copy costs only a cache miss.
+    const cache = await this.#parts.decoder.copyCache(sequence).catch(() => null);
+    if (cache === null) return;
+    const bytes = cache.block.tensors.reduce(
+      (sum, { data }) => sum + (data as ArrayBufferView).byteLength,
+      0,
+    );
+    this.#prompts.add({ partition, ids, promptTokens: Math.min(promptTokens, ids.length), cache, bytes });
   }
 
   /** Returns a text to continue, or a conversation to answer. */
@@ -170,6 +172,8 @@ export class LanguageModel implements LoadedModel {
     if (task.messages.length === 0) throw new InvalidRequest('invalid_value', 'messages must not be empty');
     if (task.messages.some(({ role, toolCalls = [] }) => role === 'tool' || toolCalls.length > 0))
       throw new InvalidRequest('unsupported_parameter', 'tool calls need a model on an upstream server');
+    if (task.messages.some(({ parts }) => parts !== undefined))
+      throw new InvalidRequest('unsupported_parameter', 'images need a model on an upstream server');
     // Templates build control tokens from the role, so only the standard roles are allowed.
     if (task.messages.some(({ role }) => !['system', 'user', 'assistant'].includes(role)))
       throw new InvalidRequest('invalid_value', "a message's role must be system, user or assistant");

@@ -1,5 +1,5 @@
 /** The interface between the accelerator's thread and a loaded ONNX model. */
-import type { FinishReason, InferenceJob } from './task.ts';
+import type { FinishReason, InferenceJob, TokenLogprob } from './task.ts';
 
 /** Where a model runs: the CPU, any GPU that Dawn drives (Vulkan, Metal, Direct3D), or an NVIDIA GPU. */
 export type Provider = 'cpu' | 'webgpu' | 'cuda';
@@ -22,14 +22,17 @@ export interface ModelDescription {
 export interface Progress {
   readonly promptTokens: number;
   readonly generatedTokens: number;
+  /** The part of `promptTokens` that came from the prompt cache. */
+  readonly cachedTokens?: number;
   readonly text?: string;
-  readonly vector?: Float32Array;
+  readonly logprobs?: readonly TokenLogprob[];
+  readonly vectors?: readonly Float32Array[];
   /** Present in a job's last report, and only there. */
   readonly finishReason?: FinishReason;
 }
 
 /** The part of a job that can be sent to another thread. */
-export type ModelJob = Pick<InferenceJob, 'task' | 'maxTokens' | 'budgetTokens'>;
+export type ModelJob = Pick<InferenceJob, 'task' | 'maxTokens' | 'budgetTokens' | 'cachePartition'>;
 
 export interface LoadedModel {
   readonly description: ModelDescription;

@@ -75,8 +75,16 @@ export class PromptEncoder {
     };
   }
 
-  encodeText(text: string, contextTokens: number): Int32Array {
-    return this.#encode(this.#before, text, this.#after, contextTokens);
+  /** @param truncates whether to drop the end of a long text. The special tokens around it stay. */
+  encodeText(text: string, contextTokens: number, truncates = false): Int32Array {
+    if (!truncates) return this.#encode(this.#before, text, this.#after, contextTokens);
+    const ids = this.#encode(
+      this.#before,
+      text.slice(0, contextTokens * MAX_CHARACTERS_PER_TOKEN),
+      [],
+      Infinity,
+    );
+    return Int32Array.from([...ids.subarray(0, contextTokens - this.#after.length), ...this.#after]);
   }
 
   encodeChat(messages: readonly ChatMessage[], contextTokens: number): Int32Array {

@@ -12,7 +12,10 @@ export interface SamplerSettings {
 }
 
 /** Combines a request's settings with the defaults in generation_config.json. */
-export function resolveSampling({ temperature, topP, seed }: Sampling, defaults: Config): SamplerSettings {
+export function resolveSampling(sampling: Sampling, defaults: Config): SamplerSettings {
+  const { temperature, topP, seed, logprobs = 0 } = sampling;
+  if (!Number.isInteger(logprobs) || logprobs < 0 || logprobs > 20)
+    throw new InvalidRequest('invalid_value', 'top_logprobs must be an integer from 0 to 20');
   if (temperature !== undefined && !(temperature >= 0 && temperature < Infinity))
     throw new InvalidRequest('invalid_value', 'temperature must be 0 or more');
   if (topP !== undefined && !(topP >= 0 && topP <= 1))

@@ -17,6 +17,8 @@ if (float16 !== undefined) {
 export interface SessionSettings {
   readonly provider: Provider;
   readonly cpuThreads: number;
+  /** The outputs that stay on the device. onnxruntime-node supports this only for `webgpu`. */
+  readonly deviceOutputs?: readonly string[];
 }
 
 /** The name of each provider in onnxruntime's profile. */
@@ -92,7 +94,7 @@ export async function openSession(
 
 async function createSession(
   source: string | Uint8Array,
-  { provider, cpuThreads }: SessionSettings,
+  { provider, cpuThreads, deviceOutputs = [] }: SessionSettings,
   profileFolder: string | null,
 ): Promise<InferenceSession> {
   const options: InferenceSession.SessionOptions = {
@@ -105,6 +107,8 @@ async function createSession(
       ? {}
       : { enableProfiling: true, profileFilePrefix: join(profileFolder, 'trial') }),
   };
+  if (provider === 'webgpu' && deviceOutputs.length > 0)
+    options.preferredOutputLocation = Object.fromEntries(deviceOutputs.map((name) => [name, 'gpu-buffer']));
   try {
     return typeof source === 'string'
       ? await InferenceSession.create(source, options)
@@ -161,7 +165,7 @@ function countTypes(operators: readonly ProfiledOperator[]): string {
     .join(', ');
 }
 
-function relativeError(found: Float32Array, expected: Float32Array): number {
+export function relativeError(found: Float32Array, expected: Float32Array): number {
   let difference = 0;
   let length = 0;
   expected.forEach((value, i) => {

@@ -10,7 +10,12 @@ import { InvalidRequest, type ChatMessage, type InvalidRequestCode } from './tas
 
 export type TokenizerRequest = { readonly timeoutMs: number } & (
   | { readonly type: 'load'; readonly folder: string; readonly generates: boolean }
-  | { readonly type: 'texts'; readonly texts: readonly string[]; readonly contextTokens: number }
+  | {
+      readonly type: 'texts';
+      readonly texts: readonly string[];
+      readonly contextTokens: number;
+      readonly truncates: boolean;
+    }
   | { readonly type: 'chat'; readonly messages: readonly ChatMessage[]; readonly contextTokens: number }
 );
 
@@ -50,7 +55,7 @@ function work(request: TokenizerRequest): Vocabulary | Int32Array[] {
       encoder = new PromptEncoder(request.folder, request.generates);
       return encoder.vocabulary;
     case 'texts':
-      return request.texts.map((text) => encoder.encodeText(text, request.contextTokens));
+      return request.texts.map((text) => encoder.encodeText(text, request.contextTokens, request.truncates));
     case 'chat':
       return [encoder.encodeChat(request.messages, request.contextTokens)];
   }

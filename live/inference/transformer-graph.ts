@@ -4,21 +4,43 @@ import { findCount, type Config } from './model-folder.ts';
 import { UnsupportedModel, exportCommand } from './model.ts';
 
 type Metadata = Extract<InferenceSession['inputMetadata'][number], { isTensor: true }>;
-export type Tensors = Record<string, Tensor>;
+type Tensors = Record<string, Tensor>;
 
-/** Makes one input from the new tokens and the number of tokens that are already in the cache. */
-type Feed = (input: Metadata, ids: Int32Array, past: number) => Tensor;
+/** One sequence of a batch: its new tokens, and the number of its tokens that are already in the cache. */
+interface Row {
+  readonly ids: Int32Array;
+  readonly past: number;
+}
 
-const positions = (ids: Int32Array, past: number): number[] => Array.from(ids, (_, i) => past + i);
-const lastOnly: Feed = (input) => integers(input, [1], input.shape.length === 0 ? [] : [1]);
+/** The side on which shorter rows are padded. Plain attention needs `left` for its cache; fused attention, `right`. */
+export type Padding = 'left' | 'right';
+
+/** `past` and `count` are the longest row's cached and new tokens. */
+interface Batch {
+  readonly rows: readonly Row[];
+  readonly padding: Padding;
+  readonly past: number;
+  readonly count: number;
+}
+
+type Feed = (input: Metadata, batch: Batch) => Tensor;
+
+const lastOnly: Feed = (input) => integers(input, input.shape.length === 0 ? [] : [1], () => 1);
+const perToken =
+  (valueOf: (row: Row, i: number) => number): Feed =>
+  (input, { rows, count }) =>
+    integers(input, [rows.length, count], (i, row) => valueOf(rows[row], i));
 
 const FEEDS: Readonly<Record<string, Feed>> = {
-  input_ids: (input, ids) => integers(input, ids, [1, ids.length]),
-  attention_mask: (input, ids, past) => repeated(input, 1, past + ids.length),
-  token_type_ids: (input, ids) => repeated(input, 0, ids.length),
-  position_ids: (input, ids, past) => integers(input, positions(ids, past), [1, ids.length]),
-  cache_position: (input, ids, past) => integers(input, positions(ids, past), [ids.length]),
-  use_cache_branch: (_input, _ids, past) => new Tensor('bool', [past > 0], [1]),
+  input_ids: perToken(({ ids }, i) => ids[i] ?? 0),
+  attention_mask: (input, { rows, padding, past, count }) =>
+    integers(input, [rows.length, past + count], (i, row) =>
+      Number(padding === 'left' ? i >= past - rows[row].past : i < rows[row].past + rows[row].ids.length),
+    ),
+  token_type_ids: perToken(() => 0),
+  position_ids: perToken(({ past }, i) => past + i),
+  cache_position: (input, { past, count }) => integers(input, [count], (i) => past + i),
+  use_cache_branch: (_input, { past }) => new Tensor('bool', [past > 0], [1]),
   num_logits_to_keep: lastOnly,
   logits_to_keep: lastOnly,
 };
@@ -29,7 +51,7 @@ export class TransformerGraph {
   readonly session: InferenceSession;
   /** The name of the output that replaces each input of the KV cache. Empty if the graph has no cache. */
   readonly cacheOutputs = new Map<string, string>();
-  readonly emptyCache: Tensors = {};
+  readonly #emptyCache: Tensors = {};
   readonly #inputs: Metadata[] = [];
 
   constructor(session: InferenceSession, config: Config) {
@@ -49,15 +71,38 @@ export class TransformerGraph {
       if (!CACHE_INPUT.test(input.name)) this.#inputs.push(input);
       else {
         this.cacheOutputs.set(input.name, input.name.replace('past_key_values', 'present'));
-        this.emptyCache[input.name] = emptyCacheTensor(input, config);
+        this.#emptyCache[input.name] = emptyCacheTensor(input, config);
       }
     }
   }
 
-  /** Runs the graph on the tokens that follow the `past` tokens in `cache`. */
-  async run(ids: Int32Array, past: number, cache: Tensors, outputs: readonly string[]): Promise<Tensors> {
-    const feeds = { ...cache };
-    for (const input of this.#inputs) feeds[input.name] = FEEDS[input.name](input, ids, past);
+  /** The cached branch of a merged graph was traced for one token, and has no causal mask for more. */
+  get isMerged(): boolean {
+    return this.session.inputNames.includes('use_cache_branch');
+  }
+
+  /** Splits the tokens that follow the first `past` ones into the inputs of successive runs. */
+  splitPrompt(prompt: Int32Array, past: number, pieceTokens: number): Int32Array[] {
+    if (this.isMerged && past === 0) return [prompt];
+    const size = this.isMerged ? 1 : pieceTokens;
+    return Array.from({ length: Math.ceil((prompt.length - past) / size) }, (_, i) =>
+      prompt.subarray(past + i * size, past + (i + 1) * size),
+    );
+  }
+
+  /** @param cache a tensor for each key of `cacheOutputs`, or none if the rows have no past */
+  async run(
+    rows: readonly Row[],
+    padding: Padding,
+    cache: readonly Tensor[],
+    outputs: readonly string[],
+  ): Promise<Tensors> {
+    const past = Math.max(...rows.map((row) => row.past));
+    const batch = { rows, padding, past, count: Math.max(...rows.map(({ ids }) => ids.length)) };
+    const feeds: Tensors = {};
+    for (const [i, [name, empty]] of Object.entries(this.#emptyCache).entries())
+      feeds[name] = cache[i] ?? empty.reshape([rows.length, ...empty.dims.slice(1)]);
+    for (const input of this.#inputs) feeds[input.name] = FEEDS[input.name](input, batch);
     try {
       return await this.session.run(feeds, outputs, { logSeverityLevel: 4 });
     } catch (cause) {
@@ -69,17 +114,18 @@ export class TransformerGraph {
 /** A graph run failed. onnxruntime's message may contain the request's token ids, so it is kept only as the `cause`. */
 export class GraphFailure extends Error {}
 
-function integers(input: Metadata, values: Int32Array | number[], shape: number[]): Tensor {
-  if (input.type === 'int32') return new Tensor('int32', Int32Array.from(values), shape);
+function integers(
+  input: Metadata,
+  shape: number[],
+  valueAt: (column: number, row: number) => number,
+): Tensor {
+  const columns = shape.at(-1) ?? 1;
+  const values = new Int32Array(shape.reduce((product, size) => product * size, 1));
+  for (let i = 0; i < values.length; i++) values[i] = valueAt(i % columns, Math.floor(i / columns));
+  if (input.type === 'int32') return new Tensor('int32', values, shape);
   const data = new BigInt64Array(values.length);
   for (let i = 0; i < data.length; i++) data[i] = BigInt(values[i]);
   return new Tensor('int64', data, shape);
-}
-
-function repeated(input: Metadata, value: number, count: number): Tensor {
-  return input.type === 'int32'
-    ? new Tensor('int32', new Int32Array(count).fill(value), [1, count])
-    : new Tensor('int64', new BigInt64Array(count).fill(BigInt(value)), [1, count]);
 }
 
 function emptyCacheTensor({ name, type, shape }: Metadata, config: Config): Tensor {
@@ -101,12 +147,12 @@ function emptyCacheTensor({ name, type, shape }: Metadata, config: Config): Tens
   return type === 'float16' ? new Tensor(type, new Uint16Array(), dims) : new Tensor(type, [], dims);
 }
 
-/** Returns a float tensor's values from `start` on, without copying if they are float32. */
-export function readFloats(tensor: Tensor, start = 0): Float32Array {
+/** Returns a range of a float tensor's values, without copying if they are float32. */
+export function readFloats(tensor: Tensor, start: number, end: number): Float32Array {
   const { data } = tensor;
-  if (data instanceof Float32Array) return data.subarray(start);
+  if (data instanceof Float32Array) return data.subarray(start, end);
   if (tensor.type !== 'float16') throw new Error(`the output is ${tensor.type}, not float32 or float16`);
-  const halves = (data as Uint16Array).subarray(start);
+  const halves = (data as Uint16Array).subarray(start, end);
   const table = (halfValues ??= Float32Array.from({ length: 2 ** 16 }, (_, bits) => halfToFloat(bits)));
   const floats = new Float32Array(halves.length);
   for (let i = 0; i < floats.length; i++) floats[i] = table[halves[i]];

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import type { Provider } from '../../live/devices/accelerator.ts';
-import { encodeModel, type GraphNode } from '../../live/devices/onnx-writer.ts';
+import { encodeModel, type GraphNode } from '../../live/models/onnx-writer.ts';
 import type { Task } from '../../live/inference/task.ts';
 import type { ModelLocation } from '../../live/models/archive.ts';
 import { HubUnavailable } from '../../live/models/hub-client.ts';
@@ -28,8 +28,12 @@ const HAS_SWIFTSHADER = process.arch === 'x64' && existsSync(DRIVER);
 
 async function run(provider: Provider, location: ModelLocation, tasks: Task[], maxTokens = 0) {
   const job = JSON.stringify({ provider, model: { name: 'model', ...location }, tasks, maxTokens });
+  return runProgram('runtime-job.ts', job);
+}
+
+async function runProgram(program: string, argument: string) {
   const env = { ...process.env, LD_LIBRARY_PATH: VULKAN, VK_DRIVER_FILES: DRIVER, VK_ICD_FILENAMES: DRIVER };
-  const argv = ['--import', import.meta.resolve('tsx/esm'), join(HERE, 'runtime-job.ts'), job];
+  const argv = ['--import', import.meta.resolve('tsx/esm'), join(HERE, program), argument];
   return JSON.parse((await promisify(execFile)(process.execPath, argv, { env })).stdout);
 }
 
@@ -91,6 +95,21 @@ describe('webgpu on SwiftShader', function () {
         expect(results[i]).to.include({ provider: 'webgpu', generatedTokens: 6 });
         expect(results[i].output.text).to.equal(text.slice(0, Math.max(6, results[i].output.text.length)));
       });
+    });
+
+    it(`keeps the KV cache on the device, reuses prompts and frees every buffer with ${form} attention`, async () => {
+      const path =
+        form === 'plain' ? TINY_CHAT : variant(TINY_CHAT, { 'onnx/model.onnx': graphVariant(form) });
+      const { turns, runs, liveBuffers } = await runProgram('device-cache-job.ts', path);
+      // The cached prompts are uploaded once, as a batch of two rows.
+      expect(runs.slice(0, 4)).to.deep.equal(['2 cpu', ...Array(3).fill('2 gpu-buffer')]);
+      for (const [turn, results] of turns.entries())
+        for (const [i, { text, cachedTokens }] of results.entries()) {
+          const expected = EXPECTED_CHAT.complete[i];
+          expect(text).to.equal(expected.text.slice(0, Math.max(4, text.length)));
+          expect(cachedTokens).to.equal(turn * (expected.promptIds.length - 1));
+        }
+      expect(liveBuffers).to.equal(0);
     });
   }
 

@@ -22,7 +22,7 @@ import {
   hashNgrams,
   writeEmbeddingModel,
 } from '../../../live/devices/embedding-model.ts';
-import { encodeModel, type GraphNode, type ModelGraph } from '../../../live/devices/onnx-writer.ts';
+import { encodeModel, type GraphNode, type ModelGraph } from '../../../live/models/onnx-writer.ts';
 
 const runFile = promisify(execFile);
 const SOURCE_URL = new URL('../../../live/', import.meta.url);
@@ -488,7 +488,7 @@ describe('live accelerator', () => {
   describe('accelerator: processes', () => {
     it('runs compiled, under plain node', async () => {
       const compiled = join(folder, 'compiled');
-      for (const room of ['devices', 'base', 'inference'])
+      for (const room of ['devices', 'base', 'inference', 'models'])
         await mkdir(join(compiled, room), { recursive: true });
       await symlink(MODULES_FOLDER, join(compiled, 'node_modules'), 'junction');
       await writeFile(join(compiled, 'package.json'), '{ "type": "module" }');
@@ -496,7 +496,9 @@ describe('live accelerator', () => {
         'devices/accelerator',
         'devices/accelerator-worker',
         'devices/embedding-model',
-        'devices/onnx-writer',
+        'models/onnx-writer',
+        'models/onnx-scan',
+        'models/file-names',
         'devices/ngram-runner',
         'base/fresh-build',
         'base/no-telemetry',

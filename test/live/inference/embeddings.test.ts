@@ -53,6 +53,30 @@ describe('sentence embeddings', () => {
     expect(error.message).to.include('257 tokens').and.include('256');
   });
 
+  it('truncates on request, and keeps the closing special token', async () => {
+    const full = 'a '.repeat(254);
+    const inputs = [texts[1], `${full}b`, full + 'b '.repeat(100_000)];
+    const found = await embed(accelerator, 'embed', [], { task: { kind: 'embed', inputs, truncate: true } });
+    const expected = await embed(accelerator, 'embed', [texts[1], full, full]);
+    expect(found).to.deep.include({ vectors: expected.vectors, promptTokens: expected.promptTokens });
+  });
+
+  for (const [key, value, refused, allowed] of [
+    ['is_matryoshka', true, 33, 'at most 32'],
+    ['matryoshka_dimensions', [8, 16, 32], 12, '8 or 16 or 32'],
+  ] as const) {
+    it(`shortens and normalises the vectors of a model with ${key}`, async () => {
+      await accelerator.load({ name: key, path: variant(TINY_EMBED, { 'config.json': { [key]: value } }) });
+      const ask = (dimensions: number) =>
+        embed(accelerator, key, [], { task: { kind: 'embed', inputs: texts, dimensions } });
+      const expected = vectors.map((vector) =>
+        vector.slice(0, 8).map((one, _, all) => one / Math.hypot(...all)),
+      );
+      expect(largestDifference((await ask(8)).vectors, expected)).to.be.below(1e-5);
+      expect((await failureOf(ask(refused))).message).to.include(allowed);
+    });
+  }
+
   it('refuses other dimensions, chat and a budget that is too small', async () => {
     const withDimensions = (dimensions: number) =>
       embed(accelerator, 'embed', [], { task: { kind: 'embed', inputs: ['a'], dimensions } });
@@ -68,11 +92,13 @@ describe('sentence embeddings', () => {
 
   it('cancels a batch with the vectors and tokens so far', async () => {
     const controller = new AbortController();
-    const batch = embed(accelerator, 'embed', Array(2_048).fill(texts[1]), { signal: controller.signal });
+    const batch = embed(accelerator, 'embed', Array(2_048).fill('a '.repeat(126)), {
+      signal: controller.signal,
+    });
     await embed(accelerator, 'embed', texts);
     controller.abort();
     const result = await batch;
     expect(result.vectors.length).to.be.within(1, 2_047);
-    expect(result.promptTokens).to.equal(result.vectors.length * tokens[1]);
+    expect(result.promptTokens).to.equal(result.vectors.length * 128);
   });
 });

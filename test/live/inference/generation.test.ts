@@ -86,6 +86,27 @@ describe('text generation', () => {
     expect(await other(chat(hello.messages))).to.include({ generatedTokens: 4, finishReason: 'stop' });
   });
 
+  it("streams each token's probability, which sampling settings do not change", async () => {
+    const streamed: unknown[] = [];
+    const { logprobs = [] } = await run(chat(hello.messages, { logprobs: 20 }), {
+      onText: (_text, details) => streamed.push(...details!.logprobs!),
+    });
+    expect(streamed).to.deep.equal(logprobs);
+    expect(Buffer.from(logprobs.flatMap(({ bytes }) => bytes ?? [])).toString()).to.equal(hello.text);
+    for (const { top_logprobs: top, ...chosen } of logprobs) {
+      expect(top)
+        .to.have.lengthOf(20)
+        .and.deep.equal(top.toSorted((a, b) => b.logprob - a.logprob));
+      expect(top[0]).to.deep.equal(chosen);
+    }
+    const sampled = await run(chat(hello.messages, { logprobs: 3, temperature: 2, seed: 1 }));
+    expect(sampled.logprobs![0].top_logprobs).to.deep.equal(logprobs[0].top_logprobs.slice(0, 3));
+    const stop = [logprobs[5].token + logprobs[6].token];
+    expect((await run(chat(hello.messages, { logprobs: 0, stop }))).logprobs).to.deep.equal(
+      logprobs.slice(0, 5).map((one) => ({ ...one, top_logprobs: [] })),
+    );
+  });
+
   it('keeps within a budget', async () => {
     const budgetTokens = hello.promptIds.length + 3;
     const result = await run(chat(hello.messages), { budgetTokens });
@@ -98,6 +119,8 @@ describe('text generation', () => {
       [chat('secret '.repeat(5_000)), 'context_length_exceeded'],
       [complete('secret '.repeat(500_000)), 'context_length_exceeded'],
       [complete(''), 'invalid_value'],
+      [chat('secret', { logprobs: 21 }), 'invalid_value'],
+      [chat([{ role: 'user', content: '', parts: [] }]), 'unsupported_parameter'],
       [chat([]), 'invalid_value'],
       [chat('secret', { temperature: NaN }), 'invalid_value'],
       [chat('secret', { topP: 2 }), 'invalid_value'],

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { describeChoice } from '../../../live/inference/logprobs.ts';
 import { Sampler, resolveSampling } from '../../../live/inference/sampler.ts';
 
 describe('sampler', () => {
@@ -33,5 +34,22 @@ describe('sampler', () => {
   it('fails on logits that are not numbers', () => {
     const sampler = new Sampler(resolveSampling({}, {}), []);
     expect(() => sampler.next(Float32Array.of(1, NaN, 2))).to.throw('not finite');
+  });
+});
+
+describe('log probabilities', () => {
+  it('equal the log-softmax, and stay finite for masked tokens beyond the vocabulary', () => {
+    const logits = Float32Array.from([0.2, 0.5, 0.3, 0], (share) => Math.log(share) + 800);
+    const vocabulary = {
+      bytes: Buffer.from('abc'),
+      offsets: Uint32Array.of(0, 1, 2, 3),
+      stripsLeadingSpace: false,
+    };
+    const choice = describeChoice(logits, 2, 4, vocabulary);
+    const shares = [choice, ...choice.top_logprobs].map(
+      ({ token, logprob }) => token + Math.exp(logprob).toFixed(3),
+    );
+    expect(shares).to.deep.equal(['c0.300', 'b0.500', 'c0.300', 'a0.200', '0.000']);
+    expect(choice.top_logprobs[3]).to.deep.equal({ token: '', logprob: -9_999, bytes: null });
   });
 });

@@ -4,7 +4,14 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import type { Backend, ChatMessage, InferenceJob, Sampling, Task } from '../../../live/inference/task.ts';
+import type {
+  Backend,
+  ChatMessage,
+  InferenceJob,
+  Sampling,
+  Task,
+  TokenLogprob,
+} from '../../../live/inference/task.ts';
 
 const TINY_MODELS = fileURLToPath(new URL('../../tiny-models', import.meta.url));
 export const TINY_CHAT = join(TINY_MODELS, 'tiny-chat');
@@ -46,7 +53,8 @@ export function complete(prompt: string, sampling: Sampling = {}): Task {
 export async function generate(backend: Backend, model: string, task: Task, job: Partial<InferenceJob> = {}) {
   const { output, ...counts } = await backend.run({ model, task, maxTokens: 32, ...job });
   if (output.kind !== 'text') expect.fail('expected text');
-  return { ...counts, text: output.text, finishReason: output.finishReason };
+  const { kind: _kind, ...answer } = output;
+  return { ...counts, ...answer };
 }
 
 export async function embed(
@@ -80,6 +88,20 @@ export function largestDifference(
       Math.max(...Array.from(vector, (value, j) => Math.abs(value - expected[i][j]))),
     ),
   );
+}
+
+/** Expects equal tokens and probabilities. The answers may diverge only where the two most likely tokens tie. */
+export function expectSameChoices(
+  found: readonly TokenLogprob[],
+  expected: readonly TokenLogprob[],
+  tolerance: number,
+): void {
+  for (const [i, { token, logprob, top_logprobs: top }] of expected.entries()) {
+    if (found[i]?.token !== token && logprob - top[1].logprob < tolerance) return;
+    expect(found[i]?.token).to.equal(token);
+    expect(found[i].logprob).to.be.closeTo(logprob, tolerance);
+  }
+  expect(found).to.have.lengthOf(expected.length);
 }
 
 export async function failureOf(attempt: Promise<unknown>) {

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { concat, encodeBytes, encodeTag } from '../../../live/devices/onnx-writer.ts';
+import { concat, encodeBytes, encodeTag } from '../../../live/models/onnx-writer.ts';
 import { encodeHeader, unpackModel } from '../../../live/models/archive.ts';
 import { ModelFault } from '../../../live/models/file-names.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';

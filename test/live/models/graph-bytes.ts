@@ -1,4 +1,4 @@
-import { concat, encodeBytes, encodeInt, encodeString } from '../../../live/devices/onnx-writer.ts';
+import { concat, encodeBytes, encodeInt, encodeString } from '../../../live/models/onnx-writer.ts';
 
 /** A tensor whose data is in another file. */
 export function externalTensor(location: string, range: Record<string, string> = {}): Uint8Array {

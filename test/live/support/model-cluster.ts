@@ -11,7 +11,7 @@ import { layOut, PUBLISHER_FOLDER, type PreparedNode } from '../../../live/pilot
 import { openIdentity } from '../../../live/base/identity.ts';
 import type { LiveNode } from '../../../live/node/live-node.ts';
 import { modelSyncOf } from '../../../live/pilot/model-sync.ts';
-import { encodeModel, type GraphNode } from '../../../live/devices/onnx-writer.ts';
+import { encodeModel, type GraphNode } from '../../../live/models/onnx-writer.ts';
 import { Publisher, type Description, type Release } from '../../../live/client/publisher.ts';
 import type { NodeModels } from '../../../live/node/model-sync.ts';
 import type { ResolvedNode } from '../../../sim/scenario/resolved.ts';

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { FEATURE_COUNT, INPUT_NAME } from '../../../live/devices/embedding-model.ts';
-import { encodeModel, type GraphNode } from '../../../live/devices/onnx-writer.ts';
+import { encodeModel, type GraphNode } from '../../../live/models/onnx-writer.ts';
 
 /**
  * Writes a slow model that returns the text's features. It builds the projection matrix onto the features and

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FEATURE_COUNT, INPUT_NAME } from '../../../live/devices/embedding-model.ts';
-import { concat, encodeBytes, encodeInt, encodeString } from '../../../live/devices/onnx-writer.ts';
+import { concat, encodeBytes, encodeInt, encodeString } from '../../../live/models/onnx-writer.ts';
 
 const LENGTH = 64;
 const ROW_BYTES = FEATURE_COUNT * LENGTH * 4;

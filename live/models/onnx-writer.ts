@@ -3,10 +3,11 @@
 /** A dimension of a tensor: a size ≥ 0, or the name of a size known only when the model runs. */
 type Dimension = number | string;
 
-/** An input or output of a graph: float32, with one entry in `shape` for each dimension. */
+/** An input or output of a graph: float32 unless `isHalf`, with one entry in `shape` for each dimension. */
 interface FloatValue {
   readonly name: string;
   readonly shape: readonly Dimension[];
+  readonly isHalf?: boolean;
 }
 
 /** A constant of a graph, row-major; `data.length` is the product of `shape` (an empty shape is a scalar). */
@@ -46,6 +47,7 @@ const IR_VERSION = 8;
 const OPERATOR_SET_VERSION = 17;
 
 const ELEMENT_TYPE_FLOAT = 1;
+const ELEMENT_TYPE_HALF = 10;
 const ATTRIBUTE_TYPE = { float: 1, int: 2, ints: 7 } as const;
 
 const WIRE_VARINT = 0;
@@ -128,7 +130,8 @@ function encodeValue(value: FloatValue): Uint8Array {
   const shape = concat(
     value.shape.map((dimension) => encodeBytes(1, encodeDimension(value.name, dimension))),
   );
-  const tensorType = concat([encodeInt(1, ELEMENT_TYPE_FLOAT), encodeBytes(2, shape)]);
+  const elementType = value.isHalf === true ? ELEMENT_TYPE_HALF : ELEMENT_TYPE_FLOAT;
+  const tensorType = concat([encodeInt(1, elementType), encodeBytes(2, shape)]);
   return concat([encodeString(1, value.name), encodeBytes(2, encodeBytes(1, tensorType))]);
 }
 
