@@ -4,9 +4,11 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import '../live/base/no-telemetry.ts';
 import { oneOf, wholeNumber } from './arguments.ts';
+import { measureBatching } from './inference/batching.ts';
 import type { Settings } from './inference/cluster.ts';
 import { measureEmbeddings } from './inference/embeddings.ts';
 import { measureGeneration } from './inference/generation.ts';
+import { measurePrefixReuse } from './inference/prefix-reuse.ts';
 import { measureProxy } from './inference/proxy.ts';
 import { measureTimings } from './inference/timings.ts';
 import { measureRequestCpu } from './inference/request-cpu.ts';
@@ -17,6 +19,7 @@ const OPTIONS = {
   threads: { type: 'string', default: '1' },
   rounds: { type: 'string', default: '5' },
   baseline: { type: 'string' },
+  gguf: { type: 'string' },
   only: { type: 'string' },
   'embedding-model': { type: 'string', default: 'hf:Xenova/all-MiniLM-L6-v2' },
   'language-model': { type: 'string', default: 'hf:HuggingFaceTB/SmolLM2-135M-Instruct' },
@@ -29,12 +32,14 @@ const OPTIONS = {
 const PARTS = {
   embeddings: measureEmbeddings,
   generation: measureGeneration,
+  batching: measureBatching,
+  prefix: measurePrefixReuse,
   proxy: measureProxy,
   cpu: measureRequestCpu,
   timings: measureTimings,
 };
 
-/** Compares a live cluster with bare onnxruntime, with `@huggingface/transformers` and with the LiteLLM proxy, and with another checkout. */
+/** Compares a live cluster with bare onnxruntime, `@huggingface/transformers`, llama-server, the LiteLLM proxy and another checkout. */
 export async function measure(args: string[]): Promise<BenchmarkResults> {
   const { values } = parseArgs({ args, options: OPTIONS });
   const all = Object.keys(PARTS) as (keyof typeof PARTS)[];
@@ -47,6 +52,7 @@ export async function measure(args: string[]): Promise<BenchmarkResults> {
     languageModel: values['language-model'],
     peers: resolve(values.peers),
     baseline: values.baseline,
+    gguf: values.gguf,
     timings: {
       file: resolve(values.table),
       batches: values.batches.split(',').map((size) => wholeNumber('--batches', size, 1, 4_096)),

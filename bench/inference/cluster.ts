@@ -23,6 +23,8 @@ export interface Settings {
   readonly peers: string;
   /** A built checkout of Watershed to compare with. */
   readonly baseline?: string | undefined;
+  /** The language model as a GGUF file, for llama-server. */
+  readonly gguf?: string | undefined;
   /** The table of times to write, and the batch sizes and prompt lengths to measure for it. */
   readonly timings: {
     readonly file: string;
