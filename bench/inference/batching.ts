@@ -56,9 +56,10 @@ async function withLlamaServer<T>(
   await once(finder, 'listening');
   const { port } = finder.address() as AddressInfo;
   await once(finder.close(), 'close');
+  // On a CPU with an fp32 cache, llama-server decodes faster without flash attention.
   const options =
     `--host 127.0.0.1 --port ${port} --offline --threads ${threads} --parallel ${REQUESTS.length} --ctx-size 2048 ` +
-    '--cache-type-k f32 --cache-type-v f32 --no-cache-prompt --cache-ram 0 --verbosity 1';
+    '--cache-type-k f32 --cache-type-v f32 --flash-attn off --no-cache-prompt --cache-ram 0 --verbosity 1';
   // A BLAS library has its own thread pool.
   const env = { ...process.env, OMP_NUM_THREADS: `${threads}` };
   const child = spawn('llama-server', ['--model', gguf, ...options.split(' ')], {

@@ -21,7 +21,7 @@ export async function tryLanguageModel(
   const sequence = new Sequence();
   try {
     let afterPrompt: Float32Array = new Float32Array();
-    for (const piece of graph.splitPrompt(ids.subarray(0, -1), 0, pieceTokens))
+    for (const piece of graph.splitPrompt(ids.subarray(0, -1), pieceTokens))
       [afterPrompt] = await decoder.append([{ sequence, ids: piece }]);
     const [afterStep] = await decoder.append([{ sequence, ids: ids.subarray(-1) }]);
     const logits = Float32Array.from([...afterPrompt, ...afterStep]);

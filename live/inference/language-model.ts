@@ -17,8 +17,6 @@ export const PIECE_TOKENS = [64, 16] as const;
 const ASSUMED_CONTEXT_TOKENS = 2_048;
 /** Beyond these sizes, a batch spends more on copying its cache than it saves on reading the weights. */
 const BATCH_LIMITS = { maxPadding: 256, maxTokens: 8_192 };
-/** A merged graph reads the tokens after a cached prefix one by one, which is about this many times slower. */
-const SINGLE_TOKEN_COST = 10;
 
 export interface LanguageModelParts {
   readonly folder: string;
@@ -63,6 +61,7 @@ export class LanguageModel implements LoadedModel {
         `config.json has no max_position_embeddings, so ${ASSUMED_CONTEXT_TOKENS} tokens are assumed.`,
       );
     if (padding === null) notes.push(UNBATCHED_NOTE);
+    if (decoder.graph.isMerged) notes.push('Prompts are not cached, because the graph has use_cache_branch.');
     if (!hasChatTemplate)
       notes.push('The model has no chat template, so it serves completions but not chat.');
     if (pieceTokens !== PIECE_TOKENS[0])
@@ -100,7 +99,7 @@ export class LanguageModel implements LoadedModel {
       const cachedTokens = sequence.ids.length;
       if (cachedTokens > 0) yield { promptTokens: cachedTokens, generatedTokens: 0, cachedTokens };
       let logits: Float32Array = new Float32Array();
-      for (const ids of decoder.graph.splitPrompt(prompt, cachedTokens, pieceTokens)) {
+      for (const ids of decoder.graph.splitPrompt(prompt.subarray(cachedTokens), pieceTokens)) {
         logits = await this.#batcher.submit({ sequence, ids });
         yield { promptTokens: ids.length, generatedTokens: 0 };
       }
@@ -140,17 +139,22 @@ export class LanguageModel implements LoadedModel {
   #startSequence(prompt: Int32Array, partition: string | undefined): Sequence {
     // The last token always runs, because the cache has no logits.
     const prefix = partition === undefined ? null : this.#prompts.find(partition, prompt.subarray(0, -1));
-    const cost = this.#parts.decoder.graph.isMerged ? SINGLE_TOKEN_COST : 1;
-    if (prefix === null || (prompt.length - prefix.ids.length) * cost > prompt.length) return new Sequence();
-    return new Sequence(prefix.ids, prefix.cache);
+    if (prefix === null) return new Sequence();
+    // A graph that fails the batch trial may quantise each run as a whole. Its output stays the same only if the prompt
+    // is split as it would be without the cache, so only whole pieces of the earlier prompt are reused.
+    const { padding, pieceTokens } = this.#parts;
+    const pieces = Math.floor(Math.min(prefix.length, prefix.promptTokens) / pieceTokens);
+    const length = padding === null ? pieces * pieceTokens : prefix.length;
+    return new Sequence([...prompt.subarray(0, length)], prefix.cache);
   }
 
   /** Also keeps a cancelled job's cache, so that its retry need not start again. */
   async #keep(sequence: Sequence, promptTokens: number, partition: string): Promise<void> {
     const { ids } = sequence;
-    if (ids.length === 0 || this.#parts.promptCacheBytes === 0) return;
+    const { decoder, promptCacheBytes } = this.#parts;
+    if (ids.length === 0 || promptCacheBytes === 0 || decoder.graph.isMerged) return;
     // The job has ended, so a failure to copy costs only a cache miss.
-    const cache = await this.#parts.decoder.copyCache(sequence).catch(() => null);
+    const cache = await decoder.copyCache(sequence).catch(() => null);
     if (cache === null) return;
     const bytes = cache.block.tensors.reduce(
       (sum, { data }) => sum + (data as ArrayBufferView).byteLength,

@@ -12,6 +12,9 @@ interface Entry<Cache> {
   readonly bytes: number;
 }
 
+/** An entry, with the length of the shared prefix. */
+type Hit<Cache> = Entry<Cache> & { readonly length: number };
+
 export class PromptCache<Cache> {
   readonly #maxBytes: number;
   /** The entries, oldest first, with their expiry timers. */
@@ -22,12 +25,12 @@ export class PromptCache<Cache> {
     this.#maxBytes = maxBytes;
   }
 
-  /** Returns the longest prefix of `ids` that the partition has, with a cache that begins with it. */
-  find(partition: string, ids: ArrayLike<number>): { ids: number[]; cache: Cache } | null {
-    let best: { ids: number[]; cache: Cache } | null = null;
+  /** Returns the partition's entry that shares the longest prefix with `ids`. */
+  find(partition: string, ids: ArrayLike<number>): Hit<Cache> | null {
+    let best: Hit<Cache> | null = null;
     for (const entry of this.#entries.keys()) {
       const length = entry.partition === partition ? countShared(entry.ids, ids) : 0;
-      if (length > (best?.ids.length ?? 0)) best = { ids: entry.ids.slice(0, length), cache: entry.cache };
+      if (length > (best?.length ?? 0)) best = { ...entry, length };
     }
     return best;
   }

@@ -81,12 +81,10 @@ export class TransformerGraph {
     return this.session.inputNames.includes('use_cache_branch');
   }
 
-  /** Splits the tokens that follow the first `past` ones into the inputs of successive runs. */
-  splitPrompt(prompt: Int32Array, past: number, pieceTokens: number): Int32Array[] {
-    if (this.isMerged && past === 0) return [prompt];
-    const size = this.isMerged ? 1 : pieceTokens;
-    return Array.from({ length: Math.ceil((prompt.length - past) / size) }, (_, i) =>
-      prompt.subarray(past + i * size, past + (i + 1) * size),
+  splitPrompt(prompt: Int32Array, pieceTokens: number): Int32Array[] {
+    if (this.isMerged) return [prompt];
+    return Array.from({ length: Math.ceil(prompt.length / pieceTokens) }, (_, i) =>
+      prompt.subarray(i * pieceTokens, (i + 1) * pieceTokens),
     );
   }
 

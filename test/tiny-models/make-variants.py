@@ -36,7 +36,7 @@ class Builder:
         return self("Constant", value=numpy_helper.from_array(array))
 
 
-def llama(op, ids, past):
+def llama(op, ids, past, quantises=False):
     """The decoder with fused attention, as onnxruntime's model builder writes it. Returns the logits and the cache."""
     one = op.constant(np.array([1]))
     last = op("Cast", op("Sub", op("ReduceSum", "attention_mask", one), one), to=T.INT32)
@@ -46,6 +46,8 @@ def llama(op, ids, past):
         return op("SimplifiedLayerNormalization", x, weight(f"{name}/Mul_1"), axis=-1, epsilon=1e-6)
 
     def project(x, name):
+        if quantises:
+            x = op("DequantizeLinear", *op("DynamicQuantizeLinear", x, outputs=3))
         return op("MatMul", x, weight(f"{name}/MatMul"))
 
     x, present = op("Gather", "model.embed_tokens.weight", ids), []
@@ -110,6 +112,10 @@ def make_decoders():
     op = Builder("n")
     results = llama(op, "input_ids", [op("Cast", name, to=T.FLOAT) for name in past])
     save_decoder("half", op, [op("Cast", name, to=T.FLOAT16) for name in results], kind=T.FLOAT16)
+
+    # As in int8 exports, all tokens of a run share one scale.
+    op = Builder("n")
+    save_decoder("quantised", op, llama(op, "input_ids", past, quantises=True))
 
     # As in Optimum's merged graphs, one branch ignores the cache and the other handles only one token.
     cached, first, op = Builder("c"), Builder("f"), Builder("n")

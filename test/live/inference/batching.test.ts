@@ -77,7 +77,10 @@ describe('batching and prefix reuse', function () {
     maxLength: 6,
   });
 
-  for (const form of ['plain', 'fused', 'half', 'merged']) {
+  for (const form of ['plain', 'fused', 'half', 'merged', 'quantised']) {
+    // This merged graph accepts only one row.
+    const isUnbatched = form === 'merged' || form === 'quantised';
+
     it(`keeps the greedy output of a ${form} graph while conversations start, end and are cancelled`, async () => {
       await load(TINY_CHAT, form);
       let hits = 0;
@@ -106,21 +109,18 @@ describe('batching and prefix reuse', function () {
         }
       });
       await fc.assert(property, { seed: 1, numRuns: 24 });
-      expect(hits).to.be.above(0);
+      expect(hits > 0).to.equal(form !== 'merged');
       expect(sizes.failed).to.deep.equal([]);
     });
 
-    it(`decodes prompts of unequal length ${form === 'merged' ? 'one by one' : 'in one batch'} with a ${form} graph`, async () => {
+    it(`decodes prompts of unequal length ${isUnbatched ? 'one by one' : 'in one batch'} with a ${form} graph`, async () => {
       await load(TINY_CHAT, form);
       const jobs = ['The river', 'A', 'Where does the water go when it rains?'].map((text, i) =>
         jobOf(text, 8 - 2 * i),
       );
       const results = await Promise.all((await prepare(jobs)).map((job) => collect(job)));
-      // This merged graph accepts only one row.
-      expect(model.description.notes).to.deep.equal(form === 'merged' ? [UNBATCHED_NOTE] : []);
-      expect(sizes.passed.slice(3)).to.deep.equal(
-        form === 'merged' ? Array(15).fill(1) : [3, 3, 3, 2, 2, 1, 1],
-      );
+      expect(model.description.notes.includes(UNBATCHED_NOTE)).to.equal(isUnbatched);
+      expect(sizes.passed.slice(3)).to.deep.equal(isUnbatched ? Array(15).fill(1) : [3, 3, 3, 2, 2, 1, 1]);
       for (const [i, job] of jobs.entries())
         expectSameChoices(results[i].logprobs, (await collect(model.run(job))).logprobs, 0.05);
     });

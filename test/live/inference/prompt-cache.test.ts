@@ -13,7 +13,7 @@ describe('prompt cache', () => {
     add('a', [1, 2, 7, 7], 1);
     add('a', [1, 8, 8], 1);
     add('b', [1, 2, 3, 4], 1);
-    expect(cache.find('a', [1, 2, 3, 4])).to.deep.equal({ ids: [1, 2], cache: '1277' });
+    expect(cache.find('a', [1, 2, 3, 4])).to.include({ length: 2, cache: '1277' });
     expect(cache.find('c', [1, 2, 3, 4])).to.equal(null);
   });
 
