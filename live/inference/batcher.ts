@@ -1,6 +1,8 @@
 /** Combines the work of concurrent jobs into shared runs of a graph. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { relativeError } from './session.ts';
+
+const MAX_WAIT_MS = 5;
 
 export interface BatchRules<Input, Output> {
   /** Returns one output for each input. A run that fails must leave its inputs unchanged. */
@@ -11,6 +13,8 @@ export interface BatchRules<Input, Output> {
   readonly maxPadding: number;
   /** The most tokens in a batch, including padding. */
   readonly maxTokens: number;
+  /** Resolves when the inputs that are being prepared are ready. A round waits briefly for them. */
+  readonly prepared?: () => Promise<unknown>;
 }
 
 interface Waiting<Input, Output> {
@@ -38,9 +42,10 @@ export class Batcher<Input, Output> {
   }
 
   async #runRound(): Promise<void> {
+    const { maxPadding, maxTokens, prepared } = this.#rules;
     // Let the jobs of the previous round submit their next inputs.
     await nextTurn();
-    const { maxPadding, maxTokens } = this.#rules;
+    if (prepared !== undefined) await Promise.race([prepared(), sleep(MAX_WAIT_MS)]).then(nextTurn);
     // The sort is stable, so a batch keeps the order of its rows from one round to the next.
     const round = this.#waiting.splice(0).sort((a, b) => b.length - a.length || 0);
     while (round.length > 0) {

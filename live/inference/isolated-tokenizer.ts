@@ -69,6 +69,11 @@ export class IsolatedTokenizer {
     return (await this.#enqueue({ type: 'chat', messages, contextTokens, timeoutMs }))[0];
   }
 
+  /** Resolves when all requests so far have ended. */
+  drain(): Promise<unknown> {
+    return this.#queue;
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#kill();

@@ -11,7 +11,7 @@ import { readFloats, type TransformerGraph } from './transformer-graph.ts';
 const TOKEN_OUTPUTS = ['last_hidden_state', 'token_embeddings'];
 export const POOLED_OUTPUT = 'sentence_embedding';
 /** On a CPU, a run's fixed cost is that of about ten tokens, so batches help short texts most. */
-const BATCH_LIMITS = { maxPadding: 6, maxTokens: 256 };
+const BATCH_LIMITS = { maxPadding: 4, maxTokens: 256 };
 
 /** The lengths to which a model's vectors may be cut. Only Matryoshka training makes a vector's beginning useful. */
 type ShorterWidths = readonly number[] | 'any';
@@ -130,6 +130,8 @@ export class SentenceEncoder implements LoadedModel {
     this.#batcher = new Batcher({
       ...BATCH_LIMITS,
       run: (inputs) => embed(parts.graph, inputs, parts.config),
+      // The tokenizer gets its next request only between runs, so without a wait jobs would arrive one by one.
+      prepared: () => parts.tokenizer.drain(),
       lengthOf: (ids) => (parts.isBatched ? ids.length : Infinity),
     });
     const { contextTokens, pooling } = parts.config;

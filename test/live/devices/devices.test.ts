@@ -50,8 +50,10 @@ import {
   signHash,
 } from '../../../live/base/identity.ts';
 import { Keys } from '../../../live/devices/keys.ts';
+import { decodeAnswer, encodeTask } from '../../../live/devices/payloads.ts';
 import { RecordLog } from '../../../live/devices/record-log.ts';
 import { Transport } from '../../../live/net/transport.ts';
+import { TINY_CHAT } from '../inference/tiny-models.ts';
 import { makeFolder, removeFolder, sleep, until } from '../support/pilot.ts';
 import { createPeerServer } from '../../../live/net/peer-tls.ts';
 import { inEnglish } from '../../support/reasons.ts';
@@ -350,6 +352,38 @@ describe('the devices of a live node', function () {
     expect(isContentOf(six, Buffer.from('sixsix'))).to.equal(true);
     expect(isContentOf(six, Buffer.from('sixsiy'))).to.equal(false);
     expect(isContentOf({ ...six, sizeBytes: 7 }, Buffer.from('sixsix'))).to.equal(false);
+  });
+
+  it('ACCELERATOR neither fills nor reads the prompt cache for a job with pods', async () => {
+    const accelerator = await Accelerator.create({
+      provider: 'cpu',
+      models: [{ name: 'chat', path: TINY_CHAT }],
+    });
+    const contents = new Contents();
+    const device = new AcceleratorDevice({
+      accelerator,
+      contents,
+      identity: openIdentity(folder),
+      folder: join(folder, 'loaded'),
+    });
+    const prompt = contents.put(encodeTask({ kind: 'text', text: 'water', cachePartition: 'ann' }));
+    const pod = contents.put(Buffer.from('water'));
+    try {
+      const hits = [];
+      for (const contexts of [[pod], [], [pod], []]) {
+        const { body } = await askDevice(device, INFER, {
+          model: 'chat',
+          version: '',
+          prompt,
+          contexts,
+          maxTokens: 1,
+        });
+        hits.push('cachedTokens' in decodeAnswer(contents.get((body as Inferred).answer!)!).output);
+      }
+      expect(hits).to.deep.equal([false, false, false, true]);
+    } finally {
+      await accelerator.close();
+    }
   });
 
   it('ACCELERATOR replies with an answer, or with an error if inference fails', async () => {

@@ -177,6 +177,8 @@ describe('batcher', () => {
     const batcher = new Batcher<number, number>({
       maxPadding: 2,
       maxTokens: 30,
+      // A tokenizer that hangs must not block the round.
+      prepared: () => new Promise(() => undefined),
       lengthOf: (length) => length,
       run: async (inputs) => {
         batches.push(inputs);

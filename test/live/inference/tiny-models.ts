@@ -53,8 +53,7 @@ export function complete(prompt: string, sampling: Sampling = {}): Task {
 export async function generate(backend: Backend, model: string, task: Task, job: Partial<InferenceJob> = {}) {
   const { output, ...counts } = await backend.run({ model, task, maxTokens: 32, ...job });
   if (output.kind !== 'text') expect.fail('expected text');
-  const { kind: _kind, ...answer } = output;
-  return { ...counts, ...answer };
+  return { ...counts, ...output };
 }
 
 export async function embed(
