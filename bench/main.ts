@@ -109,6 +109,11 @@ const BENCHMARKS: Record<string, Benchmark> = {
     summary: 'simulated batches against GPU measurements that the fit has not seen  FILE',
     load: () => import('./profiles.ts'),
   },
+  routing: {
+    summary:
+      'routing against an ideal shared queue, and throughput under overload  [--federations N] [--first N]',
+    load: () => import('./routing.ts'),
+  },
   steps: {
     summary: 'time per core step, by message kind  [FILE]',
     load: () => import('./steps.ts'),

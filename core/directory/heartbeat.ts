@@ -20,7 +20,7 @@ export function onHeartbeatAlarm(node: Node, now: Now, out: Outbox): void {
 function beat(node: Node, now: Now, out: Outbox): void {
   const { presence } = node;
   let { said } = presence;
-  if (said === null || !isBeatCurrent(node, said)) {
+  if (said === null || !isBeatCurrent(node, said, now)) {
     said = node.pure.once(beatBody, { version: versionOf(node), load: loadOf(node, now) });
     presence.said = said;
   }
@@ -33,8 +33,8 @@ function beat(node: Node, now: Now, out: Outbox): void {
     out.send(BEAT, node.self, tester, node.self, node.bootCount, n, 0, said);
 }
 
-function isBeatCurrent(node: Node, { version, load }: Beat): boolean {
+function isBeatCurrent(node: Node, { version, load }: Beat, now: Now): boolean {
   return (
-    version.epoch === node.epoch && version.version === node.manifestVersion && isLoadCurrent(node, load)
+    version.epoch === node.epoch && version.version === node.manifestVersion && isLoadCurrent(node, load, now)
   );
 }

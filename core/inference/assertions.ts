@@ -10,16 +10,16 @@ export function assertLoad({ compute, config, affiliation }: Node, load: Load): 
     affiliation !== null && (affiliation.leaving !== null || affiliation.isStopping === true);
   check?.('counts-true', load.draining === isDraining, 'a heartbeat misreports whether the node is draining');
   if (compute === null) return;
-  const { jobs, serviceUs } = compute;
+  const { jobs } = compute;
   const { slots, queueLimit, installedModels } = config;
   const running = jobs.filter(({ isStarted }) => isStarted).length;
   check?.('counts-true', compute.running === running && running <= slots, 'running jobs are miscounted');
+  const room = Math.max(0, slots + queueLimit - jobs.length);
   const isAccurate =
     load.running === running &&
     load.queued === jobs.length - running &&
-    load.room === Math.max(0, slots + queueLimit - jobs.length) &&
-    load.slots === slots &&
-    load.serviceUs === serviceUs;
+    (load.room === room || (config.isQueueElastic === true && room === 0 && load.room === 1)) &&
+    load.slots === slots;
   check?.('counts-true', isAccurate, 'a heartbeat misreports the load');
   if (running === jobs.length) return;
   // Other jobs may be waiting for data or for a model to load.
@@ -43,10 +43,4 @@ function isBefore(one: Job, next: Job): boolean {
   if (rank !== nextRank)
     return one.isStarted || (next.isStarted ? next.number < one.number : rank < nextRank);
   return one.number < next.number && (one.isStarted || !next.isStarted);
-}
-
-export function assertServiceTime(beforeUs: number, afterUs: number, job: Job, monoUs: number): void {
-  const tookUs = monoUs - job.startedUs;
-  const isBetween = (afterUs - (beforeUs || tookUs)) * (afterUs - tookUs) <= 0;
-  check?.('services-timed', isBetween && job.startedUs >= job.acceptedUs, 'the service time is wrong');
 }

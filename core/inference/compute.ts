@@ -26,6 +26,7 @@ import {
   NOT_ADMITTED,
   NOT_READY,
   OVERLOADED,
+  REJECTED_NOT_SOONER,
   REJECTED_RATE_LIMIT,
   REJECTED_REGION,
   REJECTED_UPSTREAM,
@@ -59,25 +60,27 @@ import { findUpstreamFault, regionOfModel } from './upstreams.ts';
 import { createFetches, hasPods, applyPodReply } from './pod-context.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
 import { isRateLimited, minTrustOf, isPermitted, servingOperation } from '../trust/permissions.ts';
-import { freeCapacity } from './load.ts';
+import { freeCapacity, shouldYieldSlot, wouldMissDeadline } from './queue-limits.ts';
+import { serviceTimesShape, typicalJobUs } from './service-times.ts';
+import { countRunning, timeJob } from './load.ts';
 import { because, type Reason } from '../wording/reason.ts';
-import { check } from '../kernel/check.ts';
-import { assertServiceTime } from './assertions.ts';
 
 /**
  * A compute node. It runs up to `slots` inference jobs at once, by priority and then in arrival order.
  *
  * This file admits, schedules and completes jobs (`jobs.ts`). Before a job starts, `pod-context.ts` fetches its pods.
  * While it runs, `job-pieces.ts` streams its output, and `consent-watch.ts` and `stopping.ts` can end it early.
- * `load.ts` computes the load for heartbeats.
+ * `service-times.ts` learns how long jobs take, for admission (`queue-limits.ts`) and heartbeats (`load.ts`).
  */
 export const computeShape = record({
-  /** The running and queued jobs in service order; at most `slots` + `queueLimit`. */
+  /** The running and queued jobs in service order. */
   jobs: list(jobShape, 4_096),
   nextJob: integer,
   running: integer,
-  /** The exponential moving average of job duration, with a weight of 1/8. */
-  serviceUs: integer,
+  times: serviceTimesShape,
+  /** The integral of `running` over time since the node was last idle, and when `running` last changed. */
+  busyUs: integer,
+  changedUs: integer,
   nextWorkingUs: integer,
   /** Recent answers. A duplicate request gets the cached answer and does not run again (R5.3-2). */
   answered: duplicateCacheShape,
@@ -93,7 +96,9 @@ function createCompute(): Compute {
     jobs: [],
     nextJob: 1,
     running: 0,
-    serviceUs: 0,
+    times: [],
+    busyUs: 0,
+    changedUs: 0,
     nextWorkingUs: NEVER_US,
     answered: createDuplicateCache(),
     evenUs: 0,
@@ -131,7 +136,10 @@ export function onRun(
     reply(node, out, envelope, ANSWER, known.answer);
     return;
   }
-  const fault = findReason(node, compute, now, want) ?? findConsentReason(node, now, envelope, want);
+  const fault =
+    findReason(node, compute, now, want) ??
+    findConsentReason(node, now, envelope, want) ??
+    (step === null && wouldMissDeadline(node, compute, want) ? TOO_SLOW : null);
   if (fault !== null) refuse(node, compute, out, envelope, fault);
   else accept(node, ownCompute(node, compute), now, out, envelope, step);
 }
@@ -165,6 +173,7 @@ function accept(
     isStarted: false,
     version: '',
     startedUs: 0,
+    busyUsAtStart: 0,
     fetches: createFetches(want),
     priority,
     budgetTokens: step?.budgetTokens ?? null,
@@ -205,8 +214,9 @@ export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, 
   }
   const job = compute.jobs[at];
   compute.jobs.splice(at, 1);
-  compute.running--;
+  countRunning(compute, now, -1);
   const inferred = envelope.body as Inferred;
+  timeJob(compute, job, inferred, now);
   const { computedUs, generatedTokens } = inferred;
   const contextTokens = inferred.promptTokens ?? job.want.contextTokens;
   // Stopped, invalid and timed-out jobs do not count against a model version (R5.3-7), unless the model hung.
@@ -229,11 +239,6 @@ export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, 
     const afterUs = code === OVERLOADED ? Math.max(MIN_JOB_RETRY_US, roomAfterUs(node, compute)) : 0;
     sendRefusal(node, out, job, code, afterUs, detail);
   } else {
-    const beforeUs = compute.serviceUs;
-    const tookUs = now.monoUs - job.startedUs;
-    compute.serviceUs =
-      compute.serviceUs === 0 ? tookUs : compute.serviceUs + Math.round((tookUs - compute.serviceUs) / 8);
-    if (check !== null) assertServiceTime(beforeUs, compute.serviceUs, job, now.monoUs);
     const answer: Answer = {
       answer: inferred.answer,
       contextTokens,
@@ -292,6 +297,8 @@ interface JobFault {
   /** The rejection reason, where the error code alone does not identify it. */
   readonly reason?: number;
 }
+
+const TOO_SLOW = { code: OVERLOADED, detail: because('queue-too-slow'), reason: REJECTED_NOT_SOONER };
 
 /** Returns the reason to refuse a job, or null. The node repeats the caller's checks and fails closed (R5.3-4). */
 function findReason(node: Node, compute: Compute, now: Now, want: Run): JobFault | null {
@@ -386,6 +393,10 @@ function startJobs(node: Node, compute: Compute, now: Now, out: Outbox): void {
       sendRefusal(node, out, job, DEADLINE_EXCEEDED, 0, because('deadline-in-queue'));
     } else if (compute.running >= node.config.slots) {
       i++;
+    } else if (shouldYieldSlot(compute, job, now)) {
+      compute.jobs.splice(i, 1);
+      const struck = [{ peer: node.self, cluster: node.config.manifest.cluster, reason: TOO_SLOW.reason }];
+      sendRefusal(node, out, job, OVERLOADED, MIN_JOB_RETRY_US, TOO_SLOW.detail, struck);
     } else if (ownTrust(node, now) < minTrustOf(job.want.minTrust, job.want.pods.length > 0)) {
       compute.jobs.splice(i, 1);
       sendRefusal(node, out, job, TRUST_TOO_LOW, 0, because('trust-fell'));
@@ -409,7 +420,8 @@ function startJobs(node: Node, compute: Compute, now: Now, out: Outbox): void {
       job.isStarted = true;
       job.version = version;
       job.startedUs = now.monoUs;
-      compute.running++;
+      countRunning(compute, now, 1);
+      job.busyUsAtStart = compute.busyUs;
       const { model, prompt, contextTokens, maxTokens } = job.want;
       const contexts = job.fetches.flatMap(({ contents }) => contents);
       const body: Infer = {
@@ -447,5 +459,7 @@ function refuse(
 
 /** Returns the expected time until a running job ends. */
 function roomAfterUs(node: Node, compute: Compute): number {
-  return Math.ceil(compute.serviceUs / Math.max(1, node.config.slots));
+  return Math.ceil(
+    typicalJobUs(compute.times, Math.max(0, compute.running - 1)) / Math.max(1, node.config.slots),
+  );
 }

@@ -2,7 +2,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { optional, flag, integer, list, peer, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
 import { orderOf, priorityShape, type Priority } from '../schema/priority.ts';
 import { requestSpecShape } from '../schema/request-spec.ts';
-import { MAX_KEPT_PIECES, pieceBody, REFUSED } from '../schema/kinds.ts';
+import { MAX_KEPT_PIECES, pieceBody, REFUSED, type RejectedCandidate } from '../schema/kinds.ts';
 import { agreementKey } from '../schema/key-kinds.ts';
 import type { ErrorCode } from '../schema/outcomes.ts';
 import type { Node } from './node.ts';
@@ -29,6 +29,8 @@ export const jobShape = record({
   /** The version that a started job runs, if the model is managed by the model host; otherwise ''. */
   version: text(128),
   startedUs: integer,
+  /** The node's `busyUs` when the job started. */
+  busyUsAtStart: integer,
   /** The fetch state of each pod that the request uses. */
   fetches: fetchesShape,
   priority: optional(priorityShape),
@@ -92,8 +94,9 @@ export function sendRefusal(
   code: ErrorCode,
   retryAfterUs: number,
   detail: Reason,
+  struck: RejectedCandidate[] = [],
 ): void {
-  const body = { code, retryAfterUs, detail, struck: [] };
+  const body = { code, retryAfterUs, detail, struck };
   out.send(REFUSED, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, body);
 }
 

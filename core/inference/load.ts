@@ -6,6 +6,15 @@ import { managedModels } from '../models/model-host.ts';
 import { freeBytes } from '../models/loading.ts';
 import type { Compute } from './compute.ts';
 import { approvedPinnedModels } from '../models/approval.ts';
+import { check } from '../kernel/check.ts';
+import type { Inferred } from '../schema/kinds.ts';
+import { FAILURE_TIMED_OUT } from '../schema/infer-failures.ts';
+import type { Job } from './jobs.ts';
+import { freeCapacity } from './queue-limits.ts';
+import { countSamples, recordJob, typicalJobUs } from './service-times.ts';
+
+/** An idle node reports its service time for this long per job timed. Callers then try it again, even if it was slow. */
+const TRUSTED_US_PER_SAMPLE = 4_000_000;
 
 export function loadOf(node: Node, now: Now): Load {
   const { compute, config } = node;
@@ -21,7 +30,7 @@ export function loadOf(node: Node, now: Now): Load {
     queued: waiting,
     slots: compute === null ? 0 : config.slots,
     room: compute === null ? 0 : freeCapacity(node, compute),
-    serviceUs: compute?.serviceUs ?? 0,
+    serviceUs: compute === null ? 0 : serviceUsOf(node, compute, now),
     freeMemoryBytes:
       node.models !== null
         ? freeBytes(node, node.models)
@@ -33,7 +42,7 @@ export function loadOf(node: Node, now: Now): Load {
 }
 
 /** Returns true if a previously reported load is still accurate. Fields fixed by configuration are not compared. */
-export function isLoadCurrent(node: Node, load: Load): boolean {
+export function isLoadCurrent(node: Node, load: Load, now: Now): boolean {
   const { compute } = node;
   if (load.draining !== (drainReasonOf(node) !== null)) return false;
   if (compute === null) return true;
@@ -41,8 +50,13 @@ export function isLoadCurrent(node: Node, load: Load): boolean {
   if (node.models !== null) return false;
   const pinned = approvedPinnedModels(node.config);
   if (pinned !== load.installedModels && pinned.join() !== load.installedModels.join()) return false;
-  const { running, serviceUs, jobs } = compute;
-  return load.running === running && load.queued === jobs.length - running && load.serviceUs === serviceUs;
+  const { running, jobs } = compute;
+  return (
+    load.running === running &&
+    load.queued === jobs.length - running &&
+    load.room === freeCapacity(node, compute) &&
+    load.serviceUs === serviceUsOf(node, compute, now)
+  );
 }
 
 /** Returns the sorted union of the configured (pinned) and the managed model names. */
@@ -52,6 +66,25 @@ function withManaged(pinned: readonly string[], moving: readonly string[]): stri
   return [...all].sort((left, right) => (left < right ? -1 : 1)).slice(0, MAX_MODELS);
 }
 
-export function freeCapacity(node: Node, compute: Compute): number {
-  return Math.max(0, node.config.slots + node.config.queueLimit - compute.jobs.length);
+function serviceUsOf({ config }: Node, { times, running, changedUs }: Compute, now: Now): number {
+  const isStale = running === 0 && now.monoUs - changedUs >= countSamples(times) * TRUSTED_US_PER_SAMPLE;
+  return isStale ? 0 : typicalJobUs(times, Math.min(running, config.slots - 1));
+}
+
+/** Counts a job that starts or ends. */
+export function countRunning(compute: Compute, { monoUs }: Now, change: 1 | -1): void {
+  const { running, busyUs, changedUs } = compute;
+  compute.busyUs = running === 0 ? 0 : busyUs + running * (monoUs - changedUs);
+  compute.changedUs = monoUs;
+  compute.running += change;
+}
+
+/** Learns from a job that has ended. Jobs cut off at their deadline count too, or a slow node would never look slow. */
+export function timeJob({ times, busyUs }: Compute, job: Job, inferred: Inferred, { monoUs }: Now): void {
+  const tookUs = monoUs - job.startedUs;
+  const isTimedOut = inferred.failure === FAILURE_TIMED_OUT;
+  if (tookUs === 0 || (inferred.answer === null && !isTimedOut)) return;
+  const otherJobs = (busyUs - job.busyUsAtStart) / tookUs - 1;
+  check?.('services-timed', otherJobs >= 0 && job.startedUs >= job.acceptedUs, 'a job is timed wrongly');
+  recordJob(times, job.want, { generatedTokens: inferred.generatedTokens, tookUs, otherJobs });
 }

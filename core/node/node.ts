@@ -348,7 +348,7 @@ function outcomeOf(
     case kinds.PIECE:
       return onPiece(node, searcher, search, now, out, envelope);
     case kinds.ANSWER:
-      return onAnswer(searcher, search, now, envelope);
+      return onAnswer(node, searcher, search, now, envelope);
     case kinds.AGENT_STATE:
       return onAgentStarted(searcher, search, envelope);
     default:

@@ -1,6 +1,8 @@
 import type { Peer } from '../kernel/peers.ts';
 import type { Parameters } from '../schema/parameters.ts';
-import { flag, integer, peer, record, table, type Of } from '../kernel/shape.ts';
+import { flag, integer, list, peer, record, table, type Of } from '../kernel/shape.ts';
+
+const MAX_RECENT = 16;
 
 /** A caller's circuit breaker and latency estimate for one peer. */
 const targetShape = record({
@@ -15,6 +17,9 @@ const targetShape = record({
   /** The half-open state: one trial request is in flight, and other requests skip the peer. */
   isOnTrial: flag,
   lastAskedUs: integer,
+  /** When the latest requests to the peer were sent and ended. They correct a load report that is older. */
+  sentUs: list(integer, MAX_RECENT),
+  endedUs: list(integer, MAX_RECENT),
 });
 export type Target = Of<typeof targetShape>;
 
@@ -34,6 +39,8 @@ export function recordAttempt(targets: Targets, asked: Peer, monoUs: number, par
       ejectedUntilUs: 0,
       isOnTrial: false,
       lastAskedUs: monoUs,
+      sentUs: [],
+      endedUs: [],
     };
     targets.set(asked, target);
   }
@@ -42,6 +49,12 @@ export function recordAttempt(targets: Targets, asked: Peer, monoUs: number, par
   target.isOnTrial = true;
   // The trial times out if no result is recorded.
   target.ejectedUntilUs = monoUs + parameters.silenceUs;
+}
+
+/** Records that a compute node was sent a job, or has answered or refused one. */
+export function noteJob(targets: Targets, node: Peer, event: 'sentUs' | 'endedUs', monoUs: number): void {
+  const timesUs = targets.get(node)?.[event];
+  if (timesUs !== undefined && timesUs.push(monoUs) > MAX_RECENT) timesUs.shift();
 }
 
 /** Records a failure. Returns true if that ejects the peer: after enough failures in a row, or a failed trial (R5.3-3). */

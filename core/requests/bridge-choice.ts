@@ -1,18 +1,20 @@
-import type { Peer } from '../kernel/peers.ts';
-import { drawBelow } from '../kernel/rng.ts';
 import type { Now } from '../kernel/time.ts';
 import type { Node } from './node.ts';
 import { isSessionLive, type Sessions, type SessionState } from '../peering/sessions.ts';
 import type { RejectedCandidate } from '../schema/kinds.ts';
 import {
   REJECTED_EJECTED,
+  REJECTED_NOT_SOONER,
   REJECTED_REGION,
   REJECTED_TRUST,
   REJECTED_UNREACHABLE,
 } from '../schema/outcomes.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
-import { findEjected, type Targets } from './breaker.ts';
+import { findEjected } from './breaker.ts';
+import { clearlySoonerUs } from './estimates.ts';
+import { findLastTurn, isRemoteBusy, remoteAnswerUs } from './history.ts';
+import type { Search, Searcher } from './search-state.ts';
 import { trustCeilingOf } from '../trust/ruled-levels.ts';
 import { forwardingOperation, isPermitted } from '../trust/permissions.ts';
 import { EXPERIMENTAL } from '../trust/attestation.ts';
@@ -25,8 +27,33 @@ export interface Crossing {
   readonly struck: readonly RejectedCandidate[];
 }
 
+/** An eligible bridge of another cluster, as this bridge has observed it. */
+export interface ClusterOption {
+  readonly session: SessionState;
+  /** The round trip plus the cluster's recent time per answer. An untried cluster looks fast, so that it gets measured. */
+  readonly completionUs: number;
+  /** True during the retry delay of the cluster's last OVERLOADED. */
+  readonly isBusy: boolean;
+  readonly inFlight: number;
+  /** True if the bridge served the conversation's last turn. */
+  readonly hasPrefix: boolean;
+}
+
+/** Each request in flight makes a bridge look slower by this share, which spreads a burst before any answer is back. */
+const COST_IN_FLIGHT = 1 / 32;
+
+/** Chooses the cluster that is expected to answer soonest (R3-6). Busy clusters come last. It reads only its argument. */
+export function chooseCluster(options: readonly ClusterOption[]): ClusterOption {
+  const costOf = ({ completionUs, inFlight, hasPrefix }: ClusterOption): number =>
+    (hasPrefix ? clearlySoonerUs(completionUs) : completionUs) * (1 + inFlight * COST_IN_FLIGHT);
+  return options.reduce((best, one) => {
+    const isBetter = one.isBusy === best.isBusy ? costOf(one) < costOf(best) : best.isBusy;
+    return isBetter ? one : best;
+  });
+}
+
 /**
- * Chooses a bridge of another cluster: the faster of two random eligible ones.
+ * Filters the bridges of other clusters, and chooses one with `chooseCluster`.
  *
  * An eligible bridge exports the model, is untried, live and not ejected. Its own region must be allowed, even if it
  * knows nodes in allowed regions, because contacting it already exports the prompt (R5.3-4).
@@ -35,10 +62,8 @@ export function chooseCrossing(
   node: Node,
   sessions: Sessions,
   now: Now,
-  spec: RequestSpec,
-  path: readonly string[],
-  tried: readonly Peer[],
-  targets: Targets,
+  { want: spec, path, tried, withinUs }: Pick<Search, 'want' | 'path' | 'tried' | 'withinUs'>,
+  { targets, inFlight, history }: Searcher,
 ): Crossing {
   const struck: RejectedCandidate[] = [];
   let eligible: SessionState[] = [];
@@ -57,10 +82,28 @@ export function chooseCrossing(
     for (const { peer, cluster } of ejected) struck.push({ peer, cluster, reason: REJECTED_EJECTED });
   }
   if (check !== null) assertEjections(ejected, eligible, targets, now.monoUs, node.config.parameters);
-  if (eligible.length === 0) return { session: null, struck };
-  const first = eligible[drawBelow(node.random, eligible.length)];
-  const second = eligible[drawBelow(node.random, eligible.length)];
-  return { session: second.rttUs < first.rttUs ? second : first, struck };
+  const turn = findLastTurn(history, spec, now.monoUs);
+  const timesUs = eligible.map(({ cluster }) => remoteAnswerUs(history, cluster, spec.model, now.monoUs));
+  const unknownUs = timesUs.some((us) => us > 0) ? 0.9 * Math.min(...timesUs.filter((us) => us > 0)) : 0;
+  const options: ClusterOption[] = [];
+  for (const [i, session] of eligible.entries()) {
+    const { peer, cluster, rttUs } = session;
+    const isBusy = isRemoteBusy(history, cluster, spec.model, now.monoUs);
+    // A request that can also run at home does not spend a round trip on a likely refusal.
+    if (withinUs > 0 && (isBusy || rttUs >= withinUs)) {
+      struck.push({ peer, cluster, reason: REJECTED_NOT_SOONER });
+      continue;
+    }
+    const completionUs = rttUs + (timesUs[i] || unknownUs);
+    options.push({
+      session,
+      completionUs,
+      isBusy,
+      inFlight: inFlight.get(peer) ?? 0,
+      hasPrefix: turn?.peer === peer,
+    });
+  }
+  return { session: options.length === 0 ? null : chooseCluster(options).session, struck };
 }
 
 /** A remote bridge that either cluster has demoted gets only test requests (R8.1-5). */

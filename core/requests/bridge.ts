@@ -88,7 +88,8 @@ export function startBridge(node: Node, bridge: Bridge, now: Now, out: Outbox): 
 }
 
 export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envelope: Envelope): void {
-  const { want, path, waitUs, priority = null } = envelope.body as Cross;
+  const cross = envelope.body as Cross;
+  const { want, path, priority = null } = cross;
   const isFromOutside = path.length > 0 || sessionWith(bridge.sessions, envelope.from) !== null;
   const refused =
     (want.pods.length > 0 ? refusalFor(node, REJECTED_PODS, because('pod-data-at-border')) : null) ??
@@ -126,19 +127,7 @@ export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envel
   }
   const searcher = isFromOutside ? bridge.inward : bridge.outward;
   const scope = isFromOutside ? SCOPE_INWARD : SCOPE_OUTWARD;
-  const outcome = openSearch(
-    node,
-    searcher,
-    now,
-    out,
-    envelope,
-    scope,
-    want,
-    path,
-    null,
-    waitUs ?? 0,
-    priority,
-  );
+  const outcome = openSearch(node, searcher, now, out, envelope, scope, want, path, null, cross, priority);
   if (outcome === null) return;
   const search = searcher.searches.get(envelope.origin, envelope.originBoot, envelope.n);
   if (search !== undefined) endCrossing(node, bridge, now, searcher, search, out, outcome);

@@ -3,7 +3,8 @@ import { drawBelow, type RandomState } from '../kernel/rng.ts';
 import { MAX_REJECTED, type Candidate, type RejectedCandidate } from '../schema/kinds.ts';
 import type { Parameters } from '../schema/parameters.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
-import { findEjected, type Targets } from './breaker.ts';
+import { findEjected } from './breaker.ts';
+import { estimateAll, type Estimate, type Observations } from './estimates.ts';
 import type { Router } from './router.ts';
 import {
   REJECTION_CODES,
@@ -48,24 +49,20 @@ import { assertEjections } from './assertions.ts';
 export interface Decision {
   readonly chosen: Candidate | null;
   /** The candidates that passed the filters. */
-  readonly eligible: readonly Candidate[];
+  readonly eligible: readonly Estimate[];
   readonly struck: readonly RejectedCandidate[];
 }
 
-export interface CallerState {
+export interface CallerState extends Observations {
   readonly cluster: string;
   readonly tried: readonly Peer[];
-  /** The caller's number of in-flight requests per peer. */
-  readonly inFlight: ReadonlyMap<Peer, number>;
-  readonly targets: Targets;
-  readonly monoUs: number;
   readonly parameters: Parameters;
   /** The request's priority; null if the cluster has no billing. */
   readonly priority?: Priority | null;
 }
 
 /**
- * Chooses a node: hard filters first, then power-of-two-choices on the expected wait (R3-4), unless a simulation
+ * Chooses a node: hard filters first, then the sooner of two distinct random candidates (R3-4), unless a simulation
  * supplies `route`. It reads only its arguments.
  */
 export function decide(
@@ -94,17 +91,18 @@ export function decide(
     for (const { peer } of ejected) struck.push({ peer, cluster, reason: REJECTED_EJECTED });
   }
   if (check !== null) assertEjections(ejected, eligible, targets, monoUs, parameters);
-  if (eligible.length === 0) return { chosen: null, eligible, struck };
-  if (route !== undefined)
-    return { chosen: eligible[route(spec, eligible, asker, random)], eligible, struck };
-  const first = eligible[drawBelow(random, eligible.length)];
-  const second = eligible[drawBelow(random, eligible.length)];
-  return { chosen: waitAt(asker, second) < waitAt(asker, first) ? second : first, eligible, struck };
+  const estimates = estimateAll(eligible, asker);
+  if (eligible.length === 0) return { chosen: null, eligible: estimates, struck };
+  const place = route === undefined ? soonerOfTwo(estimates, random) : route(spec, estimates, asker, random);
+  return { chosen: eligible[place], eligible: estimates, struck };
 }
 
-function waitAt({ inFlight, targets }: CallerState, candidate: Candidate): number {
-  const { peer } = candidate;
-  return expectedWaitUs(candidate, inFlight.get(peer) ?? 0, targets.get(peer)?.rttUs ?? 0);
+function soonerOfTwo(estimates: readonly Estimate[], random: RandomState): number {
+  if (estimates.length === 1) return 0;
+  const first = drawBelow(random, estimates.length);
+  const other = drawBelow(random, estimates.length - 1);
+  const second = other < first ? other : other + 1;
+  return estimates[second].completionUs < estimates[first].completionUs ? second : first;
 }
 
 /** The first filter that a candidate fails, or REJECTED_NONE. */
@@ -120,21 +118,6 @@ export function findRejection(
   if (candidate.load.draining) return REJECTED_DRAINING;
   if (candidate.load.room === 0) return REJECTED_BUSY;
   return REJECTED_NONE;
-}
-
-/** At this age, a reported queue length counts half. */
-const LOAD_HALF_LIFE_US = 2_000_000;
-/** The assumed job duration for a node that has not served a job yet. */
-export const UNKNOWN_SERVICE_US = 1_000_000;
-
-/** Returns (own in-flight requests + reported jobs, decayed by age) × service time / slots + round trip (R3-4). */
-export function expectedWaitUs(candidate: Candidate, ownInFlight: number, rttUs: number): number {
-  const { load, ageUs } = candidate;
-  const reported = load.running + load.queued;
-  // The decay is hyperbolic, because division is deterministic across engines and `Math.exp` is not.
-  const decayed = (reported * LOAD_HALF_LIFE_US) / (LOAD_HALF_LIFE_US + ageUs);
-  const serviceUs = load.serviceUs === 0 ? UNKNOWN_SERVICE_US : load.serviceUs;
-  return ((ownInFlight + decayed) * serviceUs) / Math.max(1, load.slots) + rttUs;
 }
 
 /** Reasons for which another cluster refuses a request even though its region is allowed. */

@@ -117,7 +117,19 @@ function acceptRequest(
   const outcome = fault ?? ranked?.refused ?? findShedRefusal(gateway.full, now, spec, priority);
   if (outcome !== null) answerImmediately(node, gateway, now, out, envelope, spec, outcome);
   else {
-    const early = openSearch(node, gateway.searcher, now, out, envelope, scope, spec, [], plan, 0, priority);
+    const early = openSearch(
+      node,
+      gateway.searcher,
+      now,
+      out,
+      envelope,
+      scope,
+      spec,
+      [],
+      plan,
+      null,
+      priority,
+    );
     const search = gateway.searcher.searches.get(origin, originBoot, n);
     if (early === null) return;
     if (search !== undefined) endSearch(node, gateway, now, out, search, early);

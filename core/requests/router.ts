@@ -1,13 +1,13 @@
 import type { Pure } from '../kernel/peers.ts';
 import type { RandomState } from '../kernel/rng.ts';
-import type { Candidate } from '../schema/kinds.ts';
+import type { Estimate } from './estimates.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import type { CallerState } from './decide.ts';
 
 /** Returns the index of the candidate to ask. The candidates have passed every filter, and there is at least one. */
 export type Router = (
   spec: RequestSpec,
-  eligible: readonly Candidate[],
+  eligible: readonly Estimate[],
   asker: CallerState,
   random: RandomState,
 ) => number;

@@ -19,6 +19,7 @@ import {
 } from '../kernel/shape.ts';
 import { planShape } from '../schema/agent-plan.ts';
 import { targetsShape } from './breaker.ts';
+import { createHistory, historyShape } from './history.ts';
 import { STAGES } from '../schema/outcomes.ts';
 import { createIndexCache, indexCacheShape } from './index-cache.ts';
 import { priorityShape } from '../schema/priority.ts';
@@ -30,6 +31,8 @@ export const SCOPE_OUTWARD = 1;
 export const SCOPE_INWARD = 2;
 /** A gateway's search for a local host to run an agent. */
 export const SCOPE_AGENT = 3;
+
+export const MAX_TRIED = 64;
 
 /** The state of a stream, from the first piece that reaches this node. */
 const streamShape = record({
@@ -72,15 +75,20 @@ export const searchShape = record({
   isFinding: flag,
   indexTries: integer,
   tries: integer,
-  /** During spillover, the expected wait in the user's own cluster; otherwise 0. */
+  /** True if the last peer declined the request, so that the next attempt is not a retry (R5.3-3). */
+  isRedirected: flag,
+  /** During spillover, the expected delay in the user's own cluster and the completion time to beat; otherwise 0. */
   waitUs: integer,
+  withinUs: integer,
   /** True once spillover has been tried. It is tried only once. */
   hasLeft: flag,
   isRetrying: flag,
-  tried: list(peer, 64),
+  tried: list(peer, MAX_TRIED),
   /** The local bridges already tried. They are separate from `tried`, because one node may be asked once in each role. */
   crossed: list(peer, 64),
   candidates: optional(shared(list(kinds.candidateShape, kinds.MAX_CANDIDATES))),
+  /** When the candidates arrived; until then, when the search began. */
+  foundUs: integer,
   bridges: shared(list(peer, kinds.MAX_BRIDGES)),
   struck: list(kinds.rejectedCandidateShape, kinds.MAX_REJECTED),
   priority: optional(priorityShape),
@@ -102,6 +110,7 @@ export const searcherShape = record({
   retriesInFlight: integer,
   nextWorkingUs: integer,
   recall: indexCacheShape,
+  history: historyShape,
 });
 export type Searcher = Of<typeof searcherShape>;
 
@@ -113,6 +122,7 @@ export function createSearcher(): Searcher {
     retriesInFlight: 0,
     nextWorkingUs: NEVER_US,
     recall: createIndexCache(),
+    history: createHistory(),
   };
 }
 

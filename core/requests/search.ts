@@ -7,7 +7,8 @@ import type { Node } from './node.ts';
 import { countRefusal, REFUSAL_REPLAYED } from '../base/refusals.ts';
 import { note, noteRequest, reply } from '../base/send.ts';
 import type { AgentState, Plan } from '../schema/agent-plan.ts';
-import { noteFailure, noteRoundTrip, noteSuccess } from './breaker.ts';
+import { noteFailure, noteJob, noteRoundTrip, noteSuccess } from './breaker.ts';
+import { ANY_CLUSTER, recordRemoteAnswer, recordRemoteOverload, recordTurn } from './history.ts';
 import { errorOfRejections } from './decide.ts';
 import { bodyOf, kindOfOutcome, refusal, type Outcome } from '../base/request-outcome.ts';
 import {
@@ -67,7 +68,7 @@ export function openSearch(
   want: RequestSpec,
   path: readonly string[],
   plan: Plan | null = null,
-  waitUs = 0,
+  offer: Pick<kinds.Cross, 'waitUs' | 'withinUs'> | null = null,
   priority: Priority | null = null,
 ): Outcome | null {
   const { searches } = searcher;
@@ -105,12 +106,15 @@ export function openSearch(
     isFinding: false,
     indexTries: 0,
     tries: 0,
-    waitUs,
+    isRedirected: false,
+    waitUs: offer?.waitUs ?? 0,
+    withinUs: offer?.withinUs ?? 0,
     hasLeft: false,
     isRetrying: false,
     tried: [],
     crossed: [],
     candidates: null,
+    foundUs: now.monoUs,
     bridges: [],
     struck: [],
     priority,
@@ -149,6 +153,7 @@ export function onFound(
   releasePeer(searcher, search);
   cacheLookup(node, searcher.recall, now, envelope.from, search.want, found);
   search.candidates = found.candidates;
+  search.foundUs = now.monoUs;
   search.bridges = found.bridges;
   return advance(node, searcher, search, now, out);
 }
@@ -183,9 +188,16 @@ function tooLate(search: Search, now: Now, detail: Reason): Outcome {
   return hasStreamed(search) ? expiredStream(search, now) : refusal(DEADLINE_EXCEEDED, detail, search.struck);
 }
 
-export function onAnswer(searcher: Searcher, search: Search, now: Now, envelope: Envelope): Outcome | null {
+export function onAnswer(
+  node: Node,
+  searcher: Searcher,
+  search: Search,
+  now: Now,
+  envelope: Envelope,
+): Outcome | null {
   if (search.isFinding) return null;
   const answer = envelope.body as kinds.Answer;
+  learnFromAnswer(node, searcher, search, now, answer);
   noteSuccess(searcher.targets, search.asked);
   releasePeer(searcher, search);
   if (check !== null) assertBreaker(searcher.targets.get(envelope.from), search.stage, 'answer');
@@ -197,6 +209,21 @@ export function onAnswer(searcher: Searcher, search: Search, now: Now, envelope:
     search.deadlineUs = now.monoUs + STREAM_STALL_US;
   }
   return { answer: forwardedAnswer(answer, search), refused: null, agent: null };
+}
+
+function learnFromAnswer(
+  node: Node,
+  { history, targets }: Searcher,
+  search: Search,
+  { monoUs }: Now,
+  answer: kinds.Answer,
+): void {
+  const { want, asked, stage, scope } = search;
+  recordTurn(history, want, asked, answer, monoUs);
+  if (stage !== STAGE_FEDERATION) return noteJob(targets, asked, 'endedUs', monoUs);
+  const cluster = scope === SCOPE_OUTWARD ? clusterOf(node, asked) : ANY_CLUSTER;
+  const tookUs = Math.min(answer.queuedUs + answer.computedUs, monoUs - search.foundUs);
+  recordRemoteAnswer(history, cluster, want.model, tookUs, monoUs);
 }
 
 /** Copies field by field, because a spread gives the result a different V8 hidden class and slows down its readers. */
@@ -242,15 +269,25 @@ export function onRefused(
   if (code === INVALID_REQUEST) return refusal(code, detail, search.struck);
   if (hasStreamed(search)) return endOfStream(search, code, detail);
   if (search.isCancelled === true) return cancelled(search.struck);
-  // Index nodes do not know where upstream servers run, so a refusal over the upstream's region does not use up a
-  // retry.
-  const isOfUpstream = code === NO_ELIGIBLE_NODE && struck.some(({ reason }) => reason === REJECTED_UPSTREAM);
-  if (isOfUpstream && !isSpillingOver(search) && search.tried.length < kinds.MAX_CANDIDATES) search.tries--;
+  if (search.stage !== STAGE_FEDERATION) noteJob(searcher.targets, envelope.from, 'endedUs', now.monoUs);
+  if (search.scope === SCOPE_OUTWARD && code === OVERLOADED)
+    recordRemoteOverload(
+      searcher.history,
+      clusterOf(node, envelope.from),
+      search.want.model,
+      retryAfterUs,
+      now.monoUs,
+    );
   if (isSpillingOver(search)) {
+    // If the local nodes turn out to be full, this bridge may still find a cluster that is slower but has room.
+    if (code !== CLUSTER_UNREACHABLE && code !== NOT_READY) search.crossed.pop();
     noteRejected(node, out, search, envelope.from, code, struck);
     endSpillover(search);
     return advance(node, searcher, search, now, out);
   }
+  // Index nodes do not know where upstream servers run, so a refusal over the upstream's region is a redirect too.
+  const isOfUpstream = code === NO_ELIGIBLE_NODE && struck.some(({ reason }) => reason === REJECTED_UPSTREAM);
+  search.isRedirected = code === OVERLOADED || isOfUpstream;
   const own = {
     peer: envelope.from,
     cluster: clusterOf(node, envelope.from),

@@ -1,7 +1,7 @@
 import { integer, list, record, text, type Of } from '../kernel/shape.ts';
 import type { Now } from '../kernel/time.ts';
 import { refusal, type Outcome } from '../base/request-outcome.ts';
-import { OVERLOADED } from '../schema/outcomes.ts';
+import { OVERLOADED, REJECTED_NOT_SOONER } from '../schema/outcomes.ts';
 import { LIFELINE, priorityShape, type Priority } from '../schema/priority.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 import type { Search } from './search-state.ts';
@@ -46,6 +46,8 @@ export function recordOverload(
   if (priority === null || untilUs === monoUs) return full;
   // An agent or a request with pods may have hit a full disk, which says nothing about the capacity for others.
   if (search.plan !== null || want.pods.length > 0) return full;
+  // A node that was too slow for this deadline may have room for a request with a longer one.
+  if (search.struck.some(({ reason }) => reason === REJECTED_NOT_SOONER)) return full;
   const what = sheddingKeyOf(want);
   const others = (full ?? []).filter((one) => one.what !== what && monoUs < one.untilUs);
   return [...others.slice(1 - MAX_FULL), { what, priority, untilUs }];

@@ -20,7 +20,9 @@ import type { Node } from './node.ts';
 import { noteRequest } from '../base/send.ts';
 import { loadOf } from '../inference/load.ts';
 import { ownTrust } from '../trust/attestation.ts';
-import { findEjected, recordAttempt } from './breaker.ts';
+import { findEjected, noteJob, recordAttempt } from './breaker.ts';
+import { UNKNOWN_SERVICE_US } from './estimates.ts';
+import { findLastTurn } from './history.ts';
 import { chooseCrossing } from './bridge-choice.ts';
 import { decide, describeBorderRefusal, errorOfRejections, type CallerState } from './decide.ts';
 import { refusal, type Outcome } from '../base/request-outcome.ts';
@@ -41,6 +43,7 @@ import { cancelled } from './cancellation.ts';
 import {
   awaitPeer,
   hasStreamed,
+  MAX_TRIED,
   SCOPE_ALL,
   SCOPE_OUTWARD,
   reject,
@@ -69,18 +72,16 @@ export function advance(
   if (search.isCancelled === true) return cancelled(search.struck);
   if (isPastDeadline(search, now))
     return refusal(DEADLINE_EXCEEDED, because('no-answer-by-deadline'), search.struck);
+  const local = search.stage === STAGE_FEDERATION ? null : candidateOfSelf(node, now, search.want.model);
   if (search.stage === STAGE_LOCAL) {
-    const local = candidateOfSelf(node, now, search.want.model);
-    if (local !== null && askOneOf(node, searcher, search, now, out, [local])) return null;
+    const isFirst = local !== null && needsNoLookup(searcher, search, now, local);
+    if (isFirst && askOneOf(node, searcher, search, now, out, [local])) return null;
     search.stage = STAGE_CLUSTER;
   }
   if (search.stage === STAGE_CLUSTER) {
     if (search.candidates === null && askIndex(node, searcher, search, now, out)) return null;
     if (search.candidates === null) useCachedAnswer(node, searcher, search, now);
-    const candidates = (search.candidates ?? []).filter(
-      ({ peer }) => search.tried.includes(peer) || isStillMember(node, search, peer, REJECTED_SILENT),
-    );
-    if (askOneOf(node, searcher, search, now, out, candidates)) return null;
+    if (askOneOf(node, searcher, search, now, out, currentCandidates(node, search, now, local))) return null;
     search.stage = STAGE_FEDERATION;
   }
   if (search.scope === SCOPE_ALL && askBridge(node, searcher, search, now, out)) return null;
@@ -96,6 +97,29 @@ export function advance(
     : describeBorderRefusal(search.struck);
   const code = errorOfRejections(search.struck);
   return refusal(code, detail, search.struck, code === OVERLOADED ? estimateRetryUs(search) : 0);
+}
+
+/** An idle node with shorter jobs than this serves its own requests without comparing other nodes. */
+const SHORT_JOB_US = 500_000;
+
+function needsNoLookup({ history }: Searcher, search: Search, now: Now, { peer, load }: Candidate): boolean {
+  if (search.plan !== null) return true;
+  if (search.candidates !== null || search.waitUs > 0) return false;
+  const isPrefixElsewhere = (findLastTurn(history, search.want, now.monoUs)?.peer ?? peer) !== peer;
+  return load.running + load.queued === 0 && load.serviceUs < SHORT_JOB_US && !isPrefixElsewhere;
+}
+
+/** Returns the lookup's candidates with their present age, and this node with its present load. */
+function currentCandidates(node: Node, search: Search, now: Now, local: Candidate | null): Candidate[] {
+  const elapsedUs = now.monoUs - search.foundUs;
+  const candidates = local === null ? [] : [local];
+  for (const candidate of search.candidates ?? []) {
+    const { peer, ageUs } = candidate;
+    if (peer === local?.peer || search.tried.includes(peer)) continue;
+    if (isStillMember(node, search, peer, REJECTED_SILENT))
+      candidates.push(elapsedUs === 0 ? candidate : { ...candidate, ageUs: ageUs + elapsedUs });
+  }
+  return candidates;
 }
 
 /** Returns true if the deadline has passed by the monotonic clock or the wall clock (R5.3-3). */
@@ -131,8 +155,9 @@ function askOneOf(
   const { route }: RoutingPure = node.pure;
   const decision = decide(search.want, required, able, asker, node.random, route);
   reject(search, decision.struck);
-  const chosen = chooseOrSpill(node, searcher, search, decision);
+  const chosen = chooseOrSpill(node, searcher, search, now, decision);
   if (chosen === null) return false;
+  if (chosen.peer === node.self) search.stage = STAGE_LOCAL;
   if (search.plan !== null) return ask(node, searcher, search, now, out, chosen.peer, AGENT, search.plan);
   return ask(node, searcher, search, now, out, chosen.peer, RUN, runOf(search, now));
 }
@@ -151,7 +176,7 @@ function applyDecisions(
 /** Returns false if a candidate has died or left while other candidates were being tried. */
 function isStillMember(node: Node, search: Search, peer: Peer, reason: RejectionReason): boolean {
   // On the first try, the index node's result is newer than this node's membership view.
-  if (search.tried.length + search.crossed.length === 0) return true;
+  if (search.tried.length + search.crossed.length === 0 && !search.hasLeft) return true;
   return memberStateOf(node, peer) !== LEFT && isAlive(node, search, peer, reason);
 }
 
@@ -165,13 +190,11 @@ function isAlive(node: Node, search: Search, peer: Peer, reason: RejectionReason
 function useCachedAnswer(node: Node, { recall }: Searcher, search: Search, now: Now): void {
   const answer = findAnswer(node, recall, now, search.want);
   if (answer === null) return;
-  const elapsedUs = now.monoUs - answer.heardUs;
+  search.foundUs = answer.heardUs;
   // Skip the nodes that have since left, died or lost their admission.
   const mayAsk = (peer: Peer, reason: RejectionReason): boolean =>
     !isNonMember(node, peer) && isAlive(node, search, peer, reason);
-  search.candidates = answer.found.candidates
-    .filter(({ peer }) => mayAsk(peer, REJECTED_SILENT))
-    .map((candidate) => ({ ...candidate, ageUs: candidate.ageUs + elapsedUs }));
+  search.candidates = answer.found.candidates.filter(({ peer }) => mayAsk(peer, REJECTED_SILENT));
   search.bridges = answer.found.bridges.filter((bridge) => mayAsk(bridge, REJECTED_UNREACHABLE));
 }
 
@@ -214,26 +237,35 @@ function askBridge(node: Node, searcher: Searcher, search: Search, now: Now, out
   );
   const bridges = pool.filter((one) => !ejected.includes(one));
   if (check !== null) assertEjections(ejected, bridges, targets, monoUs, parameters);
-  const bridge = bridges[drawBelow(node.random, bridges.length)].peer;
+  const last = findLastTurn(searcher.history, search.want, monoUs)?.peer;
+  const { peer: bridge } =
+    bridges.find(({ peer }) => peer === last) ?? bridges[drawBelow(node.random, bridges.length)];
   const body: Cross = {
     want: forwarded(search, now),
     path: [],
     waitUs: search.waitUs || null,
     priority: search.priority,
+    withinUs: search.withinUs || null,
   };
   return ask(node, searcher, search, now, out, bridge, CROSS, body);
 }
 
 function askCluster(node: Node, searcher: Searcher, search: Search, now: Now, out: Outbox): boolean {
   const path = [...search.path, node.config.manifest.cluster];
-  const { tried, want } = search;
+  const { tried, want, withinUs, priority } = search;
   const { sessions } = node.bridge!;
-  const { session, struck } = chooseCrossing(node, sessions, now, want, path, tried, searcher.targets);
+  const { session, struck } = chooseCrossing(node, sessions, now, { want, path, tried, withinUs }, searcher);
   reject(search, struck);
   if (session === null) return false;
   // The remote cluster must be faster by more than the round trip to it.
-  const waitUs = search.waitUs > 0 ? Math.max(1, search.waitUs - session.rttUs) : null;
-  const body: Cross = { want: forwarded(search, now), path, waitUs, priority: search.priority };
+  const lessTrip = (us: number): number | null => (us > 0 ? Math.max(1, us - session.rttUs) : null);
+  const body: Cross = {
+    want: forwarded(search, now),
+    path,
+    waitUs: lessTrip(search.waitUs),
+    priority,
+    withinUs: lessTrip(withinUs),
+  };
   return ask(node, searcher, search, now, out, session.peer, CROSS, body);
 }
 
@@ -249,7 +281,8 @@ function ask(
   body: unknown,
 ): boolean {
   const { parameters } = node.config;
-  if (search.tries > 0) {
+  if (search.tried.length >= MAX_TRIED) return false;
+  if (search.tries > 0 && !search.isRedirected) {
     const shareOfInFlight = Math.floor((searcher.searches.size * parameters.retryBudgetPpm) / 1_000_000);
     const budget = Math.max(parameters.retryBudgetLeast, shareOfInFlight);
     if (search.tries > parameters.retries || searcher.retriesInFlight >= budget) return false;
@@ -257,10 +290,14 @@ function ask(
     searcher.retriesInFlight++;
   }
   // A spillover attempt does not count against the retry limit.
-  if (!isSpillingOver(search)) search.tries++;
+  if (!isSpillingOver(search)) {
+    if (!search.isRedirected) search.tries++;
+    search.isRedirected = false;
+  }
   search.attempt++;
   (kind === CROSS && search.scope === SCOPE_ALL ? search.crossed : search.tried).push(asked);
   recordAttempt(searcher.targets, asked, now.monoUs, parameters);
+  if (kind === RUN) noteJob(searcher.targets, asked, 'sentUs', now.monoUs);
   out.send(kind, node.self, asked, search.origin, search.originBoot, search.n, search.attempt, body);
   awaitPeer(searcher, search, now, asked, parameters.silenceUs);
   if (check !== null) assertAttempt(searcher, search, now.monoUs, parameters);
@@ -276,6 +313,8 @@ function callerStateOf(node: Node, searcher: Searcher, search: Search, now: Now)
     inFlight: searcher.inFlight,
     targets: searcher.targets,
     monoUs: now.monoUs,
+    // A cluster that has timed no job accepts an offer, however short, if it has a free slot.
+    unknownServiceUs: search.withinUs > 0 ? search.withinUs / 2 : UNKNOWN_SERVICE_US,
     parameters: config.parameters,
     priority: search.priority,
   };
@@ -294,7 +333,7 @@ export function estimateRetryUs({ retryAfterUs, candidates }: Search): number {
 
 /** Returns the request with its remaining time, for the next hop. */
 function forwarded(search: Search, now: Now): RequestSpec {
-  return { ...search.want, conversation: null, timeLeftUs: search.deadlineUs - now.monoUs };
+  return { ...search.want, timeLeftUs: search.deadlineUs - now.monoUs };
 }
 
 /** Copies field by field, which is faster than a spread. */
@@ -318,8 +357,9 @@ function runOf(search: Search, now: Now): Run {
 /** This node as a candidate for its own request, or null if it does not offer the model. */
 function candidateOfSelf(node: Node, now: Now, model: string): Candidate | null {
   const { manifest } = node.config;
+  if (node.compute === null) return null;
   const load = loadOf(node, now);
-  if (node.compute === null || !load.installedModels.includes(model)) return null;
+  if (!load.installedModels.includes(model)) return null;
   return {
     peer: node.self,
     region: manifest.region,

@@ -108,6 +108,8 @@ export interface NodeConfig {
   /** The maximum numbers of running and of queued jobs. */
   readonly slots: number;
   readonly queueLimit: number;
+  /** True if the queue may exceed `queueLimit` while it holds little work. Set unless the operator chose a limit. */
+  readonly isQueueElastic?: boolean;
   readonly parameters: Parameters;
   /** The installed models that an upstream server computes. */
   readonly upstreams?: readonly Upstream[];
@@ -153,6 +155,7 @@ export function plainConfig(config: NodeConfig): NodeConfig {
     queueLimit,
     parameters,
     ...(config.upstreams === undefined ? {} : { upstreams: config.upstreams }),
+    ...(config.isQueueElastic === true ? { isQueueElastic: true } : {}),
     ...(config.obeysOperators === true ? { obeysOperators: true } : {}),
   };
 }

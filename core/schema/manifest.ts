@@ -64,9 +64,9 @@ export const loadShape = record({
   running: integer,
   queued: integer,
   slots: integer,
-  /** The number of further jobs that the node would accept. */
+  /** The number of further jobs that the node is sure to have room for. */
   room: integer,
-  /** The smoothed duration of one job. */
+  /** The expected duration of an average job that starts now, or 0 if that is unknown. */
   serviceUs: integer,
   freeMemoryBytes: integer,
   installedModels: list(name, MAX_MODELS),

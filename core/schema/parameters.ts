@@ -34,13 +34,13 @@ export const PARAMETERS = {
   silenceUs: us(3 * SECOND_US, MINUTE_US, 'own',
     'timeout since a peer’s last message, after which the request is retried elsewhere'),
   leaveAfterUs: {
-    default: 1_440 * MINUTE_US,
+    default: 750 * MS_US,
     unit: 'us',
     least: 0,
     most: 1_440 * MINUTE_US,
-    source: 'R5.3-1',
+    source: 'R3-6',
     about:
-      'if the expected local wait is longer than this, a request is first offered to peered clusters in its allowed regions',
+      'if the expected local delay is longer than this, a request is first offered to peered clusters in its allowed regions',
   },
   maxDeadlineUs: {
     default: 10 * MINUTE_US,

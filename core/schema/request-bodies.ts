@@ -43,9 +43,10 @@ export const crossBody = record({
   /** For spillover, the expected wait in the origin cluster, which the receiver must beat. Null means no such condition. */
   waitUs: trailingField(integer),
   priority: trailingField(priorityShape),
+  /** For spillover, the completion time to beat. It takes the place of `waitUs`, which remains for 0.2.0 bridges. */
+  withinUs: trailingField(integer),
 });
-type CrossTerms = Readonly<Of<typeof crossBody>>;
-export type Cross = Omit<CrossTerms, 'priority'> & Partial<Pick<CrossTerms, 'priority'>>;
+export type Cross = WithOptional<Of<typeof crossBody>, 'priority' | 'withinUs'>;
 
 export const candidateShape = record({
   peer,

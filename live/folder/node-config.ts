@@ -52,7 +52,8 @@ export function liveConfigOf(
     wantedModels: listed.filter(([, { source }]) => source === PUBLISHED).map(([model]) => model),
     modelDiskBytes: compute?.disk ?? 50e9,
     slots: compute?.slots ?? 1,
-    queueLimit: compute?.queue ?? 0,
+    queueLimit: compute === undefined ? 0 : (compute.queue ?? 16),
+    isQueueElastic: compute?.queue === undefined,
     obeysOperators: launch !== undefined,
   };
   const config: LiveConfig = {

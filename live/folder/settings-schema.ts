@@ -120,7 +120,7 @@ export const settingsSchema = mapField('a node', {
     provider: choiceField('the device', ['cpu', 'webgpu', 'cuda']).default('cpu'),
     threads: countField('CPU threads per model', 1, 1_024).default(1),
     slots: countField('concurrent jobs', 1, 4_096).default(1),
-    queue: countField('waiting jobs', 0, 100_000).default(16),
+    queue: countField('waiting jobs', 0, 100_000).optional(),
     disk: sizeField('space for published models').default(50e9),
     supports: listField(
       'further models that it could run',

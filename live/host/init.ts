@@ -80,7 +80,7 @@ ${section(
   provider: cpu # or webgpu or cuda
   threads: 1 # CPU threads per model
   slots: 1 # concurrent requests
-  queue: 16 # waiting requests
+  # queue: 16 # a fixed limit on waiting requests; by default, 20s of work
   disk: 50GB # space for published models`,
 )}
 

@@ -22,8 +22,12 @@ export function downgrade(envelope: Envelope, ids: Ids): Uint8Array | null {
 function downgradeBody({ kind, body }: Envelope): object | null {
   if (kind === RUN) return shortenDeadline(body as RequestSpec);
   if (kind !== CROSS) return null;
-  const want = shortenDeadline((body as Cross).want);
-  return want === null ? null : { ...(body as Cross), want };
+  const { want } = body as Cross;
+  return {
+    ...(body as Cross),
+    want: { ...(shortenDeadline(want) ?? want), conversation: null },
+    withinUs: null,
+  };
 }
 
 /** The wall-clock deadline stays, because both clusters derive the id for settlement from it. */

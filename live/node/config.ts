@@ -93,7 +93,11 @@ const upstreamsShape = list(record({ model: name, region: name, mayReceivePods: 
 
 export function writeNodeConfig(config: NodeConfig, ids: Ids): unknown {
   const json = toJson(nodeConfigShape as Shape<NodeConfig>, config, (number) => ids.idOf(number));
-  return config.obeysOperators === true ? { ...(json as object), obeysOperators: true } : json;
+  return {
+    ...(json as object),
+    ...(config.obeysOperators === true ? { obeysOperators: true } : {}),
+    ...(config.isQueueElastic === true ? { isQueueElastic: true } : {}),
+  };
 }
 
 /** Throws JsonError with the path of the bad field. */
@@ -101,10 +105,11 @@ export function readNodeConfig(json: unknown, ids: Ids): NodeConfig {
   const fields = fieldsOf(json, 'node');
   // Configurations from earlier versions lack the newer parameters.
   const parameters = { ...DEFAULT_PARAMETERS, ...fieldsOf(fields['parameters'], 'node.parameters') };
-  const { upstreams, obeysOperators, ...others } = fields;
+  const { upstreams, obeysOperators, isQueueElastic, ...others } = fields;
   const config = {
     ...fromJson(nodeConfigShape, { ...others, parameters }, ids, 'node'),
     ...(obeysOperators === true ? { obeysOperators } : {}),
+    ...(isQueueElastic === true ? { isQueueElastic } : {}),
   };
   const detector = DETECTORS.find((one) => one === config.detector);
   if (detector === undefined) throw new JsonError(`node.detector: ${DETECTORS.join(' or ')} is expected`);

@@ -131,7 +131,7 @@ export function describe(live: LiveNode): Description {
     ),
   );
   return {
-    own: { ...own, slots: config.slots, queue: config.queueLimit },
+    own: { ...own, slots: config.slots, queue: config.isQueueElastic === true ? null : config.queueLimit },
     listed,
     partners: partnersOf(live),
   };

@@ -60,7 +60,8 @@ export function settingsTextOf(
     ...(compute && {
       compute: {
         ...{ memory: `${compute.gpuMemoryBytes}B`, provider, threads: cpuThreads },
-        ...{ slots: spec.slots, queue: spec.queueLimit, supports: compute.supportedModels },
+        ...{ slots: spec.slots, supports: compute.supportedModels },
+        ...(spec.isQueueElastic === true ? {} : { queue: spec.queueLimit }),
         disk: modelDiskBytes === undefined ? UNLIMITED_DISK : `${modelDiskBytes}B`,
       },
       models: Object.fromEntries([...wantedModels.map((name) => [name, PUBLISHED]), ...pinned]) as object,

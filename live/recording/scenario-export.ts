@@ -132,7 +132,9 @@ class ScenarioExport {
         `models: ${list(node.models.map(writeModel))}${member?.source === 'none' ? assumed : ''}`,
         `gpuMemory: ${writeSize(Math.max(1, neededBytes, member?.memoryBytes ?? 0))}${assumed}`,
         `slots: ${clamp(member?.slots ?? ASSUMED_SLOTS, 1, 4_096)}${assumed}`,
-        typeof member?.queue === 'number' ? `queue: ${clamp(member.queue, 0, 4_096)}` : 'queue: 16 # assumed',
+        typeof member?.queue === 'number'
+          ? `queue: ${clamp(member.queue, 0, 4_096)}`
+          : '# queue: the default',
         ...this.speed(node),
       );
     }

@@ -320,7 +320,7 @@ function writeNode(node: ResolvedNode): Written {
     gpuMemory: writeSize(compute.gpuMemoryBytes),
     models,
     slots,
-    queue: queueLimit,
+    ...(node.isQueueElastic === true ? {} : { queue: queueLimit }),
     speed: writeShare(speedPpm),
   };
 }

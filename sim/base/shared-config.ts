@@ -104,6 +104,10 @@ export class SharedConfig implements NodeConfig {
     return this.node.queueLimit;
   }
 
+  get isQueueElastic(): boolean {
+    return this.node.isQueueElastic === true;
+  }
+
   get genesis(): NodeConfig['genesis'] {
     return this.cluster.genesis;
   }

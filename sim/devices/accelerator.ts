@@ -22,6 +22,15 @@ import { because, type Reason } from '../../core/wording/reason.ts';
 /** A prompt whose hash starts with this is too long for every model. */
 export const OVERLONG_PROMPT_PREFIX = 'overlong';
 
+/** A simulated prompt's hash ends with this mark and the length of its answer. To the core, a hash is opaque. */
+export const LENGTH_MARK = '>';
+
+/** Returns the length of a complete answer. A prompt without a length, such as an agent's, runs to its limit. */
+export function outputTokensOf({ prompt, maxTokens }: Pick<Infer, 'prompt' | 'maxTokens'>): number {
+  const at = prompt.hash.lastIndexOf(LENGTH_MARK);
+  return at < 0 ? maxTokens : Math.min(parseInt(prompt.hash.slice(at + 1)), maxTokens || Infinity);
+}
+
 const FAILURE_US = 1_000;
 
 /** Derives the simulated answer's hash from its inputs, so that invariants can verify its provenance. */
@@ -41,7 +50,8 @@ export function isDerived(answer: Ref, prompt: Ref, model: string): boolean {
  * accelerator profile replaces that time, and keeps the rest of the result.
  */
 export function infer(world: World, machine: Machine, n: number, body: Infer): DeviceAnswer {
-  const { model, prompt, contexts, contextTokens, maxTokens } = body;
+  const { model, prompt, contexts, contextTokens } = body;
+  const generatedTokens = outputTokensOf(body);
   const error = failureOf(machine, n);
   if (error !== '') return answer(failed(error), FAILURE_US);
   if (prompt.hash.startsWith(OVERLONG_PROMPT_PREFIX))
@@ -54,7 +64,7 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
     drawKeyed(machine.key, machine.lives, n, version.version) * 1_000_000 < version.failsPpm * 4294967296
   )
     return answer(failed(because('no-output')), FAILURE_US);
-  const secondsPpm = contextTokens / rates.readTokensPerSecond + maxTokens / rates.writeTokensPerSecond;
+  const secondsPpm = contextTokens / rates.readTokensPerSecond + generatedTokens / rates.writeTokensPerSecond;
   const slowPpm = version?.slowPpm ?? 1_000_000;
   const neededUs = (rates.requestUs ?? 0) + secondsPpm * 1e6;
   const computedUs = Math.ceil((neededUs * slowPpm) / speedOf(machine));
@@ -65,8 +75,8 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
     : hashOfAnswer(prompt.hash, model, contexts);
   return answer(
     {
-      answer: { hash, sizeBytes: maxTokens * bytesPerToken, keyId: 0 },
-      generatedTokens: maxTokens,
+      answer: { hash, sizeBytes: generatedTokens * bytesPerToken, keyId: 0 },
+      generatedTokens,
       provider: 'simulated',
       computedUs,
       error: '',

@@ -32,7 +32,7 @@ export class RunningJob {
 
   constructor(infer: Infer, whole: Inferred, model: ResolvedModel, startedUs: number) {
     const readingUs = (model.requestUs ?? 0) + (infer.contextTokens * 1e6) / model.readTokensPerSecond;
-    const writingUs = (infer.maxTokens * 1e6) / model.writeTokensPerSecond;
+    const writingUs = (whole.generatedTokens * 1e6) / model.writeTokensPerSecond;
     this.infer = infer;
     this.whole = whole;
     this.writingUs = writingUs === 0 ? 0 : (whole.computedUs * writingUs) / (readingUs + writingUs);
@@ -49,7 +49,7 @@ export class RunningJob {
   advance(nowUs: number, sharedLeftUs: number | null): Progress {
     const leftUs = sharedLeftUs ?? this.whole.computedUs - (nowUs - this.startedUs);
     const tokens =
-      leftUs >= this.writingUs ? 0 : Math.floor(this.infer.maxTokens * (1 - leftUs / this.writingUs));
+      leftUs >= this.writingUs ? 0 : Math.floor(this.whole.generatedTokens * (1 - leftUs / this.writingUs));
     const inferred = this.resultAt(nowUs, tokens, leftUs <= 0);
     if (inferred !== null) return { piece: null, inferred, nextUs: 0 };
     const piece = this.takePiece(nowUs, tokens);
@@ -58,10 +58,10 @@ export class RunningJob {
 
   /** Returns the time until a piece may be due. As on a live node, the first token is sent without delay. */
   private untilPieceUs(leftUs: number): number {
-    const { isStreamed, maxTokens } = this.infer;
-    if (isStreamed !== true || maxTokens === 0) return Infinity;
+    const { generatedTokens } = this.whole;
+    if (this.infer.isStreamed !== true || generatedTokens === 0) return Infinity;
     if (this.pieces > 0) return PIECE_INTERVAL_US;
-    return Math.max(1, Math.ceil(leftUs - this.writingUs * (1 - 1 / maxTokens)));
+    return Math.max(1, Math.ceil(leftUs - this.writingUs * (1 - 1 / generatedTokens)));
   }
 
   /** Returns the final result if the job is complete, stopped or late, and otherwise null. */
@@ -77,7 +77,7 @@ export class RunningJob {
     if (nowUs < this.limitUs) return null;
     const failure = {
       answer: null,
-      generatedTokens: 0,
+      generatedTokens: tokens,
       error: because('model-timed-out'),
       failure: FAILURE_TIMED_OUT,
     };
@@ -99,6 +99,6 @@ export class RunningJob {
   }
 
   private bytesOf(tokens: number): number {
-    return tokens === 0 ? 0 : (tokens * this.whole.answer!.sizeBytes) / this.infer.maxTokens;
+    return tokens === 0 ? 0 : (tokens * this.whole.answer!.sizeBytes) / this.whole.generatedTokens;
   }
 }

@@ -1,5 +1,4 @@
 import type { Pure } from '../../core/kernel/peers.ts';
-import { expectedWaitUs } from '../../core/requests/decide.ts';
 import type { Router, RoutingPure } from '../../core/requests/router.ts';
 import type { Identities } from '../base/identities.ts';
 import type { ResolvedNode } from '../scenario/resolved.ts';
@@ -20,7 +19,7 @@ export function withRouting(
   const found = findDefinition(run.scenario, 'routingPolicies', use.name);
   const parameters = Object.freeze({ ...use.parameters });
   const route: Router = ({ model, contextTokens, maxTokens }, eligible, { inFlight, targets }, state) => {
-    const views = eligible.map((candidate): CandidateView => {
+    const views = eligible.map(({ candidate, waitUs, completionUs }): CandidateView => {
       const { peer, load } = candidate;
       const own = inFlight.get(peer) ?? 0;
       const rttUs = targets.get(peer)?.rttUs ?? 0;
@@ -36,7 +35,8 @@ export function withRouting(
         reportAge: candidate.ageUs / 1e6,
         inFlight: own,
         roundTrip: rttUs / 1e6,
-        expectedWait: expectedWaitUs(candidate, own, rttUs) / 1e6,
+        expectedWait: (waitUs + rttUs) / 1e6,
+        expectedCompletion: completionUs / 1e6,
       };
     });
     // The policy gets its own list, which it may sort.

@@ -20,6 +20,8 @@ export interface CandidateView {
   readonly roundTrip: number;
   /** The built-in estimate of the time until a new job starts, plus the round trip. */
   readonly expectedWait: number;
+  /** `expectedWait` plus the duration of an average job at the node's load. */
+  readonly expectedCompletion: number;
 }
 
 /** One routing decision of a gateway or bridge. */
@@ -29,6 +31,7 @@ export interface RoutingView {
   readonly region: string;
   readonly model: string;
   readonly contextTokens: number;
+  /** The caller's limit on the answer, or 0 if there is none. The answer's length is not known yet. */
   readonly maxTokens: number;
   /** The nodes that passed the region, trust, memory, model and capacity filters. There is at least one. */
   readonly candidates: readonly CandidateView[];
@@ -42,11 +45,12 @@ export interface RoutingPolicy extends Definition {
 
 export const DEFAULT_ROUTING = 'two-choices';
 
-/** The default policy. `decide` in the core makes the same choices without building views, so the digests are equal. */
+/** The draw of the default policy. The core makes it without building views, and then applies its preferences. */
 export const TWO_CHOICES: RoutingPolicy = {
   choose({ candidates }, { random }) {
+    if (candidates.length === 1) return candidates[0];
     const first = random.pick(candidates);
-    const second = random.pick(candidates);
-    return second.expectedWait < first.expectedWait ? second : first;
+    const second = random.pick(candidates.filter((one) => one !== first));
+    return second.expectedCompletion < first.expectedCompletion ? second : first;
   },
 };

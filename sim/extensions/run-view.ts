@@ -13,6 +13,7 @@ export interface RequestView {
   readonly region: string;
   readonly model: string;
   readonly contextTokens: number;
+  /** The length of the answer if it runs to its end. */
   readonly maxTokens: number;
   readonly sentAt: number;
   /** `OK`, an error code such as `OVERLOADED`, or `open` if the request has not ended. */
@@ -86,7 +87,7 @@ function viewRequest({ scenario, identities }: World, request: UserRequest): Req
     region,
     model: want.model,
     contextTokens: want.contextTokens,
-    maxTokens: want.maxTokens,
+    maxTokens: request.outputTokens,
     sentAt: askedUs / 1e6,
     outcome: code < 0 ? 'open' : ERROR_CODES[code],
     latency: code < 0 ? null : (endedUs - askedUs) / 1e6,

@@ -53,6 +53,7 @@ import { ReconnectionCheck } from './membership/reconnection.ts';
 import { MemberGossipCheck } from './membership/gossip.ts';
 import { TimersCheck } from './runtime/timers.ts';
 import { LookupResultsCheck } from './discovery/lookup-results.ts';
+import { SpareCapacityCheck } from './requests/spare-capacity.ts';
 import { LoadBalancingCheck } from './requests/load-balancing.ts';
 import { RejectionCodesCheck } from './requests/error-codes.ts';
 import { BridgeSessionsCheck } from './federation/bridge-sessions.ts';
@@ -150,6 +151,7 @@ const CLASSES = [
   StreamRelayCheck,
   CancellationCheck,
   LoadBalancingCheck,
+  SpareCapacityCheck,
   DuplicateExecutionCheck,
   TableBoundsCheck,
   TimersCheck,

@@ -8,6 +8,7 @@ import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { EXPONENTIAL_PPM } from '../engine/exponential.ts';
 import { drawKeyed, valueAtQuantile } from '../engine/seeds.ts';
 import type { ResolvedEconomy, ResolvedPayers } from '../scenario/economy/resolved-economy.ts';
+import { outputTokensOf } from '../devices/accelerator.ts';
 import type { World } from '../world/world.ts';
 import { incomesOf } from './incomes.ts';
 import { Payer, type PaymentBehaviour } from './payer.ts';
@@ -113,7 +114,7 @@ export class Payers {
     const { scenario, nowUs } = this.world;
     const tariff = findTariff(this.tariffsOf(cluster, user), WALL_EPOCH_US + nowUs);
     if (tariff === null) return true;
-    const tokens = want.contextTokens + want.maxTokens;
+    const tokens = want.contextTokens + outputTokensOf(want);
     const micros = payer.priceOf(tokens, tariff, scenario.parameters, WALL_EPOCH_US + nowUs);
     const { worthMicros, incomeMicros } = scenario.clusters[cluster].economy!.people;
     const worth =

@@ -12,7 +12,7 @@ import {
 } from '../../core/schema/outcomes.ts';
 import { MAX_DEADLINE_US, type RequestSpec } from '../../core/schema/request-spec.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
-import { OVERLONG_PROMPT_PREFIX } from '../devices/accelerator.ts';
+import { LENGTH_MARK, outputTokensOf, OVERLONG_PROMPT_PREFIX } from '../devices/accelerator.ts';
 import type { ConsentFlow } from './consent-flow.ts';
 import { CONSENT_FLOW_BOOT } from './consent-requests.ts';
 import type { Machine } from '../world/machine.ts';
@@ -33,6 +33,8 @@ export interface UserRequest {
   readonly workload: number;
   readonly cluster: number;
   readonly want: RequestSpec;
+  /** The length of the answer if it runs to its end. Nodes do not know it. */
+  readonly outputTokens: number;
   /** The consent flows for the pods that the request reads. */
   readonly consentFlows: readonly ConsentFlow[];
   readonly askedUs: number;
@@ -81,6 +83,7 @@ const STREAMED = 101;
 const INVALID = 102;
 const CANCELLED = 103;
 const CANCEL_AFTER = 104;
+const CONVERSATION = 105;
 
 /** Requested lifetime of a consent. */
 const CONSENT_US = 86_400_000_000;
@@ -203,7 +206,7 @@ export class Users implements Population {
         group.workload.trace?.user?.[n] ?? Math.floor((draw(WHO) * group.users.length) / 4294967296)
       ];
     const earlier = this.ofUser[user - this.firstPeer];
-    const { want, podsAsked } = this.wantOf(group, n, draw);
+    const { want, podsAsked } = this.wantOf(group, user, n, draw);
     if (!this.world.payers.asks(user, group.cluster, want, () => draw(WORTH))) {
       this.scheduleArrival(group, i, n + 1, this.world.nowUs);
       return;
@@ -222,6 +225,7 @@ export class Users implements Population {
       workload: i,
       cluster: group.cluster,
       want,
+      outputTokens: outputTokensOf(want),
       consentFlows,
       askedUs: this.world.nowUs,
       gateway: 0,
@@ -268,7 +272,12 @@ export class Users implements Population {
     return found;
   }
 
-  private wantOf({ workload, totalWeight, demand }: Group, n: number, draw: (what: number) => number) {
+  private wantOf(
+    { workload, totalWeight, demand }: Group,
+    user: Peer,
+    n: number,
+    draw: (what: number) => number,
+  ) {
     const { trace } = workload;
     const ask =
       trace === undefined
@@ -285,15 +294,22 @@ export class Users implements Population {
     const deadlineUs = podsAsked > 0 ? Math.min(workload.deadlineUs, MAX_DEADLINE_US) : workload.deadlineUs;
     const want: RequestSpec = {
       model: ask.model,
-      prompt: { hash, sizeBytes: contextTokens * workload.bytesPerToken, keyId: 0 },
+      prompt: {
+        hash: `${hash}${LENGTH_MARK}${generatedTokens}`,
+        sizeBytes: contextTokens * workload.bytesPerToken,
+        keyId: 0,
+      },
       contextTokens,
-      maxTokens: generatedTokens,
+      maxTokens: workload.maxTokens ?? 0,
       minTrust: ask.minTrust,
       allowedRegions: ask.allowedRegions as string[],
       pods: [],
       timeLeftUs: deadlineUs,
       notAfterWallUs: WALL_EPOCH_US + this.world.nowUs + deadlineUs,
       isStreamed: isDrawn(draw, STREAMED, streamedPpm) ? true : null,
+      conversation: isDrawn(draw, CONVERSATION, workload.conversationsPpm ?? 0)
+        ? drawKeyed(this.world.keyOf(user), keyOfName(ask.model), CONVERSATION)
+        : null,
     };
     return { want, podsAsked };
   }

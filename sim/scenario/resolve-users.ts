@@ -57,6 +57,8 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
     deadlineUs,
     asks: value.asks.map((ask, i) => resolveAsk(ask, place.at('asks', i), cluster, town)),
     ...resolveStreaming(value),
+    ...(value.maxTokens === undefined ? {} : { maxTokens: value.maxTokens }),
+    ...(value.conversations === undefined ? {} : { conversationsPpm: value.conversations }),
     ...(value.demandModel === undefined
       ? {}
       : {

@@ -264,6 +264,8 @@ export interface ResolvedNode {
   readonly modelDiskBytes?: number;
   readonly slots: number;
   readonly queueLimit: number;
+  /** True if the scenario sets no `queue`. The queue may then exceed `queueLimit` while it holds little work. */
+  readonly isQueueElastic?: boolean;
   readonly bandwidthBytesPerSecond: number;
   /** Speed relative to the protocol's cost table and the models' token rates. */
   readonly speedPpm: number;
@@ -317,6 +319,10 @@ export interface ResolvedWorkload {
   readonly bytesPerToken: number;
   readonly deadlineUs: number;
   readonly asks: readonly ResolvedAsk[];
+  /** The limit that requests set on their answers. Absent or 0 if they set none. */
+  readonly maxTokens?: number;
+  /** The share of requests that carry their user's conversation key. */
+  readonly conversationsPpm?: number;
   /** An extension's model that changes the sampled gaps and sizes. */
   readonly demandModel?: ResolvedUse;
   /** The requests to replay. The rate and the quantiles then only summarise them. */

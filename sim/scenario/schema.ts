@@ -179,7 +179,11 @@ const nodeFields = {
   ).optional(),
   modelDisk: sizeField('Disk space for distributed models. Default: unlimited.', 1).optional(),
   slots: countField('Number of concurrent requests. Default 1.', 1, 4_096).optional(),
-  queue: countField('Maximum number of queued requests. Default 16.', 0, 4_096).optional(),
+  queue: countField(
+    'Maximum number of queued requests. Default: 16, and more while they are less than 20s of work.',
+    0,
+    4_096,
+  ).optional(),
   podStorage: sizeField('Disk space for pods. Required for pod hosts.', 1).optional(),
   maxPod: sizeField('Maximum size of one pod. Default one tenth of podStorage.', 1).optional(),
   encryption: flagField(
@@ -319,6 +323,14 @@ export const usersSchema = mapField('A group of users who send inference request
   ).optional(),
   invalid: probabilityField(
     'The share of requests whose prompt the model rejects as too long. Default 0%.',
+  ).optional(),
+  maxTokens: countField(
+    'The limit that requests set on their answers. Default 0, which means none.',
+    0,
+    1_048_576,
+  ).optional(),
+  conversations: probabilityField(
+    "The share of requests that continue their user's conversation, and so prefer the node that served its last turn. Default 0%.",
   ).optional(),
   asks: listField('The mix of requests.', askSchema, 1),
 });

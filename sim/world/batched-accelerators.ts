@@ -87,7 +87,7 @@ export class BatchedAccelerators {
       reply,
       cause: world.events,
       running,
-      sequence: new Sequence(infer.contextTokens, infer.maxTokens, slowPpm),
+      sequence: new Sequence(infer.contextTokens, whole.generatedTokens, slowPpm),
       isStreamed: infer.isStreamed === true,
       joinsUs,
     });

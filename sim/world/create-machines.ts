@@ -8,6 +8,7 @@ import { keyOfName } from '../engine/seeds.ts';
 import { renumberConfig, Wire } from '../base/wire.ts';
 import { auditorNames, configureNodes, operatorNames } from '../base/configure.ts';
 import type { RunPosition } from '../extensions/guard.ts';
+import { DEFAULT_ROUTING } from '../extensions/routing-policy.ts';
 import { withRouting } from '../extensions/router.ts';
 import { extensionsOf } from '../extensions/registry.ts';
 
@@ -49,7 +50,10 @@ export function createMachines(
     const wire = isChecking ? new Wire(identities, mask) : null;
     const { routing } = scenario.clusters[cluster];
     const usual = wire?.view ?? identities;
-    const pure = routing === undefined ? usual : withRouting(usual, spec, routing, identities, run);
+    const pure =
+      routing === undefined || routing.name === DEFAULT_ROUTING
+        ? usual
+        : withRouting(usual, spec, routing, identities, run);
     const node = createNode(nodes[i] ^ mask, renumberConfig(configs[i], mask), pure);
     return new Machine(i, rows, wire, spec, cluster, region, key, node);
   });

@@ -7,6 +7,7 @@ import { foldNode } from '../../core/node/node-state.ts';
 import { refusal } from '../../core/base/request-outcome.ts';
 import * as outcomes from '../../core/schema/outcomes.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../support/rig.ts';
+import { setServiceTime } from '../support/service-time.ts';
 import { inEnglish } from '../support/reasons.ts';
 
 const [front, compute1, compute2, brazilFront, brazilCompute] = FEDERATION;
@@ -358,7 +359,7 @@ describe('§5.3 Requests', () => {
       rig.isInferring = false;
       rig.ask('ben', 'front', 1, { timeLeftUs: 60 * SECOND_US });
       rig.pump();
-      rig.node('compute-1').compute!.serviceUs = 6 * SECOND_US;
+      setServiceTime(rig, 'compute-1', 6 * SECOND_US);
       const adviceFor = (n: number) => {
         rig.ask('ann', 'front', n);
         rig.pump();

@@ -19,7 +19,7 @@ export const CANDIDATES = {
   'rejected-unexported': 'model not exported',
   'rejected-forwarded': 'already forwarded between clusters',
   'rejected-peering-limit': 'request limit of the peering reached',
-  'rejected-not-sooner': 'not faster than the home cluster',
+  'rejected-not-sooner': 'would not answer soon enough',
   'rejected-ineligible': 'not eligible',
   'rejected-pod-data': 'pod data may not leave its cluster',
   'rejected-rate-limit': 'rate limit for public requests reached',

@@ -22,6 +22,7 @@ export const REQUESTS = {
   'model-not-installed': 'the model is not installed here',
   'compute-trust': (operation: string, level: string) =>
     `trust level ${level} is too low for this request (${operation})`,
+  'queue-too-slow': 'the queue is too long to meet the deadline; retry later or allow more time',
   'queue-full': 'the queue is full',
   'peer-rate-limit': 'the rate limit for nodes with trust level peer is reached',
   'deadline-in-queue': 'the deadline passed in the queue',

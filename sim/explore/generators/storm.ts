@@ -245,11 +245,18 @@ export function underStorm(
   const expectations = expectationsUnderFaults(scenario.expectations);
   const parameters = { ...scenario.parameters, ...storm.parameters };
   const { costs, room, duplicatePpm, askHabits, podHabits, agentHabits, economies, ...rest } = storm;
-  const { deciding, trade, streaming, ...others } = rest;
-  const asking = { ...askHabits, ...(streaming === undefined ? {} : { streaming }) };
+  const { deciding, trade, streaming, chatHabits, ...others } = rest;
+  const asking = { ...askHabits, ...chatHabits, ...(streaming === undefined ? {} : { streaming }) };
   const changesNodes = costs !== undefined || room !== undefined;
   const nodes = changesNodes
-    ? scenario.nodes.map((node) => Object.assign({}, node, costs === undefined ? {} : { costs }, room))
+    ? scenario.nodes.map((node) =>
+        Object.assign(
+          {},
+          node,
+          costs === undefined ? {} : { costs },
+          room && { ...room, isQueueElastic: false },
+        ),
+      )
     : scenario.nodes;
   const clusters = withBilling(scenario.clusters, economies);
   const applied = {

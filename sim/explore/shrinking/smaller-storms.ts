@@ -20,6 +20,7 @@ export function* smallerStorms(storm: Storm): Generator<Storm> {
     'duplicatePpm',
     'askHabits',
     'streaming',
+    'chatHabits',
     'podHabits',
     'agentHabits',
     'deciding',

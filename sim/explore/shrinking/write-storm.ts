@@ -44,7 +44,7 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
     orders = [],
   } = underStorm(scenario, storm);
   const { faults, startsWithinUs, computers, costs, room, duplicatePpm } = storm;
-  const { askHabits, streaming, podHabits, agentHabits, economies } = storm;
+  const { askHabits, chatHabits, streaming, podHabits, agentHabits, economies } = storm;
   const raw: Record<string, unknown> = {
     ...written,
     ...(storm.deciding === undefined ? {} : withGovernance(written, storm.deciding)),
@@ -69,6 +69,12 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
       cancelled: writeShare(streaming.cancelledPpm),
       cancelWithin: writeDuration(streaming.cancelWithinUs),
       invalid: writeShare(streaming.invalidPpm),
+    }));
+  if (chatHabits !== undefined && 'users' in raw)
+    raw['users'] = (raw['users'] as Entry[]).map((group) => ({
+      ...group,
+      maxTokens: chatHabits.maxTokens,
+      conversations: writeShare(chatHabits.conversationsPpm),
     }));
   if (storm.catalogue !== undefined) Object.assign(raw, writeCatalogue(raw, storm.catalogue, nodes));
   if (storm.reviewedModel !== undefined)

@@ -20,6 +20,8 @@ interface Outward {
   readonly asker: number;
   readonly attempt: number;
   readonly want: RequestSpec;
+  /** True if the request can also run at home. The bridge may then skip a busy or distant cluster, and must say so. */
+  readonly isOffer: boolean;
   readonly tried: number[];
 }
 
@@ -49,10 +51,11 @@ export class BridgeRetriesCheck extends InternalCheck {
     if (request === null || machine.node.bridge === null || machine.wire !== null || !isHonest(machine))
       return;
     if (world.machines[from]?.adversary !== null) return;
-    const { path, want } = body as Cross;
+    const { path, want, waitUs } = body as Cross;
+    const isOffer = waitUs !== null;
     const key = request.index * world.machines.length + to;
     if (path.length === 0 && this.outward.get(key)?.life !== machine.lives)
-      this.outward.set(key, { life: machine.lives, asker: from, attempt, want, tried: [] });
+      this.outward.set(key, { life: machine.lives, asker: from, attempt, want, isOffer, tried: [] });
     const isAllowed = path.length > 0 && mustAccept(world, machine, envelope, want);
     this.brought = { event: world.events, by: from, to: machine, request, isAllowed };
   }
@@ -151,8 +154,8 @@ function mustAccept(world: World, machine: Machine, envelope: Envelope, want: Re
 function findUntriedBridge(
   world: World,
   machine: Machine,
-  { want, tried }: Outward,
-  { code }: Refused,
+  { want, isOffer, tried }: Outward,
+  { code, struck }: Refused,
 ): number | null {
   const { bridge, config } = machine.node;
   const { retries, retryBudgetLeast, sessionSilentUs } = config.parameters;
@@ -164,6 +167,7 @@ function findUntriedBridge(
   const open = bridge!.sessions.sessions.find(
     ({ peer, lastHeardUs, models, region }) =>
       !tried.includes(peer) &&
+      !(isOffer && struck.some((one) => one.peer === peer)) &&
       lastHeardUs > 0 &&
       monoUs - lastHeardUs < sessionSilentUs &&
       models.includes(want.model) &&

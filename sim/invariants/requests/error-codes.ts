@@ -80,7 +80,7 @@ export class RejectionCodesCheck extends InternalCheck {
         this.faultOfRetryDelay(world, refused) ??
         this.faultWithoutSearch(world, request, from, refused);
     else if (run?.event === world.events && run.asked === keyOf(envelope, to))
-      fault = faultToAsker(world, from, refused.code, run.want);
+      fault = faultToAsker(world, from, refused, run.want);
     else return;
     this.checked++;
     if (fault !== null)
@@ -187,7 +187,12 @@ function hasForgingIndex(world: World, cluster: number): boolean {
 }
 
 /** Describes what is wrong with a compute node's rejection, or returns null. */
-function faultToAsker(world: World, from: number, code: number, want: RequestSpec): string | null {
+function faultToAsker(
+  world: World,
+  from: number,
+  { code, detail }: Refused,
+  want: RequestSpec,
+): string | null {
   const machine = world.machines[from];
   const { spec, node } = machine;
   const { compute } = node;
@@ -197,7 +202,9 @@ function faultToAsker(world: World, from: number, code: number, want: RequestSpe
   if (code === DEADLINE_EXCEEDED && isInTime) return 'as too late, although there is time';
   if (code === NO_ELIGIBLE_NODE && isCovered(spec.region, want.allowedRegions))
     return 'for its region, which is allowed';
-  const isFull = compute.jobs.length >= spec.slots + spec.queueLimit;
+  // Only a job that would have to queue may be refused for its deadline.
+  const isFull =
+    compute.jobs.length >= spec.slots + (codeOf(detail) === 'queue-too-slow' ? 0 : spec.queueLimit);
   if (code === OVERLOADED && !isFull && want.minTrust !== PEER) return 'as overloaded, although it has room';
   if (code === TRUST_TOO_LOW && ownLevelOf(world, machine) >= trustFor(want))
     return 'for its trust level, which is sufficient';

@@ -9,11 +9,13 @@ import {
   RUN,
   WORKING,
   type Cross,
+  type Refused,
 } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
+import { OVERLOADED } from '../support/constants.ts';
 import { healthyForUs, LATE_US, parameterRangesOf } from '../support/node-conditions.ts';
 import { InternalCheck, labelOf, trustFor } from '../support/invariant.ts';
 
@@ -52,6 +54,8 @@ interface Holding {
   readonly attempts: number[];
   /** The nodes called, with the role. A bridge that also computes may be called once in each role. */
   readonly asked: number[];
+  /** The attempts that ended in OVERLOADED, after which the next one is not a retry. */
+  readonly redirects: number[];
   saidUs: number;
 }
 
@@ -61,7 +65,7 @@ export class ForwardingCheck extends InternalCheck {
   readonly promise =
     'a node forwards a request and its answer unchanged, with the remaining time, once per target and within the retry limit, sends keep-alives, and answers by the deadline';
   readonly watches = {
-    handled: [ASK, RUN, CROSS, ANSWER],
+    handled: [ASK, RUN, CROSS, ANSWER, REFUSED],
     sent: [RUN, CROSS, WORKING, PIECE, ANSWER, REFUSED],
     ticks: true,
   } as const;
@@ -79,6 +83,14 @@ export class ForwardingCheck extends InternalCheck {
     if (kind === ANSWER) {
       if (world.machines[from].adversary === null)
         this.answered = { event: world.events, answer: body as Answer };
+      return;
+    }
+    if (kind === REFUSED) {
+      if ((body as Refused).code !== OVERLOADED) return;
+      for (const role of [SEARCHING, CROSSING]) {
+        const { asked = [], redirects = [] } = this.holdings.get(keyOf(world, request, to, role)) ?? {};
+        if (asked.at(-1)! >> 1 === from && !redirects.includes(asked.length)) redirects.push(asked.length);
+      }
       return;
     }
     // A request that has looped is rejected, even if the node holds another request with the same id.
@@ -107,6 +119,7 @@ export class ForwardingCheck extends InternalCheck {
       askers: [from],
       attempts: [attempt],
       asked: [],
+      redirects: [],
     });
   }
 
@@ -200,7 +213,7 @@ export class ForwardingCheck extends InternalCheck {
     if (holding.priority === undefined) holding.priority = priority;
     const question = 2 * to + Number(kind === RUN);
     if (asked.includes(question)) complain(' a second time');
-    else if (asked.length > retries)
+    else if (asked.length - holding.redirects.length > retries)
       complain(` after ${asked.length} others, but the limit is ${retries + 1} attempts`);
     else if (Math.abs(passed.timeLeftUs - leftUs) > driftUs)
       complain(` with ${passed.timeLeftUs} µs left instead of ${leftUs} µs`);

@@ -1,148 +1,110 @@
-import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { RUN } from '../../../core/schema/kinds.ts';
+import { RUN, type Candidate } from '../../../core/schema/kinds.ts';
 import type { Search, Searcher } from '../../../core/requests/search-state.ts';
-import { readClock } from '../../base/clocks.ts';
+import type { UserRequest } from '../../people/users.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { InternalCheck, labelOf } from '../support/invariant.ts';
 import { NO_ACCOUNT } from '../economy/support/accounts.ts';
 import { isEligible, isGone } from './rejection-cause.ts';
 
-/** The half-life of a reported queue length. The next constant is the service time assumed for a node without history. */
-const HALF_LIFE_US = 2_000_000;
-const UNKNOWN_SERVICE_US = 1_000_000;
-/** The routing stage in which a gateway considers itself, using its current load. */
-const LOCAL = 0;
-/** The threshold in standard deviations, for about one false alarm in a billion runs. */
-const BEYOND_CHANCE = 6;
-/** The most by which one choice can exceed its expected rank: the bound in Freedman's inequality, used for small samples. */
-const MOST_WORSE = 2 / 3;
+/** The half-life of a reported queue length. */
+const HALF_LIFE_US = 10_000_000;
+/** The most by which a router assumes a full batch to be slower than reported. */
+const MOST_SLOWDOWN = 0.75;
 
-/** The rank of a choice among its candidates, from 0 (shortest wait) to 1 (longest). */
-interface Chance {
-  readonly rank: number;
-  readonly expected: number;
-  readonly variance: number;
+/** The range of the estimates that a router can justify for a node. */
+interface Bounds {
+  readonly peer: number;
+  readonly leastWaitUs: number;
+  readonly leastUs: number;
+  readonly mostUs: number;
 }
 
-/**
- * A statistical test of power-of-two-choices routing (R3-4). The two sampled nodes are not observable, but the expected
- * rank of the better one can be computed and compared over many choices.
- */
+/** Checks the choice of a compute node (R3-4, R3-6, R6.1-7). The better of two distinct nodes is never the worst of all. */
 export class LoadBalancingCheck extends InternalCheck {
   readonly name = 'choices-better';
   readonly promise =
-    'a request goes to the less loaded of two random nodes, and other clusters are asked before it is made to wait too long';
+    'a request never goes to the node that is expected to be slowest, a conversation stays on its node unless that is slower, and other clusters are asked before a long wait';
   readonly watches = { sent: [RUN] } as const;
-  private worse = 0;
-  private variance = 0;
 
   override onSent(world: World, envelope: Envelope): void {
     const request = world.users.requestOf(envelope);
-    const machine = world.machines[envelope.from];
+    const { origin, originBoot, n, from, to, attempt } = envelope;
+    const machine = world.machines[from];
     // With `isChecking`, nodes have their own peer numbers but make the same choices.
-    if (request === null || machine.adversary !== null || machine.wire !== null) return;
-    const { gateway, bridge } = machine.node;
-    const { origin, originBoot, n, to } = envelope;
-    for (const searcher of [gateway?.searcher, bridge?.inward]) {
+    if (request === null || machine.adversary !== null || machine.wire !== null || to === from) return;
+    // An extension's policy may prefer any eligible node.
+    if ((world.scenario.clusters[machine.cluster].routing?.name ?? 'two-choices') !== 'two-choices') return;
+    for (const searcher of [machine.node.gateway?.searcher, machine.node.bridge?.inward]) {
       const search = searcher?.searches.get(origin, originBoot, n);
-      if (search === undefined || search.asked !== to || search.candidates === null) continue;
-      const isFirst = search.tried.length === 1;
-      this.checkWait(world, machine, search, searcher === gateway?.searcher);
-      // An extension's policy may prefer any eligible node.
-      if ((world.scenario.clusters[machine.cluster].routing?.name ?? 'two-choices') !== 'two-choices') return;
-      // A high-priority request may displace queued requests (R2-5).
-      const mayDisplace = (search.priority ?? NO_ACCOUNT) < NO_ACCOUNT;
-      const waits = waitsIn(
-        world,
-        machine,
-        searcher!,
-        search,
-        (one) =>
-          isEligible(world, machine, request, one, mayDisplace) &&
-          (isFirst || !isGone(world, machine, one.peer)),
-      );
-      if (waits?.has(to) === true && waits.size > 1) this.count(world, rankOf(waits, to));
-      return;
+      // A timer can move several requests in one step, and the state is visible only after the last of them.
+      if (search?.asked !== to || search.attempt !== attempt || search.foundUs !== search.askedUs) continue;
+      this.checked++;
+      const fault = findFault(world, machine, request, searcher!, search);
+      if (fault !== null) this.violate(world, `${labelOf(request)}: ${machine.spec.name} ${fault}`, request);
     }
   }
-
-  /** Checks the wait implied by the chosen node's reported load, which is a lower bound (R5.3-1). */
-  private checkWait(world: World, { node, spec }: Machine, search: Search, isAtHome: boolean): void {
-    const { candidates, asked, hasLeft, want, waitUs, stage } = search;
-    const load = candidates!.find(({ peer }) => peer === asked)?.load;
-    if (load === undefined || stage === LOCAL || (isAtHome ? hasLeft || want.pods.length > 0 : waitUs === 0))
-      return;
-    const slots = Math.max(1, load.slots);
-    const leastUs =
-      ((load.running + load.queued - slots + 1) * (load.serviceUs || UNKNOWN_SERVICE_US)) / slots;
-    if (leastUs > (isAtHome ? node.config.parameters.leaveAfterUs : waitUs))
-      this.violate(
-        world,
-        `${spec.name} makes a request wait ${Math.ceil(leastUs)} µs ${isAtHome ? 'without asking another cluster' : 'although its own cluster would be faster'}`,
-      );
-  }
-
-  private count(world: World, { rank, expected, variance }: Chance): void {
-    this.checked++;
-    this.worse += rank - expected;
-    this.variance += variance;
-    const spread = this.variance + (MOST_WORSE * this.worse) / 3;
-    if (this.worse <= 0 || this.worse * this.worse <= BEYOND_CHANCE * BEYOND_CHANCE * spread) return;
-    this.violate(
-      world,
-      `over ${this.checked} choices, requests go to nodes with longer waits more often than chance explains`,
-    );
-    this.worse = 0;
-    this.variance = 0;
-  }
 }
 
-/** Returns the expected wait at each candidate, or null if a breaker may have ejected some of them. */
-function waitsIn(
+function findFault(
   world: World,
-  machine: Machine,
-  { targets, inFlight }: Searcher,
-  { candidates, tried, asked }: Search,
-  isOpen: (candidate: NonNullable<Search['candidates']>[number]) => boolean,
-): Map<Peer, number> | null {
-  const now = { monoUs: 0, wallUs: 0 };
-  readClock(machine.clock, world.nowUs, now);
-  const earlier = tried.slice(0, -1);
-  const waits = new Map<Peer, number>();
-  for (const candidate of candidates!) {
-    const { peer, load, ageUs } = candidate;
-    if (earlier.includes(peer) || !isOpen(candidate)) continue;
-    const target = targets.get(peer);
-    if (target !== undefined && target.ejectedUntilUs > now.monoUs) return null;
-    const own = (inFlight.get(peer) ?? 0) - (peer === asked ? 1 : 0);
-    const reported = ((load.running + load.queued) * HALF_LIFE_US) / (HALF_LIFE_US + ageUs);
-    const serviceUs = load.serviceUs === 0 ? UNKNOWN_SERVICE_US : load.serviceUs;
-    const waitUs = ((own + reported) * serviceUs) / Math.max(1, load.slots) + (target?.rttUs ?? 0);
-    waits.set(peer, waitUs);
-  }
-  return waits;
+  router: Machine,
+  request: UserRequest,
+  searcher: Searcher,
+  search: Search,
+): string | null {
+  const { asked, askedUs, want, tried, bridges, hasLeft, withinUs } = search;
+  // A high-priority request may displace queued requests (R2-5).
+  const mayDisplace = (search.priority ?? NO_ACCOUNT) < NO_ACCOUNT;
+  const all = search
+    .candidates!.filter(
+      (one) => one.peer !== router.peer && isEligible(world, router, request, one, mayDisplace),
+    )
+    .map((one) => boundsOf(one, searcher, search));
+  const chosen = all.find(({ peer }) => peer === asked);
+  const isSkipped = ({ peer }: Bounds): boolean =>
+    (searcher.targets.get(peer)?.ejections ?? 0) > 0 || (tried.length > 1 && isGone(world, router, peer));
+  if (chosen === undefined || all.some(isSkipped)) return null;
+  const others = all.filter((one) => one !== chosen);
+  const isNoSlower = ({ mostUs }: Bounds): boolean => mostUs + 1 < chosen.leastUs;
+  const last =
+    (want.conversation ?? null) === null || want.pods.length > 0
+      ? undefined
+      : searcher.history.turns.get(want.conversation! % 16_384);
+  const holder =
+    last !== undefined && last.conversation === want.conversation && askedUs < last.untilUs
+      ? last.peer
+      : null;
+  if (holder === asked) return null;
+  if (others.some((one) => one.peer === holder && isNoSlower(one)))
+    return 'moves its conversation to a slower node';
+  if (withinUs > 0 && chosen.leastUs > withinUs + 1)
+    return 'accepts it although its own cluster would be faster';
+  // The router's own accelerator is a candidate whose load the lookup does not show.
+  if (router.node.compute !== null) return null;
+  if (others.length > 0 && others.every(isNoSlower)) return 'sends it to the slowest node';
+  const mayLeave = bridges.length > 0 && !hasLeft && want.pods.length === 0;
+  const isLong = all.every(({ leastWaitUs }) => leastWaitUs > router.node.config.parameters.leaveAfterUs + 1);
+  return mayLeave && isLong ? 'makes it wait without asking another cluster' : null;
 }
 
-/** Returns the chosen node's rank, and the mean and variance for the better of two samples with replacement. */
-function rankOf(waits: ReadonlyMap<Peer, number>, chosen: Peer): Chance {
-  const sorted = [...waits.values()].sort((left, right) => left - right);
-  const count = sorted.length;
-  const chosenUs = waits.get(chosen);
-  let rank = 0.5;
-  let expected = 0;
-  let squares = 0;
-  for (let from = 0; from < count;) {
-    let until = from + 1;
-    while (until < count && sorted[until] === sorted[from]) until++;
-    const place = (from + until) / (2 * count);
-    const [notBefore, after] = [(count - from) / count, (count - until) / count];
-    const share = notBefore * notBefore - after * after;
-    expected += share * place;
-    squares += share * place * place;
-    if (sorted[from] === chosenUs) rank = place;
-    from = until;
-  }
-  return { rank, expected, variance: Math.max(0, squares - expected * expected) };
+function boundsOf({ peer, load, ageUs }: Candidate, { targets, inFlight }: Searcher, search: Search): Bounds {
+  const { rttUs = 0, sentUs = [], endedUs = [] } = targets.get(peer) ?? {};
+  const countNew = (timesUs: readonly number[]): number =>
+    timesUs.filter((us) => us > search.askedUs - ageUs).length;
+  const own = (inFlight.get(peer) ?? 0) - Number(peer === search.asked);
+  const reported = load.running + load.queued;
+  const fewest = Math.max(own, ((reported - countNew(endedUs)) * HALF_LIFE_US) / (HALF_LIFE_US + ageUs));
+  const most = Math.max(own, reported + countNew(sentUs));
+  const slots = Math.max(1, load.slots);
+  const waitUs = (jobs: number): number => (Math.max(0, jobs - slots + 1) * load.serviceUs) / slots;
+  const slowestUs = (load.serviceUs || Infinity) * (1 + (MOST_SLOWDOWN * Math.min(most, slots - 1)) / slots);
+  const leastWaitUs = waitUs(fewest);
+  return {
+    peer,
+    leastWaitUs,
+    leastUs: leastWaitUs + load.serviceUs + rttUs,
+    mostUs: waitUs(most) + slowestUs + rttUs,
+  };
 }

@@ -48,8 +48,8 @@ export class RejectionCauseCheck extends InternalCheck {
   };
   /** Keyed by request and node. */
   private readonly routings = new Map<number, RoutingState>();
-  /** Requests that a peer cluster may decline unless it is faster than their home cluster. */
-  private readonly offers = new Set<number>();
+  /** Requests that a peer cluster may decline unless it is faster than their home cluster, with the time to beat. */
+  private readonly offers = new Map<number, number>();
   /** The remote bridge that sent each request. The same request from another bridge may be rejected. */
   private readonly remoteCallers = new Map<number, number>();
   /** When one node last declared another dead. It then stops calling that node for requests in progress. */
@@ -116,13 +116,14 @@ export class RejectionCauseCheck extends InternalCheck {
       return;
     }
     if (envelope.kind === kinds.CROSS) {
-      const { path, waitUs } = envelope.body as kinds.Cross;
+      const { path, waitUs, withinUs } = envelope.body as kinds.Cross;
       if (path.length > 1) {
         this.loopEvent = world.events;
         return;
       }
       if (path.length > 0 && !this.routings.has(key)) this.remoteCallers.set(key, envelope.from);
-      if (path.length > 0 && waitUs !== null) this.offers.add(key);
+      if (path.length > 0 && waitUs !== null)
+        this.offers.set(key, Math.min(withinUs ?? Infinity, this.offers.get(key) ?? Infinity));
       else this.offers.delete(key);
       return;
     }
@@ -137,7 +138,9 @@ export class RejectionCauseCheck extends InternalCheck {
       return;
     }
     if (routing.attempt !== envelope.attempt) return;
-    routing.found = envelope.body as kinds.Found;
+    const found = envelope.body as kinds.Found;
+    // A node knows its own load better than the lookup does.
+    routing.found = { ...found, candidates: found.candidates.filter(({ peer }) => peer !== envelope.to) };
     routing.foundUs = world.nowUs;
     routing.candidates = routing.found.candidates;
   }
@@ -151,17 +154,25 @@ export class RejectionCauseCheck extends InternalCheck {
         this.violate(world, `${labelOf(request)}: ${refuser} wrongly reports an unknown model`, request);
       return;
     }
+    const withinUs = this.offers.get(keyOf(world, request, envelope.from)) ?? 0;
     const isDeclined = this.offers.delete(keyOf(world, request, envelope.from));
     // A gateway that is also a bridge tells itself that no other cluster is faster, and then tries its own cluster.
     if (NO_NODE_CODES.includes(code) && !isDeclined && envelope.to !== envelope.from)
       this.checkUntried(world, request, envelope, routing, 'rejected it');
-    if (NO_NODE_CODES.includes(code) && isDeclined) this.checkDeclined(world, request, envelope, routing);
+    if (NO_NODE_CODES.includes(code) && isDeclined)
+      this.checkDeclined(world, request, envelope, routing, withinUs);
     if (envelope.to !== envelope.from && !isDeclined && (NO_NODE_CODES.includes(code) || code === NOT_READY))
       this.checkTries(world, request, envelope, routing);
   }
 
-  /** Checks that a cluster does not decline an offered request while one of its nodes has a free slot. */
-  private checkDeclined(world: World, request: UserRequest, { from }: Envelope, routing: RoutingState): void {
+  /** Checks that a cluster does not decline an offered request while one of its nodes is idle and fast enough. */
+  private checkDeclined(
+    world: World,
+    request: UserRequest,
+    { from }: Envelope,
+    routing: RoutingState,
+    withinUs: number,
+  ): void {
     const { node, spec, wire } = world.machines[from];
     if (routing.candidates === null || routing.asked > 0 || node.bridge === null || wire !== null) return;
     this.checked++;
@@ -169,13 +180,15 @@ export class RejectionCauseCheck extends InternalCheck {
     const free = routing.candidates.find(
       (one) =>
         isEligible(world, world.machines[from], request, one) &&
-        Math.max(inFlight.get(one.peer) ?? 0, one.load.running + one.load.queued) < one.load.slots &&
+        one.load.serviceUs > 0 &&
+        (inFlight.get(one.peer) ?? 0) + one.load.running + one.load.queued === 0 &&
+        2 * one.load.serviceUs + (targets.get(one.peer)?.rttUs ?? 0) < withinUs &&
         (targets.get(one.peer)?.ejections ?? 0) === 0,
     );
     if (free !== undefined)
       this.violate(
         world,
-        `${labelOf(request)}: ${spec.name} declines it as no faster although ${world.identities.names[free.peer]} has a free slot`,
+        `${labelOf(request)}: ${spec.name} declines it as no faster although ${world.identities.names[free.peer]} is idle`,
         request,
       );
   }

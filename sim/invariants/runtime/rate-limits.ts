@@ -1,6 +1,7 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { REFUSED, RUN, WORKING, type Refused } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
+import { codeOf } from '../../../core/wording/reason.ts';
 import type { World } from '../../world/world.ts';
 import { hasFixedTrust, trustOf } from '../trust/attested-trust.ts';
 import { InternalCheck } from '../support/invariant.ts';
@@ -69,7 +70,8 @@ export class RateLimitsCheck extends InternalCheck {
         );
     } else if ((body as Refused).code === OVERLOADED && aheadUs < -SLACK_US) {
       const isFull = node.compute!.jobs.length >= spec.slots + spec.queueLimit;
-      if (!isFull) this.violate(world, `${spec.name} rejects a public request below its rate limit`);
+      if (!isFull && codeOf((body as Refused).detail) !== 'queue-too-slow')
+        this.violate(world, `${spec.name} rejects a public request below its rate limit`);
     }
   }
 }

@@ -51,7 +51,13 @@ export class TableBoundsCheck extends InternalCheck {
       this.compare(world, name, maxEvidence, index.evidence.size, 'equivocations');
     }
     if (compute !== null)
-      this.compare(world, name, spec.slots + spec.queueLimit, compute.jobs.length, 'jobs');
+      this.compare(
+        world,
+        name,
+        spec.slots + (spec.isQueueElastic === true ? 1_024 : spec.queueLimit),
+        compute.jobs.length,
+        'jobs',
+      );
     if (bridge !== null) {
       this.compare(world, name, maxSearches, bridge.outward.searches.size, 'outbound requests');
       this.compare(world, name, maxSearches, bridge.inward.searches.size, 'inbound requests');

@@ -176,6 +176,7 @@ function resolveNode(fields: Fields, definitions: Definitions): Kind | null {
     ...(all.modelDisk === undefined ? {} : { modelDiskBytes: all.modelDisk }),
     slots: all.slots ?? NODE_DEFAULTS.slots,
     queueLimit: all.queue ?? NODE_DEFAULTS.queue,
+    isQueueElastic: all.queue === undefined,
     bandwidthBytesPerSecond: all.bandwidth ?? NODE_DEFAULTS.bandwidthBytesPerSecond,
     speedPpm: all.speed ?? NODE_DEFAULTS.speedPpm,
     ...profileOf(fields, definitions),

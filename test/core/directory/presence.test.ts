@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { BEAT, MANIFEST, MANIFEST_WANTED, type Announcement, type Beat } from '../../../core/schema/kinds.ts';
 import { FEDERATION, Rig, SECOND_US } from '../../support/rig.ts';
+import { setServiceTime } from '../../support/service-time.ts';
 
 const second = { ...FEDERATION[0], name: 'front-2' };
 
@@ -42,7 +43,7 @@ describe('a node’s presence reporting', () => {
     };
     const first = bodyAfter(() => undefined);
     expect(bodyAfter(() => undefined)).to.equal(first);
-    const slower = bodyAfter(() => (node.compute = { ...node.compute!, serviceUs: 7 }));
+    const slower = bodyAfter(() => setServiceTime(rig, 'compute-1', 7));
     expect([slower.load.serviceUs, first.load.serviceUs]).to.deep.equal([7, 0]);
     expect(bodyAfter(() => node.manifestVersion++).version.version).to.equal(node.manifestVersion);
   });

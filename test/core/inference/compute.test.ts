@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { loadOf } from '../../../core/inference/load.ts';
 import { ACCELERATOR } from '../../../core/kernel/peers.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
@@ -6,6 +7,7 @@ import * as outcomes from '../../../core/schema/outcomes.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../../core/schema/priority.ts';
 import { WALL_SKEW_BOUND_US, type Run } from '../../../core/schema/request-spec.ts';
 import { envelopeOf, FEDERATION, OpenRig as Rig, SECOND_US, countRefusals } from '../../support/rig.ts';
+import { setServiceTime } from '../../support/service-time.ts';
 import { inEnglish } from '../../support/reasons.ts';
 
 /** Starts a compute node with one slot and a queue of one job. */
@@ -28,6 +30,8 @@ function run(rig: Rig, n: number, changes: Partial<Run> = {}): Envelope[] {
   return rig.deliver(envelope);
 }
 
+const serviceUsOf = (rig: Rig): number =>
+  loadOf(rig.node('compute-1'), rig.nowOf(rig.station('compute-1'))).serviceUs;
 const codeOf = ({ body }: Envelope): string => outcomes.ERROR_CODES[(body as kinds.Refused).code];
 
 describe('a compute node', () => {
@@ -157,7 +161,7 @@ describe('a compute node', () => {
     for (const n of [1, 2]) run(rig, n);
     const adviceOf = () => (run(rig, 3)[0].body as kinds.Refused).retryAfterUs;
     expect(adviceOf(), 'default before the first job completes').to.equal(100_000);
-    rig.node('compute-1').compute!.serviceUs = 4_000_000;
+    setServiceTime(rig, 'compute-1', 4_000_000);
     expect(adviceOf()).to.equal(4_000_000);
   });
 
@@ -233,6 +237,7 @@ describe('a compute node', () => {
     const rig = startSmall();
     run(rig, 1);
     run(rig, 2);
+    rig.advance(1_000);
     rig.infer('compute-1', 'out of memory');
     const [refused, next] = rig.deliver(rig.wire.at(-1)!);
     expect(inEnglish([codeOf(refused), (refused.body as kinds.Refused).detail])).to.deep.equal([
@@ -240,9 +245,7 @@ describe('a compute node', () => {
       'accelerator: out of memory',
     ]);
     expect([next.kind, next.n]).to.deep.equal([kinds.INFER, 2]);
-    expect(rig.node('compute-1').compute!.serviceUs, 'failed jobs do not affect the service time').to.equal(
-      0,
-    );
+    expect(serviceUsOf(rig), 'failed jobs do not affect the service time').to.equal(0);
   });
 
   it('ignores accelerator results that are forged, duplicated or from an earlier boot', () => {
@@ -282,9 +285,11 @@ describe('a compute node', () => {
       rig.advance(tookUs);
       rig.infer('compute-1');
       rig.pump();
-      return rig.node('compute-1').compute!.serviceUs;
+      return serviceUsOf(rig);
     };
     expect(serve(1, 800_000)).to.equal(800_000);
-    expect(serve(2, 1_600_000)).to.equal(900_000);
+    expect(serve(2, 1_600_000)).to.equal(1_200_000);
+    rig.advance(10 * SECOND_US);
+    expect(serviceUsOf(rig), 'two samples are soon outdated').to.equal(0);
   });
 });

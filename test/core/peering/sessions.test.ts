@@ -149,15 +149,11 @@ describe('sessions of bridges', () => {
         station.node,
         sessions,
         now,
-        deepFreeze(rig.want({ model: 'b', ...spec })),
-        path,
-        tried,
-        new Map(),
+        { want: deepFreeze(rig.want({ model: 'b', ...spec })), path, tried, withinUs: 0 },
+        station.node.bridge!.outward,
       );
 
-    const chosen = Array.from({ length: 400 }, () => choose({}).session!.peer);
-    const nearer = chosen.filter((peer) => peer === near.peer).length;
-    expect(nearer, 'three in four random pairs include the nearer bridge').to.be.within(270, 330);
+    expect(choose({}).session!.peer).to.equal(near.peer);
     expect(choose({}, ['france'], [near.peer]).session!.peer).to.equal(far.peer);
     expect(choose({}, ['brazil'])).to.deep.equal({ session: null, struck: [] });
     expect(choose({ model: 'c' })).to.deep.equal({ session: null, struck: [] });

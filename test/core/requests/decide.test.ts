@@ -4,13 +4,8 @@ import type { Load } from '../../../core/schema/manifest.ts';
 import { MAX_REJECTED, type Candidate } from '../../../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import type { Target } from '../../../core/requests/breaker.ts';
-import {
-  decide,
-  errorOfRejections,
-  expectedWaitUs,
-  findRejection,
-  type CallerState,
-} from '../../../core/requests/decide.ts';
+import { decide, errorOfRejections, findRejection, type CallerState } from '../../../core/requests/decide.ts';
+import { estimateAll } from '../../../core/requests/estimates.ts';
 import * as outcomes from '../../../core/schema/outcomes.ts';
 import { deepFreeze, Rig } from '../../support/rig.ts';
 
@@ -39,6 +34,8 @@ const target: Target = {
   ejectedUntilUs: 0,
   isOnTrial: false,
   lastAskedUs: 0,
+  sentUs: [],
+  endedUs: [],
 };
 
 function asker(changes: Partial<CallerState> = {}): CallerState {
@@ -97,7 +94,7 @@ describe('compute node selection', () => {
     expect(chosen).to.equal(candidates[1]);
   });
 
-  it('picks the better of two random samples, so the less loaded of two nodes gets 75 %', () => {
+  it('picks the better of two distinct samples, so the less loaded of two nodes gets every request', () => {
     const candidates = [candidate({ peer: 1 }, { running: 2, queued: 3 }), candidate({ peer: 2 })];
     const random = createRandom([1, 2, 3, 4]);
     let better = 0;
@@ -105,7 +102,7 @@ describe('compute node selection', () => {
       const { chosen } = decide(want, 8e9, candidates, asker(), random);
       if (chosen!.peer === 2) better++;
     }
-    expect(better).to.be.within(2_900, 3_100);
+    expect(better).to.equal(4_000);
   });
 
   it('prefers the nearer node unless it is busy', () => {
@@ -121,8 +118,8 @@ describe('compute node selection', () => {
       const chosen = Array.from({ length: 400 }, () => decide(want, 8e9, [near, far], by, random).chosen);
       return chosen.filter((one) => one === near).length / 400;
     };
-    expect(shareOfNear(new Map())).to.be.within(0.7, 0.8);
-    expect(shareOfNear(new Map([[1, 2]]))).to.be.within(0.2, 0.3);
+    expect(shareOfNear(new Map())).to.equal(1);
+    expect(shareOfNear(new Map([[1, 2]]))).to.equal(0);
   });
 
   it('skips an ejected node and reports the reason', () => {
@@ -144,15 +141,22 @@ describe('compute node selection', () => {
     expect(struck).to.have.length(MAX_REJECTED);
   });
 
-  it('estimates the wait as (own requests + decayed reported load) × service time ÷ slots + round trip', () => {
-    expect(expectedWaitUs(candidate(), 0, 70_000)).to.equal(70_000);
-    expect(expectedWaitUs(candidate(), 0, 0)).to.equal(0);
-    expect(expectedWaitUs(candidate(), 3, 0)).to.equal(1_500_000);
-    const busy = candidate({}, { running: 2, queued: 2, serviceUs: 500_000 });
-    expect(expectedWaitUs(busy, 0, 0)).to.equal(1_000_000);
-    expect(expectedWaitUs({ ...busy, ageUs: 2_000_000 }, 0, 0), 'half after two seconds').to.equal(500_000);
-    const fresh = candidate({}, { serviceUs: 0, slots: 0 });
-    expect(expectedWaitUs(fresh, 2, 0), 'the default service time is one second').to.equal(2_000_000);
+  it('estimates completion from the report, its age, the caller’s own requests and the round trip', () => {
+    const secondsAt = (one: Candidate, own = 0, known: Partial<Target> = {}): number => {
+      const targets = new Map([[1, { ...target, ...known }]]);
+      return estimateAll([one], asker({ inFlight: new Map([[1, own]]), targets }))[0].completionUs / 1e6;
+    };
+    const busy = candidate({}, { slots: 1, running: 1, queued: 3, serviceUs: 500_000 });
+    expect(secondsAt(candidate(), 0, { rttUs: 70_000 })).to.equal(1.07);
+    expect(secondsAt(busy)).to.equal(2.5);
+    expect(secondsAt(busy, 2), 'the report includes earlier requests').to.equal(2.5);
+    expect(secondsAt(busy, 2, { sentUs: [9, 11] }), 'one was sent since').to.equal(3);
+    expect(secondsAt(busy, 0, { endedUs: [11, 12] }), 'two have ended since').to.equal(1.5);
+    expect(secondsAt({ ...busy, ageUs: 10_000_000 }), 'half after ten seconds').to.equal(1.5);
+    expect(secondsAt(candidate({}, { running: 1 })), 'a fuller batch').to.be.above(1);
+    expect(secondsAt(candidate({}, { serviceUs: 0, slots: 0 }), 2), 'one second a job by default').to.equal(
+      3,
+    );
   });
 
   it('returns the error of the candidate that came closest to being eligible', () => {

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { FEDERATION, Rig, SECOND_US } from '../../support/rig.ts';
+import { setServiceTime } from '../../support/service-time.ts';
 
 /** Starts two clusters with one slot each. Requests overflow if the expected wait exceeds `leaveAfterUs`. */
 function twoClusters(leaveAfterUs = SECOND_US): Rig {
@@ -32,10 +33,11 @@ describe('overflow to another cluster', () => {
     expect(askTimes(twoClusters(), 3)).to.deep.equal(['compute-1', 'compute-1', 'brazil-compute']);
   });
 
-  it('does not happen by default while a local queue has room', () => {
+  it('R3-6: starts by default before the local queue is full, but not with a threshold of a day', () => {
     const rig = new Rig(FEDERATION.filter(({ name }) => name !== 'compute-2')).start();
     rig.isInferring = false;
-    expect(new Set(askTimes(rig, 6))).to.deep.equal(new Set(['compute-1']));
+    expect(askTimes(rig, 6)).to.include('brazil-compute');
+    expect(new Set(askTimes(twoClusters(86_400 * SECOND_US), 3))).to.deep.equal(new Set(['compute-1']));
   });
 
   it('falls back to the home cluster if the other cluster is no faster', () => {
@@ -106,6 +108,8 @@ describe('overflow to another cluster', () => {
     ]);
     rig.infer('both');
     rig.pump();
+    rig.advance(2 * SECOND_US);
+    setServiceTime(rig, 'brazil-compute', 60 * SECOND_US);
     rig.advance(2 * SECOND_US);
     expect(askTimes(rig, 1, 'front', 9)).to.deep.equal(['both']);
     rig.infer('both', 'broken');

@@ -57,6 +57,7 @@ export const STREAM_KEYS = {
   keepers: 906,
   settlings: 907,
   streams: 908,
+  chats: 938,
   streamFaults: 928,
   forgers: 951,
   mixedHabits: 952,

@@ -143,6 +143,7 @@ function drawHost(
     installedModels: [],
     slots: NODE_DEFAULTS.slots,
     queueLimit: NODE_DEFAULTS.queue,
+    isQueueElastic: true,
     bandwidthBytesPerSecond: NODE_DEFAULTS.bandwidthBytesPerSecond,
     speedPpm: NODE_DEFAULTS.speedPpm,
     ...(draw(2) === 0 && joinsUs < durationUs ? { joinsUs } : {}),

@@ -10,6 +10,7 @@ import { randomStream, STREAM_KEYS } from '../base/random-streams.ts';
 export interface Habits {
   readonly askHabits?: Pick<ResolvedWorkload, 'meanGapUs' | 'deadlineUs'>;
   readonly streaming?: ResolvedStreaming;
+  readonly chatHabits?: Required<Pick<ResolvedWorkload, 'maxTokens' | 'conversationsPpm'>>;
   readonly podHabits?: PodWorkload;
   readonly agentHabits?: AgentWorkload;
 }
@@ -47,6 +48,16 @@ export function drawHabits(scenario: ResolvedScenario, seed: number): Habits {
     ...(Object.keys(agentHabits).length === 0 ? {} : { agentHabits }),
     ...drawAskHabits(scenario, seed),
     ...drawStreaming(scenario, seed),
+    ...drawChatHabits(scenario, seed),
+  };
+}
+
+/** In half of the seeds, users hold conversations. Their limit on an answer is absent, tight or far too large. */
+function drawChatHabits({ workloads }: ResolvedScenario, seed: number): Habits {
+  const draw = randomStream(seed, 'chats');
+  if (workloads.length === 0 || draw(1) > 0) return {};
+  return {
+    chatHabits: { maxTokens: [0, 200, 100_000][draw(2)], conversationsPpm: (50 + draw(50)) * PERCENT_PPM },
   };
 }
 

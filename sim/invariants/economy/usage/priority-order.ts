@@ -68,6 +68,8 @@ export class PriorityOrderCheck extends Guarantee {
       this.ofPublic.delete(key) && (!hasFixedTrust(world, from) || trustOf(world, from) === PEER);
     // An admitted job may pass on an overload error from its pod's host.
     if (code !== OVERLOADED || !(isFull || hasRate) || codeOf(detail) === 'pod-disk-full') return;
+    // Dropping jobs of lower priority would not help a job to meet its deadline. Lifelines get their chance regardless.
+    if (codeOf(detail) === 'queue-too-slow' && priority >= PAID) return;
     this.checked++;
     const kept = jobs.find(
       (job) => !job.isStarted && priorityOf(job) > priority && (!hasRate || isPublic(job.want)),

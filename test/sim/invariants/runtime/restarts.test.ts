@@ -144,6 +144,8 @@ describe('invariants for cached and persisted state', () => {
         ejectedUntilUs: 0,
         isOnTrial: false,
         lastAskedUs: 0,
+        sentUs: [],
+        endedUs: [],
       };
       targets.set(FRANCE_COMPUTE, target);
       invariant.onTick(world);

@@ -1,0 +1,63 @@
+import type { Now } from '../kernel/time.ts';
+import { LIFELINE, orderOf } from '../schema/priority.ts';
+import type { Run } from '../schema/request-spec.ts';
+import type { Compute } from './compute.ts';
+import { mayEvict, queuePositionFor, type Job } from './jobs.ts';
+import type { Node } from './node.ts';
+import { expectedJobUs, timesOf } from './service-times.ts';
+
+/** Admission control: how much work a compute node queues, and which jobs would only waste its time (R3-6). */
+
+/** An elastic queue grows beyond `queueLimit` until it holds this much work for every slot, or this many jobs. */
+const ELASTIC_WORK_US = 20_000_000;
+const ELASTIC_JOBS = 1_024;
+/** A node refuses no job for its deadline until it has timed this many jobs of the model. */
+const LEAST_SAMPLES = 4;
+/** Most jobs end within this multiple of their expected duration. */
+const LONG_JOB_FACTOR = 2;
+
+/** Returns the number of further jobs that the node is sure to have room for. */
+export function freeCapacity({ config }: Node, { jobs, times }: Compute): number {
+  const { slots, queueLimit, isQueueElastic } = config;
+  if (jobs.length < slots + queueLimit) return slots + queueLimit - jobs.length;
+  if (isQueueElastic !== true || jobs.length >= slots + ELASTIC_JOBS) return 0;
+  let workUs = 0;
+  for (const { isStarted, want } of jobs) if (!isStarted) workUs += expectedJobUs(times, want, slots - 1);
+  return workUs < slots * ELASTIC_WORK_US ? 1 : 0;
+}
+
+/**
+ * Returns true if a new job would queue for so long that it would miss its deadline. A job that can start at once is
+ * always accepted: its answer may be short, and running it corrects an estimate that is too high.
+ */
+export function wouldMissDeadline({ config }: Node, { jobs, times }: Compute, want: Run): boolean {
+  const { slots } = config;
+  const { priority = null } = want;
+  if (jobs.length < slots || (timesOf(times, want.model)?.samples ?? 0) < LEAST_SAMPLES) return false;
+  if (priority === LIFELINE && mayEvict(jobs, priority)) return false;
+  const ahead = queuePositionFor(jobs, priority);
+  let workUs = 0;
+  for (let i = 0; i < ahead; i++)
+    if (!jobs[i].isStarted) workUs += expectedJobUs(times, jobs[i].want, slots - 1);
+  // The deadline of a stream applies to its first piece.
+  const ownUs = want.isStreamed === true ? 0 : expectedJobUs(times, want, slots - 1);
+  return workUs > 0 && workUs / slots + ownUs > want.timeLeftUs;
+}
+
+/**
+ * Returns true if the job whose turn has come should give up its slot: queueing has left it too little time for a long
+ * answer, and a job of the same priority has much more. Otherwise every job of a long queue would start just too late.
+ */
+export function shouldYieldSlot({ jobs, times, running }: Compute, job: Job, { monoUs }: Now): boolean {
+  const { want, priority, acceptedUs, deadlineUs } = job;
+  const leftUs = deadlineUs - monoUs;
+  if (want.isStreamed === true || job.budgetTokens !== null || monoUs - acceptedUs < leftUs / 4) return false;
+  if (leftUs >= LONG_JOB_FACTOR * expectedJobUs(times, want, running)) return false;
+  if (priority === LIFELINE && mayEvict(jobs, priority)) return false;
+  return jobs.some(
+    (other) =>
+      !other.isStarted &&
+      orderOf(other.priority) === orderOf(priority) &&
+      other.deadlineUs - deadlineUs > leftUs / 8,
+  );
+}
