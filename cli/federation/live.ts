@@ -94,6 +94,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
         : { journals: { ...JOURNAL_LIMITS, bytes: options.journals * 1_000_000 } }),
       onWarning: (problem) => printError(`warning: ${problem}`),
       onLost: (name, reason) => printError(`${name} is down: ${reason}`),
+      onLoading: (name, model, seconds) => printError(`${name} is still loading ${model} after ${seconds} s`),
       onBack: (name) => printError(`${name} is back`),
       ...(options.restart === true ? { restartAfterMs: RESTART_MS } : {}),
     });

@@ -26,6 +26,8 @@ export interface ModelFile {
   readonly graph?: string;
 }
 
+const PROGRESS_SECONDS = 10;
+
 export interface AcceleratorOptions {
   readonly models: readonly ModelFile[];
   readonly provider: Provider;
@@ -34,6 +36,8 @@ export interface AcceleratorOptions {
   /** Main memory for each language model's prompt cache. The default is 1 GB, and 0 turns the cache off. */
   readonly promptCacheBytes?: number | undefined;
   readonly tokenizerLimits?: TokenizerLimits;
+  /** Called periodically while one of `models` takes long to load. */
+  readonly onLoading?: (model: string, seconds: number) => void;
   /** A replacement for accelerator-worker that uses the same messages. */
   readonly workerUrl?: URL;
 }
@@ -97,7 +101,12 @@ export class Accelerator implements Backend {
     await waitUntilReady(worker);
     const accelerator = new Accelerator(worker, provider);
     try {
-      for (const model of models) await accelerator.load(model);
+      for (const model of models) {
+        let seconds = 0;
+        const report = (): void => options.onLoading?.(model.name, (seconds += PROGRESS_SECONDS));
+        const timer = setInterval(report, PROGRESS_SECONDS * 1_000);
+        await accelerator.load(model).finally(() => clearInterval(timer));
+      }
       return accelerator;
     } catch (error) {
       await accelerator.close();

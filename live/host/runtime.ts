@@ -36,6 +36,7 @@ const DRAIN_POLL_MS = 50;
 export interface RuntimeEvents {
   /** Called when the node has stopped on an error. The process should exit. */
   onFailed(error: Error): void;
+  onLoading?(model: string, seconds: number): void;
   onNoted?(envelope: Envelope, wallUs: number): void;
   /** Called when a request through this gateway has ended. */
   onEnded?(outcome: RequestOutcome): void;
@@ -78,6 +79,10 @@ export class NodeRuntime {
       onFailed: (error) => events.onFailed(error),
       onUnwritten: ({ message: reason }) => log.warn({ reason }, 'cannot write the journal; retrying later'),
       onUnloadable: (model, reason) => log.warn({ model, reason }, 'cannot load a model; retrying'),
+      onLoading: (model, seconds) => {
+        log.info({ model, seconds }, 'still loading a model');
+        events.onLoading?.(model, seconds);
+      },
       onMigrating: (progress) => log.info(progress),
       onPutBack: () => log.warn('the folder is a restored backup or a copy; rejoining as after an absence'),
     });

@@ -48,6 +48,8 @@ export interface LiveNodeEvents {
   onMigrating?(progress: string): void;
   /** Called when the journal cannot be written, e.g. on a full disk. The node keeps running. */
   onUnwritten?(error: Error): void;
+  /** Called periodically while a model takes long to load. */
+  onLoading?(model: string, seconds: number): void;
   onUnloadable?(model: string, reason: string): void;
 }
 
@@ -118,7 +120,8 @@ export class LiveNode {
     const { provider, models, cpuThreads = 1 } = config;
     // Load the models before counting the boot, because a node cannot start without its accelerator.
     const isUsed = models.length > 0 || runsPublishedModels(config);
-    const accelerator = isUsed ? await Accelerator.create({ provider, models, cpuThreads }) : null;
+    const onLoading = (model: string, seconds: number): void => events.onLoading?.(model, seconds);
+    const accelerator = isUsed ? await Accelerator.create({ onLoading, provider, models, cpuThreads }) : null;
     const http = createPeerServer(openIdentity(folder));
     http.on('timeout', closeIfIdle);
     try {

@@ -34,6 +34,8 @@ export interface FederationOptions extends LayoutOptions {
   readonly onLost?: (name: string, reason: string) => void;
   /** Called when a node that exited is running again. */
   readonly onBack?: (name: string) => void;
+  /** Called every ten seconds while a node loads a model. */
+  readonly onLoading?: (name: string, model: string, seconds: number) => void;
   /** Aborts the start, and stops any nodes that have started. */
   readonly signal?: AbortSignal;
 }
@@ -132,6 +134,7 @@ class LiveFederation implements Federation {
   private readonly recorder: LiveRecorder;
   private isStopping = false;
   private readonly onLost: (name: string, reason: string) => void;
+  private readonly onLoading: FederationOptions['onLoading'];
   private readonly onBack: (name: string) => void;
   private readonly release: () => void;
   private readonly log: Logger;
@@ -170,7 +173,7 @@ class LiveFederation implements Federation {
   private constructor(
     members: readonly Member[],
     recorder: LiveRecorder,
-    { folder, onLost, onBack, restartAfterMs }: FederationOptions,
+    { folder, onLost, onBack, onLoading, restartAfterMs }: FederationOptions,
     billing: Billing,
     release: () => void,
   ) {
@@ -180,6 +183,7 @@ class LiveFederation implements Federation {
     this.members = members;
     this.recorder = recorder;
     this.onLost = onLost ?? (() => undefined);
+    this.onLoading = onLoading;
     this.onBack = onBack ?? (() => undefined);
     this.release = release;
     this.log = openLog(join(folder, 'federation.log'));
@@ -274,7 +278,8 @@ class LiveFederation implements Federation {
     const child = new NodeChild(member, (message) => {
       if (message.type === 'report') member.report = message;
       if (message.type === 'ended') this.money.lifelines.take(member.spec.cluster, message, message.priority);
-      if (message.type !== 'listening' && message.type !== 'ready' && message.type !== 'failed')
+      if (message.type === 'loading') this.onLoading?.(member.spec.name, message.model, message.seconds);
+      else if (message.type !== 'listening' && message.type !== 'ready' && message.type !== 'failed')
         this.recorder.onMessage(place, message);
     });
     member.child = child;

@@ -9,7 +9,7 @@ import { draftOf } from '../devices/usage-database.ts';
 import type { FromNode, ToNode } from './process-messages.ts';
 import type { PreparedNode } from './layout.ts';
 
-/** Startup timeout. It is generous because many nodes may start at once on a small machine. */
+/** Startup timeout, not counting the loading of models. Many nodes may start at once on a small machine. */
 const START_MS = 90_000;
 /** A process that has not stopped within this time is killed. */
 const STOP_MS = 4_000;
@@ -78,6 +78,7 @@ export class NodeChild {
       }, START_MS);
       const onMessage = (message: FromNode): void => {
         if (message.type === type) end(message as Extract<FromNode, { type: T }>);
+        else if (message.type === 'loading') timer.refresh();
       };
       const onExit = (): void =>
         end(new Error(`${this.name} did not start: ${this.failure ?? this.stderrTail()}`));

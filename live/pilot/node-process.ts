@@ -53,7 +53,7 @@ process.on('uncaughtException', (error) => fail(error));
 
 async function open(launch: Launch): Promise<void> {
   try {
-    host = new NodeHost(folder!, log, fail, { launch, onListening, onNoted, onEnded });
+    host = new NodeHost(folder!, log, fail, { launch, onLoading, onListening, onNoted, onEnded });
     await host.start();
     if (!isStopping) await reportReady(host.runtime!.live);
   } catch (error) {
@@ -61,6 +61,10 @@ async function open(launch: Launch): Promise<void> {
     send({ type: 'failed', message: (error as Error).message });
     await stop('startup failed', EXIT_NOT_STARTED);
   }
+}
+
+function onLoading(model: string, seconds: number): void {
+  send({ type: 'loading', model, seconds });
 }
 
 /** Waits until all nodes listen, so that none of them misses its seeds. */

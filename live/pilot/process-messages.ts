@@ -3,6 +3,7 @@ import type { Launch } from '../node/config.ts';
 
 /** Messages from a node's process to the launcher. */
 export type FromNode =
+  | { readonly type: 'loading'; readonly model: string; readonly seconds: number }
   | { readonly type: 'listening' }
   | { readonly type: 'ready' }
   /** The node failed to start, or stopped on an error. */
