@@ -12,7 +12,8 @@ import { COMMIT } from '../models/hub-client.ts';
 import type { Commits, HubOptions } from '../models/hub-model.ts';
 import { isHubSource } from '../models/hub-settings.ts';
 import { openLocalModel } from '../models/local-model.ts';
-import { locateModel } from '../models/model-files.ts';
+import { locateModel, type ModelFiles } from '../models/model-files.ts';
+import { listAssumptions } from '../models/pooling-files.ts';
 
 /** The subfolder for generated models and for copies. The node can rebuild its contents. */
 const MODELS_FOLDER = 'models';
@@ -31,6 +32,8 @@ export interface ListedModel {
 
 export interface FoundModel {
   readonly location: ModelLocation;
+  /** Warnings about settings that the model does not state. It is served anyway, so that an upgrade keeps its vectors. */
+  readonly assumptions?: readonly string[];
   /** Only a hub model has these. `commit` is that of its own repository. */
   readonly commit?: string;
   readonly commits?: Commits;
@@ -43,18 +46,20 @@ export async function findModel(
   options: HubOptions,
 ): Promise<FoundModel> {
   const { signal } = options;
+  const locate = async (model: ModelFiles, copies: string): Promise<FoundModel> => ({
+    location: await locateModel(model, copies, signal),
+    assumptions: listAssumptions(model),
+  });
   if (isHubSource(source)) {
     const { downloadHubModel } = await import('../models/hub-model.ts');
     const pin = readPins(folder)[name];
     const commits = pin?.source === source && options.resolve !== 'newest' ? pin.commits : undefined;
     const model = await downloadHubModel(source, { ...options, file, commits });
-    const location = await locateModel(model, model.copies, signal);
-    return { location, commit: model.origin!.commit, commits: model.commits };
+    return { ...(await locate(model, model.copies)), commit: model.origin!.commit, commits: model.commits };
   }
   mkdirSync(join(folder, MODELS_FOLDER), { recursive: true });
   const own = resolve(folder, MODELS_FOLDER, `${name.replaceAll('/', '_')}.${hashFnv1a32(name)}`);
-  if (source !== BUILT_IN)
-    return { location: await locateModel(await openLocalModel(pathIn(folder, source), file), own, signal) };
+  if (source !== BUILT_IN) return locate(await openLocalModel(pathIn(folder, source), file), own);
   await writeEmbeddingModel(`${own}.onnx`, hashFnv1a32(name));
   return { location: { path: `${own}.onnx` } };
 }

@@ -175,7 +175,8 @@ export class PinnedModels {
   private onLoaded(entry: Entry, found: FoundModel): void {
     const { folder, log } = this.host;
     const { name: model, source } = entry;
-    const { commits } = (entry.loaded = found);
+    const { commits, assumptions = [] } = (entry.loaded = found);
+    for (const assumption of assumptions) log.warn({ model }, assumption);
     if (commits === undefined) return;
     log.info({ model, source, commits }, 'loaded a model from the hub');
     try {

@@ -1,6 +1,6 @@
 /** Reads how sentence-transformers would pool, normalise and limit a model's input. */
 import { asConfig, findCount, findPositions, readConfig, readJson, type Config } from './model-folder.ts';
-import { UnsupportedModel, type Pooling } from './model.ts';
+import { UnsupportedModel, exportCommand, type Pooling } from './model.ts';
 
 export interface EmbeddingConfig {
   readonly pooling: Pooling;
@@ -23,8 +23,7 @@ const POOLING_MODES = new Map<unknown, Pooling>([
 const ASSUMED_CONTEXT_TOKENS = 512;
 /** These models number positions from 2. */
 const OFFSET_POSITIONS = /roberta|camembert|mpnet/;
-const POOLED_EXPORT =
-  'export the whole pipeline with `optimum-cli export onnx --model OWNER/NAME --library-name sentence_transformers FOLDER`';
+const POOLED_EXPORT = `export the whole pipeline with ${exportCommand('feature-extraction')}`;
 
 /** @param isPooledByGraph whether the graph has a `sentence_embedding` output, which includes all modules */
 export function readEmbeddingConfig(

@@ -87,7 +87,16 @@ export function findCount(config: Config, ...keys: string[]): number | undefined
     | undefined;
 }
 
-/** The number of positions that the model was built for. */
+/**
+ * The number of positions that the graph computes correctly. LongRoPE switches to other frequencies beyond the original
+ * context, but an export contains only those with which it was traced.
+ */
 export function findPositions(config: Config): number | undefined {
-  return findCount(config, 'max_position_embeddings', 'n_positions', 'n_ctx', 'max_seq_len', 'seq_length');
+  const rope = asConfig(config['rope_scaling'] ?? config['rope_parameters']);
+  const original =
+    'long_factor' in rope ? findCount({ ...rope, ...config }, 'original_max_position_embeddings') : undefined;
+  return (
+    original ??
+    findCount(config, 'max_position_embeddings', 'n_positions', 'n_ctx', 'max_seq_len', 'seq_length')
+  );
 }

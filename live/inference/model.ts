@@ -58,5 +58,6 @@ export function describeError(error: unknown): string {
 
 /** The command that converts a model with safetensors weights to ONNX. */
 export function exportCommand(task: 'text-generation-with-past' | 'feature-extraction'): string {
+  if (task === 'feature-extraction') return 'the commands for embedding models in docs/guides/models.md';
   return `\`optimum-cli export onnx --model OWNER/NAME --task ${task} FOLDER\``;
 }

@@ -1,4 +1,5 @@
 /** The Hugging Face layout of a model: which of a folder's or a repository's files belong in a version. */
+import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { TOKENIZER_FILE } from './archive.ts';
 import { ModelFault } from './file-names.ts';
@@ -74,7 +75,7 @@ function chooseGraph(origin: string, names: readonly string[], variant: string |
 
 function describeMissingGraph(origin: string, names: readonly string[]): string {
   if (names.some((name) => /\.safetensors$|(^|\/)pytorch_model.*\.bin$/.test(name)))
-    return `${origin} has PyTorch or safetensors weights, but no ONNX graph. ${exportRemedy(origin)}`;
+    return `${origin} has PyTorch or safetensors weights, but no ONNX graph. ${exportRemedy(origin, names.includes('modules.json'))}`;
   if (names.some((name) => /\.gguf$/i.test(name))) return `${origin} has only GGUF weights. ${GGUF_REMEDY}`;
   return `${origin} has no .onnx file. A model needs an ONNX graph and ${TOKENIZER_FILE}.`;
 }
@@ -82,13 +83,26 @@ function describeMissingGraph(origin: string, names: readonly string[]): string 
 export const GGUF_REMEDY =
   'Compute nodes run ONNX. Use an ONNX export of the model, or serve the GGUF file with llama-server and add it with watershed live --upstreams.';
 
-export function exportRemedy(origin: string): string {
+export function exportRemedy(origin: string, isEmbedding: boolean): string {
   const model = /^[\w./@-]+$/.test(origin) ? origin : `'${origin.replaceAll("'", `'\\''`)}'`;
-  return [
-    'Export it with Optimum, then use the folder "exported":',
+  const copyLength = existsSync(origin)
+    ? `  cp ${model}/sentence_bert_config.json exported`
+    : `  hf download ${model} \\\n    sentence_bert_config.json --local-dir exported`;
+  // Without sentence-transformers, Optimum drops the pooling. Installing it afterwards breaks Optimum.
+  const embedding = [
+    `  pip install 'optimum-onnx[onnxruntime]' sentence-transformers`,
+    '  optimum-cli export onnx --library-name sentence_transformers \\',
+    `    --task feature-extraction --model ${model} exported`,
+    copyLength,
+  ];
+  const generation = [
     `  pip install 'optimum-onnx[onnxruntime]'`,
     '  optimum-cli export onnx --task text-generation-with-past \\',
     `    --model ${model} exported`,
-    'For an embedding model, use --task feature-extraction.',
+    'An embedding model needs other commands; see docs/guides/models.md.',
+  ];
+  return [
+    'Export it with Optimum, then use the folder "exported":',
+    ...(isEmbedding ? embedding : generation),
   ].join('\n');
 }

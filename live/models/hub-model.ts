@@ -10,7 +10,12 @@ import { isRepositoryId, parseHubSource, readHubSettings, type HubSettings } fro
 import { openLocalModel } from './local-model.ts';
 import { locateModel, type ModelFiles, type PackedFile } from './model-files.ts';
 import { scanGraph } from './onnx-scan.ts';
-import { needsPooling, POOLING_CONFIG, withPooling, type Pooling } from './pooling-files.ts';
+import {
+  lacksPooling,
+  POOLING_CONFIG,
+  withEmbeddingOptions,
+  type EmbeddingOptions,
+} from './pooling-files.ts';
 
 export interface DownloadPlan {
   readonly repository: string;
@@ -30,7 +35,8 @@ export interface HubOptions extends CacheOptions {
   readonly commits?: Commits | undefined;
   /** Chooses among the repository's graphs, e.g. `q4` or `onnx/model_q4.onnx`. */
   readonly file?: string | undefined;
-  readonly pooling?: Pooling | undefined;
+  /** With this, the download does not depend on the base model. Only `fetchHubModel` also applies it. */
+  readonly pooling?: EmbeddingOptions['pooling'];
   /** Defaults to the `HF_*` environment variables. */
   readonly settings?: HubSettings;
   /** Called before any download, and again if the graph needs more files than planned. Throw to decline. */
@@ -51,14 +57,14 @@ const MAX_POOLING_FILES = 16;
 /** Downloads `hf:OWNER/NAME[@REVISION]` into the cache, and returns a location that the runtime can load. */
 export async function fetchHubModel(source: string, options: HubOptions = {}): Promise<ModelLocation> {
   const model = await downloadHubModel(source, options);
-  return locateModel(model, model.copies, options.signal);
+  return locateModel(withEmbeddingOptions(model, options), model.copies, options.signal);
 }
 
 /** Throws a ModelFault if the repository is not usable, and a HubFault if the download fails. */
 export async function downloadHubModel(source: string, options: HubOptions = {}): Promise<HubModel> {
   const { repository, revision: named } = parseHubSource(source);
   const revision = options.commits?.[repository] ?? named;
-  const { settings = readHubSettings(), pooling } = options;
+  const { settings = readHubSettings() } = options;
   const cached = await CachedRepository.open(settings, { repository, revision }, options);
   const { commit, files, licence } = cached.listing;
   if (cached.offlineReason !== null) options.onNote?.(`${cached.offlineReason}; using the cached copy`);
@@ -90,13 +96,13 @@ export async function downloadHubModel(source: string, options: HubOptions = {})
 
   const commits = { [repository]: commit };
   let model = await openLocalModel(cached.snapshot, graph);
-  if (needsPooling(model) && !model.files.some(({ name }) => name === POOLING_CONFIG)) {
+  if (lacksPooling(model)) {
     const borrowed = await fetchBasePooling(cached.listing.baseModel, settings, options, commits);
     const own = model.files.filter(({ name }) => !borrowed.some((file) => file.name === name));
     model = { ...model, files: [...own, ...borrowed] };
   }
   return {
-    ...(pooling === undefined ? model : withPooling(model, pooling)),
+    ...model,
     ...(licence !== undefined && { licence }),
     origin: { repository, commit },
     commits,

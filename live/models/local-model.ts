@@ -44,7 +44,9 @@ async function openGraph(path: string): Promise<ModelFiles> {
   refusePointer(path);
   if (readStart(path).startsWith('GGUF')) throw new ModelFault(`${path} is a GGUF file. ${GGUF_REMEDY}`);
   if (/\.(safetensors|pt|pth)$|pytorch_model.*\.bin$/.test(path))
-    throw new ModelFault(`${path} holds weights, but no ONNX graph. ${exportRemedy(dirname(path))}`);
+    throw new ModelFault(
+      `${path} holds weights, but no ONNX graph. ${exportRemedy(dirname(path), existsSync(join(dirname(path), 'modules.json')))}`,
+    );
   const name = basename(path);
   const outline = await scanGraph(path, name);
   if (outline.inputs.includes('input_ids')) {

@@ -43,6 +43,9 @@ export function addModelCommands(program: CliCommand): void {
         'last',
       ]),
     )
+    .option('--normalize', "scale an embedding model's vectors to length 1")
+    .option('--no-normalize', "leave an embedding model's vectors unscaled")
+    .option('--max-length <tokens>', "an embedding model's longest input", parseNumber)
     .option('--test-load', 'load the model before signing even if it is larger than 1 GiB')
     .option('--version <n>', 'version number (default: the newest plus one)', parseNumber)
     .option('--licence <text>', "licence (default: the model card's, or unknown)")

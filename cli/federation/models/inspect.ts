@@ -4,7 +4,6 @@ import { coversRegion, isRegionAllowed } from '../../../core/schema/regions.ts';
 import { INPUT_NAME } from '../../../live/devices/embedding-model.ts';
 import { exportCommand, type ModelDescription } from '../../../live/inference/model.ts';
 import { ModelFault } from '../../../live/models/file-names.ts';
-import { needsPooling, POOLING_CONFIG } from '../../../live/models/pooling-files.ts';
 import type { ListedVersion } from '../../../live/http/models-http.ts';
 import { packModel, type ModelFiles } from '../../../live/models/model-files.ts';
 import { MODEL, REGION } from '../../../formats/fields.ts';
@@ -30,8 +29,6 @@ export async function checkModelRuns(
   alwaysLoad = false,
   signal?: AbortSignal,
 ): Promise<void> {
-  if (needsPooling(model) && !model.files.some(({ name }) => name === POOLING_CONFIG))
-    printError('warning: the model does not state its pooling. If it is not mean, publish with --pooling.');
   if (packModel(model).sizeBytes > MAX_TEST_LOAD_BYTES && !alwaysLoad) {
     checkSignature(source, model);
     printError(

@@ -5,7 +5,7 @@ import { Publisher } from '../../../live/client/publisher.ts';
 import type { DownloadPlan } from '../../../live/models/hub-model.ts';
 import { isHubSource, parseHubSource } from '../../../live/models/hub-settings.ts';
 import { packModel, type ModelFiles } from '../../../live/models/model-files.ts';
-import type { Pooling } from '../../../live/models/pooling-files.ts';
+import type { EmbeddingOptions } from '../../../live/models/pooling-files.ts';
 import { addressOf } from '../../../live/node/model-sync.ts';
 import { printError, printLine } from '../../terminal/lines.ts';
 import { findNameFault, findWarnings, purposeWithSource, checkModelRuns } from './inspect.ts';
@@ -14,10 +14,9 @@ import { ProgressBar } from './progress.ts';
 import { describeDownload, openSource } from './source.ts';
 import { UsageError } from '../../terminal/usage.ts';
 
-export interface PublishOptions {
+export interface PublishOptions extends EmbeddingOptions {
   readonly name?: string;
   readonly file?: string;
-  readonly pooling?: Pooling;
   readonly testLoad?: boolean;
   readonly version?: number;
   readonly licence?: string;
@@ -44,7 +43,7 @@ interface Target {
 const MB = 1_000_000;
 
 export async function publishModel(source: string, options: PublishOptions, target: Target): Promise<void> {
-  const { keptIn = [], file, pooling, testLoad } = options;
+  const { keptIn = [], testLoad } = options;
   const places = [...(options.regions ?? []), ...keptIn];
   const nameOf = (repository: string | undefined): string => {
     const name = options.name ?? repository?.toLowerCase();
@@ -66,7 +65,7 @@ export async function publishModel(source: string, options: PublishOptions, targ
   await target.check(places);
   const { model, name } = await untilInterrupted(async (signal) => {
     const confirm = (plan: DownloadPlan): void => printError(describeDownload(plan));
-    const model = await openSource(source, { file, pooling, signal, confirm });
+    const model = await openSource(source, { ...options, signal, confirm });
     const name = nameOf(model.origin?.repository);
     await checkModelRuns(source, model, testLoad, signal);
     return { model, name };

@@ -9,26 +9,36 @@ import { downloadHubModel, type DownloadPlan, type HubOptions } from '../../../l
 import { isHubSource, isRepositoryId } from '../../../live/models/hub-settings.ts';
 import { openLocalModel } from '../../../live/models/local-model.ts';
 import { locateModel, type ModelFiles } from '../../../live/models/model-files.ts';
-import { withPooling } from '../../../live/models/pooling-files.ts';
+import {
+  listAssumptions,
+  requirePooling,
+  withEmbeddingOptions,
+  type EmbeddingOptions,
+} from '../../../live/models/pooling-files.ts';
 import { printError } from '../../terminal/lines.ts';
 import { formatBytes, ProgressBar } from './progress.ts';
 
 /** Larger models are not test-loaded, because loading takes memory in proportion to the model's size. */
 export const MAX_TEST_LOAD_BYTES = 2 ** 30;
 
-type SourceOptions = Pick<HubOptions, 'file' | 'pooling' | 'signal' | 'confirm'>;
+type SourceOptions = Pick<HubOptions, 'file' | 'signal' | 'confirm'> & EmbeddingOptions;
+type SourceModel = ModelFiles & { readonly copies?: string };
 
 /** Throws a ModelFault or a HubFault. A model from the hub also has `copies`, a folder in the cache for `locateModel`. */
-export async function openSource(
-  source: string,
-  options: SourceOptions,
-): Promise<ModelFiles & { readonly copies?: string }> {
+export async function openSource(source: string, options: SourceOptions): Promise<SourceModel> {
+  const found = await findSource(source, options);
+  const model = withEmbeddingOptions(found, options);
+  requirePooling(source, model);
+  for (const warning of listAssumptions(found, options)) printError(`warning: ${warning}`);
+  return model;
+}
+
+async function findSource(source: string, options: SourceOptions): Promise<SourceModel> {
   if (!isHubSource(source)) {
     const repository = source.replace(/^https:\/\/(huggingface|hf)\.co\/([^/]+\/[^/?#]+).*$/, '$2');
     if (!existsSync(source) && isRepositoryId(repository) && !/\.onnx$/i.test(source))
       throw new ModelFault(`there is no file ${source}. For a model on the hub, write hf:${repository}`);
-    const model = await openLocalModel(source, options.file);
-    return options.pooling === undefined ? model : withPooling(model, options.pooling);
+    return openLocalModel(source, options.file);
   }
   const bar = new ProgressBar('downloading');
   try {
@@ -76,7 +86,11 @@ export async function withLoadableModel<T>(
 export async function testLoad(shown: string, location: ModelLocation): Promise<ModelDescription | null> {
   const name = 'tried';
   try {
-    const accelerator = await Accelerator.create({ models: [{ name, ...location }], provider: 'cpu' });
+    const accelerator = await Accelerator.create({
+      models: [{ name, ...location }],
+      provider: 'cpu',
+      onLoading: (_name, seconds) => printError(`still loading ${shown} after ${seconds} s`),
+    });
     const description = accelerator.describe(name);
     await accelerator.close();
     for (const note of description.notes) printError(`note: ${note}`);

@@ -13,7 +13,7 @@ import { unpackModel } from '../../../live/models/archive.ts';
 import { ModelFault } from '../../../live/models/file-names.ts';
 import { openLocalModel } from '../../../live/models/local-model.ts';
 import { locateModel, packModel, type ModelFiles } from '../../../live/models/model-files.ts';
-import { withPooling } from '../../../live/models/pooling-files.ts';
+import { withEmbeddingOptions } from '../../../live/models/pooling-files.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 import { failureOf, graphBytes } from './graph-bytes.ts';
 import { readFiles, type Files } from './scripted-hub.ts';
@@ -127,7 +127,7 @@ describe('local models', () => {
     for (const [files, name, expected] of cases)
       expect(await refusalOf(join(folderOf(files), name))).to.match(expected);
     const chat = await openLocalModel(folderOf(SMALLEST));
-    expect(() => withPooling(chat, 'mean')).to.throw('--pooling does not apply');
+    expect(() => withEmbeddingOptions(chat, { pooling: 'mean' })).to.throw('--pooling does not apply');
   });
 
   it('follow links inside the folder, but publish no file from outside it', async () => {
