@@ -6,6 +6,8 @@ import { monthOf } from '../../core/economy/billing/calendar.ts';
 import { useShape, type UsageRecord } from '../../core/economy/ledger/documents.ts';
 import { tokensOf } from '../../core/economy/ledger/records.ts';
 import { findTariff } from '../../core/economy/ledger/tariffs.ts';
+import { PARAMETERS } from '../../core/schema/parameters.ts';
+import { parseDuration } from '../../formats/units.ts';
 import { isRegionAllowed } from '../../core/schema/regions.ts';
 import { KeyError, LiveIds, ephemeralIdentity, type Identity } from '../../live/base/identity.ts';
 import { fieldsOf, JsonError, toJson } from '../../live/base/json-shape.ts';
@@ -47,7 +49,6 @@ interface AccountOptions {
 }
 
 const TIMEOUT_MS = 10_000;
-const DEADLINE_MS = 30_000;
 const REFUSED = 1;
 /** EX_TEMPFAIL in sysexits.h. */
 const AGAIN = 75;
@@ -142,14 +143,15 @@ class Subscriber {
 
   /** After an unknown outcome, retries keep the idempotency key and deadline, so the request is billed once (R2-7). */
   ask(
-    question: object,
+    question: Readonly<Record<string, unknown> & { deadlineMs: number }>,
     findFault: GatewayFault,
     onText: (text: string) => void,
   ): Promise<Record<string, unknown>> {
-    const body = { ...question, deadlineMs: DEADLINE_MS, untilMs: Date.now() + DEADLINE_MS };
+    const { deadlineMs } = question;
+    const body = { ...question, untilMs: Date.now() + deadlineMs };
     const call: Call = {
       ...{ method: 'POST', path: '/v1/ask', key: randomUUID() },
-      ...{ patienceMs: DEADLINE_MS, waitMs: DEADLINE_MS, isRefusalCached: true },
+      ...{ patienceMs: deadlineMs, waitMs: deadlineMs, isRefusalCached: true },
       body: Buffer.from(JSON.stringify(body)),
       findFault,
     };
@@ -162,10 +164,14 @@ interface AskOptions extends AccountOptions {
   readonly region?: readonly string[];
   readonly minTrust?: string;
   readonly maxTokens?: number;
+  readonly deadline: string;
   readonly json?: boolean;
 }
 
 async function ask(text: string, options: AskOptions): Promise<number> {
+  const deadlineMs = Math.ceil((parseDuration(options.deadline) ?? 0) / 1_000);
+  if (deadlineMs < 1_000 || deadlineMs > PARAMETERS.maxDeadlineUs.most / 1_000)
+    throw new UsageError(`--deadline ${options.deadline}: expected a duration from 1s to 1h, e.g. 5min`);
   // A user who has not made a key yet asks anonymously. A mistyped --owner is still an error.
   const isAnonymous = options.owner === DEFAULT_OWNER && !existsSync(DEFAULT_OWNER);
   const subscriber = new Subscriber(options, isAnonymous ? ephemeralIdentity() : undefined);
@@ -174,7 +180,7 @@ async function ask(text: string, options: AskOptions): Promise<number> {
   const findFault = await subscriber.limitGateways(home, options);
   const printer = new AnswerPrinter(json);
   const { answer, receipt, cluster } = await subscriber
-    .ask({ model, text, regions, minTrust, maxTokens, stream: true }, findFault, (piece) =>
+    .ask({ model, text, regions, minTrust, maxTokens, deadlineMs, stream: true }, findFault, (piece) =>
       printer.write(piece),
     )
     .finally(() => printer.endLine());

@@ -55,6 +55,7 @@ export function addFederationCommands(program: CliCommand): void {
       ).choices(['experimental', 'peer', 'community', 'verified']),
     )
     .option('--max-tokens <n>', 'maximum number of tokens to generate (default: 512)', parseTokens)
+    .option('--deadline <duration>', 'time to wait for the answer to begin, e.g. 5min', '30s')
     .option('--json', 'print generated text as JSON, once it is complete')
     .examples('ask "Where is the river?" --model lifeos/sense-maker-v1 --region eu')
     .action(accountAction('ask'));

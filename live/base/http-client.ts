@@ -20,6 +20,8 @@ net.setDefaultAutoSelectFamilyAttemptTimeout(
   Math.max(ADDRESS_ATTEMPT_MS, net.getDefaultAutoSelectFamilyAttemptTimeout()),
 );
 
+/** The global `fetch` gives up after this long without data. */
+const FETCH_SILENT_MS = 300_000;
 const ANY_ORIGIN = '*';
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const BODILESS: readonly number[] = [204, 205, 304];
@@ -123,12 +125,16 @@ export async function fetchPinnedCertificate(url: URL, signal?: AbortSignal): Pr
   }
 }
 
-/** Rejects like `fetch`, with the reason in the error's `cause`. */
-export async function clientFetch(target: string | URL, init: ClientRequest): Promise<Response> {
+/** Rejects like `fetch`, with the reason in the error's `cause`. `silentMs` is the longest pause to allow for. */
+export async function clientFetch(
+  target: string | URL,
+  init: ClientRequest,
+  silentMs = 0,
+): Promise<Response> {
   const url = new URL(target);
   const ca = url.protocol === 'https:' ? (trusted.get(url.origin) ?? trusted.get(ANY_ORIGIN)) : undefined;
   try {
-    const response = await (ca === undefined && pinOf(url) === undefined
+    const response = await (ca === undefined && pinOf(url) === undefined && silentMs < FETCH_SILENT_MS
       ? fetch(url, init as RequestInit)
       : fetchTrusting(ca, url, init));
     return init.isThirdParty === true ? response : await translateProxyError(response, init);
@@ -176,7 +182,7 @@ export async function createFetcher(proxies: Proxies): Promise<Fetcher> {
     undici.fetch(url, { ...(init as object), dispatcher }) as unknown as Promise<Response>;
 }
 
-/** The global `fetch` cannot be given certificates to trust. */
+/** The global `fetch` cannot be given certificates to trust, or a longer timeout. */
 async function fetchTrusting(given: string[] | undefined, url: URL, init: ClientRequest): Promise<Response> {
   try {
     const ca = (await fetchPinnedCertificate(url, init.signal)) ?? given;
@@ -241,7 +247,7 @@ export async function exchange(
   let timer = waitFor(silentMs + (request.body?.length ?? 0) / MIN_UPLOAD_RATE);
   try {
     const init = { ...request, signal: silence.signal } as ClientRequest;
-    const { ok, status, statusText, headers, body } = await clientFetch(url, init);
+    const { ok, status, statusText, headers, body } = await clientFetch(url, init, silentMs);
     const bytes = await readReply(body, maxBytes, (piece) => {
       clearTimeout(timer);
       timer = waitFor(silentMs);

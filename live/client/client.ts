@@ -34,7 +34,7 @@ export interface Question {
   /** The default is `community`, or `experimental` at a gateway of `watershed live`. */
   readonly minTrust?: TrustLevel;
   readonly maxTokens?: number;
-  /** From 10 to 60,000. The default is 30,000. */
+  /** From 10 to the gateway's `maxDeadline` (600,000 unless changed). The default is 30,000. */
   readonly deadlineMs?: number;
 }
 

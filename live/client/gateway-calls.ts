@@ -76,6 +76,7 @@ export interface Call {
 }
 
 const DEFAULT_WAIT_MS = 10_000;
+/** The limit of the `waitMs` parameter. An inference request states its deadline in its body instead. */
 const MAX_WAIT_MS = 60_000;
 /** Allowance for the round trip and for the gateway's work after its own timeout. */
 const ROUND_TRIP_MS = 5_000;
@@ -159,8 +160,8 @@ export class GatewayCalls {
     const fault = call.findFault?.(gateway) ?? null;
     if (fault !== null) throw GatewayRefused.definitely('ELSEWHERE', fault);
     const leftMs = Math.max(1, Math.floor(endMs - performance.now()));
-    const waitMs = Math.min(MAX_WAIT_MS, call.waitMs ?? DEFAULT_WAIT_MS, leftMs);
-    const target = `${call.path}${call.path.includes('?') ? '&' : '?'}waitMs=${waitMs}`;
+    const waitMs = Math.min(call.waitMs ?? DEFAULT_WAIT_MS, leftMs);
+    const target = `${call.path}${call.path.includes('?') ? '&' : '?'}waitMs=${Math.min(MAX_WAIT_MS, waitMs)}`;
     const body = call.body ?? new Uint8Array();
     const authorization = authorize(this.identity, {
       method: call.method,

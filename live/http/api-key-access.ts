@@ -161,7 +161,11 @@ export class KeyRequests {
 }
 
 /** Returns the tokens that count against a quota. Work that timed out counts, or a quota would not bound compute time. */
-function spentTokensOf({ answer, refused, spec }: RequestOutcome): number {
+export function spentTokensOf({
+  answer,
+  refused,
+  spec,
+}: Pick<RequestOutcome, 'answer' | 'refused' | 'spec'>): number {
   if (answer !== null) return answer.contextTokens + answer.generatedTokens;
   if (refused?.code !== DEADLINE_EXCEEDED || spec === undefined) return 0;
   const code = codeOf(refused.detail);

@@ -1,6 +1,5 @@
 /** Writes a survey as a commented scenario. The text contains no ids, and every assumption is marked. */
 import { PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
-import { MAX_DEADLINE_US } from '../../core/schema/request-spec.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { keyOfParameter } from '../../sim/scenario/base/parameters-schema.ts';
 import { writeDuration, writeShare, writeSize } from '../../formats/write-quantities.ts';
@@ -50,13 +49,16 @@ class ScenarioExport {
   }
 
   write(file: string, now: Date): string {
+    // Users stop one deadline before the end of the run.
+    const extraMinutes =
+      Math.ceil(Math.max(1, ...this.demands.map((one) => this.deadlineUsOf(one) / 60e6))) - 1;
     const { name } = this.layout.clusters.get(this.survey.cluster)!;
     const sections = [
       comment(
         `The cluster ${name} and its peers, exported on ${now.toISOString().slice(0, 16).replace('T', ' at ')} UTC. Values are measured or read from the nodes, unless a comment says "assumed" or "estimated". The file contains aggregates only.`,
         'Not exported: pods, agents, billing, governance, and the requests that peered clusters send to this one.',
       ),
-      [`scenario: ${name}-export`, `duration: ${this.minutes}min`, 'start: settled'],
+      [`scenario: ${name}-export`, `duration: ${this.minutes + extraMinutes}min`, 'start: settled'],
       this.whatIf(file),
       this.clusters(),
       this.peerings(),
@@ -79,6 +81,10 @@ class ScenarioExport {
       ),
     ];
     return `${sections.flatMap((lines) => (lines.length === 0 ? [] : [lines.join('\n')])).join('\n\n')}\n`;
+  }
+
+  private deadlineUsOf({ deadlineUs }: Survey['demands'][number]): number {
+    return clamp(deadlineUs, 1, this.survey.parameters.maxDeadlineUs ?? PARAMETERS.maxDeadlineUs.default);
   }
 
   private whatIf(file: string): string[] {
@@ -214,7 +220,7 @@ class ScenarioExport {
           `people: ${clamp(demand.people, 1, 1e6)}`,
           `rate: ${perHour >= 6_000 ? `${Math.round(perHour / 60)}/min` : `${perHour}/h`}`,
           `demand: ${this.demandName(i)}`,
-          `deadline: ${writeDuration(clamp(demand.deadlineUs, 1, MAX_DEADLINE_US))}`,
+          `deadline: ${writeDuration(this.deadlineUsOf(demand))}`,
           ...(streamedPpm === 0 ? [] : [`streamed: ${writeShare(streamedPpm)}`]),
           ...section('asks', asks),
         ]),

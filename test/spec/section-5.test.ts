@@ -479,11 +479,43 @@ describe('§5.3 Requests', () => {
       expect(refusalOf(rig, rig.outcomes('ann', 1)[0]).code).to.equal('DEADLINE_EXCEEDED');
     });
 
-    it('R5.3-3: decoder rejects a deadline longer than a minute', () => {
+    it('R5.3-3: decoder rejects a deadline longer than an hour', () => {
       const rig = new Rig();
-      const ask = rig.ask('ann', 'front', 1, { timeLeftUs: 60 * SECOND_US + 1 });
+      const ask = rig.ask('ann', 'front', 1, { timeLeftUs: 3_600 * SECOND_US + 1 });
       const read = decodeEnvelope(new Encoder(rig.cast).envelope(ask), rig.cast, new Envelope());
       expect(read).to.equal('out-of-range');
+    });
+
+    it('R5.3-3: gateway refuses a deadline beyond maxDeadline, or beyond a minute with pods', () => {
+      const rig = new Rig().start();
+      const pods = [{ owner: rig.peer('ann'), number: 1, plan: '', permission: null }];
+      rig.ask('ann', 'front', 1, { timeLeftUs: 600 * SECOND_US + 1 });
+      rig.ask('ann', 'front', 2, { timeLeftUs: 60 * SECOND_US + 1, pods });
+      rig.ask('ann', 'front', 3, { timeLeftUs: 600 * SECOND_US });
+      rig.pump();
+      for (const n of [1, 2])
+        expect(refusalOf(rig, rig.outcomes('ann', n)[0]).code).to.equal('INVALID_REQUEST');
+      expect(rig.outcomes('ann', 3)[0].kind).to.equal(kinds.ANSWER);
+    });
+
+    it('R5.3-3: compute node limits a job to its own maxDeadline', () => {
+      const rig = new Rig().start();
+      const want = rig.want({ model: 'b', timeLeftUs: 3_600 * SECOND_US });
+      rig.deliver(envelopeOf(kinds.RUN, rig.peer('brazil-front'), rig.peer(brazilCompute.name), want));
+      expect(kindsSent(rig, kinds.INFER)[0].body).to.include({ timeLeftUs: 600 * SECOND_US });
+    });
+
+    it('R5.3-3: duplicates are remembered until a long deadline has passed', () => {
+      const rig = new Rig().start();
+      const timeLeftUs = 300 * SECOND_US;
+      const want = { timeLeftUs, notAfterWallUs: rig.want().notAfterWallUs + 270 * SECOND_US };
+      rig.ask('ann', 'front', 1, want);
+      rig.pump();
+      rig.advance(329 * SECOND_US);
+      rig.ask('ann', 'front', 1, want);
+      rig.pump();
+      expect(rig.outcomes('ann', 1).map(({ kind }) => kind)).to.deep.equal([kinds.ANSWER, kinds.ANSWER]);
+      expect(kindsSent(rig, kinds.INFER)).to.have.length(1);
     });
 
     it('R5.3-3: a job starts only if neither deadline has passed', () => {

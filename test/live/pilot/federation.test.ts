@@ -252,7 +252,7 @@ describe('a live pilot of three clusters in nine processes', function () {
       [{ model: NEAR, text: 'x', minTrust: 5 }, 400, 'minTrust: 1 to 4'],
       [{ model: NEAR, text: 'x', regions: [] }, 400, 'regions: a list'],
       [{ model: NEAR, text: 'x', regions: ['EU'] }, 400, 'found "EU"'],
-      [{ model: NEAR, text: 'x', deadlineMs: 1e9 }, 400, 'deadlineMs: a whole number of 10 to 60000'],
+      [{ model: NEAR, text: 'x', deadlineMs: 1e9 }, 400, 'deadlineMs: a whole number of 10 to 600000'],
       [{ model: NEAR, text: 'x'.repeat(100_001) }, 400, 'found 100001 characters'],
       [{ model: NEAR, text: 'x'.repeat(600_000) }, 413, 'exceeds the limit'],
       [{ model: 'unheard-of', text: 'x' }, 404, 'unheard-of'],

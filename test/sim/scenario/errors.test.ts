@@ -353,9 +353,9 @@ const CASES: Case[] = [
   [
     'a deadline above the maximum request lifetime (R5.3-3)',
     'people: 10',
-    'people: 10\n    deadline: 61s',
-    '28:15: deadline is "61s"',
-    'a time of at most 60s',
+    'people: 10\n    deadline: 11min\n    until: 1min',
+    '28:15: gateways would refuse this deadline',
+    'at most 10min, or a larger parameters.maxDeadline',
   ],
   [
     'a missing space after a colon',
