@@ -5,9 +5,7 @@ import type { SignedPeering } from '../../base/peerings.ts';
 import type { World } from '../../world/world.ts';
 import { SKEW_US } from '../support/constants.ts';
 import { hadNodeFault } from '../support/exemptions.ts';
-
-/** A request that crossed under a valid peering may run until its deadline, at most 60 s later. */
-const LONGEST_REQUEST_US = 60_000_000;
+import { longestDeadlineUs } from '../support/node-conditions.ts';
 
 /** A peering update that operators sent to a bridge during one boot. */
 interface Told {
@@ -36,9 +34,11 @@ export class KnownPeerings {
   /** Returns true if the bridge's cluster may still run `model` for cluster `to`. */
   isExported(world: World, bridge: Machine, to: string, model: string): boolean {
     const slackUs = hadNodeFault(world, bridge.spec.name, ['clock']) ? SKEW_US : 0;
+    // A request that crossed under a valid peering may run until its deadline.
+    const requestUs = longestDeadlineUs(world);
     const own = bridge.spec.cluster;
     const told = (this.told.get(`${bridge.index} ${to}`) ?? []).filter(
-      ({ life, atUs }) => life === bridge.lives && world.nowUs >= atUs + LONGEST_REQUEST_US + slackUs,
+      ({ life, atUs }) => life === bridge.lives && world.nowUs >= atUs + requestUs + slackUs,
     );
     const isOver = ({ version }: SignedPeering): boolean =>
       told.some((said) => said.version > version || (said.version === version && said.isWithdrawn));
@@ -53,7 +53,7 @@ export class KnownPeerings {
         return false;
       const models = exports[between.indexOf(own)];
       if (!models.includes('*') && !models.includes(model)) return false;
-      const endUs = (untilUs ?? Infinity) + LONGEST_REQUEST_US + slackUs;
+      const endUs = (untilUs ?? Infinity) + requestUs + slackUs;
       // A peering that is valid from the start of the run is also valid during warm-up.
       return (fromUs === 0 || world.nowUs >= fromUs - slackUs) && world.nowUs < endUs;
     });

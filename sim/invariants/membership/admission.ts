@@ -7,6 +7,7 @@ import type { World } from '../../world/world.ts';
 import { GONE, ownPeerOf } from '../support/node-conditions.ts';
 import { hadFullDisk, Guarantee } from '../support/invariant.ts';
 import { NOT_ADMITTED, SKEW_US } from '../support/constants.ts';
+import { longestDeadlineUs } from '../support/node-conditions.ts';
 
 /** Messages that only members exchange. */
 const OF_MEMBERS: readonly number[] = [
@@ -20,8 +21,6 @@ const OF_MEMBERS: readonly number[] = [
 ];
 /** Admissions granted by a node whose clock is off by more than this are not checked. */
 const MOST_OFF_US = SKEW_US / 2;
-/** A former member may finish requests that it accepted earlier. No deadline is longer than this. */
-const UNDER_WAY_US = 60_000_000;
 
 /** Checks membership against the simulator's own record of which nodes operators have admitted, and until when (R5.1-2). */
 export class MemberAdmissionCheck extends Guarantee {
@@ -73,7 +72,8 @@ export class MemberAdmissionCheck extends Guarantee {
     if (!this.isSwim(world, machine.cluster)) return;
     if (kind === kinds.ANSWER) {
       this.checked++;
-      if (!world.operators.isAdmitted(machine, UNDER_WAY_US + SKEW_US))
+      // A former member may finish requests that it accepted earlier.
+      if (!world.operators.isAdmitted(machine, longestDeadlineUs(world) + SKEW_US))
         this.violate(world, `${machine.spec.name}, ${whyNot(world, machine)}, answers a request`);
     } else if (kind === kinds.REFUSED) {
       if ((body as kinds.Refused).code === NOT_ADMITTED) this.checkNotAdmitted(world, machine, to);

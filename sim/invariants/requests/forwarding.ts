@@ -24,8 +24,8 @@ const SEARCHING = 0;
 const CROSSING = 1;
 const COMPUTING = 2;
 const ROLES = 3;
-/** A minute to the first piece, ten minutes of streaming, and a minute to store the usage record. */
-const LONGEST_STREAM_US = 720_000_000;
+/** After the first piece: ten minutes of streaming, and a minute to store the usage record. */
+const LONGEST_STREAM_US = 660_000_000;
 
 const RELAYED_FIELDS = [
   'contextTokens',
@@ -158,7 +158,7 @@ export class ForwardingCheck extends InternalCheck {
       const holding = this.holdings.get(key);
       if (holding === undefined || !isAsker(holding, to, attempt)) continue;
       if (kind === WORKING) holding.saidUs = world.nowUs;
-      else if (kind === PIECE) holding.timeLeftUs = LONGEST_STREAM_US;
+      else if (kind === PIECE) holding.timeLeftUs = request.want.timeLeftUs + LONGEST_STREAM_US;
       else {
         this.holdings.delete(key);
         this.ended.add(key);

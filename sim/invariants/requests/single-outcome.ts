@@ -4,7 +4,7 @@ import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { Guarantee, labelOf, OK } from '../support/invariant.ts';
-import { NOT_ACCEPTED } from '../support/constants.ts';
+import { NOT_ACCEPTED, SKEW_US } from '../support/constants.ts';
 
 /** The most requests that one node receives in two minutes in any bundled scenario. */
 export const LEAST_REMEMBERED = 10_000;
@@ -68,7 +68,10 @@ export class SingleOutcomeCheck extends Guarantee {
     const { lives, node: own } = world.machines[node];
     const { rememberUs, maxRemembered } = own.config.parameters;
     if (told === undefined || told.life !== lives || maxRemembered < LEAST_REMEMBERED) return;
-    if (world.nowUs - told.atUs >= rememberUs - 2 - (rememberUs * MAX_DRIFT_PPM) / 1_000_000) return;
+    // A deadline of more than a minute extends the period.
+    const leftUs = request.askedUs + request.want.timeLeftUs - told.atUs;
+    const periodUs = rememberUs + Math.max(0, leftUs - 60_000_000 - SKEW_US);
+    if (world.nowUs - told.atUs >= periodUs - 2 - (periodUs * MAX_DRIFT_PPM) / 1_000_000) return;
     this.violate(
       world,
       `${labelOf(request)}: ${nameOf(world, told)} returned ${describeOutcome(told)} and then processes the request again`,

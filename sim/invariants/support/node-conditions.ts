@@ -190,3 +190,8 @@ export function isAdmissionValidAt(
     return false;
   return !world.settlements.wasRemoved(world.machines[subject], world.nowUs + CLOCKS_APART_US);
 }
+
+/** Returns the longest deadline in a run. Pod requests and agents' steps have at most a minute (R5.3-3). */
+export function longestDeadlineUs({ scenario }: World): number {
+  return scenario.workloads.reduce((most, { deadlineUs }) => Math.max(most, deadlineUs), 60_000_000);
+}

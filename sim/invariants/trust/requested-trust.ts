@@ -4,11 +4,8 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { World } from '../../world/world.ts';
 import { findExemptRole } from '../support/exemptions.ts';
 import { Guarantee, labelOf } from '../support/invariant.ts';
-import { parameterRangesOf } from '../support/node-conditions.ts';
+import { longestDeadlineUs, parameterRangesOf } from '../support/node-conditions.ts';
 import { TrustUpperBound } from './trust-history.ts';
-
-/** The longest deadline of a request (R5.3-3). */
-const MAX_DEADLINE_US = 60_000_000;
 
 /** A node's trust level is the lower of its claimed and earned levels (R4-4, R8.1-2). */
 export class RequestedTrustCheck extends Guarantee {
@@ -41,7 +38,7 @@ export class RequestedTrustCheck extends Guarantee {
     const misledUs = this.misledUs.get(`${from} ${to}`);
     if (misledUs === undefined) return false;
     const [, { recallUs }] = parameterRangesOf(world);
-    return world.nowUs - misledUs <= recallUs + MAX_DEADLINE_US;
+    return world.nowUs - misledUs <= recallUs + longestDeadlineUs(world);
   }
 
   private onRun(world: World, envelope: Envelope): void {
