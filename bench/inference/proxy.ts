@@ -49,7 +49,7 @@ export async function measureProxy({ peers, rounds }: Settings): Promise<Benchma
     (request, response) => void answer(request, response),
   );
   const url = `http://127.0.0.1:${await listen(server)}/v1`;
-  const upstreams = readUpstreams([{ model: MODEL, url }], 'eu/fr');
+  const upstreams = readUpstreams([{ model: MODEL, url }]);
   try {
     return await withLiteLlm(program, url, (liteLlm) =>
       withCluster({ upstreams }, (cluster) => compare(cluster, liteLlm, rounds)),

@@ -53,11 +53,13 @@ function print(found: NodeStatus): void {
     console.log(`  ${escapeControls(cells.join('  '))}`.trimEnd());
     if (member.roles.length > 0) console.log(`    ${member.roles.join(', ')}`);
   }
-  if (found.models.length > 0) console.log('\nModels:');
+  if (found.models.length + found.upstreams.length > 0) console.log('\nModels:');
   for (const model of found.models)
     printLine(
       `  ${escapeControls(model.name)}: ${model.state}${model.commit === null ? '' : `, commit ${model.commit}`}`,
     );
+  for (const upstream of found.upstreams)
+    printLine(`  ${escapeControls(upstream.model)}: ${upstream.state}, upstream (${upstream.server})`);
   if (expiries.length > 0) console.log('\nExpiry dates:');
   for (const expiry of expiries) {
     const left = daysLeft(expiry) < 0 ? 'expired' : counted(daysLeft(expiry), 'day');

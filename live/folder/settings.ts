@@ -160,7 +160,7 @@ function upstreamsOf(
   problems: FileProblems,
 ): UpstreamConfig[] {
   try {
-    return readUpstreams(written.upstreams, written.region).map((upstream) =>
+    return readUpstreams(written.upstreams).map((upstream) =>
       upstream.apiKeyFile === undefined
         ? upstream
         : { ...upstream, apiKeyFile: pathIn(folder, upstream.apiKeyFile) },

@@ -59,6 +59,7 @@ export function diagnose(facts: Facts): Problem[] {
     checkClocks,
     checkDisk,
     checkModels,
+    checkUpstreams,
     checkExpiries,
     checkUpkeep,
   ];
@@ -280,6 +281,21 @@ function* checkModels({ folder, report }: Facts): Generator<Problem> {
         ? 'The node keeps trying. Restart it if you change node.yaml or its environment.'
         : `Correct node.yaml and restart, or repair the model and run: watershed node update-model ${folder} ${name}`,
     );
+  }
+}
+
+function* checkUpstreams({ report }: Facts): Generator<Problem> {
+  for (const { model, state, problem } of report?.upstreams ?? []) {
+    const remedy = "If this persists, read the upstream server's log.";
+    if (state === 'loading') yield warning('model', `The upstream of ${model} is still loading.`, remedy);
+    if (state === 'degraded')
+      yield warning('model', `The last request for ${model} failed: ${problem}.`, remedy);
+    if (state === 'down')
+      yield error(
+        'model',
+        `Model ${model} is unavailable: ${problem}.`,
+        'The node keeps trying. Restart it if you change node.yaml or the API key.',
+      );
   }
 }
 

@@ -1,10 +1,11 @@
-/** Logs changes of a node's readiness, trust level and open votes, and warns daily about documents that expire soon. */
+/** Logs changes of a node's readiness, trust level, upstreams and open votes, and warns daily about documents that expire soon. */
 import type { Logger } from 'pino';
 import type { LiveNode } from '../node/live-node.ts';
 import { describeReach, readinessOf } from '../node/readiness.ts';
 import { DAY_MS, daysLeft, expiriesOfNode, WARN_DAYS } from './expiry.ts';
 import { ownTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { isStarted } from '../../core/membership/members.ts';
+import type { Upstream } from '../upstream/upstream.ts';
 import { VoteLog } from './vote-log.ts';
 
 const CHECK_MS = 1_000;
@@ -31,6 +32,7 @@ export class HealthLog {
   start(): void {
     this.startedMs = performance.now();
     this.timer ??= setInterval(() => this.check(), CHECK_MS).unref();
+    for (const upstream of this.live.upstreams.values()) this.watchUpstream(upstream);
     this.check();
   }
 
@@ -51,6 +53,21 @@ export class HealthLog {
       if (days >= 0 && days < (expiry.warnDays ?? WARN_DAYS))
         this.log.warn({ days }, `${expiry.what} expires in ${days} days; ${expiry.remedy}`);
     }
+  }
+
+  private watchUpstream(upstream: Upstream): void {
+    let isWarned = upstream.config.reusePrefix === true || upstream.config.type === 'embedding';
+    upstream.watch(({ state, problem }) => {
+      const { model, server } = upstream.config;
+      if (problem !== null) return this.log.warn({ model }, `the upstream is ${state}: ${problem}`);
+      this.log.info({ model, server }, 'the upstream is up');
+      if (isWarned || server !== 'ollama') return;
+      isWarned = true;
+      this.log.warn(
+        { model },
+        "all callers share Ollama's prompt cache, which cannot be turned off; use llama.cpp or vLLM to isolate them",
+      );
+    });
   }
 
   private logConflicts(): void {

@@ -16,6 +16,8 @@ import { RECORDS_FILE } from '../devices/stored-format.ts';
 import type { KeyConflict } from '../net/instances.ts';
 import { readinessOf, type Readiness } from '../node/readiness.ts';
 import { governanceWarningsOf, openVotesOf, type GovernanceReport } from '../ops/governance-report.ts';
+import type { UpstreamConfig } from '../upstream/config.ts';
+import type { HealthReport } from '../upstream/health.ts';
 import type { AdminHost } from './admin-host.ts';
 import { readDocuments } from '../folder/documents.ts';
 import { expiriesOf, expiriesOfNode, type Expiry } from './expiry.ts';
@@ -34,6 +36,8 @@ export interface MemberReport {
   readonly incompatibility: string | null;
 }
 
+export type UpstreamReport = HealthReport & Pick<UpstreamConfig, 'model' | 'server'>;
+
 export interface NodeReport {
   /** Null unless the core is running. */
   readonly name: string | null;
@@ -50,8 +54,9 @@ export interface NodeReport {
   /** The other members. */
   readonly members: readonly MemberReport[];
   readonly expiries: readonly Expiry[];
-  /** The hub and local models. Absent if the node is down or runs 0.2.0. */
+  /** The hub and local models, and the upstreams. Both are absent if the node is down or runs 0.2.0. */
   readonly models?: readonly ModelReport[];
+  readonly upstreams?: readonly UpstreamReport[];
   /** Absent unless the node has started as a member and runs 0.3.0 or later. */
   readonly governance?: GovernanceReport;
   /** Keys that two processes use, and API keys that predate this gateway's disk. Both are absent like `models`. */
@@ -106,6 +111,11 @@ export function reportRunning(host: AdminHost): NodeReport {
     standing: isRemoved(config.genesis, node.self) ? 'removed' : departure,
     members: [...members.values()],
     expiries: expiriesOfNode(node),
+    upstreams: [...live.upstreams].map(([model, one]) => ({
+      model,
+      server: one.config.server,
+      ...one.health.report,
+    })),
     ...(isStarted(node) && {
       governance: { votes: openVotesOf(live), warnings: governanceWarningsOf(live) },
     }),

@@ -9,7 +9,7 @@ import { diagnose, type Facts, type Problem, type ProbedMember } from './diagnos
 import type { Expiry } from './expiry.ts';
 import { describeDeniedFiles, findDeniedFiles } from './file-access.ts';
 import { addressOf, listenerOf } from '../folder/node-config.ts';
-import { reportStored, type NodeReport } from './node-report.ts';
+import { reportStored, type NodeReport, type UpstreamReport } from './node-report.ts';
 import type { GovernanceReport } from '../ops/governance-report.ts';
 import type { ModelReport } from './pinned-models.ts';
 import { probeNode, probePort, type Probe } from './probes.ts';
@@ -36,6 +36,7 @@ export interface NodeStatus extends Pick<NodeReport, 'pid'> {
   readonly state: string;
   readonly members: readonly ProbedMember[];
   readonly models: readonly ModelReport[];
+  readonly upstreams: readonly UpstreamReport[];
   readonly expiries: readonly Expiry[];
   readonly disk: Facts['disk'];
   /** The cluster's open votes and governance warnings. Null unless the node runs as a member. */
@@ -116,6 +117,7 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     pid: report?.pid ?? null,
     ...{ address, state, members, expiries, disk },
     models: report?.models ?? [],
+    upstreams: report?.upstreams ?? [],
     governance: report?.governance ?? null,
     problems: [...problems, ...diagnose(facts)],
   };

@@ -88,6 +88,8 @@ export class LiveNode {
   readonly bootNumber: number;
   readonly journal: JournalRing;
   readonly room: DiskSpace;
+  /** By the model's name in the federation. */
+  readonly upstreams: ReadonlyMap<string, Upstream>;
   /** Counts of invalid model data received, by sender name. */
   readonly lies = new Map<string, number>();
   /** The gateway's default user. Set it before `start`. */
@@ -113,7 +115,6 @@ export class LiveNode {
   private readonly keys: Device;
   private readonly network: Device;
   private readonly acceleratorDevice: Device;
-  private readonly upstreams: ReadonlyMap<string, Upstream>;
 
   /** Opens the node's devices and port without booting it. Rejects on a bad folder, configuration, model or port. */
   static async open(folder: string, config: LiveConfig, events: LiveNodeEvents): Promise<LiveNode> {
@@ -153,9 +154,9 @@ export class LiveNode {
     this.ids = new LiveIds(config.roster);
     this.names = namesOf(config.roster);
     if (!this.ids.knows(this.identity.id)) throw new Error(`${config.name}: its key is not on the roster`);
-    const upstreams = readUpstreams(config.upstreams, regionOf(config));
+    const upstreams = readUpstreams(config.upstreams);
     this.upstreams = new Map(upstreams.map((upstream) => [upstream.model, new Upstream(upstream)]));
-    const nodeJson = withUpstreams(fieldsOf(config.node, 'node'), upstreams);
+    const nodeJson = withUpstreams(fieldsOf(config.node, 'node'), upstreams, regionOf(config));
     const nodeConfig = readNodeConfig(nodeJson, this.ids);
     const self = this.ids.peerOf(this.identity.id);
     if (nodeConfig.manifest.id !== self)
@@ -361,11 +362,15 @@ function listen(http: HttpsServer, { host, port }: LiveConfig): Promise<void> {
 }
 
 /** Adds each upstream's region to the core's configuration, from the same entries that the node connects with. */
-function withUpstreams(node: object, upstreams: readonly UpstreamConfig[]): object {
+function withUpstreams(node: object, upstreams: readonly UpstreamConfig[], nodeRegion: string): object {
   if (upstreams.length === 0) return node;
   return {
     ...node,
-    upstreams: upstreams.map(({ model, region, mayReceivePods }) => ({ model, region, mayReceivePods })),
+    upstreams: upstreams.map(({ model, region = nodeRegion, mayReceivePods }) => ({
+      model,
+      region,
+      mayReceivePods,
+    })),
   };
 }
 

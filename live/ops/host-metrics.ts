@@ -86,9 +86,15 @@ export function addHostMetrics(
       ],
     ],
   );
-  gauge('watershed_models_unavailable', 'Hub and local models in node.yaml that are not loaded', [], () => [
-    [live.config.unavailableModels ?? 0],
-  ]);
+  const upstreamsUp = (): Sample[] =>
+    [...live.upstreams].map(([model, { health }]) => [Number(health.report.state === 'up'), { model }]);
+  gauge('watershed_upstream_up', "1 if the model's upstream is healthy, otherwise 0", ['model'], upstreamsUp);
+  gauge(
+    'watershed_models_unavailable',
+    'Models in node.yaml that are not loaded, or whose upstream is not up',
+    [],
+    () => [[(live.config.unavailableModels ?? 0) + upstreamsUp().filter(([value]) => value === 0).length]],
+  );
   gauge('watershed_members_known', 'Members that this node knows, including itself', [], () => [
     [readinessOf(live).members.known],
   ]);

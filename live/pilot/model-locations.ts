@@ -20,11 +20,7 @@ export function upstreamsOf(
   { nodes }: ResolvedScenario,
   entries: readonly UpstreamEntry[] = [],
 ): Map<string, UpstreamConfig[]> {
-  const hosts = nodes.map((node) => ({
-    name: node.name,
-    region: node.region,
-    models: localModelsOf(node, []),
-  }));
+  const hosts = nodes.map((node) => ({ name: node.name, models: localModelsOf(node, []) }));
   return assignUpstreams(entries, hosts);
 }
 

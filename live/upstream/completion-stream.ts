@@ -1,7 +1,16 @@
 /** Reads the server-sent events of a streamed chat or text completion, and assembles the answer. */
-import type { FinishReason, ToolCall } from '../inference/task.ts';
-import { isObject } from './config.ts';
-import { errorOf, malformed, parseObject, UpstreamError } from './errors.ts';
+import { randomUUID } from 'node:crypto';
+import {
+  InvalidRequest,
+  type FinishReason,
+  type InferenceJob,
+  type TextDetails,
+  type TokenLogprob,
+  type ToolCall,
+} from '../inference/task.ts';
+import { isObject, objectsIn } from './config.ts';
+import { errorOf, hiddenOllama, malformed, parseObject, UpstreamError } from './errors.ts';
+import type { GenerateTask } from './openai-dialect.ts';
 
 export interface TokenCounts {
   readonly promptTokens: number;
@@ -9,36 +18,53 @@ export interface TokenCounts {
 }
 
 const FINISH_REASONS: readonly FinishReason[] = ['stop', 'length', 'tool_calls', 'content_filter'];
-/** Limit for one event, and for the text and tool calls of one answer together. */
+/** Limit for one event, and for the text, reasoning and tool calls of one answer together. */
 const MAX_CHARACTERS = 1 << 20;
 const MAX_TOOL_CALLS = 128;
+/** OpenAI's value for a token that is practically impossible. JSON has no infinity. */
+const MIN_LOGPROB = -9_999;
 
 export class CompletionStream {
-  text = '';
   finishReason: FinishReason | undefined;
   /** The server's latest counts. Most servers send them only at the end. */
   counts: TokenCounts | undefined;
   /** The number of events with generated output. Each stands for at least one token. */
   deltas = 0;
+  /** The prompt tokens that the server read from its cache, if it reports them. */
+  cachedTokens = 0;
 
-  private readonly onText: ((text: string) => void) | undefined;
-  private readonly calls = new Map<unknown, { id: string; name: string; arguments: string }>();
-  private lastCall: unknown = 0;
+  protected readonly task: GenerateTask;
+  /** While true, output is collected but not passed to `onText`. */
+  protected isHeld = false;
+  private readonly onText: InferenceJob['onText'];
+  private readonly content = new TextBuffer();
+  private readonly reasoning = new TextBuffer();
+  private readonly logprobs: TokenLogprob[] = [];
+  private sentLogprobs = 0;
+  private sentDeltas = 0;
+  private readonly calls: { index: unknown; id: string; name: string; arguments: string }[] = [];
   private outputCharacters = 0;
   private partialLine = '';
   private eventData = '';
-  /** The first half of a surrogate pair whose second half has not arrived. */
-  private heldBack = '';
 
-  constructor(onText?: (text: string) => void) {
+  constructor(task: GenerateTask, onText: InferenceJob['onText']) {
+    this.task = task;
     this.onText = onText;
   }
 
+  get text(): string {
+    return this.content.taken;
+  }
+
+  get details(): TextDetails {
+    return detailsOf(this.reasoning.taken, this.logprobs);
+  }
+
   get toolCalls(): ToolCall[] {
-    return [...this.calls.values()].map(({ id, ...call }, i) => ({
-      id: id || `call_${i}`,
+    return this.calls.map((call) => ({
+      id: call.id || `call_${randomUUID().slice(-12)}`,
       type: 'function',
-      function: call,
+      function: { name: call.name, arguments: call.arguments },
     }));
   }
 
@@ -47,44 +73,49 @@ export class CompletionStream {
     const lines = part.split('\n');
     lines[0] = this.partialLine + lines[0]!;
     this.partialLine = lines.pop()!;
-    const before = this.deltas;
-    let text = this.heldBack;
-    for (const line of lines) text += this.readLine(line.endsWith('\r') ? line.slice(0, -1) : line);
+    for (const line of lines) this.readLine(line.endsWith('\r') ? line.slice(0, -1) : line);
     if (this.partialLine.length + this.eventData.length > MAX_CHARACTERS)
       throw malformed('an event is too long');
     if (this.outputCharacters > MAX_CHARACTERS)
       throw new UpstreamError(
         `the upstream server's answer exceeds ${MAX_CHARACTERS} characters; set max_tokens`,
       );
-    if (this.deltas === before) return;
+    if (this.deltas === this.sentDeltas || this.isHeld) return;
 
-    const last = text.charCodeAt(text.length - 1);
-    const end = last >= 0xd800 && last <= 0xdbff ? text.length - 1 : text.length;
-    this.heldBack = text.slice(end);
-    this.text += text.slice(0, end);
-    // The text is empty while the model reasons or calls a tool. `onText` then serves as a keep-alive.
-    this.onText?.(text.slice(0, end));
+    const text = this.content.take();
+    if (text !== '' && this.task.sampling.logprobs !== undefined && this.logprobs.length === 0)
+      throw new InvalidRequest(
+        'unsupported_parameter',
+        'the upstream server returns no logprobs; omit logprobs',
+      );
+    const details = detailsOf(this.reasoning.take(), this.logprobs.slice(this.sentLogprobs));
+    this.sentLogprobs = this.logprobs.length;
+    this.sentDeltas = this.deltas;
+    // The text is empty while the model calls a tool. `onText` then serves as a keep-alive.
+    this.onText?.(text, details);
   }
 
-  /** Returns the text that the line adds to the answer. */
-  private readLine(line: string): string {
+  protected readLine(line: string): void {
     if (line.startsWith('data:')) this.eventData += `${line.slice(5)}\n`;
     // Older versions of llama.cpp send errors in a field of their own.
     else if (line.startsWith('error:')) throw errorOf(200, parseObject(line.slice(6)));
-    if (line !== '') return '';
+    if (line !== '') return;
     const data = this.eventData.trim();
     this.eventData = '';
-    if (data === '' || data === '[DONE]') return '';
+    if (data === '' || data === '[DONE]') return;
     const event = parseObject(data);
     if (event === undefined) throw malformed('an event is not a JSON object');
-    return this.readEvent(event);
+    this.readEvent(event);
   }
 
-  private readEvent(event: Record<string, unknown>): string {
+  protected readEvent(event: Record<string, unknown>): void {
     if (event['error'] || event['object'] === 'error') throw errorOf(200, event);
+    if (event['system_fingerprint'] === 'fp_ollama') throw hiddenOllama();
+    const prompt = isObject(event['usage']) && event['usage']['prompt_tokens_details'];
+    if (isObject(prompt) && isCount(prompt['cached_tokens'])) this.cachedTokens = prompt['cached_tokens'];
     this.counts = countsOf(event) ?? this.counts;
     const choice: unknown = Array.isArray(event['choices']) ? event['choices'][0] : undefined;
-    if (!isObject(choice)) return '';
+    if (!isObject(choice)) return;
     if (choice['finish_reason']) {
       this.finishReason = FINISH_REASONS.find((reason) => reason === choice['finish_reason']);
       // For example, vLLM ends with `abort` when it shuts down.
@@ -95,25 +126,83 @@ export class CompletionStream {
     const text = stringOf(delta['content'] ?? choice['text']) + stringOf(delta['refusal']);
     const calls: unknown[] = Array.isArray(delta['tool_calls']) ? delta['tool_calls'] : [];
     for (const call of calls) this.addToolCall(call);
-    if (text !== '' || calls.length > 0 || delta['reasoning_content'] || delta['reasoning']) this.deltas++;
-    this.outputCharacters += text.length;
-    return text;
+    const reasoning = stringOf(delta['reasoning_content'] || delta['reasoning']);
+    const logprobs = logprobsOf(choice['logprobs'], this.task.sampling.logprobs);
+    if (text !== '' || reasoning !== '' || calls.length > 0 || logprobs.length > 0) this.deltas++;
+    this.content.pending += text;
+    this.reasoning.pending += reasoning;
+    for (const one of logprobs) this.logprobs.push(one);
+    this.outputCharacters += text.length + reasoning.length;
   }
 
   private addToolCall(delta: unknown): void {
     if (!isObject(delta)) throw malformed('a tool call is not an object');
     const fields = isObject(delta['function']) ? delta['function'] : {};
     const [id, name, part] = [stringOf(delta['id']), stringOf(fields['name']), stringOf(fields['arguments'])];
-    // Without an index, a new id starts a new call.
-    this.lastCall = delta['index'] ?? (id || this.lastCall);
-    const call = this.calls.get(this.lastCall) ?? { id: '', name: '', arguments: '' };
-    this.calls.set(this.lastCall, call);
-    if (this.calls.size > MAX_TOOL_CALLS) throw malformed(`it has more than ${MAX_TOOL_CALLS} tool calls`);
+    const { index = null } = delta;
+    const candidates = this.calls.filter((call) => index === null || call.index === index);
+    let call = candidates.findLast((one) => id !== '' && one.id === id) ?? candidates.at(-1);
+    // Some servers give every call index 0, and others give every fragment of the arguments a new id.
+    const isFragment = name === '' && part !== '';
+    const hasNewId = !isFragment && id !== '' && call?.id !== '' && call?.id !== id;
+    const restarts = name !== '' && (name !== call?.name || part.startsWith('{'));
+    if (
+      call === undefined ||
+      hasNewId ||
+      (restarts && call.name !== '' && parseObject(call.arguments) !== undefined)
+    )
+      this.calls.push((call = { index, id: '', name: '', arguments: '' }));
+    if (this.calls.length > MAX_TOOL_CALLS) throw malformed(`it has more than ${MAX_TOOL_CALLS} tool calls`);
     call.id ||= id;
     call.name ||= name;
     call.arguments += part;
     this.outputCharacters += id.length + name.length + part.length;
   }
+}
+
+class TextBuffer {
+  taken = '';
+  pending = '';
+
+  /** Returns the pending text, except for the first half of a surrogate pair whose second half has not arrived. */
+  take(): string {
+    const text = this.pending.replace(/[\ud800-\udbff]$/, '');
+    this.pending = this.pending.slice(text.length);
+    this.taken += text;
+    return text;
+  }
+}
+
+function detailsOf(reasoning: string, logprobs: readonly TokenLogprob[]): TextDetails {
+  return { ...(reasoning !== '' && { reasoning }), ...(logprobs.length > 0 && { logprobs }) };
+}
+
+/** Reads the format of chat completions, or the parallel lists of text completions. */
+function logprobsOf(json: unknown, alternatives: number | undefined): TokenLogprob[] {
+  if (alternatives === undefined || !isObject(json)) return [];
+  const { content, tokens, token_logprobs: values, top_logprobs: tops } = json;
+  const entries =
+    Array.isArray(tokens) && Array.isArray(values)
+      ? tokens.map((token: unknown, i) => ({
+          token,
+          logprob: values[i] as unknown,
+          top_logprobs: Object.entries(objectsIn(tops)[i] ?? {}).map(([token, logprob]) => ({
+            token,
+            logprob,
+          })),
+        }))
+      : objectsIn(content);
+  const read = ({ token, logprob, bytes }: Record<string, unknown>): Omit<TokenLogprob, 'top_logprobs'> => ({
+    token: stringOf(token),
+    logprob: Number.isFinite(logprob) ? (logprob as number) : MIN_LOGPROB,
+    bytes: Array.isArray(bytes) && bytes.every(isCount) ? bytes : null,
+  });
+  return entries.map((entry) => {
+    const likeliest = objectsIn(entry.top_logprobs)
+      .map(read)
+      .sort((left, right) => right.logprob - left.logprob);
+    return { ...read(entry), top_logprobs: likeliest.slice(0, alternatives) };
+  });
 }
 
 /** Reads `usage`, or else the running counts that llama.cpp sends with `timings_per_token`. */

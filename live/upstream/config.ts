@@ -13,7 +13,7 @@ import type * as Yaml from 'yaml';
 import { MAX_MODELS, MAX_NAME_BYTES } from '../../core/schema/manifest.ts';
 
 const MODEL_TYPES = ['chat', 'completion', 'embedding'] as const;
-const SERVERS = ['generic', 'llama.cpp', 'vllm'] as const;
+const SERVERS = ['generic', 'llama.cpp', 'vllm', 'ollama'] as const;
 
 /** An item of `upstreams` in a node's node.yaml. */
 export interface UpstreamConfig {
@@ -25,11 +25,15 @@ export interface UpstreamConfig {
   readonly upstreamModel: string;
   /** `completion` is a language model without a chat template. */
   readonly type: (typeof MODEL_TYPES)[number];
-  /** Selects the request options that only this server understands. */
+  /** Selects the request options that only this server understands. The node also recognises these servers itself. */
   readonly server: (typeof SERVERS)[number];
-  /** The region in which the server processes requests. */
-  readonly region: string;
+  /** The region in which the server processes requests. On loopback, it defaults to the node's region. */
+  readonly region?: string;
   readonly mayReceivePods: boolean;
+  /** Lets requests use the server's prompt cache (R6.1-7). */
+  readonly reusePrefix?: boolean;
+  /** Timeout since the last byte from the server. */
+  readonly silenceSeconds?: number;
   /** The name of the environment variable that holds the API key. */
   readonly apiKeyEnv?: string;
   /** The path of the file that holds the API key. */
@@ -37,16 +41,13 @@ export interface UpstreamConfig {
 }
 
 /** An item of an operator's upstreams file. */
-export interface UpstreamEntry extends Omit<UpstreamConfig, 'region'> {
-  /** Defaults to the node's region, on loopback only. */
-  readonly region?: string;
+export interface UpstreamEntry extends UpstreamConfig {
   /** Defaults to every node that has the model installed. */
   readonly nodes?: readonly string[];
 }
 
 export interface UpstreamHost {
   readonly name: string;
-  readonly region: string;
   /** The names of the node's installed models. */
   readonly models: readonly string[];
 }
@@ -63,19 +64,19 @@ const STORED_KEYS = [
   'server',
   'region',
   'mayReceivePods',
+  'reusePrefix',
+  'silenceSeconds',
   'apiKeyEnv',
   'apiKeyFile',
 ];
 const MAX_FILE_BYTES = 1 << 20;
 
 /** Validates `upstreams` of a node's node.yaml and applies the defaults. Throws UpstreamConfigError. */
-export function readUpstreams(json: unknown, nodeRegion: string): UpstreamConfig[] {
+export function readUpstreams(json: unknown): UpstreamConfig[] {
   if (json === undefined) return [];
   if (!Array.isArray(json) || json.length > MAX_MODELS)
     throw new UpstreamConfigError(`upstreams: expected a list of at most ${MAX_MODELS} entries`);
-  const configs = json.map((item, i) =>
-    configOf(readEntry(item, `upstreams[${i}]`, STORED_KEYS), nodeRegion),
-  );
+  const configs = json.map((item, i) => readEntry(item, `upstreams[${i}]`, STORED_KEYS));
   configs.forEach(({ model }, i) => {
     if (configs.findIndex((other) => other.model === model) < i)
       throw new UpstreamConfigError(`upstreams[${i}]: ${model} already has an upstream; remove one of them`);
@@ -110,8 +111,8 @@ export function assignUpstreams(
   hosts: readonly UpstreamHost[],
 ): Map<string, UpstreamConfig[]> {
   const assigned = new Map<string, UpstreamConfig[]>(hosts.map(({ name }) => [name, []]));
-  entries.forEach((entry, i) => {
-    const { model, nodes } = entry;
+  entries.forEach(({ nodes, ...config }, i) => {
+    const { model } = config;
     const fail: (problem: string) => never = (problem) => {
       throw new UpstreamConfigError(`upstreams[${i}]: ${problem}`);
     };
@@ -128,11 +129,11 @@ export function assignUpstreams(
     const named = nodes ?? entries.flatMap((other) => (other.model === model ? (other.nodes ?? []) : []));
     const chosen = able.filter(({ name }) => named.includes(name) === (nodes !== undefined));
     if (chosen.length === 0) fail(`other entries name every node that has ${model}; remove this entry`);
-    for (const { name, region } of chosen) {
+    for (const { name } of chosen) {
       const configs = assigned.get(name)!;
       if (configs.some((other) => other.model === model))
         fail(`${name} already has an upstream for ${model}; give the entries different "nodes"`);
-      configs.push(configOf(entry, region));
+      configs.push(config);
     }
   });
   return assigned;
@@ -158,12 +159,6 @@ export function readApiKey({ model, apiKeyEnv, apiKeyFile }: UpstreamEntry): str
   if (!/^[\x21-\x7e]{1,8192}$/.test(key.trim()))
     fail(`${apiKeyEnv ?? 'apiKeyFile'} must hold only the API key, in ASCII and without spaces`);
   return key.trim();
-}
-
-function configOf(entry: UpstreamEntry, nodeRegion: string): UpstreamConfig {
-  const config = { ...entry, region: entry.region ?? nodeRegion };
-  delete config.nodes;
-  return config;
 }
 
 function readEntry(json: unknown, place: string, keys: readonly string[]): UpstreamEntry {
@@ -200,8 +195,19 @@ function readEntry(json: unknown, place: string, keys: readonly string[]): Upstr
     if (!has('region'))
       fail('region', 'a server that is not on loopback must declare its region, e.g. eu/fr');
   }
-  const { mayReceivePods = false, nodes } = json;
+  const { mayReceivePods = false, reusePrefix = false, silenceSeconds, nodes } = json;
   if (typeof mayReceivePods !== 'boolean') fail('mayReceivePods', 'expected true or false');
+  if (typeof reusePrefix !== 'boolean') fail('reusePrefix', 'expected true or false');
+  if (reusePrefix && mayReceivePods && json['server'] !== 'vllm')
+    fail(
+      'reusePrefix',
+      'only server: vllm keeps pod data apart in its cache; remove this key or mayReceivePods',
+    );
+  if (
+    has('silenceSeconds') &&
+    !(typeof silenceSeconds === 'number' && silenceSeconds >= 1 && silenceSeconds <= 86_400)
+  )
+    fail('silenceSeconds', 'expected a number from 1 to 86400');
   if (nodes !== undefined && !isNameList(nodes)) fail('nodes', 'expected a list of node names');
   if (has('apiKeyEnv') && has('apiKeyFile'))
     fail('apiKeyFile', 'give either apiKeyEnv or apiKeyFile, not both');
@@ -215,6 +221,8 @@ function readEntry(json: unknown, place: string, keys: readonly string[]): Upstr
     type: choice('type', MODEL_TYPES),
     server: choice('server', SERVERS),
     mayReceivePods,
+    ...(reusePrefix && { reusePrefix }),
+    ...(typeof silenceSeconds === 'number' && { silenceSeconds }),
     ...(has('region') && {
       region: text('region', /^[a-z0-9-]+(\/[a-z0-9-]+)*$/, 'a region, e.g. eu/fr', MAX_NAME_BYTES),
     }),
@@ -269,7 +277,7 @@ function decode(bytes: Buffer): string {
   return new TextDecoder(encoding, { fatal: true }).decode(bytes);
 }
 
-function isLoopback(hostname: string): boolean {
+export function isLoopback(hostname: string): boolean {
   return (
     hostname === 'localhost' || hostname === '[::1]' || (isIPv4(hostname) && hostname.startsWith('127.'))
   );
@@ -277,6 +285,10 @@ function isLoopback(hostname: string): boolean {
 
 export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+export function objectsIn(list: unknown): Record<string, unknown>[] {
+  return Array.isArray(list) ? list.filter(isObject) : [];
 }
 
 function isNameList(value: unknown): value is string[] {

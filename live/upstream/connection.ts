@@ -12,16 +12,21 @@ export interface Limits {
   readonly maxResponseBytes: number;
 }
 
-export const DEFAULT_LIMITS: Limits = { connectMs: 3_000, idleMs: 120_000, maxResponseBytes: 64 << 20 };
+/** A server is silent while it queues, loads a model or reads a prompt, so by default a job's deadline ends the wait. */
+export const DEFAULT_LIMITS: Limits = { connectMs: 3_000, idleMs: 3_600_000, maxResponseBytes: 64 << 20 };
+const KEEP_ALIVE_MS = 120_000;
+const PROBE_IDLE_MS = 10_000;
 const MAX_ERROR_CHARACTERS = 64 << 10;
 
 /** `unsent`: the signal was aborted before the request had left, so the server did no work. */
 export type ConnectionOutcome = 'complete' | 'aborted' | 'unsent';
 
 export class Connection {
+  readonly basePath: string;
+  /** The base path without `/v1`. Servers have their own routes here. */
+  readonly rootPath: string;
   private readonly agent: Agent;
   private readonly origin: URL;
-  private readonly basePath: string;
   private readonly limits: Limits;
   /** A private field, so that logging the object cannot print the key. */
   readonly #headers: OutgoingHttpHeaders;
@@ -32,9 +37,10 @@ export class Connection {
     this.origin = new URL(url.origin);
     this.agent = new (url.protocol === 'https:' ? TlsAgent : Agent)({
       keepAlive: true,
-      timeout: limits.idleMs,
+      timeout: KEEP_ALIVE_MS,
     });
     this.basePath = url.pathname.replace(/\/$/, '');
+    this.rootPath = this.basePath.replace(/\/v1$/, '');
     this.limits = limits;
     this.#headers = {
       'content-type': 'application/json',
@@ -42,26 +48,46 @@ export class Connection {
     };
   }
 
-  /**
-   * Posts JSON and passes the body of a successful response to `onData` as it arrives. If `onData` throws or the signal is aborted,
-   * the connection is closed, which tells the server to stop.
-   */
-  post(
+  /** Returns the whole response to a probe. Rejects only with UpstreamError, because no client is at fault. */
+  async read(
     path: string,
-    json: object,
+    json: object | undefined,
+    signal?: AbortSignal,
+    idleMs = PROBE_IDLE_MS,
+  ): Promise<string> {
+    let text = '';
+    const ending = await this.send(path, json, (part) => (text += part), signal, idleMs).catch(
+      (error: unknown) => {
+        throw error instanceof UpstreamError
+          ? error
+          : new UpstreamError('the upstream server rejected a probe; check upstreamModel and type', 400);
+      },
+    );
+    if (ending !== 'complete') throw new UpstreamError('the probe was cancelled');
+    return text;
+  }
+
+  /**
+   * Posts JSON, or sends a GET without it, and passes the body of a successful response to `onData` as it arrives. If `onData`
+   * throws or the signal is aborted, the connection is closed, which tells the server to stop.
+   */
+  send(
+    path: string,
+    json: object | undefined,
     onData: (text: string) => void,
     signal?: AbortSignal,
+    idleMs = this.limits.idleMs,
   ): Promise<ConnectionOutcome> {
     if (signal?.aborted) return Promise.resolve('unsent');
     if (this.isClosed)
       return Promise.reject(new UpstreamError('the connection to the upstream server is closed'));
-    const { connectMs, idleMs, maxResponseBytes } = this.limits;
+    const { connectMs, maxResponseBytes } = this.limits;
     return new Promise((resolve, reject) => {
       const request = openRequest(this.origin, {
-        method: 'POST',
+        method: json === undefined ? 'GET' : 'POST',
         agent: this.agent,
         timeout: idleMs,
-        path: this.basePath + path,
+        path,
         headers: this.#headers,
       });
       let isSettled = false;
@@ -90,7 +116,7 @@ export class Connection {
       request.on('error', ({ code }: NodeJS.ErrnoException) => {
         // A server may close an idle connection just as it is reused. The retries end when the pool has no more old connections.
         const isStale = request.reusedSocket && !hasResponse && (code === 'ECONNRESET' || code === 'EPIPE');
-        settle(isStale ? () => this.post(path, json, onData, signal) : connectionError(code));
+        settle(isStale ? () => this.send(path, json, onData, signal, idleMs) : connectionError(code));
       });
       request.on('response', (response) => {
         hasResponse = true;

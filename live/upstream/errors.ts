@@ -5,7 +5,17 @@ import { isObject } from './config.ts';
 /** A failure of the server or of the connection. The request may be retried on another node. */
 export class UpstreamError extends Error {
   override readonly name = 'UpstreamError';
+  /** The HTTP status, if the server sent an error response. */
+  readonly status: number | undefined;
+
+  constructor(message: string, status?: number) {
+    super(message);
+    this.status = status;
+  }
 }
+
+/** The server works, but is overloaded or has reached a rate limit. */
+export class UpstreamBusy extends UpstreamError {}
 
 const PARAMETERS = [
   ...UPSTREAM_FIELDS,
@@ -16,12 +26,14 @@ const PARAMETERS = [
   'stop',
   'max_tokens',
   'dimensions',
+  'logprobs',
 ];
 const CONTEXT_EXCEEDED = /context[ _](length|size|window)|maximum model length/i;
 /** llama.cpp reports an overlong embedding input with status 500. */
 const BATCH_EXCEEDED = /^input \(\d+ tokens\) is too large to process|^input is too large to process/;
-/** llama.cpp also uses status 500 for malformed tools, and for messages that the chat template rejects. */
-const UNPARSABLE = /^Failed to parse (tools|tool call arguments|messages)|Jinja Exception: /;
+/** llama.cpp and Ollama use status 500 for malformed tools, schemas and options, and for messages that the model cannot read. */
+const UNPARSABLE =
+  /^Failed to parse (tools|tool call arguments|messages)|Jinja Exception: |^image input is not supported|^invalid (JSON schema in )?format|^option "\w+" must be/;
 /** Some servers report the operator's mistakes with status 400. */
 const MISCONFIGURED =
   /^model .{0,200}not found|^invalid model|^(invalid|incorrect) api key|^api key not valid/i;
@@ -39,6 +51,9 @@ export function errorOf(status: number, body: unknown): Error {
   const code = status === 200 && Number.isInteger(error['code']) ? (error['code'] as number) : status;
   const isClientError = (code === 400 || code === 422) && !MISCONFIGURED.test(message);
 
+  // OpenAI also uses 429 for an account without credit, and Ollama reports a full queue with 503.
+  if ((code === 429 && !labels.includes('insufficient_quota')) || message.startsWith('server busy'))
+    return new UpstreamBusy('the upstream server is overloaded; retry later', 429);
   if (TOOLS_DISABLED.test(message))
     return new UpstreamError(
       "the upstream server has tool calls turned off; the node's operator must start it with --enable-auto-tool-choice and --tool-call-parser",
@@ -57,7 +72,7 @@ export function errorOf(status: number, body: unknown): Error {
   }
   if (status === 200)
     return new UpstreamError('the upstream server reported an error in its response; see its log');
-  return new UpstreamError(`the upstream server returned HTTP ${status}; ${remedyOf(status)}`);
+  return new UpstreamError(`the upstream server returned HTTP ${status}; ${remedyOf(status)}`, status);
 }
 
 function remedyOf(status: number): string {
@@ -66,9 +81,16 @@ function remedyOf(status: number): string {
   if (status === 401 || status === 403) return "the node's operator must check the API key";
   if (status === 400 || status === 404)
     return "the node's operator must check url, upstreamModel and the API key";
-  if (status === 429 || status === 503) return 'it is overloaded or still loading, so retry later';
+  if (status === 429) return "the node's operator must check the account's credit";
+  if (status === 503) return 'it is overloaded or still loading, so retry later';
   if (status === 501) return "it does not offer this endpoint, so the node's operator must check its options";
   return 'see its log';
+}
+
+export function hiddenOllama(): UpstreamError {
+  return new UpstreamError(
+    "Ollama's /v1 routes silently drop text; set server: ollama, with a url at which its /api routes are reachable",
+  );
 }
 
 export function malformed(what: string): UpstreamError {

@@ -2,49 +2,170 @@
 import { randomUUID } from 'node:crypto';
 import {
   InvalidRequest,
-  UPSTREAM_FIELDS,
+  isInlineImage,
   type Backend,
-  type ChatMessage,
   type InferenceJob,
   type InferenceResult,
   type Output,
   type Task,
-  type UpstreamFields,
 } from '../inference/task.ts';
 import { CompletionStream, isCount, type TokenCounts } from './completion-stream.ts';
 import { isObject, readApiKey, type UpstreamConfig } from './config.ts';
 import { Connection, DEFAULT_LIMITS, type Limits } from './connection.ts';
-import { errorOf, malformed, parseObject, UpstreamError } from './errors.ts';
+import { errorOf, malformed, parseObject, UpstreamBusy, UpstreamError } from './errors.ts';
+import { Health } from './health.ts';
+import {
+  fromOllamaEmbeddings,
+  ollamaEmbeddingRequest,
+  ollamaRequest,
+  OllamaStream,
+  unsupported,
+} from './ollama-dialect.ts';
+import { completionRequest, embeddingRequest, type EmbedTask, type GenerateTask } from './openai-dialect.ts';
+import { identify, inspectOllama } from './probes.ts';
 
-type EmbedTask = Extract<Task, { kind: 'embed' }>;
-type GenerateTask = Extract<Task, { kind: 'chat' | 'complete' }>;
 type Result = TokenCounts & { readonly output: Output };
 
 /** For estimates. English prose has about 4 bytes per token, so the estimate usually favours the client. */
 const BYTES_PER_TOKEN = 5;
+const PROBE_INTERVAL_MS = 15_000;
+/** A caller's cache salt is forgotten after this long without a request (R6.1-7). */
+const SALT_MS = 5 * 60_000;
+const MAX_SALTS = 10_000;
 
 export class Upstream implements Backend {
-  readonly config: UpstreamConfig;
+  /** The operator's entry, with the `server` that the node has recognised. */
+  config: UpstreamConfig;
+  readonly health = new Health();
+  private readonly entry: UpstreamConfig;
   private readonly connection: Connection;
+  /** By cache partition, least recently used first. */
+  private readonly salts = new Map<string, { salt: string; untilMs: number }>();
+  private timer: NodeJS.Timeout | undefined;
+  private probing: Promise<void> | undefined;
+  private isIdentified = false;
+  private isWarm = false;
+  private running = 0;
 
   /** Reads the API key, but does not contact the server. Throws UpstreamConfigError if the key is missing. */
   constructor(config: UpstreamConfig, limits: Partial<Limits> = {}) {
-    this.config = config;
-    this.connection = new Connection(config.url, readApiKey(config), { ...DEFAULT_LIMITS, ...limits });
+    this.config = this.entry = config;
+    const silence = config.silenceSeconds !== undefined && { idleMs: config.silenceSeconds * 1_000 };
+    this.connection = new Connection(config.url, readApiKey(config), {
+      ...DEFAULT_LIMITS,
+      ...silence,
+      ...limits,
+    });
+  }
+
+  /** Probes the server now, and then periodically. Some servers answer nothing else during a job, so jobs replace probes. */
+  watch(onChange: Health['onChange']): void {
+    this.health.onChange = onChange;
+    this.timer ??= setInterval(() => {
+      if (this.running === 0 || !this.isWarm) void this.probe();
+    }, PROBE_INTERVAL_MS).unref();
+    void this.probe();
+  }
+
+  /** Updates `health`. Never rejects. */
+  probe(): Promise<void> {
+    return (this.probing ??= this.checkServer()
+      .then(
+        () => null,
+        (error: Error) => (error instanceof UpstreamBusy ? null : error.message),
+      )
+      .then((problem) => {
+        this.probing = undefined;
+        this.isWarm = problem === null;
+        this.health.noteProbe(problem);
+      }));
   }
 
   async run(job: InferenceJob): Promise<InferenceResult> {
     const startMs = performance.now();
     const task = this.resolveTask(job.task);
-    const result = await (task.kind === 'embed'
-      ? this.embed(task, job)
-      : this.generateWithinBudget(task, job));
-    return { ...result, provider: 'upstream', computeUs: Math.round((performance.now() - startMs) * 1_000) };
+    if (task.kind !== 'embed') checkTask(task);
+    this.running++;
+    try {
+      await this.prepare(task, job.signal).catch((error: unknown) => {
+        // A cancelled job sends nothing, and still needs a result.
+        if (!job.signal?.aborted) throw error;
+      });
+      const result = await (task.kind === 'embed'
+        ? this.embed(task, job)
+        : this.generateWithinBudget(task, job));
+      // A job that was cancelled before its first token may have interrupted the loading of the model.
+      this.isWarm = !job.signal?.aborted || result.generatedTokens > 0;
+      if (this.isWarm) this.health.noteJob(null);
+      return {
+        ...result,
+        provider: 'upstream',
+        computeUs: Math.round((performance.now() - startMs) * 1_000),
+      };
+    } catch (error) {
+      if (error instanceof UpstreamError && !(error instanceof UpstreamBusy)) {
+        this.isWarm = false;
+        this.health.noteJob(error.message);
+      }
+      throw error;
+    } finally {
+      this.running--;
+    }
   }
 
   /** Closes all connections. Jobs in progress fail. */
   close(): void {
+    clearInterval(this.timer);
+    this.health.onChange = () => undefined;
     this.connection.close();
+  }
+
+  private async checkServer(): Promise<void> {
+    await this.identify();
+    const { connection, config } = this;
+    if (config.server !== 'ollama') return;
+    await inspectOllama(connection, config);
+    if (this.isWarm) return;
+    // A request without input loads the model. Ollama stops loading when its client leaves, so no job's deadline applies.
+    const path = `${connection.rootPath}/api/${config.type === 'embedding' ? 'embed' : 'generate'}`;
+    await connection.read(path, { model: config.upstreamModel }, undefined, DEFAULT_LIMITS.idleMs);
+  }
+
+  private async identify(signal?: AbortSignal): Promise<void> {
+    try {
+      this.config = { ...this.entry, server: await identify(this.connection, this.entry, signal) };
+      this.isIdentified = true;
+    } catch (error) {
+      this.isIdentified = false;
+      throw error;
+    }
+  }
+
+  /** Runs the checks that must pass before a prompt is sent. */
+  private async prepare(task: EmbedTask | GenerateTask, signal?: AbortSignal): Promise<void> {
+    if (!this.isIdentified)
+      await this.identify(signal).catch((error: UpstreamError) => {
+        // An API key may allow jobs but not the list of models.
+        if (error.status === undefined) throw error;
+      });
+    if (this.config.server !== 'ollama') return;
+    // `ollama cp` can give the model's name to a cloud model at any time.
+    const capabilities = await inspectOllama(this.connection, this.config, signal);
+    // Without this check, Ollama would answer as if there were no image.
+    if (imagesOf(task).length > 0 && !capabilities.includes('vision')) throw unsupported('images');
+  }
+
+  private saltOf(partition: string | undefined): string | undefined {
+    if (partition === undefined || this.config.reusePrefix !== true) return undefined;
+    const nowMs = performance.now();
+    for (const [key, { untilMs }] of this.salts) {
+      if (untilMs > nowMs && this.salts.size < MAX_SALTS) break;
+      this.salts.delete(key);
+    }
+    const salt = this.salts.get(partition)?.salt ?? randomUUID();
+    this.salts.delete(partition);
+    this.salts.set(partition, { salt, untilMs: nowMs + SALT_MS });
+    return salt;
   }
 
   /** Converts plain text to the task that suits the model, and rejects tasks that the model cannot do. */
@@ -71,25 +192,33 @@ export class Upstream implements Backend {
     return task;
   }
 
-  private async embed(
-    { inputs, dimensions }: EmbedTask,
-    { signal, budgetTokens }: InferenceJob,
-  ): Promise<Result> {
-    const request = {
-      model: this.config.upstreamModel,
-      input: inputs,
-      encoding_format: 'base64',
-      dimensions,
-    };
+  private async embed(task: EmbedTask, { signal, budgetTokens }: InferenceJob): Promise<Result> {
+    const { inputs, dimensions } = task;
+    const { config, connection } = this;
+    const isOllama = config.server === 'ollama';
+    const path = isOllama ? `${connection.rootPath}/api/embed` : `${connection.basePath}/embeddings`;
+    const request = isOllama
+      ? ollamaEmbeddingRequest(task, config.upstreamModel)
+      : embeddingRequest(task, config);
     let text = '';
-    const ending = await this.connection.post('/embeddings', request, (part) => (text += part), signal);
+    const ending = await connection
+      .send(path, request, (part) => (text += part), signal)
+      .catch((error: unknown) => {
+        if (task.truncate && error instanceof InvalidRequest && error.code === 'context_length_exceeded')
+          throw new InvalidRequest(
+            error.code,
+            'an input is too long, and the upstream server cannot truncate it; shorten it',
+          );
+        throw error;
+      });
     if (ending !== 'complete') {
       const promptTokens = ending === 'unsent' ? 0 : estimateTokens(inputs, budgetTokens);
       return { output: { kind: 'embeddings', vectors: [] }, promptTokens, generatedTokens: 0 };
     }
-    const body = parseObject(text);
+    let body = parseObject(text);
     if (body === undefined) throw malformed('it is not a JSON object');
     if (body['error']) throw errorOf(200, body);
+    if (isOllama) body = fromOllamaEmbeddings(body);
     const vectors = vectorsOf(body['data'], inputs.length);
     // llama.cpp ignores `dimensions`.
     if (dimensions !== undefined && vectors.some(({ length }) => length !== dimensions))
@@ -115,7 +244,7 @@ export class Upstream implements Backend {
     });
     if (output.kind === 'text' && output.finishReason === 'cancelled')
       return {
-        output: { ...output, text: '' },
+        output: { kind: 'text', text: '', finishReason: 'cancelled' },
         promptTokens: Math.min(promptTokens, budgetTokens),
         generatedTokens: 0,
       };
@@ -126,21 +255,25 @@ export class Upstream implements Backend {
   }
 
   /** Always streams, so that a cancelled job has its text and a token count. */
-  private async generate(task: GenerateTask, { maxTokens, signal, onText }: InferenceJob): Promise<Result> {
-    // llama.cpp answers an empty prompt with the token counts of the previous request.
-    if (task.kind === 'complete' && task.prompt === '')
-      throw new InvalidRequest('invalid_value', 'the prompt is empty');
-    const stream = new CompletionStream(onText);
-    const path = task.kind === 'chat' ? '/chat/completions' : '/completions';
-    const request = requestOf(task, maxTokens, this.config);
-    const ending = await this.connection.post(path, request, (part) => stream.push(part), signal);
-    const { text, counts, toolCalls, finishReason } = stream;
+  private async generate(task: GenerateTask, job: InferenceJob): Promise<Result> {
+    const { maxTokens, signal, onText, cachePartition } = job;
+    const { config, connection } = this;
+    const [isOllama, isChat] = [config.server === 'ollama', task.kind === 'chat'];
+    const stream = new (isOllama ? OllamaStream : CompletionStream)(task, onText);
+    const path = isOllama
+      ? `${connection.rootPath}/api/${isChat ? 'chat' : 'generate'}`
+      : `${connection.basePath}${isChat ? '/chat' : ''}/completions`;
+    const request = isOllama
+      ? ollamaRequest(task, maxTokens, config.upstreamModel)
+      : completionRequest(task, maxTokens, config, this.saltOf(cachePartition));
+    const ending = await connection.send(path, request, (part) => stream.push(part), signal);
+    const { text, details, counts, toolCalls, finishReason, cachedTokens } = stream;
     const capped = (tokens: number): number => Math.min(tokens, maxTokens || tokens);
     if (ending !== 'complete') {
       const prompt = task.kind === 'chat' ? [task.messages, task.upstream.tools] : task.prompt;
       return {
         // Tool calls are left out, because their arguments may be incomplete.
-        output: { kind: 'text', text, finishReason: 'cancelled' },
+        output: { kind: 'text', text, ...details, finishReason: 'cancelled' },
         promptTokens: ending === 'unsent' ? 0 : counts?.promptTokens || estimateTokens(prompt),
         generatedTokens: capped(Math.max(counts?.generatedTokens ?? 0, stream.deltas)),
       };
@@ -149,61 +282,45 @@ export class Upstream implements Backend {
       throw new UpstreamError("the upstream server's stream ended without a finish reason");
     if (counts === undefined) throw missingUsage();
     return {
-      output: { kind: 'text', text, finishReason, ...(toolCalls.length > 0 && { toolCalls }) },
+      output: {
+        kind: 'text',
+        text,
+        ...details,
+        finishReason,
+        ...(toolCalls.length > 0 && { toolCalls }),
+        // In a cache that callers share, this count would reveal how much of another caller's prompt was guessed.
+        ...(config.server === 'vllm' && cachedTokens > 0 && { cachedTokens }),
+      },
       promptTokens: counts.promptTokens,
       generatedTokens: capped(counts.generatedTokens),
     };
   }
 }
 
-/** Builds the request from known fields only. Fields that are undefined are left out of the JSON. */
-function requestOf(task: GenerateTask, maxTokens: number, { upstreamModel, server }: UpstreamConfig): object {
-  const { temperature, topP, seed, stop } = task.sampling;
-  const request: Record<string, unknown> = {
-    model: upstreamModel,
-    stream: true,
-    stream_options: { include_usage: true, ...(server === 'vllm' && { continuous_usage_stats: true }) },
-    temperature,
-    top_p: topP,
-    seed,
-    stop: stop?.length ? stop : undefined,
-  };
-  if (task.kind === 'chat') {
-    request['messages'] = task.messages.map(messageOf);
-    request['max_tokens'] = maxTokens || undefined;
-  } else {
-    request['prompt'] = task.prompt;
-    // Without the field, a text completion would stop after 16 tokens.
-    request['max_tokens'] = maxTokens || null;
-  }
-  for (const field of UPSTREAM_FIELDS) request[field] = task.upstream[field];
-  // A shared prompt cache would let one client detect another client's prompt by the response time.
-  if (server === 'llama.cpp')
-    Object.assign(request, { cache_prompt: false, timings_per_token: true }, forcedTool(task.upstream));
-  if (server === 'vllm') request['cache_salt'] = randomUUID();
-  return request;
+/** Rejects a task that no server may receive. The gateway's checks do not suffice, because it may belong to another operator. */
+function checkTask(task: GenerateTask): void {
+  const { tools, response_format: format, chat_template_kwargs: variables } = task.upstream;
+  // llama.cpp answers an empty prompt with the token counts of the previous request.
+  if (task.kind === 'complete' && task.prompt === '')
+    throw new InvalidRequest('invalid_value', 'the prompt is empty');
+  if (!imagesOf(task).every(isInlineImage))
+    throw new InvalidRequest('invalid_value', 'image URLs are not fetched; send the image as a data: URL');
+  if (/"\$ref":"\s*(https?|ftp|file):/i.test(JSON.stringify([tools, format])))
+    throw new InvalidRequest(
+      'invalid_value',
+      "a schema's $ref must not be a URL; put the definition in $defs",
+    );
+  // Some releases of vLLM pass these to the template engine as options, which lets a client run its own template.
+  if (isObject(variables) && ('chat_template' in variables || 'tokenize' in variables))
+    throw new InvalidRequest(
+      'invalid_value',
+      'chat_template_kwargs must not contain chat_template or tokenize',
+    );
 }
 
-/** llama.cpp ignores a `tool_choice` that names a function, so offer only that function and require a call. */
-function forcedTool({ tools, tool_choice: choice }: UpstreamFields): UpstreamFields {
-  if (!isObject(choice)) return {};
-  const nameOf = (tool: unknown): unknown =>
-    isObject(tool) && isObject(tool['function']) ? tool['function']['name'] : undefined;
-  const name = nameOf(choice);
-  const named =
-    Array.isArray(tools) && name !== undefined ? tools.filter((tool) => nameOf(tool) === name) : [];
-  if (named.length === 0)
-    throw new InvalidRequest('invalid_value', 'tool_choice must name a function in tools');
-  return { tools: named, tool_choice: 'required', parallel_tool_calls: false };
-}
-
-function messageOf({ role, content, name, toolCalls, toolCallId }: ChatMessage): object {
-  const calls = toolCalls?.map(({ id, function: called }) => ({
-    id,
-    type: 'function',
-    function: { name: called.name, arguments: called.arguments },
-  }));
-  return { role, content, name, tool_calls: calls, tool_call_id: toolCallId };
+function imagesOf(task: Task): string[] {
+  const parts = task.kind === 'chat' ? task.messages.flatMap((message) => message.parts ?? []) : [];
+  return parts.flatMap((part) => (part.type === 'text' ? [] : [part.image_url.url]));
 }
 
 /** Returns the vectors in the order of the inputs. A server may ignore `encoding_format` and send numbers. */
@@ -244,7 +361,7 @@ function textBytes(value: unknown): number {
   // The loop also visits the values that it appends. Recursion could overflow the stack on a deeply nested tool schema.
   const values = [value];
   for (const one of values) {
-    if (typeof one === 'string') bytes += Buffer.byteLength(one);
+    if (typeof one === 'string') bytes += isInlineImage(one as unknown) ? 0 : Buffer.byteLength(one);
     else if (typeof one === 'object' && one !== null)
       for (const inner of Object.values(one)) values.push(inner);
   }

@@ -58,20 +58,17 @@ describe('llama-server as an upstream', function () {
     writeFileSync(apiKeyFile, `${KEY}\n`);
     const port = await freePort();
     origin = `http://127.0.0.1:${port}`;
-    const options = `--host 127.0.0.1 --port ${port} --offline --threads 1 --parallel 1 --embeddings --pooling mean`;
+    const options = `--host 127.0.0.1 --port ${port} --offline --metrics --threads 1 --parallel 1 --embeddings --pooling mean`;
     server = spawn(
       'llama-server',
       ['--model', MODEL_FILE, '--api-key-file', apiKeyFile, ...options.split(' ')],
       { stdio: 'ignore' },
     );
-    const entry = { url: `${origin}/v1`, server: 'llama.cpp', apiKeyFile };
-    upstreams = readUpstreams(
-      [
-        { ...entry, model: 'chat' },
-        { ...entry, model: 'embed', type: 'embedding' },
-      ],
-      'eu/de',
-    );
+    const entry = { url: `${origin}/v1`, apiKeyFile };
+    upstreams = readUpstreams([
+      { ...entry, model: 'chat' },
+      { ...entry, model: 'embed', type: 'embedding' },
+    ]);
     const nodes = [
       pilotNode('france/front', 'eu/fr', ['gateway', 'index', 'bridge']),
       pilotNode('germany/front', 'eu/de', ['index', 'bridge']),
@@ -216,6 +213,57 @@ describe('llama-server as an upstream', function () {
       generatedTokens: 9,
     });
     upstream.close();
+  });
+
+  it("returns the server's logprobs, applies top_k, and refuses an image for a text model", async () => {
+    const request = { ...CHAT, max_tokens: 8, logprobs: true, top_logprobs: 2 };
+    const [expected] = (await direct.chat.completions.create(request)).choices;
+    const [ours] = (await client.chat.completions.create({ ...request, temperature: 2, ...{ top_k: 1 } }))
+      .choices;
+    expect(ours.message.content).to.equal(expected.message.content);
+    expected.logprobs!.content!.forEach(({ logprob }, i) =>
+      expect(ours.logprobs!.content![i].logprob).to.be.closeTo(logprob, 0.05),
+    );
+    const [text] = (
+      await client.completions.create({
+        model: 'chat',
+        prompt: 'a',
+        temperature: 0,
+        max_tokens: 3,
+        logprobs: 0,
+      })
+    ).choices;
+    expect(text.logprobs!.tokens!.join('')).to.have.length(3).and.equal(text.text);
+    const content = [{ type: 'image_url' as const, image_url: { url: 'data:image/png;base64,AAAA' } }];
+    expect(
+      await errorOf(client.chat.completions.create({ ...CHAT, messages: [{ role: 'user', content }] })),
+    ).to.include({ status: 400, code: 'unsupported_parameter' });
+  });
+
+  it('R6.1-7: reuses a prefix only if the operator allows it and the job has a partition', async () => {
+    const total = async () =>
+      Number(/^llamacpp:prompt_tokens_total (\S+)/m.exec(await (await read('/metrics')).text())![1]);
+    const tokensReadAgain = async (reusePrefix: boolean, partition: object) => {
+      const upstream = new Upstream({ ...upstreams[0], reusePrefix });
+      const job = { model: 'chat', task: { kind: 'text', text: 'hi' }, maxTokens: 1, ...partition } as const;
+      await upstream.run(job);
+      const before = await total();
+      const { promptTokens, output } = await upstream.run(job);
+      upstream.close();
+      expect(promptTokens).to.equal(PROMPT_TOKENS);
+      expect(output).not.to.have.property('cachedTokens');
+      return (await total()) - before;
+    };
+    expect(await tokensReadAgain(false, { cachePartition: 'ann' })).to.equal(PROMPT_TOKENS);
+    expect(await tokensReadAgain(true, {})).to.equal(PROMPT_TOKENS);
+    expect(await tokensReadAgain(true, { cachePartition: 'ann' })).to.equal(1);
+  });
+
+  it('fails the probe without its API key', async () => {
+    const upstream = new Upstream(readUpstreams([{ model: 'chat', url: `${origin}/v1` }])[0]);
+    await upstream.probe();
+    upstream.close();
+    expect(upstream.health.report.problem).to.include('API key');
   });
 
   it('gives the client an error if the server dies in mid-answer', async () => {

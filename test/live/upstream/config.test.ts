@@ -33,28 +33,27 @@ describe('upstream configuration', () => {
     return join(folder, name);
   }
 
-  it("gives a loopback server the node's region and no pod data by default", () => {
-    const stored = readUpstreams([{ ...LOCAL, url: `${LOCAL.url}/` }], 'eu/fr');
+  it('gives a loopback server no declared region and no pod data by default', () => {
+    const stored = readUpstreams([{ ...LOCAL, url: `${LOCAL.url}/` }]);
     expect(stored).to.deep.equal([
       {
         ...LOCAL,
         upstreamModel: 'chat',
         type: 'chat',
         server: 'generic',
-        region: 'eu/fr',
         mayReceivePods: false,
       },
     ]);
-    expect(readUpstreams(JSON.parse(JSON.stringify(stored)), 'eu/de')).to.deep.equal(stored);
-    expect(readUpstreams(undefined, 'eu/fr')).to.deep.equal([]);
+    expect(readUpstreams(JSON.parse(JSON.stringify(stored)))).to.deep.equal(stored);
+    expect(readUpstreams(undefined)).to.deep.equal([]);
   });
 
   it('needs HTTPS and a region for every host but loopback', () => {
     for (const host of ['localhost', 'LOCALHOST', '127.0.0.2', '[::1]'])
-      expect(readUpstreams([{ ...LOCAL, url: `http://${host}:1/v1` }], 'eu')[0].region).to.equal('eu');
+      expect(readUpstreams([{ ...LOCAL, url: `http://${host}:1/v1` }])[0].region).to.equal(undefined);
     for (const host of ['gpu.example', '127.0.0.1.example', 'localhost.example', '192.0.2.1', '0.0.0.0']) {
       const read = (scheme: string, more = {}) =>
-        readUpstreams([{ ...LOCAL, url: `${scheme}://${host}/v1`, ...more }], 'eu');
+        readUpstreams([{ ...LOCAL, url: `${scheme}://${host}/v1`, ...more }]);
       expect(messageOf(() => read('http', { region: 'asia' }))).to.include('needs https');
       expect(messageOf(() => read('https'))).to.include('must declare its region');
       expect(read('https', { region: 'asia' })[0].region).to.equal('asia');
@@ -71,6 +70,9 @@ describe('upstream configuration', () => {
     [{ apiKeyEnv: SECRET }, 'apiKeyEnv: expected the name of an environment variable'],
     [{ apiKeyEnv: 'A', apiKeyFile: 'b' }, 'apiKeyFile: give either'],
     [{ mayReceivePods: 'no' }, 'mayReceivePods: expected true or false'],
+    [{ reusePrefix: 'yes' }, 'reusePrefix: expected true or false'],
+    [{ reusePrefix: true, mayReceivePods: true }, 'reusePrefix: only server: vllm'],
+    [{ silenceSeconds: '90s' }, 'silenceSeconds: expected a number'],
     [{ region: 'EU France' }, 'region: expected a region'],
     [{ type: 'embeddings' }, 'type: expected one of chat, completion, embedding'],
     [{ regoin: 'eu' }, 'regoin: unknown key'],
@@ -78,13 +80,13 @@ describe('upstream configuration', () => {
   ];
   for (const [change, expected] of mistakes)
     it(`rejects ${JSON.stringify(change)}`, () => {
-      expect(messageOf(() => readUpstreams([{ ...LOCAL, ...change }], 'eu'))).to.include(
+      expect(messageOf(() => readUpstreams([{ ...LOCAL, ...change }]))).to.include(
         `upstreams[0].${expected}`,
       );
     });
 
   it('rejects two upstreams for one model on a node', () => {
-    expect(messageOf(() => readUpstreams([LOCAL, LOCAL], 'eu'))).to.include('already has an upstream');
+    expect(messageOf(() => readUpstreams([LOCAL, LOCAL]))).to.include('already has an upstream');
   });
 
   it('reads YAML and JSON as editors save them', () => {
@@ -119,7 +121,7 @@ describe('upstream configuration', () => {
   });
 
   it('reads the API key from the environment or a file', () => {
-    const keyOf = (more: object) => readApiKey(readUpstreams([{ ...LOCAL, ...more }], 'eu')[0]);
+    const keyOf = (more: object) => readApiKey(readUpstreams([{ ...LOCAL, ...more }])[0]);
     expect(keyOf({})).to.equal(undefined);
     expect(keyOf({ apiKeyFile: save(`\ufeff${SECRET}\r\n`, 'key') })).to.equal(SECRET);
     expect(messageOf(() => keyOf({ apiKeyFile: save(`${SECRET}\nmore`, 'key') }))).to.include(
@@ -133,9 +135,9 @@ describe('upstream configuration', () => {
 
   describe('assignment to nodes', () => {
     const hosts = [
-      { name: 'fr/a', region: 'eu/fr', models: ['chat'] },
-      { name: 'de/b', region: 'eu/de', models: ['chat', 'other'] },
-      { name: 'de/gateway', region: 'eu/de', models: [] },
+      { name: 'fr/a', models: ['chat'] },
+      { name: 'de/b', models: ['chat', 'other'] },
+      { name: 'de/gateway', models: [] },
     ];
     const assign = (...entries: object[]) =>
       assignUpstreams(readUpstreamsFile(save(JSON.stringify(entries))), hosts);
@@ -143,18 +145,18 @@ describe('upstream configuration', () => {
     it('applies an entry to every node with the model, unless another entry names the node', () => {
       const regions = (...entries: object[]) =>
         [...assign(...entries).values()].map((all) => all.map(({ region }) => region));
-      expect(regions(LOCAL)).to.deep.equal([['eu/fr'], ['eu/de'], []]);
-      expect(regions({ ...LOCAL, nodes: ['de/b'] })).to.deep.equal([[], ['eu/de'], []]);
+      expect(regions(LOCAL)).to.deep.equal([[undefined], [undefined], []]);
+      expect(regions({ ...LOCAL, nodes: ['de/b'] })).to.deep.equal([[], [undefined], []]);
       expect(regions(LOCAL, { ...LOCAL, nodes: ['fr/a'], region: 'asia' })).to.deep.equal([
         ['asia'],
-        ['eu/de'],
+        [undefined],
         [],
       ]);
     });
 
     it('returns what a node accepts as its stored configuration', () => {
       const stored = assign({ ...LOCAL, nodes: ['fr/a'] }).get('fr/a');
-      expect(readUpstreams(stored, 'eu/fr')).to.have.length(1).and.deep.equal(stored);
+      expect(readUpstreams(stored)).to.have.length(1).and.deep.equal(stored);
     });
 
     it('rejects entries that match nothing or conflict', () => {

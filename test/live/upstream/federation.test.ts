@@ -210,6 +210,13 @@ describe('a live federation with upstream servers', function () {
       .and.not.include(PROMPT);
   });
 
+  it("returns an upstream's 429 as overload, with a retry delay", async () => {
+    server.script = reply(429, '');
+    const busy = await errorOf(chat('private'));
+    expect(busy.status).to.equal(429);
+    expect(Number(busy.headers!.get('retry-after'))).to.be.above(0);
+  });
+
   it('fails over to another node when an upstream is down', async () => {
     const textOf = async () => (await chat('twice')).choices[0].message.content;
     server.script = reply(503, '');

@@ -20,7 +20,10 @@ export class ScriptedServer {
   connections = 0;
   url = '';
   script: Script;
+  /** Answers GET requests, which are probes. They are not recorded. */
+  onProbe: (response: ServerResponse, path: string) => unknown = (response) => response.writeHead(404).end();
   private readonly server = createServer((request, response) => {
+    if (request.method === 'GET') return void this.onProbe(response, request.url!);
     void json(request).then((body) => {
       const closed = once(response, 'close');
       const received = { path: request.url!, headers: request.headers, body: body as Json, closed };

@@ -34,7 +34,7 @@ describe('an upstream', () => {
       url: server.url,
       apiKeyEnv: 'WATERSHED_TEST_KEY',
     };
-    upstream = new Upstream(readUpstreams([{ ...entry, ...fields }], 'eu')[0], limits);
+    upstream = new Upstream(readUpstreams([{ ...entry, ...fields }])[0], limits);
   }
 
   const run = (job: Partial<InferenceJob> = {}) =>
@@ -141,6 +141,63 @@ describe('an upstream', () => {
       expect(first.stream_options.continuous_usage_stats).to.equal(true);
     });
 
+    it('R6.1-7: one cache salt per caller until it expires, only if the operator allows reuse', async () => {
+      const distinctSalts = async (...partitions: (string | undefined)[]) => {
+        for (const cachePartition of partitions) await run(cachePartition ? { cachePartition } : {});
+        return new Set(server.requests.map(({ body }) => body.cache_salt)).size;
+      };
+      configure({ server: 'vllm' });
+      expect(await distinctSalts('ann', 'ann')).to.equal(2);
+      configure({ server: 'vllm', reusePrefix: true });
+      expect(await distinctSalts('ann', 'bob', 'ann')).to.equal(4);
+      expect(await distinctSalts(undefined, undefined)).to.equal(6);
+      const laterMs = performance.now() + 301_000;
+      performance.now = () => laterMs;
+      try {
+        expect(await distinctSalts('ann')).to.equal(7);
+      } finally {
+        Reflect.deleteProperty(performance, 'now');
+      }
+    });
+
+    it('inline images and earlier reasoning, but no URL to fetch and no template', async () => {
+      const partsOf = (url: string) =>
+        [
+          { type: 'text', text: 'a' },
+          { type: 'image_url', image_url: { url } },
+        ] as const;
+      const taskOf = (url: string): Task => ({
+        ...CHAT,
+        messages: [
+          { role: 'user', content: '', parts: partsOf(url) },
+          { role: 'assistant', content: 'b', reasoning: 'c' },
+        ],
+      });
+      for (const task of [
+        taskOf(server.url),
+        { ...CHAT, upstream: { response_format: { json_schema: { schema: { $ref: server.url } } } } },
+        { ...CHAT, upstream: { chat_template_kwargs: { chat_template: 'x' } } },
+      ])
+        expect(await failure(answer('x'), { task })).to.be.instanceOf(InvalidRequest);
+      const inline = 'data:image/png;base64,AAAA';
+      await run({ task: taskOf(inline) });
+      expect(server.requests.map(({ body }) => body.messages)).to.deep.equal([
+        [
+          { role: 'user', content: partsOf(inline) },
+          { role: 'assistant', content: 'b', reasoning_content: 'c' },
+        ],
+      ]);
+    });
+
+    it('reasoning_effort and repetition_penalty under the names that llama.cpp reads', async () => {
+      configure({ server: 'llama.cpp' });
+      await run({ task: { ...CHAT, upstream: { reasoning_effort: 'none', repetition_penalty: 2 } } });
+      expect(server.requests[0].body).to.deep.include({
+        chat_template_kwargs: { enable_thinking: false },
+        repeat_penalty: 2,
+      });
+    });
+
     it('requests over one connection, and retries if the server has just closed it', async () => {
       await run();
       await run();
@@ -182,7 +239,7 @@ describe('an upstream', () => {
         const deltas = text.split('').map((content) => delta({ content }));
         const body = `: comment\n\n${events(...deltas, '[DONE]')}`.replaceAll('\n', newline);
         const pieces: string[] = [];
-        const stream = new CompletionStream((piece) => pieces.push(piece));
+        const stream = new CompletionStream(CHAT, (piece) => pieces.push(piece));
         for (let at = 0; at < body.length; at += size) stream.push(body.slice(at, at + size));
         expect([stream.text, pieces.join('')]).to.deep.equal([text, text]);
         for (const piece of pieces) expect(piece).not.to.match(/\p{Surrogate}/u);
@@ -208,12 +265,46 @@ describe('an upstream', () => {
       expect(output).to.deep.equal({
         kind: 'text',
         text: '',
+        reasoning: 'hm',
         finishReason: 'tool_calls',
         toolCalls: [
           { id: 'x', type: 'function', function: { name: 'f', arguments: '{"a":1}' } },
           { id: 'y', type: 'function', function: { name: 'g', arguments: '{}' } },
         ],
       });
+    });
+
+    it('separate tool calls however the server labels their fragments', () => {
+      const labels: ((call: number, fragment: number) => object)[] = [
+        (call, fragment) => ({ index: 0, id: fragment === 0 ? `c${call}` : undefined }),
+        (call) => ({ id: `c${call}` }),
+        (call, fragment) => ({ index: call, id: `c${call}-${fragment}` }),
+        () => ({ index: 0 }),
+      ];
+      for (const label of labels) {
+        const stream = new CompletionStream(CHAT, undefined);
+        for (const call of [0, 1])
+          [{ name: 'f', arguments: '{"a":' }, { arguments: `${call}}` }].forEach((fields, fragment) =>
+            stream.push(events(delta({ tool_calls: [{ ...label(call, fragment), function: fields }] }))),
+          );
+        expect(stream.toolCalls.map((call) => call.function.arguments)).to.deep.equal(['{"a":0}', '{"a":1}']);
+        expect(stream.toolCalls[0].id).not.to.equal(stream.toolCalls[1].id);
+      }
+    });
+
+    it("a text completion's logprobs in the chat format, or an error if the server omits them", async () => {
+      const task: Task = { kind: 'complete', prompt: 'x', sampling: { logprobs: 1 }, upstream: {} };
+      const logprobs = { tokens: ['a'], token_logprobs: [-2], top_logprobs: [{ a: -2, b: -1 }] };
+      server.script = reply(
+        200,
+        events({ choices: [{ text: 'a', logprobs, finish_reason: 'stop' }] }, usage(1, 1)),
+      );
+      expect((await run({ task })).output).to.deep.include({
+        logprobs: [
+          { token: 'a', logprob: -2, bytes: null, top_logprobs: [{ token: 'b', logprob: -1, bytes: null }] },
+        ],
+      });
+      expect(await failure(answer('a'), { task })).to.include({ code: 'unsupported_parameter' });
     });
 
     it('embeddings in the order of the inputs, from base64 or numbers', async () => {
@@ -236,6 +327,42 @@ describe('an upstream', () => {
       expect(await failure(server.script, { task: EMBED, budgetTokens: 5 })).to.include({
         code: 'over_budget',
       });
+    });
+  });
+
+  describe('has a health that', () => {
+    const probed = async () => (await upstream.probe(), upstream.health.report.state);
+
+    it('follows the probes, and reports each change once', async () => {
+      const changes: string[] = [];
+      upstream.health.onChange = ({ state }) => changes.push(state);
+      for (const status of [401, 401, 200, 404, 429, 503]) {
+        server.onProbe = (response) => response.writeHead(status).end(ECHO);
+        await upstream.probe();
+      }
+      expect(changes).to.deep.equal(['down', 'up', 'down']);
+      expect(server.requests).to.deep.equal([]);
+    });
+
+    it("is degraded by a failed job until one succeeds, but not by overload or a client's error", async () => {
+      for (const status of [400, 429]) await failure(reply(status, ECHO));
+      expect(await probed()).to.equal('up');
+      await failure(reply(429, { error: { code: 'insufficient_quota' } }));
+      expect(await probed()).to.equal('degraded');
+      server.script = answer('x');
+      await run();
+      expect(upstream.health.report).to.deep.equal({ state: 'up', problem: null });
+    });
+
+    it('is down if vLLM does not list the model', async () => {
+      for (const [id, state] of [
+        ['other', 'down'],
+        ['inner', 'up'],
+      ]) {
+        server.onProbe = (response) => response.end(JSON.stringify({ data: [{ id, owned_by: 'vllm' }] }));
+        expect(await probed()).to.equal(state);
+      }
+      expect(upstream.config.server).to.equal('vllm');
     });
   });
 
@@ -268,7 +395,12 @@ describe('an upstream', () => {
         delta({ content: 'a' }),
         delta({ content: 'b' }),
       );
-      expect(result.output).to.deep.equal({ kind: 'text', text: 'ab', finishReason: 'cancelled' });
+      expect(result.output).to.deep.equal({
+        kind: 'text',
+        text: 'ab',
+        reasoning: 'r',
+        finishReason: 'cancelled',
+      });
       expect(result).to.include({ promptTokens: Math.ceil(`user${PROMPT}`.length / 5), generatedTokens: 3 });
     });
 
@@ -395,7 +527,7 @@ describe('an upstream', () => {
     });
 
     it('when a limit on time or size is exceeded', async () => {
-      configure({}, { idleMs: 50 });
+      configure({ silenceSeconds: 1 });
       expect((await failure(() => undefined)).message).to.include('sent nothing');
       configure({}, { maxResponseBytes: 100 });
       expect((await failure(reply(200, ': ping\n\n'.repeat(20)))).message).to.include('exceeds 100 bytes');
