@@ -1,7 +1,7 @@
 /** Runs the core's INFER requests on a backend: decodes the prompt, streams pieces, enforces deadlines and stores the answer. */
 import type { Ref } from '../../core/kernel/shape.ts';
 import { INFERRED, PIECE, type Infer, type Inferred, type Piece } from '../../core/schema/kinds.ts';
-import { FAILURE_INVALID, FAILURE_OVER_BUDGET, FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
+import { FAILURE_BUSY, FAILURE_INVALID, FAILURE_OVER_BUDGET, FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
 import { MAX_DEADLINE_US, MAX_STREAM_US, PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
 import {
   InvalidRequest,
@@ -10,6 +10,7 @@ import {
   type TextDelta,
   type TextDetails,
 } from '../inference/task.ts';
+import { UpstreamBusy } from '../upstream/errors.ts';
 import { MAX_CONTENT_BYTES, type Contents } from './contents.ts';
 import type { Respond } from './device.ts';
 import {
@@ -198,6 +199,7 @@ const INVALID_REASONS = {
 function failureOfError(provider: string, error: unknown): Inferred {
   if (error instanceof MalformedPayload)
     return failure(provider, because('invalid-value', shortenError(error)), FAILURE_INVALID);
+  if (error instanceof UpstreamBusy) return failure(provider, error.message, FAILURE_BUSY);
   if (!(error instanceof InvalidRequest)) return failure(provider, shortenError(error), null);
   if (error.code === 'over_budget') return failure(provider, because('over-budget'), FAILURE_OVER_BUDGET);
   return failure(provider, because(INVALID_REASONS[error.code], shortenError(error)), FAILURE_INVALID);
