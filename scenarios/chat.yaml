@@ -27,7 +27,8 @@ clusters:
   france:
     region: eu/fr
     nodes:
-      front: { types: [gateway, index, bridge], trust: verified }
+      # Without defaultRegions, a request that names no regions could not leave France.
+      front: { types: [gateway, index, bridge], trust: verified, defaultRegions: [eu] }
   germany:
     region: eu/de
     exports: all

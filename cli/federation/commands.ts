@@ -25,6 +25,7 @@ export function addFederationCommands(program: CliCommand): void {
       "replace a scenario's model with a folder, an .onnx file or hf:OWNER/NAME",
     )
     .option('--upstreams <file>', 'serve models from the OpenAI-compatible servers listed in this file')
+    .option('--allow-origin <origin...>', 'let web pages from this origin call the OpenAI API')
     .option('-y, --yes', 'download models without asking')
     .option('--restart', 'restart a node when its process exits')
     .renamedOption(
@@ -47,7 +48,7 @@ export function addFederationCommands(program: CliCommand): void {
   )
     .argument('<text>', 'prompt, or text to embed')
     .requiredOption('--model <name>', 'model to run')
-    .option('--region <region...>', "regions that may process the request (default: the gateway's region)")
+    .option('--region <region...>', "regions that may process the request (default: the gateway's)")
     .addOption(
       new Option(
         '--min-trust <level>',

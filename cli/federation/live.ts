@@ -7,6 +7,7 @@ import type { Provider } from '../../live/devices/accelerator.ts';
 import { JOURNAL_LIMITS } from '../../live/devices/journal-ring.ts';
 import { ModelFault } from '../../live/models/file-names.ts';
 import { HubFault } from '../../live/models/hub-client.ts';
+import { browserOrigin } from '../../live/node/users-config.ts';
 import { readUpstreamsFile, UpstreamConfigError } from '../../live/upstream/config.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { findSinglePoints } from '../../sim/base/topology.ts';
@@ -29,6 +30,7 @@ export interface RunLiveOptions {
   /** The user's own models: NAME=SOURCE. */
   readonly model?: readonly string[];
   readonly upstreams?: string;
+  readonly allowOrigin?: readonly string[];
   readonly yes?: boolean;
   /** CPU threads for models, per compute node. */
   readonly threads?: number;
@@ -55,6 +57,12 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
   const provider = options.provider ?? 'cpu';
   if (!PROVIDERS.includes(provider)) {
     printError(`--provider ${provider}: expected one of ${PROVIDERS.join(', ')}`);
+    return USAGE;
+  }
+  for (const origin of options.allowOrigin ?? []) {
+    const { error } = browserOrigin.safeParse(origin);
+    if (error === undefined) continue;
+    printError(`--allow-origin ${origin}: ${error.issues[0]!.message}`);
     return USAGE;
   }
   const folder = options.dir ?? join('runs', `live-${scenario.name}`);
@@ -86,6 +94,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
       folder,
       provider: provider as Provider,
       ...models,
+      ...(options.allowOrigin && { allowedOrigins: options.allowOrigin }),
       ...(options.threads !== undefined && { cpuThreads: options.threads }),
       isSingleUser: options.singleUser === true,
       signal,
@@ -171,8 +180,14 @@ function report(
     console.log(`    -d '{${fields.join(',\n         ')}}'`);
     console.log();
     console.log(`  OpenAI base URL   ${gateway}/openai/v1`);
-    console.log("  Requests stay in the gateway's region unless a header allows more:");
-    console.log(`    Watershed-Regions: ${regions.join(', ')}`);
+    const { region, defaultRegions = [region] } = scenario.nodes.find(({ types }) =>
+      types.includes('gateway'),
+    )!;
+    const hasMore = regions.some((one) => !defaultRegions.includes(one));
+    printLine(
+      `  Requests stay in ${defaultRegions.join(', ')}${hasMore ? ' unless a header allows more:' : '.'}`,
+    );
+    if (hasMore) console.log(`    Watershed-Regions: ${regions.join(', ')}`);
     console.log();
   }
   if (nodes.some(({ types }) => types.includes('pod-host'))) {

@@ -18,7 +18,7 @@ import { GatewayCalls } from './gateway-calls.ts';
 const PATIENCE_MS = 10_000;
 
 export interface KeyLimits extends Pick<Grant, 'label' | 'minTrust' | 'quotaTokens' | 'requestsPerMinute'> {
-  /** Null means the gateway's region. */
+  /** Null means the gateway's default regions. */
   readonly regions: readonly string[] | null;
   readonly lifetimeUs: number;
 }
@@ -49,12 +49,12 @@ export class ApiKeyClient {
     lifetimeUs,
     ...limits
   }: KeyLimits): Promise<{ id: string; token: string; grant: Grant }> {
-    const { genesis, region, wallMs } = await this.read();
+    const { genesis, region, defaultRegions = [region], wallMs } = await this.read();
     const { secret, secretHash } = createSecret();
     const issuedWallUs = wallMs * 1_000;
     const terms = {
       ...{ genesis, owner: this.ids.peerOf(this.owner.id), secretHash, ...limits },
-      ...{ regions: [...(regions ?? [region])], issuedWallUs, untilWallUs: issuedWallUs + lifetimeUs },
+      ...{ regions: [...(regions ?? defaultRegions)], issuedWallUs, untilWallUs: issuedWallUs + lifetimeUs },
     };
     const id = idOfGrant(this.ids, terms);
     const grant = { ...terms, signature: signHash(this.owner, id) };

@@ -29,7 +29,7 @@ export interface Question {
   readonly model: string;
   /** The prompt, or the text to embed. */
   readonly text: string;
-  /** Regions that may process the request. The default is the gateway's region. */
+  /** Regions that may process the request. The gateway sets the default. */
   readonly regions?: readonly string[];
   /** The default is `community`, or `experimental` at a gateway of `watershed live`. */
   readonly minTrust?: TrustLevel;

@@ -70,13 +70,14 @@ export function liveConfigOf(
   };
   if (launch === undefined) return config;
   const port = Number(new URL(launch.userUrls[identity.id]!).port);
+  const { allowedOrigins, defaultRegions } = users ?? {};
   return {
     ...config,
     launch,
     name: launch.roster.find(({ id }) => id === identity.id)!.name,
     roster: launch.roster,
     // An anonymous port is on loopback, whatever node.yaml says.
-    users: { host: '127.0.0.1', port, hostnames: [], plainHttp: true },
+    users: { host: '127.0.0.1', port, hostnames: [], plainHttp: true, allowedOrigins, defaultRegions },
     journals: { bytes: settings.journals, parts: launch.journalParts },
   };
 }

@@ -107,6 +107,8 @@ ${section(
   host: ${yaml(users?.host ?? '0.0.0.0')}
   port: ${users?.port ?? 7443}
   hostnames: [${address === null ? '' : JSON.stringify(address.host)}] # the names that clients use
+  # defaultRegions: [eu] # for requests and new API keys that name no regions
+  # allowedOrigins: [https://chat.example.org] # web pages that may call /openai
   # certificateFile: fullchain.pem
   # keyFile: privkey.pem
   # proxy: [127.0.0.1] # instead, a reverse proxy that terminates TLS`,

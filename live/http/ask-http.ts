@@ -32,6 +32,7 @@ import type { Metrics } from './metrics.ts';
 import { arrivalMsOf } from './open-requests.ts';
 import { readDocument, sendRequestError, type Authenticator } from './authenticator.ts';
 import { readQuestion } from './ask-request.ts';
+import { defaultRegionsOf } from './user-listener.ts';
 import { because } from '../../core/wording/reason.ts';
 
 const BODY_LIMIT = 512 * 1024;
@@ -70,7 +71,7 @@ export function routeAsk(
   ): Promise<void> {
     const grant = callerOf(response.req)?.key?.grant;
     const defaults = {
-      regions: grant?.regions ?? [live.driver.node.config.manifest.region],
+      regions: grant?.regions ?? defaultRegionsOf(live, response.req),
       // A prompt is personal unless its sender says otherwise. Only `watershed live` treats it as a test request.
       minTrust: grant?.minTrust ?? (isGuarded(response.req) ? COMMUNITY : EXPERIMENTAL),
     };

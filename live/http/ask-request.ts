@@ -3,6 +3,7 @@ import { MAX_NAME_BYTES } from '../../core/schema/manifest.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { WALL_SKEW_BOUND_US } from '../../core/schema/request-spec.ts';
 import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
+import { isRegion, MAX_REGIONS } from '../node/users-config.ts';
 import type { InferenceRequest } from './gateway-user.ts';
 
 const FIELDS = ['model', 'text', 'minTrust', 'regions', 'deadlineMs', 'untilMs', 'maxTokens', 'stream'];
@@ -10,10 +11,8 @@ export const MAX_TOKENS = 1_000_000;
 /** Plain text is decoded greedily, and a small model may then repeat itself without end. */
 export const DEFAULT_MAX_TOKENS = 512;
 export const MAX_TEXT_CHARACTERS = 100_000;
-const MAX_REGIONS = 32;
 const LEAST_DEADLINE_MS = 10;
 const DEFAULT_DEADLINE_MS = 30_000;
-const REGION = /^[a-z0-9-]+(\/[a-z0-9-]+)*$/;
 
 /** Parses the body, or returns an error message. Without `regions`, the prompt never leaves the default regions (R5.3-4). */
 export function readQuestion(
@@ -95,10 +94,6 @@ export function readPlacementTerms(minTrust: unknown, regions: unknown): Placeme
 export function isName(value: unknown): value is string {
   if (typeof value !== 'string' || value === '' || Buffer.byteLength(value) > MAX_NAME_BYTES) return false;
   return !/[\p{Cc}\p{Cs}]/u.test(value);
-}
-
-function isRegion(region: unknown): boolean {
-  return typeof region === 'string' && region.length <= MAX_NAME_BYTES && REGION.test(region);
 }
 
 /** Describes a text by its length only, because errors must not quote private text. */

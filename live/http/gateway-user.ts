@@ -107,6 +107,8 @@ interface PendingRequest extends RequestKey {
 const PATIENCE_MS = 5_000;
 /** The gateway has no tokenizer. This estimate serves routing, and the model's own count is billed. */
 const BYTES_PER_TOKEN = 4;
+/** An image's tokens depend on the model, and hardly on the size of its file. */
+const TOKENS_PER_IMAGE = 500;
 
 export class GatewayUser implements LocalUser {
   readonly peer: Peer;
@@ -277,7 +279,7 @@ export class GatewayUser implements LocalUser {
     const spec: RequestSpec = {
       model: question.model,
       prompt,
-      contextTokens: Math.ceil(prompt.sizeBytes / BYTES_PER_TOKEN),
+      contextTokens: estimateTokens(task, prompt.sizeBytes),
       maxTokens: question.maxTokens,
       minTrust: question.minTrust,
       allowedRegions: question.regions as string[],
@@ -367,6 +369,13 @@ function refuseKeyInUse({ person, boot, n, question, priority }: PendingRequest)
   const nowUs = Date.now() * 1_000;
   const outcome = { code: INVALID_REQUEST, answer: null, refused, receipt: null };
   return { person, boot, n, question, priority, askedWallUs: nowUs, endedWallUs: nowUs, ...outcome };
+}
+
+function estimateTokens(task: Task, sizeBytes: number): number {
+  const parts = task.kind === 'chat' ? task.messages.flatMap((message) => message.parts ?? []) : [];
+  const images = parts.filter((part) => part.type === 'image_url');
+  const textBytes = images.reduce((rest, image) => rest - image.image_url.url.length, sizeBytes);
+  return Math.ceil(textBytes / BYTES_PER_TOKEN) + images.length * TOKENS_PER_IMAGE;
 }
 
 function countIn(counts: Map<string, number>, name: string): void {

@@ -8,6 +8,7 @@ import { peerIdOf } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { authenticateKey, type ApiKey } from './api-key-access.ts';
 import { SignatureError, type Authenticator } from './authenticator.ts';
+import { allowOrigin } from './cors.ts';
 import { Denied, sendDenied } from './denied.ts';
 import { rolesOf, type Role } from './roles.ts';
 import { ROUTES, type RouteRule } from './route-policy.ts';
@@ -48,8 +49,12 @@ export function createGuard(live: LiveNode, authenticator: Authenticator): Reque
 
   return (request, response, next) => {
     const userPort = userPortOf(request);
-    const fault = findSiteFault(request, userPort?.site ?? PEER_SITE);
+    const site = userPort?.site ?? PEER_SITE;
+    const origins = (request.path.startsWith('/openai/') && userPort?.config.allowedOrigins) || [];
+    const isAllowed = origins.includes(request.get('Origin') ?? '');
+    const fault = findSiteFault(request, isAllowed ? { ...site, origins } : site);
     if (fault !== null) return sendDenied(request, response, new Denied(403, 'OTHER_SITE', fault));
+    if (isAllowed && allowOrigin(request, response)) return;
     // An API key has the same limits on the anonymous listener.
     if (!isGuarded(request) && tokenIn(request.get('Authorization')) === null) return next();
     const rules: RouteRule[] = [];

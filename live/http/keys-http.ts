@@ -21,6 +21,7 @@ import type { GatewayUser } from './gateway-user.ts';
 import { sendError, sendRefused } from './http-replies.ts';
 import { requestIdOfKey } from './idempotency-keys.ts';
 import type { Reason } from '../../core/wording/reason.ts';
+import { defaultRegionsOf } from './user-listener.ts';
 
 const BODY_LIMIT = 16 * 1024;
 const REPLY_MS = 2_000;
@@ -31,6 +32,8 @@ const MAX_HORIZON_WAIT_MS = 1_000;
 export interface KeysResponse {
   readonly cluster: string;
   readonly region: string;
+  /** Absent in version 0.2.0. */
+  readonly defaultRegions?: readonly string[];
   readonly genesis: string;
   readonly wallMs: number;
   /** The caller's keys, oldest first. */
@@ -67,6 +70,7 @@ export function routeKeys(
     const about = {
       cluster: genesis.cluster,
       region: manifest.region,
+      defaultRegions: defaultRegionsOf(live, request),
       genesis: genesisHash(node.pure, genesis),
     };
     response.json({ ...about, wallMs: Date.now(), keys } satisfies KeysResponse);

@@ -8,6 +8,7 @@ import {
   REJECTION_REASONS,
   type ErrorName,
 } from '../../core/schema/outcomes.ts';
+import { NOT_TEXT } from '../devices/payloads.ts';
 import type { RequestOutcome } from './gateway-user.ts';
 import { STATUS } from './http-replies.ts';
 import {
@@ -74,9 +75,13 @@ export function sendApiError(response: Response, error: ApiError): void {
   response.status(error.status).json(error);
 }
 
+const OLD_NODE =
+  'The compute node runs version 0.2.0, which supports no images, reasoning, logprobs, truncation or extra sampling fields. Remove them, or ask its operator to upgrade.';
+
 /** Translates a request that ended without an answer. */
 export function errorOfOutcome(ending: RequestOutcome, hasStreamed: boolean): ApiError {
   const reason = upgradeReason(ending.refused?.detail ?? '');
+  if (explain(reason).includes(NOT_TEXT)) return new ApiError(400, 'unsupported_parameter', OLD_NODE);
   return Object.assign(errorOf(ending, reason, hasStreamed), reasonField(reason));
 }
 
@@ -115,7 +120,7 @@ function errorOf(
 function causeOf(name: ErrorName, regions: string): string | undefined {
   const causes: Partial<Record<ErrorName, string>> = {
     NO_CAPABLE_NODE: 'No node can run this model at the moment.',
-    NO_ELIGIBLE_NODE: `No node in ${regions} may serve this request. To allow other regions, send a header such as "Watershed-Regions: eu".`,
+    NO_ELIGIBLE_NODE: `No node in ${regions} may serve this request. To allow other regions, create an API key with --region or, without a key, send a header such as "Watershed-Regions: eu".`,
     TRUST_TOO_LOW:
       'No node with this model has the required trust level. To lower it, send a header such as "Watershed-Min-Trust: peer".',
     OVERLOADED: 'All nodes with this model are busy. Retry later.',

@@ -24,14 +24,22 @@ import {
   readEmbeddingRequest,
   type ApiRequest,
 } from './openai-requests.ts';
-import { ApiResponse } from './openai-responses.ts';
+import { CompletionsFormat } from './completions-format.ts';
+import { ApiReply } from './openai-reply.ts';
+import { RecentItems, type CallerItems } from './recent-items.ts';
+import { ResponsesFormat } from './responses-format.ts';
+import { readResponsesRequest } from './responses-request.ts';
+import { defaultRegionsOf } from './user-listener.ts';
+
+type Reader = (body: unknown, recent: CallerItems) => ApiRequest;
 
 export const OPENAI_PATH = '/openai';
 /** This is below the 4 MiB limit for a prompt. */
 const BODY_LIMIT = '3mb';
 const REGIONS_HEADER = 'Watershed-Regions';
 const TRUST_HEADER = 'Watershed-Min-Trust';
-const READERS: Readonly<Record<string, (body: unknown) => ApiRequest>> = {
+const READERS: Readonly<Record<string, Reader>> = {
+  '/v1/responses': readResponsesRequest,
   '/v1/chat/completions': readChatRequest,
   '/v1/completions': readCompletionRequest,
   '/v1/embeddings': readEmbeddingRequest,
@@ -89,21 +97,32 @@ function serve(
   user: GatewayUser,
   keys: KeyRequests,
   metrics: Metrics,
-  read: (body: unknown) => ApiRequest,
+  read: Reader,
 ): RequestHandler {
+  const items = new RecentItems();
   return async (request, response) => {
-    const asked = read(request.body);
-    const { model, task, maxTokens, isStreamed } = asked;
     const caller = callerOf(request);
-    const terms = readHeaders(request, live.driver.node.config.manifest.region, caller?.key?.grant);
-    const reply = new ApiResponse(response, asked);
-    const question = { model, task, maxTokens, isStreamed, ...terms, deadlineMs: maxDeadlineMsOf(live) };
+    const recent = items.of(`${caller?.peer} ${caller?.key?.id}`);
+    const asked = read(request.body, recent);
+    const { model, task, maxTokens, isStreamed, cacheScope = '' } = asked;
+    const terms = readHeaders(request, defaultRegionsOf(live, request), caller?.key?.grant);
+    const format = asked.responses ? new ResponsesFormat(asked, recent) : new CompletionsFormat(asked);
+    const reply = new ApiReply(response, asked, format);
+    const question = {
+      model,
+      task,
+      maxTokens,
+      isStreamed,
+      cacheScope,
+      ...terms,
+      deadlineMs: maxDeadlineMsOf(live),
+    };
     const client: Client = {
       signal: disconnectSignal(response),
-      onPiece: (text, { source, provider }) => {
+      onPiece: (text, { source, provider }, details) => {
         if (!response.headersSent && source)
           setSource(live, response, { ...source, provider: provider ?? '' });
-        reply.write(text);
+        reply.write(text, details);
       },
     };
     const { ending, output } = await askInParts(task, async (partTask, isLaterPart) => {
@@ -131,13 +150,15 @@ function serve(
   };
 }
 
-/** The default terms are those of the API key. Without a key, they are the gateway's region and `community` trust. */
-function readHeaders(request: Request, homeRegion: string, grant?: Grant): PlacementTerms {
-  const regions = request
-    .get(REGIONS_HEADER)
-    ?.split(',')
-    .map((region) => region.trim()) ??
-    grant?.regions ?? [homeRegion];
+/** The default terms are those of the API key. Without a key, they are the gateway's default regions and `community` trust. */
+function readHeaders(request: Request, defaults: readonly string[], grant?: Grant): PlacementTerms {
+  const regions =
+    request
+      .get(REGIONS_HEADER)
+      ?.split(',')
+      .map((region) => region.trim()) ??
+    grant?.regions ??
+    defaults;
   const trust = request.get(TRUST_HEADER) ?? grant?.minTrust ?? COMMUNITY;
   const terms = readPlacementTerms(/^\d$/.test(String(trust)) ? Number(trust) : trust, regions);
   if (typeof terms !== 'string') return terms;

@@ -27,6 +27,7 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'get', path: '/v1/node', allow: 'public' },
 
   { method: 'post', path: '/v1/ask', allow: INFERENCE },
+  { method: 'post', path: '/openai/v1/responses', allow: INFERENCE },
   { method: 'post', path: '/openai/v1/chat/completions', allow: INFERENCE },
   { method: 'post', path: '/openai/v1/completions', allow: INFERENCE },
   { method: 'post', path: '/openai/v1/embeddings', allow: INFERENCE },

@@ -36,10 +36,15 @@ export function userPortOf(request: IncomingMessage): UserListener | undefined {
   return listeners.get(request);
 }
 
+/** Returns the regions that may process an inference request that names none. */
+export function defaultRegionsOf(live: LiveNode, request: IncomingMessage): readonly string[] {
+  return userPortOf(request)?.config.defaultRegions ?? [live.driver.node.config.manifest.region];
+}
+
 export class UserListener {
   /** Null if the port serves plain HTTP. */
   certificate: UserCertificate | null;
-  private config: UsersConfig;
+  config: UsersConfig;
   private readonly live: LiveNode;
   private readonly log: Logger;
   private readonly server: Server;

@@ -2,14 +2,21 @@
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
 import { z } from 'zod';
+import { MAX_NAME_BYTES } from '../../core/schema/manifest.ts';
 import { isLoopback } from '../../formats/host-check.ts';
 
+export const MAX_REGIONS = 32;
+const REGION = /^[a-z0-9-]+(\/[a-z0-9-]+)*$/;
 const DNS_NAME = /^(?=.{1,253}$)[a-z0-9_-]{1,63}(\.[a-z0-9_-]{1,63})*$/;
 
 /** Returns the name as it appears in a Host header: in lower-case ASCII, without a final dot or IPv6 brackets. */
 function normaliseHostname(name: string): string {
   const bare = name.replace(/^\[(.*)\]$/, '$1');
   return isIP(bare) !== 0 || /[/:]/.test(bare) ? bare : domainToASCII(bare.replace(/\.$/, ''));
+}
+
+export function isRegion(region: unknown): boolean {
+  return typeof region === 'string' && region.length <= MAX_NAME_BYTES && REGION.test(region);
 }
 
 function isSubnet(text: string): boolean {
@@ -38,6 +45,15 @@ const origin = z
   )
   .transform((text) => new URL(text).origin);
 
+/** Any scheme is accepted, because browser extensions and desktop applications have their own. */
+export const browserOrigin = z
+  .string()
+  .refine(
+    (text) => /^[a-z][\w+.-]*:\/\/[^/?#@*,]+\/?$/i.test(text) && URL.canParse(text),
+    'expected an origin such as http://localhost:5173, without a path or wildcard',
+  )
+  .transform((text) => `${new URL(text).protocol}//${new URL(text).host}`);
+
 export const usersSchema = z
   .strictObject({
     host: z.string().min(1).default('0.0.0.0'),
@@ -46,6 +62,14 @@ export const usersSchema = z
     hostnames: z.array(hostname).default([]),
     /** The URLs at which browsers reach a reverse proxy that rewrites the Host header. */
     origins: z.array(origin).optional(),
+    /** The origins of web pages that may call the OpenAI routes. */
+    allowedOrigins: z.array(browserOrigin).optional(),
+    /** The regions of inference requests and new API keys that name none. By default, the node's region. */
+    defaultRegions: z
+      .array(z.string().refine(isRegion, 'expected a region such as eu or eu/fr'))
+      .min(1)
+      .max(MAX_REGIONS)
+      .optional(),
     /** PEM files, relative to the node's folder. */
     certificateFile: z.string().min(1).optional(),
     keyFile: z.string().min(1).optional(),

@@ -18,6 +18,8 @@ export interface MachineOptions {
   readonly journals?: JournalLimits;
   /** Threads that each compute node gives to a model on the CPU. Default 1. */
   readonly cpuThreads?: number;
+  /** The origins of web pages that may call the OpenAI routes. Default: none. */
+  readonly allowedOrigins?: readonly string[];
   /** Declares that all anonymous requests come from one person, so that they share a prompt cache. Default false. */
   readonly isSingleUser?: boolean;
 }
@@ -35,7 +37,7 @@ export function settingsTextOf(
   { userPort, peerPort }: Ports,
   files: ReadonlyMap<string, ModelLocation>,
   upstreams: readonly UpstreamConfig[],
-  { provider, journals, cpuThreads }: MachineOptions,
+  { provider, journals, cpuThreads, allowedOrigins }: MachineOptions,
 ): string {
   const { podStorage, compute, modelDiskBytes, wantedModels = [] } = spec;
   const pinned = localModelsOf(spec, upstreams).map((name) => {
@@ -48,7 +50,7 @@ export function settingsTextOf(
     region: spec.region,
     maxTrust: TRUST_LEVELS[spec.claimedTrust],
     address: `${HOST}:${peerPort}`,
-    users: { host: HOST, port: userPort },
+    users: { host: HOST, port: userPort, allowedOrigins, defaultRegions: spec.defaultRegions },
     ...(podStorage && {
       podStorage: {
         size: `${Math.max(podStorage.availableBytes, MIN_POD_STORAGE)}B`,

@@ -115,7 +115,7 @@ export function resolveSections(
     problems,
     measured.roundTrips,
   );
-  const nodes = resolveNodes(clusters, { templates, models, profiles, problems });
+  const nodes = resolveNodes(clusters, { templates, models, profiles, regions, problems });
   const computers = resolveComputers(reader.listed('computers', computerSchema), { nodes, problems });
   const peerings = resolvePeerings(reader.single('peerings', peeringsSchema), {
     clusters,

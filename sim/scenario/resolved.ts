@@ -247,6 +247,8 @@ export interface ResolvedNode {
   readonly attestedTrust: number;
   /** The organisation that runs the node, if its attestation names one. */
   readonly runBy?: string;
+  /** The regions of a live gateway's HTTP requests that name none. */
+  readonly defaultRegions?: readonly string[];
   readonly podStorage: {
     readonly availableBytes: number;
     readonly maxPodBytes: number;

@@ -162,6 +162,11 @@ const nodeFields = {
     NAME,
     EXACT_NAME,
   ).optional(),
+  defaultRegions: listField(
+    "Regions that may process a live gateway's HTTP requests that name none. Default: its own region.",
+    regionPath('A region or a prefix of a region path.'),
+    1,
+  ).optional(),
   gpuMemory: sizeField('Accelerator memory. Required for compute nodes.', 1).optional(),
   profile: patternField(
     "An accelerator profile. Its times depend on the batch, and replace the token rates of the node's models.",

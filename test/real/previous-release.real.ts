@@ -194,6 +194,26 @@ describe(`release ${PREVIOUS.version}`, function () {
           };
         }));
 
+    it('computes /responses, and refuses new fields instead of ignoring them', async () => {
+      trustCertificates(pilot.certificateOf(berlin), berlin.url);
+      const key = (
+        await CURRENT.must('key create fields --region eu/fr --rate 1000', pilot.at(berlin))
+      ).out.trim();
+      const respond = (fields: object) =>
+        clientFetch(`${berlin.url}/openai/v1/responses`, {
+          method: 'POST',
+          headers: { Authorization: `Bearer ${key}`, 'Content-Type': 'application/json' },
+          body: JSON.stringify({ model: 'test/chat', input: 'Hello', max_output_tokens: 4, ...fields }),
+        });
+      await eventually('an answer', async () => (await respond({ user: 'ann' })).ok);
+      const image = {
+        role: 'user',
+        content: [{ type: 'input_image', image_url: 'data:image/png;base64,AAAA' }],
+      };
+      for (const fields of [{ top_k: 1 }, { top_logprobs: 1 }, { input: [image] }])
+        expect(await (await respond(fields)).text()).to.contain('The compute node runs version 0.2.0');
+    });
+
     it("explains why it refuses a stranger's commands", async () => {
       await PREVIOUS.must('cluster key stranger', pilot);
       for (const line of [`ask Where? --model ${EMBED} --owner stranger`, 'cluster invite --key stranger']) {

@@ -25,7 +25,7 @@ seen["decoded"] = client.embeddings.create(model=embed, input=prompt).data[0].em
 seen["floats"] = client.embeddings.create(model=embed, input=prompt, encoding_format="float").data[0].embedding
 
 try:
-    client.chat.completions.create(**request, logprobs=True)
+    client.chat.completions.create(**request, n=2)
 except openai.BadRequestError as error:
     seen["refused"] = error.code
 

@@ -2,10 +2,11 @@ import { coversRegion } from '../../../core/schema/regions.ts';
 import type { Problems } from '../problems.ts';
 import type { Profile } from '../base/profile-schema.ts';
 import type { ResolvedCosts, ResolvedNode } from '../resolved.ts';
-import type { Cluster, Group, Model, Template } from '../schema.ts';
+import type { Cluster, Group, Model, Region, Template } from '../schema.ts';
 import { TRUST_LEVELS, type TrustLevel } from '../base/domain-fields.ts';
 import type { Item, SectionEntries } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
+import { checkSelector } from './resolve-network.ts';
 
 export const NODE_DEFAULTS = {
   slots: 1,
@@ -24,6 +25,7 @@ interface Definitions {
   readonly templates: SectionEntries<Template>;
   readonly models: SectionEntries<Model>;
   readonly profiles: SectionEntries<Profile>;
+  readonly regions: SectionEntries<Region>;
   readonly problems: Problems;
 }
 
@@ -180,6 +182,7 @@ function resolveNode(fields: Fields, definitions: Definitions): Kind | null {
     bandwidthBytesPerSecond: all.bandwidth ?? NODE_DEFAULTS.bandwidthBytesPerSecond,
     speedPpm: all.speed ?? NODE_DEFAULTS.speedPpm,
     ...profileOf(fields, definitions),
+    ...defaultRegionsOf(fields, definitions),
     ...(all.costs === undefined ? {} : { costs: costsOf(all.costs) }),
     ...(all.joins === undefined ? {} : { joinsUs: all.joins }),
     ...(all.leaves === undefined ? {} : { leavesUs: all.leaves }),
@@ -199,6 +202,16 @@ function profileOf(fields: Fields, { profiles, problems }: Definitions): Pick<Re
   if (!profiles.has(name)) problems.addUnknown(place, 'profile', name, profiles.keys());
   const found = profiles.get(name)?.value ?? null;
   return found === null ? {} : { profile: { name, prefill: found.prefill, decode: found.decode } };
+}
+
+function defaultRegionsOf(fields: Fields, { regions, problems }: Definitions): Pick<Kind, 'defaultRegions'> {
+  const { defaultRegions, types } = fields.all;
+  if (defaultRegions === undefined) return {};
+  const place = fields.placeOf('defaultRegions');
+  if (!types!.includes('gateway'))
+    problems.addOfKey(place, 'defaultRegions on a node that is not a gateway', 'gateway among its types');
+  defaultRegions.forEach((region, i) => checkSelector(place.at(i), region, regions, problems));
+  return { defaultRegions };
 }
 
 function costsOf({ message = 0, request = 0, framing = 0 }: NonNullable<Template['costs']>): ResolvedCosts {

@@ -22,6 +22,33 @@ describe('reading OpenAI requests', () => {
     expect(readChatRequest({ ...CHAT, ...defaults })).to.deep.equal(readChatRequest(CHAT));
   });
 
+  it('R5.3-7: drops fields that cannot change the answer', () => {
+    const harmless = {
+      user: 'u',
+      metadata: { a: 'b' },
+      safety_identifier: 's',
+      prompt_cache_key: 'k',
+      service_tier: 'auto',
+      store: true,
+      modalities: ['text'],
+      top_logprobs: 0,
+      stream_options: { include_obfuscation: false },
+      tool_choice: 'auto',
+      parallel_tool_calls: false,
+    };
+    expect(readChatRequest({ ...CHAT, ...harmless }).task).to.deep.equal(readChatRequest(CHAT).task);
+    expect(readEmbeddingRequest({ model: 'a/b', input: 'a', user: 'u' }).task).to.deep.equal({
+      kind: 'embed',
+      inputs: ['a'],
+    });
+  });
+
+  it('R6.1-7: gives each user and cache key its own cache scope', () => {
+    const callers = [{}, { user: 'a' }, { user: 'b' }, { prompt_cache_key: 'a' }, { safety_identifier: 'a' }];
+    const scopes = callers.map((fields) => readChatRequest({ ...CHAT, ...fields }).cacheScope);
+    expect(new Set(scopes).size).to.equal(callers.length);
+  });
+
   it('accepts an assistant message as the API returned it, and a tool’s result', () => {
     const call = { id: 'c1', type: 'function', function: { name: 'rain', arguments: '{}' } };
     const messages = [
@@ -64,11 +91,12 @@ describe('reading OpenAI requests', () => {
     [readChatRequest, { ...CHAT, seed: 0.5 }, 'seed', 'invalid_value'],
     [
       readChatRequest,
-      { ...CHAT, stream_options: { include_usage: true } },
-      'stream_options',
+      { ...CHAT, stream_options: { include_usage: 1 } },
+      'stream_options.include_usage',
       'invalid_value',
     ],
-    [readChatRequest, { ...CHAT, logprobs: true }, 'logprobs', 'unsupported_parameter'],
+    [readChatRequest, { ...CHAT, top_logprobs: 21 }, 'top_logprobs', 'invalid_value'],
+    [readChatRequest, { ...CHAT, modalities: ['audio'] }, 'modalities', 'unsupported_parameter'],
     [readCompletionRequest, { model: 'a/b', prompt: ['a', 'b'] }, 'prompt', 'unsupported_parameter'],
     [readCompletionRequest, { model: 'a/b', prompt: 'a', suffix: 'b' }, 'suffix', 'unsupported_parameter'],
     [readEmbeddingRequest, { model: 'a/b', input: [[1, 2]] }, 'input', 'unsupported_parameter'],

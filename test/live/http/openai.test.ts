@@ -228,7 +228,7 @@ describe('the OpenAI API of a gateway', function () {
       413,
       'request_too_large',
     ]);
-    expect(await post('/responses', '{}')).to.deep.equal([404, 'not_found']);
+    expect(await post('/rerank', '{}')).to.deep.equal([404, 'not_found']);
   });
 
   it('R5.3-6: frees the slot within a second of a disconnect', async () => {

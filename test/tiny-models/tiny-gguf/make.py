@@ -4,6 +4,8 @@ Usage: pip install gguf && python make.py
 
 The vocabulary has one token per byte, plus a few control tokens, so tests can count tokens themselves.
 The model calls a tool whenever the prompt offers one.
+
+Also writes assistant.gguf, for clients that set no token limit. It calls an offered tool once, and otherwise answers "Yes".
 """
 from pathlib import Path
 
@@ -43,25 +45,6 @@ merge = f"{tokens[0]} {tokens[0]}"
 tokens += [tokens[0] * 2, "<|im_start|>", "<|im_end|>", "<|tools|>", "<tool_call>"]
 types = [gguf.TokenType.NORMAL] * 257 + [gguf.TokenType.CONTROL] * 3 + [gguf.TokenType.USER_DEFINED]
 
-writer = gguf.GGUFWriter(Path(__file__).with_name("model.gguf"), "llama")
-writer.add_name("tiny")
-writer.add_context_length(CONTEXT)
-writer.add_embedding_length(WIDTH)
-writer.add_block_count(LAYERS)
-writer.add_feed_forward_length(FEED_FORWARD)
-writer.add_head_count(HEADS)
-writer.add_head_count_kv(HEADS)
-writer.add_layer_norm_rms_eps(1e-5)
-writer.add_tokenizer_model("gpt2")
-writer.add_tokenizer_pre("gpt-2")
-writer.add_token_list(tokens)
-writer.add_token_types(types)
-writer.add_token_merges([merge])
-writer.add_bos_token_id(tokens.index("<|im_start|>"))
-writer.add_eos_token_id(tokens.index("<|im_end|>"))
-writer.add_add_bos_token(False)
-writer.add_chat_template(TEMPLATE)
-
 generator = np.random.default_rng(1)
 
 
@@ -96,11 +79,46 @@ weights["blk.0.attn_output"][0, 0] = 10
 weights["output"][tokens.index("<tool_call>"), 0] = 5000
 weights["output"][tokens.index("<|im_end|>"), 0] = -5000
 
-for name, values in weights.items():
-    writer.add_tensor(f"{name}.weight", values)
-for name in norms:
-    writer.add_tensor(f"{name}.weight", np.ones(WIDTH, np.float32))
-writer.write_header_to_file()
-writer.write_kv_data_to_file()
-writer.write_tensors_to_file()
-writer.close()
+
+def write(file):
+    writer = gguf.GGUFWriter(Path(__file__).with_name(file), "llama")
+    writer.add_name("tiny")
+    writer.add_context_length(CONTEXT)
+    writer.add_embedding_length(WIDTH)
+    writer.add_block_count(LAYERS)
+    writer.add_feed_forward_length(FEED_FORWARD)
+    writer.add_head_count(HEADS)
+    writer.add_head_count_kv(HEADS)
+    writer.add_layer_norm_rms_eps(1e-5)
+    writer.add_tokenizer_model("gpt2")
+    writer.add_tokenizer_pre("gpt-2")
+    writer.add_token_list(tokens)
+    writer.add_token_types(types)
+    writer.add_token_merges([merge])
+    writer.add_bos_token_id(tokens.index("<|im_start|>"))
+    writer.add_eos_token_id(tokens.index("<|im_end|>"))
+    writer.add_add_bos_token(False)
+    writer.add_chat_template(TEMPLATE)
+    for name, values in weights.items():
+        writer.add_tensor(f"{name}.weight", values)
+    for name in norms:
+        writer.add_tensor(f"{name}.weight", np.ones(WIDTH, np.float32))
+    writer.write_header_to_file()
+    writer.write_kv_data_to_file()
+    writer.write_tensors_to_file()
+    writer.close()
+
+
+write("model.gguf")
+
+# The assistant keeps only the mechanism for <tool_call>. Dimension 1 is constant, and favours ending the answer over
+# white space. Each further dimension makes one token follow another.
+embedding, output = weights["token_embd"], weights["output"]
+for layer in range(LAYERS):
+    weights[f"blk.{layer}.attn_output"][1:] = weights[f"blk.{layer}.ffn_down"][1:] = 0
+embedding[:, 1:] = output[:, 1:] = output[tokens.index("<|im_end|>")] = 0
+embedding[:, 1] = output[tokens.index("<|im_end|>"), 1] = 1
+output[:33, 1] = -1
+for dimension, (before, after) in enumerate(zip(b"\nYe", b"Yes"), 2):
+    embedding[before, dimension], output[after, dimension] = 1, 3
+write("assistant.gguf")

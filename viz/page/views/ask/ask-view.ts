@@ -113,7 +113,7 @@ class AskPage {
     const regions = this.field('regions');
     const hasKey = needsKey || this.field('key').value !== '';
     if (hasKey && regions.value === regions.defaultValue) regions.value = '';
-    regions.placeholder = hasKey ? 'those of the key' : 'the gateway’s region';
+    regions.placeholder = hasKey ? 'those of the key' : 'the gateway’s default';
   }
 
   private field(name: string): HTMLInputElement {
