@@ -61,10 +61,13 @@ export function readEmbeddingConfig(
 
   const sentenceConfig = readConfig(folder, 'sentence_bert_config.json');
   const offset = OFFSET_POSITIONS.test(String(config['model_type'])) ? 2 : 0;
-  const declared =
-    findCount(sentenceConfig, 'max_seq_length') ??
-    findCount(readConfig(folder, 'tokenizer_config.json'), 'model_max_length');
+  const chosen = findCount(sentenceConfig, 'max_seq_length');
+  const declared = chosen ?? findCount(readConfig(folder, 'tokenizer_config.json'), 'model_max_length');
   let contextTokens = Math.min(declared ?? Infinity, (findPositions(config) ?? Infinity) - offset);
+  if (chosen !== undefined && chosen > contextTokens)
+    notes.push(
+      `The maximum length of ${chosen} tokens is lowered to the model's ${contextTokens} positions.`,
+    );
   if (contextTokens === Infinity) {
     contextTokens = ASSUMED_CONTEXT_TOKENS;
     notes.push(`The model states no maximum length, so ${contextTokens} tokens are assumed.`);

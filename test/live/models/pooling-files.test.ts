@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { openSource, withLoadableModel } from '../../../cli/federation/models/source.ts';
 import { Accelerator } from '../../../live/devices/accelerator.ts';
+import { readEmbeddingConfig } from '../../../live/inference/embedding-config.ts';
 import { findPositions } from '../../../live/inference/model-folder.ts';
 import { openLocalModel } from '../../../live/models/local-model.ts';
 import { listAssumptions } from '../../../live/models/pooling-files.ts';
@@ -53,6 +54,12 @@ describe('the settings of an exported model', function () {
         expect(largestDifference(result.vectors, expected)).to.be.below(1e-5);
       });
     });
+
+  it('cause a note if the maximum length exceeds the positions', () => {
+    const { contextTokens, notes } = readEmbeddingConfig(TINY_EMBED, { max_position_embeddings: 100 }, false);
+    expect(contextTokens).to.equal(100);
+    expect(notes.join()).to.match(/256 tokens is lowered to .* 100/);
+  });
 
   it('limit LongRoPE, but no other scaling, to the original context', () => {
     const [declared, original] = [
