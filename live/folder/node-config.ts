@@ -62,6 +62,7 @@ export function liveConfigOf(
     ...(users !== undefined && { users }),
     provider: compute?.provider ?? 'cpu',
     cpuThreads: compute?.threads ?? 1,
+    ...(compute?.promptCache !== undefined && { promptCacheBytes: compute.promptCache }),
     models,
     ...(upstreams.length > 0 && { upstreams }),
     roster: keys.map(([{ id, publicKey }, label]) => ({ id, name: label, cluster, publicKey })),
@@ -70,14 +71,22 @@ export function liveConfigOf(
   };
   if (launch === undefined) return config;
   const port = Number(new URL(launch.userUrls[identity.id]!).port);
-  const { allowedOrigins, defaultRegions } = users ?? {};
+  const { allowedOrigins, defaultRegions, truncate } = users ?? {};
   return {
     ...config,
     launch,
     name: launch.roster.find(({ id }) => id === identity.id)!.name,
     roster: launch.roster,
     // An anonymous port is on loopback, whatever node.yaml says.
-    users: { host: '127.0.0.1', port, hostnames: [], plainHttp: true, allowedOrigins, defaultRegions },
+    users: {
+      host: '127.0.0.1',
+      port,
+      hostnames: [],
+      plainHttp: true,
+      allowedOrigins,
+      defaultRegions,
+      truncate,
+    },
     journals: { bytes: settings.journals, parts: launch.journalParts },
   };
 }

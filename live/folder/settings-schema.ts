@@ -119,8 +119,9 @@ export const settingsSchema = mapField('a node', {
     memory: sizeField('memory for models', 1, undefined, 'more than 0B'),
     provider: choiceField('the device', ['cpu', 'webgpu', 'cuda']).default('cpu'),
     threads: countField('CPU threads per model', 1, 1_024).default(1),
-    slots: countField('concurrent jobs', 1, 4_096).default(1),
+    slots: countField('concurrent jobs', 1, 4_096).default(8),
     queue: countField('waiting jobs', 0, 100_000).optional(),
+    promptCache: sizeField("main memory for each language model's prompt cache").optional(),
     disk: sizeField('space for published models').default(50e9),
     supports: listField(
       'further models that it could run',

@@ -79,8 +79,9 @@ ${section(
   memory: ${yaml(memory)}
   provider: cpu # or webgpu or cuda
   threads: 1 # CPU threads per model
-  slots: 1 # concurrent requests
+  slots: 8 # concurrent requests, which run in batches
   # queue: 16 # a fixed limit on waiting requests; by default, 20s of work
+  promptCache: 1GB # main memory per language model
   disk: 50GB # space for published models`,
 )}
 
@@ -109,6 +110,7 @@ ${section(
   hostnames: [${address === null ? '' : JSON.stringify(address.host)}] # the names that clients use
   # defaultRegions: [eu] # for requests and new API keys that name no regions
   # allowedOrigins: [https://chat.example.org] # web pages that may call /openai
+  # truncate: [acme/embed-v1] # embedding models whose long inputs are cut
   # certificateFile: fullchain.pem
   # keyFile: privkey.pem
   # proxy: [127.0.0.1] # instead, a reverse proxy that terminates TLS`,

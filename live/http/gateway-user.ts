@@ -29,7 +29,7 @@ import { decodePiece, encodeTask } from '../devices/payloads.ts';
 import type { Task, TextDelta, TextDetails } from '../inference/task.ts';
 import type { Reply } from './agent-calls.ts';
 import { AgentOwner } from './agent-owner.ts';
-import { partitionOf } from './cache-partitions.ts';
+import { conversationOf, partitionOf } from './cache-partitions.ts';
 import { IdempotencyKeys, requestIdOfKey } from './idempotency-keys.ts';
 import type { Identity } from '../base/identity.ts';
 import type { LiveNode, LocalUser } from '../node/live-node.ts';
@@ -284,6 +284,7 @@ export class GatewayUser implements LocalUser {
       minTrust: question.minTrust,
       allowedRegions: question.regions as string[],
       pods: [],
+      ...(cachePartition !== null && { conversation: conversationOf(cachePartition, question.model, task) }),
       timeLeftUs: Math.ceil(leftMs * 1_000),
       notAfterWallUs: Math.ceil(untilMsOf(question, leftMs) * 1_000),
       ...(question.isStreamed ? { isStreamed: true } : {}),

@@ -29,7 +29,7 @@ import { ApiReply } from './openai-reply.ts';
 import { RecentItems, type CallerItems } from './recent-items.ts';
 import { ResponsesFormat } from './responses-format.ts';
 import { readResponsesRequest } from './responses-request.ts';
-import { defaultRegionsOf } from './user-listener.ts';
+import { defaultRegionsOf, userPortOf } from './user-listener.ts';
 
 type Reader = (body: unknown, recent: CallerItems) => ApiRequest;
 
@@ -104,7 +104,9 @@ function serve(
     const caller = callerOf(request);
     const recent = items.of(`${caller?.peer} ${caller?.key?.id}`);
     const asked = read(request.body, recent);
-    const { model, task, maxTokens, isStreamed, cacheScope = '' } = asked;
+    const { model, maxTokens, isStreamed, cacheScope = '' } = asked;
+    const truncate = asked.task.kind === 'embed' && userPortOf(request)?.config.truncate?.includes(model);
+    const task = { ...asked.task, ...(truncate === true && { truncate }) };
     const terms = readHeaders(request, defaultRegionsOf(live, request), caller?.key?.grant);
     const format = asked.responses ? new ResponsesFormat(asked, recent) : new CompletionsFormat(asked);
     const reply = new ApiReply(response, asked, format);

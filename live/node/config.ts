@@ -46,6 +46,7 @@ export interface LiveConfig {
   readonly unavailableModels?: number;
   /** Threads for each model on the CPU. The default is 1. */
   readonly cpuThreads?: number;
+  readonly promptCacheBytes?: number;
   /** The OpenAI-compatible servers that compute some of this node's models. */
   readonly upstreams?: readonly UpstreamConfig[];
   /** The keys whose names are known at boot. Each id is checked against its key. */

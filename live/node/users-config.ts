@@ -3,6 +3,7 @@ import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
 import { z } from 'zod';
 import { MAX_NAME_BYTES } from '../../core/schema/manifest.ts';
+import { MODEL } from '../../formats/fields.ts';
 import { isLoopback } from '../../formats/host-check.ts';
 
 export const MAX_REGIONS = 32;
@@ -69,6 +70,10 @@ export const usersSchema = z
       .array(z.string().refine(isRegion, 'expected a region such as eu or eu/fr'))
       .min(1)
       .max(MAX_REGIONS)
+      .optional(),
+    /** The embedding models whose inputs are cut to their limit, for applications that cannot send `truncate`. */
+    truncate: z
+      .array(z.string().regex(MODEL, 'expected a model name in lower case, e.g. acme/embed-v1'))
       .optional(),
     /** PEM files, relative to the node's folder. */
     certificateFile: z.string().min(1).optional(),
