@@ -1,7 +1,12 @@
 /** Runs the core's INFER requests on a backend: decodes the prompt, streams pieces, enforces deadlines and stores the answer. */
 import type { Ref } from '../../core/kernel/shape.ts';
 import { INFERRED, PIECE, type Infer, type Inferred, type Piece } from '../../core/schema/kinds.ts';
-import { FAILURE_BUSY, FAILURE_INVALID, FAILURE_OVER_BUDGET, FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
+import {
+  FAILURE_BUSY,
+  FAILURE_INVALID,
+  FAILURE_OVER_BUDGET,
+  FAILURE_TIMED_OUT,
+} from '../../core/schema/infer-failures.ts';
 import { MAX_DEADLINE_US, MAX_STREAM_US, PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
 import {
   InvalidRequest,

@@ -9,19 +9,32 @@ type Server = UpstreamConfig['server'];
 const MIN_OLLAMA = '0.12.11';
 const CLOUD_NAME = /:([^:/]*-|\s*)cloud\s*$/i;
 
-/** Returns the kind of server. Rejects with UpstreamError if it is down or refuses the API key. */
+/** Returns the kind of server, if it is a known one. Rejects with UpstreamError if it is down or refuses the API key. */
 export async function identify(
   connection: Connection,
   { server, upstreamModel }: UpstreamConfig,
   signal?: AbortSignal,
-): Promise<Server> {
+): Promise<Server | undefined> {
   if (server === 'ollama') return server;
   const { basePath, rootPath } = connection;
-  const listing = await connection.read(`${basePath}/models`, undefined, signal).catch(ignoreMissingRoute);
+  // Other servers imitate /api/version, but not this page. Behind a proxy, it may fail although the API works.
+  const hasOllamaPage = async (): Promise<boolean> =>
+    (await connection.read(`${rootPath}/`, undefined, signal).catch(ignoreErrorStatus)) ===
+    'Ollama is running';
+  let listing: string;
+  try {
+    listing = await connection.read(`${basePath}/models`, undefined, signal).catch(ignoreMissingRoute);
+  } catch (error) {
+    ignoreLastingError(error as UpstreamError);
+    if (await hasOllamaPage()) return 'ollama';
+    throw error;
+  }
   const models = objectsIn(parseObject(listing)?.['data']);
   const own = models.find(({ id }) => id === upstreamModel || id === `${upstreamModel}:latest`);
-  if (own?.['owned_by'] === 'library') return 'ollama';
   const owner = (own ?? models[0])?.['owned_by'];
+  // Ollama gives a model's namespace as its owner, and the default namespace is `library`.
+  const [, namespace = 'library'] = /([^/]+)\/[^/]+:latest$/.exec(String(own?.['id'])) ?? [];
+  if (own?.['owned_by'] === namespace) return 'ollama';
   if (owner === 'llamacpp') {
     // llama.cpp lists its models without checking the API key.
     await connection.read(`${rootPath}/props`, undefined, signal).catch(ignoreMissingRoute);
@@ -32,17 +45,22 @@ export async function identify(
       throw new UpstreamError('the upstream server does not list the model; correct upstreamModel', 404);
     return 'vllm';
   }
-  // Other servers imitate /api/version, so only this page identifies Ollama.
-  const page = await connection.read(`${rootPath}/`, undefined, signal).catch((error: UpstreamError) => {
-    if (error.status === undefined) throw error;
-  });
-  return page === 'Ollama is running' ? 'ollama' : server;
+  return (await hasOllamaPage()) ? 'ollama' : undefined;
+}
+
+function ignoreErrorStatus(error: UpstreamError): void {
+  if (error.status === undefined) throw error;
+}
+
+/** Rethrows connection errors, overload and a proxy's gateway errors, which say nothing about the kind of server. */
+export function ignoreLastingError(error: UpstreamError): void {
+  if (error.status === undefined || [429, 502, 503, 504].includes(error.status)) throw error;
 }
 
 /** A working server may lack a route, or a proxy may block it. */
 function ignoreMissingRoute(error: UpstreamError): string {
   const { status = 500 } = error;
-  if (status === 401 || (status >= 500 && status !== 501)) throw error;
+  if (status === 401 || status === 429 || (status >= 500 && status !== 501)) throw error;
   return '';
 }
 
@@ -53,7 +71,6 @@ export async function inspectOllama(
   signal?: AbortSignal,
 ): Promise<readonly unknown[]> {
   const api = `${connection.rootPath}/api`;
-  if (CLOUD_NAME.test(config.upstreamModel)) checkCloudRegion(config);
   const { version } =
     parseObject(await connection.read(`${api}/version`, undefined, signal).catch(ignoreMissingRoute)) ?? {};
   if (typeof version !== 'string') throw hiddenOllama();
@@ -66,6 +83,12 @@ export async function inspectOllama(
   if (shown === undefined) throw hiddenOllama();
   if (shown['remote_host']) checkCloudRegion(config);
   return Array.isArray(shown['capabilities']) ? shown['capabilities'] : [];
+}
+
+/** Rejects a cloud model by its name, which also works if a local proxy hides Ollama. */
+export function checkCloudName(config: UpstreamConfig): void {
+  const mayBeOllama = config.server === 'ollama' || config.region === undefined;
+  if (mayBeOllama && CLOUD_NAME.test(config.upstreamModel)) checkCloudRegion(config);
 }
 
 function checkCloudRegion({ url, region }: UpstreamConfig): void {

@@ -22,7 +22,7 @@ import {
   unsupported,
 } from './ollama-dialect.ts';
 import { completionRequest, embeddingRequest, type EmbedTask, type GenerateTask } from './openai-dialect.ts';
-import { identify, inspectOllama } from './probes.ts';
+import { checkCloudName, identify, ignoreLastingError, inspectOllama } from './probes.ts';
 
 type Result = TokenCounts & { readonly output: Output };
 
@@ -104,7 +104,7 @@ export class Upstream implements Backend {
       };
     } catch (error) {
       if (error instanceof UpstreamError && !(error instanceof UpstreamBusy)) {
-        this.isWarm = false;
+        this.isWarm = this.isIdentified = false;
         this.health.noteJob(error.message);
       }
       throw error;
@@ -123,6 +123,7 @@ export class Upstream implements Backend {
   private async checkServer(): Promise<void> {
     await this.identify();
     const { connection, config } = this;
+    checkCloudName(config);
     if (config.server !== 'ollama') return;
     await inspectOllama(connection, config);
     if (this.isWarm) return;
@@ -133,21 +134,21 @@ export class Upstream implements Backend {
 
   private async identify(signal?: AbortSignal): Promise<void> {
     try {
-      this.config = { ...this.entry, server: await identify(this.connection, this.entry, signal) };
+      const server = await identify(this.connection, this.entry, signal);
+      // An inconclusive probe must not turn off the options that prevent truncation and cache sharing.
+      if (server !== undefined) this.config = { ...this.entry, server };
       this.isIdentified = true;
     } catch (error) {
-      this.isIdentified = false;
+      if (!(error instanceof UpstreamBusy)) this.isIdentified = false;
       throw error;
     }
   }
 
   /** Runs the checks that must pass before a prompt is sent. */
   private async prepare(task: EmbedTask | GenerateTask, signal?: AbortSignal): Promise<void> {
-    if (!this.isIdentified)
-      await this.identify(signal).catch((error: UpstreamError) => {
-        // An API key may allow jobs but not the list of models.
-        if (error.status === undefined) throw error;
-      });
+    // An API key may allow jobs but not the list of models.
+    if (!this.isIdentified) await this.identify(signal).catch(ignoreLastingError);
+    checkCloudName(this.config);
     if (this.config.server !== 'ollama') return;
     // `ollama cp` can give the model's name to a cloud model at any time.
     const capabilities = await inspectOllama(this.connection, this.config, signal);
@@ -157,6 +158,8 @@ export class Upstream implements Backend {
 
   private saltOf(partition: string | undefined): string | undefined {
     if (partition === undefined || this.config.reusePrefix !== true) return undefined;
+    // The entry may name vLLM wrongly, and other servers would share pod data in their cache.
+    if (this.config.mayReceivePods && this.config.server !== 'vllm') return undefined;
     const nowMs = performance.now();
     for (const [key, { untilMs }] of this.salts) {
       if (untilMs > nowMs && this.salts.size < MAX_SALTS) break;

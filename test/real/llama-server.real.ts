@@ -38,7 +38,7 @@ const TOOLS = ['weather', 'time'].map((name) => ({
   function: { name, parameters: CITY },
 }));
 
-describe('llama-server as an upstream', function () {
+describe('llama-server as an upstream @llama', function () {
   this.timeout(120_000);
   let folder: string;
   let server: ChildProcess;

@@ -22,7 +22,8 @@ const CHAT = { model: 'a/chat', messages: [user('hi')], temperature: 0, max_toke
 /** Ollama infers the syntax of tool calls and of reasoning from a model's template. */
 const TEMPLATES = {
   chat: '{{ if .Tools }}tools {{ end }}{{ range .Messages }}{{ .Content }}{{ if .ToolCalls }}{{ range .ToolCalls }}{"name":"{{ .Function.Name }}","arguments":{{ .Function.Arguments }}}{{ end }}{{ end }}{{ end }}',
-  think: '{{ range .Messages }}{{ if .Thinking }}<think>{{ .Thinking }}</think>{{ end }}{{ .Content }}{{ end }}{{ if .Think }}<think>{{ end }}',
+  think:
+    '{{ range .Messages }}{{ if .Thinking }}<think>{{ .Thinking }}</think>{{ end }}{{ .Content }}{{ end }}{{ if .Think }}<think>{{ end }}',
   embed: '{{ .Prompt }}',
 };
 
@@ -42,14 +43,18 @@ function withMeanPooling(gguf: Buffer): Buffer {
   return file;
 }
 
-describe('Ollama as an upstream', function () {
+describe('Ollama as an upstream @ollama', function () {
   this.timeout(120_000);
   let hosts: Hosts, host: Host, server: ChildProcess, exited: Promise<unknown>;
   let origin: string, client: OpenAI, direct: OpenAI;
 
   const states = async () => (await statusOf(host.folder)).upstreams.map(({ state }) => state);
   const metrics = async () => (await fetch(`http://127.0.0.1:${host.ports.metrics}/metrics`)).text();
-  const errorOf = (call: Promise<unknown>): Promise<APIError> => call.then(() => expect.fail('it succeeded'), (error) => error);
+  const errorOf = (call: Promise<unknown>): Promise<APIError> =>
+    call.then(
+      () => expect.fail('it succeeded'),
+      (error) => error,
+    );
 
   before(async function () {
     if (spawnSync('ollama', ['--help']).error !== undefined) {
@@ -82,15 +87,23 @@ describe('Ollama as an upstream', function () {
     appendFileSync(join(host.folder, 'node.yaml'), `upstreams: ${JSON.stringify(upstreams)}\n`);
     const [owner] = (await hosts.form('france', [host])).keys;
     host.trust();
-    const key = await eventually('a key', () => must('key', 'create', 'k', '--rate', '1000', '--owner', owner!, ...host.gateway));
+    const key = await eventually('a key', () =>
+      must('key', 'create', 'k', '--rate', '1000', '--owner', owner!, ...host.gateway),
+    );
     client = new OpenAI({
       baseURL: `${host.url}/openai/v1`,
       apiKey: key.out.trim(),
       maxRetries: 0,
-      fetch: (target, init) => clientFetch(target as string, { ...(init as object), headers: Object.fromEntries(new Headers(init?.headers)) }),
+      fetch: (target, init) =>
+        clientFetch(target as string, {
+          ...(init as object),
+          headers: Object.fromEntries(new Headers(init?.headers)),
+        }),
     });
     direct = new OpenAI({ baseURL: url, apiKey: 'unused' });
-    await eventually('the probes end', async () => expect(await states()).to.deep.equal(['up', 'up', 'up', 'down']));
+    await eventually('the probes end', async () =>
+      expect(await states()).to.deep.equal(['up', 'up', 'up', 'down']),
+    );
     await eventually('an answer', () => client.chat.completions.create(CHAT));
   });
 
@@ -106,7 +119,9 @@ describe('Ollama as an upstream', function () {
     const { code, said } = await cli('node', 'status', host.folder);
     expect(code).to.equal(2);
     expect(said).to.match(/a\/chat: up, upstream \(ollama\)[^]*a\/missing is unavailable.*upstreamModel/);
-    expect(host.log).to.match(/a\/missing.*the upstream is down/).and.include('prompt cache');
+    expect(host.log)
+      .to.match(/a\/missing.*the upstream is down/)
+      .and.include('prompt cache');
     expect(await metrics())
       .to.include('watershed_upstream_up{model="a/chat"} 1')
       .and.include('watershed_upstream_up{model="a/missing"} 0')
@@ -116,33 +131,58 @@ describe('Ollama as an upstream', function () {
   it("streams the server's own answer, logprobs and token counts", async () => {
     const expected = await direct.chat.completions.create(CHAT);
     const { choices, usage } = await client.chat.completions
-      .stream({ ...CHAT, temperature: 2, ...{ top_k: 1 }, logprobs: true, stream_options: { include_usage: true } })
+      .stream({
+        ...CHAT,
+        temperature: 2,
+        ...{ top_k: 1 },
+        logprobs: true,
+        stream_options: { include_usage: true },
+      })
       .finalChatCompletion();
     const text = expected.choices[0].message.content!;
     expect(choices[0].message.content).to.have.length(20).and.equal(text);
     expect(choices[0].logprobs!.content!.map(({ token }) => token).join('')).to.equal(text);
     expect(usage).to.include({ prompt_tokens: 2, completion_tokens: 20 });
     const stop = text.slice(8, 11);
-    const completed = await client.completions.create({ model: 'a/chat', prompt: 'hi', temperature: 0, stop });
-    expect(completed.choices[0]).to.include({ text: text.slice(0, text.indexOf(stop)), finish_reason: 'stop' });
+    const completed = await client.completions.create({
+      model: 'a/chat',
+      prompt: 'hi',
+      temperature: 0,
+      stop,
+    });
+    expect(completed.choices[0]).to.include({
+      text: text.slice(0, text.indexOf(stop)),
+      finish_reason: 'stop',
+    });
   });
 
   it('refuses text that the server would drop, and ends an answer when the context is full', async () => {
     const messages = [user(DOCUMENT), { role: 'assistant' as const, content: 'ok' }, user('Summarise it.')];
     expect((await direct.chat.completions.create({ ...CHAT, messages })).usage!.prompt_tokens).to.equal(15);
     expect(await errorOf(client.chat.completions.create({ ...CHAT, messages }))).to.include(TOO_LONG);
-    expect(await errorOf(client.completions.create({ model: 'a/chat', prompt: DOCUMENT }))).to.include(TOO_LONG);
-    const full = await client.chat.completions.create({ ...CHAT, messages: [user(DOCUMENT.slice(0, 500))], max_tokens: 100 });
+    expect(await errorOf(client.completions.create({ model: 'a/chat', prompt: DOCUMENT }))).to.include(
+      TOO_LONG,
+    );
+    const full = await client.chat.completions.create({
+      ...CHAT,
+      messages: [user(DOCUMENT.slice(0, 500))],
+      max_tokens: 100,
+    });
     expect(full.choices[0].finish_reason).to.equal('length');
     expect(full.usage!.total_tokens).to.be.within(CONTEXT_TOKENS, CONTEXT_TOKENS + 1);
   });
 
   it("returns the server's embeddings, and truncates only on request", async () => {
     const request = { model: 'a/embed', input: ['river', 'sea'], dimensions: 8 };
-    const [ours, expected] = [await client.embeddings.create(request), await direct.embeddings.create(request)];
+    const [ours, expected] = [
+      await client.embeddings.create(request),
+      await direct.embeddings.create(request),
+    ];
     expect(ours.usage.prompt_tokens).to.equal(8);
     expect(ours.data[1].embedding).to.have.length(8);
-    expected.data[1].embedding.forEach((value, i) => expect(ours.data[1].embedding[i]).to.be.closeTo(value, 1e-3));
+    expected.data[1].embedding.forEach((value, i) =>
+      expect(ours.data[1].embedding[i]).to.be.closeTo(value, 1e-3),
+    );
     const long = { model: 'a/embed', input: DOCUMENT };
     expect(await errorOf(client.embeddings.create(long))).to.include(TOO_LONG);
     const { usage } = await client.embeddings.create({ ...long, ...{ truncate: true } });
@@ -152,22 +192,36 @@ describe('Ollama as an upstream', function () {
   it('follows a JSON schema, and completes a tool loop', async () => {
     // The schema makes this random model write a call, which Ollama parses if the request has tools.
     const written = { name: 'weather', arguments: { city: 'Rio' } };
-    const format = { type: 'json_schema' as const, json_schema: { name: 'call', schema: { const: written } } };
+    const format = {
+      type: 'json_schema' as const,
+      json_schema: { name: 'call', schema: { const: written } },
+    };
     const request = { ...CHAT, response_format: format, max_tokens: 200 };
-    expect(JSON.parse((await client.chat.completions.create(request)).choices[0].message.content!)).to.deep.equal(written);
-    const tools = [{ type: 'function' as const, function: { name: 'weather', parameters: { type: 'object' } } }];
-    const [{ message, finish_reason }] = (await client.chat.completions.create({ ...request, tools, tool_choice: 'required' })).choices;
+    expect(
+      JSON.parse((await client.chat.completions.create(request)).choices[0].message.content!),
+    ).to.deep.equal(written);
+    const tools = [
+      { type: 'function' as const, function: { name: 'weather', parameters: { type: 'object' } } },
+    ];
+    const [{ message, finish_reason }] = (
+      await client.chat.completions.create({ ...request, tools, tool_choice: 'required' })
+    ).choices;
     const [call] = message.tool_calls!;
     expect(finish_reason).to.equal('tool_calls');
     expect(call).to.deep.include({ function: { name: 'weather', arguments: '{"city":"Rio"}' } });
-    const messages = [...CHAT.messages, message, { role: 'tool' as const, tool_call_id: call.id, content: 'sunny' }];
+    const messages = [
+      ...CHAT.messages,
+      message,
+      { role: 'tool' as const, tool_call_id: call.id, content: 'sunny' },
+    ];
     const { usage } = await client.chat.completions.create({ ...CHAT, messages });
     expect(usage!.prompt_tokens).to.equal(`hi${message.content ?? ''}${JSON.stringify(written)}sunny`.length);
   });
 
   it('returns reasoning unless the client turns it off', async () => {
     const ask = async (effort: 'low' | 'none'): Promise<Json> =>
-      (await client.chat.completions.create({ ...CHAT, model: 'a/think', reasoning_effort: effort })).choices[0].message;
+      (await client.chat.completions.create({ ...CHAT, model: 'a/think', reasoning_effort: effort }))
+        .choices[0].message;
     expect((await ask('low')).reasoning_content).to.have.length.above(10);
     expect(await ask('none')).to.not.have.property('reasoning_content');
   });
@@ -176,7 +230,9 @@ describe('Ollama as an upstream', function () {
     const content = [{ type: 'image_url' as const, image_url: { url: 'data:image/png;base64,AAAA' } }];
     const format = { type: 'json_schema' as const, json_schema: { name: 'x', schema: { type: 'nothing' } } };
     for (const fields of [{ messages: [{ role: 'user' as const, content }] }, { response_format: format }])
-      expect(await errorOf(client.chat.completions.create({ ...CHAT, ...fields }))).to.include({ status: 400 });
+      expect(await errorOf(client.chat.completions.create({ ...CHAT, ...fields }))).to.include({
+        status: 400,
+      });
   });
 
   it('is reported as down without any request once it stops', async () => {

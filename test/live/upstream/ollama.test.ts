@@ -95,13 +95,44 @@ describe('an upstream on a scripted Ollama', () => {
     expect((await errorOf(run())).message).to.include('/api routes');
   });
 
-  it('recognises a server that starts after the node', async () => {
-    const { onProbe } = server;
-    server.onProbe = (response) => response.writeHead(502).end();
+  it('R5.3-4: refuses a cloud model behind a proxy that hides Ollama', async () => {
+    pages = {};
+    configure({ upstreamModel: 'glm:cloud' });
+    expect((await errorOf(run())).message).to.include('cloud service');
+    expect(server.requests).to.deep.equal([]);
+  });
+
+  for (const status of [429, 502])
+    it(`sends no prompt while status ${status} hides the kind of server`, async () => {
+      const { onProbe } = server;
+      server.onProbe = (response) => response.writeHead(status).end();
+      await upstream.probe();
+      await errorOf(run());
+      expect(server.requests).to.deep.equal([]);
+      server.onProbe = onProbe;
+      await run();
+      expect(sentTo('/api/chat')[0]).to.include({ truncate: false, shift: false });
+    });
+
+  it('keeps using the native API after an inconclusive probe', async () => {
     await upstream.probe();
-    server.onProbe = onProbe;
+    delete pages['/'];
+    await upstream.probe();
     await run();
-    expect(sentTo('/api/chat')[0]).to.include({ truncate: false, shift: false });
+    expect(sentTo('/api/chat')).to.have.length(1);
+  });
+
+  it('recognises Ollama by its front page alone, or by its list of models alone', async () => {
+    const { onProbe } = server;
+    server.onProbe = (response, path) =>
+      path === '/v1/models' ? response.writeHead(500).end() : onProbe(response, path);
+    await run();
+    server.onProbe = onProbe;
+    delete pages['/'];
+    pages['/v1/models'] = '{"data":[{"id":"acme/m:latest","owned_by":"acme"}]}';
+    configure({ upstreamModel: 'acme/m' });
+    await run();
+    expect(sentTo('/api/chat')).to.have.length(2);
   });
 
   it('loads the model at the first probe, and again after a job ended before its first token', async () => {

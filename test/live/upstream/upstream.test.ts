@@ -160,6 +160,13 @@ describe('an upstream', () => {
       }
     });
 
+    it('R6.1-7: no permission to reuse a cache with pod data to a llama.cpp that was declared as vLLM', async () => {
+      configure({ server: 'vllm', reusePrefix: true, mayReceivePods: true });
+      server.onProbe = (response) => response.end('{"data":[{"owned_by":"llamacpp"}]}');
+      await run({ cachePartition: 'ann' });
+      expect(server.requests[0].body.cache_prompt).to.equal(false);
+    });
+
     it('inline images and earlier reasoning, but no URL to fetch and no template', async () => {
       const partsOf = (url: string) =>
         [
