@@ -219,10 +219,13 @@ describe('a live federation with upstream servers', function () {
 
   it('fails over to another node when an upstream is down', async () => {
     const textOf = async () => (await chat('twice')).choices[0].message.content;
-    server.script = reply(503, '');
-    // Routing is random, so ask until the failing server has been tried.
-    for (let i = 0; i < 100 && server.requests.length === 0; i++) expect(await textOf()).to.equal('spare');
-    expect(server.requests).not.to.deep.equal([]);
+    // The gateway may choose either node, so the server that is asked first fails.
+    let attempts = 0;
+    server.script = spare.script = (response, request) =>
+      (attempts++ === 0 ? reply(503, '') : answer('second'))(response, request);
+    expect(await textOf()).to.equal('second');
+    expect([server.requests.length, spare.requests.length]).to.deep.equal([1, 1]);
+    spare.script = answer('spare');
     await server.stop();
     for (let i = 0; i < 10; i++) expect(await textOf()).to.equal('spare');
     expect((await ask(url, { model: 'near', text: PROMPT })).status).to.equal(503);
