@@ -103,8 +103,9 @@ describe('upstream configuration', () => {
     const page = readFileSync(new URL('../../../docs/guides/upstreams.md', import.meta.url), 'utf8');
     const examples = [...page.matchAll(/^```yml\n([^]*?)^```$/gm)];
     expect(examples.map(([, text]) => readUpstreamsFile(save(text))[0].server)).to.deep.equal([
-      'llama.cpp',
+      'generic',
       'vllm',
+      'ollama',
     ]);
   });
 
