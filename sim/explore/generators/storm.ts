@@ -40,6 +40,7 @@ import {
   addPodEpisodes,
   drawProfileHabits,
 } from './episodes.ts';
+import { drawLongRequests } from './workload/long-requests.ts';
 import { drawStreamFaults } from './workload/stream-faults.ts';
 
 export type { FaultKind, MaliciousRole };
@@ -133,6 +134,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
     : {};
   const plots = (plotted.malice?.length ?? 0) <= mostAdversaries && schedule.add(plotted) ? plotted : {};
   const varied = withMembershipChanges(stocked, plots.variant);
+  const longRequests = profile.isLong ? drawLongRequests(varied, window, seed, schedule) : {};
 
   const most = Math.min(
     window.most,
@@ -178,6 +180,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
     ...trading,
     morePods,
     ...drawProfileHabits(withExtraPods(scenario, morePods), draft),
+    ...longRequests,
     ...voting,
     ...money,
     parameters: {

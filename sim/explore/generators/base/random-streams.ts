@@ -59,6 +59,7 @@ export const STREAM_KEYS = {
   streams: 908,
   chats: 938,
   streamFaults: 928,
+  longRequests: 929,
   forgers: 951,
   mixedHabits: 952,
   limits: 953,
