@@ -15,7 +15,7 @@ clusters:
   france:
     region: eu/fr
     exports: all
-    nodes: { gateway: 2, index: 2, bridge: 2, thinker: { count: 6, queue: 4 } }
+    nodes: { gateway: 2, index: 2, bridge: 2, thinker: { count: 6, queue: 1 } }
   germany:
     region: eu/de
     exports: all

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=./scenario.schema.json
 # Japan is overloaded, and its neighbours have spare capacity. A protocol change lets requests overflow to
-# other clusters, but older nodes cannot read the new messages. The change therefore waits for four
+# other clusters sooner. It affects every cluster in the federation, and therefore waits for four
 # conditions. First, the council approves it after a discussion. Second, an operator in Brazil withdraws its
 # objection, which restarts the final comment period. Third, two implementations exist. Fourth, enough
 # clusters are ready: France and Brazil are only two of three, and Japan is last. All nodes then enable
-# overflow by the same decision, and Japanese users get answers from other clusters.
+# the change by the same decision.
 
 scenario: protocol-change-waits
 about: >

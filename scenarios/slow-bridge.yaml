@@ -40,7 +40,7 @@ users:
       - { model: lifeos/memory-retriever-v1 }
 
 faults:
-  - { at: 1.5min, for: 2min, mustFire: true, delay: { isolate: us-east/bridge-1, by: [500ms, 1s, 4s] } }
+  - { at: 1.5min, for: 2min, mustFire: true, delay: { isolate: us-east/bridge-1, by: [500ms, 2s, 4s] } }
 
 expect:
   always: [one-outcome, one-crossing, deadlines-kept]

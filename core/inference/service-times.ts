@@ -1,3 +1,4 @@
+import { check } from '../kernel/check.ts';
 import { integer, list, record, signed, type Of } from '../kernel/shape.ts';
 import { MAX_MODELS, name } from '../schema/manifest.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
@@ -58,7 +59,13 @@ export function recordJob(times: ServiceTimes, want: RequestSpec, sample: JobSam
   const paceNs = (1_000 * sample.tookUs) / work;
   const others = 100 * sample.otherJobs;
   const deviation = others - own.others;
+  const errorNs = Math.abs(paceNs - own.paceNs);
   own.paceNs = blend(own.paceNs, paceNs, weight);
+  check?.(
+    'services-timed',
+    Math.abs(paceNs - own.paceNs) <= (1 - weight) * errorNs + 1,
+    'the service time is wrong',
+  );
   own.others = blend(own.others, others, weight);
   own.variance = blend(own.variance, Math.abs(deviation * (others - own.others)), weight);
   own.covariance = blend(own.covariance, deviation * (paceNs - own.paceNs), weight);

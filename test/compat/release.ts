@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { VERSION } from '../../core/node/version.ts';
+import type * as Codec from '../../core/node/codec.ts';
 import type * as LiveLibrary from '../../live/index.ts';
 import type { Ran } from '../live/hosts.ts';
 
@@ -61,6 +62,11 @@ export class Release {
   /** Loads the release's `watershed/live`. */
   library(): Promise<typeof LiveLibrary> {
     return import(pathToFileURL(join(this.root, 'dist/live/index.js')).href);
+  }
+
+  /** Loads the release's wire format. */
+  codec(): Promise<typeof Codec> {
+    return import(pathToFileURL(join(this.root, 'dist/core/node/codec.js')).href);
   }
 
   /** Runs `watershed LINE`. Double quotes group words. */

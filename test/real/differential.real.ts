@@ -15,32 +15,41 @@ import { delta, events, ScriptedServer, usage, type Script } from '../live/upstr
 
 const FILE = fileURLToPath(new URL('./differential/overload.yaml', import.meta.url));
 const TOLERANCE_POINTS = 5;
+/** Overloaded nodes refuse what would time out, so the first case has some answers that are too long for the deadline. */
+const CASES = [
+  { load: 0.5, maxTokens: 150, generatedTokens: [5, 7, 9, 11, 13, 15, 17, 19, 21, 23, 150] },
+  { load: 1.25, maxTokens: 0 },
+  { load: 2, maxTokens: 1_000_000 },
+];
 
 const sleepUntil = (ms: number) => sleep(Math.max(0, ms - performance.now()));
 
-/** An upstream that takes exactly the time that the scenario's model needs. A prompt starts with its token count. */
+/** An upstream that takes exactly the time that the scenario's model needs. A prompt starts with its own and its answer's length. */
 function timedModel({ readTokensPerSecond, writeTokensPerSecond }: ResolvedModel): Script {
   return async (response, { body }) => {
-    const promptTokens = parseInt(body.messages[0].content);
+    const [promptTokens, outputTokens] = body.messages[0].content.split(' ').map(Number);
     const readMs = performance.now() + (1_000 * promptTokens) / readTokensPerSecond;
-    for (let token = 1; token <= body.max_tokens; token++) {
+    for (let token = 1; token <= outputTokens; token++) {
       await sleepUntil(readMs + (1_000 * token) / writeTokensPerSecond);
       if (response.destroyed) return;
       response.write(events(delta({ content: 'word ' })));
     }
-    response.end(events(delta({}, 'length'), usage(promptTokens, body.max_tokens), '[DONE]'));
+    response.end(events(delta({}, 'stop'), usage(promptTokens, outputTokens), '[DONE]'));
   };
 }
 
 /** Sends a simulated user's request to a live gateway, and returns the answer or refusal. */
-async function ask(url: string, { want, index }: UserRequest): Promise<{ code?: string }> {
+async function ask(url: string, { want, outputTokens, index }: UserRequest): Promise<{ code?: string }> {
   const response = await fetch(`${url}/v1/ask`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({
       model: want.model,
-      text: `${want.contextTokens} tokens in request ${index}`.padEnd(want.prompt.sizeBytes, '.'),
-      maxTokens: want.maxTokens,
+      text: `${want.contextTokens} ${outputTokens} tokens in request ${index}`.padEnd(
+        want.prompt.sizeBytes,
+        '.',
+      ),
+      maxTokens: want.maxTokens || undefined,
       deadlineMs: want.timeLeftUs / 1_000,
       stream: want.isStreamed === true,
     }),
@@ -84,11 +93,12 @@ const percentOf = (outcome: string, all: readonly string[]) =>
 describe('the simulator and live nodes, with deadlines, streams and a crash', function () {
   this.timeout(180_000);
 
-  for (const load of [0.5, 1.25, 2])
-    it(`agree on each outcome's share within ${TOLERANCE_POINTS} points at ${load} times capacity`, async () => {
+  for (const { load, ...answers } of CASES)
+    it(`agree on each outcome's share within ${TOLERANCE_POINTS} points at ${load} times capacity, with maxTokens ${answers.maxTokens || 'absent'}`, async () => {
       const atCapacity = loadScenario(FILE);
       const workloads = atCapacity.workloads.map((one) => ({
         ...one,
+        ...answers,
         meanGapUs: Math.round(one.meanGapUs / load),
       }));
       const scenario = { ...atCapacity, workloads };
@@ -106,7 +116,7 @@ describe('the simulator and live nodes, with deadlines, streams and a crash', fu
         console.log(`        ${outcome}: ${inSimulation.toFixed(1)} / ${onNodes.toFixed(1)}`);
       for (const { outcome, inSimulation, onNodes } of rows)
         expect(onNodes, outcome).to.be.closeTo(inSimulation, TOLERANCE_POINTS);
-      if (load > 1) expect(live).to.include.members(['OK', 'OVERLOADED', 'DEADLINE_EXCEEDED']);
-      else expect(percentOf('OK', live)).to.be.above(90);
+      expect(live).to.include.members(['OK', load > 1 ? 'OVERLOADED' : 'DEADLINE_EXCEEDED']);
+      if (load < 1) expect(percentOf('OK', live)).to.be.above(90);
     });
 });

@@ -51,6 +51,7 @@ export interface NodeSpec {
   readonly vouches?: readonly VouchSpec[];
   readonly slots?: number;
   readonly queueLimit?: number;
+  readonly isQueueElastic?: boolean;
   readonly upstreams?: NodeConfig['upstreams'];
   readonly exports?: readonly string[];
   /** Names of bridges in peered clusters. */
@@ -520,6 +521,7 @@ export function configOf(cast: TestPeers, specs: readonly NodeSpec[], spec: Node
     modelDiskBytes: spec.modelDiskBytes ?? 1e12,
     slots: spec.slots ?? 2,
     queueLimit: spec.queueLimit ?? 4,
+    ...(spec.isQueueElastic === true ? { isQueueElastic: true } : {}),
     parameters: { ...DEFAULT_PARAMETERS, ...spec.parameters },
     ...(spec.upstreams === undefined ? {} : { upstreams: spec.upstreams }),
   };

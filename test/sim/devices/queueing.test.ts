@@ -104,7 +104,7 @@ describe('accelerator queueing', () => {
       const { requests } = world.users;
       expect(requests.length).to.be.greaterThan(300);
       const expected = waitsOf(
-        requests.map(({ askedUs, want }) => [askedUs, want.maxTokens]),
+        requests.map(({ askedUs, outputTokens }) => [askedUs, outputTokens]),
         servers,
       );
       // The node's own steps add about 0.1 ms per request, which accumulates during a busy period.

@@ -77,7 +77,11 @@ describe('extensions in a run', () => {
       demanding('{ name: x, gap: 2 }'),
     );
     expect(
-      world.users.requests.map(({ askedUs, want }) => [askedUs, want.contextTokens, want.maxTokens]),
+      world.users.requests.map(({ askedUs, want, outputTokens }) => [
+        askedUs,
+        want.contextTokens,
+        outputTokens,
+      ]),
     ).to.deep.equal([
       [12e6, 12, 1],
       [14e6, 14, 2],

@@ -176,10 +176,10 @@ describe('node fault injection', () => {
     it('slowNode: steps and accelerator take ten times as long, and only while it lasts', () => {
       const { world } = runUntil(withFaults({ kind: 'slowNode', toPpm: 100_000, ...at(10, 20) }), 60);
       const computedUs = (from: number, until: number): number[] =>
-        localRequestsBetween(world.users.requests, from, until).flatMap(({ answer, want }) =>
+        localRequestsBetween(world.users.requests, from, until).flatMap(({ answer, want, outputTokens }) =>
           answer === null
             ? []
-            : [answer.computedUs / Math.ceil((want.contextTokens / 8_000 + want.maxTokens / 60) * 1e6)],
+            : [answer.computedUs / Math.ceil((want.contextTokens / 8_000 + outputTokens / 60) * 1e6)],
         );
       expect(Math.min(...computedUs(10, 19))).to.be.within(9.9, 10.1);
       expect(Math.max(...computedUs(25, 40))).to.be.within(0.99, 1.01);

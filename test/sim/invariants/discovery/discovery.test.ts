@@ -18,12 +18,10 @@ import {
   TESTIMONY,
   type Candidate,
 } from '../../../../core/schema/kinds.ts';
-import { DEFAULT_PARAMETERS } from '../../../../core/schema/parameters.ts';
 import type { Vouch } from '../../../../core/schema/standing-documents.ts';
 import { WALL_EPOCH_US } from '../../../../sim/base/clocks.ts';
 import { createStandingLog } from '../../../../core/trust/standing-log.ts';
 import { BridgeSessionsCheck } from '../../../../sim/invariants/federation/bridge-sessions.ts';
-import { LoadBalancingCheck } from '../../../../sim/invariants/requests/load-balancing.ts';
 import { LookupResultsCheck } from '../../../../sim/invariants/discovery/lookup-results.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { LevelEvidenceCheck } from '../../../../sim/invariants/trust/level-evidence.ts';
@@ -146,35 +144,6 @@ describe('discovery-true for directory removals', () => {
   });
 });
 
-describe('choices-better', () => {
-  it('detects routing that favours the busier of two nodes, but allows choosing it sometimes', () => {
-    const choose = (peers: number[], hasLeft = true): number => {
-      const { world, lineage, worldly } = createStage({
-        parameters: { ...DEFAULT_PARAMETERS, leaveAfterUs: 1_000_000 },
-      });
-      const { searcher } = world.machines[FRANCE_FRONT].node.gateway!;
-      const invariant = new LoadBalancingCheck(lineage);
-      const base = { region: 'americas', trust: 4, gpuMemoryBytes: 24e9, isOffered: true, ageUs: 0 };
-      const candidates = [US_FRONT, US_COMPUTE].map((peer, i) => ({
-        ...{ ...base, peer },
-        load: { ...LOAD, queued: 10 * i },
-      }));
-      for (const asked of peers) {
-        const search = { asked, tried: [asked], candidates, hasLeft, want: worldly.want };
-        const searches = { get: () => search };
-        Object.defineProperty(searcher, 'searches', { value: searches, configurable: true });
-        invariant.onSent(world, said(worldly, { kind: RUN, from: FRANCE_FRONT, to: asked }));
-      }
-      return invariant.violated;
-    };
-    const either = Array.from({ length: 100 }, (_, i) => (i % 4 === 0 ? US_COMPUTE : US_FRONT));
-    expect(choose(either)).to.equal(0);
-    expect(choose(either.map((peer) => (peer === US_FRONT ? US_COMPUTE : US_FRONT)))).to.be.above(0);
-    // Choosing a long local queue before trying other clusters is also a violation.
-    expect([choose([US_FRONT], false), choose([US_COMPUTE], false)]).to.deep.equal([0, 1]);
-  });
-});
-
 describe('refusals-true', () => {
   const refuse = (body: object): string[] => {
     const { world, lineage, worldly } = createStage();
@@ -281,7 +250,7 @@ describe('refused-for-cause', () => {
         isOffered: true,
         load: LOAD,
       };
-      const candidates = [US_COMPUTE, US_FRONT].map((peer) => ({ ...candidate, peer }));
+      const candidates = [US_COMPUTE, FRANCE_COMPUTE].map((peer) => ({ ...candidate, peer }));
       invariant.onHandled(world, said(worldly, { kind: FOUND, ...home, body: { candidates, bridges: [] } }));
       const run = { kind: RUN, from: US_FRONT, to: US_COMPUTE, attempt: 2, body: worldly.want };
       invariant.onSent(world, said(worldly, run));
@@ -289,7 +258,7 @@ describe('refused-for-cause', () => {
       invariant.onSent(world, said(worldly, { kind: REFUSED, from: US_FRONT, to: FRANCE_FRONT, body }));
       return told(invariant);
     };
-    expect(refuseAt(49e6)[0]).to.match(/us-east\/front fails the request without trying us-east\/front/);
+    expect(refuseAt(49e6)[0]).to.match(/us-east\/front fails the request without trying france\/compute/);
     expect(refuseAt(51e6)).to.deep.equal([]);
   });
 });

@@ -18,7 +18,7 @@ const CASES: [failure: string, node: number, corrupt: (node: Node) => unknown][]
   ['the size of the directory is wrong', FRANCE_FRONT, ({ index }) => index!.directory.size++],
   ['a live index node is not listed', FRANCE_COMPUTE, ({ membership }) => membership!.indexNodes.pop()],
   ['running jobs are miscounted', FRANCE_COMPUTE, ({ compute }) => compute!.running++],
-  ['the service time is wrong', FRANCE_COMPUTE, ({ compute }) => freeze(compute!, 'serviceUs', 0)],
+  ['the service time is wrong', FRANCE_COMPUTE, ({ compute }) => freeze(compute!.times[0], 'paceNs', 0)],
   [
     'a breaker is not reset',
     FRANCE_FRONT,

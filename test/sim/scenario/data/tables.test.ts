@@ -66,11 +66,11 @@ describe('request traces', () => {
       traced(text, { ...keys, models: { big: 'lifeos/foresight-v1' } }, { duration: '55s' }),
     ).world.users;
     expect(
-      requests.map(({ askedUs, cluster, want }) => [
+      requests.map(({ askedUs, cluster, want, outputTokens }) => [
         askedUs,
         cluster,
         want.contextTokens,
-        want.maxTokens,
+        outputTokens,
         want.model,
       ]),
     ).to.deep.equal([

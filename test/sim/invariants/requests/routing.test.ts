@@ -1,0 +1,74 @@
+import { expect } from 'chai';
+import { REFUSED, RUN } from '../../../../core/schema/kinds.ts';
+import { OVERLOADED, STAGE_CLUSTER } from '../../../../core/schema/outcomes.ts';
+import { LoadBalancingCheck } from '../../../../sim/invariants/requests/load-balancing.ts';
+import { SpareCapacityCheck } from '../../../../sim/invariants/requests/spare-capacity.ts';
+import { createStage, FRANCE_COMPUTE, FRANCE_FRONT, said, US_COMPUTE, US_FRONT } from '../stage.ts';
+
+const [SOONER, LATER] = [US_FRONT, US_COMPUTE];
+const LOAD = { running: 4, slots: 4, room: 1, serviceUs: 1_000_000, installedModels: ['a'], draining: false };
+
+/** Gives the gateway a search that has just asked one of two nodes, which have 4 and 14 jobs queued. */
+function stageSearch(asked: number, changes: object, conversation: number | null = null) {
+  const stage = createStage();
+  const { searcher } = stage.world.machines[FRANCE_FRONT].node.gateway!;
+  const run = said(stage.worldly, { kind: RUN, from: FRANCE_FRONT, to: asked });
+  const { origin, originBoot, n, attempt } = run;
+  const candidates = [SOONER, LATER].map((peer, i) => ({
+    ...{ peer, region: 'americas', trust: 4, gpuMemoryBytes: 24e9, isOffered: true, ageUs: 0 },
+    load: { ...LOAD, queued: 4 + 10 * i },
+  }));
+  const search = {
+    ...{ origin, originBoot, n, attempt, asked, tried: [asked], crossed: [], struck: [], bridges: [] },
+    ...{ candidates, stage: STAGE_CLUSTER, hasLeft: false, foundUs: 1, askedUs: 1, waitUs: 0, withinUs: 0 },
+    want: { ...stage.worldly.want, conversation },
+    ...changes,
+  };
+  searcher.inFlight.set(asked, 1);
+  Object.defineProperty(searcher, 'searches', { value: { get: () => search } });
+  return { ...stage, searcher, run };
+}
+
+describe('choices-better', () => {
+  function faultOf(asked: number, changes = {}, holder?: number): string {
+    const { world, lineage, searcher, run } = stageSearch(asked, changes, 7);
+    if (holder !== undefined)
+      searcher.history.turns.set(7, { conversation: 7, peer: holder, savedPpm: 0, untilUs: 2 });
+    const invariant = new LoadBalancingCheck(lineage);
+    invariant.onSent(world, run);
+    return invariant.breaches.map(({ what }) => what).join();
+  }
+
+  it('detects the choice of the slowest node', () => {
+    expect(faultOf(SOONER)).to.equal('');
+    expect(faultOf(LATER)).to.contain('slowest node');
+  });
+
+  it('detects a long wait before other clusters are asked, and an offer that is accepted wrongly', () => {
+    expect(faultOf(SOONER, { bridges: [FRANCE_FRONT] })).to.contain('without asking another cluster');
+    expect(faultOf(SOONER, { withinUs: 1_000_000 })).to.contain('its own cluster would be faster');
+  });
+
+  it('detects a conversation that moves to a slower node', () => {
+    expect(faultOf(LATER, {}, SOONER)).to.contain('moves its conversation');
+    expect(faultOf(SOONER, {}, LATER)).to.equal('');
+  });
+});
+
+describe('capacity-used', () => {
+  function countViolations(changes: object): number {
+    const { world, lineage, worldly } = stageSearch(SOONER, changes);
+    const invariant = new SpareCapacityCheck(lineage);
+    const refused = { kind: REFUSED, body: { code: OVERLOADED } };
+    invariant.onHandled(world, said(worldly, { ...refused, from: SOONER, to: FRANCE_FRONT }));
+    invariant.onSent(world, said(worldly, { ...refused, from: FRANCE_FRONT, to: worldly.user }));
+    return invariant.violated;
+  }
+
+  it('detects a refusal for overload before every node with room and a bridge were asked', () => {
+    const tried = [LATER, SOONER];
+    expect(countViolations({ tried })).to.equal(0);
+    expect(countViolations({})).to.equal(1);
+    expect(countViolations({ tried, bridges: [FRANCE_COMPUTE] })).to.equal(1);
+  });
+});
