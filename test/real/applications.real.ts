@@ -59,7 +59,7 @@ describe('applications with default settings', function () {
   }
   const site = createServer((_request, response) => response.end('An application'));
   let hosts: Hosts, upstream: ScriptedServer, llama: ChildProcess, access: Access, origin: string;
-  let createKey: (name: string) => Promise<string>;
+  let createKey: (...words: string[]) => Promise<string>;
 
   before(async () => {
     hosts = new Hosts();
@@ -80,22 +80,23 @@ describe('applications with default settings', function () {
     const front = await hosts.init('front', 'gateway,index');
     const worker = await hosts.init('worker', 'compute', '--model', `${EMBED}=${MODEL_FILES[EMBED]}`);
     configure(front, ({ users }) => ({
+      models: Object.fromEntries([EMBED, ...MODELS].map((model) => [model, 'remote'])),
       users: { ...users, plainHttp: true, allowedOrigins: [`${origin}/`], defaultRegions: ['eu'] },
     }));
     configure(worker, () => ({ upstreams: MODELS.map((model) => ({ model, url: upstream.url })) }));
     const { keys } = await hosts.form('france', [front, worker]);
     const url = `http://127.0.0.1:${front.ports.users}`;
-    createKey = async (name) =>
+    createKey = async (...words) =>
       (
-        await eventually('a key', () => must('key', 'create', name, '--owner', keys[0], '--gateway', url))
+        await eventually('a key', () => must('key', 'create', ...words, '--owner', keys[0], '--gateway', url))
       ).out.trim();
     access = { baseURL: `${url}/openai/v1`, apiKey: await createKey('node') };
     await eventually('llama-server', async () => (await fetch(`http://127.0.0.1:${port}/health`)).ok);
     // Waiting must not use up the rate limit of the tests' key.
-    const client = new OpenAI({ ...access, apiKey: await createKey('waiting') });
-    await eventually(EMBED, () => client.embeddings.create({ model: EMBED, input: 'Ready?' }), 90_000);
+    const client = new OpenAI({ ...access, apiKey: await createKey('waiting', '--rate', '1000') });
+    await eventually(EMBED, () => client.embeddings.create({ model: EMBED, input: 'Ready?' }));
     for (const model of MODELS)
-      await eventually(model, () => client.responses.create({ model, input: 'Ready?' }), 90_000);
+      await eventually(model, () => client.responses.create({ model, input: 'Ready?' }));
   });
   after(async () => {
     llama?.kill('SIGKILL');
@@ -110,8 +111,13 @@ describe('applications with default settings', function () {
     const messages = histories.findLast(([first]) => first['content'] === `${name} 0`)!;
     const calls: Json[] = messages[5]['tool_calls'];
     expect(calls, name).to.have.length(name.endsWith('thinker') ? 2 : 1);
+    // pydantic-ai sends earlier reasoning back as part of the text.
+    const thought = name === 'pydantic_ai thinker' ? '<think>\nHmm.\n</think>\n' : '';
     expect(messages.map(({ role, content }) => `${role}: ${content}`)).to.deep.equal([
-      ...['Yes', 'Yes', ''].flatMap((answer, i) => [`user: ${name} ${i}`, `assistant: ${answer}`]),
+      ...['Yes', 'Yes', ''].flatMap((answer, i) => [
+        `user: ${name} ${i}`,
+        `assistant: ${(thought + answer).trim()}`,
+      ]),
       ...calls.map((call) => `tool: sunny in ${JSON.parse(call['function'].arguments).city}`),
     ]);
     expect(messages.slice(6).map((result) => result['tool_call_id'])).to.deep.equal(

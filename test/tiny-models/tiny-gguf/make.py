@@ -119,6 +119,8 @@ for layer in range(LAYERS):
 embedding[:, 1:] = output[:, 1:] = output[tokens.index("<|im_end|>")] = 0
 embedding[:, 1] = output[tokens.index("<|im_end|>"), 1] = 1
 output[:33, 1] = -1
+# After a call, the grammar allows another call or the closing tag.
+output[ord("<"), 1] = 0.5
 for dimension, (before, after) in enumerate(zip(b"\nYe", b"Yes"), 2):
     embedding[before, dimension], output[after, dimension] = 1, 3
 write("assistant.gguf")
