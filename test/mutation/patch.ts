@@ -1,6 +1,6 @@
 const MAX_CHANGED_LINES = 10;
 /** The folders that enforce rules. Pod export runs in the client, outside the core. */
-const BREAKABLE = ['core/', 'live/portability/'];
+const BREAKABLE = ['core/', 'live/'];
 
 /** A small patch of one file. Its lines are matched by content, not by line number. */
 export interface Mutation {

@@ -72,7 +72,7 @@ describe('RULES.md', () => {
     ['a mutation of a waiting rule', instead('Status', 'Status: waiting'), /cannot have a mutation/],
     ['a mutation without an end', HELD.slice(0, -1), /ends with a line of/],
     ['a mutation without a file', without('--- '), /starts with `--- `/],
-    ['a mutation outside of core/ and live/portability/', instead('--- ', '--- sim/a.ts'), /changes core\//],
+    ['a mutation outside of core/ and live/', instead('--- ', '--- sim/a.ts'), /changes core\//],
     ['a line of a mutation without a sign', instead(' const', 'const'), /starts with a space/],
     [
       'a mutation that changes nothing',

@@ -9,7 +9,7 @@ describe('prompt cache', () => {
     cache.add({ partition, ids, promptTokens: ids.length - 1, cache: ids.join(''), bytes });
   afterEach(() => cache.clear());
 
-  it('finds the longest prefix within a partition', () => {
+  it('R6.1-7: finds the longest prefix within a partition', () => {
     add('a', [1, 2, 7, 7], 1);
     add('a', [1, 8, 8], 1);
     add('b', [1, 2, 3, 4], 1);
@@ -31,7 +31,7 @@ describe('prompt cache', () => {
     ]);
   });
 
-  it('drops an entry after five minutes', () => {
+  it('R6.1-7: drops an entry after five minutes', () => {
     mock.timers.enable({ apis: ['setTimeout'] });
     try {
       add('a', [1, 2]);
