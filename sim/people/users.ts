@@ -21,6 +21,7 @@ import type { RequestId } from '../base/names.ts';
 import type { ResolvedAsk, ResolvedWorkload } from '../scenario/resolved.ts';
 import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
+import { isTraced, TraceReader } from '../base/trace-rows.ts';
 import { Demand } from './demand.ts';
 import { explain, reasonField, type CodedReason } from '../../core/wording/reason.ts';
 
@@ -125,6 +126,7 @@ export class Users implements Population {
         totalWeight,
         root,
         demand: new Demand(world, workload, root),
+        rows: new TraceReader(workload),
         asked: 0,
       };
     });
@@ -201,10 +203,10 @@ export class Users implements Population {
     const group = this.workloads[i];
     const n = group.asked++;
     const draw = (what: number): number => drawKeyed(group.root, n, what);
-    const user =
-      group.users[
-        group.workload.trace?.user?.[n] ?? Math.floor((draw(WHO) * group.users.length) / 4294967296)
-      ];
+    const row = group.rows.at(n);
+    // All requests of a session come from one user.
+    const who = row?.session === undefined ? draw(WHO) : drawKeyed(group.root, row.session, WHO);
+    const user = group.users[row?.user ?? Math.floor((who * group.users.length) / 4294967296)];
     const earlier = this.ofUser[user - this.firstPeer];
     const { want, podsAsked } = this.wantOf(group, user, n, draw);
     if (!this.world.payers.asks(user, group.cluster, want, () => draw(WORTH))) {
@@ -273,20 +275,17 @@ export class Users implements Population {
   }
 
   private wantOf(
-    { workload, totalWeight, demand }: Group,
+    { workload, totalWeight, demand, rows }: Group,
     user: Peer,
     n: number,
     draw: (what: number) => number,
   ) {
-    const { trace } = workload;
+    const row = rows.at(n);
     const ask =
-      trace === undefined
-        ? askAt(workload, (draw(WHAT) * totalWeight) / 4294967296)
-        : workload.asks[trace.ask[n]];
+      row === undefined ? askAt(workload, (draw(WHAT) * totalWeight) / 4294967296) : workload.asks[row.ask];
     const { contextTokens, generatedTokens } = demand.sizeOf(n, {
-      contextTokens: trace?.contextTokens[n] ?? valueAtQuantile(workload.contextTokens, draw(CONTEXT)),
-      generatedTokens:
-        trace?.generatedTokens[n] ?? valueAtQuantile(workload.generatedTokens, draw(GENERATED)),
+      contextTokens: row?.contextTokens ?? valueAtQuantile(workload.contextTokens, draw(CONTEXT)),
+      generatedTokens: row?.generatedTokens ?? valueAtQuantile(workload.generatedTokens, draw(GENERATED)),
     });
     const { streamedPpm = 0, invalidPpm = 0 } = workload.streaming ?? {};
     const hash = `${isDrawn(draw, INVALID, invalidPpm) ? OVERLONG_PROMPT_PREFIX : 'prompt'}-${hexWords(draw(WHO), draw(CONTEXT))}`;
@@ -307,9 +306,10 @@ export class Users implements Population {
       timeLeftUs: deadlineUs,
       notAfterWallUs: WALL_EPOCH_US + this.world.nowUs + deadlineUs,
       isStreamed: isDrawn(draw, STREAMED, streamedPpm) ? true : null,
-      conversation: isDrawn(draw, CONVERSATION, workload.conversationsPpm ?? 0)
-        ? drawKeyed(this.world.keyOf(user), keyOfName(ask.model), CONVERSATION)
-        : null,
+      conversation:
+        row?.session !== undefined || isDrawn(draw, CONVERSATION, workload.conversationsPpm ?? 0)
+          ? drawKeyed(this.world.keyOf(user), keyOfName(ask.model), row?.session ?? CONVERSATION)
+          : null,
     };
     return { want, podsAsked };
   }
@@ -377,10 +377,9 @@ export class Users implements Population {
   private scheduleArrival(group: Group, i: number, n: number, afterUs: number): void {
     const { workload } = group;
     const gapPpm = valueAtQuantile(workload.gapQuantiles, drawKeyed(group.root, n, GAP));
-    const atUs =
-      workload.trace !== undefined
-        ? (workload.trace.atUs[n] ?? Infinity)
-        : afterUs + group.demand.gapUs(n, afterUs, Math.floor((gapPpm * workload.meanGapUs) / 1_000_000));
+    const atUs = isTraced(workload)
+      ? (group.rows.at(n)?.atUs ?? Infinity)
+      : afterUs + group.demand.gapUs(n, afterUs, Math.floor((gapPpm * workload.meanGapUs) / 1_000_000));
     if (atUs < workload.untilUs) this.world.schedulePlan(this, atUs, group.users[0], 2 * i);
   }
 
@@ -398,6 +397,7 @@ interface Group {
   readonly totalWeight: number;
   readonly root: number;
   readonly demand: Demand;
+  readonly rows: TraceReader;
   asked: number;
 }
 

@@ -60,7 +60,7 @@ const IGNORED = [
     'pods',
     'orders',
   ],
-  ...['malice', 'swarm', 'expect', 'calm', 'clusters.*.routing', 'topology'],
+  ...['malice', 'swarm', 'expect', 'calm', 'clusters.*.routing', 'topology', 'series'],
   ...['gateway', 'streamed', 'cancelled', 'invalid', 'demandModel', 'asks.*.pods'].map(
     (key) => `users.*.${key}`,
   ),

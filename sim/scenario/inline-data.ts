@@ -4,7 +4,7 @@ import type { RawScenario } from './raw-scenario.ts';
 import type { ResolvedScenario, ResolvedWorkload } from './resolved.ts';
 import { TRUST_LEVELS } from './base/domain-fields.ts';
 import { writeDuration, writeShare } from '../../formats/write-quantities.ts';
-import type { ResolvedTopology } from './data/resolved-data.ts';
+import type { ResolvedSeries, ResolvedTopology } from './data/resolved-data.ts';
 import { csvOf } from '../../formats/csv-writer.ts';
 
 /** Replaces every reference to a data file. `scenario` is the resolved form of `written`. */
@@ -16,6 +16,10 @@ export function inlineData(written: RawScenario, scenario: ResolvedScenario): Ra
     inlined['traces'] = scenario.workloads.filter(({ trace }) => trace !== undefined).map(writeTrace);
   if ('latencies' in written) inlined['latencies'] = writeLatencies(scenario);
   if (scenario.topology !== undefined) inlined['topology'] = writeTopology(scenario.topology, scenario);
+  if (scenario.series !== undefined)
+    inlined['series'] = Object.fromEntries(
+      Object.entries(scenario.series).map(([name, one]) => [name, writeSeries(one)]),
+    );
   return inlined;
 }
 
@@ -57,6 +61,11 @@ function writeTrace({
     ...(streaming === undefined ? {} : { streamed: writeShare(streaming.streamedPpm) }),
     text: csvOf([header, ...rows]),
   };
+}
+
+function writeSeries({ atUs, values, repeatUs }: ResolvedSeries): object {
+  const text = csvOf([['time_us', 'value'], ...atUs.map((us, i) => [us, values[i]])]);
+  return { text, ...(repeatUs === undefined ? {} : { repeat: writeDuration(repeatUs) }) };
 }
 
 function writeLatencies({ regions, network }: ResolvedScenario): object {

@@ -24,6 +24,7 @@ import { resolveMalice } from './malice/resolve-malice.ts';
 import { orderSchema } from './orders/order-schema.ts';
 import { resolveOrders } from './orders/resolve-orders.ts';
 import { resolveSwarm } from './malice/resolve-swarm.ts';
+import { seriesSchema } from './data/data-schema.ts';
 import { resolveLogs, resolveMeasuredNetwork } from './data/resolve-data.ts';
 import { INTRA_REGION_US, resolveNetwork, resolveRegions } from './places/resolve-network.ts';
 import { distributionOf, resolveRollouts } from './models/resolve-models.ts';
@@ -90,6 +91,8 @@ export function resolveSections(
   const startsWithinUs = reader.required('startsWithin', shape.startsWithin) ?? 0;
   const hasBoards = reader.required('boards', shape.boards) === true;
   reader.required('include', shape.include);
+  const series = reader.named('series', seriesSchema, NAME, 'lower-case letters, digits and hyphens');
+  problems.data.seriesNames = new Set(series.keys());
   const { regions, roundTrips, models, demands, profiles, templates, insideUs } = readLibrary(reader);
   const clusters = reader.named(
     'clusters',
@@ -151,7 +154,7 @@ export function resolveSections(
     resolveOrders(items, { ...town, pods }),
   );
   const faults = resolveFaults(reader.listed('faults', faultSchema), town);
-  const logged = resolveLogs(reader, town);
+  const logged = resolveLogs(reader, series, town);
   workloads.push(...logged.workloads);
   faults.push(...logged.faults);
   faults.sort((left, right) => left.atUs - right.atUs);
@@ -184,6 +187,7 @@ export function resolveSections(
     regions: usedRegions,
     network,
     ...(topology === undefined ? {} : { topology: topology! }),
+    ...(series.size > 0 ? { series: logged.series } : {}),
     models: [...models.values()].map(({ name, place, value }) =>
       resolveModel(name, value!, [...usedRegions.map(({ path }) => path)], place.source !== reader.main),
     ),

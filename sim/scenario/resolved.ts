@@ -1,4 +1,4 @@
-import type { ResolvedTopology, ResolvedTrace } from './data/resolved-data.ts';
+import type { ResolvedSeries, ResolvedTopology, ResolvedTrace } from './data/resolved-data.ts';
 import type { ResolvedProfile } from './base/profile-schema.ts';
 import type { DetectorName } from '../../core/schema/config.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
@@ -66,6 +66,8 @@ export interface ResolvedScenario {
   readonly network: ResolvedNetwork;
   /** The physical network from which the latencies derive, if the scenario has one. */
   readonly topology?: ResolvedTopology;
+  /** Named time series, such as carbon intensities. */
+  readonly series?: Readonly<Record<string, ResolvedSeries>>;
   /** The models that users can request. */
   readonly models: readonly ResolvedModel[];
   /** The clusters, in definition order. */
@@ -329,6 +331,10 @@ export interface ResolvedWorkload {
   readonly demandModel?: ResolvedUse;
   /** The requests to replay. The rate and the quantiles then only summarise them. */
   readonly trace?: ResolvedTrace;
+  /** Replaces `trace` if the file has more than 500,000 rows, or if sessions or prefixes are read. See `trace-rows.ts`. */
+  readonly packedTrace?: readonly string[];
+  /** The number of prompt tokens that each prefix hash of the trace stands for. */
+  readonly prefixBlockTokens?: number;
   /** Absent if no request is streamed, cancelled or invalid. */
   readonly streaming?: ResolvedStreaming;
 }

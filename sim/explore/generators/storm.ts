@@ -1,3 +1,4 @@
+import { isTraced } from '../../base/trace-rows.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { planRecoveryPhase } from './base/recovery-phase.ts';
 import { expectationsUnderFaults } from './base/expectations.ts';
@@ -270,9 +271,7 @@ export function underStorm(
     ...(reviewedModel === undefined ? {} : { models: [...scenario.models, reviewedModel] }),
     ...(duplicatePpm === undefined ? {} : { network: { ...scenario.network, duplicatePpm } }),
     ...(trade === undefined ? {} : { peerings: withTrade(scenario.peerings, trade) }),
-    workloads: scenario.workloads.map((group) =>
-      group.trace === undefined ? { ...group, ...asking } : group,
-    ),
+    workloads: scenario.workloads.map((group) => (isTraced(group) ? group : { ...group, ...asking })),
     ...(deciding === undefined ? {} : withVotingBodies({ ...scenario, clusters }, deciding)),
     ...(podHabits === undefined ? {} : { pods: scenario.pods!.map((group) => ({ ...group, ...podHabits })) }),
     ...(agentHabits === undefined

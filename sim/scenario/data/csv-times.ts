@@ -215,3 +215,29 @@ export function startOf(times: TimeColumn, start: string | undefined, notation: 
   if (kind !== times.kind) throw new DataError(0, mismatch('"start"', kind, 'the file', times.kind));
   return us[0];
 }
+
+/** Places an outage log or a series in the run. Without its own `start` or `speed`, it follows the first trace. */
+export function alignTimes(
+  times: TimeColumn,
+  own: Notation & { readonly start?: string | undefined; readonly speed?: number | undefined },
+  traced: Timeline | undefined,
+  onNote: (note: string) => void,
+): Timeline {
+  const { kind } = times;
+  const isMoved = traced?.kind === 'elapsed time' && (traced.speed !== 1 || traced.startUs !== 0);
+  if (isMoved && kind === 'elapsed time' && (own.start ?? own.speed) === undefined) {
+    onNote(
+      'the times follow "start" and "speed" of the first trace; add "start: 0s" if they are simulated times',
+    );
+    return traced;
+  }
+  if (own.start !== undefined || kind === 'elapsed time')
+    return { kind, startUs: startOf(times, own.start, own), fromUs: 0, speed: own.speed ?? 1 };
+  if (traced === undefined || traced.kind === 'elapsed time' || own.speed !== undefined)
+    throw new DataError(
+      0,
+      'this file has timestamps; add "start" to the scenario, with the timestamp at which the run begins',
+    );
+  if (traced.kind !== kind) throw new DataError(0, mismatch('each time', kind, 'the trace', traced.kind));
+  return traced;
+}

@@ -11,6 +11,8 @@ export class DataFiles {
   source: ReadData = () => {
     throw new DataError(0, 'data files cannot be read here');
   };
+  /** The names under `series`, which other sections may refer to. */
+  seriesNames: ReadonlySet<string> = new Set();
   private readonly problems: Problems;
 
   constructor(problems: Problems) {

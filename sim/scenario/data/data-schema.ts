@@ -1,4 +1,4 @@
-/** The scenario sections that refer to data files: `traces`, `latencies`, `outages` and `topology`. */
+/** The scenario sections that refer to data files: `traces`, `latencies`, `outages`, `series` and `topology`. */
 import { z } from 'zod';
 import {
   choiceField,
@@ -153,6 +153,16 @@ export const outagesSchema = mapField('An outage log. Each row becomes a fault.'
   ).optional(),
 });
 
+export const seriesSchema = mapField('A time series. Each value applies until the time of the next row.', {
+  ...csv,
+  columns: columns({ time: column('the time'), value: column('the value') }),
+  ...times('The timestamp that corresponds to the start of the run. Default: aligned with the first trace.'),
+  repeat: durationField(
+    "The period after which the series repeats, in the file's time, e.g. 24h.",
+    1,
+  ).optional(),
+});
+
 export const sitePair = (about: string) =>
   listField(about, dataNameField('A site.'), 2).max(2, { error: 'a list of two sites' });
 
@@ -197,9 +207,11 @@ export const dataSections = {
   latencies: latenciesSchema.optional(),
   traces: listField('Request traces.', traceSchema).optional(),
   outages: listField('Outage logs.', outagesSchema).optional(),
+  series: namedField('Named time series, such as carbon intensities.', NAME, seriesSchema).optional(),
 };
 
 export type Trace = z.output<typeof traceSchema>;
 export type Latencies = z.output<typeof latenciesSchema>;
 export type Outages = z.output<typeof outagesSchema>;
 export type Topology = z.output<typeof topologySchema>;
+export type Series = z.output<typeof seriesSchema>;

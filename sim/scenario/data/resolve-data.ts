@@ -7,12 +7,13 @@ import type { WorkloadContext } from '../places/workload-context.ts';
 import type { ResolvedRegion, ResolvedWorkload } from '../resolved.ts';
 import type { Region } from '../schema.ts';
 import type { SectionEntries, SectionReader } from '../sections.ts';
-import { latenciesSchema, outagesSchema, topologySchema, traceSchema } from './data-schema.ts';
+import { latenciesSchema, outagesSchema, topologySchema, traceSchema, type Series } from './data-schema.ts';
 import { resolveLatencies, type RoundTrips } from './resolve-latencies.ts';
 import { resolveOutages } from './resolve-outages.ts';
+import { resolveSeries } from './resolve-series.ts';
 import { resolveTopology } from './resolve-topology.ts';
 import { resolveTrace } from './resolve-traces.ts';
-import type { ResolvedTopology } from './resolved-data.ts';
+import type { ResolvedSeries, ResolvedTopology } from './resolved-data.ts';
 
 export interface MeasuredNetwork {
   /** Undefined if the scenario has no topology, and null if it has an invalid one. */
@@ -55,16 +56,20 @@ export function resolveMeasuredNetwork(
   };
 }
 
-/** Returns the workloads of the `traces` section and the faults of the `outages` section. */
+/** Returns the workloads of the `traces` section, the faults of the `outages` section, and the series. */
 export function resolveLogs(
   reader: SectionReader,
+  series: SectionEntries<Series>,
   context: WorkloadContext & ResolveContext,
-): { workloads: ResolvedWorkload[]; faults: ResolvedFault[] } {
+): { workloads: ResolvedWorkload[]; faults: ResolvedFault[]; series: Record<string, ResolvedSeries> } {
   const replays = reader.listed('traces', traceSchema).map((trace) => resolveTrace(trace, context));
   return {
     workloads: replays.flatMap((replay) => replay?.workloads ?? []),
     faults: reader
       .listed('outages', outagesSchema)
       .flatMap((log) => resolveOutages(log, replays[0]?.timeline, context)),
+    series: Object.fromEntries(
+      [...series].map(([name, item]) => [name, resolveSeries(item, replays[0]?.timeline, context)!]),
+    ),
   };
 }

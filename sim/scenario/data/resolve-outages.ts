@@ -8,11 +8,11 @@ import type { ResolvedNode } from '../resolved.ts';
 import type { Item } from '../sections.ts';
 import { isMissing, isNumber } from './csv-numbers.ts';
 import {
+  alignTimes,
   durationColumn,
   mismatch,
   numberOptions,
   simulatedUs,
-  startOf,
   timeColumn,
   unitInName,
   US_PER_UNIT,
@@ -71,7 +71,7 @@ const KIND_ALIASES = {
   'link down': 'cutLink',
 } as const;
 
-/** `traced` is the timeline of the first trace. A log with timestamps follows it, unless the log has its own `start`. */
+/** `traced` is the timeline of the first trace. */
 export function resolveOutages(
   { place, value }: Item<Outages>,
   traced: Timeline | undefined,
@@ -86,7 +86,7 @@ export function resolveOutages(
     const needsEnd = columns.optional(table, 'duration') < 0;
     columns.requireAll(table, needsEnd ? ['start', 'end', 'target'] : ['start', 'target']);
     const { starts, endsUs } = readSpans(table, columns, value);
-    const timeline = timelineOf(starts, value, traced);
+    const timeline = alignTimes(starts, value, traced, (note) => problems.notes.push(`${name}: ${note}`));
     const targets = new Targets(value, context);
     const [target, peer, kind] = [
       columns.required(table, 'target'),
@@ -163,19 +163,6 @@ function readDurations(table: CsvTable, column: number, starts: TimeColumn, log:
     optional: true,
     min: 0,
   });
-}
-
-function timelineOf(starts: TimeColumn, log: Outages, traced: Timeline | undefined): Timeline {
-  if (log.start !== undefined || starts.kind === 'elapsed time')
-    return { kind: starts.kind, startUs: startOf(starts, log.start, log), fromUs: 0, speed: log.speed ?? 1 };
-  if (traced === undefined || traced.kind === 'elapsed time' || log.speed !== undefined)
-    throw new DataError(
-      0,
-      'this log has timestamps; add "start" to the scenario, with the timestamp at which the run begins',
-    );
-  if (traced.kind !== starts.kind)
-    throw new DataError(0, mismatch('each time', starts.kind, 'the trace', traced.kind));
-  return traced;
 }
 
 /** Looks up the nodes, clusters and sites that a log names. */

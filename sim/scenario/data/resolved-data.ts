@@ -6,8 +6,17 @@ export interface ResolvedTrace {
   readonly generatedTokens: readonly number[];
   /** Indexes into the workload's `asks`. */
   readonly ask: readonly number[];
-  /** Indexes of the workload's users. If absent, each request's user is sampled. */
+  /** Indexes of the workload's users. If the list is absent or an index is −1, the user is sampled. */
   readonly user?: readonly number[];
+}
+
+/** A step function of simulated time. Each value applies until the next point. */
+export interface ResolvedSeries {
+  /** Increasing times, of which the first is 0. */
+  readonly atUs: readonly number[];
+  readonly values: readonly number[];
+  /** The period, if the series repeats. */
+  readonly repeatUs?: number;
 }
 
 /** The physical network. A site that hosts no region only carries transit traffic. */

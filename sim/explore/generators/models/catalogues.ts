@@ -1,3 +1,4 @@
+import { isTraced } from '../../../base/trace-rows.ts';
 import { MAX_CHUNK_BYTES, MAX_PAGE } from '../../../../core/schema/model-documents.ts';
 import type {
   MovingModel,
@@ -101,10 +102,9 @@ export function withCatalogue(scenario: ResolvedScenario, catalogue?: Catalogue)
   const workloads = scenario.workloads.map((group) => ({
     ...group,
     // The rows of a trace refer to their asks by index.
-    asks:
-      group.trace !== undefined
-        ? group.asks
-        : group.asks.flatMap((ask) => withTwin([ask.model]).map((name) => ({ ...ask, model: name }))),
+    asks: isTraced(group)
+      ? group.asks
+      : group.asks.flatMap((ask) => withTwin([ask.model]).map((name) => ({ ...ask, model: name }))),
   }));
   return { ...scenario, models, nodes, workloads };
 }

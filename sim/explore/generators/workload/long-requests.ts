@@ -1,3 +1,4 @@
+import { isTraced } from '../../../base/trace-rows.ts';
 import { MINUTE_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import type { ResolvedScenario, ResolvedSwarm, ResolvedWorkload } from '../../../scenario/resolved.ts';
 import type { BoundedSchedule } from '../base/bounds.ts';
@@ -23,7 +24,7 @@ export function drawLongRequests(
   schedule: BoundedSchedule,
 ): Habits {
   const { workloads, models, parameters } = scenario;
-  const users = workloads.find(({ trace }) => trace === undefined);
+  const users = workloads.find((workload) => !isTraced(workload));
   const nodes = scenario.nodes.filter(({ types }) => types.includes('compute')).map(({ name }) => name);
   if (users === undefined || nodes.length === 0 || randomStream(seed, 'longRequests')(1) > 0) return {};
   const atUs = Math.max(window.fromUs, users.fromUs);
