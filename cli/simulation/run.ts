@@ -24,7 +24,7 @@ import { isSystemError } from '../terminal/usage.ts';
 import { isExtensionError } from '../../sim/extensions/extension-error.ts';
 import { listUnchecked } from '../../sim/explore/expectations.ts';
 import { noteUnchecked } from '../terminal/unchecked.ts';
-import { clearProgressLine, formatBar, showProgressLine } from '../terminal/progress-line.ts';
+import { clearProgressLine, showRunProgress } from '../terminal/progress-line.ts';
 
 export interface RunOptions {
   readonly seed?: number;
@@ -109,6 +109,7 @@ async function record(
         folder.fact(fact);
       },
     },
+    keepsRequests: false,
     watchers: folder.trace === null ? [] : [folder.trace],
     ...(untilUs === undefined ? {} : { untilUs }),
   });
@@ -174,20 +175,11 @@ async function runToEnd(
   while (!simulation.isDone && !interrupt.isAsked) {
     simulation.advance(TURN_EVENTS);
     if (performance.now() - turnMs < TURN_MS) continue;
-    if (showsProgress) showProgress(simulation);
+    if (showsProgress) showRunProgress(simulation.world, performance.now() - startMs);
     await nextTurn();
     turnMs = performance.now();
   }
   if (showsProgress) clearProgressLine();
   if (!simulation.isDone) console.error('stopped; the results so far are saved');
   return performance.now() - startMs;
-}
-
-function showProgress({ world }: Simulation): void {
-  const share = Math.min(1, world.nowUs / world.scenario.durationUs);
-  const minutes = (world.nowUs / 60_000_000).toFixed(1);
-  const percent = String(Math.floor(share * 100)).padStart(3);
-  showProgressLine(
-    `${formatBar(share)} ${percent} %  ${minutes} min, ${world.users.requests.length} requests, ${world.users.open} open`,
-  );
 }

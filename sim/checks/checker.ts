@@ -4,7 +4,7 @@ import { NOISE_BOOT } from '../malice/malice.ts';
 import { Testers } from '../people/testers.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
-import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
+import { ERROR_CODES, OK } from '../../core/schema/outcomes.ts';
 import { DetectorAccuracy } from './detector-accuracy.ts';
 import { describeUncounted } from './proposals.ts';
 import { Coverage } from './coverage.ts';
@@ -26,14 +26,7 @@ import type { Machine } from '../world/machine.ts';
 import { ACTUAL_STATES } from '../scenario/expect/resolved-expectations.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { describeWait } from './waits.ts';
-import {
-  requestsCoveredBy,
-  completedRequests,
-  findServiceLevelMisses,
-  nameOf,
-  percent,
-  successRatePpm,
-} from './service-levels.ts';
+import { findServiceLevelGaps, findServiceLevelMisses, percent, successRatePpm } from './service-levels.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { Watcher, World } from '../world/world.ts';
 import { isSuspended } from './suspensions.ts';
@@ -175,6 +168,12 @@ export class Checker implements Watcher {
     this.calm.onTick(world);
   }
 
+  /** Discards the state of the requests that the world has released. */
+  onReleased({ users, machines }: World): void {
+    this.lineage.release(users.log.released);
+    for (const one of this.invariants) one.onReleased?.(users.log.released, machines.length);
+  }
+
   /** True if the run should continue because a recovery condition is unmet and not yet overdue. */
   get isWaiting(): boolean {
     return this.calm.isWaiting;
@@ -198,10 +197,9 @@ export class Checker implements Watcher {
     const count = (what: string, times: number): void => {
       if (times > 0) seen[what] = (seen[what] ?? 0) + times;
     };
-    for (const { code, answer } of world.users.requests) {
-      if (code >= 0) count(ERROR_CODES[code], 1);
-      if (answer !== null) count(`served-${STAGES[answer.stage]}`, 1);
-    }
+    const { all, servedBy } = world.users.totals;
+    for (const [outcome, times] of Object.entries(all.counts)) count(outcome, times);
+    for (const [stage, times] of Object.entries(servedBy)) count(`served-${stage}`, times);
     for (const { state, begunUs, code } of world.owners.agents) {
       if (begunUs > 0) count('agent-begun', 1);
       if (state !== null && state.state !== 0) count(`agent-${AGENT_STATES[state.state]}`, 1);
@@ -246,9 +244,9 @@ export class Checker implements Watcher {
         );
     }
     if (!isComplete) return reasons;
-    const ended = completedRequests(world.users.requests);
-    const share = successRatePpm(ended);
-    if (ended.length > 0 && share < okAtLeastPpm)
+    const { all } = world.users.totals;
+    const share = successRatePpm(all);
+    if (all.ended > 0 && share < okAtLeastPpm)
       reasons.push(
         `${percent(share)} of the requests succeeded, expected at least ${okAtLeastPpm / 10_000} %`,
       );
@@ -274,9 +272,9 @@ export class Checker implements Watcher {
   }
 
   private stalls(world: World): string[] {
-    const open = world.users.requests.filter(
-      ({ code, cluster }) => code < 0 && this.calm.isWatched(world.scenario.clusters[cluster].name),
-    );
+    const open = world.users
+      .openRequests()
+      .filter(({ cluster }) => this.calm.isWatched(world.scenario.clusters[cluster].name));
     const isCalm = world.scenario.calm !== undefined;
     const late = this.calm.late().map((what) => `did not recover: ${what}`);
     // In a recovery phase, clients send requests until the end, so only overdue requests count.
@@ -306,14 +304,10 @@ export class Checker implements Watcher {
     }
     // In a fuzz run, random faults may prevent any proposal, so an uncounted proposal does not make the run vacuous.
     if (world.scenario.calm === undefined) reasons.push(...describeUncounted(world));
-    if (okAtLeastPpm > 0 && completedRequests(world.users.requests).length === 0)
+    if (okAtLeastPpm > 0 && world.users.totals.all.ended === 0)
       reasons.push('okAtLeast cannot be checked, because no user request completed');
-    for (const level of world.scenario.expectations.levels ?? []) {
-      const asked = requestsCoveredBy(world, level);
-      if (asked.length === 0) reasons.push(`no request was sent (${nameOf(level)})`);
-      else if (level.p95Us !== null && asked.every(({ code }) => code !== OK))
-        reasons.push(`p95 cannot be checked, because no request succeeded (${nameOf(level)})`);
-    }
+    for (const level of world.scenario.expectations.levels ?? [])
+      reasons.push(...findServiceLevelGaps(world, level));
     return reasons;
   }
 }

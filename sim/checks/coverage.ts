@@ -90,7 +90,7 @@ export class Coverage {
       const isSeen = tally.refused[i] > 0 || machines.some(({ node }) => node.refusals[i] > 0);
       if (isSeen) this.add('not taken in', i);
     });
-    for (const { answer } of users.requests) if (answer !== null) this.add('served', answer.stage);
+    for (const [i, stage] of STAGES.entries()) if (users.totals.servedBy[stage] > 0) this.add('served', i);
     for (const { state } of owners.agents) {
       if (state === null) continue;
       this.add('agent', AGENT_BEGUN);

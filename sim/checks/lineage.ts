@@ -133,6 +133,14 @@ export class Lineage {
     }
   }
 
+  /** Forgets the blobs that derive only from the first `count` requests. */
+  release(count: number): void {
+    const isReleased = (origin: ContentOrigin): boolean => 'index' in origin && origin.index < count;
+    this.contents.forEach(({ requests }, hash) => {
+      if (requests.length > 0 && requests.every(isReleased)) this.contents.delete(hash);
+    });
+  }
+
   mintPrompt(hash: string, request: ContentOrigin): void {
     if (this.contents.has(hash)) return;
     this.contents.set(hash, createContent([request]));

@@ -53,7 +53,7 @@ export const FIND_UNMET: Readonly<Record<GoalName, FindUnmet>> = {
   },
   'requests-ended': (world, machines) => {
     const clusters = new Set(machines.map(({ cluster }) => cluster));
-    return world.users.requests
+    return world.users.log.recent
       .filter((request) => isOverdue(world, request) && clusters.has(request.cluster))
       .map(
         (request) =>

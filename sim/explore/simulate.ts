@@ -9,6 +9,8 @@ import { MAX_OVERRUN_US } from '../base/run-limits.ts';
 import { WatcherPair } from '../world/watcher.ts';
 import { World, type Watcher } from '../world/world.ts';
 import { upgradeScenario } from '../scenario/upgrade.ts';
+import type { UserRequest } from '../people/users.ts';
+import { needsHistory, needsRequestList, releasableUntilUs, RELEASE_PERIOD_US } from './retention.ts';
 
 export interface SimulationOptions {
   /**
@@ -26,12 +28,20 @@ export interface SimulationOptions {
   readonly watchers?: readonly Watcher[];
   /** The run throws `BudgetExceeded` after this many events. Default: no limit. */
   readonly mostEvents?: number;
+  /**
+   * With `false`, finished requests are released after a few simulated minutes, so memory stays constant. The summary is
+   * the same, but reading `world.users.requests` may throw. Default: `true`.
+   */
+  readonly keepsRequests?: boolean;
 }
 
 /** A run that can be observed and advanced one simulated second at a time. */
 export class Simulation {
   readonly world: World;
   readonly checker: Checker;
+  /** Receives the requests that the run releases, in sending order. */
+  onReleased: ((requests: readonly UserRequest[]) => void) | null = null;
+  private readonly isReleasing: boolean;
   private readonly recorder: Recorder | null;
   private readonly untilUs: number;
   /** The latest time to which the run is extended while the checker waits for recovery. */
@@ -68,6 +78,9 @@ export class Simulation {
       this.world.users.onEnded = this.recorder.onEnded.bind(this.recorder, this.world);
       this.world.podOwners.onEnded = this.recorder.onPodEnded.bind(this.recorder, this.world);
     }
+    this.isReleasing =
+      options.keepsRequests === false && options.isChecking !== true && !needsHistory(settled);
+    if (this.isReleasing && !needsRequestList(settled)) this.world.users.log.all = null;
     this.world.mostEvents = options.mostEvents ?? Infinity;
     this.world.start();
     if (this.world.nowUs < 0) this.world.run(0);
@@ -89,8 +102,15 @@ export class Simulation {
     if (this.secondUs === null) {
       this.checker.onTick(this.world);
       this.recorder?.takeFrame(this.world);
+      if (this.isReleasing && secondUs % RELEASE_PERIOD_US === 0) this.release();
     }
     this.wallMs += performance.now() - startMs;
+  }
+
+  private release(): void {
+    const requests = this.world.users.log.release(releasableUntilUs(this.world));
+    if (requests.length > 0) this.checker.onReleased(this.world);
+    this.onReleased?.(requests);
   }
 
   /** Records the requests that are still open. Call it once, after the last `advance`. */

@@ -116,6 +116,7 @@ export class Faults {
   private begin(armed: ArmedFault): void {
     armed.isActing = handlerOf(armed.fault).end !== endInstantFault;
     armed.beganUs = this.world.nowUs;
+    this.world.users.totals.onFaultBegun();
     if (!armed.isActing) armed.endedUs = this.world.nowUs;
     this.announce('fault.begun', armed);
     this.turn(armed);

@@ -23,6 +23,8 @@ import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 import { isTraced, TraceReader } from '../base/trace-rows.ts';
 import { Demand } from './demand.ts';
+import { RequestLog } from './request-log.ts';
+import { RequestTotals } from './request-totals.ts';
 import { explain, reasonField, type CodedReason } from '../../core/wording/reason.ts';
 
 export interface UserRequest {
@@ -94,24 +96,26 @@ const CONSENT_US = 86_400_000_000;
  * workload's next arrival, and odd ones poll an open request.
  */
 export class Users implements Population {
-  readonly requests: UserRequest[] = [];
+  readonly log: RequestLog;
+  readonly totals: RequestTotals;
   readonly digest = new Digest();
   open = 0;
   onEnded: ((request: UserRequest) => void) | null = null;
   private readonly world: World;
   private readonly workloads: readonly Group[];
-  /** Each user's workload index and requests. */
+  /** Each user's workload index. */
   private readonly groups: number[] = [];
-  private readonly ofUser: UserRequest[][] = [];
   readonly firstPeer: Peer;
 
   constructor(world: World) {
     this.world = world;
     this.firstPeer = world.identities.names.length;
+    this.log = new RequestLog(this.firstPeer);
+    this.totals = new RequestTotals(world);
     this.workloads = world.scenario.workloads.map((workload, i) => {
       const users = Array.from({ length: workload.users }, (_, u) => {
         this.groups.push(i);
-        this.ofUser.push([]);
+        this.log.addUser();
         return world.addPeer(`user ${u} of ${workload.cluster}, workload ${i}`);
       });
       const cluster = world.scenario.clusters.findIndex(({ name }) => name === workload.cluster);
@@ -130,6 +134,22 @@ export class Users implements Population {
         asked: 0,
       };
     });
+  }
+
+  /** Every request so far, in sending order. Throws if the run does not keep them. */
+  get requests(): UserRequest[] {
+    if (this.log.all === null)
+      throw new Error('this run does not keep its requests; simulate it without keepsRequests: false');
+    return this.log.all;
+  }
+
+  /** The number of requests so far. */
+  get sent(): number {
+    return this.log.released + this.log.recent.length;
+  }
+
+  openRequests(): UserRequest[] {
+    return this.log.recent.filter(({ code }) => code < 0);
   }
 
   start(): void {
@@ -158,7 +178,7 @@ export class Users implements Population {
 
   act(slot: number): void {
     if ((slot & 1) === 0) this.ask(slot >> 1);
-    else this.look(this.requests[slot >> 1], slot);
+    else this.look(this.log.at(slot >> 1), slot);
   }
 
   receive(envelope: Envelope): void {
@@ -207,7 +227,6 @@ export class Users implements Population {
     // All requests of a session come from one user.
     const who = row?.session === undefined ? draw(WHO) : drawKeyed(group.root, row.session, WHO);
     const user = group.users[row?.user ?? Math.floor((who * group.users.length) / 4294967296)];
-    const earlier = this.ofUser[user - this.firstPeer];
     const { want, podsAsked } = this.wantOf(group, user, n, draw);
     if (!this.world.payers.asks(user, group.cluster, want, () => draw(WORTH))) {
       this.scheduleArrival(group, i, n + 1, this.world.nowUs);
@@ -221,9 +240,9 @@ export class Users implements Population {
       ? this.world.nowUs + Math.floor((draw(CANCEL_AFTER) * cancelWithinUs) / 4294967296)
       : null;
     const request: UserRequest = {
-      index: this.requests.length,
+      index: this.sent,
       user,
-      n: earlier.length + 1,
+      n: this.log.countOf(user) + 1,
       workload: i,
       cluster: group.cluster,
       want,
@@ -243,8 +262,7 @@ export class Users implements Population {
       answer: null,
       refused: null,
     };
-    this.requests.push(request);
-    earlier.push(request);
+    this.log.add(request);
     this.open++;
     this.world.announce('request.asked', group.workload.cluster);
     this.send(request);
@@ -325,8 +343,8 @@ export class Users implements Population {
   }
 
   /** Polls an open request: cancels it, times it out, or retries it at the same gateway with the same id. */
-  private look(request: UserRequest, slot: number): void {
-    if (request.code >= 0) return;
+  private look(request: UserRequest | null, slot: number): void {
+    if (request === null || request.code >= 0) return;
     const { nowUs } = this.world;
     if (!request.isCancelled && nowUs >= (request.cancelAtUs ?? Infinity)) {
       request.isCancelled = true;
@@ -360,6 +378,7 @@ export class Users implements Population {
     };
     if (code === OK) this.world.payers.note(request);
     this.open--;
+    this.totals.add(request);
     // The consent was withdrawn, so a later request asks for it again.
     if (code === CONSENT_REQUIRED) for (const flow of request.consentFlows) flow.state = 'refused';
     // Outcomes are summed into the digest, so their order does not matter.
@@ -385,7 +404,7 @@ export class Users implements Population {
 
   requestOf({ origin, originBoot, n }: RequestId): UserRequest | null {
     if (originBoot === CONSENT_FLOW_BOOT || origin < this.firstPeer) return null;
-    return this.ofUser[origin - this.firstPeer]?.[n - 1] ?? null;
+    return this.log.find(origin, n);
   }
 }
 

@@ -2,7 +2,6 @@ import { KINDS } from '../../core/node/protocol.ts';
 import { nodeStateShape } from '../../core/node/node-state.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
 import { OK } from '../../core/schema/outcomes.ts';
-import { completedRequests } from '../checks/service-levels.ts';
 import type { World } from '../world/world.ts';
 import { quantileOfSorted } from '../../core/kernel/quantile.ts';
 
@@ -17,7 +16,7 @@ export function collectRunMetrics(world: World, witnesses: Readonly<Record<strin
   };
   world.tally.sent.forEach((count, kind) => add(`messages ${KINDS[kind]?.name ?? kind}`, count));
   for (const [witness, count] of Object.entries(witnesses)) add(witness, count);
-  const ended = completedRequests(world.users.requests);
+  const ended = world.users.requests.filter(({ code }) => code >= 0);
   const [answered, refused] = [
     ended.filter(({ code }) => code === OK),
     ended.filter(({ code }) => code !== OK),

@@ -52,7 +52,11 @@ class LineFile {
   }
 
   write(value: unknown): void {
-    this.buffer += `${JSON.stringify(value)}\n`;
+    this.writeLine(`${JSON.stringify(value)}\n`);
+  }
+
+  writeLine(line: string): void {
+    this.buffer += line;
     this.lines++;
     if (this.buffer.length >= BUFFER_CHARACTERS) this.flush();
   }
@@ -90,7 +94,7 @@ export class RunFolder implements Reel {
   private readonly facts: LineFile;
   /** Null if the scenario has no pods. */
   private readonly podStories: LineFile | null;
-  private readonly rows: string[] = [lineOf(METRICS.map(({ name }) => name))];
+  private readonly metrics: LineFile;
 
   constructor(path: string, scenario: ResolvedScenario, header: FrameHeader, withTrace: boolean) {
     this.path = path;
@@ -98,8 +102,7 @@ export class RunFolder implements Reel {
     if (!isRunOrEmpty(path))
       throw new Error('the folder is not empty and does not contain a run; choose another folder');
     const absent = ['pod-requests.jsonl', 'proposals.jsonl', 'rules.jsonl'];
-    for (const name of ['summary.json', 'trace.jsonl', 'metrics.csv', ...absent])
-      rmSync(join(path, name), { force: true });
+    for (const name of ['summary.json', 'trace.jsonl', ...absent]) rmSync(join(path, name), { force: true });
     // The summary has the version too, but a run that is killed has no summary.
     const resolved = { hash: wrapResolved(scenario).hash, version: VERSION, scenario };
     writeFileSync(join(path, 'scenario.json'), `${JSON.stringify(resolved, null, 1)}\n`);
@@ -109,13 +112,15 @@ export class RunFolder implements Reel {
     this.frames.flush();
     this.stories = new LineFile(join(path, 'requests.jsonl'));
     this.facts = new LineFile(join(path, 'facts.jsonl'));
+    this.metrics = new LineFile(join(path, 'metrics.csv'));
+    this.metrics.writeLine(lineOf(METRICS.map(({ name }) => name)));
     this.podStories = scenario.pods === undefined ? null : new LineFile(join(path, 'pod-requests.jsonl'));
     this.trace = withTrace ? new TraceFile(join(path, 'trace.jsonl')) : null;
   }
 
   frame(frame: Frame): void {
     this.frames.write(frame);
-    this.rows.push(lineOf(METRICS.map(({ of }) => of(frame))));
+    this.metrics.writeLine(lineOf(METRICS.map(({ of }) => of(frame))));
   }
 
   story(story: RequestStory): void {
@@ -149,7 +154,7 @@ export class RunFolder implements Reel {
     this.stories.close();
     this.podStories?.close();
     this.trace?.close();
-    writeFileSync(join(this.path, 'metrics.csv'), this.rows.join(''));
+    this.metrics.close();
     const partial = join(this.path, 'summary.json.partial');
     writeFileSync(partial, `${JSON.stringify(summary, null, 1)}\n`);
     renameSync(partial, join(this.path, 'summary.json'));

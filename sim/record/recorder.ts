@@ -132,8 +132,8 @@ export class Recorder implements Watcher {
 
   /** Must be called at the end of the run. Emits the requests that are still open. */
   close(world: World): void {
-    for (const request of world.users.requests)
-      if (request.code < 0) this.reel.story(storyOf(world, request, this.steps.get(request.index) ?? []));
+    for (const request of world.users.openRequests())
+      this.reel.story(storyOf(world, request, this.steps.get(request.index) ?? []));
     this.podStories?.close(world);
     this.decisions?.look(world);
     if (this.decisions !== null) this.reel.decisions?.(this.decisions.told);

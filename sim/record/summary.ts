@@ -1,7 +1,7 @@
 import { KINDS } from '../../core/node/protocol.ts';
 import { REFUSALS } from '../../core/base/refusals.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
-import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
+import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { checksOf, type Checks } from '../checks/suspensions.ts';
 import { findChecker } from '../checks/checker-first.ts';
 import type { DiscoveryReport, MembershipReport } from '../checks/detector-accuracy.ts';
@@ -19,16 +19,17 @@ import {
 import type { Checker, InvariantCount, NamedViolation, Verdict } from '../checks/checker.ts';
 import type { DebtReport } from '../people/creditors.ts';
 import { endOf } from '../people/owned-pod.ts';
-import { phasesOf, type Phase } from '../checks/phases.ts';
+import type { Phase } from '../base/phases.ts';
 import { findSinglePoints } from '../base/topology.ts';
-import type { UserRequest, Users } from '../people/users.ts';
+import { Outcomes } from '../people/request-totals.ts';
+import type { Users } from '../people/users.ts';
 import { VERSION } from '../../core/node/version.ts';
 import type { World } from '../world/world.ts';
 import { measureExtensions } from '../extensions/measure.ts';
 import type { MetricValue } from '../extensions/metric.ts';
-import { quantileOfSorted } from '../../core/kernel/quantile.ts';
+import type { Distribution } from '../base/distribution.ts';
 
-/** Latency percentiles of successful requests, in ms. They are null if no request succeeded. */
+/** Latency percentiles of successful requests, in ms. They are null if no request succeeded, and within 0.05 % above 20,000 requests. */
 export interface Latencies {
   /** Number of successful requests. */
   readonly count: number;
@@ -180,9 +181,7 @@ export function summarize(
 ): Summary {
   checker ??= findChecker(world.watcher);
   const { scenario, users, tally } = world;
-  const ended = users.requests.filter(({ code }) => code >= 0);
-  const streamed = ended.filter(({ want }) => want.isStreamed === true);
-  const phaseAt = phasesOf(world);
+  const { totals } = users;
   const regions = [...new Set(scenario.clusters.map(({ region }) => region))];
   const messages: Record<string, number> = {};
   for (const entry of KINDS) {
@@ -219,17 +218,12 @@ export function summarize(
     ...(world.creditors.debts.length > 0
       ? { debts: world.creditors.debts.map((debt) => ({ ...debt })) }
       : {}),
-    latencyMs: latenciesOf(ended),
-    ...(streamed.length > 0
-      ? { firstTokenMs: latenciesOf(streamed, ({ firstTokenUs }) => firstTokenUs!) }
-      : {}),
+    latencyMs: latenciesOf(totals.all.latencyUs),
+    ...(totals.firstTokenUs === null ? {} : { firstTokenMs: latenciesOf(totals.firstTokenUs) }),
     latencyMsByRegion: Object.fromEntries(
-      regions.map((region) => {
-        const asked = ended.filter(({ cluster }) => scenario.clusters[cluster].region === region);
-        return [region, byPhase(asked, phaseAt, latenciesOf)];
-      }),
+      regions.map((region) => [region, byPhase((phase) => latenciesOf(totals.of(region)[phase].latencyUs))]),
     ),
-    outcomesByPhase: byPhase(ended, phaseAt, countOutcomes),
+    outcomesByPhase: byPhase((phase) => Outcomes.sum(regions.map((one) => totals.of(one)[phase])).counts),
     messages,
     dropped: tally.dropped,
     duplicated: tally.duplicated,
@@ -272,17 +266,9 @@ function markUnrecorded(summary: object, field: CheckerField): void {
   });
 }
 
-export function countRequests({ requests, open }: Users): Summary['requests'] {
-  const errors: Record<string, number> = {};
-  const servedBy = { local: 0, cluster: 0, federation: 0 };
-  let ok = 0;
-  for (const { code, answer } of requests) {
-    if (code === OK) {
-      ok++;
-      servedBy[STAGES[answer!.stage]]++;
-    } else if (code >= 0) errors[ERROR_CODES[code]] = (errors[ERROR_CODES[code]] ?? 0) + 1;
-  }
-  return { total: requests.length, ok, errors, open, servedBy };
+export function countRequests({ totals, sent, open }: Users): Summary['requests'] {
+  const { OK: ok = 0, ...errors } = totals.all.counts;
+  return { total: sent, ok, errors, open, servedBy: { ...totals.servedBy } };
 }
 
 /** Sums the rejection counts over all nodes and boots. */
@@ -330,31 +316,12 @@ function countAgents({ owners }: World): NonNullable<Summary['agents']> {
 
 type Phased<T> = Readonly<Record<Phase, T>>;
 
-function byPhase<T>(
-  requests: readonly UserRequest[],
-  phaseAt: (timeUs: number) => Phase,
-  fold: (requests: readonly UserRequest[]) => T,
-): Phased<T> {
-  const of = (phase: Phase): T => fold(requests.filter(({ askedUs }) => phaseAt(askedUs) === phase));
+function byPhase<T>(of: (phase: Phase) => T): Phased<T> {
   return { before: of('before'), during: of('during'), between: of('between'), after: of('after') };
 }
 
-function countOutcomes(requests: readonly UserRequest[]): Record<string, number> {
-  const counts: Record<string, number> = {};
-  for (const { code } of requests) counts[ERROR_CODES[code]] = (counts[ERROR_CODES[code]] ?? 0) + 1;
-  return counts;
-}
-
-/** Computes nearest-rank percentiles of the time from sending to `untilUs`, over successful requests. */
-function latenciesOf(
-  requests: readonly UserRequest[],
-  untilUs = ({ endedUs }: UserRequest): number => endedUs,
-): Latencies {
-  const sorted = requests
-    .filter(({ code }) => code === OK)
-    .map((request) => untilUs(request) - request.askedUs)
-    .sort((left, right) => left - right);
+function latenciesOf(timesUs: Distribution): Latencies {
   const at = (share: number): number | null =>
-    sorted.length === 0 ? null : Math.round(quantileOfSorted(sorted, share)! / 100) / 10;
-  return { count: sorted.length, p50: at(0.5), p95: at(0.95), p99: at(0.99) };
+    timesUs.count === 0 ? null : Math.round(timesUs.quantile(share)! / 100) / 10;
+  return { count: timesUs.count, p50: at(0.5), p95: at(0.95), p99: at(0.99) };
 }

@@ -1,5 +1,5 @@
 /** The built-in metrics of a message-level run. */
-import { PHASES } from '../checks/phases.ts';
+import { PHASES } from '../base/phases.ts';
 import type { DecisionReport } from '../checks/decisions.ts';
 import type { QuintileReport, MoneyReport } from '../checks/money.ts';
 import type { ProposalOutcome } from '../checks/proposals.ts';

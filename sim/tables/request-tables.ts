@@ -1,7 +1,7 @@
 import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import type { RequestStory, StoryStep } from '../record/frame.ts';
-import { phasesOf } from '../checks/phases.ts';
+import { phaseAt } from '../base/phases.ts';
 import { timeToFirstToken, type UserRequest } from '../people/users.ts';
 import { SPAN_US, type RunRecord } from './record.ts';
 import { count, text, type Table } from './table.ts';
@@ -18,8 +18,7 @@ export const REQUESTS: Table<Asked> = {
   name: 'requests',
   row: 'an inference request, completed or open',
   list({ world }) {
-    const phaseAt = phasesOf(world);
-    return world.users.requests.map((request) => ({ request, phase: phaseAt(request.askedUs) }));
+    return world.users.requests.map((request) => ({ request, phase: phaseAt(world, request.askedUs) }));
   },
   columns: [
     text('request', 'Request id, as accepted by `why`', ({ request }) => idOf(request)),

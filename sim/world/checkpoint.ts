@@ -41,7 +41,7 @@ function copyWorld(world: World, watcher: Watcher | null): World {
     copier.share(machine.node.pure);
   }
   // Envelope bodies are immutable.
-  for (const { want, answer, refused } of world.users.requests) {
+  for (const { want, answer, refused } of world.users.log.recent) {
     copier.share(want);
     copier.share(answer);
     copier.share(refused);

@@ -7,7 +7,7 @@ import { MAX_DRIFT_PPM, readClock } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { DEAD, isAlive, isDraining, LEFT } from '../support/node-conditions.ts';
-import { InternalCheck } from '../support/invariant.ts';
+import { deleteKeysBelow, InternalCheck } from '../support/invariant.ts';
 import { NOT_READY } from '../support/constants.ts';
 import { wasDemoted } from '../trust/attested-trust.ts';
 
@@ -238,6 +238,10 @@ export class LookupCacheCheck extends InternalCheck {
       world,
       `${machine.spec.name} queries ${world.machines[index].spec.name}, which just timed out, instead of using its cache`,
     );
+  }
+
+  override onReleased(requests: number, nodes: number): void {
+    deleteKeysBelow(requests * nodes, this.rounds);
   }
 }
 

@@ -5,7 +5,7 @@ import type { UserRequest } from '../../people/users.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';
-import { InternalCheck, isCovered, labelOf } from '../support/invariant.ts';
+import { deleteKeysBelow, InternalCheck, isCovered, labelOf } from '../support/invariant.ts';
 import { PEER, NO_ELIGIBLE_NODE } from '../support/constants.ts';
 import { wasDemoted } from '../trust/attested-trust.ts';
 import { hadAdversary } from '../support/exemptions.ts';
@@ -120,6 +120,10 @@ export class BridgeRetriesCheck extends InternalCheck {
         `${labelOf(brought.request)}: ${brought.to.spec.name} does not reply to ${world.machines[brought.by].spec.name}, which sent the request`,
         brought.request,
       );
+  }
+
+  override onReleased(requests: number, nodes: number): void {
+    deleteKeysBelow(requests * nodes, this.outward);
   }
 }
 

@@ -25,7 +25,7 @@ export class CancellationCheck extends Guarantee {
   /** When a gateway received the cancellation of each request that has yet to be checked. */
   private readonly cancelled = new Map<UserRequest, number>();
 
-  private readonly hops = new Map<UserRequest, Hop[]>();
+  private readonly hops = new WeakMap<UserRequest, Hop[]>();
 
   override onSent({ users, machines }: World, envelope: Envelope): void {
     const request = users.requestOf(envelope);

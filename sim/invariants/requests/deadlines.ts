@@ -4,7 +4,7 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf, OK } from '../support/invariant.ts';
+import { deleteKeysBelow, Guarantee, labelOf, OK } from '../support/invariant.ts';
 import { DEADLINE_EXCEEDED, SKEW_US } from '../support/constants.ts';
 
 /** A request that a gateway has accepted and not answered. */
@@ -36,7 +36,7 @@ export class DeadlinesCheck extends Guarantee {
   private readonly taken = new Map<number, Taken>();
   private readonly given = new Map<number, Given>();
   /** Requests whose stream has begun: the deadline applied to their first piece (R5.3-5). */
-  private readonly streaming = new Set<UserRequest>();
+  private readonly streaming = new WeakSet<UserRequest>();
 
   override onHandled(world: World, envelope: Envelope): void {
     const request = world.users.requestOf(envelope);
@@ -120,5 +120,9 @@ export class DeadlinesCheck extends Guarantee {
         `${labelOf(request)}: ${world.machines[envelope.from].spec.name} released an answer ${lateUs} µs after the deadline`,
         request,
       );
+  }
+
+  override onReleased(requests: number, nodes: number): void {
+    deleteKeysBelow(requests * nodes, this.taken, this.given);
   }
 }

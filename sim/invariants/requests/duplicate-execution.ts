@@ -4,7 +4,7 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { InternalCheck, labelOf } from '../support/invariant.ts';
+import { deleteKeysBelow, InternalCheck, labelOf } from '../support/invariant.ts';
 import { LEAST_REMEMBERED } from './single-outcome.ts';
 
 /** The attempts that a node received for a request in one boot, and the runs that it made. */
@@ -91,6 +91,10 @@ export class DuplicateExecutionCheck extends InternalCheck {
         `${labelOf(request)}: ${spec.name} runs it ${work.runs} times for ${work.attempts.size} attempts`,
         request,
       );
+  }
+
+  override onReleased(requests: number, nodes: number): void {
+    deleteKeysBelow(requests * nodes, this.works);
   }
 }
 

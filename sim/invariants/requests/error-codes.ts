@@ -5,7 +5,7 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { hasFixedTrust, ownLevelOf, trustOf } from '../trust/attested-trust.ts';
-import { InternalCheck, isCovered, labelOf, trustFor } from '../support/invariant.ts';
+import { deleteKeysBelow, InternalCheck, isCovered, labelOf, trustFor } from '../support/invariant.ts';
 import {
   CLUSTER_UNREACHABLE,
   COMMUNITY,
@@ -129,6 +129,10 @@ export class RejectionCodesCheck extends InternalCheck {
     return retryAfterUs <= mostUs
       ? null
       : `with a retry delay of ${retryAfterUs} µs, although a node has room in ${mostUs} µs`;
+  }
+
+  override onReleased(requests: number, nodes: number): void {
+    deleteKeysBelow(requests * nodes, this.refused);
   }
 }
 

@@ -17,7 +17,7 @@ import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import { OVERLOADED } from '../support/constants.ts';
 import { healthyForUs, LATE_US, parameterRangesOf } from '../support/node-conditions.ts';
-import { InternalCheck, labelOf, trustFor } from '../support/invariant.ts';
+import { deleteKeysBelow, InternalCheck, labelOf, trustFor } from '../support/invariant.ts';
 
 /** The roles in which a node holds a request: routing it, forwarding it to another cluster, or computing it. */
 const SEARCHING = 0;
@@ -223,6 +223,10 @@ export class ForwardingCheck extends InternalCheck {
       complain(' but changes whether the request is only an offer to serve it sooner');
     // Asking whether another cluster is faster does not use up an attempt.
     if (!isOffer) asked.push(question);
+  }
+
+  override onReleased(requests: number, nodes: number): void {
+    deleteKeysBelow(requests * nodes * ROLES, this.holdings, this.ended);
   }
 }
 

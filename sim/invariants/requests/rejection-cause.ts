@@ -4,7 +4,7 @@ import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
 import type { Machine } from '../../world/machine.ts';
 import { DEAD, LEFT, ownPeerOf } from '../support/node-conditions.ts';
-import { InternalCheck, isCovered, labelOf, trustFor } from '../support/invariant.ts';
+import { deleteKeysBelow, InternalCheck, isCovered, labelOf, trustFor } from '../support/invariant.ts';
 import { NOT_READY, UNKNOWN_MODEL } from '../support/constants.ts';
 import { ceilingKnownTo, wasDemoted } from '../trust/attested-trust.ts';
 
@@ -233,7 +233,7 @@ export class RejectionCauseCheck extends InternalCheck {
         one !== but &&
         one.life === but.life &&
         one.tried.length > 1 &&
-        users.requests[Math.floor(key / machines.length)].endedUs === 0,
+        users.log.at(Math.floor(key / machines.length))?.endedUs === 0,
     ).length;
   }
 
@@ -269,6 +269,10 @@ export class RejectionCauseCheck extends InternalCheck {
       `${labelOf(request)}: ${world.machines[from].spec.name} ${does} without trying the eligible node ${world.identities.names[eligible.peer]}`,
       request,
     );
+  }
+
+  override onReleased(requests: number, nodes: number): void {
+    deleteKeysBelow(requests * nodes, this.routings, this.offers, this.remoteCallers);
   }
 }
 

@@ -3,7 +3,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf, OK } from '../support/invariant.ts';
+import { deleteKeysBelow, Guarantee, labelOf, OK } from '../support/invariant.ts';
 import { NOT_ACCEPTED, SKEW_US } from '../support/constants.ts';
 
 /** The most requests that one node receives in two minutes in any bundled scenario. */
@@ -77,6 +77,11 @@ export class SingleOutcomeCheck extends Guarantee {
       `${labelOf(request)}: ${nameOf(world, told)} returned ${describeOutcome(told)} and then processes the request again`,
       request,
     );
+  }
+
+  override onReleased(requests: number, nodes: number): void {
+    deleteKeysBelow(requests, this.released);
+    deleteKeysBelow(requests * nodes, this.told);
   }
 }
 

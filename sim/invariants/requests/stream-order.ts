@@ -91,6 +91,11 @@ export class StreamOrderCheck extends Guarantee {
     if (index !== expected) return `sends piece ${index} where ${expected} is due`;
     return wholeOf(content.hash) === sent.whole ? null : 'sends a piece of another answer';
   }
+
+  override onReleased(requests: number): void {
+    for (const key of this.streams.keys()) if (parseInt(key) < requests) this.streams.delete(key);
+    for (const hash of this.runs.keys()) if (!this.lineage.isMinted(hash)) this.runs.delete(hash);
+  }
 }
 
 /** Returns the whole answer's hash, from which the simulated accelerator derives the hashes of pieces and partial answers. */

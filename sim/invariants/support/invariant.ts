@@ -82,6 +82,8 @@ export abstract class Invariant {
   /** @param monoUs the node's monotonic clock during the step */
   onStep?(world: World, machine: Machine, monoUs: number): void;
   onTick?(world: World): void;
+  /** Discards the state of the first `requests` requests, which ended long ago. `nodes` is the number of nodes. */
+  onReleased?(requests: number, nodes: number): void;
 
   protected violate(
     { nowUs, events }: Pick<World, 'nowUs' | 'events'>,
@@ -103,6 +105,10 @@ export abstract class Guarantee extends Invariant {
 /** An invariant that tests a mechanism of this implementation, and so finds bugs closer to their cause. */
 export abstract class InternalCheck extends Invariant {
   readonly tier = 'internal';
+}
+
+export function deleteKeysBelow(limit: number, ...tables: (Map<number, unknown> | Set<number>)[]): void {
+  for (const table of tables) for (const key of table.keys()) if (key < limit) table.delete(key);
 }
 
 function idOf({ index }: { readonly index: number }): string {

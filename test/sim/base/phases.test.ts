@@ -1,14 +1,14 @@
 import { expect } from 'chai';
-import { phasesOf, type Phase } from '../../../sim/checks/phases.ts';
+import { phaseAt, type Phase } from '../../../sim/base/phases.ts';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
 import { SECOND_US, at, instantFaultAt, runUntil, withFaults } from '../support/faulty-world.ts';
 
 /** When each phase begins, in seconds. */
 function phasesFor(faults: ResolvedFault[], seconds = 60): [Phase, number][] {
-  const phaseAt = phasesOf(runUntil(withFaults(...faults), seconds).world);
+  const { world } = runUntil(withFaults(...faults), seconds);
   const changes: [Phase, number][] = [];
   for (let second = 0; second < seconds; second++) {
-    const phase = phaseAt(second * SECOND_US);
+    const phase = phaseAt(world, second * SECOND_US);
     if (changes.at(-1)?.[0] !== phase) changes.push([phase, second]);
   }
   return changes;
