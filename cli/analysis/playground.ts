@@ -17,6 +17,7 @@ import { servePlayground, type OpenedScenario } from '../../viz/playground-serve
 import { printError } from '../terminal/lines.ts';
 import { serveUntilStopped } from './serve.ts';
 import { noteRecordedRelease } from '../terminal/recorded-release.ts';
+import { withFastMode } from '../../sim/base/fast-mode.ts';
 
 /** How deep below the current folder to look for the YAML file of a run. */
 const MAX_DEPTH = 2;
@@ -89,7 +90,7 @@ function findSource(
     const differences =
       scenario === null
         ? Number.MAX_SAFE_INTEGER
-        : listDifferences(withChecks(recorded, 'all'), scenario).length;
+        : listDifferences(withChecks(withFastMode(recorded, false), 'all'), scenario).length;
     return [{ source, opened, differences }];
   });
   const [best] = candidates.sort((left, right) => left.differences - right.differences);

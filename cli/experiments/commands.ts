@@ -4,6 +4,7 @@ import {
   JOBS_HELP,
   REDIS_HELP,
   checksOption,
+  fastOption,
   positiveNumber,
   repeatable,
   type CliCommand,
@@ -56,6 +57,7 @@ export function addExperimentCommands(program: CliCommand): void {
         ),
       )
       .addOption(checksOption())
+      .addOption(fastOption())
       .option('--redis <url>', REDIS_HELP)
       .option('--out <dir>', 'output folder (default: runs/study-<scenario>-<hash>)')
       .option('--excel', EXCEL_HELP)

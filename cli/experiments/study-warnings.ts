@@ -8,6 +8,7 @@ import type { StudyOutcome } from '../../sim/study/report.ts';
 import { columnOf, type CompactResult } from '../../sim/study/results.ts';
 import { findOriginals, isLargeDesign, type Variant } from '../../sim/study/variant.ts';
 import { counted, formatNumber } from '../terminal/lines.ts';
+import { listOmissions } from '../../sim/base/fast-mode.ts';
 
 export function listWarnings(study: StudyOutcome, analysis: Analysis): string[] {
   const { variants, results, progress } = study;
@@ -20,6 +21,9 @@ export function listWarnings(study: StudyOutcome, analysis: Analysis): string[] 
     ...(variants[0].scenario.expectations.checks === 'guarantees'
       ? ['checks   guarantees only; the internal checks were skipped']
       : []),
+    ...new Set(
+      variants.flatMap(({ scenario }) => listOmissions(scenario).map((one) => `Fast mode omitted ${one}.`)),
+    ),
     ...new Set(
       variants.flatMap(({ scenario }) =>
         describeExpectations(listUnchecked(scenario.expectations, scenario)).map(

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { EXIT_CODES, type Verdict } from '../../sim/checks/checker.ts';
-import type { Checks } from '../../sim/checks/suspensions.ts';
+import type { ModeOptions } from '../terminal/fast-mode.ts';
 import { runOnWorkers } from '../../sim/queue/runs.ts';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
@@ -29,7 +29,7 @@ import { printStudy } from './study-report.ts';
 import { describePrecision, listWarnings } from './study-warnings.ts';
 import { combineChoices, loadVariants, requestDesign, type Request } from './variants.ts';
 
-export interface StudyOptions extends TableOptions, StatisticsOptions {
+export interface StudyOptions extends TableOptions, StatisticsOptions, ModeOptions {
   /** A range such as `1..20`. */
   readonly seeds?: string;
   /** Overrides, each written `PATH=VALUE`. `sweep` accepts several values per path. */
@@ -43,7 +43,6 @@ export interface StudyOptions extends TableOptions, StatisticsOptions {
   readonly json?: boolean;
   /** Comma-separated words that select the metrics to print and test. */
   readonly show?: string;
-  readonly checks?: Checks;
 }
 
 /** `watershed run FILE --seeds 1..20`. */
@@ -87,7 +86,7 @@ async function study(count: number, requests: Iterable<Request>, options: StudyO
   const exchange = parseQueueOption(options);
   if (typeof exchange === 'number') return exchange;
   const status = new StatusLine();
-  const variants = loadVariants(requests, options.checks ?? 'all', (loaded) =>
+  const variants = loadVariants(requests, options, (loaded) =>
     status.show(() => `loading variants: ${loaded} of ${count}`),
   );
   status.clear();

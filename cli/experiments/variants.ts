@@ -1,7 +1,7 @@
 /** Turns the files, `--set` options and design of a command line into the variants of a study. */
 import { allowsOutsideData } from '../terminal/outside-data.ts';
 import { readFileSync } from 'node:fs';
-import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
+import { applyMode, type ModeOptions } from '../terminal/fast-mode.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
 import { decodeCsv } from '../../sim/scenario/data/csv.ts';
 import { DataError } from '../../sim/scenario/data/data-error.ts';
@@ -59,7 +59,7 @@ export function requestDesign(file: string, design: string, common: readonly Typ
 /** Loads the variants. If a scenario is invalid, prints its problems and returns null. Throws StudyError. */
 export function loadVariants(
   requests: Iterable<Request>,
-  checks: Checks,
+  mode: ModeOptions,
   onLoaded: (count: number) => void,
 ): Variant[] | null {
   const variants: Variant[] = [];
@@ -70,23 +70,24 @@ export function loadVariants(
     const texts = Object.fromEntries(settings.map(({ path, text }) => [path, text]));
     const key = JSON.stringify([file, texts]);
     if (!loaded.has(key)) {
-      const scenario = loadToRun(file, undefined, settings);
-      if (scenario === null && design !== undefined) printError(explainRow(design));
+      const written = loadToRun(file, undefined, settings);
+      if (written === null && design !== undefined) printError(explainRow(design));
+      const scenario = written && applyMode(written, mode);
       if (scenario === null) return null;
-      loaded.set(key, withChecks(scenario, checks));
+      loaded.set(key, scenario);
     }
     const scenario = loaded.get(key)!;
     // A scenario with random faults is reloaded for each seed, so that each run equals the one from `run --seed`.
     const under = (seed: number): ResolvedScenario =>
-      withChecks(
+      applyMode(
         loadScenario(file, {
           seed,
           settings,
           extensions: cliExtensions(),
           allowOutsideData: allowsOutsideData(),
         }),
-        checks,
-      );
+        mode,
+      )!;
     variants.push({
       name: name ?? scenario.name,
       settings: texts,

@@ -8,6 +8,7 @@ import {
   REDIS_HELP,
   SEED_HELP,
   checksOption,
+  fastOption,
   positiveNumber,
   repeatable,
   wholeNumber,
@@ -32,6 +33,7 @@ export function addSimulationCommands(program: CliCommand): void {
       new Option('--random-faults', 'inject the random faults that `fuzz` generates for this seed'),
     )
     .addOption(checksOption())
+    .addOption(fastOption())
     .option('--trace', 'write every message to trace.jsonl')
     .option('--json', 'print only the summary, as JSON')
     .option('--quiet', 'print only the verdict and the digest')

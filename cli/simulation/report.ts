@@ -51,13 +51,17 @@ export function printSummary(
     `verdict  ${summary.verdict}${isUnasked ? '   (no expectations for requests are set; see `expect`)' : ''}`,
   );
   say(`checks   ${describeInvariants(summary)}`);
-  if (summary.checks === 'guarantees') say('         guarantees only; the internal checks were skipped');
+  if (summary.checks === 'guarantees' && summary.fast === undefined)
+    say('         guarantees only; the internal checks were skipped');
   for (const line of listViolated(summary)) say(`         ${line}`);
   for (const reason of summary.reasons.slice(0, MOST_REASONS)) {
     wrap(reason, 69).forEach((line, i) => say(`       ${i === 0 ? '· ' : '  '}${clip(line, 71)}`));
   }
   const untold = summary.reasons.length - MOST_REASONS;
   if (untold > 0) say(`         and ${untold} more, in summary.json`);
+  summary.fast?.omits
+    .flatMap((omission) => wrap(`omits ${omission}`, 69))
+    .forEach((line, i) => say((i === 0 ? 'fast' : '').padEnd(9) + line));
   summary.singlePointsOfFailure.forEach((point, i) => {
     wrap(point, 56).forEach((line, j) =>
       say(`${i + j === 0 ? 'single points of failure' : ''}`.padEnd(26) + line),

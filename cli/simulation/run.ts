@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { RunFolder } from '../../sim/record/files.ts';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
-import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
+import { applyMode, type ModeOptions } from '../terminal/fast-mode.ts';
 import { drawStorm, underStorm } from '../../sim/explore/generators/storm.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
 import { parseDuration } from '../../formats/units.ts';
@@ -26,7 +26,7 @@ import { listUnchecked } from '../../sim/explore/expectations.ts';
 import { noteUnchecked } from '../terminal/unchecked.ts';
 import { clearProgressLine, showRunProgress } from '../terminal/progress-line.ts';
 
-export interface RunOptions {
+export interface RunOptions extends ModeOptions {
   readonly seed?: number;
   readonly until?: string;
   readonly out?: string;
@@ -35,13 +35,12 @@ export interface RunOptions {
   readonly json?: boolean;
   readonly quiet?: boolean;
   readonly set?: readonly string[];
-  readonly checks?: Checks;
 }
 
 /** Loads the scenario and parses `--until`. If either is invalid, prints the problem and returns null. */
 export function readRun(
   file: string,
-  { set, seed, until, storm, checks = 'all' }: RunOptions,
+  { set, seed, until, storm, ...mode }: RunOptions,
 ): { readonly scenario: ResolvedScenario; readonly untilUs: number | undefined } | null {
   const settings = settingsOf(set);
   const seeded = settings === null ? null : loadToRun(file, seed, settings);
@@ -52,10 +51,11 @@ export function readRun(
     printError(`--until ${until}: expected a time with a unit, e.g. 90s or 5min`);
     return null;
   }
-  const scenario = withChecks(
+  const scenario = applyMode(
     storm === true ? underStorm(seeded, drawStorm(seeded, seeded.seed)) : seeded,
-    checks,
+    mode,
   );
+  if (scenario === null) return null;
   noteUnchecked(
     storm === true ? 'under random faults' : 'in this run',
     listUnchecked(seeded.expectations, scenario),
@@ -126,11 +126,12 @@ async function record(
 }
 
 /** A run with --until, random faults or fewer checks gets its own folder, so that it does not displace the plain run. */
-function nameRun({ name, seed }: ResolvedScenario, { storm, until, checks }: RunOptions): string {
+function nameRun({ name, seed, isFast }: ResolvedScenario, { storm, until, checks }: RunOptions): string {
   const special = [
     storm === true ? '-storm' : '',
     until === undefined ? '' : `-until-${until}`,
     checks === 'guarantees' ? '-guarantees' : '',
+    isFast === true ? '-fast' : '',
   ];
   return `${name}-${seed}${special.join('')}`;
 }

@@ -131,6 +131,13 @@ export function checksOption(): Option {
   ).choices(['all', 'guarantees']);
 }
 
+export function fastOption(): Option {
+  return new Option(
+    '--fast',
+    'omit most stream pieces, keep-alives and probes while no fault is near, and most checks; request metrics stay nearly the same',
+  ).conflicts('checks');
+}
+
 export const REDIS_HELP = 'send the runs to `watershed worker` processes through this Redis server';
 
 export function wholeNumber(text: string): number {

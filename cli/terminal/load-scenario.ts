@@ -17,6 +17,11 @@ export { USAGE };
 /** A study loads many variants, which usually have the same notes. */
 const printedNotes = new Set<string>();
 
+export function noteOnce(note: string): void {
+  if (!printedNotes.has(note)) printNote(note);
+  printedNotes.add(note);
+}
+
 /** Loads a scenario, or prints its problems and returns null. `seed` selects the faults of a `swarm` section. */
 export function loadForCli(
   file: string,
@@ -28,10 +33,7 @@ export function loadForCli(
     loadScenario(file, { ...options, extensions: cliExtensions(), allowOutsideData: allowsOutsideData() }),
   );
   if (scenario !== undefined) noteRecordedRelease(file);
-  for (const note of scenario?.notes ?? []) {
-    if (!printedNotes.has(note)) printNote(note);
-    printedNotes.add(note);
-  }
+  for (const note of scenario?.notes ?? []) noteOnce(note);
   return scenario ?? null;
 }
 

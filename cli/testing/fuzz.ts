@@ -16,6 +16,7 @@ import { readBaseline, campaignFingerprint, baselinePath, writeBaseline } from '
 import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
 import { createReport, printCoverage, printReport, type FuzzReport } from './fuzz-report.ts';
 import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
+import { withFastMode } from '../../sim/base/fast-mode.ts';
 
 export interface FuzzOptions {
   /** A range such as `1..1000`. */
@@ -47,7 +48,7 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
   const campaigns: (FuzzReport & { readonly usual: string })[] = [];
   for (const [i, { file, scenario: loaded }] of scenarios.entries()) {
     if (exit !== null) break;
-    const scenario = withChecks(loaded!, options.checks ?? 'all');
+    const scenario = withChecks(withFastMode(loaded!, false), options.checks ?? 'all');
     stop.share(scenarios.length - i);
     const campaign = new Campaign(file);
     const startMs = performance.now();

@@ -21,6 +21,7 @@ import { counted, printLine } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { cliExtensions, extensionFlags } from '../terminal/extensions.ts';
 import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
+import { withFastMode } from '../../sim/base/fast-mode.ts';
 
 export interface ShrinkFindingOptions {
   /** Use the random faults that `fuzz` generates for this seed. Without it, the scenario's own faults are used. */
@@ -39,7 +40,7 @@ export async function shrinkFinding(file: string, options: ShrinkFindingOptions)
   const isStormy = seed !== undefined && storm;
   const scenario = loadToRun(file, isStormy ? undefined : seed);
   if (scenario === null || refusesAggregate('shrink', scenario)) return USAGE;
-  const seeded = { ...withChecks(scenario, checks), seed: seed ?? scenario.seed };
+  const seeded = { ...withChecks(withFastMode(scenario, false), checks), seed: seed ?? scenario.seed };
   const what = `${isStormy || seed !== undefined ? `seed ${seeded.seed} of ` : ''}${file}`;
   if (isStormy && (await isStopped(scenario, seed))) {
     printLine(`${what} exceeds the time or memory limit, so it cannot be shrunk. To see how it starts:`);

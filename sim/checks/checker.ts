@@ -278,7 +278,11 @@ export class Checker implements Watcher {
     const isCalm = world.scenario.calm !== undefined;
     const late = this.calm.late().map((what) => `did not recover: ${what}`);
     // In a recovery phase, clients send requests until the end, so only overdue requests count.
-    const waiting = isCalm ? [] : open.map((request) => describeWait(world, request));
+    const waiting = isCalm
+      ? []
+      : open
+          .filter((request) => world.users.isStalled(request))
+          .map((request) => describeWait(world, request));
     return [...late, ...waiting, ...this.goals.late(world)].slice(0, MAX_REASONS);
   }
 

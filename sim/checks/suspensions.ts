@@ -1,6 +1,7 @@
 import { resolveAlias } from '../invariants/aliases.ts';
 import type { Invariant } from '../invariants/support/invariant.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { FAST_GUARANTEES } from '../base/fast-mode.ts';
 
 /** Which invariants a run checks: all of them, or only the guarantees that users rely on. */
 export type Checks = 'all' | 'guarantees';
@@ -18,8 +19,8 @@ export function withChecks(scenario: ResolvedScenario, checks: Checks): Resolved
 }
 
 /** Returns which invariants a run checks. */
-export function checksOf({ expectations }: ResolvedScenario): Checks {
-  return expectations.checks ?? 'all';
+export function checksOf({ expectations, isFast }: ResolvedScenario): Checks {
+  return isFast === true ? 'guarantees' : (expectations.checks ?? 'all');
 }
 
 /** Returns true if a run skips an invariant. */
@@ -27,5 +28,7 @@ export function isSuspended(scenario: ResolvedScenario, { name, tier }: Invarian
   // Aliases name internal checks, so suspending one never turns off a guarantee.
   const isNamed = (one: string): boolean => (tier === 'internal' ? resolveAlias(one) : one) === name;
   if (scenario.expectations.suspends?.some(isNamed) === true) return true;
+  if (scenario.isFast === true)
+    return !FAST_GUARANTEES.includes(name) && scenario.invariants?.some((one) => one.name === name) !== true;
   return tier === 'internal' && checksOf(scenario) === 'guarantees';
 }

@@ -1,6 +1,6 @@
 import type { Infer, Inferred, Piece } from '../../core/schema/kinds.ts';
 import { FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
-import { MAX_STREAM_US, PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
+import { MAX_STREAM_US } from '../../core/schema/request-spec.ts';
 import type { ResolvedModel } from '../scenario/resolved.ts';
 import { because } from '../../core/wording/reason.ts';
 
@@ -46,21 +46,25 @@ export class RunningJob {
   }
 
   /** @param sharedLeftUs the work that is left if the job shares a processor, or null if it has its own accelerator */
-  advance(nowUs: number, sharedLeftUs: number | null): Progress {
+  advance(nowUs: number, sharedLeftUs: number | null, pieceIntervalUs: number): Progress {
     const leftUs = sharedLeftUs ?? this.whole.computedUs - (nowUs - this.startedUs);
     const tokens =
       leftUs >= this.writingUs ? 0 : Math.floor(this.whole.generatedTokens * (1 - leftUs / this.writingUs));
     const inferred = this.resultAt(nowUs, tokens, leftUs <= 0);
     if (inferred !== null) return { piece: null, inferred, nextUs: 0 };
-    const piece = this.takePiece(nowUs, tokens);
-    return { piece, inferred, nextUs: Math.min(leftUs, this.limitUs - nowUs, this.untilPieceUs(leftUs)) };
+    const piece = this.takePiece(nowUs, tokens, pieceIntervalUs);
+    return {
+      piece,
+      inferred,
+      nextUs: Math.min(leftUs, this.limitUs - nowUs, this.untilPieceUs(leftUs, pieceIntervalUs)),
+    };
   }
 
   /** Returns the time until a piece may be due. As on a live node, the first token is sent without delay. */
-  private untilPieceUs(leftUs: number): number {
+  private untilPieceUs(leftUs: number, intervalUs: number): number {
     const { generatedTokens } = this.whole;
     if (this.infer.isStreamed !== true || generatedTokens === 0) return Infinity;
-    if (this.pieces > 0) return PIECE_INTERVAL_US;
+    if (this.pieces > 0) return intervalUs;
     return Math.max(1, Math.ceil(leftUs - this.writingUs * (1 - 1 / generatedTokens)));
   }
 
@@ -85,10 +89,10 @@ export class RunningJob {
   }
 
   /** Returns the next piece of a streamed job that has generated `tokens`, if one is due. */
-  takePiece(nowUs: number, tokens: number): Piece | null {
+  takePiece(nowUs: number, tokens: number, intervalUs: number): Piece | null {
     const sinceUs = this.pieces === 0 ? null : nowUs - this.lastPieceUs;
     const isDue =
-      tokens > this.sentTokens ? (sinceUs ?? Infinity) >= PIECE_INTERVAL_US : (sinceUs ?? 0) >= KEEP_ALIVE_US;
+      tokens > this.sentTokens ? (sinceUs ?? Infinity) >= intervalUs : (sinceUs ?? 0) >= KEEP_ALIVE_US;
     if (this.infer.isStreamed !== true || !isDue) return null;
     if (this.pieces === 0) this.limitUs = nowUs + MAX_STREAM_US;
     const hash = `${this.whole.answer!.hash}-from-${this.sentTokens}-to-${tokens}`;

@@ -11,6 +11,7 @@ import { World, type Watcher } from '../world/world.ts';
 import { upgradeScenario } from '../scenario/upgrade.ts';
 import type { UserRequest } from '../people/users.ts';
 import { needsHistory, needsRequestList, releasableUntilUs, RELEASE_PERIOD_US } from './retention.ts';
+import { withFastMode } from '../base/fast-mode.ts';
 
 export interface SimulationOptions {
   /**
@@ -24,6 +25,8 @@ export interface SimulationOptions {
   readonly isChecking?: boolean;
   /** `guarantees` skips the internal checks. The run is faster and has the same digest and metrics. Default: `all`. */
   readonly checks?: Checks;
+  /** Runs in fast mode, as `--fast` does. It excludes `checks: 'all'`. Default: the scenario's `isFast`. */
+  readonly fast?: boolean;
   /** Additional watchers, such as a trace. */
   readonly watchers?: readonly Watcher[];
   /** The run throws `BudgetExceeded` after this many events. Default: no limit. */
@@ -53,6 +56,9 @@ export class Simulation {
 
   constructor(scenario: ResolvedScenario, options: SimulationOptions = {}) {
     scenario = upgradeScenario(scenario);
+    if (options.fast !== undefined) scenario = withFastMode(scenario, options.fast);
+    if (scenario.isFast === true && options.checks === 'all')
+      throw new RangeError("fast mode skips most checks; omit checks: 'all', or set fast: false");
     this.untilUs = Math.min(options.untilUs ?? scenario.durationUs, scenario.durationUs);
     this.latestUs = this.untilUs + (options.untilUs === undefined ? MAX_OVERRUN_US : 0);
     this.recorder = options.reel === undefined ? null : new Recorder(scenario, options.reel);

@@ -215,6 +215,17 @@ export class Users implements Population {
     this.send(request);
   }
 
+  /** Returns true if an open request is late for its deadline, or its gateway has stopped sending keep-alives. */
+  isStalled({ askedUs, want, firstTokenUs, lastHeardUs }: UserRequest): boolean {
+    const { nowUs, scenario } = this.world;
+    const isLate = firstTokenUs === null && nowUs > askedUs + want.timeLeftUs + RETRY_US;
+    return isLate || nowUs - lastHeardUs > scenario.parameters.workingUs + this.retryUs;
+  }
+
+  private get retryUs(): number {
+    return Math.max(RETRY_US, this.world.pace.minTimeoutUs);
+  }
+
   gatewayOf(request: UserRequest): Machine {
     return this.world.client.gatewayOf(request.user, request.cluster, request.gateway);
   }
@@ -354,12 +365,12 @@ export class Users implements Population {
     // Once a stream has started, it has only an idle timeout and is not retried.
     const isStreaming = request.firstTokenUs !== null;
     const dueUs = isStreaming ? request.lastHeardUs : request.askedUs + request.want.timeLeftUs;
-    if (nowUs >= dueUs + GRACE_US) {
+    if (nowUs >= dueUs + Math.max(GRACE_US, this.world.pace.minTimeoutUs)) {
       this.end(request, UNKNOWN_OUTCOME, null, null);
       return;
     }
-    if (!isStreaming && nowUs - request.lastHeardUs >= RETRY_US) this.send(request);
-    this.world.schedulePlan(this, nowUs + RETRY_US, request.user, slot);
+    if (!isStreaming && nowUs - request.lastHeardUs >= this.retryUs) this.send(request);
+    this.world.schedulePlan(this, nowUs + this.retryUs, request.user, slot);
   }
 
   private end(
@@ -390,7 +401,7 @@ export class Users implements Population {
   }
 
   private scheduleLook(request: UserRequest): void {
-    this.world.schedulePlan(this, this.world.nowUs + RETRY_US, request.user, 2 * request.index + 1);
+    this.world.schedulePlan(this, this.world.nowUs + this.retryUs, request.user, 2 * request.index + 1);
   }
 
   private scheduleArrival(group: Group, i: number, n: number, afterUs: number): void {

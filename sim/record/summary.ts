@@ -28,6 +28,7 @@ import type { World } from '../world/world.ts';
 import { measureExtensions } from '../extensions/measure.ts';
 import type { MetricValue } from '../extensions/metric.ts';
 import type { Distribution } from '../base/distribution.ts';
+import { reportFastMode, type FastReport } from '../base/fast-mode.ts';
 
 /** Latency percentiles of successful requests, in ms. They are null if no request succeeded, and within 0.05 % above 20,000 requests. */
 export interface Latencies {
@@ -57,6 +58,8 @@ export interface Summary {
   readonly reasons: readonly string[];
   /** Which invariants were checked: `all`, or only the `guarantees`. Absent in runs recorded by earlier releases. */
   readonly checks?: Checks;
+  /** Present if the run used fast mode, which checks only some of the guarantees. */
+  readonly fast?: FastReport;
   /** Number of simulation events processed. */
   readonly events: number;
   /** Simulated time reached. */
@@ -195,6 +198,7 @@ export function summarize(
     verdict,
     reasons,
     ...(checker === null ? {} : { checks: checksOf(scenario) }),
+    ...reportFastMode(scenario),
     events: world.events,
     simulatedUs: world.nowUs,
     wallMs: Math.round(wallMs),

@@ -48,6 +48,8 @@ export interface ResolvedScenario {
   readonly durationUs: number;
   /** Present if the scenario has `fidelity: aggregate`. Run such a scenario with `simulateAggregate`. */
   readonly aggregate?: ResolvedAggregate;
+  /** Set by `--fast`, which omits most keep-alives, probes, stream pieces and checks. */
+  readonly isFast?: true;
   /** Remarks for the user, such as the keys that the chosen fidelity ignores. */
   readonly notes?: readonly string[];
   /** `settled` nodes have already discovered each other at time 0. The default, `cold`, boots them at time 0. */

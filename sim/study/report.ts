@@ -10,12 +10,15 @@ import { listMetrics } from './results.ts';
 import { ALPHA } from './statistics.ts';
 import type { Study } from './study.ts';
 import type { RunLabel, Seeds } from './variant.ts';
+import { reportFastMode, type FastReport } from '../base/fast-mode.ts';
 
 /** The state of a study after its runs. */
 export type StudyOutcome = Pick<Study, 'build' | 'variants' | 'seeds' | 'progress' | 'results'>;
 
 export interface VariantReport extends RunLabel {
   readonly checks: Checks;
+  /** Present if the variant ran in fast mode. */
+  readonly fast?: FastReport;
   readonly runs: readonly Pick<RunResult, 'run' | 'seed' | 'digest' | 'verdict'>[];
   readonly measures: VariantAnalysis['measures'];
   /** The name of the baseline. It is absent, as is `differences`, if the variant has no baseline. */
@@ -48,7 +51,11 @@ export interface StudyReport {
 export function reportStudy(study: StudyOutcome, analysis: Analysis): StudyReport {
   const { build, variants, seeds, results } = study;
   const { done, total, precision } = study.progress;
-  const labels = variants.map((variant) => ({ ...variant, checks: checksOf(variant.scenario) }));
+  const labels = variants.map((variant) => ({
+    ...variant,
+    checks: checksOf(variant.scenario),
+    ...reportFastMode(variant.scenario),
+  }));
   return {
     ...{ version: VERSION, build, seeds, done, total },
     ...(precision === null ? {} : { precision }),
@@ -57,7 +64,7 @@ export function reportStudy(study: StudyOutcome, analysis: Analysis): StudyRepor
 }
 
 export function reportResults(
-  variants: readonly (RunLabel & Pick<VariantReport, 'checks'>)[],
+  variants: readonly (RunLabel & Pick<VariantReport, 'checks' | 'fast'>)[],
   results: StudyOutcome['results'],
   analysis: Analysis,
 ): Pick<StudyReport, 'metrics' | 'comparisons' | 'variants'> {
@@ -71,13 +78,14 @@ export function reportResults(
       count: analysis.familySize,
       metrics: tested.map(({ name }) => name),
     },
-    variants: variants.map(({ name, settings, designRow, checks }, i) => {
+    variants: variants.map(({ name, settings, designRow, checks, fast }, i) => {
       const { base, measures, differences } = analysis.variants[i];
       return {
         name,
         settings,
         ...(designRow === undefined ? {} : { designRow }),
         checks,
+        ...(fast === undefined ? {} : { fast }),
         runs: results[i]
           .filter((one) => one !== null)
           .map(({ run, seed, digest, verdict }) => ({ run, seed, digest, verdict })),

@@ -59,6 +59,11 @@ export const RUNS: Table<null> = {
     ),
     count('events', 'Number of simulation events', (_, { summary }) => summary.events),
     text('checks', 'Invariants checked: all, or only guarantees', (_, { world }) => checksOf(world.scenario)),
+    text(
+      'mode',
+      'full, or fast if the run omitted most keep-alives, probes, stream pieces and checks',
+      (_, { summary }) => (summary.fast === undefined ? 'full' : 'fast'),
+    ),
   ],
 };
 

@@ -1,7 +1,6 @@
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { ACCELERATOR } from '../../core/kernel/peers.ts';
 import { INFERRED, PIECE, type Infer, type Inferred } from '../../core/schema/kinds.ts';
-import { PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
 import { measureEnvelope } from '../base/body-sizes.ts';
 import type { Timings } from '../scenario/base/profile-schema.ts';
 import type { Machine } from './machine.ts';
@@ -124,6 +123,7 @@ export class BatchedAccelerators {
     if (device?.dueUs !== nowUs) return;
     const { batch, jobs } = device;
     batch.advance(device.batchUsAt(nowUs));
+    const { pieceIntervalUs } = this.world.pace;
     let nextUs = Infinity;
     for (const [n, job] of jobs) {
       const { running, sequence } = job;
@@ -138,14 +138,14 @@ export class BatchedAccelerators {
         this.send(job.reply, job.cause, INFERRED, inferred);
         continue;
       }
-      const piece = running.takePiece(nowUs, sequence.tokens);
+      const piece = running.takePiece(nowUs, sequence.tokens, pieceIntervalUs);
       if (piece !== null) this.send(job.reply, events, PIECE, piece);
       const isStreaming = job.isStreamed && sequence.phase === 'decode';
       nextUs = Math.min(
         nextUs,
         job.joinsUs,
         running.limitUs,
-        isStreaming ? nowUs + PIECE_INTERVAL_US : Infinity,
+        isStreaming ? nowUs + pieceIntervalUs : Infinity,
       );
     }
     device.dueUs = Infinity;

@@ -77,7 +77,11 @@ export class UnbatchedAccelerators {
   private advance(machine: Machine, n: number, { job, slot }: Scheduled, atUs: number): Progress {
     const { computer } = machine;
     const { nowUs } = this.world;
-    const progress = job.advance(atUs, computer?.runsModels === true ? computer.workOn(slot, nowUs) : null);
+    const progress = job.advance(
+      atUs,
+      computer?.runsModels === true ? computer.workOn(slot, nowUs) : null,
+      this.world.pace.pieceIntervalUs,
+    );
     if (progress.inferred !== null) {
       computer?.finishWork(slot, nowUs);
       this.running.get(machine)!.delete(n);

@@ -48,6 +48,7 @@ import type { Fate, Watcher } from './watcher.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import { upgradeScenario } from '../scenario/upgrade.ts';
 import { Boards } from '../people/boards/boards.ts';
+import { Pace } from './pace.ts';
 
 export type { Fate, Watcher } from './watcher.ts';
 
@@ -124,6 +125,8 @@ export class World extends DeprecatedWorldMembers {
   readonly windows: string[] = [];
   readonly schedule = new Schedule();
   readonly transport: Transport;
+  /** The timers that fast mode changes. */
+  readonly pace: Pace;
   readonly stepper = new Stepper(this);
   /** The current simulated time. Negative during the warm-up of a scenario with `start: settled`. */
   nowUs: number;
@@ -162,6 +165,7 @@ export class World extends DeprecatedWorldMembers {
     this.nowUs = 0 - this.leadUs;
     this.watcher = watcher;
     this.part = part;
+    this.pace = new Pace(scenario);
     this.transport = new Transport(this, part);
     this.roots = createRoots(scenario.seed);
     this.identities = new Identities(this.roots.keys);
@@ -453,7 +457,8 @@ export class World extends DeprecatedWorldMembers {
   }
 
   private closeWindow(): void {
-    hashStates(this.own, this.identities);
+    if (this.scenario.isFast === true) this.pace.update(this.own, this.nowUs, this.nowUs + WINDOW_US);
+    else hashStates(this.own, this.identities);
     this.windows.push(this.digest());
     this.push(this.nowUs + WINDOW_US, TICK_SOURCE, 0, TICK, 0);
   }

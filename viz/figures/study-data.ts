@@ -56,6 +56,8 @@ export interface StudyData extends Omit<StudyReport, 'variants'> {
   /** Set if the study does not store its scenarios. It explains how else to reproduce a run. */
   readonly missingScenarios?: string;
   readonly checks: string;
+  /** The messages and checks that fast mode left out. */
+  readonly omissions?: readonly string[];
   readonly extensions: readonly ExtensionId[];
   /** The caveats that the command printed below its tables. */
   readonly notes: readonly string[];

@@ -11,6 +11,7 @@ import { Study, type Progress } from '../../sim/study/study.ts';
 import { writeStudyFolder } from '../../sim/study/study-folder.ts';
 import { checkFolder } from '../../sim/study/table-writer.ts';
 import { StudyError, type Seeds, type Variant } from '../../sim/study/variant.ts';
+import { withFastMode } from '../../sim/base/fast-mode.ts';
 
 export interface VariantSource {
   /** The path of a scenario file. */
@@ -31,6 +32,8 @@ export interface StudyOptions extends AnalysisOptions, Omit<LoadOptions, 'seed' 
   readonly out?: string;
   /** `guarantees` skips the internal checks, which is faster. Defaults to `all`. */
   readonly checks?: Checks;
+  /** Runs every variant in fast mode, as `--fast` does. It cannot be combined with `checks`. */
+  readonly fast?: boolean;
   /** The number of threads. Defaults to the number of cores. */
   readonly jobs?: number;
   /** Stops the study after the runs in progress. The report then has `done < total`. */
@@ -54,6 +57,7 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
     metrics,
     intervals,
     checks = 'all',
+    fast = false,
     ...load
   } = options;
   const target = untilWidth && {
@@ -65,6 +69,7 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
   for (const [isValid, problem] of [
     [Array.isArray(sources) && sources.length > 0, 'variants: expected a list, e.g. [{ file: "a.yaml" }]'],
     [isWhole(seeds.from, 0) && isWhole(seeds.to, seeds.from), 'seeds: expected e.g. { from: 1, to: 20 }'],
+    [!fast || options.checks === undefined, 'fast mode selects its own checks; omit checks'],
     [isWhole(jobs, 1), 'jobs: expected a whole number above 0'],
     [['auto', 'bounded', 't'].includes(intervals ?? 'auto'), 'intervals: expected auto, bounded or t'],
     [
@@ -73,7 +78,7 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
     ],
   ] as const)
     if (!isValid) throw new StudyError(problem);
-  const variants = sources.map((source) => loadVariant(source, checks, load));
+  const variants = sources.map((source) => loadVariant(source, checks, fast, load));
   if (out !== undefined) checkFolder(out);
   // Programs that keep no files should not have to load the code that draws the report.
   const reportFile = out === undefined ? null : await import('./report-file.ts');
@@ -91,7 +96,12 @@ export async function runStudy(options: StudyOptions): Promise<StudyReport> {
   }
 }
 
-function loadVariant({ file, set = {}, name }: VariantSource, checks: Checks, options: LoadOptions): Variant {
+function loadVariant(
+  { file, set = {}, name }: VariantSource,
+  checks: Checks,
+  isFast: boolean,
+  options: LoadOptions,
+): Variant {
   if ('seed' in set) throw new StudyError('setting the seed has no effect in a study; use the option seeds');
   const entries = Object.entries(set);
   const settings = entries.map(([path, value]) => ({ path, value }));
@@ -99,13 +109,13 @@ function loadVariant({ file, set = {}, name }: VariantSource, checks: Checks, op
     path,
     typeof value === 'string' ? value : JSON.stringify(value),
   ]);
-  const scenario = withChecks(loadScenario(file, { ...options, settings }), checks);
+  const load = (more: LoadOptions): Variant['scenario'] =>
+    withFastMode(withChecks(loadScenario(file, { ...options, settings, ...more }), checks), isFast);
+  const scenario = load({});
   return {
     name: name ?? (texts.map((pair) => pair.join('=')).join(' ') || file),
     settings: Object.fromEntries(texts) as Variant['settings'],
     scenario,
-    ...(scenario.swarm === undefined
-      ? {}
-      : { under: (seed: number) => withChecks(loadScenario(file, { ...options, settings, seed }), checks) }),
+    ...(scenario.swarm === undefined ? {} : { under: (seed: number) => load({ seed }) }),
   };
 }

@@ -121,6 +121,7 @@ export async function describeResults(
     ...report,
     kind: 'study',
     checks: all[0].checks,
+    omissions: [...new Set(all.flatMap(({ fast }) => fast?.omits ?? []))],
     isDesign: all[0].designRow !== undefined,
     factors,
     fixed: Object.entries(all[0].settings).filter(([path]) => factors.every((one) => one.path !== path)),

@@ -35,6 +35,7 @@ export function drawVerdict(store: Store, name: string): HTMLElement[] {
     paragraphOf(
       `The run exercised ${tested.length} of ${all.length} invariants, and checked them ${formatCount(checks)} times.`,
     ),
+    ...(summary.fast?.omits ?? []).map((omission) => paragraphOf(`Fast mode omitted ${omission}.`)),
     // `reasons` starts with the violations, which are listed below.
     ...(summary.reasons ?? []).slice(violations.length).map((reason) => paragraphOf(reason)),
     listOf([

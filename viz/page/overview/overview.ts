@@ -54,11 +54,15 @@ export function composeOverview(evidence: Evidence): Overview {
   if (reserved !== undefined && !also.some((one) => one === reserved.what || one === reserved.brief))
     also[also.length - 1] = reserved.brief ?? reserved.what;
   if (why.length + also.length === 0) also.push(say`No requests were sent, and no proposals were made.`);
+  const checks = describeChecks(evidence, main.guarantees ?? []);
   return {
     what: main.what,
     why,
     also,
-    checks: describeChecks(evidence, main.guarantees ?? []),
+    checks:
+      evidence.summary?.fast === undefined
+        ? checks
+        : say`${checks} Fast mode omitted ${evidence.summary.fast.omits.join('. It also omitted ')}.`,
     opening: main.opening,
   };
 }

@@ -48,7 +48,7 @@ function describeTests({ comparisons: { count, alpha, metrics }, metrics: all }:
 }
 
 export function assumptionsOf(study: StudyData): HTMLElement[] {
-  const { scenarios, factors, fixed, checks, extensions, verdicts, command, build } = study;
+  const { scenarios, factors, fixed, checks, omissions = [], extensions, verdicts, command, build } = study;
   const entries: [string, Content][] = [
     [
       'Scenario',
@@ -66,7 +66,9 @@ export function assumptionsOf(study: StudyData): HTMLElement[] {
     ['Seeds', describeSeeds(study)],
     ['Intervals', describeIntervals(study)],
     ['Tests', describeTests(study)],
-    ['Checks', checks === 'all' ? 'All invariants' : 'Guarantees only; the internal checks were skipped'],
+    omissions.length > 0
+      ? ['Fast mode', `Omitted: ${omissions.join('; ')}`]
+      : ['Checks', checks === 'all' ? 'All invariants' : 'Guarantees only; the internal checks were skipped'],
     ['Verdicts', verdicts.map(([verdict, count]) => `${verdict}: ${counted(count, 'run')}`).join('; ')],
     [
       'Extensions',

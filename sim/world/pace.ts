@@ -1,0 +1,55 @@
+import { SECOND_US } from '../../core/kernel/time.ts';
+import { configInForce } from '../../core/node/config-in-force.ts';
+import { plainConfig } from '../../core/schema/config.ts';
+import type { Parameters } from '../../core/schema/parameters.ts';
+import { PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
+import { listDisturbances, STRETCHED_INTERVALS, STRETCHED_TIMEOUTS, type Period } from '../base/fast-mode.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { Machine } from './machine.ts';
+
+/** A batch may send a piece up to one interval late, so two intervals must be less than `STREAM_STALL_US`. */
+const LONG_INTERVAL_US = 20 * SECOND_US;
+const LONG_TIMEOUT_US = 30 * SECOND_US;
+
+/**
+ * Sets the timers of nodes, accelerators and users in fast mode.
+ *
+ * A running timer keeps its length, so the usual values return in two stages before a disturbance. The intervals return
+ * first. One long timeout later, every peer has been heard from, and the timeouts return. After another, no long timer
+ * is left.
+ */
+export class Pace {
+  /** The time between a stream's pieces. The first piece is never delayed. */
+  pieceIntervalUs = PIECE_INTERVAL_US;
+  /** The lower bound for users' timeouts. */
+  minTimeoutUs = 0;
+  private readonly usual: Parameters;
+  private readonly disturbances: readonly Period[];
+  private longTimeoutsUntilUs = 0;
+
+  constructor(scenario: ResolvedScenario) {
+    this.usual = scenario.parameters;
+    this.disturbances = scenario.isFast === true ? listDisturbances(scenario) : [];
+  }
+
+  /** Sets the timers until the next call, at `nextUs`. */
+  update(machines: readonly Machine[], nowUs: number, nextUs: number): void {
+    const isQuiet = this.disturbances.every(
+      ({ fromUs, untilUs }) => untilUs <= nowUs || fromUs >= nextUs + 2 * LONG_TIMEOUT_US,
+    );
+    if (isQuiet) this.longTimeoutsUntilUs = nextUs + LONG_TIMEOUT_US;
+    const pieceIntervalUs = isQuiet ? LONG_INTERVAL_US : PIECE_INTERVAL_US;
+    const minTimeoutUs = nowUs < this.longTimeoutsUntilUs ? LONG_TIMEOUT_US : 0;
+    if (pieceIntervalUs === this.pieceIntervalUs && minTimeoutUs === this.minTimeoutUs) return;
+    this.pieceIntervalUs = pieceIntervalUs;
+    this.minTimeoutUs = minTimeoutUs;
+    const parameters = { ...this.usual };
+    if (isQuiet) for (const name of STRETCHED_INTERVALS) parameters[name] = LONG_INTERVAL_US;
+    if (minTimeoutUs > 0) for (const name of STRETCHED_TIMEOUTS) parameters[name] = LONG_TIMEOUT_US;
+    for (const { node, isUp } of machines) {
+      // Checkpoints share configurations, so replace the old one instead of changing it.
+      Object.assign(node, { given: Object.assign(plainConfig(node.given), { parameters }) });
+      if (isUp) node.config = configInForce(node);
+    }
+  }
+}
