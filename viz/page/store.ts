@@ -25,7 +25,7 @@ import type { TimeWindow } from './time-window.ts';
 export interface RunSummary
   extends
     Partial<Money>,
-    Partial<Pick<Summary, 'invariants' | 'breaches' | 'malice' | 'refused' | 'agents' | 'debts'>> {
+    Partial<Pick<Summary, 'invariants' | 'breaches' | 'malice' | 'refused' | 'agents' | 'debts' | 'fast'>> {
   readonly verdict: string;
   readonly reasons?: readonly string[];
   readonly digest: string;
