@@ -205,7 +205,7 @@ describe('the command line', function () {
     const untilTheEnd = (from: string) => from.replace('deadline: 20s', 'deadline: 20s\n    until: 2min');
     expect(exitOf('expect: { okAtLeast: 50% }')).to.equal(0);
     expect(exitOf(`${cut}\nexpect: { never: [CLUSTER_UNREACHABLE] }`)).to.equal(1);
-    expect(exitOf('faults: [{ at: 119s, crash: france/compute-1 }]', untilTheEnd)).to.equal(3);
+    expect(exitOf('faults: [{ at: 105s, pause: france }]', untilTheEnd)).to.equal(3);
     expect(exitOf('expect: { sometimes: [OVERLOADED] }')).to.equal(4);
   });
 

@@ -312,7 +312,8 @@ describe('the checker', () => {
   });
 
   it('reports the request, awaited node and stage of a stall', () => {
-    const [verdict, reasons] = verdictOf({}, { durationUs: 20_500_000 });
+    const pause: ResolvedFault = { kind: 'pause', atUs: 20_500_000, untilUs: null, nodes: ['france/front'] };
+    const [verdict, reasons] = verdictOf({}, { durationUs: 25 * SECOND_US, faults: [CUT, pause] });
     expect(verdict).to.equal('stalled');
     expect(reasons.join('\n')).to.match(
       /request r\d+ for \w, sent at \d+ µs, still waits for france\/front: france\/front waits for \S+, stage (cluster|federation)/,

@@ -221,9 +221,12 @@ describe('faults', () => {
     expect(reasons).to.deep.equal(['no request ended in CLUSTER_UNREACHABLE, which the scenario requires']);
   });
 
-  it('the verdict is stalled if requests remain open, and unknown if the run stops early', () => {
+  it('the verdict is stalled if a request waits for a silent gateway, and unknown if the run stops early', () => {
     const base = tinyScenario();
-    const short = tinyScenario({ durationUs: 20_500_000, faults: base.faults });
+    const short = tinyScenario({
+      durationUs: 25 * SECOND_US,
+      faults: [{ kind: 'pause', atUs: 20 * SECOND_US, untilUs: null, nodes: ['france/front'] }],
+    });
     expect(simulate(short).verdict().verdict).to.equal('stalled');
     expect(simulate(base, { untilUs: 10 * SECOND_US }).verdict().verdict).to.equal('unknown');
   });
