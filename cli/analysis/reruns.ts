@@ -125,7 +125,7 @@ async function simulateMonths(scenario: ResolvedScenario, pause: Pause): Promise
 async function record(scenario: ResolvedScenario, path: string, pause: Pause): Promise<string | null> {
   const startMs = performance.now();
   const folder = new RunFolder(path, scenario, headerOf(scenario), false);
-  const simulation = new Simulation(scenario, { reel: folder });
+  const simulation = new Simulation(scenario, { reel: folder, keepsRequests: false });
   while (!simulation.isDone && (await pause(simulation.world.nowUs / scenario.durationUs)))
     simulation.advance(TURN_EVENTS);
   const { isDone } = simulation;

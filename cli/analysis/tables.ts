@@ -1,21 +1,24 @@
-import { existsSync, statSync, writeFileSync, readFileSync } from 'node:fs';
+import { appendFileSync, existsSync, renameSync, statSync, writeFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { storedRunOf, executeRun } from '../../sim/study/stored-run.ts';
+import { RowSpool } from '../../sim/study/row-spool.ts';
+import { executeRun, type StoredRun } from '../../sim/study/stored-run.ts';
 import { graphmlOf } from '../../sim/tables/graphml.ts';
-import { nameRun, RunRecord } from '../../sim/tables/record.ts';
-import { timelineOf } from '../../sim/tables/timeline.ts';
+import { nameRun, type RunRecord } from '../../sim/tables/record.ts';
+import { TIMELINE_START, timelineEnd, timelineOfBatch } from '../../sim/tables/timeline.ts';
 import { measuresTable } from '../../sim/study/result-tables.ts';
 import { compactResultOf, type VariantResults } from '../../sim/study/results.ts';
 import {
   checkFolder,
+  stagingOf,
   writeTables,
   type LabelledTables,
   type TableOptions,
 } from '../../sim/study/table-writer.ts';
 import { loadForCli, USAGE } from '../terminal/load-scenario.ts';
 import { printError, counted, printLine } from '../terminal/lines.ts';
+import { clearProgressLine, showRunProgress } from '../terminal/progress-line.ts';
 import { readSummary } from '../terminal/run-folder.ts';
 import { reportFailure } from '../experiments/study.ts';
 import { extensionsOf } from '../../sim/extensions/registry.ts';
@@ -25,11 +28,13 @@ export interface TablesOptions extends TableOptions {
   readonly out?: string;
 }
 
+const LONG_RUN_MS = 60_000;
+const PROGRESS_MS = 250;
+
 /** A run folder or a scenario file from the command line. */
 interface Source {
   readonly name: string;
   readonly scenario: ResolvedScenario;
-  readonly hash: string;
   readonly summary: ReturnType<typeof readSummary>;
 }
 
@@ -46,7 +51,7 @@ export function writeRunTables(names: readonly string[], options: TablesOptions)
     const hash = hashScenario(scenario);
     const run = nameRun(scenario, hash, summary?.simulatedUs);
     const earlier = byRun.get(run);
-    if (earlier === undefined) byRun.set(run, { name, scenario, hash, summary });
+    if (earlier === undefined) byRun.set(run, { name, scenario, summary });
     else printError(`${name} is the same run as ${earlier.name}, and is written only once`);
   }
   const sources = [...byRun.values()];
@@ -75,10 +80,15 @@ function* simulateEach(
   folder: string,
   results: VariantResults[],
 ): Generator<LabelledTables> {
-  for (const { name, scenario, hash, summary } of sources) {
-    const untilUs = summary?.simulatedUs;
-    const record = scenario.aggregate === undefined ? new RunRecord(scenario, hash, untilUs) : null;
-    const part = record === null ? executeRun(scenario, untilUs) : storedRunOf(record);
+  const spool = new RowSpool(join(stagingOf(folder), 'rows'));
+  const timeline = join(stagingOf(folder), 'timeline');
+  for (const { name, scenario, summary } of sources) {
+    if (summary !== null && summary.wallMs > LONG_RUN_MS)
+      printError(`simulating ${name} again; the recorded run took ${Math.round(summary.wallMs / 1_000)} s`);
+    const part =
+      scenario.aggregate === undefined
+        ? simulateWithTimeline(scenario, summary?.simulatedUs, spool, timeline)
+        : executeRun(scenario, summary?.simulatedUs);
     const { run, digest } = part;
     if (summary !== null && summary.digest !== digest) {
       const cause = `${name} was recorded by Watershed ${summary.version}, and this build simulates it differently`;
@@ -89,9 +99,35 @@ function* simulateEach(
         );
       printError(`${cause}; the tables show the new result`);
     }
-    if (record !== null) writeFileSync(join(folder, `${run}.timeline.json`), timelineOf(record));
+    if (scenario.aggregate === undefined) renameSync(timeline, join(folder, `${run}.timeline.json`));
     writeFileSync(join(folder, `${run}.graphml`), graphmlOf(scenario));
     results.push([compactResultOf(part)]);
     yield { label: { name, settings: {} }, tables: part.tables };
   }
+}
+
+function simulateWithTimeline(
+  scenario: ResolvedScenario,
+  untilUs: number | undefined,
+  spool: RowSpool,
+  path: string,
+): StoredRun {
+  const startMs = performance.now();
+  let shownMs = startMs;
+  let record!: RunRecord;
+  writeFileSync(path, TIMELINE_START);
+  const part = executeRun(scenario, untilUs, spool, {
+    onBatch: (batch) => {
+      record = batch;
+      appendFileSync(path, timelineOfBatch(batch));
+    },
+    onSecond: (world) => {
+      if (performance.now() - shownMs < PROGRESS_MS) return;
+      shownMs = performance.now();
+      showRunProgress(world, shownMs - startMs);
+    },
+  });
+  clearProgressLine();
+  appendFileSync(path, timelineEnd(record));
+  return part;
 }

@@ -27,9 +27,10 @@ export class StatusLine {
 }
 
 /** Describes the finished runs, the elapsed time, and the latest width or else a first mean. */
-export function describeProgress(study: Study, spentMs: number): string {
+export function describeProgress(study: Study, spentMs: number, nextShare = 0): string {
   const { done, total, precision } = study.progress;
-  const counts = `${done} of ${total} runs, ${(spentMs / 1000).toFixed(0)} s`;
+  const next = nextShare > 0 ? ` (next: ${Math.min(99, Math.floor(100 * nextShare))} %)` : '';
+  const counts = `${done} of ${total} runs${next}, ${(spentMs / 1000).toFixed(0)} s`;
   if (precision !== null)
     return `${counts}  width ${formatWidth(precision.widest)} at ${precision.seeds} seeds, target ${precision.width}`;
   const runs = study.resultsOf(study.variants.length - 1);

@@ -7,8 +7,8 @@ import { hashScenario } from '../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { analyse, type Analysis } from '../../sim/study/analysis.ts';
 import type { RunExecutor } from '../../sim/study/batches.ts';
-import { PartLost } from '../../sim/study/run-store.ts';
-import { runOnThreads } from '../../sim/study/pool.ts';
+import { PartLost } from '../../sim/study/log-records.ts';
+import { runOnThreads, type RunWatch } from '../../sim/study/pool.ts';
 import { DEFAULT_MAX_SEEDS, type WidthTarget } from '../../sim/study/precision.ts';
 import { reportStudy } from '../../sim/study/report.ts';
 import { checkSize, Study } from '../../sim/study/study.ts';
@@ -94,10 +94,10 @@ async function study(count: number, requests: Iterable<Request>, options: StudyO
   const folder = options.out ?? folderOf(variants);
   checkFolder(folder);
   checkReport(folder);
-  const makeParts =
-    exchange === null ? runOnThreads(options.jobs ?? availableParallelism()) : runOnWorkers(exchange);
+  const executorOf = (watch: RunWatch): RunExecutor =>
+    exchange === null ? runOnThreads(options.jobs ?? availableParallelism(), watch) : runOnWorkers(exchange);
   const runs = new Study(folder, variants, seeds, target);
-  return conclude(runs, await execute(runs, makeParts), options);
+  return conclude(runs, await execute(runs, executorOf), options);
 }
 
 function targetOf({ untilWidth, maxSeeds, intervals }: StudyOptions): WidthTarget | undefined {
@@ -106,16 +106,30 @@ function targetOf({ untilWidth, maxSeeds, intervals }: StudyOptions): WidthTarge
   throw new StudyError('--max-seeds requires --until-width; for a fixed number of seeds, use --seeds');
 }
 
+/** If no run finishes for this long, the progress within a run is shown, and Ctrl-C does not wait for its end. */
+const LONG_RUN_MS = 3_000;
+
 type Failure = { readonly error: unknown } | null;
 
 /** Runs the study until it is finished, fails or is interrupted. */
-async function execute(runs: Study, makeParts: RunExecutor): Promise<Failure> {
+async function execute(runs: Study, executorOf: (watch: RunWatch) => RunExecutor): Promise<Failure> {
   const interrupt = new Interrupt();
   const status = new StatusLine();
   const startMs = performance.now();
-  const show = (): void => status.show(() => describeProgress(runs, performance.now() - startMs));
+  let finishedMs = startMs;
+  const show = (share?: number): void =>
+    status.show(() => describeProgress(runs, performance.now() - startMs, share));
+  const onProgress = (): void => {
+    finishedMs = performance.now();
+    show();
+  };
+  const watch: RunWatch = (share) => {
+    if (performance.now() - finishedMs < LONG_RUN_MS) return false;
+    show(share);
+    return interrupt.isAsked;
+  };
   try {
-    await runs.run(makeParts, show, () => interrupt.isAsked);
+    await runs.run(executorOf(watch), onProgress, () => interrupt.isAsked);
     return null;
   } catch (error) {
     return { error };
@@ -130,6 +144,10 @@ async function conclude(runs: Study, failure: Failure, options: StudyOptions): P
   const { done, total, precision } = runs.progress;
   if (failure !== null && (done === 0 || failure.error instanceof StudyError))
     return reportFailure(failure.error);
+  if (done === 0) {
+    printError(`stopped after 0 of ${total} runs; there are no results`);
+    return EXIT_CODES.unknown;
+  }
   const words = parseMetricFilter(options.show);
   const analysis = analyse(runs.variants, runs.results, { metrics: words, intervals: options.intervals });
   // Print the means first, so that they appear even if the tables cannot be written.

@@ -97,7 +97,12 @@ class Replay implements Watcher {
   constructor(scenario: ResolvedScenario, untilUs: number) {
     this.untilUs = untilUs;
     const reel = { frame: (frame: Frame) => (this.frame = frame), story: () => {}, fact: () => {} };
-    this.simulation = new Simulation(scenario, { reel, watchers: [this], checks: 'guarantees' });
+    this.simulation = new Simulation(scenario, {
+      reel,
+      watchers: [this],
+      checks: 'guarantees',
+      keepsRequests: false,
+    });
   }
 
   /** Simulates one second and returns its events. The first call also returns the events of the warm-up. */

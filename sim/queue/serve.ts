@@ -158,7 +158,7 @@ class Threads {
       idleTimeout: IDLE_MS,
     });
     try {
-      const result = (await this.parts.run(scenarios, { signal })) as BatchResult;
+      const result = (await this.parts.run({ scenarios }, { signal })) as BatchResult;
       return { digest: result.parts.map(({ digest }) => digest).join(), result };
     } catch (error) {
       if (signal.aborted) throw error;

@@ -12,12 +12,21 @@ export type RunExecutor = (
   scenarios: ScenarioList,
   onPart: (i: number, part: StoredRun) => void,
   shouldStop: () => boolean,
+  /** A local folder for the rows of long runs. Without it, they stay in memory. */
+  spoolFolder?: string,
 ) => Promise<void>;
 
 export interface Batch {
   /** The index of the first scenario. */
   readonly first: number;
   readonly size: number;
+}
+
+export interface BatchTask {
+  readonly scenarios: readonly ResolvedScenario[];
+  readonly spoolPath?: string | null;
+  /** Shared memory, in which the thread stores the simulated share of its current run. */
+  readonly share?: Float32Array;
 }
 
 export interface BatchResult {

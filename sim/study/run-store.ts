@@ -1,26 +1,23 @@
 /**
  * Stores finished runs in append-only logs, one log per command. A file per run would cost more than a short run itself.
  *
- * A record has a 12-byte header (a CRC-32 of the rest, then two lengths), a JSON part and a compressed body. The body
- * holds a run's CSV rows. Metric and column definitions are stored once per log, in a layout record.
+ * A record's body holds a run's compressed CSV rows, except those that a long run wrote to a `RowSpool`. Metric and column
+ * definitions are stored once per log, in a layout record.
  */
 import { randomUUID } from 'node:crypto';
-import { appendFileSync, closeSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
-import { join } from 'node:path';
-import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib';
+import { readdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { makeFolder } from '../record/files.ts';
 import type { Metric } from './metric.ts';
-import type { RunTable } from './run-table.ts';
+import type { RunTable, SpooledRows } from './run-table.ts';
 import type { CompactResult } from './results.ts';
-
-/** A finished run is no longer readable in `parts/`. */
-export class PartLost extends Error {
-  override readonly name = 'PartLost';
-}
+import { appendRecord, PartLost, readRecord, withFile } from './log-records.ts';
+import { isIntact } from './row-spool.ts';
 
 interface Layout {
   readonly metrics: readonly Metric[];
-  readonly tables: readonly Omit<RunTable, 'csv'>[];
+  readonly tables: readonly Omit<RunTable, 'csv' | 'spooled'>[];
 }
 
 interface RunEntry extends Omit<CompactResult, 'metrics' | 'numbers'> {
@@ -28,6 +25,7 @@ interface RunEntry extends Omit<CompactResult, 'metrics' | 'numbers'> {
   /** The position of the run's layout among the layouts of its log. */
   readonly layout: number;
   readonly numbers: readonly (number | null)[];
+  readonly spooled: Spooled;
 }
 
 interface StoredRun {
@@ -37,10 +35,11 @@ interface StoredRun {
   readonly offset: number;
 }
 
-const HEADER_BYTES = 12;
+/** By table name. The paths are relative to the store, so that a study can be moved. */
+type Spooled = Readonly<Record<string, SpooledRows>>;
 
 export class RunStore {
-  private readonly folder: string;
+  readonly folder: string;
   private readonly build: string;
   private readonly path: string;
   private readonly runs = new Map<string, StoredRun>();
@@ -68,7 +67,7 @@ export class RunStore {
 
   /** Appends a run, and returns its figures with a shared list of metrics. */
   add(key: string, { metrics, ...figures }: CompactResult, tables: readonly RunTable[]): CompactResult {
-    const own = { metrics, tables: tables.map(({ csv: _, ...definition }) => definition) };
+    const own = { metrics, tables: tables.map(({ csv: _, spooled: _spooled, ...definition }) => definition) };
     const text = JSON.stringify(own);
     if (!this.layouts.has(text)) {
       this.append(text, Buffer.alloc(0));
@@ -77,7 +76,10 @@ export class RunStore {
     const { layout, index } = this.layouts.get(text)!;
     const offset = this.size;
     const body = deflateRawSync(JSON.stringify(tables.map(({ csv }) => csv)), { level: 1 });
-    this.append(JSON.stringify({ ...figures, key, layout: index } satisfies RunEntry), body);
+    const spooled: Record<string, SpooledRows> = {};
+    for (const { name, spooled: rows } of tables)
+      if (rows !== undefined) spooled[name] = { ...rows, path: basename(rows.path) };
+    this.append(JSON.stringify({ ...figures, key, layout: index, spooled } satisfies RunEntry), body);
     this.runs.set(key, { figures: { ...figures, metrics: layout.metrics }, layout, path: this.path, offset });
     return this.find(key)!;
   }
@@ -88,7 +90,16 @@ export class RunStore {
     const record = withFile(path, (file) => readRecord(file, offset));
     if (record === null) throw new PartLost(`run ${figures.run} in ${path} is missing or damaged`);
     const rows = JSON.parse(inflateRawSync(record.body).toString()) as string[];
-    return layout.tables.map((table, i) => ({ ...table, csv: rows[i] }));
+    const { spooled } = JSON.parse(record.json.toString()) as RunEntry;
+    return layout.tables.map((table, i) => ({
+      ...table,
+      csv: rows[i],
+      ...(table.name in spooled && { spooled: this.locate(spooled[table.name]) }),
+    }));
+  }
+
+  private locate(rows: SpooledRows): SpooledRows {
+    return { ...rows, path: join(this.folder, rows.path) };
   }
 
   private scan(file: number, path: string): void {
@@ -97,7 +108,8 @@ export class RunStore {
       const entry = JSON.parse(record.json.toString()) as Layout | RunEntry;
       if ('metrics' in entry) layouts.push(entry);
       else {
-        const { key, layout: index, numbers, ...rest } = entry;
+        const { key, layout: index, numbers, spooled, ...rest } = entry;
+        if (!Object.values(spooled).every((rows) => isIntact(this.locate(rows)))) continue;
         const layout = layouts[index];
         const figures = { ...rest, metrics: layout.metrics, numbers: numbers.map((one) => one ?? NaN) };
         this.runs.set(key, { figures, layout, path, offset });
@@ -106,41 +118,6 @@ export class RunStore {
   }
 
   private append(text: string, body: Buffer): void {
-    const json = Buffer.from(text);
-    const record = Buffer.concat([Buffer.alloc(HEADER_BYTES), json, body]);
-    record.writeUInt32LE(json.length, 4);
-    record.writeUInt32LE(body.length, 8);
-    record.writeUInt32LE(crc32(record.subarray(4)), 0);
-    appendFileSync(this.path, record);
-    this.size += record.length;
+    this.size += appendRecord(this.path, text, body);
   }
-}
-
-/** Returns null if the file no longer exists. */
-function withFile<T>(path: string, use: (file: number, path: string) => T): T | null {
-  let file: number;
-  try {
-    file = openSync(path, 'r');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-    throw error;
-  }
-  try {
-    return use(file, path);
-  } finally {
-    closeSync(file);
-  }
-}
-
-/** Returns null if there is no intact record at this offset. */
-function readRecord(file: number, offset: number): { json: Buffer; body: Buffer; size: number } | null {
-  const header = Buffer.alloc(HEADER_BYTES);
-  readSync(file, header, 0, HEADER_BYTES, offset);
-  const bodyAt = HEADER_BYTES + header.readUInt32LE(4);
-  const size = bodyAt + header.readUInt32LE(8);
-  if (size > Math.min(2 ** 30, fstatSync(file).size - offset)) return null;
-  const record = Buffer.allocUnsafe(size);
-  if (readSync(file, record, 0, size, offset) < size) return null;
-  if (crc32(record.subarray(4)) !== header.readUInt32LE(0)) return null;
-  return { json: record.subarray(HEADER_BYTES, bodyAt), body: record.subarray(bodyAt), size };
 }

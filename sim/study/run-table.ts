@@ -1,5 +1,4 @@
 import { TABLES } from '../tables/all.ts';
-import type { RunRecord } from '../tables/record.ts';
 import { lineOf, type Cell } from '../../formats/csv-writer.ts';
 
 /** A column's entry in the codebook. */
@@ -19,11 +18,14 @@ export interface RunTable {
   readonly columns?: readonly ColumnInfo[];
   /** CSV lines without a header. */
   readonly csv: string;
+  /** The earlier lines of a long run, which precede `csv`. */
+  readonly spooled?: SpooledRows;
 }
 
-/** Returns all built-in tables of a message-level run, with `runs` first. */
-export function builtInTables(record: RunRecord): RunTable[] {
-  return TABLES.map(({ name, rows }) => ({ name, csv: rows(record) }));
+/** The chunks of one table in the file of a `RowSpool`. */
+export interface SpooledRows {
+  readonly path: string;
+  readonly offsets: readonly number[];
 }
 
 /** Returns a run's row of `runs.csv` from cells by column name. Columns that are not given stay empty. */

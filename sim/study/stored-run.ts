@@ -1,11 +1,13 @@
 import { simulateAggregate } from '../aggregate/simulation.ts';
 import { hashScenario } from '../scenario/hash.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { RunRecord } from '../tables/record.ts';
+import { TABLES } from '../tables/all.ts';
+import { RunRecord, type RecordListener } from '../tables/record.ts';
 import { storedAggregateRun } from './aggregate-run.ts';
 import { measureRun } from './measures.ts';
 import type { Measurement } from './metric.ts';
-import { builtInTables, type RunTable } from './run-table.ts';
+import { RowSpool } from './row-spool.ts';
+import type { RunTable } from './run-table.ts';
 
 export interface RunResult {
   readonly run: string;
@@ -17,19 +19,33 @@ export interface RunResult {
   readonly measurements: readonly Measurement[];
 }
 
-/** One run as a study stores it on disk. It is plain data, and does not depend on the machine that produced it. */
+/** One run as a study stores it on disk. It is plain data. */
 export interface StoredRun extends RunResult {
   /** The run's rows of each table. One of the tables must be `runs`. */
   readonly tables: readonly RunTable[];
 }
 
-export function executeRun(scenario: ResolvedScenario, untilUs?: number): StoredRun {
+/** Simulates a run. `listener.onBatch` also receives the last batch. */
+export function executeRun(
+  scenario: ResolvedScenario,
+  untilUs?: number,
+  spool = new RowSpool(),
+  listener: RecordListener = {},
+): StoredRun {
   if (scenario.aggregate !== undefined)
     return storedAggregateRun(scenario, simulateAggregate(scenario, untilUs));
-  return storedRunOf(new RunRecord(scenario, hashScenario(scenario), untilUs));
+  const record = new RunRecord(scenario, hashScenario(scenario), untilUs, {
+    ...listener,
+    onBatch: (batch) => {
+      for (const { name, rows, isBatched } of TABLES) if (isBatched) spool.add(name, rows(batch));
+      listener.onBatch?.(batch);
+    },
+  });
+  listener.onBatch?.(record);
+  return storedRunOf(record, spool);
 }
 
-export function storedRunOf(record: RunRecord): StoredRun {
+export function storedRunOf(record: RunRecord, spool = new RowSpool()): StoredRun {
   const { summary, run } = record;
   const { scenario } = record.world;
   return {
@@ -39,6 +55,6 @@ export function storedRunOf(record: RunRecord): StoredRun {
     verdict: summary.verdict,
     reason: summary.reasons[0] ?? '',
     measurements: measureRun(summary),
-    tables: builtInTables(record),
+    tables: TABLES.map(({ name, rows }) => spool.finish(name, rows(record))),
   };
 }

@@ -116,6 +116,7 @@ export class Study {
         onProgress(this.progress);
       },
       () => isPrecise() || shouldStop(),
+      this.store.folder,
     );
   }
 

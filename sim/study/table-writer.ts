@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { makeFolder } from '../record/files.ts';
 import { TABLES } from '../tables/all.ts';
 import { BYTE_ORDER_MARK, forExcel, lineOf } from '../../formats/csv-writer.ts';
+import { readChunks } from './row-spool.ts';
 import type { ColumnInfo, RunTable } from './run-table.ts';
 import { LabelColumns, type StudyTable } from './result-tables.ts';
 import { StudyError, type RunLabel } from './variant.ts';
@@ -61,7 +62,12 @@ export function checkFolder(
     );
 }
 
-/** Writes the tables, holding one run in memory at a time. Existing tables are replaced only after all new ones are complete. */
+/** Returns the temporary folder that exists while `writeTables` runs. */
+export function stagingOf(folder: string): string {
+  return join(folder, `${STAGING}${process.pid}`);
+}
+
+/** Writes the tables, one run at a time. Existing tables are replaced only after all new ones are complete. */
 export function writeTables(
   folder: string,
   contents: TableContents,
@@ -69,7 +75,7 @@ export function writeTables(
 ): void {
   makeFolder(folder);
   removeAbandoned(folder);
-  const staging = join(folder, `${STAGING}${process.pid}`);
+  const staging = stagingOf(folder);
   try {
     rmSync(staging, { recursive: true, force: true });
     makeFolder(staging);
@@ -78,7 +84,8 @@ export function writeTables(
     const runs = staged.createTable('runs', [...builtInColumns('runs'), ...labels.columns]);
     for (const { label, tables } of contents.runs)
       for (const table of tables)
-        if (table.name !== 'runs') staged.append(staged.fileOf(table), table.csv);
+        if (table.name !== 'runs')
+          for (const csv of readChunks(table)) staged.append(staged.fileOf(table), csv);
         else staged.append(runs, `${table.csv.slice(0, -1)},${lineOf(labels.cellsOf(label))}`);
     for (const { name, columns, rows } of contents.summaries?.() ?? []) {
       const file = staged.createTable(name, columns);

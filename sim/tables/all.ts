@@ -13,6 +13,7 @@ export interface AnyTable {
   readonly name: string;
   readonly row: string;
   readonly header: readonly string[];
+  readonly isBatched: boolean;
   readonly rows: (record: RunRecord) => string;
   readonly columns: readonly Omit<Column<unknown>, 'of'>[];
 }
@@ -23,6 +24,7 @@ function anyTable<Row>(table: Table<Row>): AnyTable {
     name: table.name,
     row: table.row,
     header: columns.map(({ name }) => name),
+    isBatched: table.isBatched === true,
     rows: (record) => rowsOf(table, record),
     columns,
   };

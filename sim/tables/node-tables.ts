@@ -1,5 +1,4 @@
-import type { RunRecord, Traffic } from './record.ts';
-import { SPAN_US } from './record.ts';
+import type { Load, RunRecord, Traffic } from './record.ts';
 import { count, text, type Table } from './table.ts';
 
 interface NodeTime {
@@ -50,19 +49,10 @@ export const NODE_TIMES: Table<NodeTime> = {
   ],
 };
 
-interface Load {
-  readonly fromUs: number;
-  readonly node: string;
-  busyUs: number;
-  ended: number;
-  looks: number;
-  jobs: number;
-  most: number;
-}
-
 export const LOAD: Table<Load> = {
   name: 'load',
   row: 'a 10-second interval of a compute node',
+  isBatched: true,
   list: loadsOf,
   columns: [
     count('from_us', 'Start of the interval', ({ fromUs }) => fromUs),
@@ -78,52 +68,17 @@ export const LOAD: Table<Load> = {
   ],
 };
 
-function* loadsOf({ world, loads, work }: RunRecord): Iterable<Load> {
-  const spans = Math.ceil(world.nowUs / SPAN_US);
-  const rows = world.machines.map(({ spec }) =>
-    spec.compute === null
-      ? []
-      : Array.from({ length: spans }, (_, i): Load => {
-          return {
-            fromUs: i * SPAN_US,
-            node: spec.name,
-            busyUs: 0,
-            ended: 0,
-            looks: 0,
-            jobs: 0,
-            most: 0,
-          };
-        }),
-  );
-  for (const { node, untilUs, tookUs } of work) {
-    const last = rows[node][Math.floor(untilUs / SPAN_US)];
-    if (last !== undefined) last.ended++;
-    // Split a job's time across the intervals that it spans.
-    let fromUs = Math.max(0, untilUs - tookUs);
-    while (fromUs < untilUs) {
-      const i = Math.floor(fromUs / SPAN_US);
-      const endUs = Math.min(untilUs, (i + 1) * SPAN_US);
-      if (rows[node][i] !== undefined) rows[node][i].busyUs += endUs - fromUs;
-      fromUs = endUs;
-    }
-  }
-  for (const { timeUs, loads: jobs } of loads) {
-    const i = Math.max(0, Math.ceil(timeUs / SPAN_US) - 1);
-    for (const [node, spansOfNode] of rows.entries()) {
-      const span = spansOfNode[i];
-      if (span === undefined) continue;
-      span.looks++;
-      span.jobs += jobs[node];
-      span.most = Math.max(span.most, jobs[node]);
-    }
-  }
-  for (const spansOfNode of rows) yield* spansOfNode;
+function* loadsOf({ world, spans }: RunRecord): Iterable<Load> {
+  for (const { index, spec } of world.machines)
+    for (const { fromUs, loads } of spec.compute === null ? [] : spans)
+      if (fromUs < world.nowUs) yield loads[index]!;
 }
 
 export const TRAFFIC: Table<Traffic> = {
   name: 'traffic',
   row: 'the messages of one kind and fate between two clusters in a 10-second interval',
-  list: ({ traffic }) => traffic.values(),
+  isBatched: true,
+  list: ({ spans }) => spans.flatMap(({ traffic }) => [...traffic.values()]),
   columns: [
     count(
       'from_us',

@@ -2,6 +2,10 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import { INFERRED, TESTIMONY } from '../../core/schema/kinds.ts';
 import { KINDS, nameOfKind } from '../../core/node/protocol.ts';
 import type { TestimonyMessage } from '../../core/schema/standing-documents.ts';
+import { ERROR_CODES } from '../../core/schema/outcomes.ts';
+import { nameRequest } from '../base/names.ts';
+import { phaseAt, type Phase } from '../base/phases.ts';
+import type { UserRequest } from '../people/users.ts';
 import type { Decisions } from '../record/decisions.ts';
 import type { Fact, Frame, RequestStory } from '../record/frame.ts';
 import type { Reel } from '../record/recorder.ts';
@@ -11,7 +15,40 @@ import type { Summary } from '../record/summary.ts';
 import type { Fate, Watcher, World } from '../world/world.ts';
 
 /** Length of the intervals over which load and traffic are aggregated. */
-export const SPAN_US = 10_000_000;
+const SPAN_US = 10_000_000;
+
+/** A job's busy time is added to past intervals when it ends, so the intervals of the last two hours stay open. */
+const OPEN_SPANS = 720;
+
+/** The work of one compute node in one interval. `jobs` and `most` are the sum and the maximum of `looks` samples. */
+export interface Load {
+  readonly fromUs: number;
+  readonly node: string;
+  busyUs: number;
+  ended: number;
+  looks: number;
+  jobs: number;
+  most: number;
+}
+
+export interface OutcomeCount extends Pick<RequestStory, 'cluster' | 'outcome' | 'servedBy'> {
+  readonly fromUs: number;
+  count: number;
+}
+
+interface Span {
+  readonly fromUs: number;
+  /** By node. Null for a node that does not compute. */
+  readonly loads: readonly (Load | null)[];
+  readonly traffic: Map<number, Traffic>;
+  readonly outcomes: Map<string, OutcomeCount>;
+}
+
+export interface RecordListener {
+  /** Called during the run, when the record has no summary yet. The batch is discarded afterwards. */
+  onBatch?(record: RunRecord): void;
+  onSecond?(world: World): void;
+}
 
 /** Envelopes of one kind and fate between two clusters, in one interval. */
 export interface Traffic {
@@ -56,7 +93,7 @@ export function nameRun(
   return `${name}-${seed}-x${hash.slice(0, 8)}${cut}`;
 }
 
-/** Runs a scenario and collects all the data for its tables. */
+/** Runs a scenario and collects the data for its tables. Without `onBatch`, the whole run is one batch. */
 export class RunRecord implements Reel, Watcher {
   readonly run: string;
   readonly hash: string;
@@ -66,35 +103,76 @@ export class RunRecord implements Reel, Watcher {
   readonly facts: Fact[] = [];
   /** Set at the end of the run. */
   decided: Decisions = { proposals: [], rules: [] };
-  /** The number of jobs on each node, sampled every second. */
-  readonly loads: { readonly timeUs: number; readonly loads: readonly number[] }[] = [];
-  /** Completed accelerator jobs. */
-  readonly work: { readonly node: number; readonly untilUs: number; readonly tookUs: number }[] = [];
-  readonly traffic = new Map<number, Traffic>();
+  /** The current batch. After the run, it has everything that no earlier batch had. */
+  requests: readonly UserRequest[] = [];
+  spans: readonly Span[] = [];
   readonly words = new Map<string, VouchRecord>();
+  private readonly scenario: ResolvedScenario;
+  private readonly untilUs: number;
+  private readonly openSpans: Span[] = [];
+  private closedSpans = 0;
 
   /** Runs the scenario to its end, or until `untilUs`. `hash` is the scenario's hash. */
-  constructor(scenario: ResolvedScenario, hash: string, untilUs?: number) {
+  constructor(scenario: ResolvedScenario, hash: string, untilUs?: number, listener: RecordListener = {}) {
+    this.scenario = scenario;
+    this.untilUs = Math.min(untilUs ?? Infinity, scenario.durationUs);
     this.hash = hash;
     const isCut = untilUs !== undefined && untilUs < scenario.durationUs;
     this.run = nameRun(scenario, hash, untilUs);
     const simulation = new Simulation(scenario, {
       reel: this,
       watchers: [this],
+      // A row's phase depends on later faults, and a triggered fault cannot be foreseen.
+      keepsRequests:
+        listener.onBatch === undefined || scenario.faults.some(({ after }) => after !== undefined),
       ...(isCut ? { untilUs } : {}),
     });
-    while (!simulation.isDone) simulation.advance();
-    simulation.close();
     this.world = simulation.world;
+    simulation.onReleased = (requests) => {
+      this.requests = requests;
+      this.spans = this.openSpans.splice(0, this.openSpans.length - OPEN_SPANS);
+      this.closedSpans += this.spans.length;
+      listener.onBatch!(this);
+      for (const request of requests) this.stories.delete(nameRequest(request));
+    };
+    while (!simulation.isDone) {
+      simulation.advance();
+      listener.onSecond?.(this.world);
+    }
+    simulation.close();
+    this.requests = this.world.users.log.recent;
+    this.spans = this.openSpans;
     this.summary = simulation.summary();
   }
 
+  /** Returns the phase in which a request was sent, including the faults that are still to come. */
+  phaseOf({ askedUs }: UserRequest): Phase {
+    const { world, untilUs } = this;
+    const phase = phaseAt(world, askedUs);
+    if (phase !== 'after') return phase;
+    return world.scenario.faults.some(({ atUs }) => atUs > world.nowUs && atUs <= untilUs)
+      ? 'between'
+      : phase;
+  }
+
   frame({ timeUs, loads }: Frame): void {
-    this.loads.push({ timeUs, loads });
+    this.spanAt(timeUs - 1).loads.forEach((load, node) => {
+      if (load === null) return;
+      load.looks++;
+      load.jobs += loads[node];
+      load.most = Math.max(load.most, loads[node]);
+    });
   }
 
   story(story: RequestStory): void {
-    this.stories.set(story.id, story);
+    const { id, endedUs, cluster, outcome, servedBy } = story;
+    this.stories.set(id, story);
+    const code = (ERROR_CODES as readonly string[]).indexOf(outcome);
+    if (code < 0) return;
+    const { fromUs, outcomes } = this.spanAt(endedUs);
+    const key = `${cluster} ${code} ${servedBy}`;
+    if (!outcomes.has(key)) outcomes.set(key, { fromUs, cluster, outcome, servedBy, count: 0 });
+    outcomes.get(key)!.count++;
   }
 
   fact(fact: Fact): void {
@@ -108,7 +186,7 @@ export class RunRecord implements Reel, Watcher {
   onHandled(world: World, envelope: Envelope): void {
     if (envelope.kind === INFERRED) {
       const { computedUs } = envelope.body as { readonly computedUs: number };
-      this.work.push({ node: envelope.to, untilUs: world.nowUs, tookUs: computedUs });
+      if (world.nowUs >= 0) this.countJob(envelope.to, world.nowUs, computedUs);
     } else this.countTraffic(world, envelope, 'delivered');
   }
 
@@ -124,21 +202,47 @@ export class RunRecord implements Reel, Watcher {
     }
   }
 
+  private spanAt(timeUs: number): Span {
+    const { openSpans, closedSpans } = this;
+    const i = Math.max(0, Math.floor(timeUs / SPAN_US) - closedSpans);
+    while (openSpans.length <= i) {
+      const fromUs = (closedSpans + openSpans.length) * SPAN_US;
+      const loads = this.scenario.nodes.map(({ name: node, compute }) =>
+        compute === null ? null : { fromUs, node, busyUs: 0, ended: 0, looks: 0, jobs: 0, most: 0 },
+      );
+      openSpans.push({ fromUs, loads, traffic: new Map(), outcomes: new Map() });
+    }
+    return openSpans[i];
+  }
+
+  /** Splits a job's time across the intervals that it spans. */
+  private countJob(node: number, untilUs: number, tookUs: number): void {
+    const last = this.spanAt(untilUs).loads[node];
+    if (last === null) return;
+    last.ended++;
+    for (let atUs = Math.max(0, untilUs - tookUs); atUs < untilUs;) {
+      const { fromUs, loads } = this.spanAt(atUs);
+      const endUs = Math.min(untilUs, fromUs + SPAN_US);
+      loads[node]!.busyUs += endUs - atUs;
+      atUs = endUs;
+    }
+  }
+
   private countTraffic(world: World, envelope: Envelope, fate: Traffic['fate']): void {
     const [from, to] = [world.machines[envelope.from], world.machines[envelope.to]];
     // Count only envelopes between different nodes, after the warm-up.
     if (from === undefined || to === undefined || from === to || world.nowUs < 0) return;
-    const fromUs = world.nowUs - (world.nowUs % SPAN_US);
+    const { fromUs, traffic: counts } = this.spanAt(world.nowUs);
     const { kind, sizeBytes } = envelope;
     const clusters = world.scenario.clusters.length;
-    const link = ((fromUs / SPAN_US) * clusters + from.cluster) * clusters + to.cluster;
+    const link = from.cluster * clusters + to.cluster;
     // A numeric key avoids building a string for every envelope.
     const key = (link * KINDS.length + kind) * FATE_COUNT + FATE_NUMBERS[fate];
-    let traffic = this.traffic.get(key);
+    let traffic = counts.get(key);
     if (traffic === undefined) {
       const [left, right] = [from.spec.cluster, to.spec.cluster];
       traffic = { fromUs, from: left, to: right, kind: nameOfKind(kind), fate, count: 0, bytes: 0 };
-      this.traffic.set(key, traffic);
+      counts.set(key, traffic);
     }
     traffic.count++;
     traffic.bytes += sizeBytes;

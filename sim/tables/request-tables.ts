@@ -1,9 +1,8 @@
-import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
+import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import type { RequestStory, StoryStep } from '../record/frame.ts';
-import { phaseAt } from '../base/phases.ts';
 import { timeToFirstToken, type UserRequest } from '../people/users.ts';
-import { SPAN_US, type RunRecord } from './record.ts';
+import type { OutcomeCount, RunRecord } from './record.ts';
 import { count, text, type Table } from './table.ts';
 
 const idOf = ({ index }: UserRequest): string => `r${index + 1}`;
@@ -17,9 +16,8 @@ interface Asked {
 export const REQUESTS: Table<Asked> = {
   name: 'requests',
   row: 'an inference request, completed or open',
-  list({ world }) {
-    return world.users.requests.map((request) => ({ request, phase: phaseAt(world, request.askedUs) }));
-  },
+  isBatched: true,
+  list: (record) => record.requests.map((request) => ({ request, phase: record.phaseOf(request) })),
   columns: [
     text('request', 'Request id, as accepted by `why`', ({ request }) => idOf(request)),
     text('user', "The user's home cluster and peer number", ({ request }, { world }) => {
@@ -126,8 +124,8 @@ interface Step {
   readonly number: number;
 }
 
-function* stepsOf({ stories, world }: RunRecord): Iterable<Step> {
-  for (const request of world.users.requests) {
+function* stepsOf({ stories, requests }: RunRecord): Iterable<Step> {
+  for (const request of requests) {
     const story = stories.get(idOf(request));
     for (const [i, step] of (story?.steps ?? []).entries()) yield { story: story!, step, number: i + 1 };
   }
@@ -136,6 +134,7 @@ function* stepsOf({ stories, world }: RunRecord): Iterable<Step> {
 export const STEPS: Table<Step> = {
   name: 'steps',
   row: 'a routing step of a request',
+  isBatched: true,
   list: stepsOf,
   columns: [
     text('request', 'Request id', ({ story }) => story.id),
@@ -170,6 +169,7 @@ interface PassedOver extends Step {
 export const REJECTED_CANDIDATES: Table<PassedOver> = {
   name: 'passed_over',
   row: 'a rejected candidate, once per request and reason',
+  isBatched: true,
   *list(record) {
     let told = new Set<string>();
     for (const one of stepsOf(record)) {
@@ -192,32 +192,12 @@ export const REJECTED_CANDIDATES: Table<PassedOver> = {
   ],
 };
 
-interface Outcomes {
-  readonly fromUs: number;
-  readonly cluster: string;
-  readonly outcome: string;
-  readonly servedBy: string | null;
-  count: number;
-}
-
-export const OUTCOMES: Table<Outcomes> = {
+export const OUTCOMES: Table<OutcomeCount> = {
   name: 'outcomes',
   row: "a cluster's requests with the same outcome in a 10-second interval",
-  list({ world }) {
-    const groups = new Map<string, Outcomes>();
-    for (const request of world.users.requests) {
-      if (request.code < 0) continue;
-      const fromUs = request.endedUs - (request.endedUs % SPAN_US);
-      const { name: cluster } = world.scenario.clusters[request.cluster];
-      const servedBy = request.code === OK ? STAGES[request.answer!.stage] : null;
-      const key = `${String(fromUs).padStart(16, '0')} ${cluster} ${request.code} ${servedBy}`;
-      const group = groups.get(key);
-      if (group === undefined)
-        groups.set(key, { fromUs, cluster, outcome: outcomeOf(request), servedBy, count: 1 });
-      else group.count++;
-    }
-    return [...groups].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, group]) => group);
-  },
+  isBatched: true,
+  list: ({ spans }) =>
+    spans.flatMap(({ outcomes }) => [...outcomes.keys()].sort().map((key) => outcomes.get(key)!)),
   columns: [
     count('from_us', 'Start of the interval', ({ fromUs }) => fromUs),
     text('home_cluster', "The users' cluster", ({ cluster }) => cluster),

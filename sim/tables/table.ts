@@ -17,6 +17,8 @@ export interface Table<Row> {
   readonly name: string;
   readonly row: string;
   readonly columns: readonly Column<Row>[];
+  /** True if `list` reads only the record's current batch, so that the rows can be written during the run. */
+  readonly isBatched?: true;
   readonly list: (record: RunRecord) => Iterable<Row>;
 }
 

@@ -1,4 +1,5 @@
 import type { RequestStory } from '../record/frame.ts';
+import { nameRequest } from '../base/names.ts';
 import type { RunRecord } from './record.ts';
 
 /** An event in the Trace Event Format, which Perfetto and Chrome read. Requests overlap, so they use async `b` and `e` pairs. */
@@ -17,7 +18,15 @@ interface TraceEvent {
   readonly args?: object;
 }
 
-export function timelineOf({ world, stories, summary }: RunRecord): string {
+/** A timeline file has this start, the lines of each batch, and an end. One event per line lets text editors open it. */
+export const TIMELINE_START = '{"displayTimeUnit":"ms","traceEvents":[\n';
+
+export function timelineOfBatch({ requests, stories }: RunRecord): string {
+  const events = requests.flatMap((one) => eventsOf(stories.get(nameRequest(one))!, one.cluster + 2));
+  return events.map((one) => `${JSON.stringify(one)},\n`).join('');
+}
+
+export function timelineEnd({ world, summary }: RunRecord): string {
   const { clusters } = world.scenario;
   const events: TraceEvent[] = ['faults', ...clusters.map(({ name }) => name)].map((name, pid) => ({
     ph: 'M',
@@ -30,10 +39,7 @@ export function timelineOf({ world, stories, summary }: RunRecord): string {
     if (beganUs === null) return;
     events.push(...span(label, 'fault', `f${i + 1}`, 1, beganUs, endedUs ?? world.nowUs, { affected }));
   });
-  const pids = new Map(clusters.map(({ name }, i) => [name, i + 2]));
-  for (const story of stories.values()) events.push(...eventsOf(story, pids.get(story.cluster)!));
-  // One event per line, so that text editors can open the file.
-  return `{"displayTimeUnit":"ms","traceEvents":[\n${events.map((one) => JSON.stringify(one)).join(',\n')}\n]}\n`;
+  return `${events.map((one) => JSON.stringify(one)).join(',\n')}\n]}\n`;
 }
 
 function eventsOf({ steps, ...story }: RequestStory, pid: number): TraceEvent[] {

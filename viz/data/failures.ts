@@ -1,10 +1,7 @@
 import type { PodStory, RequestStory } from '../../sim/record/frame.ts';
 import { codeOf, codeField, type ReasonCode } from '../../core/wording/reason.ts';
 import { labelOf, OPEN } from '../words/outcomes.ts';
-import { parseLine, readLines } from './line-file.ts';
-import { pathOf } from './run-files.ts';
 import type { RunView } from './run-view.ts';
-import { upgradeTrace } from './released-runs.ts';
 
 /** Failed requests with the same error code and reason. */
 export interface FailureGroup {
@@ -35,13 +32,8 @@ export interface Failures {
 export async function groupFailures(view: RunView): Promise<Failures> {
   const requests = new Map<string, FailureGroup>();
   const pods = new Map<string, FailureGroup>();
-  const path = pathOf(view.files, 'requests.jsonl');
-  for await (const line of view.files.has('requests.jsonl') ? readLines(view.files, 'requests.jsonl') : []) {
-    // Most requests succeed, and their lines need not be parsed.
-    if (line.text.includes('"outcome":"OK"')) continue;
-    const story = parseLine(path, line) as RequestStory | null;
-    if (story === null || story.outcome === OPEN) continue;
-    const { clusters, models } = count(requests, story, lastRejection(upgradeTrace(story)));
+  for await (const story of view.stories(({ outcome }) => outcome !== 'OK' && outcome !== OPEN)) {
+    const { clusters, models } = count(requests, story, lastRejection(story));
     if (!clusters.includes(story.cluster)) clusters.push(story.cluster);
     if (!models.includes(story.model)) models.push(story.model);
   }

@@ -56,8 +56,8 @@ export class LiveView implements View {
     return this.source.stories.find((story) => story.id === id) ?? null;
   }
 
-  async *stories(): AsyncGenerator<RequestStory> {
-    yield* this.source.stories.slice();
+  get heads(): readonly RequestStory[] {
+    return this.source.stories;
   }
 
   async decisions(): Promise<Decisions> {

@@ -10,7 +10,14 @@ import { findDebts, findDecisions, findEvents, type RunEvent } from './run-event
 import { parseLine, readBytes, readLines } from './line-file.ts';
 import { pathOf, type RunFiles } from './run-files.ts';
 import { TraceFile } from './trace-file.ts';
-import { ViewError, type FrameQuery, type RequestQuery, type RequestRow, type View } from './view.ts';
+import {
+  ViewError,
+  type FrameQuery,
+  type RequestHead,
+  type RequestQuery,
+  type RequestRow,
+  type View,
+} from './view.ts';
 import { upgradeFact, upgradeTrace } from './released-runs.ts';
 
 /** Answers dashboard queries from a run's files. Frames and request traces are indexed, and read on demand. */
@@ -110,9 +117,8 @@ export class RunView implements View {
     return this.decided;
   }
 
-  /** Ids of the completed requests, sorted by end time. */
-  get requestNames(): readonly string[] {
-    return this.storyFile.names;
+  get heads(): readonly RequestHead[] {
+    return this.storyFile.heads;
   }
 
   get hasFacts(): boolean {
@@ -133,7 +139,7 @@ export class RunView implements View {
 
   /** True if requests.jsonl has fewer lines than the run wrote. */
   get lacksStories(): boolean {
-    return this.storyFile.names.length < (this.written?.requests ?? 0);
+    return this.heads.length < (this.written?.requests ?? 0);
   }
 
   private get written(): LineCounts | null {
@@ -188,9 +194,9 @@ export class RunView implements View {
     return histories;
   }
 
-  /** Yields all request traces, sorted by end time. */
-  stories(): AsyncGenerator<RequestStory> {
-    return this.storyFile.stories();
+  /** Yields the wanted request traces, sorted by end time. */
+  stories(isWanted: (head: RequestHead) => boolean = () => true): AsyncGenerator<RequestStory> {
+    return this.storyFile.stories(isWanted);
   }
 
   async close(): Promise<void> {

@@ -5,6 +5,21 @@ import { OPEN } from '../words/outcomes.ts';
 
 export type RequestRow = Omit<RequestStory, 'steps'>;
 
+/** The fields of a request that filters and charts need. A view holds them in memory for every request. */
+export type RequestHead = Pick<
+  RequestStory,
+  | 'id'
+  | 'askedUs'
+  | 'endedUs'
+  | 'outcome'
+  | 'cluster'
+  | 'model'
+  | 'servedBy'
+  | 'firstTokenUs'
+  | 'waitedUs'
+  | 'generatedTokens'
+>;
+
 /** The output of `watershed why`. */
 export interface Explanation {
   /** A title, followed by sentences. */
@@ -58,8 +73,8 @@ export interface View {
   requests(query: RequestQuery): Promise<readonly RequestRow[]>;
   latencies(query: LatencyQuery): readonly LatencyBucket[];
   story(id: string): Promise<RequestStory | null>;
-  /** Yields all request traces, sorted by end time. */
-  stories(): AsyncIterable<RequestStory>;
+  /** All requests, sorted by end time. */
+  readonly heads: readonly RequestHead[];
   decisions(): Promise<Decisions>;
 }
 

@@ -47,7 +47,7 @@ export async function explainIn(view: RunView, { subject, name, atUs, setting }:
     const ofPods = await view.podStories();
     const ofPod = ofPods.find(({ id }) => id === name);
     if (ofPod !== undefined) return { lines: [title, ...explainPodRequest(ofPod)] };
-    return { names: [...view.requestNames, ...ofPods.map(({ id }) => id)] };
+    return { names: [...view.heads, ...ofPods].map(({ id }) => id) };
   }
   const wantedUs = Math.min(atUs ?? endUs, endUs);
   const recordedUs = await view.factsUntilUs();
@@ -82,7 +82,7 @@ export async function explainIn(view: RunView, { subject, name, atUs, setting }:
   if (view.lacksStories)
     title.push('requests.jsonl is incomplete, so the request counts below may be too low.');
   const rejections = new Rejections();
-  for await (const story of view.stories()) if (story.endedUs <= untilUs) rejections.take(name, story);
+  for await (const story of view.stories(({ endedUs }) => endedUs <= untilUs)) rejections.take(name, story);
   return {
     lines: [...title, ...explainNode(name, histories, header, rejections), ...describeSettings(settings)],
   };

@@ -322,7 +322,7 @@ describe('operating a cluster on separate hosts', function () {
       await lyon.stop('SIGTERM');
       const view = await openRun(lyon.folder);
       expect(view.frameCount).to.be.above(2);
-      expect(view.requestNames).to.have.length(2);
+      expect(view.heads).to.have.length(2);
       expect((await view.decisions()).proposals.map(({ title }) => title)).to.deep.equal(['Ann leaves']);
       expect(String(await openRun(paris.folder).catch(String))).to.contain('this node has no recording');
     });

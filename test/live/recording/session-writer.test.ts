@@ -71,7 +71,9 @@ describe('the recording of a live dashboard', () => {
     expect(view.frameCount).to.be.within(10, 200);
     for await (const all of view.frames({ fromUs: 0, untilUs: Infinity, every: Infinity }))
       expect([all.timeUs, all.outcomes]).to.deep.equal([1_000e6, { OK: 1_000 }]);
-    expect(view.requestNames).to.include('r1000').and.not.to.include('r1');
+    expect(view.heads.map(({ id }) => id))
+      .to.include('r1000')
+      .and.not.to.include('r1');
     expect(errors).to.deep.equal([]);
   });
 

@@ -9,7 +9,7 @@ import { TABLES } from '../../../sim/tables/all.ts';
 import { RunRecord } from '../../../sim/tables/record.ts';
 import { graphmlOf } from '../../../sim/tables/graphml.ts';
 import { lineOf } from '../../../formats/csv-writer.ts';
-import { timelineOf } from '../../../sim/tables/timeline.ts';
+import { TIMELINE_START, timelineEnd, timelineOfBatch } from '../../../sim/tables/timeline.ts';
 import { LEVELS } from '../../../sim/tables/trust-tables.ts';
 import { at, SECOND_US, withFaults } from '../support/faulty-world.ts';
 import { podScenario } from '../support/pod-scenario.ts';
@@ -138,7 +138,9 @@ governance:
       readonly pid: number;
       readonly ts: number;
     }
-    const { traceEvents } = JSON.parse(timelineOf(record)) as { traceEvents: Event[] };
+    const { traceEvents } = JSON.parse(TIMELINE_START + timelineOfBatch(record) + timelineEnd(record)) as {
+      traceEvents: Event[];
+    };
     const open = new Map<string, Event[]>();
     let outermost = 0;
     for (const event of traceEvents.filter(({ ph }) => ph !== 'M')) {

@@ -1,12 +1,12 @@
 /** The metrics that request traces record. A request counts for its user's home cluster, at the time when it ended. */
 import { OPEN } from '../../words/outcomes.ts';
-import { rowOf, type RequestRow, type View } from '../view.ts';
+import type { RequestHead, View } from '../view.ts';
 import { Intervals, meanOf, sumOf, type Metric, type MetricInfo } from './metric.ts';
 import { quantile } from '../../../core/kernel/quantile.ts';
 
 interface RequestMetric extends Omit<MetricInfo, 'group'> {
   /** Returns null or undefined if the request does not count. */
-  of(request: RequestRow): number | null | undefined;
+  of(request: RequestHead): number | null | undefined;
   reduce(values: number[], seconds: number): number | null;
 }
 
@@ -70,8 +70,7 @@ const METRICS: readonly RequestMetric[] = [
 ];
 
 export async function requestMetrics(view: View): Promise<Metric[]> {
-  const requests: RequestRow[] = [];
-  for await (const story of view.stories()) if (story.outcome !== OPEN) requests.push(rowOf(story));
+  const requests = view.heads.filter(({ outcome }) => outcome !== OPEN);
   return METRICS.filter(({ of }) => requests.some((request) => typeof of(request) === 'number')).map(
     ({ of, reduce, ...info }) => ({
       info: { ...info, group: 'Requests' },
