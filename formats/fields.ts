@@ -7,6 +7,7 @@ import {
   isTooLarge,
   parseGap,
   parseQuantity,
+  POWER,
   RATE,
   SHARE,
   SIZE,
@@ -46,6 +47,8 @@ export const durationField = quantityField(DURATION, (text) => parseQuantity(DUR
 export const shareField = quantityField(SHARE, (text) => parseQuantity(SHARE, text));
 /** Parses to bytes. */
 export const sizeField = quantityField(SIZE, (text) => parseQuantity(SIZE, text));
+/** Parses to watts. */
+export const powerField = quantityField(POWER, (text) => parseQuantity(POWER, text));
 /** Parses to bytes per second. */
 export const bandwidthField = quantityField(BANDWIDTH, (text) => {
   const bits = parseQuantity(BANDWIDTH, text);

@@ -7,9 +7,9 @@ import { possibleNumbersOf } from './numbers.ts';
 import type { Problem } from './problem-report.ts';
 import { didYouMean, nearestSpelling } from '../core/kernel/did-you-mean.ts';
 import type { Path, SourcePath } from './source.ts';
-import { BANDWIDTH, DURATION, RATE, SHARE, SIZE, suggestQuantity } from './units.ts';
+import { BANDWIDTH, DURATION, POWER, RATE, SHARE, SIZE, suggestQuantity } from './units.ts';
 
-const QUANTITIES = [DURATION, SHARE, SIZE, BANDWIDTH, RATE];
+const QUANTITIES = [DURATION, SHARE, SIZE, BANDWIDTH, RATE, POWER];
 
 const STRANGE_SPACES = new RegExp(UNICODE_SPACE, 'g');
 

@@ -81,6 +81,12 @@ export const BANDWIDTH = quantity(
   ['Mb/s', 'Gb/s'],
 );
 
+/** Watts. */
+export const POWER = quantity('a power with its unit, e.g. 700W or 5.6kW', 'whole watts', { W: 1, kW: 1e3 }, [
+  'W',
+  'kW',
+]);
+
 /** A frequency. `parseGap` converts it to the time between events, which the simulator needs. */
 export const RATE = quantity(
   'a rate with its unit, e.g. 2/s, 40/min or 600/h',

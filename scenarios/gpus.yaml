@@ -30,6 +30,7 @@ templates:
 profiles:
   llama2-70b-a100-tp2:
     about: 'Llama 2 70B on 2 A100 80GB GPUs'
+    gpus: 2
     prefill:
       128: 81.1ms
       256: 113ms
@@ -48,6 +49,7 @@ profiles:
       32: 72.2ms
   llama2-70b-a100-tp4:
     about: 'Llama 2 70B on 4 A100 80GB GPUs'
+    gpus: 4
     prefill:
       128: 63.7ms
       256: 78.6ms
@@ -68,6 +70,7 @@ profiles:
       64: 72.9ms
   llama2-70b-a100-tp8:
     about: 'Llama 2 70B on 8 A100 80GB GPUs'
+    gpus: 8
     prefill:
       128: 65.3ms
       256: 66.8ms
@@ -88,6 +91,7 @@ profiles:
       64: 71.6ms
   llama2-70b-h100-tp2:
     about: 'Llama 2 70B on 2 H100 80GB GPUs'
+    gpus: 2
     prefill:
       128: 48.3ms
       256: 51.8ms
@@ -106,6 +110,7 @@ profiles:
       32: 52.3ms
   llama2-70b-h100-tp4:
     about: 'Llama 2 70B on 4 H100 80GB GPUs'
+    gpus: 4
     prefill:
       128: 49.1ms
       256: 51ms
@@ -126,6 +131,7 @@ profiles:
       64: 52.4ms
   llama2-70b-h100-tp8:
     about: 'Llama 2 70B on 8 H100 80GB GPUs'
+    gpus: 8
     prefill:
       128: 54.6ms
       256: 54.6ms
@@ -146,6 +152,7 @@ profiles:
       64: 50.2ms
   bloom-176b-a100-tp8:
     about: 'BLOOM 176B on 8 A100 80GB GPUs'
+    gpus: 8
     prefill:
       128: 79.7ms
       256: 99.2ms
@@ -166,6 +173,7 @@ profiles:
       64: 96.6ms
   bloom-176b-h100-tp8:
     about: 'BLOOM 176B on 8 H100 80GB GPUs'
+    gpus: 8
     prefill:
       128: 48.3ms
       256: 51.2ms

@@ -15,7 +15,8 @@ type Report = readonly [tables: readonly Rows[], legend: readonly string[]];
 /** `words` are those of `--metrics`, which `analysis` has already applied. */
 export function printStudy(study: StudyOutcome, analysis: Analysis, words: readonly string[] = []): void {
   const { variants, seeds } = study;
-  const { metrics, selected } = analysis;
+  const { selected } = analysis;
+  const metrics = analysis.metrics.filter(({ isDetail }) => !isDetail);
   if (words.length > 0 && selected.length === 0)
     printLine(`no metric matches ${words.join(', ')}; the metrics are: ${metrics.map(labelOf).join('; ')}`);
   const isSummary = isLargeDesign(variants);

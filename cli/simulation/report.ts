@@ -5,6 +5,7 @@ import { formatDuration } from '../../formats/units.ts';
 import type { Delays } from '../../sim/checks/detector-accuracy.ts';
 import { alignColumns, clip, counted, formatNumber, wrap } from '../terminal/lines.ts';
 import { printMoney } from './money-report.ts';
+import { printServing } from './serving-report.ts';
 import { printFinalState, type FinalState } from './outcomes.ts';
 import type { Latencies, Summary } from '../../sim/record/summary.ts';
 import { printMetrics } from './metrics-report.ts';
@@ -38,6 +39,7 @@ export function printSummary(
   printMoney(summary, say);
   if (summary.standing !== undefined) printFinalState(summary.standing, say);
   if (hasRequests) printLatencies(summary, say);
+  printServing(summary, say);
   printMetrics(summary, say);
   printFaults(summary, say);
   printMembership(summary, say);
@@ -187,12 +189,6 @@ function printLatencies(summary: Summary, say: Say): void {
   rows.push(['all requests', formatPercentiles(summary.latencyMs)]);
   say("Latency, seconds: p50 / p95 / p99, by the user's home region");
   for (const line of alignColumns(rows, 78)) say(`  ${line}`);
-  say();
-  if (summary.firstTokenMs === undefined) return;
-  say('Time to first token, seconds: p50 / p95 / p99');
-  say(
-    `  ${formatNumber(summary.firstTokenMs.count)} streamed answers   ${formatPercentiles(summary.firstTokenMs)}`,
-  );
   say();
 }
 

@@ -51,10 +51,13 @@ export function isDerived(answer: Ref, prompt: Ref, model: string): boolean {
  */
 export function infer(world: World, machine: Machine, n: number, body: Infer): DeviceAnswer {
   const { model, prompt, contexts, contextTokens } = body;
-  const generatedTokens = outputTokensOf(body);
+  const { contextLimit = Infinity, kvCapacity = Infinity } = machine.spec.accelerator ?? {};
+  // As on a live node, the prompt must leave room for one token, and the answer ends when the context is full.
+  const roomTokens = Math.min(contextLimit, kvCapacity) - contextTokens;
+  const generatedTokens = Math.min(outputTokensOf(body), roomTokens);
   const error = failureOf(machine, n);
   if (error !== '') return answer(failed(error), FAILURE_US);
-  if (prompt.hash.startsWith(OVERLONG_PROMPT_PREFIX))
+  if (roomTokens < 1 || prompt.hash.startsWith(OVERLONG_PROMPT_PREFIX))
     return answer({ ...failed(because('prompt-too-long')), failure: FAILURE_INVALID }, FAILURE_US);
   const rates = world.scenario.models.find(({ name }) => name === model);
   assert(rates !== undefined, 'an accelerator runs models of the scenario');

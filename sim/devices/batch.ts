@@ -4,15 +4,19 @@ import { decodeUs, prefillUs } from './profile-times.ts';
 /** One request in a batch. */
 export class Sequence {
   phase: 'waiting' | 'prefill' | 'decode' | 'done' = 'waiting';
-  readonly promptTokens: number;
+  /** The prompt tokens that are not cached. */
+  readonly prefillTokens: number;
+  /** The size of its KV cache at the end. */
+  readonly kvTokens: number;
   readonly slowPpm: number;
   stepsLeft: number;
   private readonly steps: number;
   private readonly maxTokens: number;
 
   /** @param slowPpm the relative compute time of the model version; a slow version needs more steps for the same tokens */
-  constructor(promptTokens: number, maxTokens: number, slowPpm = 1_000_000) {
-    this.promptTokens = promptTokens;
+  constructor(promptTokens: number, maxTokens: number, slowPpm = 1_000_000, cachedTokens = 0) {
+    this.prefillTokens = promptTokens - cachedTokens;
+    this.kvTokens = promptTokens + maxTokens;
     this.maxTokens = maxTokens;
     this.slowPpm = slowPpm;
     // The prefill pass produces the first token.
@@ -32,37 +36,47 @@ export class Sequence {
  * Continuous batching. The accelerator runs one pass at a time, and never interrupts it. If prompts are waiting, the
  * next pass is a prefill of all of them. Otherwise it is a decode step, which gives every running request one token.
  *
+ * A request reserves its whole KV cache before its prefill. If there is no room, it and all later requests wait.
+ *
  * A run of equal decode steps is computed at once, so the cost does not depend on the number of tokens. Times are whole
  * microseconds at 100% speed.
  */
 export class Batch {
   private readonly timings: Timings;
-  private sequences: Sequence[] = [];
+  /** The requests in a prefill or past it, and those before it in arrival order. */
+  private readonly sequences: Sequence[] = [];
+  private readonly waiting: Sequence[] = [];
+  private freeTokens: number;
   private pass: 'prefill' | 'decode' | null = null;
   /** The end of the current pass, or the current time if there is none. */
   private freeAtUs = 0;
 
-  constructor(timings: Timings) {
+  constructor(timings: Timings, kvCapacity = Infinity) {
+    this.freeTokens = kvCapacity;
     this.timings = timings;
   }
 
-  /** Adds a request at the time of the last `advance`. */
+  /** Adds a request at the time of the last `advance`. It must fit into an empty batch. */
   join(sequence: Sequence): void {
-    this.sequences.push(sequence);
+    this.waiting.push(sequence);
   }
 
   /** Removes a request. The current pass still takes its full time. */
   leave(sequence: Sequence): void {
-    this.sequences = this.sequences.filter((one) => one !== sequence);
+    const list = sequence.phase === 'waiting' ? this.waiting : this.sequences;
+    const at = list.indexOf(sequence);
+    if (at < 0) return;
+    list.splice(at, 1);
+    if (list === this.sequences) this.freeTokens += sequence.kvTokens;
   }
 
   /** Completes the passes that end by `nowUs`. A request that joins at the very end of a pass is in time for the next. */
   advance(nowUs: number): void {
     while (this.freeAtUs <= nowUs) {
       if (this.pass !== null) this.finishPasses(1);
-      if (this.sequences.length === 0) this.freeAtUs = nowUs;
+      if (this.isEmpty()) this.freeAtUs = nowUs;
       if (this.freeAtUs === nowUs) return;
-      if (!this.hasWaiting()) {
+      if (!this.canAdmit()) {
         // Skip all but the last step before `nowUs`, unless a request finishes first.
         const stepUs = this.stepUs();
         const steps = Math.min(this.fewestStepsLeft(), Math.floor((nowUs - this.freeAtUs) / stepUs)) - 1;
@@ -78,41 +92,48 @@ export class Batch {
 
   /** Starts a pass if none runs. Returns the next time at which a request may change its phase, or Infinity. */
   plan(): number {
-    if (this.sequences.length === 0) return Infinity;
+    if (this.isEmpty()) return Infinity;
     if (this.pass === null) this.startPass();
-    if (this.pass === 'prefill' || this.hasWaiting()) return this.freeAtUs;
+    if (this.pass === 'prefill' || this.canAdmit()) return this.freeAtUs;
     return this.freeAtUs + (this.fewestStepsLeft() - 1) * this.stepUs();
   }
 
   private startPass(): void {
-    const waiting = this.sequences.filter(({ phase }) => phase === 'waiting');
-    if (waiting.length === 0) {
+    if (!this.canAdmit()) {
       this.pass = 'decode';
       this.freeAtUs += this.stepUs();
       return;
     }
-    let [tokens, slowPpm] = [0, 0];
-    for (const sequence of waiting) {
+    let [count, tokens, slowPpm] = [0, 0, 0];
+    for (; this.canAdmit(); count++) {
+      const sequence = this.waiting.shift()!;
+      this.sequences.push(sequence);
+      this.freeTokens -= sequence.kvTokens;
       sequence.phase = 'prefill';
-      tokens += sequence.promptTokens;
+      tokens += sequence.prefillTokens;
       slowPpm += sequence.slowPpm;
     }
     this.pass = 'prefill';
-    this.freeAtUs += Math.ceil((prefillUs(this.timings.prefill, tokens) * slowPpm) / (waiting.length * 1e6));
+    this.freeAtUs += Math.ceil((prefillUs(this.timings.prefill, tokens) * slowPpm) / (count * 1e6));
   }
 
   private finishPasses(count: number): void {
-    for (const sequence of this.sequences) {
+    for (let i = this.sequences.length - 1; i >= 0; i--) {
+      const sequence = this.sequences[i];
       if (sequence.phase !== this.pass) continue;
       if (this.pass === 'decode') sequence.stepsLeft -= count;
       sequence.phase = sequence.stepsLeft === 0 ? 'done' : 'decode';
+      if (sequence.phase === 'done') this.leave(sequence);
     }
-    this.sequences = this.sequences.filter(({ phase }) => phase !== 'done');
     this.pass = null;
   }
 
-  private hasWaiting(): boolean {
-    return this.sequences.some(({ phase }) => phase === 'waiting');
+  private isEmpty(): boolean {
+    return this.sequences.length + this.waiting.length === 0;
+  }
+
+  private canAdmit(): boolean {
+    return this.waiting.length > 0 && this.waiting[0].kvTokens <= this.freeTokens;
   }
 
   private stepUs(): number {

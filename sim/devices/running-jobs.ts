@@ -25,6 +25,8 @@ export class RunningJob {
   private readonly startedUs: number;
   /** When the job times out. The first piece of a stream extends it. */
   limitUs: number;
+  /** True once the job has run to its end. */
+  isComplete = false;
   private isStopped = false;
   private pieces = 0;
   private sentTokens = 0;
@@ -72,6 +74,7 @@ export class RunningJob {
   resultAt(nowUs: number, tokens: number, isComplete: boolean): Inferred | null {
     const computedUs = nowUs - this.startedUs;
     if (computedUs < 0) return null;
+    this.isComplete = isComplete;
     if (isComplete) return { ...this.whole, computedUs };
     if (this.isStopped) {
       const hash = `${this.whole.answer!.hash}-first-${tokens}`;

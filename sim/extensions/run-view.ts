@@ -2,6 +2,7 @@ import { READY } from '../../core/node/node-state.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { UserRequest } from '../people/users.ts';
 import type { World } from '../world/world.ts';
+import { isWithinObjective, timePerToken } from '../base/token-timings.ts';
 
 /** An inference request, as its user saw it. Times are in seconds. */
 export interface RequestView {
@@ -20,6 +21,15 @@ export interface RequestView {
   readonly outcome: string;
   /** The time until the request ended, or null while it is open. */
   readonly latency: number | null;
+  /** The time to first token, and the mean time per further token. Null unless the request is streamed and they are known. */
+  readonly firstToken: number | null;
+  readonly perToken: number | null;
+  /** The length of the answer, or null if there is none. */
+  readonly generatedTokens: number | null;
+  /** The prompt tokens that came from a prefix cache. */
+  readonly cachedTokens: number;
+  /** Null if the scenario has no `objective`, or if the request is open or was cancelled. */
+  readonly isWithinObjective: boolean | null;
   /** The node that computed the answer, or null if there is no answer. */
   readonly servedBy: { readonly node: string; readonly cluster: string; readonly region: string } | null;
 }
@@ -80,6 +90,7 @@ function lazily<T>(make: () => T): () => T {
 function viewRequest({ scenario, identities }: World, request: UserRequest): RequestView {
   const { index, user, want, askedUs, endedUs, code, answer } = request;
   const { name: cluster, region } = scenario.clusters[request.cluster];
+  const perTokenUs = timePerToken(request);
   return Object.freeze({
     id: `r${index + 1}`,
     user: identities.names[user],
@@ -91,6 +102,11 @@ function viewRequest({ scenario, identities }: World, request: UserRequest): Req
     sentAt: askedUs / 1e6,
     outcome: code < 0 ? 'open' : ERROR_CODES[code],
     latency: code < 0 ? null : (endedUs - askedUs) / 1e6,
+    firstToken: request.firstTokenUs === null ? null : (request.firstTokenUs - askedUs) / 1e6,
+    perToken: perTokenUs === null ? null : perTokenUs / 1e6,
+    generatedTokens: answer?.generatedTokens ?? null,
+    cachedTokens: request.cachedTokens ?? 0,
+    isWithinObjective: isWithinObjective(request, scenario.objective),
     servedBy:
       answer === null
         ? null

@@ -22,6 +22,8 @@ import type { ResolvedAsk, ResolvedWorkload } from '../scenario/resolved.ts';
 import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 import { isTraced, TraceReader } from '../base/trace-rows.ts';
+import type { CacheablePrompt } from '../devices/prefix-cache.ts';
+import { Conversations } from './conversations.ts';
 import { Demand } from './demand.ts';
 import { RequestLog } from './request-log.ts';
 import { RequestTotals } from './request-totals.ts';
@@ -38,6 +40,10 @@ export interface UserRequest {
   readonly want: RequestSpec;
   /** The length of the answer if it runs to its end. Nodes do not know it. */
   readonly outputTokens: number;
+  /** The prompt's conversation or prefix hashes, if it has any. */
+  readonly cacheable?: CacheablePrompt | undefined;
+  /** The prompt tokens that its latest job found in a prefix cache. */
+  cachedTokens?: number;
   /** The consent flows for the pods that the request reads. */
   readonly consentFlows: readonly ConsentFlow[];
   readonly askedUs: number;
@@ -98,6 +104,8 @@ const CONSENT_US = 86_400_000_000;
 export class Users implements Population {
   readonly log: RequestLog;
   readonly totals: RequestTotals;
+  /** The open requests that are `cacheable`, by prompt hash. Simulated prompts have no text, so accelerators look here. */
+  readonly byPrompt = new Map<string, UserRequest>();
   readonly digest = new Digest();
   open = 0;
   onEnded: ((request: UserRequest) => void) | null = null;
@@ -131,6 +139,7 @@ export class Users implements Population {
         root,
         demand: new Demand(world, workload, root),
         rows: new TraceReader(workload),
+        conversations: new Conversations(workload, i),
         asked: 0,
       };
     });
@@ -258,6 +267,8 @@ export class Users implements Population {
       cluster: group.cluster,
       want,
       outputTokens: outputTokensOf(want),
+      cacheable: group.conversations.describe(user, want, row),
+      cachedTokens: 0,
       consentFlows,
       askedUs: this.world.nowUs,
       gateway: 0,
@@ -274,6 +285,7 @@ export class Users implements Population {
       refused: null,
     };
     this.log.add(request);
+    if (request.cacheable !== undefined) this.byPrompt.set(want.prompt.hash, request);
     this.open++;
     this.world.announce('request.asked', group.workload.cluster);
     this.send(request);
@@ -304,7 +316,7 @@ export class Users implements Population {
   }
 
   private wantOf(
-    { workload, totalWeight, demand, rows }: Group,
+    { workload, totalWeight, demand, rows, conversations }: Group,
     user: Peer,
     n: number,
     draw: (what: number) => number,
@@ -312,10 +324,13 @@ export class Users implements Population {
     const row = rows.at(n);
     const ask =
       row === undefined ? askAt(workload, (draw(WHAT) * totalWeight) / 4294967296) : workload.asks[row.ask];
-    const { contextTokens, generatedTokens } = demand.sizeOf(n, {
+    const { contextTokens: messageTokens, generatedTokens } = demand.sizeOf(n, {
       contextTokens: row?.contextTokens ?? valueAtQuantile(workload.contextTokens, draw(CONTEXT)),
       generatedTokens: row?.generatedTokens ?? valueAtQuantile(workload.generatedTokens, draw(GENERATED)),
     });
+    const isTurn = row?.session !== undefined || isDrawn(draw, CONVERSATION, workload.conversationsPpm ?? 0);
+    const turn = isTurn ? conversations.addTurn(user, ask.model, messageTokens, generatedTokens) : null;
+    const contextTokens = turn?.promptTokens ?? messageTokens;
     const { streamedPpm = 0, invalidPpm = 0 } = workload.streaming ?? {};
     const hash = `${isDrawn(draw, INVALID, invalidPpm) ? OVERLONG_PROMPT_PREFIX : 'prompt'}-${hexWords(draw(WHO), draw(CONTEXT))}`;
     const podsAsked = ask.pods ?? 0;
@@ -335,10 +350,13 @@ export class Users implements Population {
       timeLeftUs: deadlineUs,
       notAfterWallUs: WALL_EPOCH_US + this.world.nowUs + deadlineUs,
       isStreamed: isDrawn(draw, STREAMED, streamedPpm) ? true : null,
-      conversation:
-        row?.session !== undefined || isDrawn(draw, CONVERSATION, workload.conversationsPpm ?? 0)
-          ? drawKeyed(this.world.keyOf(user), keyOfName(ask.model), row?.session ?? CONVERSATION)
-          : null,
+      conversation: isTurn
+        ? drawKeyed(
+            this.world.keyOf(user),
+            keyOfName(ask.model),
+            row?.session ?? turn?.number ?? CONVERSATION,
+          )
+        : null,
     };
     return { want, podsAsked };
   }
@@ -390,6 +408,8 @@ export class Users implements Population {
     if (code === OK) this.world.payers.note(request);
     this.open--;
     this.totals.add(request);
+    this.world.serving.onRequestEnded(request);
+    this.byPrompt.delete(request.want.prompt.hash);
     // The consent was withdrawn, so a later request asks for it again.
     if (code === CONSENT_REQUIRED) for (const flow of request.consentFlows) flow.state = 'refused';
     // Outcomes are summed into the digest, so their order does not matter.
@@ -428,6 +448,7 @@ interface Group {
   readonly root: number;
   readonly demand: Demand;
   readonly rows: TraceReader;
+  readonly conversations: Conversations;
   asked: number;
 }
 

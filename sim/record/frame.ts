@@ -1,4 +1,5 @@
 import type { CodedReason } from '../../core/wording/reason.ts';
+import type { ServingInput } from './serving.ts';
 
 /**
  * The static description of a recording, which precedes its frames. Run files, live federations and the dashboard's
@@ -35,6 +36,8 @@ export interface FrameHeader {
   readonly copiesOfPods?: number;
   /** Model names. Absent in live mode. */
   readonly models?: readonly string[];
+  /** The optional inputs of the serving metrics that each cluster has. Absent if frames have no `serving`. */
+  readonly servingInputs?: readonly (readonly ServingInput[])[];
   /** The planned faults. Empty in live mode. */
   readonly faults: readonly PlannedFault[];
   /** The Byzantine nodes. Absent if there are none, and in older runs. */
@@ -169,6 +172,11 @@ export interface Frame {
   readonly queues?: readonly (readonly [node: number, requests: number])[];
   /** The cash of each cluster that has billing, in millionths of its currency. Absent in live mode and in older runs. */
   readonly cash?: readonly (readonly [cluster: number, micros: number])[];
+  /**
+   * Each cluster's totals since time 0: GPU ms, busy GPU ms, slot ms, busy slot ms, prompt tokens, cached tokens, output tokens, requests
+   * judged by the objective, requests within it, joules, and µg of CO2e. Absent without users and agents, in live mode and in older runs.
+   */
+  readonly serving?: readonly (readonly number[])[];
   /** Fully partitioned directions, as pairs of cluster indexes (from, to). */
   readonly cuts: readonly (readonly [number, number])[];
   /** The nodes that their cluster does not consider alive, with its majority view. Absent if not recorded. */
@@ -227,6 +235,10 @@ export interface RequestStory {
   readonly computedUs?: number | null;
   /** Time to first token, or null if none arrived. Absent if the request is not streamed, and in live mode if none arrived. */
   readonly firstTokenUs?: number | null;
+  /** Mean time per output token after the first, or null if it was not measured. Absent if the request is not streamed, and in live mode. */
+  readonly perTokenUs?: number | null;
+  /** Prompt tokens that came from a prefix cache. Absent if there were none, and in live mode. */
+  readonly cachedTokens?: number;
   /** True if the user cancelled the request. Otherwise absent. */
   readonly isCancelled?: boolean;
   /** OK, an error code, or OPEN if the run ended first. */

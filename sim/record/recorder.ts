@@ -16,6 +16,9 @@ import { Facts } from './facts.ts';
 import type { Fact, Frame, FrameHeader, NodeState, PodStory, RequestStory, StoryStep } from './frame.ts';
 import { describeByzantine, describeGuarantees, describeSides } from './causes.ts';
 import { readGauges } from './gauges.ts';
+import { isServing, listServingInputs } from './serving.ts';
+import { packCounters } from '../base/serving-counters.ts';
+import { timePerToken } from '../base/token-timings.ts';
 import type { Machine } from '../world/machine.ts';
 import { nameRequest } from '../base/names.ts';
 import { endOf, type PodRequest } from '../people/owned-pod.ts';
@@ -168,6 +171,7 @@ export class Recorder implements Watcher {
       states: world.machines.map(stateOf),
       loads: world.machines.map(({ isUp, node }) => (isUp ? (node.compute?.jobs.length ?? 0) : 0)),
       ...readGauges(world),
+      ...(isServing(scenario) ? { serving: world.serving.read().map(packCounters) } : {}),
       cuts: world.network.links.flatMap((link, i): [number, number][] =>
         link?.harms.some(({ isFullCut }) => isFullCut) === true ? [[Math.floor(i / count), i % count]] : [],
       ),
@@ -215,6 +219,7 @@ export function headerOf(scenario: ResolvedScenario): FrameHeader {
       ? {}
       : { pods: podNamesOf(scenario.pods), copiesOfPods: scenario.parameters.podCopies }),
     models: scenario.models.map(({ name }) => name),
+    ...(isServing(scenario) ? { servingInputs: listServingInputs(scenario) } : {}),
     faults: scenario.faults.map((fault) => ({
       label: labelOfFault(fault),
       kind: fault.kind,
@@ -243,7 +248,10 @@ function storyOf(world: World, request: UserRequest, steps: readonly StoryStep[]
     generatedTokens: answer?.generatedTokens ?? null,
     waitedUs: answer?.queuedUs ?? null,
     computedUs: answer?.computedUs ?? null,
-    ...(request.want.isStreamed === true ? { firstTokenUs: timeToFirstToken(request) } : {}),
+    ...(request.want.isStreamed === true
+      ? { firstTokenUs: timeToFirstToken(request), perTokenUs: timePerToken(request) }
+      : {}),
+    ...(request.cachedTokens ? { cachedTokens: request.cachedTokens } : {}),
     ...(request.isCancelled ? { isCancelled: true } : {}),
     outcome: request.code < 0 ? OPEN : ERROR_CODES[request.code],
     servedBy: answer === null ? null : STAGES[answer.stage],

@@ -24,6 +24,7 @@ import { findSinglePoints } from '../base/topology.ts';
 import { Outcomes } from '../people/request-totals.ts';
 import type { Users } from '../people/users.ts';
 import { VERSION } from '../../core/node/version.ts';
+import { isServing, reportServing, type ServingReport } from './serving.ts';
 import type { World } from '../world/world.ts';
 import { measureExtensions } from '../extensions/measure.ts';
 import type { MetricValue } from '../extensions/metric.ts';
@@ -125,6 +126,8 @@ export interface Summary {
   readonly latencyMs: Latencies;
   /** Time to first token of successful streamed requests. Absent if no request was streamed. */
   readonly firstTokenMs?: Latencies;
+  /** Token timings, goodput, throughput, utilisation and energy. Absent without users and agents, and in older runs. */
+  readonly serving?: ServingReport;
   /** Latency by the user's home region and by the fault phase in which the request was sent. */
   readonly latencyMsByRegion: Readonly<Record<string, Phased<Latencies>>>;
   /** Counts of outcomes, by the fault phase in which the request was sent. */
@@ -224,6 +227,7 @@ export function summarize(
       : {}),
     latencyMs: latenciesOf(totals.all.latencyUs),
     ...(totals.firstTokenUs === null ? {} : { firstTokenMs: latenciesOf(totals.firstTokenUs) }),
+    ...(isServing(scenario) ? { serving: reportServing(world) } : {}),
     latencyMsByRegion: Object.fromEntries(
       regions.map((region) => [region, byPhase((phase) => latenciesOf(totals.of(region)[phase].latencyUs))]),
     ),

@@ -7,6 +7,7 @@ import type { ResolvedFault } from './resolved.ts';
 import { MAX_DURATION_US } from './schema.ts';
 import { SourcePath, type Source } from '../../formats/source.ts';
 import { findEverywhere, findKeys } from './aggregate/written-keys.ts';
+import { acceleratorFields } from './base/serving-schema.ts';
 
 const USE_AGGREGATE = 'Aggregate mode allows this: set "fidelity: aggregate".';
 
@@ -59,6 +60,9 @@ const IGNORED = [
     'agents',
     'pods',
     'orders',
+    'objective',
+    'clusters.*.carbon',
+    'users.*.turns',
   ],
   ...['malice', 'swarm', 'expect', 'calm', 'clusters.*.routing', 'topology', 'series'],
   ...['gateway', 'streamed', 'cancelled', 'invalid', 'demandModel', 'asks.*.pods'].map(
@@ -78,9 +82,15 @@ const IGNORED = [
   ...['threshold', 'elections.perController'].map((key) => `governance.proposals.*.${key}`),
   ...['inFlight', 'pays.*.after', 'pays.*.from', 'pays.*.corrections'].map((key) => `peerings.*.${key}`),
   ...['templates.*', 'clusters.*.nodes.*'].flatMap((nodes) =>
-    ['profile', 'costs', 'bandwidth', 'unreachable', 'renewed', 'approvedAfter'].map(
-      (key) => `${nodes}.${key}`,
-    ),
+    [
+      'profile',
+      ...Object.keys(acceleratorFields),
+      'costs',
+      'bandwidth',
+      'unreachable',
+      'renewed',
+      'approvedAfter',
+    ].map((key) => `${nodes}.${key}`),
   ),
 ];
 const HONOURED_PARAMETERS = ['billingMonth', 'billingDay', 'tariffRise', 'tariffNotice', 'lifelineRequests'];

@@ -58,6 +58,7 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
     asks: value.asks.map((ask, i) => resolveAsk(ask, place.at('asks', i), cluster, town)),
     ...resolveStreaming(value),
     ...(value.maxTokens === undefined ? {} : { maxTokens: value.maxTokens }),
+    ...(value.turns === undefined ? {} : { turns: value.turns, conversationsPpm: 1_000_000 }),
     ...(value.conversations === undefined ? {} : { conversationsPpm: value.conversations }),
     ...(value.demandModel === undefined
       ? {}

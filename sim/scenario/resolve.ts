@@ -31,6 +31,7 @@ import { distributionOf, resolveRollouts } from './models/resolve-models.ts';
 import { resolveNodes } from './places/resolve-nodes.ts';
 import { exportsOf, resolvePeerings } from './places/resolve-peerings.ts';
 import { resolveUsers } from './resolve-users.ts';
+import { checkCarbon, listServingNotes, resolveObjective } from './resolve-serving.ts';
 import { rolloutSchema } from './models/rollout-schema.ts';
 import { agentsSchema } from './agents/agents-schema.ts';
 import { resolveAgents } from './agents/resolve-agents.ts';
@@ -165,6 +166,8 @@ export function resolveSections(
     ...town,
     start: start ?? undefined,
   });
+  const objective = resolveObjective(reader, problems);
+  checkCarbon(clusters, logged.series, problems);
   const prospect = { durationUs, clusters, faults, swarm, problems };
   const expectations = reader.dependent(
     reader.single('expect', expectSchema),
@@ -213,12 +216,14 @@ export function resolveSections(
     faults,
     ...(malice.length > 0 ? { malice } : {}),
     ...(swarm === null ? {} : { swarm }),
+    ...objective,
     expectations,
     ...(calm === null ? {} : { calm }),
     ...observers,
   };
   const aggregate = problems.isAggregate ? { aggregate: resolveAggregate(reader, scenario, problems) } : {};
   const { notes, decimals } = problems;
+  if (!problems.isAggregate) notes.push(...listServingNotes(scenario));
   if (decimals.size > 0) notes.push(describeDecimals(decimals));
   return { ...scenario, ...(notes.length > 0 ? { notes } : {}), ...aggregate };
 }
@@ -381,7 +386,7 @@ function resolveModel(
 
 function resolveCluster(
   name: string,
-  { label, region, exports, operators, auditors, seedClusters, detector }: Cluster,
+  { label, region, exports, operators, auditors, seedClusters, detector, carbon }: Cluster,
 ): ResolvedCluster {
   return {
     name,
@@ -397,5 +402,6 @@ function resolveCluster(
     ...(operators === undefined ? {} : { operators: resolveOperators(operators) }),
     ...(auditors === undefined ? {} : { auditors }),
     ...(detector === undefined ? {} : { detector }),
+    ...(carbon === undefined ? {} : { carbon }),
   };
 }

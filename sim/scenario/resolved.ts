@@ -1,5 +1,6 @@
 import type { ResolvedSeries, ResolvedTopology, ResolvedTrace } from './data/resolved-data.ts';
 import type { ResolvedProfile } from './base/profile-schema.ts';
+import type { ResolvedAccelerator, ResolvedObjective } from './base/serving-schema.ts';
 import type { DetectorName } from '../../core/schema/config.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { ExtensionId, ResolvedUse } from '../extensions/definition.ts';
@@ -108,6 +109,8 @@ export interface ResolvedScenario {
   readonly malice?: readonly ResolvedMalice[];
   /** The bounds within which faults and adversaries were generated. Loading does not generate them again. */
   readonly swarm?: ResolvedSwarm;
+  /** The latency objective that defines goodput. */
+  readonly objective?: ResolvedObjective;
   /** The expected results of the run. */
   readonly expectations: ResolvedExpectations;
   /** The recovery phase, if the run has one. */
@@ -189,6 +192,8 @@ export interface ResolvedCluster {
   readonly name: string;
   readonly label: string;
   readonly region: string;
+  /** The carbon intensity of its electricity in g/kWh, or the name of a series of it. */
+  readonly carbon?: number | string;
   /** Models offered to peered clusters unless a peering overrides the list. `*` means all models. */
   readonly exports: readonly string[];
   /** Clusters whose bridges are known at start-up, in addition to those of peered clusters. */
@@ -277,6 +282,8 @@ export interface ResolvedNode {
   readonly speedPpm: number;
   /** Measured times that depend on the batch. They replace the token rates of the node's models. */
   readonly profile?: ResolvedProfile;
+  /** GPUs, power and memory limits, from the node and its profile. */
+  readonly accelerator?: ResolvedAccelerator;
   /** Overheads in addition to the cost of protocol steps. */
   readonly costs?: ResolvedCosts;
   /** The times at which the node is ordered to join and to leave. By default it is a member for the whole run. */
@@ -329,6 +336,8 @@ export interface ResolvedWorkload {
   readonly maxTokens?: number;
   /** The share of requests that carry their user's conversation key. */
   readonly conversationsPpm?: number;
+  /** The length of a conversation whose prompts contain the earlier turns. */
+  readonly turns?: number;
   /** An extension's model that changes the sampled gaps and sizes. */
   readonly demandModel?: ResolvedUse;
   /** The requests to replay. The rate and the quantiles then only summarise them. */

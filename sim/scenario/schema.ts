@@ -11,6 +11,7 @@ import { computerSchema, costsField } from './places/computer-schema.ts';
 import { economySchema } from './economy/economy-schema.ts';
 import { podsSchema } from './pods/pods-schema.ts';
 import { profileSchema } from './base/profile-schema.ts';
+import { acceleratorFields, carbonField, objectiveSchema } from './base/serving-schema.ts';
 import { recoveryPhaseSchema, expectSchema } from './expect/expect-schema.ts';
 import {
   bandwidthField,
@@ -173,6 +174,7 @@ const nodeFields = {
     NAME,
     EXACT_NAME,
   ).optional(),
+  ...acceleratorFields,
   models: listField('Models that are installed and loaded at the start.', modelName('A model.')).optional(),
   follows: listField(
     'Models that the node downloads, in the version that their publisher has released.',
@@ -231,6 +233,7 @@ const groupSchema = mapField('A group of identical nodes. Its fields override th
 export const clusterSchema = mapField('A cluster.', {
   label: text('The display name.').optional(),
   region: regionPath('The region of the cluster.'),
+  carbon: carbonField.optional(),
   exports: exportsField('Models offered to peered clusters: all, or a list. Default none.').optional(),
   seedClusters: listField(
     'Clusters whose bridges are known at start-up, besides peered ones. The rest are discovered.',
@@ -335,7 +338,12 @@ export const usersSchema = mapField('A group of users who send inference request
     1_048_576,
   ).optional(),
   conversations: probabilityField(
-    "The share of requests that continue their user's conversation, and so prefer the node that served its last turn. Default 0%.",
+    "The share of requests that continue their user's conversation, and so prefer the node that served its last turn. Default 0%, or 100% with turns.",
+  ).optional(),
+  turns: countField(
+    'Turns in each conversation. A prompt then also contains the earlier prompts and answers. Default: prompts do not grow.',
+    1,
+    1_000,
   ).optional(),
   asks: listField('The mix of requests.', askSchema, 1),
 });
@@ -416,6 +424,7 @@ export const scenarioSchema = mapField(
     faults: listField('Scripted faults.', faultSchema).optional(),
     malice: listField('Byzantine nodes.', maliceSchema).optional(),
     swarm: swarmSchema.optional(),
+    objective: objectiveSchema.optional(),
     expect: expectSchema.optional(),
     calm: recoveryPhaseSchema.optional(),
     metrics: listField(

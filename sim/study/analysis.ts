@@ -49,6 +49,7 @@ export interface Analysis {
 }
 
 export function matchesWord(metric: Metric, word: string): boolean {
+  if (metric.isDetail && !word.includes(':')) return false;
   return metric.name.includes(word) || labelOf(metric).includes(word);
 }
 
@@ -65,7 +66,7 @@ export function analyse(
     const paired = compare(results[base], results[i], metric, intervals);
     if (paired === null) return null;
     const difference = { ...paired, adjustedP: null, isSignificant: false };
-    if (paired.p !== null && (selected.length === 0 || selected.includes(metric)))
+    if (paired.p !== null && (selected.length === 0 ? !metric.isDetail : selected.includes(metric)))
       family.push(difference as (typeof family)[number]);
     return difference;
   };

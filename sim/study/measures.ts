@@ -4,6 +4,7 @@ import type { DecisionReport } from '../checks/decisions.ts';
 import type { QuintileReport, MoneyReport } from '../checks/money.ts';
 import type { ProposalOutcome } from '../checks/proposals.ts';
 import type { Summary } from '../record/summary.ts';
+import { measureServing } from '../record/serving-measurements.ts';
 import { measureVotes } from '../record/vote-measurements.ts';
 import {
   count,
@@ -27,6 +28,7 @@ export function measureRun(summary: Summary): Measurement[] {
   const hasRequests = requests.total > 0 || [pods, agents, decisions].every((other) => other === undefined);
   return [
     ...(hasRequests ? [...measureRequests(summary), ...measureLatencies(summary)] : []),
+    ...measureTotalServing(summary),
     ...(decisions === undefined ? [] : measureDecisions(decisions, summary.proposals ?? [])),
     ...measureMoney(summary),
     ...countOutcomes(pods?.ended ?? {}, 'Pod requests').map((one) => scoped('pods', one)),
@@ -37,6 +39,7 @@ export function measureRun(summary: Summary): Measurement[] {
     count('messages', total(messages), { meaning: 'Messages sent' }),
     count('messages that did not arrive', total(dropped), { meaning: 'Messages that were dropped' }),
     ...(summary.metrics ?? []).map(fromExtension),
+    ...measureClusters(summary),
   ];
 }
 
@@ -104,6 +107,22 @@ function measureLatencies({ requests, latencyMs, firstTokenMs }: Summary): Measu
       }),
     ),
   ];
+}
+
+/** Leaves out the names that `measureLatencies` or an extension already uses. */
+function measureTotalServing(summary: Summary): Measurement[] {
+  if (summary.serving === undefined) return [];
+  const taken = measuresOf([...measureLatencies(summary), ...(summary.metrics ?? []).map(fromExtension)]);
+  return measureServing(summary.serving.total).filter(({ metric }) => !(metric.name in taken));
+}
+
+function measureClusters({ serving }: Summary): Measurement[] {
+  const clusters = Object.entries(serving?.clusters ?? {});
+  return (clusters.length > 1 ? clusters : []).flatMap(([cluster, figures]) =>
+    measureServing(figures).map((one) =>
+      scoped(cluster, { ...one, metric: { ...one.metric, isDetail: true } }),
+    ),
+  );
 }
 
 /** Returns the metrics for all planned proposals, and per decision log if several logs have proposals. */

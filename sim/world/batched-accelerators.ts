@@ -2,13 +2,14 @@ import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { ACCELERATOR } from '../../core/kernel/peers.ts';
 import { INFERRED, PIECE, type Infer, type Inferred } from '../../core/schema/kinds.ts';
 import { measureEnvelope } from '../base/body-sizes.ts';
-import type { Timings } from '../scenario/base/profile-schema.ts';
+import type { ResolvedNode } from '../scenario/resolved.ts';
 import type { Machine } from './machine.ts';
 import { ARRIVE } from './transport.ts';
 import type { World } from './world.ts';
 import { speedOf } from '../devices/accelerator.ts';
 import { Batch, Sequence } from '../devices/batch.ts';
 import { RunningJob } from '../devices/running-jobs.ts';
+import { PrefixCache, type CacheablePrompt } from '../devices/prefix-cache.ts';
 
 /** Event kind: a node's batch needs attention. */
 export const BATCH = 14;
@@ -20,6 +21,10 @@ interface Job {
   readonly running: RunningJob;
   readonly sequence: Sequence;
   readonly isStreamed: boolean;
+  readonly promptTokens: number;
+  /** The cache and the prompt's description, if the job can use one. */
+  readonly cache: PrefixCache | undefined;
+  readonly prompt: CacheablePrompt | undefined;
   /** When the job joins the batch, or Infinity once it has. */
   joinsUs: number;
 }
@@ -35,9 +40,20 @@ class Device {
   private anchorUs = 0;
   private anchorBatchUs = 0;
   private speedPpm = 0;
+  /** Each model version has its own prefix cache of this size. */
+  private readonly cacheTokens: number;
+  private readonly caches = new Map<string, PrefixCache>();
 
-  constructor(timings: Timings) {
-    this.batch = new Batch(timings);
+  constructor({ profile, accelerator }: ResolvedNode) {
+    this.batch = new Batch(profile!, accelerator?.kvCapacity);
+    this.cacheTokens = accelerator?.prefixCache ?? 0;
+  }
+
+  cacheOf({ model, version }: Infer): PrefixCache | undefined {
+    if (this.cacheTokens === 0) return undefined;
+    const key = `${model} ${version}`;
+    if (!this.caches.has(key)) this.caches.set(key, new PrefixCache(this.cacheTokens));
+    return this.caches.get(key);
   }
 
   setSpeed(nowUs: number, speedPpm: number): void {
@@ -72,7 +88,7 @@ export class BatchedAccelerators {
   start(machine: Machine, request: Envelope, whole: Inferred, atUs: number): void {
     const { world } = this;
     const infer = request.body as Infer;
-    const device = this.devices.get(machine.index) ?? new Device(machine.spec.profile!);
+    const device = this.devices.get(machine.index) ?? new Device(machine.spec);
     this.devices.set(machine.index, device);
     const speedPpm = speedOf(machine, false);
     if (device.jobs.size === 0) device.setSpeed(world.nowUs, speedPpm);
@@ -82,11 +98,20 @@ export class BatchedAccelerators {
     const reply = copyEnvelope(request, new Envelope());
     Object.assign(reply, { kind: INFERRED, body: whole, from: ACCELERATOR, to: machine.peer });
     const running = new RunningJob(infer, whole, model, atUs);
+    const asked = world.users.byPrompt.get(infer.prompt.hash);
+    const prompt = asked?.cacheable;
+    const cache = prompt && device.cacheOf(infer);
+    const cachedTokens = cache?.find(prompt!, world.nowUs) ?? 0;
+    if (asked !== undefined) asked.cachedTokens = cachedTokens;
+    world.serving.onJobStarted(machine);
     device.jobs.set(request.n, {
       reply,
       cause: world.events,
       running,
-      sequence: new Sequence(infer.contextTokens, whole.generatedTokens, slowPpm),
+      sequence: new Sequence(infer.contextTokens, whole.generatedTokens, slowPpm, cachedTokens),
+      promptTokens: infer.contextTokens,
+      cache,
+      prompt,
       isStreamed: infer.isStreamed === true,
       joinsUs,
     });
@@ -135,6 +160,7 @@ export class BatchedAccelerators {
       if (inferred !== null) {
         batch.leave(sequence);
         jobs.delete(n);
+        this.onEnded(machine, job);
         this.send(job.reply, job.cause, INFERRED, inferred);
         continue;
       }
@@ -150,6 +176,17 @@ export class BatchedAccelerators {
     }
     device.dueUs = Infinity;
     this.setTimer(machine, device, Math.max(nowUs + 1, Math.min(nextUs, device.worldUsAt(batch.plan()))));
+  }
+
+  /** Counts a job's tokens and caches its prefix, even if it was stopped, provided that its prefill was complete. */
+  private onEnded(machine: Machine, { sequence, promptTokens, cache, prompt }: Job): void {
+    const { serving, nowUs } = this.world;
+    if (sequence.phase === 'waiting' || sequence.phase === 'prefill') {
+      serving.onJobEnded(machine, 0, 0, 0);
+      return;
+    }
+    serving.onJobEnded(machine, promptTokens, promptTokens - sequence.prefillTokens, sequence.tokens);
+    cache?.add(prompt!, sequence.tokens, nowUs);
   }
 
   private setTimer(machine: Machine, device: Device, atUs: number): void {

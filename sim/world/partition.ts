@@ -129,6 +129,8 @@ export function checkParts(
   if (faults.some(({ after }) => after !== undefined))
     throw new RangeError('a scenario with event-triggered faults cannot be partitioned');
   if (hasBoards === true) throw new RangeError('a scenario with boards cannot be partitioned');
+  if (nodes.some(({ accelerator }) => (accelerator?.prefixCache ?? 0) > 0))
+    throw new RangeError('a scenario with a prefix cache cannot be partitioned');
   const partOfCluster = new Map(clusters.map(({ name }, i) => [name, partOf[i]]));
   const partOfNode = new Map(nodes.map(({ name, cluster }) => [name, partOfCluster.get(cluster)]));
   if (computers.some((one) => new Set(one.nodes.map((name) => partOfNode.get(name))).size > 1))

@@ -55,6 +55,7 @@ export class Stepper {
     const { world } = this;
     assert(world.owns(machine), 'a node runs in one part of a world');
     machine.isUp = true;
+    world.serving.setPowered(machine, true);
     countRefused(world.tally, machine.node.refusals);
     machine.lives++;
     machine.bootEvent = world.events;
@@ -75,6 +76,7 @@ export class Stepper {
   crash(machine: Machine): void {
     const { world } = this;
     machine.isUp = false;
+    world.serving.setPowered(machine, false);
     machine.alarmAtUs = NEVER_US;
     machine.servesAtUs = NEVER_US;
     machine.node.phase = DOWN;

@@ -7,6 +7,7 @@ import type { World } from './world.ts';
 
 interface Scheduled {
   readonly job: RunningJob;
+  readonly promptTokens: number;
   /** The pool slot of the job's INFERRED reply. */
   readonly slot: number;
 }
@@ -33,7 +34,10 @@ export class UnbatchedAccelerators {
     const whole = body as Inferred;
     const model = world.scenario.models.find(({ name }) => name === infer.model)!;
     if (!this.running.has(machine)) this.running.set(machine, new Map());
-    this.running.get(machine)!.set(n, { job: new RunningJob(infer, whole, model, atUs), slot });
+    this.running
+      .get(machine)!
+      .set(n, { job: new RunningJob(infer, whole, model, atUs), promptTokens: infer.contextTokens, slot });
+    world.serving.onJobStarted(machine);
     machine.computer?.takeWork(slot, machine.index, whole.computedUs);
     world.pushFrom(machine.peer, atUs, ARRIVE, slot);
   }
@@ -74,7 +78,12 @@ export class UnbatchedAccelerators {
   }
 
   /** Advances a job to `atUs`, and removes it if it has ended. */
-  private advance(machine: Machine, n: number, { job, slot }: Scheduled, atUs: number): Progress {
+  private advance(
+    machine: Machine,
+    n: number,
+    { job, promptTokens, slot }: Scheduled,
+    atUs: number,
+  ): Progress {
     const { computer } = machine;
     const { nowUs } = this.world;
     const progress = job.advance(
@@ -85,6 +94,9 @@ export class UnbatchedAccelerators {
     if (progress.inferred !== null) {
       computer?.finishWork(slot, nowUs);
       this.running.get(machine)!.delete(n);
+      const { generatedTokens } = progress.inferred;
+      const hasRead = generatedTokens > 0 || job.isComplete;
+      this.world.serving.onJobEnded(machine, hasRead ? promptTokens : 0, 0, generatedTokens);
     }
     return progress;
   }

@@ -25,6 +25,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { createRoots, drawKeyed, keyOfName, type RootSeeds } from '../engine/seeds.ts';
 import { BATCH } from './batched-accelerators.ts';
 import { preinstallModels } from '../devices/disk.ts';
+import { ServingMeter } from '../devices/serving-meter.ts';
 import { ALARM, SERVE, Stepper } from './stepper.ts';
 import { Operators } from '../people/operators.ts';
 import { Orders } from '../people/orders.ts';
@@ -121,6 +122,8 @@ export class World extends DeprecatedWorldMembers {
   readonly adversaries: readonly Adversary[];
   /** Counts of the envelopes sent, handled and dropped. */
   readonly tally: EnvelopeCounts;
+  /** The running totals behind the serving metrics. */
+  readonly serving: ServingMeter;
   /** The digest at the end of each 10-second window. Compare these to find where two runs diverge. */
   readonly windows: string[] = [];
   readonly schedule = new Schedule();
@@ -171,6 +174,7 @@ export class World extends DeprecatedWorldMembers {
     this.identities = new Identities(this.roots.keys);
     this.regionIndex = new Map(scenario.regions.map(({ path }, i) => [path, i]));
     this.tally = createEnvelopeCounts(scenario);
+    this.serving = new ServingMeter(this);
     this.network = new Network(scenario.network, scenario.clusters.length, this.roots.network);
     this.rows = new MachineRows(scenario.nodes.length);
     const addPeer = (name: string): Peer => this.addPeer(name);

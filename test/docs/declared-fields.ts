@@ -7,6 +7,7 @@ const SOURCES = [
   'sim/record/frame.ts',
   'sim/record/decisions.ts',
   'sim/record/summary.ts',
+  'sim/record/serving.ts',
   'sim/checks/decisions.ts',
   'sim/checks/detector-accuracy.ts',
   'sim/checks/lifelines.ts',

@@ -1,6 +1,7 @@
 /** The `profiles` section: measured accelerator times that depend on the batch. */
 import { z } from 'zod';
 import { durationField, mapField, textField } from '../../../formats/fields.ts';
+import { acceleratorFields } from './serving-schema.ts';
 
 /** Points in ascending order of size. The times never decrease. */
 export type Curve = readonly (readonly [size: number, us: number])[];
@@ -52,5 +53,6 @@ export const profileSchema = mapField('The times of one model on one kind of mac
     'batch sizes',
     '{ 1: 45ms, 64: 72ms }',
   ),
+  ...acceleratorFields,
 });
 export type Profile = z.output<typeof profileSchema>;

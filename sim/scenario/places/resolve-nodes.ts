@@ -7,6 +7,7 @@ import { TRUST_LEVELS, type TrustLevel } from '../base/domain-fields.ts';
 import type { Item, SectionEntries } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 import { checkSelector } from './resolve-network.ts';
+import { acceleratorFields, memoryFields, type ResolvedAccelerator } from '../base/serving-schema.ts';
 
 export const NODE_DEFAULTS = {
   slots: 1,
@@ -182,6 +183,7 @@ function resolveNode(fields: Fields, definitions: Definitions): Kind | null {
     bandwidthBytesPerSecond: all.bandwidth ?? NODE_DEFAULTS.bandwidthBytesPerSecond,
     speedPpm: all.speed ?? NODE_DEFAULTS.speedPpm,
     ...profileOf(fields, definitions),
+    ...acceleratorOf(fields, definitions),
     ...defaultRegionsOf(fields, definitions),
     ...(all.costs === undefined ? {} : { costs: costsOf(all.costs) }),
     ...(all.joins === undefined ? {} : { joinsUs: all.joins }),
@@ -202,6 +204,22 @@ function profileOf(fields: Fields, { profiles, problems }: Definitions): Pick<Re
   if (!profiles.has(name)) problems.addUnknown(place, 'profile', name, profiles.keys());
   const found = profiles.get(name)?.value ?? null;
   return found === null ? {} : { profile: { name, prefill: found.prefill, decode: found.decode } };
+}
+
+function acceleratorOf(fields: Fields, { profiles, problems }: Definitions): Pick<Kind, 'accelerator'> {
+  const { profile, types } = fields.all;
+  const merged = { ...profiles.get(profile ?? '')?.value, ...fields.all };
+  const keys = (Object.keys(acceleratorFields) as (keyof ResolvedAccelerator)[]).filter(
+    (key) => key in merged,
+  );
+  for (const key of keys.filter((one) => one in fields.all)) {
+    const place = fields.placeOf(key);
+    if (!types!.includes('compute'))
+      problems.addOfKey(place, `${key} on a node that is not of type compute`, 'compute among its types');
+    else if (key in memoryFields && profile === undefined)
+      problems.addOfKey(place, `${key} on a node without a profile`, 'a profile, e.g. one from gpus.yaml');
+  }
+  return keys.length === 0 ? {} : { accelerator: Object.fromEntries(keys.map((key) => [key, merged[key]])) };
 }
 
 function defaultRegionsOf(fields: Fields, { regions, problems }: Definitions): Pick<Kind, 'defaultRegions'> {

@@ -1,56 +1,10 @@
 import { expect } from 'chai';
-import { stringify } from 'yaml';
 import { OK } from '../../../core/schema/outcomes.ts';
-import { loadScenarioText } from '../../../sim/explore/load.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
 import { World } from '../../../sim/world/world.ts';
+import { ask, scenarioOf } from '../support/profile-scenario.ts';
 
 const MS = 1_000;
-
-/** One request at the given time, with 100 prompt tokens and 101 answer tokens. Alone, it takes 100 ms + 100 × 10 ms. */
-const ask = (atMs: number, fields = {}) => ({
-  in: 'lab',
-  people: 1,
-  rate: '1000/s',
-  from: `${atMs - 1}ms`,
-  until: `${atMs}.5ms`,
-  demand: 'equal',
-  asks: [{ model: 'llm' }],
-  ...fields,
-});
-
-function scenarioOf(
-  users: object[],
-  {
-    gpu = {},
-    model = {},
-    tokens = 101,
-    ...sections
-  }: { gpu?: object; model?: object; [section: string]: unknown } = {},
-) {
-  const written = {
-    scenario: 'profile',
-    duration: '60s',
-    regions: { here: { label: 'Here', latitude: 0, longitude: 0 } },
-    models: { llm: { memory: '1GB', reads: 1, writes: 1, ...model } },
-    profiles: { gpu: { prefill: { 100: '100ms' }, decode: { 1: '10ms', 2: '20ms' } } },
-    demands: {
-      equal: { gaps: ['100%', '100%'], contextTokens: [100, 100], generatedTokens: [tokens, tokens] },
-    },
-    clusters: {
-      lab: {
-        region: 'here',
-        nodes: {
-          front: { types: ['gateway', 'index'] },
-          gpu: { types: ['compute'], gpuMemory: '4GB', models: ['llm'], profile: 'gpu', slots: 4, ...gpu },
-        },
-      },
-    },
-    users,
-    ...sections,
-  };
-  return loadScenarioText(stringify(written, { aliasDuplicateObjects: false }), 'profile.yaml');
-}
 
 /** Runs a scenario under all invariants. */
 function run(...args: Parameters<typeof scenarioOf>) {
@@ -144,6 +98,38 @@ describe('a compute node with an accelerator profile', () => {
     expect(restored.digest()).to.equal(world.digest());
   });
 
+  it('ends an answer at the context limit, and rejects a prompt that fills it', () => {
+    for (const key of ['contextLimit', 'kvCapacity']) {
+      const [cut, rejected] = [111, 100].map(
+        (limit) => run([ask(10_000)], { gpu: { [key]: limit } }).users.requests[0],
+      );
+      expect(cut.answer).to.include({ generatedTokens: 11, computedUs: 200 * MS });
+      expect(rejected.refused!.reason!.code).to.equal('prompt-too-long');
+    }
+  });
+
+  it('delays a request until its KV cache fits', () => {
+    expectTimes(run([ask(10_000), ask(10_600)], { gpu: { kvCapacity: 402 } }), [1_700, 1_600]);
+    expectTimes(run([ask(10_000), ask(10_600)], { gpu: { kvCapacity: 401 } }), [1_100, 500 + 1_100]);
+  });
+
+  /** Requests at 10 s, 20 s, 30 s and 40 s, in conversations of three turns. */
+  const chat = ask(10_000, { rate: '6/min', from: '0s', until: '45s', turns: 3 });
+  const cachedOf = ({ users }: World) => users.requests.map(({ cachedTokens }) => cachedTokens);
+
+  it('skips the prefill of earlier turns only if it has a prefix cache', () => {
+    expectTimes(run([chat]), [1_100, 1_301, 1_502, 1_100]);
+    const world = run([chat], { gpu: { prefixCache: 1_000 } });
+    expect(cachedOf(world)).to.deep.equal([0, 200, 401, 0]);
+    expectTimes(world, [1_100, 1_101, 1_101, 1_100]);
+    expect(world.users.byPrompt.size).to.equal(0);
+  });
+
+  it('loses its prefix cache in a crash', () => {
+    const faults = [{ at: '12s', for: '1s', crash: 'lab/gpu' }];
+    expect(cachedOf(run([chat], { gpu: { prefixCache: 1_000 }, faults }))).to.deep.equal([0, 0, 401, 0]);
+  });
+
   const withCurve = (decode: unknown) => ({ profiles: { gpu: { prefill: { 1: '1ms' }, decode } } });
   for (const [mistake, changes, message] of [
     ['an unknown profile', { gpu: { profile: 'gpus' } }, 'there is no profile "gpus"'],
@@ -152,6 +138,15 @@ describe('a compute node with an accelerator profile', () => {
       { gpu: { types: ['index'] } },
       'profile on a node that is not of type compute',
     ],
+    [
+      'memory but no profile',
+      { gpu: { profile: undefined, kvCapacity: 9 } },
+      'kvCapacity on a node without a profile',
+    ],
+    ['power without a unit', { gpu: { power: { idle: 100, busy: '1kW' } } }, '100W'],
+    ['less power when busy', { gpu: { power: { idle: '2kW', busy: '1kW' } } }, 'at least the idle power'],
+    ['an unknown carbon series', { lab: { carbon: 'grid' } }, 'there is no series "grid"'],
+    ['an empty objective', { objective: {} }, 'the objective has no limit'],
     ['falling times', withCurve({ 1: '9ms', 2: '8ms' }), 'no shorter than the time for 1'],
     ['a curve without points', withCurve({}), '1 to 1000 points'],
     ['a batch size of 0', withCurve({ 0: '1ms' }), 'a map from batch sizes to times'],

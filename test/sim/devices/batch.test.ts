@@ -22,7 +22,7 @@ const requests = fc.array(
 type Request = { atUs: number; prompt: number; tokens: number; stayUs: number | null };
 
 /** The reference: visits every microsecond and counts every token. Returns each request's end and tokens. */
-function runStepByStep({ prefill, decode }: Timings, all: Request[]): number[][] {
+function runStepByStep({ prefill, decode }: Timings, all: Request[], capacity: number): number[][] {
   const jobs = all.map((one) => ({ ...one, made: 0, endUs: -1 }));
   let [pass, freeAtUs] = [[] as typeof jobs, 0];
   for (let nowUs = 0; jobs.some(({ endUs }) => endUs < 0); nowUs++) {
@@ -32,8 +32,13 @@ function runStepByStep({ prefill, decode }: Timings, all: Request[]): number[][]
       if (job.endUs < 0 && nowUs === job.atUs + (job.stayUs ?? Infinity)) job.endUs = nowUs;
     if (nowUs < freeAtUs) continue;
     const present = jobs.filter(({ atUs, endUs }) => atUs <= nowUs && endUs < 0);
-    const fresh = present.filter(({ made }) => made === 0);
-    pass = fresh.length > 0 ? fresh : present;
+    const running = present.filter(({ made }) => made > 0);
+    let free = running.reduce((left, { prompt, tokens }) => left - prompt - tokens, capacity);
+    const fresh = present
+      .filter(({ made }) => made === 0)
+      .sort((left, right) => left.atUs - right.atUs)
+      .filter(({ prompt, tokens }) => (free -= prompt + tokens) >= 0);
+    pass = fresh.length > 0 ? fresh : running;
     const tokens = fresh.reduce((sum, { prompt }) => sum + prompt, 0);
     if (pass.length > 0)
       freeAtUs = nowUs + (fresh.length > 0 ? prefillUs(prefill, tokens) : decodeUs(decode, pass.length));
@@ -42,8 +47,12 @@ function runStepByStep({ prefill, decode }: Timings, all: Request[]): number[][]
 }
 
 /** Visits only arrivals, departures and the times that the batch asks for. */
-function runByEvents(timings: Timings, all: Request[]): { ends: number[][]; events: number } {
-  const batch = new Batch(timings);
+function runByEvents(
+  timings: Timings,
+  all: Request[],
+  capacity: number,
+): { ends: number[][]; events: number } {
+  const batch = new Batch(timings, capacity);
   const jobs = all.map((one) => ({ ...one, sequence: new Sequence(one.prompt, one.tokens), endUs: -1 }));
   const times = all.flatMap(({ atUs, stayUs }) => [atUs, atUs + (stayUs ?? Infinity)]);
   let events = 0;
@@ -62,11 +71,12 @@ function runByEvents(timings: Timings, all: Request[]): { ends: number[][]; even
 }
 
 describe('continuous batching', () => {
-  it('equals a token-by-token simulation, with at most five events per request', () => {
+  it('equals a token-by-token simulation at any KV capacity, with at most five events per request', () => {
     const timings = fc.record({ prefill: curves(30), decode: curves(3) });
-    const property = fc.property(timings, requests, (profile, all) => {
-      const { ends, events } = runByEvents(profile, all);
-      expect(ends).to.deep.equal(runStepByStep(profile, all));
+    const capacities = fc.oneof(fc.constant(Infinity), upTo(120, 70));
+    const property = fc.property(timings, requests, capacities, (profile, all, capacity) => {
+      const { ends, events } = runByEvents(profile, all, capacity);
+      expect(ends).to.deep.equal(runStepByStep(profile, all, capacity));
       expect(events).to.be.at.most(1 + 5 * all.length);
     });
     fc.assert(property, { seed: 1, numRuns: 1_000 });

@@ -1,7 +1,7 @@
 export interface MetricInfo {
   /** Identifies the metric in URLs. */
   readonly id: string;
-  readonly group: 'Load' | 'Requests' | 'Network' | 'Pods' | 'Money';
+  readonly group: 'Load' | 'Requests' | 'Serving' | 'Network' | 'Pods' | 'Money';
   readonly label: string;
   readonly unit: string;
   /** A sentence that says what is measured. */

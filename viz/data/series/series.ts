@@ -5,8 +5,9 @@ import type { Metric, MetricInfo, Range, Series } from './metric.ts';
 import { moneyMetrics } from './money-metrics.ts';
 import { podMetrics } from './pod-metrics.ts';
 import { requestMetrics } from './request-metrics.ts';
+import { servingMetrics } from './serving-metrics.ts';
 
-const FAMILIES = [frameMetrics, requestMetrics, podMetrics, moneyMetrics];
+const FAMILIES = [frameMetrics, requestMetrics, servingMetrics, podMetrics, moneyMetrics];
 
 /** A recorded run does not change, so its data is read only once. */
 const recorded = new WeakMap<View, Promise<Metric[]>>();

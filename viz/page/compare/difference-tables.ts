@@ -10,6 +10,7 @@ import type { Store } from '../store.ts';
 import { tableOf, type Cell, type Column } from '../table.ts';
 import type { Fate } from '../../../sim/world/watcher.ts';
 import { LOSS_REASONS } from '../../words/faults.ts';
+import { measureServing } from '../../../sim/record/serving-measurements.ts';
 
 const MAX_ROWS = 200;
 const ABSENT = '–';
@@ -110,6 +111,13 @@ function resultsOf(
     measure(`Latency, ${rank === 'p50' ? 'median' : rank}`, summary.latencyMs?.[rank], 'ms');
   for (const rank of ['p50', 'p95'] as const)
     measure(`Time to first token, ${rank === 'p50' ? 'median' : rank}`, summary.firstTokenMs?.[rank], 'ms');
+  for (const { metric, value } of summary.serving === undefined
+    ? []
+    : measureServing(summary.serving.total)) {
+    const [name] = metric.name.split(',');
+    if (!name.startsWith('time to first token'))
+      measure(name[0].toUpperCase() + name.slice(1), value, metric.unit);
+  }
   for (const place of PLACES) count(`Served ${PLACE_LABELS[place]}`, requests.servedBy[place]);
   countAll((how) => `Pod requests: ${labelOfPodOutcome({ failures }, how)}`, summary.pods?.ended);
   countAll((how) => `Agents: ${labelOf(how)}`, summary.agents?.ended);
@@ -118,8 +126,7 @@ function resultsOf(
   // Later months replace earlier ones.
   for (const { cluster, cashMicros, currency } of summary.money ?? [])
     measure(`Final cash of ${cluster}`, cashMicros / 1_000_000, currency);
-  for (const { name, value, unit } of summary.metrics ?? [])
-    measure(name, unit === '%' && value !== null ? 100 * value : value, unit);
+  for (const { name, value, unit } of summary.metrics ?? []) measure(name, value, unit);
   count(
     'Messages sent',
     Object.values(summary.messages ?? {}).reduce((sum, one) => sum + one, 0),

@@ -1,0 +1,123 @@
+import { OK } from '../../core/schema/outcomes.ts';
+import { Distribution } from '../base/distribution.ts';
+import { seriesMean } from '../base/series.ts';
+import { sumCounters, type ServingCounters } from '../base/serving-counters.ts';
+import { isWithinObjective, timePerToken } from '../base/token-timings.ts';
+import type { UserRequest } from '../people/users.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
+
+/** One joule at 1 g/kWh. */
+const MICROGRAMS_PER_JOULE = 1 / 3.6;
+
+/** Requests count for their user's cluster, and work for the cluster that did it. */
+class ClusterMeter {
+  readonly firstTokenUs = new Distribution();
+  readonly perTokenUs = new Distribution();
+  readonly counters = sumCounters([]);
+  /** The levels below have been constant since this time, and `counters` includes everything before it. */
+  sinceUs = 0;
+  gpus = 0;
+  busyGpus = 0;
+  slots = 0;
+  busySlots = 0;
+  watts = 0;
+}
+
+/** Accumulates the serving metrics from time 0, in constant time per request and bounded memory. It never affects the run. */
+export class ServingMeter {
+  readonly clusters: readonly ClusterMeter[];
+  /** The first start and the last end among the finished requests and jobs. */
+  fromUs = Infinity;
+  untilUs = 0;
+  private readonly world: World;
+  /** By machine index. */
+  private readonly powered: Uint8Array;
+  private readonly jobs: Uint16Array;
+
+  constructor(world: World) {
+    const { clusters, nodes } = world.scenario;
+    this.world = world;
+    this.clusters = clusters.map(() => new ClusterMeter());
+    this.powered = new Uint8Array(nodes.length);
+    this.jobs = new Uint16Array(nodes.length);
+  }
+
+  /** Repeated calls are harmless. A machine that loses power loses its jobs. */
+  setPowered(machine: Machine, isPowered: boolean): void {
+    if (machine.spec.compute !== null)
+      this.setState(machine, isPowered, isPowered ? this.jobs[machine.index] : 0);
+  }
+
+  onJobStarted(machine: Machine): void {
+    this.setState(machine, true, this.jobs[machine.index] + 1);
+    this.fromUs = Math.min(this.fromUs, this.world.nowUs);
+  }
+
+  onJobEnded(machine: Machine, promptTokens: number, cachedTokens: number, outputTokens: number): void {
+    this.setState(machine, true, this.jobs[machine.index] - 1);
+    const { counters } = this.clusters[machine.cluster];
+    counters.promptTokens += promptTokens;
+    counters.cachedTokens += cachedTokens;
+    counters.outputTokens += outputTokens;
+    this.untilUs = this.world.nowUs;
+  }
+
+  onRequestEnded(request: UserRequest): void {
+    const meter = this.clusters[request.cluster];
+    this.fromUs = Math.min(this.fromUs, request.askedUs);
+    this.untilUs = request.endedUs;
+    const isGood = isWithinObjective(request, this.world.scenario.objective);
+    if (isGood !== null) meter.counters.judged++;
+    if (isGood === true) meter.counters.good++;
+    if (request.code !== OK || request.firstTokenUs === null) return;
+    meter.firstTokenUs.add(request.firstTokenUs - request.askedUs);
+    const perTokenUs = timePerToken(request);
+    if (perTokenUs !== null) meter.perTokenUs.add(perTokenUs);
+  }
+
+  /** Returns each cluster's totals until now. It works on copies, so that recording a run cannot change its rounding. */
+  read(): ServingCounters[] {
+    return this.clusters.map(({ counters }, cluster) => this.integrate(cluster, { ...counters }));
+  }
+
+  private setState(machine: Machine, isPowered: boolean, jobs: number): void {
+    const meter = this.clusters[machine.cluster];
+    this.integrate(machine.cluster, meter.counters);
+    meter.sinceUs = Math.max(0, this.world.nowUs);
+    this.addLevels(meter, machine, -1);
+    this.powered[machine.index] = Number(isPowered);
+    this.jobs[machine.index] = jobs;
+    this.addLevels(meter, machine, 1);
+  }
+
+  private addLevels(meter: ClusterMeter, { index, spec }: Machine, sign: 1 | -1): void {
+    if (this.powered[index] === 0) return;
+    const jobs = this.jobs[index];
+    const gpus = spec.accelerator?.gpus ?? 1;
+    meter.gpus += sign * gpus;
+    if (jobs > 0) meter.busyGpus += sign * gpus;
+    meter.slots += sign * spec.slots;
+    meter.busySlots += sign * jobs;
+    meter.watts += sign * (spec.accelerator?.power?.[jobs > 0 ? 'busy' : 'idle'] ?? 0);
+  }
+
+  /** Adds the time since the cluster's last change to `counters`. */
+  private integrate(cluster: number, counters: ServingCounters): ServingCounters {
+    const { nowUs, scenario } = this.world;
+    const { sinceUs, gpus, busyGpus, slots, busySlots, watts } = this.clusters[cluster];
+    if (nowUs <= sinceUs) return counters;
+    const { carbon = 0 } = scenario.clusters[cluster];
+    const intensity =
+      typeof carbon === 'number' ? carbon : seriesMean(scenario.series![carbon], sinceUs, nowUs);
+    const ms = (nowUs - sinceUs) / 1_000;
+    const joules = (watts * ms) / 1_000;
+    counters.gpuMs += gpus * ms;
+    counters.busyGpuMs += busyGpus * ms;
+    counters.slotMs += slots * ms;
+    counters.busySlotMs += busySlots * ms;
+    counters.joules += joules;
+    counters.micrograms += joules * intensity * MICROGRAMS_PER_JOULE;
+    return counters;
+  }
+}

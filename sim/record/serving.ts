@@ -1,0 +1,119 @@
+/** The serving metrics in a run's summary. */
+import { Distribution } from '../base/distribution.ts';
+import { percentOf, sumCounters, type ServingCounters } from '../base/serving-counters.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { World } from '../world/world.ts';
+import type { Latencies } from './summary.ts';
+
+/** The serving metrics of a run. */
+export interface ServingReport {
+  /** The time from the first request to the last outcome. Rates are per second of this time. */
+  readonly activeUs: number;
+  /** All clusters together. */
+  readonly total: ServingFigures;
+  /** Each cluster. Timings and goodput are those of its users, and the rest is the work of its compute nodes. */
+  readonly clusters: Readonly<Record<string, ServingFigures>>;
+}
+
+/** The serving metrics of one cluster, or of all. A figure is null if its input is not set or there was nothing to measure. */
+export interface ServingFigures {
+  /** Time to first token of streamed answers. */
+  readonly firstTokenMs: Latencies;
+  /** Each streamed answer's mean time per output token after the first. */
+  readonly perTokenMs: Latencies;
+  /** Requests that ended without being cancelled. 0 without an `objective`. */
+  readonly judged: number;
+  /** Those that were answered within the objective. */
+  readonly withinObjective: number;
+  /** Answers within the objective per second. */
+  readonly goodput: number | null;
+  /** Prompt tokens read per second, including cached ones. */
+  readonly promptTokensPerSecond: number;
+  /** Tokens generated per second, including those of failed and cancelled requests. */
+  readonly outputTokensPerSecond: number;
+  /** The share of the GPU hours in which the node ran at least one request. */
+  readonly utilisationPercent: number | null;
+  /** The mean share of the powered nodes' slots that were in use. */
+  readonly occupancyPercent: number | null;
+  /** The share of the prompt tokens that came from a prefix cache. */
+  readonly cacheHitPercent: number | null;
+  /** The time for which compute nodes were powered, multiplied by their `gpus`. */
+  readonly gpuHours: number;
+  /** The energy of the compute nodes that have a `power`. */
+  readonly energyKwh: number | null;
+  /** The emissions of that energy in the clusters that have a `carbon` intensity, as CO2e. */
+  readonly carbonKg: number | null;
+}
+
+/** An optional input that some metrics need. */
+export type ServingInput = 'objective' | 'prefixCache' | 'power' | 'carbon';
+
+/** Returns true if the scenario has a workload that runs models. */
+export function isServing({ workloads, agents }: ResolvedScenario): boolean {
+  return workloads.length > 0 || agents !== undefined;
+}
+
+/** Returns the inputs that are set for each cluster, in scenario order. */
+export function listServingInputs({ objective, clusters, nodes }: ResolvedScenario): ServingInput[][] {
+  const clustersWith = (key: 'power' | 'prefixCache'): Set<string> =>
+    new Set(
+      nodes.filter(({ accelerator }) => accelerator?.[key] !== undefined).map(({ cluster }) => cluster),
+    );
+  const [powered, cached] = [clustersWith('power'), clustersWith('prefixCache')];
+  return clusters.map(({ name, carbon }) => {
+    const inputs: ServingInput[] = objective === undefined ? [] : ['objective'];
+    if (cached.has(name)) inputs.push('prefixCache');
+    if (powered.has(name)) inputs.push('power');
+    if (powered.has(name) && carbon !== undefined) inputs.push('carbon');
+    return inputs;
+  });
+}
+
+export function reportServing({ scenario, serving }: World): ServingReport {
+  const activeUs = Math.max(0, serving.untilUs - serving.fromUs);
+  const counters = serving.read();
+  const inputs = listServingInputs(scenario);
+  const figuresOf = (clusters: readonly number[]): ServingFigures => ({
+    firstTokenMs: mergeTimes(clusters.map((i) => serving.clusters[i].firstTokenUs)),
+    perTokenMs: mergeTimes(clusters.map((i) => serving.clusters[i].perTokenUs)),
+    ...deriveFigures(
+      sumCounters(clusters.map((i) => counters[i])),
+      clusters.flatMap((i) => inputs[i]),
+      activeUs,
+    ),
+  });
+  return {
+    activeUs,
+    total: figuresOf([...counters.keys()]),
+    clusters: Object.fromEntries(scenario.clusters.map(({ name }, i) => [name, figuresOf([i])])),
+  };
+}
+
+function deriveFigures(
+  sum: ServingCounters,
+  inputs: readonly ServingInput[],
+  activeUs: number,
+): Omit<ServingFigures, 'firstTokenMs' | 'perTokenMs'> {
+  const perSecond = (count: number): number => (activeUs === 0 ? 0 : (count * 1e6) / activeUs);
+  return {
+    judged: sum.judged,
+    withinObjective: sum.good,
+    goodput: inputs.includes('objective') ? perSecond(sum.good) : null,
+    promptTokensPerSecond: perSecond(sum.promptTokens),
+    outputTokensPerSecond: perSecond(sum.outputTokens),
+    utilisationPercent: percentOf(sum.busyGpuMs, sum.gpuMs),
+    occupancyPercent: percentOf(sum.busySlotMs, sum.slotMs),
+    cacheHitPercent: inputs.includes('prefixCache') ? percentOf(sum.cachedTokens, sum.promptTokens) : null,
+    // Rounding keeps floating-point error from looking like variation between seeds.
+    gpuHours: Math.round(sum.gpuMs) / 3.6e6,
+    energyKwh: inputs.includes('power') ? Math.round(sum.joules) / 3.6e6 : null,
+    carbonKg: inputs.includes('carbon') ? Math.round(sum.micrograms) / 1e9 : null,
+  };
+}
+
+function mergeTimes(parts: readonly Distribution[]): Latencies {
+  const all = new Distribution();
+  for (const part of parts) all.merge(part);
+  const at = (share: number): number | null => (all.count === 0 ? null : all.quantile(share)! / 1_000);
+  return { count: all.count, p50: at(0.5), p95: at(0.95), p99: at(0.99) };
+}
