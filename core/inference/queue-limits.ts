@@ -9,12 +9,12 @@ import { expectedJobUs, timesOf } from './service-times.ts';
 /** Admission control: how much work a compute node queues, and which jobs would only waste its time (R3-6). */
 
 /** An elastic queue grows beyond `queueLimit` until it holds this much work for every slot, or this many jobs. */
-const ELASTIC_WORK_US = 20_000_000;
-const ELASTIC_JOBS = 1_024;
+export const ELASTIC_WORK_US = 20_000_000;
+export const ELASTIC_JOBS = 1_024;
 /** A node refuses no job for its deadline until it has timed this many jobs of the model. */
 const LEAST_SAMPLES = 4;
 /** Most jobs end within this multiple of their expected duration. */
-const LONG_JOB_FACTOR = 2;
+export const LONG_JOB_FACTOR = 2;
 
 /** Returns the number of further jobs that the node is sure to have room for. */
 export function freeCapacity({ config }: Node, { jobs, times }: Compute): number {

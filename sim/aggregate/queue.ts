@@ -1,4 +1,5 @@
 /** A queueing model of a pool of compute nodes. It replaces the routing and scheduling of single requests. */
+import { LONG_JOB_FACTOR } from '../../core/inference/queue-limits.ts';
 
 export interface Pool {
   /** The numbers of requests that can run and wait. */
@@ -17,8 +18,8 @@ const LARGE = 1e100;
  * Returns the share of requests that are answered in time, if the offered work is `load` times the capacity.
  *
  * The number of requests in the pool is a birth-death chain, as in an M/M/c/K queue. A request that finds the queue full
- * is rejected. Any other request succeeds if its wait plus its service time meets the deadline. A request is stopped at
- * its deadline, so a long queue moves faster.
+ * is rejected, and so is one whose wait would leave too little time for a long answer (R3-6). Any other request succeeds
+ * if its wait plus its service time meets the deadline. A request is stopped at its deadline.
  */
 export function answeredShare({ slots, queue, times, deadline }: Pool, load: number): number {
   if (slots === 0) return 0;
@@ -27,7 +28,9 @@ export function answeredShare({ slots, queue, times, deadline }: Pool, load: num
   // `inTime` service times fit into the time that is left, and `work` is their sum.
   let inTime = times.length;
   let work = times.length;
-  for (let present = 0; present < slots + queue; present++) {
+  // A node never sheds a request that has waited for less than a fifth of its deadline.
+  const longestWait = Math.max(deadline - LONG_JOB_FACTOR, deadline / 5);
+  for (let present = 0; present < slots + queue && wait <= longestWait; present++) {
     const left = Math.max(0, deadline - wait);
     while (inTime > 0 && times[inTime - 1] > left) work -= times[--inTime];
     total += probability;

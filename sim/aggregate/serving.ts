@@ -4,6 +4,7 @@ import { clamp, sumOf } from '../base/arithmetic.ts';
 import type { Cluster } from './cluster.ts';
 import type { RunContext } from './context.ts';
 import { canServe, capacityOf, Conditions, isMemberAt, type NodeState, type Outages } from './fleet.ts';
+import { ELASTIC_JOBS, ELASTIC_WORK_US } from '../../core/inference/queue-limits.ts';
 import { answeredShare, type Pool } from './queue.ts';
 import { ARREARS, type Stream, type UserGroup } from './user-group.ts';
 
@@ -193,11 +194,18 @@ function offer(servers: readonly Server[], priority: number, work: number): void
 /** The smallest load for which a priority's share is computed, so that a priority without requests has one too. */
 const PROBE = 1e-6;
 
+/** Returns the number of requests that a node queues, if each takes `seconds` at the standard speed. */
+function queueOf(server: Server, seconds: number): number {
+  const { queueLimit, isQueueElastic } = server.node;
+  if (isQueueElastic !== true) return queueLimit;
+  return clamp(Math.ceil(((ELASTIC_WORK_US / 1e6) * rateOf(server)) / seconds), queueLimit, ELASTIC_JOBS);
+}
+
 function poolOf(servers: readonly Server[], { stream, group }: Flow): Pool {
   const slots = sumOf(servers, ({ node }) => node.slots);
   return {
     slots,
-    queue: sumOf(servers, ({ node }) => node.queueLimit),
+    queue: sumOf(servers, (server) => queueOf(server, stream.seconds)),
     times: stream.times,
     deadline: ((group.workload.deadlineUs / 1e6) * (sumOf(servers, rateOf) / slots)) / stream.seconds,
   };
