@@ -109,7 +109,7 @@ export class ContentReferencesCheck extends InternalCheck {
     // A string cannot name a blob that does not exist yet, so a string that named no blob never will.
     if (this.clean.has(text)) return false;
     const isNamed =
-      this.lineage.isMinted(text) || text.split(/[^\w-]+/).some((word) => this.lineage.isMinted(word));
+      this.lineage.isMinted(text) || text.split(BETWEEN_HASHES).some((word) => this.lineage.isMinted(word));
     if (!isNamed && this.clean.size < MAX_CLEAN) this.clean.add(text);
     return isNamed;
   }
@@ -117,6 +117,9 @@ export class ContentReferencesCheck extends InternalCheck {
 
 /** Maximum number of cached clean strings, which are mostly names of models, regions and clusters. */
 const MAX_CLEAN = 65_536;
+
+/** A prompt's hash ends in `>` and the length of its answer. */
+const BETWEEN_HASHES = /[^\w>-]+/;
 
 const PERIOD_US = 60_000_000;
 

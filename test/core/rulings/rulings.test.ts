@@ -74,8 +74,9 @@ describe('rulings on trust levels', () => {
 
   it('R8.1-5: keep the personal requests of a peered cluster from a revoked bridge', () => {
     const second = { ...FEDERATION[3], name: 'brazil-bridge', types: ['bridge'] };
-    const peered = { front: { peered: ['brazil-front', 'brazil-bridge'] } };
-    const rig = new Rig([...withChanges(FEDERATION, peered), second]).start();
+    const peered = { front: { peered: ['brazil-bridge', 'brazil-front'] } };
+    // Of two equally fast bridges, the first gets the requests.
+    const rig = new Rig([second, ...withChanges(FEDERATION, peered)]).start();
     expect(probe(rig, 3, 'b').reached).to.include('brazil-bridge');
     makeUncooperative(rig, 'brazil-bridge');
     submit(rig, 'brazil-compute', signRuling(rig, 'brazil-bridge', 1));

@@ -4,7 +4,8 @@ import { World } from '../../../sim/world/world.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 
 describe('the configuration of a simulated node', () => {
-  const { machines } = new World(tinyScenario());
+  const nodes = tinyScenario().nodes.map((node) => ({ ...node, isQueueElastic: true }));
+  const { machines } = new World(tinyScenario({ nodes }));
   const [one, other] = machines.filter(({ spec }) => spec.cluster === machines[0].spec.cluster);
 
   it('shares cluster-wide values, and caches its own manifest and certificate', () => {

@@ -101,7 +101,8 @@ describe('simulated admission renewal', () => {
   it('R5.1-2: a late joiner is renewed, whether it joined by certificate or by ticket', () => {
     for (const isAdmitted of [undefined, false] as const) {
       const joins = { joinsUs: 10e6, ...(isAdmitted === false ? { isAdmitted } : {}) };
-      const simulation = new Simulation(withTerm(joins));
+      // Gateways prefer the faster node.
+      const simulation = new Simulation(withTerm({ ...joins, speedPpm: 4e6 }));
       const { world } = simulation;
       while (world.nowUs < 12e6) simulation.advance();
       const { pending } = world.machines[4].node.affiliation!.joining ?? { pending: null };

@@ -49,6 +49,7 @@ describe('a resolved scenario', () => {
       installedModels: ['lifeos/small-v1'],
       slots: 1,
       queueLimit: 16,
+      isQueueElastic: true,
       bandwidthBytesPerSecond: 125e6,
       speedPpm: 1e6,
     });

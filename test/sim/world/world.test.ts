@@ -17,7 +17,7 @@ import { nodeRecordOf } from '../support/faulty-world.ts';
 import { tinyNode, tinyScenario } from '../support/tiny-scenario.ts';
 import { itLong } from '../../support/long.ts';
 
-const TINY_DIGEST = '167a626ea8e1ee38';
+const TINY_DIGEST = '5610ccc1243fadad';
 
 const SECOND_US = 1_000_000;
 

@@ -226,6 +226,7 @@ describe('content invariants', () => {
       const { world, lineage, worldly } = createStage();
       const invariant = new ContentReferencesCheck(lineage);
       const want = { ...worldly.want, priority: null };
+      delete want.conversation;
       const run = (body: unknown) =>
         invariant.onHandled(world, said(worldly, { kind: RUN, from: US_FRONT, to: US_COMPUTE, body }));
       run(want);
