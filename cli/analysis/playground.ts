@@ -8,6 +8,7 @@ import { listDifferences } from '../../sim/scenario/differences.ts';
 import { FILES_ON_DISK, readScenarioFile, SHIPPED } from '../../sim/scenario/read-scenario.ts';
 import { readText } from '../../formats/read-text.ts';
 import { resolveScenarioText } from '../../sim/scenario/resolve-text.ts';
+import { readWhole } from '../../sim/scenario/data/data-content.ts';
 import { readResolved } from '../../sim/scenario/resolved-file.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { ScenarioError } from '../../sim/scenario/scenario-error.ts';
@@ -65,7 +66,7 @@ function load(path: string, text: string): { opened: OpenedScenario; scenario: R
         return found;
       },
       readData: (main, name) => {
-        const content = FILES_ON_DISK.readData(main, name, false);
+        const content = readWhole(FILES_ON_DISK.readData(main, name, false));
         own[name] = Buffer.from(content).toString('base64');
         return content;
       },

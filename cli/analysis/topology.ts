@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { connectedRegions, findWeakPoints, type WeakPoint } from '../../sim/base/routes.ts';
+import { readWhole } from '../../sim/scenario/data/data-content.ts';
 import { DataError } from '../../sim/scenario/data/data-error.ts';
 import { readDataFile } from '../../sim/scenario/data/read-data-file.ts';
 import { readTopology } from '../../sim/scenario/data/read-topology.ts';
@@ -121,7 +122,9 @@ function loadFromScenario(file: string): Subject | null {
 function loadGraph(file: string): Subject | null {
   try {
     // Weak points do not depend on latency, so a link may lack one.
-    const { sites, links } = readTopology(readDataFile('./scenario', file, true), { defaultLatency: 0 });
+    const { sites, links } = readTopology(readWhole(readDataFile('./scenario', file, true)), {
+      defaultLatency: 0,
+    });
     return {
       topology: { sites, links: mergeParallel(links), siteOfRegion: [...sites.keys()] },
       places: sites.map(({ name }) => name),

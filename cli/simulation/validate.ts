@@ -14,8 +14,15 @@ import { cliExtensions } from '../terminal/extensions.ts';
 export function validateFiles(files: string[]): Promise<number> {
   let wrong = 0;
   for (const file of files) {
+    const tables: string[] = [];
+    const onColumns = (name: string, columns: readonly string[]): void =>
+      void tables.push(`  ${name}:`, ...columns.map((column) => `    ${column}`));
     const scenario = reportProblems(file, () =>
-      loadScenarioOrLibrary(file, { extensions: cliExtensions(), allowOutsideData: allowsOutsideData() }),
+      loadScenarioOrLibrary(file, {
+        extensions: cliExtensions(),
+        allowOutsideData: allowsOutsideData(),
+        onColumns,
+      }),
     );
     if (scenario === undefined) wrong++;
     else if (scenario === null) console.log(`${file}: well-formed (for scenarios to include)`);
@@ -29,6 +36,7 @@ export function validateFiles(files: string[]): Promise<number> {
       for (const point of findSinglePoints(scenario)) console.log(`  warning: ${point}`);
       for (const warning of findScenarioShareWarnings(scenario)) console.log(`  warning: ${warning}`);
     }
+    if (scenario) for (const line of tables) printLine(line);
     for (const note of scenario?.notes ?? []) printLine(`  note: ${note}`);
   }
   return Promise.resolve(wrong === 0 ? 0 : USAGE);

@@ -1,4 +1,5 @@
 /** Writes the data of a resolved scenario back as scenario syntax, so that a derived scenario needs no data files. */
+import { isTraced, TraceReader } from '../base/trace-rows.ts';
 import { writeFault } from './faults/write-faults.ts';
 import type { RawScenario } from './raw-scenario.ts';
 import type { ResolvedScenario, ResolvedWorkload } from './resolved.ts';
@@ -12,8 +13,7 @@ export function inlineData(written: RawScenario, scenario: ResolvedScenario): Ra
   const { outages, ...inlined }: Record<string, unknown> = written;
   if (outages !== undefined)
     inlined['faults'] = scenario.faults.flatMap((fault) => writeFault(fault, { nodes: [] }));
-  if ('traces' in written)
-    inlined['traces'] = scenario.workloads.filter(({ trace }) => trace !== undefined).map(writeTrace);
+  if ('traces' in written) inlined['traces'] = scenario.workloads.filter(isTraced).map(writeTrace);
   if ('latencies' in written) inlined['latencies'] = writeLatencies(scenario);
   if (scenario.topology !== undefined) inlined['topology'] = writeTopology(scenario.topology, scenario);
   if (scenario.series !== undefined)
@@ -23,30 +23,19 @@ export function inlineData(written: RawScenario, scenario: ResolvedScenario): Ra
   return inlined;
 }
 
-function writeTrace({
-  cluster,
-  users,
-  fromUs,
-  untilUs,
-  deadlineUs,
-  asks,
-  streaming,
-  trace,
-}: ResolvedWorkload): object {
-  const { atUs, contextTokens, generatedTokens, ask, user } = trace!;
-  const header = [
-    'time_us',
-    'context_tokens',
-    'generated_tokens',
-    'model',
-    ...(user === undefined ? [] : ['user']),
-  ];
-  const rows = atUs.map((us, i) => [
-    us - fromUs,
-    contextTokens[i],
-    generatedTokens[i],
-    asks[ask[i]].model,
-    ...(user === undefined ? [] : [user[i]]),
+function writeTrace(workload: ResolvedWorkload): object {
+  const { cluster, users, fromUs, untilUs, deadlineUs, asks, streaming, prefixBlockTokens } = workload;
+  const all = [...new TraceReader(workload)];
+  const optional = (['user', 'session', 'prefix'] as const).filter((key) =>
+    all.some((row) => row[key] !== undefined),
+  );
+  const header = ['time_us', 'context_tokens', 'generated_tokens', 'model', ...optional];
+  const rows = all.map((row) => [
+    row.atUs - fromUs,
+    row.contextTokens,
+    row.generatedTokens,
+    asks[row.ask].model,
+    ...optional.map((key) => [row[key] ?? []].flat().join(' ')),
   ]);
   // A table needs a row. This one is outside the run, so that a workload without requests keeps its place.
   if (rows.length === 0) rows.push([untilUs - fromUs, 0, 0, asks[0].model]);
@@ -59,6 +48,8 @@ function writeTrace({
     minTrust: TRUST_LEVELS[asks[0].minTrust - 1],
     regions: asks[0].allowedRegions,
     ...(streaming === undefined ? {} : { streamed: writeShare(streaming.streamedPpm) }),
+    ...(optional.length === 0 ? {} : { columns: Object.fromEntries(optional.map((key) => [key, key])) }),
+    ...(optional.includes('prefix') ? { prefixBlock: prefixBlockTokens } : {}),
     text: csvOf([header, ...rows]),
   };
 }

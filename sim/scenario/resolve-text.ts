@@ -3,6 +3,7 @@
  * single fields. The `resolve-*.ts` files check references and apply defaults, producing the plain JSON types in
  * `resolved*.ts`. The `write-*.ts` files convert those types back to scenario syntax.
  */
+import type { DataContent } from './data/data-content.ts';
 import type { ReadData } from './data/data-files.ts';
 import type { ExtensionId } from '../extensions/definition.ts';
 import { identifyExtensions } from '../extensions/registry.ts';
@@ -25,6 +26,8 @@ export interface LoadOptions {
   readonly allowOutsideData?: boolean;
   /** Supplies data files by their name in the scenario, instead of the file system. */
   readonly readData?: ReadData;
+  /** Called for each data table, with one line of text per chosen column: its name, unit and range. */
+  readonly onColumns?: (name: string, columns: readonly string[]) => void;
   /** Overrides individual values (`--set`). */
   readonly settings?: readonly Setting[];
   /** Extensions from `loadExtensions`. The scenario may name their definitions, and records their hashes. */
@@ -43,7 +46,7 @@ export interface ScenarioFiles {
   /** Describes what can be included instead of an unreadable file, and lists the candidates. */
   alternatives(main: string, name: string): { expected: string; names: readonly string[] };
   /** Throws DataError if the file cannot be read. */
-  readData(main: string, name: string, allowOutside: boolean): Uint8Array | string;
+  readData(main: string, name: string, allowOutside: boolean): DataContent;
 }
 
 /**
@@ -55,7 +58,7 @@ export interface ScenarioFiles {
 export function resolveScenarioText(
   text: string,
   path: string,
-  { seed, settings = [], extensions = [], allowOutsideData = false, readData }: LoadOptions,
+  { seed, settings = [], extensions = [], allowOutsideData = false, readData, onColumns }: LoadOptions,
   expandSwarm: ExpandSwarm,
   files: ScenarioFiles,
 ): ResolvedScenario {
@@ -83,6 +86,7 @@ export function resolveScenarioText(
   }
   const problems = new Problems();
   problems.data.source = readData ?? ((name) => files.readData(path, name, allowOutsideData));
+  if (onColumns !== undefined) problems.data.onColumns = onColumns;
   problems.extensions = identifyExtensions(extensions);
   const written = [source, ...readIncluded(source, files, problems)];
   const [main, ...included] = applySettings(written, settings, problems);

@@ -3,7 +3,7 @@
  * inferred from the whole column, then from the whole file. If neither settles it, the cell is an error.
  */
 import { isAmbiguous, possibleNumbersOf } from '../../../formats/numbers.ts';
-import type { CsvTable } from './csv.ts';
+import { findInFile, type CsvTable } from './csv.ts';
 import { DataError, quoted } from './data-error.ts';
 
 export type DecimalMark = '.' | ',';
@@ -31,8 +31,13 @@ export function isMissing(cell: string): boolean {
 /** Returns one number per row. Throws DataError for the first cell that is not a valid number. */
 export function numberColumn(table: CsvTable, column: number, options: NumberOptions = {}): number[] {
   const { whole = false, min = -Infinity, max = Infinity, units = {} } = options;
+  // Most columns of large files hold plain integers, which need no inference.
+  const plain = table.rows.map(({ cells }) =>
+    /^\d{1,19}$/.test(cells[column]) ? Number(cells[column]) * (units[''] ?? 1) : NaN,
+  );
+  if (plain.every((value) => value >= min && value <= max)) return plain;
   const parts = table.rows.map(({ cells }) => partsOf(cells[column]!));
-  const decimal = options.decimal ?? inferMark(table, parts, whole);
+  const decimal = options.decimal ?? (table.isJson ? '.' : inferMark(table, column, parts, whole));
   return table.rows.map(({ line, cells }, i) => {
     const cell = cells[column]!;
     const fail = (reason: string): never => {
@@ -98,34 +103,29 @@ function otherMark(mark: DecimalMark): DecimalMark {
 
 function inferMark(
   table: CsvTable,
+  column: number,
   parts: readonly (Parts | undefined)[],
   whole: boolean,
 ): DecimalMark | undefined {
-  const numbers = parts.flatMap((part) => part?.digits ?? []);
-  const proof = numbers.find((digits) => markOf(digits) !== undefined);
-  if (proof !== undefined) return markOf(proof);
-  const doubtful = numbers.filter(isAmbiguous);
-  if (doubtful.length === 0) return undefined;
-  const marks = marksOf(table);
-  const separator = doubtful[0]!.at(-4) as DecimalMark;
+  if (!parts.some((part) => /[.,]/.test(part?.digits ?? ''))) return undefined;
+  const digitsOf = (cell: string): string => partsOf(cell)?.digits ?? '';
+  const proof = findInFile(table, `mark of ${column}`, (cells) => markOf(digitsOf(cells[column])));
+  if (proof !== undefined) return proof;
+  // From here on, every number with a separator in this column is ambiguous.
+  const findSeparator = (pattern: RegExp): DecimalMark | undefined =>
+    findInFile(
+      table,
+      `${pattern.source} in ${column}`,
+      (cells) => pattern.exec(digitsOf(cells[column]))?.[0] as DecimalMark | undefined,
+    );
+  const marks = (['.', ','] as const).filter((mark) =>
+    findInFile(table, `proof of ${mark}`, (cells) => cells.find((cell) => markOf(digitsOf(cell)) === mark)),
+  );
+  const separator = findSeparator(/[.,]/)!;
   // In a column of whole numbers, 1.234 can only be 1234. But 1.000 may still be 1.
   const isFraction = marks.length === 1 && marks[0] === separator;
-  if (whole && !isFraction && doubtful.some((digits) => !digits.endsWith('000'))) return otherMark(separator);
+  if (whole && !isFraction && findSeparator(/[.,](?!000)/) !== undefined) return otherMark(separator);
   if (marks.length === 1) return marks[0];
   // Spreadsheets that use a decimal comma separate cells with semicolons.
-  const hasOnlyPoints = doubtful.every((digits) => digits.includes('.'));
-  return table.delimiter === ',' && hasOnlyPoints && !whole ? '.' : undefined;
-}
-
-const marksByTable = new WeakMap<CsvTable, DecimalMark[]>();
-
-/** Returns the decimal marks that the numbers anywhere in a table prove. */
-function marksOf(table: CsvTable): DecimalMark[] {
-  if (!marksByTable.has(table)) {
-    const marks = new Set(
-      table.rows.flatMap(({ cells }) => cells.flatMap((cell) => markOf(partsOf(cell)?.digits ?? '') ?? [])),
-    );
-    marksByTable.set(table, [...marks]);
-  }
-  return marksByTable.get(table)!;
+  return table.delimiter === ',' && !whole && findSeparator(/,/) === undefined ? '.' : undefined;
 }

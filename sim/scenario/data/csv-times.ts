@@ -1,7 +1,7 @@
 /** Converts a CSV column of timestamps or elapsed times to microseconds, and places those times in the run. */
 import { parseDuration } from '../../../formats/units.ts';
 import { isMissing, isNumber, numberColumn, type NumberOptions } from './csv-numbers.ts';
-import { unitOf, type CsvTable } from './csv.ts';
+import { findInFile, unitOf, type CsvTable } from './csv.ts';
 import { DataError, quoted } from './data-error.ts';
 import { DAY_US, orderOf, parseTimestamp, TimeZone, wallUs, type DateOrder } from './timestamps.ts';
 
@@ -25,6 +25,17 @@ export interface TimeColumn {
   readonly us: readonly number[];
   /** The order of day and month, as stated or inferred. */
   readonly dates?: DateOrder | undefined;
+  /** The unit of elapsed times and Unix times. */
+  readonly unitUs?: number;
+}
+
+interface TimeOptions {
+  /** Allows empty cells. */
+  readonly optional?: boolean;
+  /** The column with the dates, if the times have none. */
+  readonly date?: number | undefined;
+  /** The times of the previous batch, whose format this batch must share. */
+  readonly previous?: TimeColumn | undefined;
 }
 
 const SPELLINGS: readonly (readonly [number, string])[] = [
@@ -83,16 +94,27 @@ export function timeColumn(
   table: CsvTable,
   column: number,
   notation: Notation,
-  optional = false,
+  { optional = false, date, previous }: TimeOptions = {},
 ): TimeColumn {
-  const first = table.rows.find(({ cells }) => !isMissing(cells[column]))?.cells[column] ?? '';
-  return isNumber(first.replace(/\s*\p{L}+$/u, '')) || first === ''
-    ? numericTimes(table, column, notation, optional)
-    : timestamps(
-        table.rows.map(({ line, cells }) => [line, cells[column]]),
-        notation,
-        optional,
-      );
+  if (previous?.unitUs !== undefined) {
+    const us = durationColumn(table, column, previous.unitUs, { ...numberOptions(notation), min: 0 });
+    return { ...previous, us: us.map(Math.round) };
+  }
+  const first = findInFile(table, `first of ${column}`, (cells) =>
+    isMissing(cells[column]) ? undefined : cells[column],
+  );
+  if (first === undefined || isNumber(first.replace(/\s*\p{L}+$/u, '')))
+    return numericTimes(table, column, notation, optional);
+  const textOf = (cells: readonly string[]): string =>
+    date === undefined ? cells[column] : `${cells[date]} ${cells[column]}`;
+  const findOrder = (): DateOrder | undefined =>
+    findInFile(table, `order of ${column}`, (cells) => orderOf(parseTimestamp(textOf(cells))));
+  return timestamps(
+    table.rows.map(({ line, cells }) => [line, textOf(cells)]),
+    notation,
+    { optional, previous },
+    findOrder,
+  );
 }
 
 function numericTimes(table: CsvTable, column: number, notation: Notation, optional: boolean): TimeColumn {
@@ -107,7 +129,13 @@ function numericTimes(table: CsvTable, column: number, notation: Notation, optio
   const least = values.reduce((low, value) => (value < low ? value : low), Infinity);
   const hasUnits = row === undefined || !isNumber(row.cells[column]);
   const stated = notation.unit === undefined ? unitInName(name) : US_PER_UNIT[notation.unit];
-  const isSerial = !hasUnits && least > 30_000 && least < 80_000;
+  const findSmall = (cells: readonly string[]): true | undefined =>
+    Number(cells[column] || NaN) <= 30_000 || undefined;
+  const isSerial =
+    !hasUnits &&
+    least > 30_000 &&
+    least < 80_000 &&
+    (stated !== undefined || !findInFile(table, `small in ${column}`, findSmall));
   if (isSerial && stated === undefined) {
     const cause = `${quoted(row.cells[column])} could be seconds or a spreadsheet's date number`;
     throw new DataError(row.line, `${cause}; add "unit: s" or "unit: days" to the scenario`);
@@ -126,13 +154,14 @@ function numericTimes(table: CsvTable, column: number, notation: Notation, optio
   const guessed = hasUnits || least < 1e11 ? 1e6 : least < 1e14 ? 1e3 : least < 1e17 ? 1 : 0.001;
   const unitUs = stated ?? guessed;
   const us = durationColumn(table, column, unitUs, options).map(Math.round);
-  return { kind: !hasUnits && least * unitUs >= 1e14 ? 'date with a time zone' : 'elapsed time', us };
+  return { kind: !hasUnits && least * unitUs >= 1e14 ? 'date with a time zone' : 'elapsed time', us, unitUs };
 }
 
 function timestamps(
   cells: readonly (readonly [number, string])[],
   notation: Notation,
-  optional: boolean,
+  { optional = false, previous }: TimeOptions,
+  findOrder: () => DateOrder | undefined,
 ): TimeColumn {
   const stamps = cells.map(([line, cell]) => {
     const stamp = parseTimestamp(cell);
@@ -142,11 +171,10 @@ function timestamps(
       `${cell === '' ? 'an empty cell' : quoted(cell)} is not a time; ${remedyFor(cell)}`,
     );
   });
-  const proof = stamps.find((stamp) => stamp !== null && orderOf(stamp) !== undefined);
-  const dates = notation.dates ?? (proof === undefined ? undefined : orderOf(proof!));
+  const dates = notation.dates ?? (stamps.some((stamp) => stamp?.needsOrder) ? findOrder() : previous?.dates);
   const zone = notation.zone === undefined ? null : new TimeZone(notation.zone);
-  let kind: TimeKind | undefined;
-  let before = -Infinity;
+  let kind = previous?.kind;
+  let before = previous?.us.at(-1) ?? -Infinity;
   const us = stamps.map((stamp, i) => {
     if (stamp === null) return NaN;
     const [line, cell] = cells[i];
@@ -210,7 +238,8 @@ export function startOf(times: TimeColumn, start: string | undefined, notation: 
   const { kind, us } = timestamps(
     [[0, start!]],
     { ...notation, dates: times.dates ?? notation.dates },
-    false,
+    {},
+    () => orderOf(parseTimestamp(start!)),
   );
   if (kind !== times.kind) throw new DataError(0, mismatch('"start"', kind, 'the file', times.kind));
   return us[0];

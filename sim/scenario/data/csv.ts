@@ -5,15 +5,20 @@
 import Papa from 'papaparse';
 import { decodeText, decodeWindows1252, SAVE_AS_UTF8 } from '../../../formats/text-encoding.ts';
 import { DataError, listed, quoted } from './data-error.ts';
+import { isJsonLines, splitJsonLines } from './json-lines.ts';
 import { quantileOfSorted } from '../../../core/kernel/quantile.ts';
 
-interface CsvRow {
+export interface CsvRow {
   /** The line on which the row begins, counted from 1. */
   readonly line: number;
   /** Trimmed text. A data row has exactly one cell per column. */
   readonly cells: readonly string[];
 }
 
+/** Reads a file's text in pieces, from the beginning on each call. */
+export type Texts = () => Iterable<string>;
+
+/** A whole table, or a batch of its rows. */
 export interface CsvTable {
   readonly columns: readonly string[];
   readonly headerLine: number;
@@ -22,6 +27,9 @@ export interface CsvTable {
   readonly delimiter: string;
   /** Rows below the data that were not read as data: a total, or a footnote after a blank line. */
   readonly footer: readonly CsvRow[];
+  readonly isJson: boolean;
+  /** All batches of the file. Each iteration reads the file again. */
+  readonly batches: Iterable<CsvTable>;
 }
 
 export interface CsvOptions {
@@ -35,6 +43,8 @@ export interface CsvOptions {
 const DELIMITERS = ['\t', ';', '|', ','];
 /** The number of rows that are examined to find the delimiter and the header. */
 const SAMPLE_ROWS = 200;
+const SAMPLE_LENGTH = 1 << 18;
+const MAX_ROW_LENGTH = 1 << 23;
 const TOTAL = /^((grand |sub)?totals?|sum|summe|gesamt(ergebnis)?|totale|totaal):?$/i;
 const UNIT = /^([[(][^\d]*[\])]|[mµμun]?s|sec|seconds|min|h|tokens|-)?$/iu;
 
@@ -73,32 +83,126 @@ export function decodeCsv(
   return text;
 }
 
-/** Parses a table with a header row. For a file, `input` is the result of `decodeCsv`. Throws DataError. */
-export function readCsv(input: string, options: CsvOptions = {}): CsvTable {
+/** Parses a whole table. For a file, a string is the result of `decodeCsv`. Throws DataError. */
+export function readCsv(input: string | Texts, options: CsvOptions = {}): CsvTable {
   const { headerNames = [], maxRows = 1_000_000 } = options;
-  const written = textOf(input).replace(/\r\n?/g, '\n');
-  const declared = /^"?sep=(.)"?[^\S\n]*(?=\n)/i.exec(written);
-  const text = written.slice(declared?.[0].length ?? 0);
-  const keys = new Set(headerNames.map(nameKey));
-  const delimiter = declared?.[1] ?? detectDelimiter(text, keys);
-  const { rows: all, badQuote } = split(text, delimiter, maxRows + SAMPLE_ROWS);
-  if (badQuote > 0)
-    throw new DataError(badQuote, 'a quoted cell is not closed properly; write a quote inside a cell as ""');
-  if (all.length === 0) throw new DataError(0, 'this file is empty; expected a header row and data');
-  const at = headerIndex(all.slice(0, SAMPLE_ROWS), keys);
-  const header = all[at]!;
-  let columns = header.cells.slice(0, extentOf(header));
-  let body = all.slice(at + 1).filter((row) => !isSame(row, header));
-  if (body.length > 0 && isUnitsRow(body[0]!)) {
-    columns = columns.map((name, i) => withUnit(name, body[0]!.cells[i] ?? ''));
-    body = body.slice(1);
+  const batches: CsvTable[] = [];
+  let count = 0;
+  for (const batch of readBatches(typeof input === 'string' ? () => [textOf(input)] : input, headerNames)) {
+    batches.push(batch);
+    count += batch.rows.length;
+    if (count > maxRows)
+      throw new DataError(0, `this file has more than ${maxRows} rows, which is the limit; use a part of it`);
   }
-  const end = footerIndex(body, columns.length);
-  if (end === 0) throw new DataError(header.line, 'there are no rows below this header; add the data');
-  if (end > maxRows)
-    throw new DataError(0, `this file has more than ${maxRows} rows, which is the limit; use a part of it`);
-  const rows = body.slice(0, end).map((row) => fitted(row, columns.length, delimiter));
-  return { columns, headerLine: header.line, rows, delimiter, footer: body.slice(end) };
+  return { ...batches.at(-1)!, rows: batches.flatMap(({ rows }) => rows) };
+}
+
+/** Streams a table in CSV or JSON Lines. There is at least one batch, and the last has the footer. Throws DataError. */
+export function readBatches(texts: Texts, headerNames: readonly string[]): Iterable<CsvTable> {
+  const keys = new Set(headerNames.map(nameKey));
+  function* read(): Generator<CsvTable> {
+    let body: CsvRow[] = [];
+    let header: CsvRow | undefined;
+    let columns: string[] = [];
+    for (const { rows, delimiter, fields, isLast } of splitRows(texts, keys)) {
+      body = body.concat(rows);
+      if (!isLast && body.length < 2 * SAMPLE_ROWS) continue;
+      if (body.length === 0) throw new DataError(0, 'this file is empty; expected a header row and data');
+      if (header === undefined) {
+        header =
+          fields === null
+            ? body.splice(0, headerIndex(body.slice(0, SAMPLE_ROWS), keys) + 1).at(-1)!
+            : { line: body[0].line, cells: fields };
+        const units = fields === null && body.length > 0 && isUnitsRow(body[0]) ? body.shift()!.cells : [];
+        columns = header.cells.slice(0, extentOf(header)).map((name, i) => withUnit(name, units[i] ?? ''));
+      }
+      const late = fields?.slice(columns.length).find((name) => keys.has(nameKey(name)));
+      if (late !== undefined)
+        throw new DataError(
+          header.line,
+          `only much later lines have the field ${quoted(late)}; add it here, as null`,
+        );
+      columns = fields ?? columns;
+      body = body.filter((row) => !isSame(row, header!));
+      // The last rows are held back, because they may turn out to be the footer.
+      const end = !isLast
+        ? body.length - SAMPLE_ROWS
+        : fields === null
+          ? footerIndex(body, columns.length)
+          : body.length;
+      if (isLast && end === 0)
+        throw new DataError(header.line, 'there are no rows below this header; add the data');
+      const data = body.splice(0, end).map((row) => fitted(row, columns.length, delimiter));
+      const format = { columns, headerLine: header.line, delimiter, isJson: fields !== null, batches };
+      if (end > 0) yield { ...format, rows: data, footer: isLast ? body : [] };
+    }
+  }
+  const batches: Iterable<CsvTable> = { [Symbol.iterator]: read };
+  return batches;
+}
+
+/** Detects the format, and splits pieces of text into whole rows. `fields` is null for CSV. */
+function* splitRows(texts: Texts, keys: ReadonlySet<string>) {
+  let [pending, line, wanted] = ['', 1, SAMPLE_LENGTH];
+  let delimiter: string | undefined;
+  let fields: Map<string, number> | null = null;
+  const take = (isLast: boolean) => {
+    // A final \r may be half of a line break.
+    const end = isLast
+      ? pending.length
+      : pending.lastIndexOf('\n') + 1 || pending.lastIndexOf('\r', pending.length - 2) + 1;
+    let text = pending.slice(0, end).replace(/\r\n?/g, '\n');
+    if (line === 1) {
+      const declared = /^"?sep=(.)"?[^\S\n]*(?=\n)/i.exec(text);
+      text = text.slice(declared?.[0].length ?? 0);
+      fields = isJsonLines(pending) ? new Map() : null;
+      delimiter = declared?.[1] ?? (fields === null ? detectDelimiter(text, keys) : ',');
+    }
+    const { rows, badQuote } =
+      fields === null
+        ? split(text, delimiter!, Infinity, line)
+        : { rows: splitJsonLines(text, line, fields), badQuote: 0 };
+    if (badQuote > 0 && (isLast || pending.length > MAX_ROW_LENGTH))
+      throw new DataError(
+        badQuote,
+        'a quoted cell is not closed properly; write a quote inside a cell as ""',
+      );
+    if (end === 0 && pending.length > MAX_ROW_LENGTH)
+      throw new DataError(line, 'this line is longer than 8 MiB; expected CSV or JSON Lines');
+    // The text may end inside a quoted cell. That row is split again when twice as much of it has arrived.
+    let taken = 0;
+    if (badQuote > 0) {
+      for (; line < badQuote; line++) taken = text.indexOf('\n', taken) + 1;
+    } else for (let next; (next = text.indexOf('\n', taken) + 1) > 0; taken = next) line++;
+    pending = text.slice(taken) + pending.slice(end);
+    wanted = 2 * pending.length;
+    return { rows, delimiter: delimiter!, fields: fields && [...fields.keys()], isLast };
+  };
+  for (const text of texts()) {
+    pending += text;
+    if (pending.length > wanted) yield take(false);
+  }
+  yield take(true);
+}
+
+const findings = new WeakMap<object, Map<string, unknown>>();
+
+/** Returns the first result of `find` for any row of the table's file. The result is cached under `key`. */
+export function findInFile<T>(
+  { batches }: CsvTable,
+  key: string,
+  find: (cells: readonly string[]) => T | undefined,
+): T | undefined {
+  const search = (): T | undefined => {
+    for (const { rows } of batches) {
+      const row = rows.find(({ cells }) => find(cells) !== undefined);
+      if (row !== undefined) return find(row.cells);
+    }
+    return undefined;
+  };
+  const known = findings.get(batches) ?? new Map<string, unknown>();
+  if (!known.has(key)) findings.set(batches, known.set(key, search()));
+  return known.get(key) as T | undefined;
 }
 
 /** Reduces a name to lower-case letters and digits, so that `Context Tokens` equals `context_tokens`. */
@@ -139,6 +243,12 @@ export function findColumn(table: CsvTable, names: readonly string[]): number {
   return -1;
 }
 
+/** Returns the indexes of all columns that have one of these names. */
+export function matchColumns({ columns }: CsvTable, names: readonly string[]): number[] {
+  const keys = new Set(names.map(nameKey));
+  return [...columns.keys()].filter((i) => keysOf(columns[i]).some((key) => keys.has(key)));
+}
+
 /** Like `findColumn`, but throws DataError if there is no such column. */
 export function requireColumn(table: CsvTable, names: readonly string[], remedy = 'rename a column'): number {
   const column = findColumn(table, names);
@@ -148,9 +258,23 @@ export function requireColumn(table: CsvTable, names: readonly string[], remedy 
 }
 
 /** Returns up to `most` rows that have content, and the line of the first malformed quote (0 if there is none). */
-function split(text: string, delimiter: string, most: number): { rows: CsvRow[]; badQuote: number } {
+function split(
+  text: string,
+  delimiter: string,
+  most: number,
+  firstLine = 1,
+): { rows: CsvRow[]; badQuote: number } {
   const rows: CsvRow[] = [];
-  let [position, nextLine, badQuote] = [0, 1, 0];
+  if (!text.includes('"')) {
+    // Published traces have millions of rows and no quotes. Papa Parse's callback would cost more than the splitting.
+    text.split('\n').every((written, i) => {
+      const cells = written.split(delimiter).map((cell) => cell.trim());
+      if (!written.startsWith('# ') && !isDecoration(cells)) rows.push({ line: firstLine + i, cells });
+      return rows.length < most;
+    });
+    return { rows, badQuote: 0 };
+  }
+  let [position, nextLine, badQuote] = [0, firstLine, 0];
   Papa.parse<string[]>(text, {
     delimiter,
     newline: '\n',
@@ -164,7 +288,7 @@ function split(text: string, delimiter: string, most: number): { rows: CsvRow[];
       if (errors.length > 0) badQuote = line;
       // After "a, "b"" the parser keeps the quotes, because of the space.
       const cells = data.map((cell) => (/^ +".*" *$/.test(cell) ? cell.trim().slice(1, -1) : cell).trim());
-      if (!isDecoration(cells)) rows.push({ line, cells });
+      if (badQuote === 0 && !isDecoration(cells)) rows.push({ line, cells });
       if (badQuote > 0 || rows.length >= most) parser.abort();
     },
   });
@@ -179,7 +303,7 @@ function isDecoration(cells: readonly string[]): boolean {
 
 /** Picks the delimiter under which most rows are as wide as the header. */
 function detectDelimiter(text: string, keys: ReadonlySet<string>): string {
-  const start = text.slice(0, 1 << 18);
+  const start = text.slice(0, SAMPLE_LENGTH);
   const scores = DELIMITERS.map((delimiter) => {
     const { rows } = split(start, delimiter, SAMPLE_ROWS);
     if (rows.length === 0) return 0;

@@ -1,6 +1,7 @@
 import type { Problems } from '../problems.ts';
 import type { SourcePath } from '../../../formats/source.ts';
-import { decodeCsv } from './csv.ts';
+import type { Texts } from './csv.ts';
+import { readTexts, readWhole, type DataContent } from './data-content.ts';
 import { DataError } from './data-error.ts';
 
 /** Returns the content of a data file, given its name in the scenario. */
@@ -8,9 +9,11 @@ export type ReadData = (name: string) => Uint8Array | string;
 
 /** Gives the resolvers access to data files, and turns the errors in those files into problems of the scenario. */
 export class DataFiles {
-  source: ReadData = () => {
+  source: (name: string) => DataContent = () => {
     throw new DataError(0, 'data files cannot be read here');
   };
+  /** Receives a description of each column that is read from a table. */
+  onColumns: (name: string, columns: readonly string[]) => void = () => {};
   /** The names under `series`, which other sections may refer to. */
   seriesNames: ReadonlySet<string> = new Set();
   private readonly problems: Problems;
@@ -21,14 +24,14 @@ export class DataFiles {
 
   /** Parses the file that the value at `place` names. Records a problem and returns null if that fails. */
   read<T>(place: SourcePath, name: string, parse: (content: Uint8Array | string) => T): T | null {
-    return this.report(place, name, () => parse(this.source(name)));
+    return this.report(place, name, () => parse(readWhole(this.source(name))));
   }
 
-  /** Like `read`, for a CSV section that has either `file` or `text`. `parse` also gets a name to use in notes. */
+  /** Like `read`, for a table's section that has either `file` or `text`. `parse` also gets a name to use in notes. */
   readEither<T>(
     place: SourcePath,
     { file, text }: { readonly file?: string | undefined; readonly text?: string | undefined },
-    parse: (content: string, name: string) => T,
+    parse: (content: Texts, name: string) => T,
   ): T | null {
     if ((file === undefined) === (text === undefined)) {
       this.problems.add(
@@ -38,11 +41,14 @@ export class DataFiles {
       );
       return null;
     }
-    const addNote = (note: string): void => void this.problems.notes.push(note);
-    if (file !== undefined)
-      return this.read(place.at('file'), file, (content) => parse(decodeCsv(content, file, addNote), file));
-    const name = [...place.path, 'text'].join('.');
-    return this.report(place.at('text'), name, () => parse(text!, name));
+    const { notes } = this.problems;
+    // A file can be read several times.
+    const addNote = (note: string): void => void (notes.includes(note) || notes.push(note));
+    const name = file ?? [...place.path, 'text'].join('.');
+    return this.report(place.at(file === undefined ? 'text' : 'file'), name, () => {
+      const content = text ?? this.source(name);
+      return parse(() => readTexts(content, name, addNote), name);
+    });
   }
 
   private report<T>(place: SourcePath, name: string, read: () => T): T | null {

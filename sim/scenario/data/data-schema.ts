@@ -34,8 +34,8 @@ const columns = <T extends z.ZodRawShape>(shape: T) =>
   mapField('Column names, if they are not recognised. `none` ignores an optional column.', shape).optional();
 
 const csv = {
-  file: file('CSV'),
-  text: textField('The CSV text itself, instead of a file.').optional(),
+  file: file('CSV or JSON Lines'),
+  text: textField('The text itself, instead of a file.').optional(),
   decimal: choiceField('The decimal mark, if the file is ambiguous.', ['point', 'comma']).optional(),
 };
 
@@ -71,7 +71,10 @@ export const traceSchema = mapField('A request trace, which is replayed in order
     model: column('the model'),
     cluster: column("the user's cluster"),
     user: column('the user'),
+    session: column('the session. It is read only if named here'),
+    prefix: column("the hashes of the prompt's blocks. It is read only if named here"),
   }),
+  prefixBlock: countField('Prompt tokens per prefix hash. Default 512.', 1, 10_000_000).optional(),
   ...times('The timestamp at which the replay begins, or an offset into the file. Default: its beginning.'),
   from: durationField('The simulated time at which the replay begins. Default 10s.').optional(),
   until: durationField(

@@ -1,7 +1,7 @@
 /** Matches the names in a data file with the names in a scenario. */
 import { didYouMean, nearestSpelling } from '../../../core/kernel/did-you-mean.ts';
 import type { ResolvedRegion } from '../resolved.ts';
-import { findColumn, nameKey, type CsvTable } from './csv.ts';
+import { findColumn, matchColumns, nameKey, type CsvTable } from './csv.ts';
 import { DataError, listed, quoted } from './data-error.ts';
 
 /** Finds values by name. An exact match wins. Otherwise case, accents and punctuation are ignored, if that is unique. */
@@ -54,17 +54,21 @@ export function namesOfRegion(
 export class Columns<K extends string> {
   private readonly usual: Readonly<Record<K, readonly string[]>>;
   private readonly given: Readonly<Partial<Record<K, string | undefined>>>;
+  private readonly fallbacks: Readonly<Partial<Record<string, readonly string[]>>>;
 
+  /** A name in `fallbacks` counts only if no column has one of the key's usual names. */
   constructor(
     usual: Readonly<Record<K, readonly string[]>>,
     given: Readonly<Partial<Record<K, string | undefined>>> | undefined,
+    fallbacks: Columns<K>['fallbacks'] = {},
   ) {
+    this.fallbacks = fallbacks;
     this.usual = usual;
     this.given = given ?? ({} as Partial<Record<K, string>>);
   }
 
   get headerNames(): string[] {
-    return this.keys.flatMap((key) => this.namesOf(key));
+    return this.keys.flatMap((key) => this.given[key] ?? this.recognised(key));
   }
 
   /** Returns -1 if the table has no such column, unless the scenario names one. */
@@ -79,6 +83,28 @@ export class Columns<K extends string> {
     return this.find(table, key);
   }
 
+  indexes(table: CsvTable): Record<K, number> {
+    return Object.fromEntries(this.keys.map((key) => [key, this.optional(table, key)])) as Record<K, number>;
+  }
+
+  /** Returns one line for each chosen column. `values` describes what was read from them. */
+  describe(table: CsvTable, values: Partial<Record<K, string>>): string[] {
+    return this.keys.flatMap((key) => {
+      const name = table.columns[this.optional(table, key)];
+      return name === undefined
+        ? []
+        : `${key}: column ${quoted(name)}${values[key] ? `, ${values[key]}` : ''}`;
+    });
+  }
+
+  ambiguous(table: CsvTable, key: K, candidates: readonly number[]): DataError {
+    const cause = `each of the columns ${listed(candidates.map((i) => table.columns[i]))} could be "${key}"`;
+    return new DataError(
+      table.headerLine,
+      `${cause}; choose one in the scenario with "columns: { ${key}: NAME }"`,
+    );
+  }
+
   /** Throws one DataError for all missing columns: those of `keys`, and any others that the scenario names. */
   requireAll(table: CsvTable, keys: readonly K[]): void {
     const missing = this.keys.filter(
@@ -86,7 +112,7 @@ export class Columns<K extends string> {
     );
     if (missing.length === 0) return;
     const [cause, them] = missing.length === 1 ? ['is no column', 'it'] : ['are no columns', 'them'];
-    const names = listed(missing.map((key) => this.namesOf(key)[0]));
+    const names = listed(missing.map((key) => this.given[key] ?? this.usual[key][0]));
     const mapping = missing.map((key) => `${key}: NAME`).join(', ');
     throw new DataError(
       table.headerLine,
@@ -99,7 +125,8 @@ export class Columns<K extends string> {
     const isOff = (column: string): boolean =>
       this.keys.some(
         (key) =>
-          this.given[key] === 'none' && findColumn({ ...table, columns: [column] }, this.usual[key]) === 0,
+          this.given[key] === 'none' &&
+          findColumn({ ...table, columns: [column] }, this.recognised(key)) === 0,
       );
     const reading = this.keys.filter((key) => this.given[key] !== 'none');
     const used = reading.map((key) => this.find(table, key));
@@ -116,13 +143,25 @@ export class Columns<K extends string> {
     return Object.keys(this.usual) as K[];
   }
 
-  private namesOf(key: K): readonly string[] {
-    const name = this.given[key];
-    return name === undefined ? this.usual[key] : [name];
+  private recognised(key: K): string[] {
+    return [...this.usual[key], ...(this.fallbacks[key] ?? [])];
   }
 
   private find(table: CsvTable, key: K): number {
-    return findColumn(table, this.namesOf(key));
+    const name = this.given[key];
+    if (name !== undefined) return findColumn(table, [name]);
+    const taken = this.keys
+      .flatMap((other) => this.given[other] ?? [])
+      .map((one) => findColumn(table, [one]));
+    for (const names of [this.usual[key], this.fallbacks[key] ?? []]) {
+      // This also refuses two columns with the same name, between which the scenario could not choose.
+      if (findColumn(table, names) < 0) continue;
+      const all = matchColumns(table, names);
+      const found = all.length === 1 ? all : all.filter((i) => !taken.includes(i));
+      if (found.length > 1) throw this.ambiguous(table, key, found);
+      if (found.length === 1) return found[0];
+    }
+    return -1;
   }
 }
 

@@ -1,15 +1,14 @@
 /** Reads the data files that a scenario names. This is the only file of this folder that uses Node. */
-import { readFileSync, realpathSync, statSync } from 'node:fs';
+import { accessSync, closeSync, constants, openSync, readSync, realpathSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
+import { CHUNK_BYTES, type DataContent } from './data-content.ts';
 import { DataError } from './data-error.ts';
-
-const MAX_MIB = 64;
 
 /**
  * Reads a file whose name is relative to a scenario. A scenario may come from someone else, and its data ends up in
  * shared results, so files outside its folder need `allowOutside`. Throws DataError.
  */
-export function readDataFile(scenarioPath: string, name: string, allowOutside: boolean): Uint8Array {
+export function readDataFile(scenarioPath: string, name: string, allowOutside: boolean): DataContent {
   const folder = resolve(dirname(scenarioPath));
   const path = resolve(folder, name.replaceAll('\\', '/'));
   const refuseOutside = (base: string, target: string, cause: string): void => {
@@ -27,11 +26,8 @@ export function readDataFile(scenarioPath: string, name: string, allowOutside: b
     refuseOutside(realpathSync(folder), real, 'a symbolic link leads to a file');
     const stat = statSync(real);
     if (!stat.isFile()) throw new DataError(0, 'this is not a regular file; name the file with the data');
-    if (stat.size > MAX_MIB << 20) {
-      const size = Math.ceil(stat.size / (1 << 20));
-      throw new DataError(0, `this file has ${size} MiB, and the limit is ${MAX_MIB} MiB; use a part of it`);
-    }
-    return readFileSync(real);
+    accessSync(real, constants.R_OK);
+    return () => readChunks(real);
   } catch (error) {
     if (error instanceof DataError) throw error;
     const { code } = error as NodeJS.ErrnoException;
@@ -42,5 +38,19 @@ export function readDataFile(scenarioPath: string, name: string, allowOutside: b
         ? "there is no such file; paths are relative to the scenario's folder"
         : `this file cannot be read (${code})`,
     );
+  }
+}
+
+function* readChunks(path: string): Generator<Uint8Array> {
+  const file = openSync(path, 'r');
+  try {
+    for (;;) {
+      const chunk = new Uint8Array(CHUNK_BYTES);
+      const length = readSync(file, chunk);
+      if (length === 0) return;
+      yield chunk.subarray(0, length);
+    }
+  } finally {
+    closeSync(file);
   }
 }

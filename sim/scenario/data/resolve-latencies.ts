@@ -1,11 +1,14 @@
-/** Reads a latency table, either as a matrix or with one row per pair of regions. */
+/** Reads a latency table, either as a matrix or with one row per measurement. */
+import { groupBy } from '../../base/group-by.ts';
 import type { Problems } from '../problems.ts';
 import type { ResolvedRegion } from '../resolved.ts';
 import type { Item } from '../sections.ts';
+import { quantile } from '../../../core/kernel/quantile.ts';
+import { Range } from './column-range.ts';
 import { isMissing } from './csv-numbers.ts';
 import { durationColumn, numberOptions, unitInName, US_PER_UNIT, withUnits } from './csv-times.ts';
-import { nameKey, readCsv, type CsvTable } from './csv.ts';
-import { DataError, quoted } from './data-error.ts';
+import { nameKey, readBatches, readCsv, type CsvTable } from './csv.ts';
+import { DataError } from './data-error.ts';
 import { MAX_LINK_US, type Latencies } from './data-schema.ts';
 import { Columns, footerNotes, Names, namesOfRegion } from './names.ts';
 
@@ -27,6 +30,9 @@ const COLUMNS = {
   to: ['to', 'destination', 'dst', 'dest', 'target', 'destination region', 'to region'],
   latency: LATENCY_NAMES,
 };
+
+/** A ping log often summarises a few pings in each row. */
+const FALLBACKS = { latency: withUnits(['avg', 'avg rtt', 'rtt avg', 'avg latency']) };
 
 interface Cell {
   readonly line: number;
@@ -53,11 +59,21 @@ export function resolveLatencies(
 ): RoundTrips | null {
   if (value === null) return null;
   return problems.data.readEither(place, value, (content, name) => {
-    const columns = new Columns(COLUMNS, value.columns);
+    const columns = new Columns(COLUMNS, value.columns, FALLBACKS);
     const ownNames = regions.flatMap((region) => namesOfRegion(region, value.regions));
-    const table = readCsv(content, { headerNames: [...columns.headerNames, ...ownNames], maxRows: 500_000 });
-    const cells =
-      columns.optional(table, 'to') < 0 ? readMatrix(table, value) : readPairs(table, columns, value);
+    const headerNames = [...columns.headerNames, ...ownNames];
+    let [table] = readBatches(content, headerNames);
+    const isMatrix = columns.optional(table, 'to') < 0;
+    if (!isMatrix) columns.requireAll(table, ['from', 'to', 'latency']);
+    const at = isMatrix ? null : columns.indexes(table);
+    const measured = new Map<string, Cell & { samplesUs: number[] }>();
+    for (table of isMatrix ? [readCsv(content, { headerNames })] : table.batches)
+      for (const cell of at === null ? readMatrix(table, value) : readPairs(table, at, value)) {
+        const pair = `${cell.from}\0${cell.to}`;
+        if (!measured.has(pair)) measured.set(pair, { ...cell, samplesUs: [] });
+        if (!Number.isNaN(cell.roundTripUs)) measured.get(pair)!.samplesUs.push(cell.roundTripUs);
+      }
+    const cells = [...measured.values()];
     const names = new Names(
       [...new Set(cells.flatMap(({ from, to }) => [from, to]))].map((one) => [one, nameKey(one)]),
     );
@@ -73,16 +89,25 @@ export function resolveLatencies(
       }),
     );
     const found = new Map<string, Cell>();
-    for (const cell of cells.filter(({ roundTripUs }) => !Number.isNaN(roundTripUs))) {
-      const pair = `${names.find(cell.from)} ${names.find(cell.to)}`;
-      const before = found.get(pair) ?? cell;
-      if (before.roundTripUs !== cell.roundTripUs)
-        throw new DataError(
-          cell.line,
-          `line ${before.line} has another latency from ${quoted(cell.from)} to ${quoted(cell.to)}; keep one`,
-        );
-      found.set(pair, cell);
+    const pairOf = ({ from, to }: Cell): string => `${names.find(from)} ${names.find(to)}`;
+    const range = new Range();
+    let repeated = 0;
+    for (const spellings of groupBy(cells, pairOf)) {
+      const samplesUs = spellings.flatMap((cell) => cell.samplesUs);
+      range.add(samplesUs);
+      if (samplesUs.some((us) => us !== samplesUs[0])) repeated++;
+      if (samplesUs.length > 0)
+        found.set(pairOf(spellings[0]), { ...spellings[0], roundTripUs: quantile(samplesUs, 0.95) });
     }
+    if (repeated > 0)
+      problems.notes.push(
+        `${name}: the 95th percentile of repeated measurements is used for ${repeated} of ${found.size} pairs`,
+      );
+    const latency = `round trips of ${range.describeLengths(1000)}`;
+    problems.data.onColumns(
+      name,
+      isMatrix ? [`latency: matrix, ${latency}`] : columns.describe(table, { latency }),
+    );
     const roundTrips: RoundTrips = (from, to) => {
       const [a, b] = [keys.get(from), keys.get(to)];
       const cell = found.get(`${a} ${b}`) ?? found.get(`${b} ${a}`);
@@ -120,9 +145,11 @@ function roundTripColumn(table: CsvTable, column: number, title: string, latenci
   return durationColumn(table, column, unitUs, options).map((us) => Math.round(us * factor));
 }
 
-function readPairs(table: CsvTable, columns: Columns<keyof typeof COLUMNS>, latencies: Latencies): Cell[] {
-  columns.requireAll(table, ['from', 'to', 'latency']);
-  const [from, to, latency] = (['from', 'to', 'latency'] as const).map((key) => columns.required(table, key));
+function readPairs(
+  table: CsvTable,
+  { from, to, latency }: Record<keyof typeof COLUMNS, number>,
+  latencies: Latencies,
+): Cell[] {
   const us = roundTripColumn(table, latency, table.columns[latency], latencies);
   return table.rows.map(({ line, cells }, i) => ({
     line,

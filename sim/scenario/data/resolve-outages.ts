@@ -6,6 +6,7 @@ import { prefixesOf } from '../places/resolve-network.ts';
 import type { WorkloadContext } from '../places/workload-context.ts';
 import type { ResolvedNode } from '../resolved.ts';
 import type { Item } from '../sections.ts';
+import { Range } from './column-range.ts';
 import { isMissing, isNumber } from './csv-numbers.ts';
 import {
   alignTimes,
@@ -29,17 +30,7 @@ import { orderOf, parseTimestamp } from './timestamps.ts';
 import { groupOf } from '../places/node-group.ts';
 
 const COLUMNS = {
-  start: withUnits([
-    'start',
-    'start time',
-    'started',
-    'started at',
-    'begin',
-    'down at',
-    'at',
-    'timestamp',
-    'time',
-  ]),
+  start: withUnits(['start', 'start time', 'started', 'started at', 'begin', 'down at']),
   end: withUnits([
     'end',
     'end time',
@@ -52,12 +43,18 @@ const COLUMNS = {
     'until',
   ]),
   duration: withUnits(['duration', 'downtime', 'length', 'for']),
-  target: ['target', 'node', 'host', 'component', 'cluster', 'site', 'region', 'source', 'from'],
+  target: ['target', 'node', 'host', 'component'],
   peer: ['peer', 'other end', 'destination', 'to'],
-  kind: ['kind', 'type', 'fault'],
+  kind: ['kind'],
 };
 
-const MAX_ROWS = 10_000;
+const FALLBACKS = {
+  start: withUnits(['at', 'timestamp', 'time']),
+  target: ['cluster', 'site', 'region', 'source', 'from'],
+  kind: ['type', 'fault'],
+};
+
+const MAX_FAULTS = 10_000;
 
 type Kind = (typeof OUTAGE_KINDS)[number];
 type OutageContext = ResolveContext & Pick<WorkloadContext, 'regions'>;
@@ -81,8 +78,8 @@ export function resolveOutages(
   // Other errors would cause misleading ones here.
   if (value === null || problems.list.length > 0) return [];
   const read = problems.data.readEither(place, value, (content, name) => {
-    const columns = new Columns(COLUMNS, value.columns);
-    const table = readCsv(content, { headerNames: columns.headerNames, maxRows: MAX_ROWS });
+    const columns = new Columns(COLUMNS, value.columns, FALLBACKS);
+    const table = readCsv(content, { headerNames: columns.headerNames });
     const needsEnd = columns.optional(table, 'duration') < 0;
     columns.requireAll(table, needsEnd ? ['start', 'end', 'target'] : ['start', 'target']);
     const { starts, endsUs } = readSpans(table, columns, value);
@@ -105,9 +102,20 @@ export function resolveOutages(
       outside.push(line);
       return [];
     });
+    if (faults.length > MAX_FAULTS)
+      throw new DataError(
+        0,
+        `more than ${MAX_FAULTS} outages are inside the run, which is the limit; shorten the run`,
+      );
     const some = `${outside.length} of ${table.rows.length} outages ${outside.length === 1 ? 'is' : 'are'} outside the run`;
     if (outside.length > 0) problems.notes.push(`${name}: ${some} (the first on line ${outside[0]})`);
     problems.notes.push(...footerNotes(table, name), ...columns.unusedNotes(table, name));
+    const ranges = {
+      start: new Range().add(starts.us).describeTimes(starts),
+      end: new Range().add(endsUs).describeTimes(starts),
+      duration: new Range().add(endsUs.map((us, i) => us - starts.us[i])).describeLengths(1e6),
+    };
+    problems.data.onColumns(name, columns.describe(table, ranges));
     return faults;
   });
   return read ?? [];
@@ -127,7 +135,7 @@ function readSpans(
   );
   const notation = { ...log, dates: log.dates ?? stamps.map(orderOf).find((order) => order !== undefined) };
   const starts = timeColumn(table, start, notation);
-  const ends = end < 0 ? null : timeColumn(table, end, notation, true);
+  const ends = end < 0 ? null : timeColumn(table, end, notation, { optional: true });
   if (ends !== null && ends.kind !== starts.kind && !ends.us.every(Number.isNaN))
     throw new DataError(table.headerLine, mismatch('the end', ends.kind, 'the start', starts.kind));
   if (duration < 0 || ends?.us.some(Number.isNaN) === false) return { starts, endsUs: ends!.us };

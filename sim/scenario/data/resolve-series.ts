@@ -2,10 +2,11 @@
 import { formatDuration } from '../../../formats/units.ts';
 import type { WorkloadContext } from '../places/workload-context.ts';
 import type { Item } from '../sections.ts';
+import { Range } from './column-range.ts';
 import { numberColumn } from './csv-numbers.ts';
 import { alignTimes, numberOptions, simulatedUs, timeColumn, withUnits, type Timeline } from './csv-times.ts';
 import { readCsv } from './csv.ts';
-import { DataError } from './data-error.ts';
+import { DataError, quoted } from './data-error.ts';
 import type { Series } from './data-schema.ts';
 import { Columns, footerNotes } from './names.ts';
 import type { ResolvedSeries } from './resolved-data.ts';
@@ -48,6 +49,10 @@ export function resolveSeries(
       if (i > 0 && points[i - 1].atUs === atUs && points[i - 1].value !== value)
         throw new DataError(line, `line ${points[i - 1].line} has another value for this time; keep one`);
     });
+    problems.data.onColumns(name, [
+      `time: column ${quoted(table.columns[time])}, ${new Range().add(times.us).describeTimes(times)}`,
+      `${seriesName}: column ${quoted(table.columns[column])}, ${new Range().add(values).describe()}`,
+    ]);
     problems.notes.push(...footerNotes(table, name));
     if (series.repeat !== undefined) return repeated(points, Math.ceil(series.repeat / timeline.speed));
     const [first, last] = [points[0], points.at(-1)!];

@@ -21,10 +21,20 @@ const MONTHS = 'january february march april may june july august september octo
 );
 const TIME =
   /(?:^|[ t_:,]+?)(\d{1,2}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)? ?(?:([ap])\.?m\.?)? ?(z|utc|gmt)? ?(?:([-+])(\d\d?):?(\d\d)?)?(?: utc)?$/;
+/** The format of most large logs, which is parsed without normalising. */
+const ISO = /^(\d{4})-(\d\d)-(\d\d)[ T]([01]\d|2[0-3]):([0-5]\d):([0-5]\d(?:\.\d+)?)(Z|\+00:00)?$/;
 
 /** Returns null if the text is not a date, a time of day, or both. */
 export function parseTimestamp(cell: string): Timestamp | null {
   if (cell.length > 80) return null;
+  const iso = ISO.exec(cell);
+  if (iso !== null)
+    return {
+      date: [Number(iso[1]), Number(iso[2]), Number(iso[3])],
+      needsOrder: false,
+      us: (Number(iso[4]) * 60 + Number(iso[5])) * MINUTE_US + Math.round(Number(iso[6]) * 1e6),
+      offsetUs: iso[7] === undefined ? null : 0,
+    };
   const text = cell
     .normalize('NFKC')
     .toLowerCase()
@@ -69,9 +79,9 @@ function parseDate(text: string): Pick<Timestamp, 'date' | 'needsOrder'> | null 
 }
 
 /** Returns the order of day and month that a timestamp proves, if any. */
-export function orderOf({ date, needsOrder }: Timestamp): DateOrder | undefined {
-  if (!needsOrder) return undefined;
-  return date![1] > 12 ? 'day-first' : date![2] > 12 ? 'month-first' : undefined;
+export function orderOf(stamp: Timestamp | null): DateOrder | undefined {
+  if (stamp?.needsOrder !== true) return undefined;
+  return stamp.date![1] > 12 ? 'day-first' : stamp.date![2] > 12 ? 'month-first' : undefined;
 }
 
 /** Returns µs since 1970, as if the timestamp were in UTC. Throws DataError for an ambiguous or impossible date. */

@@ -108,13 +108,20 @@ describe('latency tables', () => {
     ).to.deep.equal(expected);
   });
 
-  it('names a missing region, a missing pair and a contradiction', () => {
+  it('names a missing region and a missing pair', () => {
     expect(() => oneWay('from,to,rtt\nparis,berlin,1\n')).to.throw('regions: { eu/lisbon: NAME }');
     expect(() => oneWay('from,to,rtt\nparis,berlin,1\nparis,lisbon,1\n')).to.throw(
       'no latency between eu/berlin and eu/lisbon',
     );
-    expect(() => oneWay('from,to,rtt\nparis,berlin,1\nparis,lisbon,1\nparis,berlin,2\n')).to.throw(
-      'line 4: line 2 has another',
+  });
+
+  it('takes the 95th percentile of a long ping log, without the lost pings', () => {
+    const pings = Array.from(
+      { length: 30_000 },
+      (_, i) => `${i % 2 ? 'Paris' : 'paris'},berlin,${1 + Math.floor(i / 300)}\nparis,berlin,\n`,
+    );
+    expect(oneWay(`src,dst,avg_rtt_ms\n${pings.join('')}paris,lisbon,8\nberlin,lisbon,8\n`)[0]).to.deep.equal(
+      [1000, 47_500, 4000],
     );
   });
 });
