@@ -6,6 +6,7 @@ import { POD_REPLICAS, POD_GAPS, POD_REQUESTS } from './pod-tables.ts';
 import type { RunRecord } from './record.ts';
 import { OUTCOMES, REJECTED_CANDIDATES, REQUESTS, STEPS } from './request-tables.ts';
 import { CLUSTERS, FAULTS, NODES, PEERINGS, RUNS } from './run-tables.ts';
+import { SERVING } from './serving-table.ts';
 import { columnsOf, rowsOf, type Column, type Table } from './table.ts';
 import { LEVELS, VOUCHES } from './trust-tables.ts';
 
@@ -36,5 +37,5 @@ export const TABLES: readonly AnyTable[] = [
   ...[anyTable(STEPS), anyTable(REJECTED_CANDIDATES), anyTable(OUTCOMES), anyTable(PEERINGS), anyTable(LOAD)],
   ...[anyTable(TRAFFIC), anyTable(NODE_TIMES), anyTable(POD_REQUESTS), anyTable(POD_REPLICAS)],
   ...[anyTable(POD_GAPS), anyTable(VOUCHES), anyTable(LEVELS), anyTable(DECISIONS), anyTable(PROPOSALS)],
-  ...[anyTable(MONEY), anyTable(QUINTILES), anyTable(LIFELINES)],
+  ...[anyTable(MONEY), anyTable(QUINTILES), anyTable(LIFELINES), anyTable(SERVING)],
 ];

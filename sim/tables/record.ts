@@ -36,12 +36,16 @@ export interface OutcomeCount extends Pick<RequestStory, 'cluster' | 'outcome' |
   count: number;
 }
 
+type ServingTotals = NonNullable<Frame['serving']>;
+
 interface Span {
   readonly fromUs: number;
   /** By node. Null for a node that does not compute. */
   readonly loads: readonly (Load | null)[];
   readonly traffic: Map<number, Traffic>;
   readonly outcomes: Map<string, OutcomeCount>;
+  /** The running totals at the interval's start, and at its latest frame. */
+  serving?: { readonly before: ServingTotals; readonly after: ServingTotals; readonly untilUs: number };
 }
 
 export interface RecordListener {
@@ -111,6 +115,7 @@ export class RunRecord implements Reel, Watcher {
   private readonly untilUs: number;
   private readonly openSpans: Span[] = [];
   private closedSpans = 0;
+  private servingTotals: ServingTotals = [];
 
   /** Runs the scenario to its end, or until `untilUs`. `hash` is the scenario's hash. */
   constructor(scenario: ResolvedScenario, hash: string, untilUs?: number, listener: RecordListener = {}) {
@@ -155,8 +160,13 @@ export class RunRecord implements Reel, Watcher {
       : phase;
   }
 
-  frame({ timeUs, loads }: Frame): void {
-    this.spanAt(timeUs - 1).loads.forEach((load, node) => {
+  frame({ timeUs, loads, serving }: Frame): void {
+    const span = this.spanAt(timeUs - 1);
+    if (serving !== undefined) {
+      span.serving = { before: span.serving?.before ?? this.servingTotals, after: serving, untilUs: timeUs };
+      this.servingTotals = serving;
+    }
+    span.loads.forEach((load, node) => {
       if (load === null) return;
       load.looks++;
       load.jobs += loads[node];

@@ -1,9 +1,10 @@
 import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import type { RequestStory, StoryStep } from '../record/frame.ts';
+import { isWithinObjective, timePerToken } from '../base/token-timings.ts';
 import { timeToFirstToken, type UserRequest } from '../people/users.ts';
 import type { OutcomeCount, RunRecord } from './record.ts';
-import { count, text, type Table } from './table.ts';
+import { count, flag, text, type Table } from './table.ts';
 
 const idOf = ({ index }: UserRequest): string => `r${index + 1}`;
 const outcomeOf = ({ code }: UserRequest): string => (code < 0 ? 'OPEN' : ERROR_CODES[code]);
@@ -110,6 +111,19 @@ export const REQUESTS: Table<Asked> = {
       'Time to first token',
       ({ request }) => timeToFirstToken(request),
       'it was not streamed, or no piece arrived',
+    ),
+    count(
+      'per_token_us',
+      'Mean time per output token after the first',
+      ({ request }) => timePerToken(request),
+      'it has no streamed answer of at least two tokens',
+    ),
+    count('cached_tokens', 'Prompt tokens from a prefix cache', ({ request }) => request.cachedTokens ?? 0),
+    flag(
+      'within_objective',
+      'Whether it was answered within the latency objective',
+      ({ request }, { world }) => isWithinObjective(request, world.scenario.objective),
+      'there is no objective, or it is open or was cancelled',
     ),
   ],
 };

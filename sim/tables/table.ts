@@ -28,8 +28,8 @@ export function text<Row>(name: string, meaning: string, of: Of<Row>, empty = ''
   return { name, type: 'text', unit: '', meaning, empty, of };
 }
 
-export function flag<Row>(name: string, meaning: string, of: Of<Row>): Column<Row> {
-  return { name, type: 'boolean', unit: '', meaning, empty: '', of };
+export function flag<Row>(name: string, meaning: string, of: Of<Row>, empty = ''): Column<Row> {
+  return { name, type: 'boolean', unit: '', meaning, empty, of };
 }
 
 /** Defines an integer column. The unit is inferred from the name's suffix. */
@@ -40,6 +40,9 @@ export function count<Row>(name: string, meaning: string, of: Of<Row>, empty = '
 
 const UNITS = [
   ['_us', 'µs'],
+  ['_ms', 'ms'],
+  ['_joules', 'J'],
+  ['_ug', 'µg'],
   ['_micros', 'millionths of the currency'],
   ['_bytes', 'bytes'],
   ['_ppm', 'millionths'],

@@ -125,7 +125,7 @@ async function indexTraces(files: RunFiles): Promise<Entry[]> {
     const { id, askedUs, endedUs, outcome, cluster, model, servedBy } = story;
     if (typeof id !== 'string' || typeof endedUs !== 'number' || endedUs < (index.at(-1)?.endedUs ?? 0))
       throw new ViewError(`${path}, line ${line.number}: not a request, or not sorted by end time`);
-    const { firstTokenUs = null, waitedUs = null, generatedTokens = null } = story;
+    const { firstTokenUs = null, waitedUs = null, perTokenUs = null } = story;
     const { offset, bytes } = line;
     index.push({
       id,
@@ -137,7 +137,7 @@ async function indexTraces(files: RunFiles): Promise<Entry[]> {
       servedBy,
       firstTokenUs,
       waitedUs,
-      generatedTokens,
+      perTokenUs,
       offset,
       bytes,
     });

@@ -17,7 +17,7 @@ export type RequestHead = Pick<
   | 'servedBy'
   | 'firstTokenUs'
   | 'waitedUs'
-  | 'generatedTokens'
+  | 'perTokenUs'
 >;
 
 /** The output of `watershed why`. */

@@ -62,6 +62,22 @@ describe('the tables of a run', () => {
     expect(Math.abs(half - Number(run.latency_p50_us))).to.be.below(100);
   });
 
+  it('have serving intervals that add up to the requests and the summary', () => {
+    const served = tablesOf(loadScenario('scenarios/serving.yaml'), 95 * SECOND_US);
+    const sumOf = (table: string, column: string) =>
+      served.of(table).reduce((sum, row) => sum + Number(row[column]), 0);
+    const { carbonKg, withinObjective } = served.record.summary.serving!.total;
+    expect(served.of('serving')).to.have.length(20);
+    expect(sumOf('serving', 'gpu_ms')).to.equal(16 * 95_000);
+    expect(sumOf('serving', 'carbon_ug')).to.be.closeTo(carbonKg! * 1e9, 2);
+    expect(sumOf('serving', 'generated_tokens')).to.equal(sumOf('requests', 'generated_tokens'));
+    expect(sumOf('serving', 'within_objective')).to.equal(withinObjective).and.be.above(0);
+    expect(served.of('requests').filter((row) => /true/i.test(row.within_objective))).to.have.length(
+      withinObjective,
+    );
+    expect(of('serving')[0]).to.include({ energy_joules: '', judged: '' });
+  });
+
   it('count the preferences of operators who were admitted later', () => {
     const joined = loadScenarioText(
       `

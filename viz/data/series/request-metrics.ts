@@ -62,6 +62,12 @@ const METRICS: readonly RequestMetric[] = [
     ({ firstTokenUs }) => firstTokenUs,
   ),
   ...timings(
+    'per-token',
+    'Time per output token',
+    'The mean time between the tokens of a streamed answer to the cluster’s users.',
+    ({ perTokenUs }) => perTokenUs,
+  ),
+  ...timings(
     'waiting',
     'Queueing time',
     'The time that the requests of the cluster’s users waited for a slot.',
