@@ -21,7 +21,9 @@ function beat(node: Node, now: Now, out: Outbox): void {
   const { presence } = node;
   let { said } = presence;
   if (said === null || !isBeatCurrent(node, said, now)) {
-    said = node.pure.once(beatBody, { version: versionOf(node), load: loadOf(node, now) });
+    said = { version: versionOf(node), load: loadOf(node, now) };
+    // Only nodes without a measured service time send equal heartbeats, which are worth sharing.
+    if (said.load.serviceUs === 0) said = node.pure.once(beatBody, said);
     presence.said = said;
   }
   if (check !== null) assertLoad(node, said.load);

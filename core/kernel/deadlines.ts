@@ -32,17 +32,7 @@ export class Deadlines {
       this.keys = [];
       this.dues = [];
     }
-    const place = this.places.get(key);
-    if (place === undefined) {
-      this.keys.push(key);
-      this.dues.push(dueUs);
-      this.places.set(key, this.keys.length - 1);
-      this.siftUp(this.keys.length - 1);
-    } else {
-      this.dues[place] = dueUs;
-      this.siftUp(place);
-      this.siftDown(this.places.get(key)!);
-    }
+    this.settle(this.places.get(key) ?? this.keys.length, key, dueUs);
   }
 
   delete(key: number): void {
@@ -72,44 +62,34 @@ export class Deadlines {
     places.delete(this.keys[place]);
     const key = this.keys.pop()!;
     const dueUs = this.dues.pop()!;
-    if (place === last) return;
-    this.keys[place] = key;
-    this.dues[place] = dueUs;
-    places.set(key, place);
-    this.siftUp(place);
-    this.siftDown(places.get(key)!);
+    if (place < last) this.settle(place, key, dueUs);
   }
 
-  private isBefore(left: number, right: number): boolean {
-    if (this.dues[left] !== this.dues[right]) return this.dues[left] < this.dues[right];
-    return this.keys[left] < this.keys[right];
-  }
-
-  private swap(left: number, right: number): void {
-    [this.keys[left], this.keys[right]] = [this.keys[right], this.keys[left]];
-    [this.dues[left], this.dues[right]] = [this.dues[right], this.dues[left]];
-    this.places!.set(this.keys[left], left);
-    this.places!.set(this.keys[right], right);
-  }
-
-  private siftUp(place: number): void {
+  /** Moves the vacant `place` up or down until the entry belongs there. This updates `places` half as often as swaps do. */
+  private settle(place: number, key: number, dueUs: number): void {
+    const { keys, dues } = this;
     while (place > 0) {
       const parent = (place - 1) >> 1;
-      if (!this.isBefore(place, parent)) return;
-      this.swap(place, parent);
+      if (this.isBefore(parent, key, dueUs)) break;
+      this.put(place, keys[parent], dues[parent]);
       place = parent;
     }
-  }
-
-  private siftDown(place: number): void {
-    for (;;) {
-      const left = 2 * place + 1;
-      if (left >= this.keys.length) return;
-      const right = left + 1;
-      const child = right < this.keys.length && this.isBefore(right, left) ? right : left;
-      if (!this.isBefore(child, place)) return;
-      this.swap(place, child);
+    for (let child = 2 * place + 1; child < keys.length; child = 2 * place + 1) {
+      if (child + 1 < keys.length && this.isBefore(child + 1, keys[child], dues[child])) child++;
+      if (!this.isBefore(child, key, dueUs)) break;
+      this.put(place, keys[child], dues[child]);
       place = child;
     }
+    this.put(place, key, dueUs);
+  }
+
+  private isBefore(place: number, key: number, dueUs: number): boolean {
+    return this.dues[place] === dueUs ? this.keys[place] < key : this.dues[place] < dueUs;
+  }
+
+  private put(place: number, key: number, dueUs: number): void {
+    this.keys[place] = key;
+    this.dues[place] = dueUs;
+    this.places!.set(key, place);
   }
 }

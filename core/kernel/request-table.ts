@@ -17,7 +17,8 @@ export interface RequestEntry {
 export class RequestTable<E extends RequestEntry> implements Own {
   readonly deadlines: Deadlines;
   private readonly shape: Shape<E>;
-  private byOrigin: Map<Peer, Map<number, Map<number, E>>> | null = null;
+  /** Most origins have a single entry, which is stored directly to save allocating two maps per request. */
+  private byOrigin: Map<Peer, E | ByBoot<E>> | null = null;
   /** Both maps are allocated lazily, because most nodes in a large run never have an entry. */
   private byKey: Map<number, E> | null = null;
   private nextKey = 1;
@@ -33,9 +34,10 @@ export class RequestTable<E extends RequestEntry> implements Own {
 
   /** Returns the entries of one origin, in arbitrary order. */
   of(origin: Peer): E[] {
+    const known = this.byOrigin?.get(origin);
+    if (!(known instanceof Map)) return known === undefined ? [] : [known];
     const entries: E[] = [];
-    for (const ofBoot of this.byOrigin?.get(origin)?.values() ?? [])
-      for (const entry of ofBoot.values()) entries.push(entry);
+    for (const ofBoot of known.values()) for (const entry of ofBoot.values()) entries.push(entry);
     return entries;
   }
 
@@ -44,7 +46,9 @@ export class RequestTable<E extends RequestEntry> implements Own {
   }
 
   get(origin: Peer, originBoot: number, n: number): E | undefined {
-    return this.byOrigin?.get(origin)?.get(originBoot)?.get(n);
+    const known = this.byOrigin?.get(origin);
+    if (known instanceof Map) return known.get(originBoot)?.get(n);
+    return known?.n === n && known.originBoot === originBoot ? known : undefined;
   }
 
   holds(origin: Peer, originBoot: number, n: number): boolean {
@@ -58,13 +62,13 @@ export class RequestTable<E extends RequestEntry> implements Own {
   }
 
   delete(entry: E): void {
-    const ofOrigin = this.byOrigin?.get(entry.origin);
-    const ofBoot = ofOrigin?.get(entry.originBoot);
-    assert(ofBoot?.get(entry.n) === entry, 'the request to delete is not in the table');
-    if (ofBoot.size > 1) ofBoot.delete(entry.n);
-    else if (ofOrigin!.size > 1) ofOrigin!.delete(entry.originBoot);
+    assert(this.byKey?.get(entry.key) === entry, 'the request to delete is not in the table');
+    const known = this.byOrigin!.get(entry.origin);
+    const ofBoot = known instanceof Map ? known.get(entry.originBoot) : undefined;
+    if (ofBoot !== undefined && ofBoot.size > 1) ofBoot.delete(entry.n);
+    else if (known instanceof Map && known.size > 1) known.delete(entry.originBoot);
     else this.byOrigin!.delete(entry.origin);
-    this.byKey!.delete(entry.key);
+    this.byKey.delete(entry.key);
     this.deadlines.delete(entry.key);
   }
 
@@ -110,14 +114,25 @@ export class RequestTable<E extends RequestEntry> implements Own {
 
   /** Indexes an entry without setting its deadline. */
   private place(entry: E): void {
-    this.byOrigin ??= new Map<Peer, Map<number, Map<number, E>>>();
+    this.byOrigin ??= new Map<Peer, E | ByBoot<E>>();
     this.byKey ??= new Map<number, E>();
-    let ofOrigin = this.byOrigin.get(entry.origin);
-    if (ofOrigin === undefined)
-      this.byOrigin.set(entry.origin, (ofOrigin = new Map<number, Map<number, E>>()));
-    let ofBoot = ofOrigin.get(entry.originBoot);
-    if (ofBoot === undefined) ofOrigin.set(entry.originBoot, (ofBoot = new Map<number, E>()));
-    ofBoot.set(entry.n, entry);
+    const known = this.byOrigin.get(entry.origin);
+    if (known instanceof Map) insert(known, entry);
+    else
+      this.byOrigin.set(
+        entry.origin,
+        known === undefined ? entry : insert(insert<E>(new Map(), known), entry),
+      );
     this.byKey.set(entry.key, entry);
   }
+}
+
+/** One origin's entries, by boot and sequence number. */
+type ByBoot<E> = Map<number, Map<number, E>>;
+
+function insert<E extends RequestEntry>(byBoot: ByBoot<E>, entry: E): ByBoot<E> {
+  let ofBoot = byBoot.get(entry.originBoot);
+  if (ofBoot === undefined) byBoot.set(entry.originBoot, (ofBoot = new Map<number, E>()));
+  ofBoot.set(entry.n, entry);
+  return byBoot;
 }
