@@ -25,6 +25,11 @@ const BENCHMARKS: Record<string, Benchmark> = {
     summary: 'cost of the invariants and the digest in the quickstart scenario  [--rounds N]',
     load: () => import('./quickstart.ts'),
   },
+  commands: {
+    summary:
+      'CPU time of whole commands, compared with another release  --baseline DIR [--trace CSV] [--rounds N]',
+    load: () => import('./commands.ts'),
+  },
   fuzz: {
     summary:
       'fuzzer throughput, compared with runs without invariants  [--scenario F] [--seeds N] [--rounds N]',
