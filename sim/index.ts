@@ -20,11 +20,20 @@ export { arbitraries, checkProperty, type CheckOptions } from './explore/shrinki
 export { loadExtensions } from './explore/extensions/load.ts';
 export { defineExtension, type Extension } from './extensions/kinds.ts';
 export { ExtensionError } from './extensions/extension-error.ts';
-export type { ExtensionId, HookContext } from './extensions/definition.ts';
+export type { ExtensionId, HookContext, PolicyContext, RunContext } from './extensions/definition.ts';
 export type { Random } from './extensions/random.ts';
 export type { VoterBehaviour, VoterView } from './extensions/voter-behaviour.ts';
 export type { DemandModel, DemandView, GapView, RequestSize } from './extensions/demand-model.ts';
-export type { CandidateView, RoutingPolicy, RoutingView } from './extensions/routing-policy.ts';
+export type {
+  CandidateView,
+  ClusterRoutingView,
+  ClusterView,
+  RoutedRequestView,
+  RoutingPolicy,
+  RoutingView,
+} from './extensions/routing-policy.ts';
+export type { RetryPolicy, RetryView } from './extensions/retry-policy.ts';
+export type { ScaledNodeView, ScalingPolicy, ScalingView } from './extensions/scaling-policy.ts';
 export type { FinishedRunView, MetricDefinition, MetricResult } from './extensions/metric.ts';
 export type { InvariantContext, InvariantDefinition } from './extensions/invariant.ts';
 export type { NodeView, RequestView, RunView } from './extensions/run-view.ts';

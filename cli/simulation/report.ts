@@ -110,7 +110,11 @@ function listViolated({ invariants }: Summary): string[] {
 type Say = (line?: string) => void;
 
 export function printRequests(
-  { requests, outcomesByPhase }: Pick<Summary, 'requests'> & Partial<Pick<Summary, 'outcomesByPhase'>>,
+  {
+    requests,
+    outcomesByPhase,
+    retries,
+  }: Pick<Summary, 'requests' | 'retries'> & Partial<Pick<Summary, 'outcomesByPhase'>>,
   say: Say,
 ): void {
   const { total, ok, errors, open, servedBy } = requests;
@@ -131,6 +135,11 @@ export function printRequests(
     say(row(code, errors[code], total) + span(code));
   }
   if (open > 0) say(row('still open', open, total));
+  if (retries !== undefined) {
+    say(row('first attempts', retries.requests, total));
+    say(row('  eventually answered', ok, retries.requests));
+    say(row('  abandoned', retries.failed, retries.requests));
+  }
   say();
 }
 

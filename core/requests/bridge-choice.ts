@@ -53,7 +53,7 @@ export function chooseCluster(options: readonly ClusterOption[]): ClusterOption 
 }
 
 /**
- * Filters the bridges of other clusters, and chooses one with `chooseCluster`.
+ * Filters the bridges of other clusters, and chooses one with `choose`, which may decline them all.
  *
  * An eligible bridge exports the model, is untried, live and not ejected. Its own region must be allowed, even if it
  * knows nodes in allowed regions, because contacting it already exports the prompt (R5.3-4).
@@ -64,6 +64,7 @@ export function chooseCrossing(
   now: Now,
   { want: spec, path, tried, withinUs }: Pick<Search, 'want' | 'path' | 'tried' | 'withinUs'>,
   { targets, inFlight, history }: Searcher,
+  choose: (options: readonly ClusterOption[]) => ClusterOption | null = chooseCluster,
 ): Crossing {
   const struck: RejectedCandidate[] = [];
   let eligible: SessionState[] = [];
@@ -103,7 +104,11 @@ export function chooseCrossing(
       hasPrefix: turn?.peer === peer,
     });
   }
-  return { session: options.length === 0 ? null : chooseCluster(options).session, struck };
+  const chosen = options.length === 0 ? null : choose(options);
+  if (chosen !== null) return { session: chosen.session, struck };
+  for (const { session } of options)
+    struck.push({ peer: session.peer, cluster: session.cluster, reason: REJECTED_NOT_SOONER });
+  return { session: null, struck };
 }
 
 /** A remote bridge that either cluster has demoted gets only test requests (R8.1-5). */

@@ -5,7 +5,6 @@ import type { Parameters } from '../schema/parameters.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { findEjected } from './breaker.ts';
 import { estimateAll, type Estimate, type Observations } from './estimates.ts';
-import type { Router } from './router.ts';
 import {
   REJECTION_CODES,
   CLUSTER_UNREACHABLE,
@@ -71,7 +70,7 @@ export function decide(
   candidates: readonly Candidate[],
   asker: CallerState,
   random: RandomState,
-  route?: Router,
+  route?: (eligible: readonly Estimate[]) => number,
 ): Decision {
   const { cluster, tried, targets, monoUs, parameters, priority = null } = asker;
   const struck: RejectedCandidate[] = [];
@@ -93,7 +92,7 @@ export function decide(
   if (check !== null) assertEjections(ejected, eligible, targets, monoUs, parameters);
   const estimates = estimateAll(eligible, asker);
   if (eligible.length === 0) return { chosen: null, eligible: estimates, struck };
-  const place = route === undefined ? soonerOfTwo(estimates, random) : route(spec, estimates, asker, random);
+  const place = route === undefined ? soonerOfTwo(estimates, random) : route(estimates);
   return { chosen: eligible[place], eligible: estimates, struck };
 }
 

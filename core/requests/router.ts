@@ -1,18 +1,20 @@
 import type { Pure } from '../kernel/peers.ts';
 import type { RandomState } from '../kernel/rng.ts';
+import type { ClusterOption } from './bridge-choice.ts';
 import type { Estimate } from './estimates.ts';
-import type { RequestSpec } from '../schema/request-spec.ts';
 import type { CallerState } from './decide.ts';
+import type { Search } from './search-state.ts';
 
-/** Returns the index of the candidate to ask. The candidates have passed every filter, and there is at least one. */
-export type Router = (
-  spec: RequestSpec,
-  eligible: readonly Estimate[],
-  asker: CallerState,
-  random: RandomState,
-) => number;
+/** A simulation's routing policy. It gets only options that have passed every filter, and at least one of them. */
+export interface Router {
+  /** Returns the index of the candidate to ask. */
+  chooseNode(search: Search, eligible: readonly Estimate[], asker: CallerState, random: RandomState): number;
+  /** Returns the bridge to ask. If the search has `waitUs`, it may return null to leave the request at home. */
+  chooseCluster(search: Search, options: readonly ClusterOption[], random: RandomState): ClusterOption | null;
+}
 
-/** The simulator adds `route` for a cluster with a routing policy. A live node never has one. */
+/** The simulator adds a router for each choice that a cluster's policy makes. A live node never has one. */
 export interface RoutingPure extends Pure {
-  readonly route?: Router;
+  readonly nodeRouter?: Router | undefined;
+  readonly clusterRouter?: Router | undefined;
 }

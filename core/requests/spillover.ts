@@ -35,7 +35,12 @@ export function chooseOrSpill(
   const drawn = eligible.find(({ candidate }) => candidate === chosen)!;
   const soonest = eligible.reduce((best, one) => (one.completionUs < best.completionUs ? one : best), drawn);
   const idleUs = idleServiceUs(eligible);
-  const hasPolicy = (node.pure as RoutingPure).route !== undefined;
+  if (awaitsClusterChoice(node, search)) {
+    search.waitUs = toFieldUs(soonest.waitUs);
+    search.withinUs = toFieldUs(soonest.completionUs);
+    return null;
+  }
+  const hasPolicy = (node.pure as RoutingPure).nodeRouter !== undefined;
   // An extension's choice stands, unless the scenario sets its own limit on the delay.
   const mayOverride = !hasPolicy || leaveAfterUs !== DEFAULT_PARAMETERS.leaveAfterUs;
   let best = mayOverride && delayUs(drawn, idleUs) > leaveAfterUs ? soonest : drawn;
@@ -51,15 +56,23 @@ export function chooseOrSpill(
     reject(search, [{ peer: soonest.candidate.peer, cluster, reason: REJECTED_NOT_SOONER }]);
     return null;
   }
-  // Requests that use pod data never leave their cluster.
-  if (scope !== SCOPE_ALL || search.hasLeft || want.pods.length > 0 || search.bridges.length === 0)
-    return best.candidate;
+  if (!mayLeave(search)) return best.candidate;
   const remoteUs = remoteAnswerUs(history, ANY_CLUSTER, want.model, monoUs) || Infinity;
   const leastDelayUs = delayUs(soonest, Math.min(idleUs, remoteUs));
   if (leastDelayUs <= leaveAfterUs) return best.candidate;
   search.waitUs = toFieldUs(leastDelayUs);
   search.withinUs = toFieldUs(clearlySoonerUs(Math.min(best.completionUs, soonest.completionUs)));
   return null;
+}
+
+/** A gateway offers a request to other clusters at most once, and never if it uses pod data. */
+function mayLeave({ scope, hasLeft, want, bridges }: Search): boolean {
+  return scope === SCOPE_ALL && !hasLeft && want.pods.length === 0 && bridges.length > 0;
+}
+
+/** Only bridges know the other clusters. If a policy chooses the cluster, a gateway offers every request to a bridge. */
+export function awaitsClusterChoice(node: Node, search: Search): boolean {
+  return (node.pure as RoutingPure).clusterRouter !== undefined && mayLeave(search);
 }
 
 /** Returns the estimate of a preferred node, less the work that it saves, unless `rival` is clearly sooner. */

@@ -21,9 +21,9 @@ import { noteRequest } from '../base/send.ts';
 import { loadOf } from '../inference/load.ts';
 import { ownTrust } from '../trust/attestation.ts';
 import { findEjected, noteJob, recordAttempt } from './breaker.ts';
-import { UNKNOWN_SERVICE_US } from './estimates.ts';
+import { UNKNOWN_SERVICE_US, type Estimate } from './estimates.ts';
 import { findLastTurn } from './history.ts';
-import { chooseCrossing } from './bridge-choice.ts';
+import { chooseCrossing, type ClusterOption } from './bridge-choice.ts';
 import { decide, describeBorderRefusal, errorOfRejections, type CallerState } from './decide.ts';
 import { refusal, type Outcome } from '../base/request-outcome.ts';
 import {
@@ -51,7 +51,7 @@ import {
   type Searcher,
 } from './search-state.ts';
 import type { RoutingPure } from './router.ts';
-import { chooseOrSpill, endSpillover, isSpillingOver } from './spillover.ts';
+import { awaitsClusterChoice, chooseOrSpill, endSpillover, isSpillingOver } from './spillover.ts';
 import { findAnswer, nextIndex } from './index-cache.ts';
 import { isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts';
 import { trustCeilingOf } from '../trust/ruled-levels.ts';
@@ -74,7 +74,7 @@ export function advance(
     return refusal(DEADLINE_EXCEEDED, because('no-answer-by-deadline'), search.struck);
   const local = search.stage === STAGE_FEDERATION ? null : candidateOfSelf(node, now, search.want.model);
   if (search.stage === STAGE_LOCAL) {
-    const isFirst = local !== null && needsNoLookup(searcher, search, now, local);
+    const isFirst = local !== null && needsNoLookup(node, searcher, search, now, local);
     if (isFirst && askOneOf(node, searcher, search, now, out, [local])) return null;
     search.stage = STAGE_CLUSTER;
   }
@@ -102,8 +102,16 @@ export function advance(
 /** An idle node with shorter jobs than this serves its own requests without comparing other nodes. */
 const SHORT_JOB_US = 500_000;
 
-function needsNoLookup({ history }: Searcher, search: Search, now: Now, { peer, load }: Candidate): boolean {
+function needsNoLookup(
+  node: Node,
+  { history }: Searcher,
+  search: Search,
+  now: Now,
+  { peer, load }: Candidate,
+): boolean {
   if (search.plan !== null) return true;
+  const { nodeRouter, clusterRouter }: RoutingPure = node.pure;
+  if ((nodeRouter ?? clusterRouter) !== undefined) return false;
   if (search.candidates !== null || search.waitUs > 0) return false;
   const isPrefixElsewhere = (findLastTurn(history, search.want, now.monoUs)?.peer ?? peer) !== peer;
   return load.running + load.queued === 0 && load.serviceUs < SHORT_JOB_US && !isPrefixElsewhere;
@@ -152,7 +160,8 @@ function askOneOf(
   const asker = callerStateOf(node, searcher, search, now);
   const allowed = applyDecisions(node, search.want.model, candidates);
   const able = search.plan === null ? allowed : ableFor(search, allowed, asker.cluster);
-  const { route }: RoutingPure = node.pure;
+  const router = awaitsClusterChoice(node, search) ? undefined : (node.pure as RoutingPure).nodeRouter;
+  const route = router && ((all: readonly Estimate[]) => router.chooseNode(search, all, asker, node.random));
   const decision = decide(search.want, required, able, asker, node.random, route);
   reject(search, decision.struck);
   const chosen = chooseOrSpill(node, searcher, search, now, decision);
@@ -252,9 +261,21 @@ function askBridge(node: Node, searcher: Searcher, search: Search, now: Now, out
 
 function askCluster(node: Node, searcher: Searcher, search: Search, now: Now, out: Outbox): boolean {
   const path = [...search.path, node.config.manifest.cluster];
-  const { tried, want, withinUs, priority } = search;
+  const { tried, want, priority } = search;
+  const { clusterRouter: router }: RoutingPure = node.pure;
+  // A policy's choice stands even if the chosen cluster is slower than this one.
+  const { waitUs, withinUs } = router === undefined ? search : { waitUs: 0, withinUs: 0 };
+  const choose =
+    router && ((all: readonly ClusterOption[]) => router.chooseCluster(search, all, node.random));
   const { sessions } = node.bridge!;
-  const { session, struck } = chooseCrossing(node, sessions, now, { want, path, tried, withinUs }, searcher);
+  const { session, struck } = chooseCrossing(
+    node,
+    sessions,
+    now,
+    { want, path, tried, withinUs },
+    searcher,
+    choose,
+  );
   reject(search, struck);
   if (session === null) return false;
   // The remote cluster must be faster by more than the round trip to it.
@@ -262,7 +283,7 @@ function askCluster(node: Node, searcher: Searcher, search: Search, now: Now, ou
   const body: Cross = {
     want: forwarded(search, now),
     path,
-    waitUs: lessTrip(search.waitUs),
+    waitUs: lessTrip(waitUs),
     priority,
     withinUs: lessTrip(withinUs),
   };

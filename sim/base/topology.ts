@@ -1,6 +1,6 @@
 import graphology from 'graphology';
 import { NODE_TYPES } from '../../core/schema/manifest.ts';
-import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { ResolvedNode, ResolvedScenario } from '../scenario/resolved.ts';
 
 function createPeeringGraph(scenario: ResolvedScenario): InstanceType<typeof graphology.UndirectedGraph> {
   const graph = new graphology.UndirectedGraph();
@@ -42,4 +42,9 @@ function countTypes({ nodes }: ResolvedScenario): Map<string, number> {
   for (const { cluster, types } of nodes)
     for (const type of types) counts.set(`${cluster} ${type}`, (counts.get(`${cluster} ${type}`) ?? 0) + 1);
   return counts;
+}
+
+/** Returns true if a scaling policy controls the node. Nodes with other roles hold state or carry others' requests. */
+export function isScalable({ types, joinsUs, leavesUs }: ResolvedNode): boolean {
+  return types.every((type) => type === 'compute') && joinsUs === undefined && leavesUs === undefined;
 }

@@ -10,6 +10,7 @@ import type { UserRequest } from '../people/users.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { World } from '../world/world.ts';
 import type { Lineage } from './lineage.ts';
+import { timeContextOf } from '../extensions/policy.ts';
 
 export function createExtensionInvariants(scenario: ResolvedScenario, lineage: Lineage): Invariant[] {
   const views = new RunViews();
@@ -22,7 +23,7 @@ class ExtensionInvariant extends Guarantee {
   readonly promise: string;
   readonly watches = { ticks: true } as const;
   private readonly found: Found<'invariants'>;
-  private readonly context: InvariantContext;
+  private readonly context: Omit<InvariantContext, 'time' | 'series'>;
   private readonly views: RunViews;
   /** The requests that were open at the last tick, and the number that had been sent by then. */
   private open: UserRequest[] = [];
@@ -47,7 +48,7 @@ class ExtensionInvariant extends Guarantee {
     const { definition } = this.found;
     for (const request of definition.onRequest === undefined ? [] : this.takeEnded(world)) {
       const view = this.views.request(world, request);
-      const what = this.check(world, request.endedUs, () => definition.onRequest!(view, this.context));
+      const what = this.check(world, request.endedUs, (context) => definition.onRequest!(view, context));
       if (what !== null)
         this.violate(
           { nowUs: request.endedUs, events: world.events },
@@ -56,16 +57,21 @@ class ExtensionInvariant extends Guarantee {
         );
     }
     if (definition.onSecond === undefined) return;
-    const what = this.check(world, world.nowUs, () =>
-      definition.onSecond!(this.views.run(world), this.context),
+    const what = this.check(world, world.nowUs, (context) =>
+      definition.onSecond!(this.views.run(world), context),
     );
     if (what !== null) this.violate(world, what);
   }
 
   /** Returns the description of a violation, or null if the invariant holds. */
-  private check({ scenario }: World, nowUs: number, call: () => InvariantResult): string | null {
+  private check(
+    { scenario }: World,
+    nowUs: number,
+    call: (context: InvariantContext) => InvariantResult,
+  ): string | null {
     this.checked++;
-    const result = guard(this.found, { scenario, nowUs }, call, expectResult);
+    const context = { ...this.context, ...timeContextOf({ scenario, nowUs }) };
+    const result = guard(this.found, { scenario, nowUs }, () => call(context), expectResult);
     if (result === false)
       return this.promise === '' ? 'the check returned false' : `it is false that ${this.promise}`;
     return typeof result === 'string' ? result : null;

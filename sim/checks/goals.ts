@@ -17,7 +17,7 @@ export class GoalWatch {
 
   onTick(world: World): void {
     if (this.goals.length === 0) return;
-    const harm = world.faults.counts.map(({ fired, isOn }) => `${fired} ${isOn}`).join();
+    const harm = world.faults.disruptions.map(({ fired, isOn }) => `${fired} ${isOn}`).join();
     if (harm !== this.harm) {
       this.harm = harm;
       this.quietUs = world.nowUs;

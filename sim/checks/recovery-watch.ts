@@ -86,7 +86,10 @@ export class RecoveryWatch {
   }
 
   private conditions(world: World): Condition[] {
-    const machines = world.machines.filter(({ spec }) => this.core.has(spec.name));
+    const machines = world.machines.filter(
+      (one) =>
+        this.core.has(one.spec.name) && !world.autoscaler.hasInterrupted(one, this.fromUs - SETTLED_US),
+    );
     const down = machines.filter(({ isUp, pauses }: Machine) => !isUp || pauses > 0);
     // Exclude overloaded nodes, and nodes on a shared computer, where latency depends on the other nodes' load.
     const able = machines.filter(

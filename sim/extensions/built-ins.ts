@@ -15,6 +15,8 @@ export const BUILT_INS: { readonly [K in Kind]: Readonly<Record<string, Definiti
   voterBehaviours: VOTER_BEHAVIOURS,
   demandModels: { [DEFAULT_DEMAND]: SAMPLED },
   routingPolicies: { [DEFAULT_ROUTING]: TWO_CHOICES },
+  retryPolicies: { never: { retry: () => null } },
+  scalingPolicies: { fixed: { scale: ({ target }) => target } },
   metrics: {},
   invariants: {},
   votingRules: VOTING_RULES,

@@ -17,6 +17,21 @@ export interface HookContext {
   readonly random: Random;
 }
 
+/** The second argument of functions that are called in a message-level run, except those of voter behaviours. */
+export interface RunContext extends HookContext {
+  /** The simulated time, in seconds. */
+  readonly time: number;
+  /** Returns the value of one of the scenario's `series`, now or at another simulated time in seconds. */
+  readonly series: (name: string, time?: number) => number;
+}
+
+/** The second argument of the functions of routing, retry and scaling policies, and of demand models. */
+export interface PolicyContext extends RunContext {
+  /** The memory of this cluster or group of users. It is empty at the start of each run. Store no functions in it. */
+  // oxlint-disable-next-line typescript/no-explicit-any -- Only the extension knows what it stores.
+  readonly state: Record<string, any>;
+}
+
 /** A scenario's reference to a definition. `parameters` includes the defaults. */
 export interface ResolvedUse {
   readonly name: string;

@@ -1,4 +1,4 @@
-import type { Definition, HookContext } from './definition.ts';
+import type { Definition, PolicyContext } from './definition.ts';
 
 /** A group of users, at the moment when one of their requests is planned or sent. Times are in seconds. */
 export interface DemandView {
@@ -27,9 +27,9 @@ export interface RequestSize {
 /** Decides when a group of users sends requests, and how large they are. Scenarios select it with `demandModel`. */
 export interface DemandModel extends Definition {
   /** Returns the seconds until the group's next request, or Infinity to stop. Default: `view.usualGap`. */
-  gap?(view: GapView, context: HookContext): number;
+  gap?(view: GapView, context: PolicyContext): number;
   /** Returns the size of a request. The view has the size that was sampled from `demand`, which is the default. */
-  size?(view: DemandView & RequestSize, context: HookContext): RequestSize;
+  size?(view: DemandView & RequestSize, context: PolicyContext): RequestSize;
 }
 
 export const DEFAULT_DEMAND = 'sampled';

@@ -1,11 +1,11 @@
-import type { Definition, HookContext } from './definition.ts';
+import type { Definition, RunContext } from './definition.ts';
 import type { RequestView, RunView } from './run-view.ts';
 
 /** False or a description reports a violation. True or no result means that the invariant holds. */
 export type InvariantResult = boolean | string | undefined | void;
 
 /** The second argument of an invariant's functions. */
-export interface InvariantContext extends HookContext {
+export interface InvariantContext extends RunContext {
   /** The invariant's memory. It is an empty object at the start of each run. */
   // oxlint-disable-next-line typescript/no-explicit-any -- Only the invariant knows what it stores.
   readonly state: Record<string, any>;

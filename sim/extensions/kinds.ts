@@ -16,12 +16,16 @@ import type { DemandModel } from './demand-model.ts';
 import type { InvariantDefinition } from './invariant.ts';
 import type { MetricDefinition } from './metric.ts';
 import type { RoutingPolicy } from './routing-policy.ts';
+import type { RetryPolicy } from './retry-policy.ts';
+import type { ScalingPolicy } from './scaling-policy.ts';
 
 /** The type of definition for each key of an extension. */
 export interface Definitions {
   readonly voterBehaviours: VoterBehaviour;
   readonly demandModels: DemandModel;
   readonly routingPolicies: RoutingPolicy;
+  readonly retryPolicies: RetryPolicy;
+  readonly scalingPolicies: ScalingPolicy;
   readonly metrics: MetricDefinition;
   readonly invariants: InvariantDefinition;
   readonly votingRules: VotingRule;
@@ -51,7 +55,9 @@ interface KindRules {
 export const KINDS: Readonly<Record<Kind, KindRules>> = {
   voterBehaviours: { label: 'voter behaviour', required: ['vote'], optional: ['takesPart'] },
   demandModels: { label: 'demand model', required: [], optional: ['gap', 'size'] },
-  routingPolicies: { label: 'routing policy', required: ['choose'], optional: [] },
+  routingPolicies: { label: 'routing policy', required: [], optional: ['choose', 'chooseCluster'] },
+  retryPolicies: { label: 'retry policy', required: ['retry'], optional: [] },
+  scalingPolicies: { label: 'scaling policy', required: ['scale'], optional: [] },
   metrics: { label: 'metric', required: ['measure'], optional: [], fields: ['meaning', 'unit'] },
   invariants: {
     label: 'invariant',

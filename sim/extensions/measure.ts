@@ -6,6 +6,7 @@ import type { FinishedRunView, MetricDefinition, MetricResult, MetricValue } fro
 import { KeyedRandom, randomRoot } from './random.ts';
 import { findDefinition } from './registry.ts';
 import { RunViews } from './run-view.ts';
+import { timeContextOf } from './policy.ts';
 
 /** Computes the metrics of a run's extensions. */
 export function measureExtensions(world: World, summary: Summary): MetricValue[] {
@@ -17,7 +18,8 @@ export function measureExtensions(world: World, summary: Summary): MetricValue[]
     const found = findDefinition(scenario, 'metrics', name);
     const run: FinishedRunView = Object.assign(views.run(world), { summary: JSON.parse(json) as Summary });
     const random = new KeyedRandom(randomRoot(scenario.seed, 'metrics'), keyOfName(name));
-    const call = () => found.definition.measure(run, { parameters: { ...parameters }, random });
+    const call = () =>
+      found.definition.measure(run, { parameters: { ...parameters }, random, ...timeContextOf(world) });
     return metricValueOf(name, found.definition, guard(found, world, call, expectMetric(found.definition)));
   });
 }

@@ -1,5 +1,5 @@
 import type { Summary } from '../record/summary.ts';
-import type { Definition, HookContext } from './definition.ts';
+import type { Definition, RunContext } from './definition.ts';
 import type { RunView } from './run-view.ts';
 
 /** A finished run. */
@@ -17,7 +17,7 @@ export interface MetricDefinition extends Definition {
   readonly meaning?: string;
   /** For example `s`. With `%`, the metric is a proportion, and `measure` must return a numerator and a denominator. */
   readonly unit?: string;
-  measure(run: FinishedRunView, context: HookContext): MetricResult;
+  measure(run: FinishedRunView, context: RunContext): MetricResult;
 }
 
 /** The value of an extension's metric in one run. */

@@ -1,31 +1,51 @@
 import type { Pure } from '../../core/kernel/peers.ts';
+import { chooseCluster, type ClusterOption } from '../../core/requests/bridge-choice.ts';
+import type { CallerState } from '../../core/requests/decide.ts';
+import type { Estimate } from '../../core/requests/estimates.ts';
+import type { RandomState } from '../../core/kernel/rng.ts';
 import type { Router, RoutingPure } from '../../core/requests/router.ts';
-import type { Identities } from '../base/identities.ts';
+import type { Search } from '../../core/requests/search-state.ts';
 import type { ResolvedNode } from '../scenario/resolved.ts';
-import type { ResolvedUse } from './definition.ts';
-import { guard, type RunPosition } from './guard.ts';
+import type { World } from '../world/world.ts';
+import type { ResultCheck } from './guard.ts';
+import type { Policy } from './policy.ts';
 import { NodeRandom } from './random.ts';
-import { findDefinition } from './registry.ts';
-import type { CandidateView } from './routing-policy.ts';
+import type { CandidateView, ClusterView, RoutedRequestView } from './routing-policy.ts';
 
-/** Returns a node's pure functions with a routing policy added. The policy samples from the node's own generator. */
-export function withRouting(
-  pure: Pure,
-  { name: node, region }: ResolvedNode,
-  use: ResolvedUse,
-  identities: Identities,
-  run: RunPosition,
-): RoutingPure {
-  const found = findDefinition(run.scenario, 'routingPolicies', use.name);
-  const parameters = Object.freeze({ ...use.parameters });
-  const route: Router = ({ model, contextTokens, maxTokens }, eligible, { inFlight, targets }, state) => {
+/** Presents one node's choices to its cluster's policy. The policy samples from the node's own generator. */
+export class PolicyRouter implements Router {
+  private readonly world: World;
+  private readonly spec: ResolvedNode;
+  private readonly policy: Policy<'routingPolicies'>;
+
+  constructor(world: World, spec: ResolvedNode, policy: Policy<'routingPolicies'>) {
+    this.world = world;
+    this.spec = spec;
+    this.policy = policy;
+  }
+
+  /** Returns a node's pure functions with this router added. */
+  addTo(pure: Pure): RoutingPure {
+    const { definition } = this.policy;
+    return {
+      idOf: (peer) => pure.idOf(peer),
+      peerOf: (id) => pure.peerOf(id),
+      rank: (peer) => pure.rank(peer),
+      hash: (bytes) => pure.hash(bytes),
+      verify: (signer, hash, signature) => pure.verify(signer, hash, signature),
+      choose: (label, count) => pure.choose(label, count),
+      once: (shape, value) => pure.once(shape, value),
+      nodeRouter: definition.choose === undefined ? undefined : this,
+      clusterRouter: definition.chooseCluster === undefined ? undefined : this,
+    };
+  }
+
+  chooseNode(search: Search, eligible: readonly Estimate[], asker: CallerState, random: RandomState): number {
     const views = eligible.map(({ candidate, waitUs, completionUs }): CandidateView => {
       const { peer, load } = candidate;
-      const own = inFlight.get(peer) ?? 0;
-      const rttUs = targets.get(peer)?.rttUs ?? 0;
+      const rttUs = asker.targets.get(peer)?.rttUs ?? 0;
       return {
-        // In a checking run, each node has its own peer numbers.
-        node: identities.names[pure === identities ? peer : identities.peerOf(pure.idOf(peer))],
+        node: this.world.identities.names[this.inWorld(peer)],
         region: candidate.region,
         trust: candidate.trust,
         isLoaded: candidate.isLoaded,
@@ -33,30 +53,74 @@ export function withRouting(
         queued: load.queued,
         slots: load.slots,
         reportAge: candidate.ageUs / 1e6,
-        inFlight: own,
+        inFlight: asker.inFlight.get(peer) ?? 0,
         roundTrip: rttUs / 1e6,
         expectedWait: (waitUs + rttUs) / 1e6,
         expectedCompletion: completionUs / 1e6,
       };
     });
     // The policy gets its own list, which it may sort.
-    const view = { node, region, model, contextTokens, maxTokens, candidates: [...views] };
-    const chosen = guard(
-      found,
-      run,
-      () => found.definition.choose(view, { parameters, random: new NodeRandom(state) }),
-      (result) => (views.includes(result as CandidateView) ? null : 'one of the objects in "candidates"'),
+    const view = { ...this.viewRequest(search), candidates: [...views] };
+    const check = expectMember(views, 'candidates');
+    return views.indexOf(
+      this.policy.call(new NodeRandom(random), (own, context) => own.choose!(view, context), check),
     );
-    return views.indexOf(chosen);
-  };
-  return {
-    idOf: (peer) => pure.idOf(peer),
-    peerOf: (id) => pure.peerOf(id),
-    rank: (peer) => pure.rank(peer),
-    hash: (bytes) => pure.hash(bytes),
-    verify: (signer, hash, signature) => pure.verify(signer, hash, signature),
-    choose: (label, count) => pure.choose(label, count),
-    once: (shape, value) => pure.once(shape, value),
-    route,
-  };
+  }
+
+  chooseCluster(
+    search: Search,
+    options: readonly ClusterOption[],
+    random: RandomState,
+  ): ClusterOption | null {
+    const bridges = new Map<ClusterView, ClusterOption | null>();
+    if (search.waitUs > 0) {
+      const { cluster, region } = this.spec;
+      const idle = { isBusy: false, inFlight: 0, roundTrip: 0 };
+      bridges.set(
+        { cluster, region, isHome: true, ...idle, expectedCompletion: search.withinUs / 1e6 },
+        null,
+      );
+    }
+    for (const cluster of [...new Set(options.map(({ session }) => session.cluster))].sort()) {
+      const own = options.filter(({ session }) => session.cluster === cluster);
+      const best = chooseCluster(own);
+      const view = {
+        cluster,
+        region: best.session.region,
+        isHome: false,
+        isBusy: best.isBusy,
+        inFlight: own.reduce((sum, { inFlight }) => sum + inFlight, 0),
+        roundTrip: best.session.rttUs / 1e6,
+        expectedCompletion: best.completionUs / 1e6,
+      };
+      bridges.set(view, best);
+    }
+    const view = { ...this.viewRequest(search), clusters: [...bridges.keys()] };
+    const check = expectMember([...bridges.keys()], 'clusters');
+    const chosen = this.policy.call(
+      new NodeRandom(random),
+      (own, context) => own.chooseCluster!(view, context),
+      check,
+    );
+    return bridges.get(chosen) ?? null;
+  }
+
+  private viewRequest({ want, origin, originBoot, n }: Search): RoutedRequestView {
+    const { name: node, cluster, region } = this.spec;
+    const { model, contextTokens, maxTokens, conversation: session = null } = want;
+    const request = this.world.users.requestOf({ origin: this.inWorld(origin), originBoot, n });
+    const prefix = [...(request?.cacheable?.blocks ?? [])];
+    return { node, cluster, region, model, contextTokens, maxTokens, session, prefix };
+  }
+
+  /** In a checking run, each node has its own peer numbers. */
+  private inWorld(peer: number): number {
+    const { identities, machines } = this.world;
+    const { wire } = machines[identities.find(this.spec.name)!];
+    return wire === null ? peer : identities.peerOf(wire.view.idOf(peer));
+  }
+}
+
+function expectMember(views: readonly unknown[], list: string): ResultCheck {
+  return (result) => (views.includes(result) ? null : `one of the objects in "${list}"`);
 }

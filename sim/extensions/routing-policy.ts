@@ -1,4 +1,4 @@
-import type { Definition, HookContext } from './definition.ts';
+import type { Definition, PolicyContext } from './definition.ts';
 
 /** A node that may serve the request, as the routing node knows it. Times are in seconds. */
 export interface CandidateView {
@@ -24,23 +24,56 @@ export interface CandidateView {
   readonly expectedCompletion: number;
 }
 
-/** One routing decision of a gateway or bridge. */
-export interface RoutingView {
-  /** The name and region of the node that decides. */
+/** A cluster that may serve the request, as a bridge of the user's cluster knows it. Times are in seconds. */
+export interface ClusterView {
+  readonly cluster: string;
+  /** The region of the cluster's bridge. */
+  readonly region: string;
+  /** Whether this is the user's own cluster. */
+  readonly isHome: boolean;
+  /** Whether it has just refused a request for overload. False for the home cluster. */
+  readonly isBusy: boolean;
+  /** The deciding bridge's open requests there, and the round-trip time. Both are 0 for the home cluster. */
+  readonly inFlight: number;
+  readonly roundTrip: number;
+  /** At home, the estimate for the best node. Elsewhere, the round trip plus recent answer times, or an optimistic guess. */
+  readonly expectedCompletion: number;
+}
+
+/** A request at a gateway or bridge. */
+export interface RoutedRequestView {
+  /** The name, cluster and region of the node that decides. */
   readonly node: string;
+  readonly cluster: string;
   readonly region: string;
   readonly model: string;
   readonly contextTokens: number;
   /** The caller's limit on the answer, or 0 if there is none. The answer's length is not known yet. */
   readonly maxTokens: number;
+  /** A number that the turns of one conversation share, or null. */
+  readonly session: number | null;
+  /** The trace's hashes of the prompt's blocks, in order. Equal hashes mean equal prefixes. Empty if there are none. */
+  readonly prefix: readonly number[];
+}
+
+/** One choice of a cluster. */
+export interface ClusterRoutingView extends RoutedRequestView {
+  /** The clusters that passed the region, trust and peering filters. Home is first, unless it has no node with room. */
+  readonly clusters: readonly ClusterView[];
+}
+
+/** One choice of a node. */
+export interface RoutingView extends RoutedRequestView {
   /** The nodes that passed the region, trust, memory, model and capacity filters. There is at least one. */
   readonly candidates: readonly CandidateView[];
 }
 
-/** Chooses the node that serves a request. Scenarios select it with a cluster's `routing`. */
+/** Chooses the cluster that serves a request, the node, or both. Scenarios select it with a cluster's `routing`. */
 export interface RoutingPolicy extends Definition {
-  /** Returns one of `view.candidates`. */
-  choose(view: RoutingView, context: HookContext): CandidateView;
+  /** Returns one of `view.candidates`. Default: the built-in choice. */
+  choose?(view: RoutingView, context: PolicyContext): CandidateView;
+  /** Returns one of `view.clusters`. Default: the home cluster, with overflow to others. */
+  chooseCluster?(view: ClusterRoutingView, context: PolicyContext): ClusterView;
 }
 
 export const DEFAULT_ROUTING = 'two-choices';

@@ -16,7 +16,14 @@ export interface RequestView {
   readonly contextTokens: number;
   /** The length of the answer if it runs to its end. */
   readonly maxTokens: number;
+  /** A number that the turns of one conversation share, or null. */
+  readonly session: number | null;
   readonly sentAt: number;
+  /** 1, or more if a retry policy repeated the request. */
+  readonly attempt: number;
+  /** The id and the time of the first attempt. */
+  readonly firstId: string;
+  readonly firstSentAt: number;
   /** `OK`, an error code such as `OVERLOADED`, or `open` if the request has not ended. */
   readonly outcome: string;
   /** The time until the request ended, or null while it is open. */
@@ -87,7 +94,7 @@ function lazily<T>(make: () => T): () => T {
   return () => (made ??= make());
 }
 
-function viewRequest({ scenario, identities }: World, request: UserRequest): RequestView {
+export function viewRequest({ scenario, identities }: World, request: UserRequest): RequestView {
   const { index, user, want, askedUs, endedUs, code, answer } = request;
   const { name: cluster, region } = scenario.clusters[request.cluster];
   const perTokenUs = timePerToken(request);
@@ -99,7 +106,11 @@ function viewRequest({ scenario, identities }: World, request: UserRequest): Req
     model: want.model,
     contextTokens: want.contextTokens,
     maxTokens: request.outputTokens,
+    session: want.conversation ?? null,
     sentAt: askedUs / 1e6,
+    attempt: request.retries + 1,
+    firstId: `r${(request.first ?? request).index + 1}`,
+    firstSentAt: (request.first ?? request).askedUs / 1e6,
     outcome: code < 0 ? 'open' : ERROR_CODES[code],
     latency: code < 0 ? null : (endedUs - askedUs) / 1e6,
     firstToken: request.firstTokenUs === null ? null : (request.firstTokenUs - askedUs) / 1e6,

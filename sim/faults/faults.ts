@@ -24,6 +24,8 @@ const TURN = 2;
 /** Injects a scenario's faults: schedules them, calls their handlers and keeps their statistics. */
 export class Faults {
   readonly counts: readonly ArmedFault[];
+  /** The faults, and the planned outages of scaled nodes. To other nodes, such an outage looks like a crash. */
+  readonly disruptions: ArmedFault[];
   private readonly world: World;
   /** For each event type, maps each fault that it triggers to the number of occurrences left before the fault starts. */
   private readonly waiting = new Map<string, Map<ArmedFault, number>>();
@@ -31,25 +33,8 @@ export class Faults {
   constructor(world: World) {
     this.world = world;
     const keys = new Set<number>();
-    this.counts = world.scenario.faults.map((fault, index) => ({
-      index,
-      fault,
-      key: keyOf(fault, keys),
-      label: labelOfFault(fault),
-      kind: fault.kind,
-      mustFire: fault.mustFire === true,
-      armed: 1,
-      fired: 0,
-      beganUs: -1,
-      endedUs: -1,
-      affected: 0,
-      isActing: false,
-      isOn: false,
-      turns: 0,
-      turnedUs: [],
-      stopped: [],
-      healedUs: -1,
-    }));
+    this.counts = world.scenario.faults.map((fault, index) => arm(fault, index, keyOf(fault, keys)));
+    this.disruptions = [...this.counts];
   }
 
   start(): void {
@@ -79,6 +64,20 @@ export class Faults {
       case TURN:
         if (armed.isActing) this.turn(armed);
     }
+  }
+
+  /** Creates the record of one node's planned outages. The caller stops and starts the node. */
+  addPlannedOutage(node: string): ArmedFault {
+    const outage = arm({ kind: 'crash', nodes: [node], atUs: 0, untilUs: null }, this.disruptions.length, 0);
+    this.disruptions.push({ ...outage, label: 'stopped by the scaling policy' });
+    return this.disruptions.at(-1)!;
+  }
+
+  setPlannedOutage(outage: ArmedFault, isOn: boolean): void {
+    if (outage.isOn === isOn) return;
+    outage.isOn = outage.isActing = isOn;
+    if (!isOn) outage.endedUs = this.world.nowUs;
+    else if (outage.fired++ === 0) outage.beganUs = this.world.nowUs;
   }
 
   /** Ends the matching active faults and returns their number. */
@@ -177,6 +176,28 @@ export class Faults {
   private announce(event: 'fault.begun' | 'fault.ended', { fault }: ArmedFault): void {
     if (fault.name !== undefined) this.world.announce(event, fault.name);
   }
+}
+
+function arm(fault: ResolvedFault, index: number, key: number): ArmedFault {
+  return {
+    index,
+    fault,
+    key,
+    label: labelOfFault(fault),
+    kind: fault.kind,
+    mustFire: fault.mustFire === true,
+    armed: 1,
+    fired: 0,
+    beganUs: -1,
+    endedUs: -1,
+    affected: 0,
+    isActing: false,
+    isOn: false,
+    turns: 0,
+    turnedUs: [],
+    stopped: [],
+    healedUs: -1,
+  };
 }
 
 /** Fields that are excluded from a fault's random key. */

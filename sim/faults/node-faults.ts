@@ -51,6 +51,7 @@ export const NODE_HANDLERS: FaultHandlers<ResolvedNodeFault> = {
     label: labelOfNodes,
     begin(world, armed) {
       for (const machine of machinesOf(world, armed.fault)) {
+        if (world.autoscaler.keepsOff(machine)) continue;
         armed.affected++;
         machine.offBy.clear();
         restart(world, machine);

@@ -1,8 +1,7 @@
-import type { HookContext } from '../extensions/definition.ts';
 import { DEFAULT_DEMAND, type DemandView, type RequestSize } from '../extensions/demand-model.ts';
-import { guard, type ResultCheck, type RunPosition } from '../extensions/guard.ts';
+import type { ResultCheck } from '../extensions/guard.ts';
 import { KeyedRandom } from '../extensions/random.ts';
-import { findDefinition, type Found } from '../extensions/registry.ts';
+import { Policy, type PolicyRun } from '../extensions/policy.ts';
 import type { ResolvedWorkload } from '../scenario/resolved.ts';
 
 /** Salts for the model's random streams. They differ from those in `users.ts`. */
@@ -15,22 +14,25 @@ const MOST_PER_SECOND = 100_000;
 
 /** Applies a group's demand model to the gaps and sizes that `Users` samples. */
 export class Demand {
-  private readonly run: RunPosition;
+  private readonly run: PolicyRun;
   private readonly workload: ResolvedWorkload;
   private readonly root: number;
-  private readonly found: Found<'demandModels'>;
+  private readonly model: Policy<'demandModels'>;
 
-  constructor(run: RunPosition, workload: ResolvedWorkload, root: number) {
+  constructor(run: PolicyRun, workload: ResolvedWorkload, root: number) {
     this.run = run;
     this.workload = workload;
     this.root = root;
-    this.found = findDefinition(run.scenario, 'demandModels', workload.demandModel?.name ?? DEFAULT_DEMAND);
+    this.model = new Policy(
+      run,
+      'demandModels',
+      workload.demandModel ?? { name: DEFAULT_DEMAND, parameters: {} },
+    );
   }
 
   /** Returns the time from `afterUs` until request number `index`. */
   gapUs(index: number, afterUs: number, usualUs: number): number {
-    const { definition } = this.found;
-    if (definition.gap === undefined) return usualUs;
+    if (this.model.definition.gap === undefined) return usualUs;
     const { meanGapUs, fromUs } = this.workload;
     const view = { ...this.viewAt(index, afterUs), meanGap: meanGapUs / 1e6, usualGap: usualUs / 1e6 };
     const check: ResultCheck = (gap) => {
@@ -39,16 +41,16 @@ export class Demand {
       const isTooFast = index > MOST_PER_SECOND * (1 + (afterUs - fromUs) / 1e6);
       return isTooFast ? `gaps that give at most ${MOST_PER_SECOND} requests per second` : null;
     };
-    const gap = guard(this.found, this.run, () => definition.gap!(view, this.contextOf(index, GAP)), check);
+    const random = new KeyedRandom(this.root, index, GAP);
+    const gap = this.model.call(random, (own, context) => own.gap!(view, context), check);
     return Math.round(gap * 1e6);
   }
 
   sizeOf(index: number, usual: RequestSize): RequestSize {
-    const { definition } = this.found;
-    if (definition.size === undefined) return usual;
+    if (this.model.definition.size === undefined) return usual;
     const view = { ...this.viewAt(index, this.run.nowUs), ...usual };
-    const call = (): RequestSize => definition.size!(view, this.contextOf(index, SIZE));
-    const size = guard(this.found, this.run, call, expectSize);
+    const random = new KeyedRandom(this.root, index, SIZE);
+    const size = this.model.call(random, (own, context) => own.size!(view, context), expectSize);
     return {
       contextTokens: Math.round(size.contextTokens),
       generatedTokens: Math.round(size.generatedTokens),
@@ -57,11 +59,6 @@ export class Demand {
 
   private viewAt(index: number, atUs: number): DemandView {
     return { cluster: this.workload.cluster, people: this.workload.users, time: atUs / 1e6, index };
-  }
-
-  private contextOf(index: number, salt: number): HookContext {
-    const parameters = { ...this.workload.demandModel?.parameters };
-    return { parameters, random: new KeyedRandom(this.root, index, salt) };
   }
 }
 

@@ -46,6 +46,9 @@ export interface UserRequest {
   cachedTokens?: number;
   /** The consent flows for the pods that the request reads. */
   readonly consentFlows: readonly ConsentFlow[];
+  /** If a retry policy repeated the request: the first attempt, and the number of earlier ones. Otherwise null and 0. */
+  readonly first: UserRequest | null;
+  readonly retries: number;
   readonly askedUs: number;
   /** The current gateway, as an offset from the user's default gateway. */
   gateway: number;
@@ -259,17 +262,52 @@ export class Users implements Population {
     const cancelAtUs = isDrawn(draw, CANCELLED, cancelledPpm)
       ? this.world.nowUs + Math.floor((draw(CANCEL_AFTER) * cancelWithinUs) / 4294967296)
       : null;
+    const cacheable = group.conversations.describe(user, want, row);
+    this.begin({ user, workload: i, want, cacheable, consentFlows, cancelAtUs, first: null, retries: 0 });
+    this.scheduleArrival(group, i, n + 1, this.world.nowUs);
+  }
+
+  /** Sends a failed request again, with a new id and deadline. */
+  repeat(failed: UserRequest): void {
+    const { nowUs } = this.world;
+    const first = failed.first ?? failed;
+    const retries = failed.retries + 1;
+    const { prompt, timeLeftUs } = first.want;
+    // Invariants and accelerators identify a request by its prompt's hash, so each attempt has its own.
+    const hash = prompt.hash.replace(LENGTH_MARK, `-${retries}${LENGTH_MARK}`);
+    const want = {
+      ...first.want,
+      prompt: { ...prompt, hash },
+      notAfterWallUs: WALL_EPOCH_US + nowUs + timeLeftUs,
+    };
+    const cancelAtUs = first.cancelAtUs === null ? null : nowUs + first.cancelAtUs - first.askedUs;
+    this.begin({ ...first, want, cancelAtUs, first, retries });
+  }
+
+  private begin({
+    user,
+    workload,
+    want,
+    cacheable,
+    consentFlows,
+    cancelAtUs,
+    first,
+    retries,
+  }: Attempt): void {
+    const group = this.workloads[workload];
     const request: UserRequest = {
       index: this.sent,
       user,
       n: this.log.countOf(user) + 1,
-      workload: i,
+      workload,
       cluster: group.cluster,
       want,
       outputTokens: outputTokensOf(want),
-      cacheable: group.conversations.describe(user, want, row),
+      cacheable,
       cachedTokens: 0,
       consentFlows,
+      first,
+      retries,
       askedUs: this.world.nowUs,
       gateway: 0,
       attempt: 0,
@@ -287,11 +325,11 @@ export class Users implements Population {
     this.log.add(request);
     if (request.cacheable !== undefined) this.byPrompt.set(want.prompt.hash, request);
     this.open++;
+    this.world.autoscaler.count(group.cluster, 'sent');
     this.world.announce('request.asked', group.workload.cluster);
     this.send(request);
     this.scheduleLook(request);
     if (cancelAtUs !== null) this.world.schedulePlan(this, cancelAtUs, user, 2 * request.index + 1);
-    this.scheduleArrival(group, i, n + 1, this.world.nowUs);
   }
 
   /** Samples non-empty pods and returns the consent flows of those that the user may read. Requests consent for the others. */
@@ -406,6 +444,7 @@ export class Users implements Population {
       ...reasonField(refused.detail),
     };
     if (code === OK) this.world.payers.note(request);
+    else if (!request.isCancelled) this.world.autoscaler.count(request.cluster, 'failed');
     this.open--;
     this.totals.add(request);
     this.world.serving.onRequestEnded(request);
@@ -417,6 +456,7 @@ export class Users implements Population {
     mark.word(code).integer(this.world.nowUs);
     this.digest.add(mark.high, mark.low);
     this.onEnded?.(request);
+    this.world.retries.onEnded(request);
     this.world.announce('request.outcome', ERROR_CODES[code]);
   }
 
@@ -438,6 +478,11 @@ export class Users implements Population {
     return this.log.find(origin, n);
   }
 }
+
+type Attempt = Pick<
+  UserRequest,
+  'user' | 'workload' | 'want' | 'cacheable' | 'consentFlows' | 'cancelAtUs' | 'first' | 'retries'
+>;
 
 interface Group {
   readonly workload: ResolvedWorkload;

@@ -1,7 +1,6 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
-import { labelOfFault } from '../faults/faults.ts';
 import type { Fact } from './frame.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { World } from '../world/world.ts';
@@ -60,7 +59,7 @@ export class Facts {
     if (event !== 'node.down' && event !== 'node.ready') return;
     // Read `offBy` only for a stopped node, because reading it allocates state.
     const machine = event === 'node.down' ? world.machines.find(({ spec }) => spec.name === subject) : null;
-    const faults = [...(machine?.offBy ?? [])].map(({ fault }) => fault);
+    const faults = [...(machine?.offBy ?? [])];
     this.tell({
       timeUs: world.nowUs,
       node: subject,
@@ -69,7 +68,7 @@ export class Facts {
       subject,
       about: null,
       level: 0,
-      why: faults.map(labelOfFault).join('; '),
+      why: faults.map(({ label }) => label).join('; '),
       ...(event === 'node.down' && { isWiped: faults.some(({ kind }) => kind === 'wipe') }),
       others: [],
     });

@@ -86,6 +86,15 @@ export interface Summary {
     /** Answered requests, by where they were served: the gateway itself, the home cluster or another cluster. */
     readonly servedBy: { readonly local: number; readonly cluster: number; readonly federation: number };
   };
+  /** Users' requests, each counted once. `requests` counts every attempt. Absent unless some users have `retry`. */
+  readonly retries?: {
+    /** First attempts. */
+    readonly requests: number;
+    /** Requests whose user gave up. */
+    readonly failed: number;
+    /** Time from the first attempt to the answer. */
+    readonly latencyMs: Latencies;
+  };
   /** Counts of pod requests. Absent if there were none. */
   readonly pods?: {
     /** Pod requests sent. */
@@ -209,6 +218,7 @@ export function summarize(
     nodes: scenario.nodes.length,
     clusters: scenario.clusters.length,
     requests: countRequests(users),
+    ...(world.retries.isUsed ? { retries: countRetries(world) } : {}),
     ...(world.owners.agents.length > 0 ? { agents: countAgents(world) } : {}),
     ...(world.podOwners.requests.length > 0 ? { pods: countPods(world) } : {}),
     ...(scenario.clusters.some(({ governance }) => governance !== undefined)
@@ -277,6 +287,11 @@ function markUnrecorded(summary: object, field: CheckerField): void {
 export function countRequests({ totals, sent, open }: Users): Summary['requests'] {
   const { OK: ok = 0, ...errors } = totals.all.counts;
   return { total: sent, ok, errors, open, servedBy: { ...totals.servedBy } };
+}
+
+function countRetries({ users, retries }: World): NonNullable<Summary['retries']> {
+  const { sent, failed, latenciesUs } = retries;
+  return { requests: users.sent - sent, failed, latencyMs: latenciesOf(latenciesUs) };
 }
 
 /** Sums the rejection counts over all nodes and boots. */

@@ -64,8 +64,8 @@ const IGNORED = [
     'clusters.*.carbon',
     'users.*.turns',
   ],
-  ...['malice', 'swarm', 'expect', 'calm', 'clusters.*.routing', 'topology', 'series'],
-  ...['gateway', 'streamed', 'cancelled', 'invalid', 'demandModel', 'asks.*.pods'].map(
+  ...['malice', 'swarm', 'expect', 'calm', 'clusters.*.routing', 'clusters.*.scaling', 'topology', 'series'],
+  ...['gateway', 'streamed', 'cancelled', 'invalid', 'demandModel', 'retry', 'asks.*.pods'].map(
     (key) => `users.*.${key}`,
   ),
   ...['mistakes', 'storage', 'tariffs.*.storage', 'people.accounts', 'people.late'].map(

@@ -6,7 +6,7 @@ import { MAX_DURATION_US, type Users } from './schema.ts';
 import type { Item } from './sections.ts';
 import type { SourcePath } from '../../formats/source.ts';
 import { formatDuration } from '../../formats/units.ts';
-import { resolveExtensionUse } from './base/extension-use.ts';
+import { resolveExtensionUse, resolveRetry } from './base/extension-use.ts';
 import {
   checkDeadline,
   checkGateway,
@@ -57,6 +57,7 @@ export function resolveUsers({ place, value }: Item<Users>, town: WorkloadContex
     deadlineUs,
     asks: value.asks.map((ask, i) => resolveAsk(ask, place.at('asks', i), cluster, town)),
     ...resolveStreaming(value),
+    ...resolveRetry(value.retry, place, problems),
     ...(value.maxTokens === undefined ? {} : { maxTokens: value.maxTokens }),
     ...(value.turns === undefined ? {} : { turns: value.turns, conversationsPpm: 1_000_000 }),
     ...(value.conversations === undefined ? {} : { conversationsPpm: value.conversations }),

@@ -66,7 +66,7 @@ import {
 import { SectionReader, type SectionEntries } from './sections.ts';
 import { swarmSchema } from './malice/swarm-schema.ts';
 import { SourcePath, problemOfFile, type Source } from '../../formats/source.ts';
-import { resolveExtensionUse } from './base/extension-use.ts';
+import { resolveClusterPolicies } from './places/cluster-policies.ts';
 import { resolveObservers } from './resolve-observers.ts';
 import { describeDecimals } from './decimal-points.ts';
 import { MAX_ADMITTED } from '../../core/documents/documents.ts';
@@ -176,7 +176,7 @@ export function resolveSections(
   );
   const calm = resolveRecoveryPhase(reader.single('calm', recoveryPhaseSchema), prospect);
   const observers = resolveObservers(reader, problems);
-  const routings = resolveRoutings(clusters, problems);
+  const policies = resolveClusterPolicies(town);
   if (problems.isAggregate) checkAggregateLevel(reader.main, faults, problems);
   if (problems.list.length > 0) return null;
   const scenario: ResolvedScenario = {
@@ -196,7 +196,7 @@ export function resolveSections(
     ),
     clusters: [...clusters.values()].map(({ name, value }) => ({
       ...resolveCluster(name, value!),
-      ...routings.get(name),
+      ...policies.get(name),
       ...(governance.clusters.has(name) ? { governance: governance.clusters.get(name)! } : {}),
       ...(economies.has(name) ? { economy: economies.get(name)! } : {}),
     })),
@@ -346,16 +346,6 @@ function checkOperators(
       '"renewed: false" has no effect without a term',
       'a term under operators',
     );
-}
-
-function resolveRoutings(clusters: SectionEntries<Cluster>, problems: Problems) {
-  const routings = new Map<string, Pick<ResolvedCluster, 'routing'>>();
-  for (const { name, place, value } of clusters.values())
-    if (value?.routing !== undefined)
-      routings.set(name, {
-        routing: resolveExtensionUse('routingPolicies', value.routing, place.at('routing'), problems),
-      });
-  return routings;
 }
 
 /** By default, operators renew an admission when a quarter of its term remains. */

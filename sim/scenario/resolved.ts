@@ -210,6 +210,7 @@ export interface ResolvedCluster {
   readonly detector?: DetectorName;
   /** The routing policy of the cluster's gateways and bridges. Defaults to `two-choices`. */
   readonly routing?: ResolvedUse;
+  readonly scaling?: ResolvedScaling;
 }
 
 /** An agreement signed by two clusters. Models are exported only under a peering (R5.2-4). */
@@ -340,6 +341,8 @@ export interface ResolvedWorkload {
   readonly turns?: number;
   /** An extension's model that changes the sampled gaps and sizes. */
   readonly demandModel?: ResolvedUse;
+  /** The policy by which these users repeat failed requests. */
+  readonly retry?: ResolvedUse;
   /** The requests to replay. The rate and the quantiles then only summarise them. */
   readonly trace?: ResolvedTrace;
   /** Replaces `trace` if the file has more than 500,000 rows, or if sessions or prefixes are read. See `trace-rows.ts`. */
@@ -369,4 +372,12 @@ export interface ResolvedAsk {
   readonly allowedRegions: readonly string[];
   /** Number of other users' pods that the model reads, subject to consent. Defaults to 0. */
   readonly pods?: number;
+}
+
+/** A cluster's scaling policy, the time between its decisions, the start-up delay, and the number of nodes at the start. */
+export interface ResolvedScaling {
+  readonly policy: ResolvedUse;
+  readonly everyUs: number;
+  readonly startupUs: number;
+  readonly initial: number;
 }

@@ -58,6 +58,7 @@ import {
 import { parametersSchema } from './base/parameters-schema.ts';
 import { extensionUseField } from './base/extension-use.ts';
 import { observerSchema } from './resolve-observers.ts';
+import { scalingSchema } from './places/cluster-policies.ts';
 
 /** The zod schemas of the scenario language. They validate single fields, and `resolve.ts` checks the rest. */
 
@@ -269,6 +270,7 @@ export const clusterSchema = mapField('A cluster.', {
   routing: extensionUseField(
     'The routing policy of gateways and bridges: two-choices (default), or one from an extension.',
   ).optional(),
+  scaling: scalingSchema.optional(),
   nodes: namedField(
     'Node groups by name. Each value is a number of nodes from the template of that name, or a map of fields.',
     NAME,

@@ -29,6 +29,7 @@ export function measureRun(summary: Summary): Measurement[] {
   return [
     ...(hasRequests ? [...measureRequests(summary), ...measureLatencies(summary)] : []),
     ...measureTotalServing(summary),
+    ...measureRetries(summary),
     ...(decisions === undefined ? [] : measureDecisions(decisions, summary.proposals ?? [])),
     ...measureMoney(summary),
     ...countOutcomes(pods?.ended ?? {}, 'Pod requests').map((one) => scoped('pods', one)),
@@ -123,6 +124,33 @@ function measureClusters({ serving }: Summary): Measurement[] {
       scoped(cluster, { ...one, metric: { ...one.metric, isDetail: true } }),
     ),
   );
+}
+
+function measureRetries({ requests: attempts, retries }: Summary): Measurement[] {
+  if (retries === undefined) return [];
+  const { requests, latencyMs } = retries;
+  const per = 'user requests';
+  return [
+    count(per, requests, { meaning: "Requests sent, not counting clients' retries" }),
+    mean('attempts per request', requests === 0 ? null : attempts.total / requests, {
+      range: [1, null],
+      meaning: 'Attempts that a client made for one request',
+      per,
+      numerator: attempts.total,
+      denominator: requests,
+    }),
+    proportion('eventually answered, %', attempts.ok, requests, {
+      meaning: 'Requests answered at any attempt',
+      per,
+    }),
+    ...(['p50', 'p95', 'p99'] as const).map((rank) =>
+      mean(`latency with retries ${rank}, s`, latencyMs[rank] === null ? null : latencyMs[rank] / 1_000, {
+        unit: 's',
+        range: [0, null],
+        meaning: `${rank.slice(1)}th percentile of the time from the first attempt to the answer`,
+      }),
+    ),
+  ];
 }
 
 /** Returns the metrics for all planned proposals, and per decision log if several logs have proposals. */

@@ -1,6 +1,8 @@
 import { assert } from '../../core/kernel/assert.ts';
 import { cloneNode } from '../../core/node/node-state.ts';
 import type { Watcher, World } from './world.ts';
+import type { RoutingPure } from '../../core/requests/router.ts';
+import { PolicyRouter } from '../extensions/router.ts';
 
 /**
  * An in-memory snapshot of a world. It can be restored any number of times without affecting the original.
@@ -49,7 +51,15 @@ function copyWorld(world: World, watcher: Watcher | null): World {
   copier.put(watcher, null);
   copier.put(world.users.onEnded, null);
   copier.put(world.podOwners.onEnded, null);
-  return copier.copy(world);
+  const copy = copier.copy(world);
+  // A routing policy must see the copy's time and state.
+  for (const { node, wire } of copy.machines) {
+    const { nodeRouter, clusterRouter }: RoutingPure = node.pure;
+    const router = nodeRouter ?? clusterRouter;
+    if (router instanceof PolicyRouter)
+      Object.assign(node, { pure: copier.copy(router).addTo(wire?.view ?? copy.identities) });
+  }
+  return copy;
 }
 
 /** Deep-copies an object graph, preserving shared references. It is generic, so new world fields are included automatically. */

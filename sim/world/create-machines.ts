@@ -7,9 +7,10 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import { renumberConfig, Wire } from '../base/wire.ts';
 import { auditorNames, configureNodes, operatorNames } from '../base/configure.ts';
-import type { RunPosition } from '../extensions/guard.ts';
+import type { World } from './world.ts';
+import { Policy } from '../extensions/policy.ts';
 import { DEFAULT_ROUTING } from '../extensions/routing-policy.ts';
-import { withRouting } from '../extensions/router.ts';
+import { PolicyRouter } from '../extensions/router.ts';
 import { extensionsOf } from '../extensions/registry.ts';
 
 /** Creates the scenario's machines in order, without booting their nodes. */
@@ -19,7 +20,7 @@ export function createMachines(
   addPeer: (name: string) => Peer,
   rows: MachineRows,
   isChecking: boolean,
-  run: RunPosition,
+  world: World,
 ): Machine[] {
   // Fail now if an extension is missing, and not when one of its definitions is first needed.
   extensionsOf(scenario);
@@ -40,6 +41,11 @@ export function createMachines(
   );
   const clusters = new Map(scenario.clusters.map(({ name }, i) => [name, i]));
   const regions = new Map(scenario.regions.map(({ path }, i) => [path, i]));
+  const policies = scenario.clusters.map(({ routing }) =>
+    routing === undefined || routing.name === DEFAULT_ROUTING
+      ? null
+      : new Policy(world, 'routingPolicies', routing),
+  );
   // Once optimized, `map` returns a different V8 array kind, which would deoptimize all code that reads the machines.
   return Array.from(scenario.nodes, (spec, i) => {
     const cluster = clusters.get(spec.cluster)!;
@@ -48,12 +54,9 @@ export function createMachines(
     // Any mask works, provided that it usually differs between nodes.
     const mask = isChecking ? (key & 0xfffff) | 1 : 0;
     const wire = isChecking ? new Wire(identities, mask) : null;
-    const { routing } = scenario.clusters[cluster];
+    const policy = policies[cluster];
     const usual = wire?.view ?? identities;
-    const pure =
-      routing === undefined || routing.name === DEFAULT_ROUTING
-        ? usual
-        : withRouting(usual, spec, routing, identities, run);
+    const pure = policy === null ? usual : new PolicyRouter(world, spec, policy).addTo(usual);
     const node = createNode(nodes[i] ^ mask, renumberConfig(configs[i], mask), pure);
     return new Machine(i, rows, wire, spec, cluster, region, key, node);
   });

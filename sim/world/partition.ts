@@ -122,7 +122,7 @@ function join(sums: readonly Sum[]): Digest {
 
 /** Throws a `RangeError` if the scenario cannot be divided in this way. */
 export function checkParts(
-  { clusters, faults, nodes, computers = [], hasBoards }: ResolvedScenario,
+  { clusters, faults, nodes, workloads, computers = [], hasBoards }: ResolvedScenario,
   partOf: readonly number[],
 ): void {
   if (partOf.length !== clusters.length) throw new RangeError('partOf must have one entry for each cluster');
@@ -131,6 +131,12 @@ export function checkParts(
   if (hasBoards === true) throw new RangeError('a scenario with boards cannot be partitioned');
   if (nodes.some(({ accelerator }) => (accelerator?.prefixCache ?? 0) > 0))
     throw new RangeError('a scenario with a prefix cache cannot be partitioned');
+  // Only the user's own part knows a request's prefix hashes.
+  if (
+    clusters.some(({ routing }) => routing !== undefined) &&
+    workloads.some((one) => one.prefixBlockTokens !== undefined)
+  )
+    throw new RangeError('a scenario with a routing policy and prefix hashes cannot be partitioned');
   const partOfCluster = new Map(clusters.map(({ name }, i) => [name, partOf[i]]));
   const partOfNode = new Map(nodes.map(({ name, cluster }) => [name, partOfCluster.get(cluster)]));
   if (computers.some((one) => new Set(one.nodes.map((name) => partOfNode.get(name))).size > 1))

@@ -50,6 +50,8 @@ import type { WorldEvent } from '../base/world-events.ts';
 import { upgradeScenario } from '../scenario/upgrade.ts';
 import { Boards } from '../people/boards/boards.ts';
 import { Pace } from './pace.ts';
+import { Autoscaler } from '../people/autoscaler.ts';
+import { Retries } from '../people/retries.ts';
 
 export type { Fate, Watcher } from './watcher.ts';
 
@@ -101,6 +103,10 @@ export class World extends DeprecatedWorldMembers {
   readonly populations: readonly Population[];
   /** The inference workload. `users.requests` lists every request and its outcome. */
   readonly users: Users;
+  /** Applies the users' retry policies. */
+  readonly retries: Retries;
+  /** Applies the clusters' scaling policies. */
+  readonly autoscaler: Autoscaler = new Autoscaler(this);
   readonly owners: Owners;
   readonly podOwners: PodOwners;
   /** Records the simulated encryption of contents and keys. */
@@ -188,6 +194,7 @@ export class World extends DeprecatedWorldMembers {
     this.client = new Client(this);
     this.operators = new Operators(this);
     this.users = new Users(this);
+    this.retries = new Retries(this);
     this.owners = new Owners(this);
     this.podOwners = new PodOwners(this);
     const others = POPULATIONS.map((create) => create(this));
@@ -207,6 +214,8 @@ export class World extends DeprecatedWorldMembers {
       this.treasurers,
       this.creditors,
       ...ofBoards,
+      this.retries,
+      this.autoscaler,
     ];
     this.faults = new Faults(this);
     this.adversaries = (scenario.malice ?? []).map((role) => {
@@ -350,6 +359,7 @@ export class World extends DeprecatedWorldMembers {
 
   /** Boots the nodes and schedules the initial events. Call it once, before `run`. */
   start(): void {
+    this.autoscaler.prepare();
     this.bootAll();
     for (const actor of this.actors) actor.start?.();
     this.faults.start();
@@ -361,6 +371,7 @@ export class World extends DeprecatedWorldMembers {
   private bootAll(): void {
     const { startsWithinUs = 0 } = this.scenario;
     for (const machine of this.own) {
+      if (this.autoscaler.keepsOff(machine)) continue;
       const afterUs = Math.floor((drawKeyed(this.roots.nodes, machine.key, 0) * startsWithinUs) / 4294967296);
       if (startsWithinUs === 0) this.stepper.boot(machine);
       else this.pushFrom(machine.peer, this.nowUs + afterUs, BOOT, machine.index);

@@ -18,6 +18,7 @@ import type { World } from '../../world/world.ts';
 import { OVERLOADED } from '../support/constants.ts';
 import { healthyForUs, LATE_US, parameterRangesOf } from '../support/node-conditions.ts';
 import { deleteKeysBelow, InternalCheck, labelOf, trustFor } from '../support/invariant.ts';
+import { hasClusterPolicy } from '../support/exemptions.ts';
 
 /** The roles in which a node holds a request: routing it, forwarding it to another cluster, or computing it. */
 const SEARCHING = 0;
@@ -113,7 +114,7 @@ export class ForwardingCheck extends InternalCheck {
       life,
       timeLeftUs,
       priority: kind === CROSS ? ((body as Cross).priority ?? null) : undefined,
-      isOffered: isOutward && (body as Cross).waitUs !== null,
+      isOffered: isOutward && (body as Cross).waitUs !== null && !hasClusterPolicy(world.machines[to]),
       takenUs: world.nowUs,
       saidUs: world.nowUs,
       askers: [from],

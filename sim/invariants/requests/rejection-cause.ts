@@ -7,6 +7,7 @@ import { DEAD, LEFT, ownPeerOf } from '../support/node-conditions.ts';
 import { deleteKeysBelow, InternalCheck, isCovered, labelOf, trustFor } from '../support/invariant.ts';
 import { NOT_READY, UNKNOWN_MODEL } from '../support/constants.ts';
 import { ceilingKnownTo, wasDemoted } from '../trust/attested-trust.ts';
+import { hasClusterPolicy } from '../support/exemptions.ts';
 
 /** Errors for having no node: NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, CLUSTER_UNREACHABLE, TRUST_TOO_LOW. */
 const NO_NODE_CODES: readonly number[] = [1, 2, 3, 5, 6];
@@ -93,6 +94,7 @@ export class RejectionCauseCheck extends InternalCheck {
       const { path, waitUs } = envelope.body as kinds.Cross;
       if (
         path.length === 0 &&
+        (waitUs === null || !hasClusterPolicy(world.machines[from])) &&
         (waitUs ?? 0) <= world.machines[envelope.from].node.config.parameters.leaveAfterUs
       )
         this.checkUntried(world, request, envelope, routing, 'sent it to another cluster');

@@ -7,6 +7,7 @@ import type { FaultKind } from '../../scenario/faults/resolved-faults.ts';
 import type { MaliciousRole, ResolvedMalice } from '../../scenario/malice/resolved-malice.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import type { RoutingPure } from '../../../core/requests/router.ts';
 
 function wasActive(
   { kind, fired, isActing, endedUs }: ArmedFault,
@@ -23,7 +24,7 @@ export function hadNodeFault(
   kinds?: readonly FaultKind[],
   sinceUs = 0,
 ): boolean {
-  for (const armed of world.faults.counts) {
+  for (const armed of world.faults.disruptions) {
     if (!wasActive(armed, sinceUs, kinds)) continue;
     const { fault } = armed;
     if ('nodes' in fault && (name === undefined || fault.nodes.includes(name))) return true;
@@ -84,4 +85,9 @@ export function hadAdversary(
       (role.as === 'region-lying-host' || (role.fromUs <= nowUs && (role.untilUs ?? nowUs) >= sinceUs)) &&
       isRelevant(machines[self]),
   );
+}
+
+/** Returns true if an extension chooses the cluster for this node's requests. It may prefer a slower one. */
+export function hasClusterPolicy({ node }: Machine): boolean {
+  return (node.pure as RoutingPure).clusterRouter !== undefined;
 }

@@ -108,7 +108,7 @@ function isHealthy(
 }
 
 export function lastFaultUs({ faults, nowUs }: World): number {
-  return faults.counts.reduce(
+  return faults.disruptions.reduce(
     (lastUs, { isActing, endedUs }) => Math.max(lastUs, isActing ? nowUs : endedUs),
     0,
   );

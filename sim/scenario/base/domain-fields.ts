@@ -10,6 +10,7 @@ import {
   patternField,
   regionPath,
 } from '../../../formats/fields.ts';
+import { extensionUseField } from './extension-use.ts';
 
 /** Schema fields for trust levels, regions, models, requests and operators, which several sections share. */
 
@@ -41,6 +42,9 @@ export const requestFields = () => ({
     'a time of at most 1h',
   ).optional(),
   streamed: probabilityField('The share of requests that ask for a streamed answer. Default 0%.').optional(),
+  retry: extensionUseField(
+    'The policy for repeating failed requests: never (default), or one from an extension.',
+  ).optional(),
 });
 
 export const operatorField = (about: string) => countField(about, 1, MAX_VOTERS);

@@ -63,6 +63,17 @@ export function resolveExtensionUse(
   return { name, parameters };
 }
 
+/** Resolves the `retry` key of an entry of `users` or `traces`. */
+export function resolveRetry(
+  written: WrittenExtensionUse | undefined,
+  entry: SourcePath,
+  problems: Problems,
+): { retry?: ResolvedUse } {
+  return written === undefined
+    ? {}
+    : { retry: resolveExtensionUse('retryPolicies', written, entry.at('retry'), problems) };
+}
+
 const EXPECTED = { number: 'a number or a percentage', string: 'a string', boolean: 'true or false' };
 
 /** Converts `20%` to 0.2, and leaves other values unchanged. */

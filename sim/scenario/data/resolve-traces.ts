@@ -18,6 +18,7 @@ import type { Trace } from './data-schema.ts';
 import { Names } from './names.ts';
 import { TraceBuilder } from './trace-builder.ts';
 import { PREFIX_BLOCK_TOKENS, TraceFile } from './trace-file.ts';
+import { resolveRetry } from '../base/extension-use.ts';
 
 /** Programs read `workload.trace` as plain lists, so only the files that 0.2.0 refused are packed. */
 const MAX_PLAIN_ROWS = 500_000;
@@ -51,6 +52,7 @@ export function resolveTrace({ place, value }: Item<Trace>, context: WorkloadCon
   for (const name of shared) checkGateway(name, place.at('in'), value.in ?? [], context);
   const { from: fromUs = FROM_US, deadline: deadlineUs = DEADLINE_US } = value;
   checkDeadline(deadlineUs, place, context);
+  const retry = resolveRetry(value.retry, place, problems);
   const untilUs = value.until ?? usersStopUs(durationUs, deadlineUs);
   if (untilUs > durationUs)
     problems.add(
@@ -97,6 +99,7 @@ export function resolveTrace({ place, value }: Item<Trace>, context: WorkloadCon
         fromUs,
         untilUs,
         deadlineUs,
+        ...retry,
         asks: [...builder.models].map(([one, i]) => ({
           model: one,
           weight: builder.weights[i] ?? 1,
