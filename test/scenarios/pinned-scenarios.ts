@@ -39,6 +39,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'replaying-bridge.yaml': { digest: '03620bdfebd8e186', verdict: 'pass' },
   'rolling-restart.yaml': { digest: 'fac33cc9c4be70e3', verdict: 'pass' },
   'seat-recalled.yaml': { digest: '68f84fc044e60c2c', verdict: 'pass' },
+  'serving.yaml': { digest: '5cf9e0065c7c79d9', verdict: 'pass' },
   'signed-boards.yaml': { digest: '79ad6e0168946b68', verdict: 'pass' },
   'slow-bridge.yaml': { digest: 'ecdd393506608ae7', verdict: 'pass' },
   'small-world.yaml': { digest: '8653d6677054c16e', verdict: 'pass' },

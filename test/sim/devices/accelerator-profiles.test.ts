@@ -125,6 +125,23 @@ describe('a compute node with an accelerator profile', () => {
     expect(world.users.byPrompt.size).to.equal(0);
   });
 
+  it("reuses a trace's prefixes and sessions, but never those of another user", () => {
+    const rows = [
+      { t: 0, who: 'a', chat: 'x', input: 200, hashes: [1, 2] },
+      { t: 5, who: 'b', chat: 'y', input: 300, hashes: [1, 2, 3] },
+      { t: 10, who: 'a', chat: 'x', input: 300, hashes: [1, 4, 5] },
+    ];
+    const text = rows.map((row) => JSON.stringify({ ...row, output: 11 })).join('\n');
+    const cachedWith = (more: object, fields = {}) => {
+      const columns = { time: 't', contextTokens: 'input', generatedTokens: 'output', ...more };
+      const traces = [{ text, in: 'lab', model: 'llm', unit: 's', columns, ...fields }];
+      return cachedOf(run([], { gpu: { prefixCache: 1_000 }, traces }));
+    };
+    expect(cachedWith({ prefix: 'hashes' }, { prefixBlock: 100 })).to.deep.equal([0, 200, 100]);
+    expect(cachedWith({ prefix: 'hashes', user: 'who' }, { prefixBlock: 100 })).to.deep.equal([0, 0, 100]);
+    expect(cachedWith({ session: 'chat' })).to.deep.equal([0, 0, 210]);
+  });
+
   it('loses its prefix cache in a crash', () => {
     const faults = [{ at: '12s', for: '1s', crash: 'lab/gpu' }];
     expect(cachedOf(run([chat], { gpu: { prefixCache: 1_000 }, faults }))).to.deep.equal([0, 0, 401, 0]);

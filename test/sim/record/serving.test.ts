@@ -22,9 +22,9 @@ describe('serving metrics', () => {
   const inputs = { gpu, lab: { carbon: 500 }, objective: { perToken: '12ms' } };
   const joules = 60 * 600 + 3.3 * 3_000;
 
-  for (const mode of [{}, { isFast: true as const }])
-    it(`match the values computed by hand${'isFast' in mode ? ' in fast mode' : ''}`, () => {
-      const measures = measure(simulate({ ...scenarioOf(users, inputs), ...mode }).summary());
+  for (const mode of [{}, { fast: true }])
+    it(`match the values computed by hand${'fast' in mode ? ' in fast mode' : ''}`, () => {
+      const measures = measure(simulate(scenarioOf(users, inputs), mode).summary());
       for (const [name, value] of Object.entries({
         'time per output token p50, ms': 15,
         'time per output token p99, ms': 16,
