@@ -129,7 +129,7 @@ describe('a compute node with an accelerator profile', () => {
     const rows = [
       { t: 0, who: 'a', chat: 'x', input: 200, hashes: [1, 2] },
       { t: 5, who: 'b', chat: 'y', input: 300, hashes: [1, 2, 3] },
-      { t: 10, who: 'a', chat: 'x', input: 300, hashes: [1, 4, 5] },
+      { t: 9, who: 'a', chat: 'x', input: 300, hashes: [1, 4, 5] },
     ];
     const text = rows.map((row) => JSON.stringify({ ...row, output: 11 })).join('\n');
     const cachedWith = (more: object, fields = {}) => {
