@@ -1,8 +1,8 @@
-/** `npm run build`: compiles into dist/, records the sources used, and bundles the web pages and the fuzz worker. */
+/** `npm run build`: compiles into dist/, records the sources used, and bundles the command line and the web pages. */
 import { spawnSync } from 'node:child_process';
 import { recordSources } from '../live/base/fresh-build.ts';
 import { buildAllPages, buildPlayground } from '../viz/build.ts';
-import { bundleSeeds } from './bundle-seeds.ts';
+import { bundle } from './bundle.ts';
 
 const beganMs = Date.now();
 // npm puts `tsc` on the PATH. On Windows it is a script, so it needs a shell.
@@ -11,5 +11,4 @@ if (error !== undefined) throw error;
 if (status !== 0) process.exit(status ?? 1);
 const dist = new URL('../dist/', import.meta.url);
 recordSources(dist, beganMs);
-bundleSeeds(dist);
-await Promise.all([buildAllPages(), buildPlayground()]);
+await Promise.all([bundle(dist), buildAllPages(), buildPlayground()]);

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
 const home = fileURLToPath(new URL('..', import.meta.url));
-const built = new URL('../dist/cli/start.js', import.meta.url);
+const built = new URL('../dist/bundle/start.js', import.meta.url);
 if (!existsSync(built)) {
   if (!existsSync(new URL('../tsconfig.build.json', import.meta.url))) {
     console.error(

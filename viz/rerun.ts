@@ -8,6 +8,7 @@ import { sequencesOf } from './data/sequence/jobs.ts';
 import { ViewError } from './data/view.ts';
 import type { RerunOrder, RerunReply } from './rerun-worker.ts';
 import { findNeededRelease } from '../sim/record/release.ts';
+import { findEntryPoint } from '../sim/base/entry-point.ts';
 
 const SCENARIO = 'scenario.json';
 const REMEDY = 'Run the scenario again with this version of Watershed, and open the new run.';
@@ -70,8 +71,7 @@ function runWorker(
 
 /** On Node 20, tsx registers itself only in the main thread. A thread that runs from sources must register it first. */
 function startWorker(workerData: RerunOrder): Worker {
-  if (!import.meta.url.endsWith('.ts'))
-    return new Worker(new URL('./rerun-worker.js', import.meta.url), { workerData });
+  if (!import.meta.url.endsWith('.ts')) return new Worker(findEntryPoint('viz/rerun-worker'), { workerData });
   const [tsx, entry] = [
     import.meta.resolve('tsx/esm/api'),
     new URL('./rerun-worker.ts', import.meta.url).href,

@@ -5,6 +5,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { checkParts, mergeDigests, type PartDigests } from '../world/partition.ts';
 import type { Summary } from '../record/summary.ts';
 import { TurnBarrier } from './part-turns.ts';
+import { findEntryPoint } from '../base/entry-point.ts';
 
 export interface PartTask {
   readonly scenario: ResolvedScenario;
@@ -54,7 +55,7 @@ export async function runInThreads(
     }
   // Each partition needs its own thread, because each waits for all the others.
   const pool = openThreads({
-    filename: fileURLToPath(new URL('./part-thread.js', import.meta.url)),
+    filename: fileURLToPath(findEntryPoint('sim/explore/part-thread')),
     minThreads: count,
     maxThreads: count,
   });

@@ -17,7 +17,7 @@ const LIMITS: SeedLimits = { stepMs: STEP_CPU_MS, memoryMiB: 2_048 };
 /** Size of V8's young generation. Each minor GC copies the whole world, and at this size most runs need none. */
 const YOUNG_MIB = 192;
 
-/** `cli/bundle-seeds.ts` builds the bundle. */
+/** `cli/bundle.ts` builds the bundle. */
 const WORKER = import.meta.url.endsWith('.ts') ? './pool-worker.ts' : './pool-worker.bundle.js';
 
 const POLL_MS = 100;

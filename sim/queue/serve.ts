@@ -15,6 +15,7 @@ import { loadPackages, type Job, type JobData } from './packages.ts';
 import { connect, explain, isDenied, isOutage } from './redis.ts';
 import { nameWorker } from './workers.ts';
 import { findRefusal } from './extensions.ts';
+import { findEntryPoint } from '../base/entry-point.ts';
 
 /** A run is reassigned if its worker sends no heartbeat for this long. */
 const LEASE_MS = 10_000;
@@ -152,7 +153,7 @@ class Threads {
       return { digest: result.digest, result };
     }
     this.parts ??= openThreads({
-      filename: fileURLToPath(new URL('../study/worker.js', import.meta.url)),
+      filename: fileURLToPath(findEntryPoint('sim/study/worker')),
       minThreads: 0,
       maxThreads: this.jobs,
       idleTimeout: IDLE_MS,

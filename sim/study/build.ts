@@ -15,7 +15,7 @@ const IMPORTED = /(?:from|import)\s*['"](\.[^'"]+)['"]/g;
 
 /** Returns the version plus a machine-independent hash of the code in the folder `sim`, e.g. `0.1.0-3fa95c01`. */
 export function buildIdOf(sim: URL = new URL('../', import.meta.url)): string {
-  const extension = import.meta.url.slice(import.meta.url.lastIndexOf('.'));
+  const extension = import.meta.url.endsWith('.ts') ? '.ts' : '.js';
   const files = new Map<string, string>();
   const read = (file: URL): void => {
     if (files.has(file.href)) return;

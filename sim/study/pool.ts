@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { openThreads } from '../explore/threads.ts';
 import { Batches, type BatchResult, type BatchTask, type RunExecutor } from './batches.ts';
+import { findEntryPoint } from '../base/entry-point.ts';
 
 const WATCH_MS = 1_000;
 
@@ -16,7 +17,7 @@ export function runOnThreads(jobs: number, watch?: RunWatch): RunExecutor {
     if (scenarios.length === 0) return;
     const threads = Math.min(jobs, scenarios.length);
     const pool = openThreads({
-      filename: fileURLToPath(new URL('./worker.js', import.meta.url)),
+      filename: fileURLToPath(findEntryPoint('sim/study/worker')),
       minThreads: threads,
       maxThreads: threads,
     });

@@ -95,7 +95,7 @@ export class BugRunner {
     return (this.sharedPool ??= await this.openPool(scenario, combineBugs(this.switchable)));
   }
 
-  /** Bundles the worker from the sources, with the options of `cli/bundle-seeds.ts`, and starts it. */
+  /** Bundles the worker from the sources, with the options of `cli/bundle.ts`, and starts it. */
   private async openPool(
     scenario: ResolvedScenario,
     replaced: ReadonlyMap<string, string>,

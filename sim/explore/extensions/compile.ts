@@ -6,11 +6,12 @@ import { pathToFileURL } from 'node:url';
 import type { BuildFailure, BuildOptions, Message, Plugin } from 'esbuild';
 import { ExtensionError } from '../../extensions/extension-error.ts';
 import type { CompiledExtension } from './evaluate.ts';
+import { findEntryPoint } from '../../base/entry-point.ts';
 
 const SUFFIXES = ['.ts', '.mts', '.cts', '.js', '.mjs', '.cjs'];
 
 /** The running copy of the library, which an extension gets whether or not its folder has Watershed installed. */
-const LIBRARY = new URL(`../../../index${extname(import.meta.url)}`, import.meta.url).href;
+const LIBRARY = findEntryPoint('index').href;
 
 /** Throws ExtensionError if the file is missing or does not compile. It does not run any of the file's code. */
 export async function compileExtension(path: string): Promise<CompiledExtension> {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { bundleSeeds } from '../../../cli/bundle-seeds.ts';
+import { bundle } from '../../../cli/bundle.ts';
 import { spawn, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,12 +20,12 @@ class Copy {
     symlinkSync(join(HOME, 'node_modules'), join(this.folder, 'node_modules'));
   }
 
-  plant(file: string, right: string, wrong: string): void {
+  async plant(file: string, right: string, wrong: string): Promise<void> {
     const path = join(this.folder, file);
     const text = readFileSync(path, 'utf8');
     expect(text.split(right), `${right} must occur once in ${file}`).to.have.length(2);
     writeFileSync(path, text.replace(right, wrong));
-    bundleSeeds(pathToFileURL(join(this.folder, 'dist/')));
+    await bundle(pathToFileURL(join(this.folder, 'dist/')));
   }
 
   watershed(...args: string[]) {
@@ -85,10 +85,14 @@ describe('watershed fuzz', function () {
     expect(new Set(found).size).to.equal(1);
   });
 
-  itLong('finds a planted routing bug, and shrinks it to a scenario that reproduces it', () => {
+  itLong('finds a planted routing bug, and shrinks it to a scenario that reproduces it', async () => {
     const sick = new Copy();
     cpSync(join(healthy.folder, story), join(sick.folder, story));
-    sick.plant('dist/core/requests/decide.js', 'candidate.trust < spec.minTrust', 'candidate.trust > 4');
+    await sick.plant(
+      'dist/core/requests/decide.js',
+      'candidate.trust < spec.minTrust',
+      'candidate.trust > 4',
+    );
     const fuzzed = sick.watershed('fuzz', story, '--seeds', '1..3', '--jobs', '1');
     expect(fuzzed.status, fuzzed.stderr).to.equal(1);
     expect(fuzzed.stdout).to.match(/\d distinct failures?$/m);
