@@ -26,8 +26,14 @@ export function onJobPiece(node: Node, jobs: readonly Job[], out: Outbox, envelo
     index === 0
       ? { servedBy: self, cluster: config.manifest.cluster, region: regionOfModel(config, job.want.model) }
       : null;
-  const piece: Piece = { index, content, source, provider, run: runIdOf(node, job) };
   job.pieces ??= [];
+  const piece: Piece = {
+    index,
+    content,
+    source,
+    provider,
+    run: job.pieces.at(-1)?.run ?? runIdOf(node, job),
+  };
   if (job.pieces.push(piece) > MAX_KEPT_PIECES) job.pieces.shift();
   sendPiece(node, out, job, piece);
 }

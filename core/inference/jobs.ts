@@ -36,7 +36,7 @@ export const jobShape = record({
   priority: optional(priorityShape),
   /** For an agent's step: the tokens that the agent has left. */
   budgetTokens: optional(integer),
-  pieces: optional(list(shared(pieceBody), MAX_KEPT_PIECES)),
+  pieces: optional(list(pieceBody, MAX_KEPT_PIECES)),
   stop: optional(upTo(STOP_AND_DISCARD)),
   /** For an agent's step: the public key with which the result is encrypted. */
   resultKey: optional(agreementKey),

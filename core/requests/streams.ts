@@ -41,6 +41,10 @@ export function takePiece(node: Node, search: Search, now: Now, out: Outbox, pie
 function putInOrder(stream: Stream, piece: Piece): Piece[] {
   const { early } = stream;
   if (piece.index < stream.next || piece.index >= stream.next + MAX_KEPT_PIECES) return [];
+  if (piece.index === stream.next && early.length === 0) {
+    stream.next++;
+    return [piece];
+  }
   const place = early.findLastIndex(({ index }) => index <= piece.index);
   if (place < 0 || early[place].index < piece.index) early.splice(place + 1, 0, piece);
   const ready: Piece[] = [];

@@ -1,5 +1,6 @@
 import { KINDS } from '../../core/node/protocol.ts';
 import type { Ref, Shape } from '../../core/kernel/shape.ts';
+import { PIECE, type Piece } from '../../core/schema/kinds.ts';
 
 /** Appends the blob references in a value to `found`. */
 export type RefReader = (value: unknown, found: Ref[]) => void;
@@ -54,6 +55,8 @@ let last: { readonly kind: number; readonly body: unknown; readonly found: reado
 
 /** Returns the blob references in an envelope's body, in order and including duplicates. */
 export function refsIn(kind: number, body: unknown): readonly Ref[] {
+  // Pieces outnumber all other messages with references.
+  if (kind === PIECE) return [(body as Piece).content];
   const read = READERS[kind];
   if (read === null || read === undefined) return NONE;
   if (last.body !== body || last.kind !== kind) {

@@ -37,6 +37,13 @@ interface Content {
   readonly holders: number[];
 }
 
+interface Job {
+  readonly life: number;
+  readonly inputs: readonly string[];
+  /** The hash of the last piece. */
+  piece: string | null;
+}
+
 /**
  * Tracks the provenance of every blob: its inputs and the nodes that hold it. Only users (prompts) and devices
  * (results) can create blobs, so a reference to any other blob is a forgery.
@@ -48,7 +55,7 @@ export class Lineage {
   private readonly ofPods = new Map<string, OwnedPod>();
   private readonly writes = new Map<string, PodRequest>();
   /** Running accelerator jobs, keyed by `jobOf`. */
-  private readonly jobs = new Map<number, { readonly life: number; readonly inputs: readonly string[] }>();
+  private readonly jobs = new Map<number, Job>();
 
   /** Returns the pod that a blob was written to, if any. */
   podOf(hash: string): OwnedPod | undefined {
@@ -111,7 +118,7 @@ export class Lineage {
       const { lives: life } = world.machines[from];
       const { prompt, contexts } = envelope.body as kinds.Infer;
       const inputs = [prompt, ...contexts].map(({ hash }) => hash);
-      this.jobs.set(jobOf(world, from, envelope), { life, inputs });
+      this.jobs.set(jobOf(world, from, envelope), { life, inputs, piece: null });
     }
   }
 
@@ -119,10 +126,7 @@ export class Lineage {
   onHandled(world: World, envelope: Envelope): void {
     const { kind, to } = envelope;
     if (kind === kinds.INFERRED && envelope.from === ACCELERATOR) this.propagate(world, envelope);
-    if (kind === kinds.PIECE && envelope.from === ACCELERATOR) {
-      const inputs = this.jobs.get(jobOf(world, to, envelope))?.inputs ?? NONE;
-      this.mintMade((envelope.body as kinds.Piece).content.hash, inputs, to);
-    }
+    if (kind === kinds.PIECE && envelope.from === ACCELERATOR) this.mintPiece(world, envelope);
     if ((kind === kinds.SEALED || kind === kinds.WRAPPED) && envelope.from === KEYS)
       this.mintOfKeys(world, envelope);
     if (to >= world.machines.length) return;
@@ -174,6 +178,14 @@ export class Lineage {
       content.inputs = withNew(content.inputs, [input]);
       content.requests = withNew(content.requests, this.requestsOf(input));
     }
+  }
+
+  private mintPiece(world: World, envelope: Envelope): void {
+    const job = this.jobs.get(jobOf(world, envelope.to, envelope));
+    const { hash } = (envelope.body as kinds.Piece).content;
+    if (job?.piece === hash && this.isMinted(hash)) return;
+    this.mintMade(hash, job?.inputs ?? NONE, envelope.to);
+    if (job !== undefined) job.piece = hash;
   }
 
   private propagate(world: World, envelope: Envelope): void {

@@ -29,6 +29,8 @@ export class RunningJob {
   isComplete = false;
   private isStopped = false;
   private pieces = 0;
+  /** A job's pieces have the same provenance, so they share one hash. Their indexes distinguish them. */
+  private pieceHash: string | null = null;
   private sentTokens = 0;
   private lastPieceUs = 0;
 
@@ -98,8 +100,9 @@ export class RunningJob {
       tokens > this.sentTokens ? (sinceUs ?? Infinity) >= intervalUs : (sinceUs ?? 0) >= KEEP_ALIVE_US;
     if (this.infer.isStreamed !== true || !isDue) return null;
     if (this.pieces === 0) this.limitUs = nowUs + MAX_STREAM_US;
-    const hash = `${this.whole.answer!.hash}-from-${this.sentTokens}-to-${tokens}`;
-    const content = { hash, sizeBytes: this.bytesOf(tokens - this.sentTokens), keyId: 0 };
+    // `join` returns a flat string, which is faster to read than a concatenated one.
+    this.pieceHash ??= [this.whole.answer!.hash, 'piece'].join('-');
+    const content = { hash: this.pieceHash, sizeBytes: this.bytesOf(tokens - this.sentTokens), keyId: 0 };
     this.sentTokens = tokens;
     this.lastPieceUs = nowUs;
     return { index: this.pieces++, content };

@@ -12,6 +12,8 @@ const forward: Check = (name, condition, failure) =>
 /** Enables assertions for one step. Byzantine nodes are exempt, because adversaries tamper with their state. */
 export function enableAssertions(world: World, machine: Machine): void {
   if (world.watcher?.onAsserted === undefined || machine.adversary !== null) return;
+  // Assertions are internal checks, so the checker would ignore them.
+  if (world.scenario.isFast === true || world.scenario.expectations.checks === 'guarantees') return;
   currentWorld = world;
   currentMachine = machine;
   setCheck(forward);

@@ -198,7 +198,9 @@ export class BatchedAccelerators {
   private send(reply: Envelope, cause: number, kind: number, body: unknown): void {
     const { world } = this;
     const slot = world.transport.pool.take(reply, cause);
-    const sent = Object.assign(world.transport.pool.at(slot), { kind, body });
+    const sent = world.transport.pool.at(slot);
+    sent.kind = kind;
+    sent.body = body;
     sent.sizeBytes = measureEnvelope(sent);
     world.pushFrom(reply.to, world.nowUs, ARRIVE, slot);
   }

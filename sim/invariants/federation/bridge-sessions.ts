@@ -94,12 +94,10 @@ export class BridgeSessionsCheck extends InternalCheck {
         this.checked++;
         const other = worldPeerOf(world, machine, peer);
         const silentUs = world.nowUs - (heard.get(other) ?? 0);
-        const { spec } = machine;
-        const name = world.machines[other]?.spec.name ?? 'nobody';
         if (isUp && silentUs > sessionSilentUs + sessionUs + LATE_US)
           this.violate(
             world,
-            `${spec.name} considers its session with ${name} up after ${silentUs} µs without a message`,
+            `${machine.spec.name} considers its session with ${world.machines[other]?.spec.name ?? 'nobody'} up after ${silentUs} µs without a message`,
           );
       }
     }

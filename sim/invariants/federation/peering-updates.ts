@@ -80,10 +80,10 @@ export class PeeringUpdatesCheck extends InternalCheck {
     { genesis, peeringVersion }: Session,
   ): void {
     const { agreements, directory, sessions } = machine.node.bridge!;
-    // A bridge that its cluster has dropped from the record is owed nothing.
-    if (directory.entries.get(genesis)?.record.bridges.every(({ peer }) => peer !== from) === true) return;
     const held = agreements.held.get(genesis);
     if (held === undefined || (held.revocation === null && peeringVersion >= held.peering.version)) return;
+    // A bridge that its cluster has dropped from the record is owed nothing.
+    if (directory.entries.get(genesis)?.record.bridges.every(({ peer }) => peer !== from) === true) return;
     if (machine.adversary !== null || world.machines[from].adversary !== null || !held.isProven) return;
     if (held.revocation !== null || sessions.sessions.some(({ peer }) => peer === from))
       this.owed.add(world, machine, kinds.PEERING, from, 'does not send the current peering to');

@@ -97,7 +97,7 @@ export class ProbingCheck extends InternalCheck {
       else if (
         !round.isAnswered &&
         isMember(world, machine, membership, from) &&
-        isMember(world, machine, membership, round.target)
+        (round.target === from || isMember(world, machine, membership, round.target))
       ) {
         round.isAnswered = true;
         round.answerEvent = world.events;
@@ -109,7 +109,7 @@ export class ProbingCheck extends InternalCheck {
     const { due } = this;
     if (due?.kind === kind && due.node === from && due.to === to && due.n === n) this.due = null;
     if (kind === kinds.ACK || kind === kinds.NACK) {
-      if (origin !== from) this.indirectProbes.delete(keyOf(from, origin, n));
+      if (origin !== from && this.indirectProbes.size > 0) this.indirectProbes.delete(keyOf(from, origin, n));
       return;
     }
     const machine = world.machines[from];
@@ -220,8 +220,8 @@ export class ProbingCheck extends InternalCheck {
     // A node that was frozen or alone starts its next probe late.
     const isPrompt = tookUs < lastsUs + lastsUs / 10;
     const { name } = machine.spec;
-    const isThere = isMember(world, machine, membership, target);
-    if (!isAnswered && isThere) {
+    const isUnresponsive = !isAnswered && isMember(world, machine, membership, target);
+    if (isUnresponsive) {
       const change = areNacks > 0 && relays > 0 ? Math.max(0, relays - nacks) : 1;
       round.score = Math.min(healthMax, round.score + change);
       const others = Math.min(round.live, membership.table.liveCount) - 2;
@@ -233,10 +233,9 @@ export class ProbingCheck extends InternalCheck {
       return;
     }
     const { table } = membership;
-    const row = table.find(ownPeerOf(world, machine, target));
     if (tookUs < lastsUs - 2 - (lastsUs * MAX_DRIFT_PPM) / 1_000_000)
       this.violate(world, `${name} probes the next member after ${tookUs} µs instead of ${lastsUs} µs`);
-    else if (!isAnswered && isThere && table.stateAt(row) === ALIVE)
+    else if (isUnresponsive && table.stateAt(table.find(ownPeerOf(world, machine, target))) === ALIVE)
       this.violate(
         world,
         `${name} does not suspect ${world.machines[target].spec.name}, which has not answered`,

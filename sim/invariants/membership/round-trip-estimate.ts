@@ -127,9 +127,12 @@ export class RoundTripEstimateCheck extends InternalCheck {
     if (machine === undefined || machine.wire !== null || from < 0) return;
     if (kind === WORKING) {
       // Only the first reply measures a round trip. Later ones are keep-alives.
+      if (this.asked.size === 0) return;
       const key = `${to} ${from} ${origin} ${originBoot} ${n} ${attempt}`;
       const atUs = this.asked.get(key);
-      if (this.asked.delete(key)) this.note(this.requests, machine, from, nowUs - atUs!);
+      if (atUs === undefined) return;
+      this.asked.delete(key);
+      this.note(this.requests, machine, from, nowUs - atUs);
     } else if (kind === ACK) {
       const probe = this.probed[to];
       if (origin === to && probe?.to === from && probe.n === n)

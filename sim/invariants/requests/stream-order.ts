@@ -2,16 +2,19 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, labelOf } from '../support/invariant.ts';
+import { deleteKeysBelow, Guarantee, labelOf } from '../support/invariant.ts';
 import { RECEIPT } from '../economy/support/accounts.ts';
 import { CANCELLED, NOT_ACCEPTED } from '../support/constants.ts';
 
 /** The part of a stream that one gateway has sent during its current boot. */
 interface Sent {
+  readonly life: number;
   pieces: number;
   sizeBytes: number;
   /** The hash of the whole answer that the pieces are part of. */
   readonly whole: string;
+  /** The hash of the first piece. */
+  readonly first: string;
   end: 'open' | 'answered' | 'refused';
 }
 
@@ -24,7 +27,8 @@ export class StreamOrderCheck extends Guarantee {
     sent: [kinds.PIECE, kinds.ANSWER, kinds.REFUSED, RECEIPT, kinds.RUN, kinds.CROSS, kinds.INFER],
   };
   override readonly subject = 'streams';
-  private readonly streams = new Map<string, Sent>();
+  /** Keyed by request and gateway. */
+  private readonly streams = new Map<number, Sent>();
   /** How often a model has started on each prompt. */
   private readonly runs = new Map<string, number>();
 
@@ -38,22 +42,33 @@ export class StreamOrderCheck extends Guarantee {
     const request = world.users.requestOf(envelope);
     const machine = world.machines[from];
     if (request === null || machine === undefined || machine.adversary !== null) return;
-    const key = `${request.index} ${from} ${machine.lives}`;
+    const key = request.index * world.machines.length + from;
+    let sent = this.streams.get(key);
+    if (sent?.life !== machine.lives) sent = undefined;
+    if (sent === undefined && kind === kinds.PIECE && to === request.user) {
+      const first = (body as kinds.Piece).content.hash;
+      sent = { life: machine.lives, pieces: 0, sizeBytes: 0, whole: wholeOf(first), first, end: 'open' };
+      this.streams.set(key, sent);
+    }
     const fault =
-      to === request.user ? this.findFault(key, request, kind, body) : this.findRetry(key, kind, body);
+      to === request.user ? this.findFault(sent, request, kind, body) : this.findRetry(sent, kind, body);
     if (fault !== null) this.violate(world, `${labelOf(request)}: ${machine.spec.name} ${fault}`, request);
   }
 
-  private findRetry(key: string, kind: number, body: unknown): string | null {
+  private findRetry(sent: Sent | undefined, kind: number, body: unknown): string | null {
     // A gateway that is also a bridge may handle a late copy of its own earlier CROSS.
     const isOfGateway =
       kind === kinds.RUN || (kind === kinds.CROSS && (body as kinds.Cross).path.length === 0);
-    return isOfGateway && this.streams.get(key)?.end === 'open' ? 'retries it after the first piece' : null;
+    return isOfGateway && sent?.end === 'open' ? 'retries it after the first piece' : null;
   }
 
-  private findFault(key: string, request: UserRequest, kind: number, body: unknown): string | null {
-    if (kind === kinds.PIECE) return this.findPieceFault(key, body as kinds.Piece);
-    const sent = this.streams.get(key);
+  private findFault(
+    sent: Sent | undefined,
+    request: UserRequest,
+    kind: number,
+    body: unknown,
+  ): string | null {
+    if (kind === kinds.PIECE) return this.findPieceFault(sent!, body as kinds.Piece);
     if (kind === RECEIPT) return sent?.end === 'refused' ? 'bills a stream that ended with an error' : null;
     if (kind === kinds.REFUSED) {
       const { code, detail = '' } = body as kinds.Refused;
@@ -76,29 +91,24 @@ export class StreamOrderCheck extends Guarantee {
     return isContinued ? null : 'sends an answer that does not continue its pieces';
   }
 
-  private findPieceFault(key: string, { index, content }: kinds.Piece): string | null {
+  private findPieceFault(sent: Sent, { index, content }: kinds.Piece): string | null {
     this.checked++;
-    const sent = this.streams.get(key) ?? {
-      pieces: 0,
-      sizeBytes: 0,
-      whole: wholeOf(content.hash),
-      end: 'open',
-    };
-    this.streams.set(key, sent);
     const expected = sent.pieces++;
     sent.sizeBytes += content.sizeBytes;
     if (sent.end !== 'open') return 'sends a piece after the end of the stream';
     if (index !== expected) return `sends piece ${index} where ${expected} is due`;
-    return wholeOf(content.hash) === sent.whole ? null : 'sends a piece of another answer';
+    return content.hash === sent.first || wholeOf(content.hash) === sent.whole
+      ? null
+      : 'sends a piece of another answer';
   }
 
-  override onReleased(requests: number): void {
-    for (const key of this.streams.keys()) if (parseInt(key) < requests) this.streams.delete(key);
+  override onReleased(requests: number, nodes: number): void {
+    deleteKeysBelow(requests * nodes, this.streams);
     for (const hash of this.runs.keys()) if (!this.lineage.isMinted(hash)) this.runs.delete(hash);
   }
 }
 
 /** Returns the whole answer's hash, from which the simulated accelerator derives the hashes of pieces and partial answers. */
 function wholeOf(hash: string): string {
-  return hash.replace(/-(first|from)-.*/, '');
+  return hash.replace(/-(first-|piece).*/, '');
 }

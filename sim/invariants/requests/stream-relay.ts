@@ -29,11 +29,31 @@ const ACCELERATOR = -2;
 /** A message that a node must send in the current step. */
 type Duty = readonly [kind: number, to: number, index?: number];
 
+/** A set of piece indexes. It stores only those above the first gap, because most pieces arrive in order. */
+class IndexSet {
+  firstMissing = 0;
+  private readonly above = new Set<number>();
+
+  get size(): number {
+    return this.firstMissing + this.above.size;
+  }
+
+  has(index: number): boolean {
+    return index < this.firstMissing || this.above.has(index);
+  }
+
+  add(index: number): void {
+    if (index > this.firstMissing) this.above.add(index);
+    if (index !== this.firstMissing) return;
+    do this.firstMissing++;
+    while (this.above.size > 0 && this.above.delete(this.firstMissing));
+  }
+}
+
 /** The pieces of one run of a model that a gateway has received. */
 interface Received {
   readonly run: number;
-  readonly indexes: Set<number>;
-  firstMissing: number;
+  readonly indexes: IndexSet;
   resendDueUs: number;
 }
 
@@ -49,7 +69,7 @@ export class StreamRelayCheck extends InternalCheck {
   } as const;
   override readonly subject = 'streams';
   private readonly received = new WeakMap<Search, Received>();
-  private readonly produced = new WeakMap<Job, Set<number>>();
+  private readonly produced = new WeakMap<Job, IndexSet>();
   private readonly cancelled = new WeakSet<Search>();
   private step: { event: number; machine: Machine; request: UserRequest; duties: Duty[] } | null = null;
 
@@ -58,7 +78,10 @@ export class StreamRelayCheck extends InternalCheck {
     const { kind, from, to, n } = envelope;
     const machine = world.machines[to];
     if (machine === undefined || machine.wire !== null || !isHonest(machine)) return;
-    const job = from === ACCELERATOR ? jobsOf(machine).find(({ number }) => number === n) : undefined;
+    const job =
+      from === ACCELERATOR
+        ? machine.node.compute?.jobs.find(({ number, stop }) => number === n && stop !== DISCARDED)
+        : undefined;
     const request = world.users.requestOf(job ?? envelope);
     if (request === null) return;
     const duties =
@@ -73,24 +96,25 @@ export class StreamRelayCheck extends InternalCheck {
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
-    for (const search of kind === RESEND ? searchesOf(world.machines[from], envelope) : []) {
-      const stream = this.received.get(search);
-      if (stream !== undefined) stream.resendDueUs = world.nowUs + SECOND_US;
-    }
+    if (kind === RESEND)
+      for (const search of searchesOf(world.machines[from], envelope)) {
+        const stream = this.received.get(search);
+        if (stream !== undefined) stream.resendDueUs = world.nowUs + SECOND_US;
+      }
     const { step } = this;
     if (step?.event !== world.events) return;
     const { index } = body as Partial<Piece>;
     // An error ends the stream, but the next hop must still be stopped.
     const isDone = (duty: Duty): boolean =>
       kind === REFUSED ? duty[0] !== CANCEL : duty[0] === kind && duty[1] === to && duty[2] === index;
-    step.duties = step.duties.filter((duty) => !isDone(duty));
+    if (step.duties.every(isDone)) this.step = null;
+    else step.duties = step.duties.filter((duty) => !isDone(duty));
   }
 
   override onTick(world: World): void {
     if (this.step === null) return;
     const { machine, request, duties } = this.step;
     this.step = null;
-    if (duties.length === 0) return;
     const [kind, to, index] = duties[0];
     const message = nameOfKind(kind) + (index === undefined ? '' : ` ${index}`);
     const receiver = to < 0 ? 'its accelerator' : (world.machines[to]?.spec.name ?? 'the user');
@@ -102,7 +126,9 @@ export class StreamRelayCheck extends InternalCheck {
   }
 
   private dutiesToModel(job: Job, { index }: Piece): Duty[] {
-    this.produced.set(job, (this.produced.get(job) ?? new Set<number>()).add(index));
+    let pieces = this.produced.get(job);
+    if (pieces === undefined) this.produced.set(job, (pieces = new IndexSet()));
+    pieces.add(index);
     return [[PIECE, job.asker, index]];
   }
 
@@ -110,8 +136,13 @@ export class StreamRelayCheck extends InternalCheck {
     const { kind, from, origin, n, attempt } = envelope;
     const { index, isAbandoned } = envelope.body as Piece & Cancel;
     const refusal: Duty[] = [[REFUSED, from]];
-    const job = jobsOf(machine).find(
-      (one) => one.origin === origin && one.n === n && one.asker === from && one.attempt === attempt,
+    const job = machine.node.compute?.jobs.find(
+      (one) =>
+        one.stop !== DISCARDED &&
+        one.origin === origin &&
+        one.n === n &&
+        one.asker === from &&
+        one.attempt === attempt,
     );
     if (job !== undefined && kind === RESEND) {
       const pieces = this.produced.get(job);
@@ -131,8 +162,8 @@ export class StreamRelayCheck extends InternalCheck {
   }
 
   private dutiesToCallee(world: World, machine: Machine, envelope: Envelope): Duty[] {
-    const { kind, from, attempt, body } = envelope;
-    const search = searchesOf(machine, envelope).find((one) => one.asked === from && one.attempt === attempt);
+    const { kind, from, body } = envelope;
+    const search = findCall(machine, envelope);
     if (search?.isFinding === true) return [];
     if (kind === REFUSED)
       return search !== undefined && (body as Refused).code === INVALID_REQUEST
@@ -149,20 +180,27 @@ export class StreamRelayCheck extends InternalCheck {
     const run = piece.run ?? 0;
     let stream = this.received.get(search);
     if (stream?.run !== run) {
-      if (stream !== undefined && stream.firstMissing > 0) return [[REFUSED, asker]];
-      this.received.set(search, (stream = { run, indexes: new Set(), firstMissing: 0, resendDueUs: 0 }));
+      if (stream !== undefined && stream.indexes.firstMissing > 0) return [[REFUSED, asker]];
+      this.received.set(search, (stream = { run, indexes: new IndexSet(), resendDueUs: 0 }));
     }
+    const { indexes } = stream;
+    const due = indexes.firstMissing;
+    if (piece.index < due + WINDOW) indexes.add(piece.index);
     const duties: Duty[] = [];
-    if (piece.index < stream.firstMissing + WINDOW) stream.indexes.add(piece.index);
-    while (stream.indexes.has(stream.firstMissing)) duties.push([PIECE, asker, stream.firstMissing++]);
-    if (stream.indexes.size > stream.firstMissing && nowUs >= stream.resendDueUs)
-      duties.push([RESEND, asked, stream.firstMissing]);
+    for (let index = due; index < indexes.firstMissing; index++) duties.push([PIECE, asker, index]);
+    if (indexes.size > indexes.firstMissing && nowUs >= stream.resendDueUs)
+      duties.push([RESEND, asked, indexes.firstMissing]);
     return duties;
   }
 }
 
-function jobsOf({ node }: Machine): Job[] {
-  return node.compute?.jobs.filter(({ stop }) => stop !== DISCARDED) ?? [];
+/** Returns the search that awaits this reply. */
+function findCall({ node }: Machine, { from, origin, originBoot, n, attempt }: Envelope): Search | undefined {
+  for (const { searches } of searchersOf(node)) {
+    const search = searches.get(origin, originBoot, n);
+    if (search?.asked === from && search.attempt === attempt) return search;
+  }
+  return undefined;
 }
 
 function searchesOf({ node }: Machine, { origin, originBoot, n }: Envelope): Search[] {

@@ -30,7 +30,7 @@ export class TimeoutsCheck extends InternalCheck {
     notes: [kinds.NOTE_REJECTED],
     ticks: true,
   } as const;
-  /** Keyed by caller. */
+  /** Grouped by `keyOf`. */
   private readonly waits = new Map<number, Wait[]>();
 
   override onSent(world: World, { from, to, origin, originBoot, n, attempt }: Envelope): void {
@@ -41,21 +41,26 @@ export class TimeoutsCheck extends InternalCheck {
       if (search?.asked !== to || search.attempt !== attempt) continue;
       const life = machine.lives;
       const wait = { search, machine, life, asked: to, attempt, heardUs: world.nowUs, refusedUs: Infinity };
-      const own = this.waits.get(from);
-      if (own === undefined) this.waits.set(from, [wait]);
+      const key = keyOf(world, from, origin, n);
+      const own = this.waits.get(key);
+      if (own === undefined) this.waits.set(key, [wait]);
       else own.push(wait);
     }
   }
 
-  override onHandled({ nowUs }: World, { kind, from, to, origin, n, attempt, body }: Envelope): void {
-    const own = this.waits.get(to);
-    if (own === undefined) return;
-    for (const wait of own) {
+  override onHandled(world: World, { kind, from, to, origin, n, attempt, body }: Envelope): void {
+    const { nowUs, machines } = world;
+    if (to >= machines.length) return;
+    if (kind === kinds.DIALLED) {
+      for (const own of n === 0 ? this.waits.values() : [])
+        for (const wait of own)
+          if (wait.machine.peer === to && wait.asked === (body as kinds.Dialled).peer)
+            wait.refusedUs = Math.min(wait.refusedUs, nowUs);
+      return;
+    }
+    for (const wait of this.waits.get(keyOf(world, to, origin, n)) ?? []) {
       const { search, asked } = wait;
-      if (kind === kinds.DIALLED) {
-        if (n === 0 && (body as kinds.Dialled).peer === asked)
-          wait.refusedUs = Math.min(wait.refusedUs, nowUs);
-      } else if (asked === from && search.n === n && search.origin === origin && wait.attempt === attempt) {
+      if (asked === from && search.n === n && search.origin === origin && wait.attempt === attempt) {
         wait.heardUs = nowUs;
         // A message sent before the node went down may arrive after the refusal.
         if (wait.refusedUs < Infinity) wait.refusedUs = -Infinity;
@@ -68,7 +73,7 @@ export class TimeoutsCheck extends InternalCheck {
     const { chosen, code } = body as kinds.Noted;
     if (code !== 0) return;
     const wait = this.waits
-      .get(from)
+      .get(keyOf(world, from, origin, n))
       ?.findLast(({ search, asked }) => asked === chosen && search.n === n && search.origin === origin);
     if (wait === undefined || wait.refusedUs < Infinity) return;
     this.checked++;
@@ -82,10 +87,10 @@ export class TimeoutsCheck extends InternalCheck {
   }
 
   override onTick(world: World): void {
-    for (const [peer, own] of this.waits) {
+    for (const [key, own] of this.waits) {
       const open = own.filter((wait) => isOpen(wait) && !this.isOverdue(world, wait));
-      if (open.length === 0) this.waits.delete(peer);
-      else this.waits.set(peer, open);
+      if (open.length === 0) this.waits.delete(key);
+      else if (open.length < own.length) this.waits.set(key, open);
     }
   }
 
@@ -100,6 +105,11 @@ export class TimeoutsCheck extends InternalCheck {
     );
     return true;
   }
+}
+
+/** Returns a small integer that differs between callers, and usually between requests. */
+function keyOf({ machines }: World, caller: number, origin: number, n: number): number {
+  return ((origin * 31 + n) & 0x3ff) * machines.length + caller;
 }
 
 function isOpen({ search, machine, life, asked, attempt }: Wait): boolean {

@@ -47,7 +47,8 @@ export class PartitionsCheck extends InternalCheck {
     // A piece from an accelerator crosses no link.
     if (envelope.from < 0) return;
     this.cuts ??= cutsOf(world);
-    if (this.cuts.length > 0) this.check(world, this.cuts, envelope, cause);
+    for (const cut of this.cuts)
+      if (cut.armed.isOn || cause <= cut.lastEvent) this.check(world, cut, envelope, cause);
     this.topology ??= new TopologyPartitions(world);
     if (this.topology.cuts.length > 0) this.checkRoute(world, this.topology, envelope, cause);
   }
@@ -67,24 +68,21 @@ export class PartitionsCheck extends InternalCheck {
       );
   }
 
-  private check(world: World, cuts: readonly Watched[], { kind, from, to }: Envelope, cause: number): void {
+  private check(world: World, cut: Watched, { kind, from, to }: Envelope, cause: number): void {
     const { machines } = world;
     if (from >= machines.length || to >= machines.length || from === to) return;
-    for (const cut of cuts) {
-      if (!cut.armed.isOn && cause > cut.lastEvent) continue;
-      look(cut, world.events);
-      // A message sent after the partition was last seen active is not affected.
-      if (cause > cut.lastEvent || !isMeant(cut.armed.fault, kind)) continue;
-      if (!cut.ways.some((way) => isOn(way.from, machines[from]) && isOn(way.to, machines[to]))) continue;
-      this.arrivals++;
-      // The partition was active before and after the send, with no end in between.
-      if (cut.turns.some(({ first, last }) => first <= cause && cause <= last))
-        this.violate(
-          world,
-          `${KINDS[kind]!.name} from ${machines[from].spec.name} to ${machines[to].spec.name} ` +
-            `came through “${cut.armed.label}”`,
-        );
-    }
+    look(cut, world.events);
+    // A message sent after the partition was last seen active is not affected.
+    if (cause > cut.lastEvent || !isMeant(cut.armed.fault, kind)) return;
+    if (!cut.ways.some((way) => isOn(way.from, machines[from]) && isOn(way.to, machines[to]))) return;
+    this.arrivals++;
+    // The partition was active before and after the send, with no end in between.
+    if (cut.turns.some(({ first, last }) => first <= cause && cause <= last))
+      this.violate(
+        world,
+        `${KINDS[kind]!.name} from ${machines[from].spec.name} to ${machines[to].spec.name} ` +
+          `came through “${cut.armed.label}”`,
+      );
   }
 
   /** Every message that a partition blocked counts as a check. */

@@ -19,7 +19,7 @@ type Message = readonly [kind: number, body: unknown];
 
 const piece = (index: number, whole = 'x'): Message => [
   PIECE,
-  { index, content: { hash: `${whole}-from-${index}-to-${index + 1}`, sizeBytes: 4 } },
+  { index, content: { hash: `${whole}-piece`, sizeBytes: 4 } },
 ];
 const answer = (hash = 'x', sizeBytes = 8): Message => [ANSWER, { answer: { hash, sizeBytes } }];
 const BROKEN: Message = [REFUSED, { code: UNKNOWN_OUTCOME }];
