@@ -3,6 +3,7 @@ import { Tracer, type EnvelopeLine } from '../record/tracer.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { World } from '../world/world.ts';
 import { planRecoveryPhase } from './generators/base/recovery-phase.ts';
+import { needsHistory, releasableUntilUs } from './retention.ts';
 
 export interface RetraceOptions {
   /** The range of times whose lines are wanted. */
@@ -41,9 +42,12 @@ class RangeTracer extends Tracer {
 export function retrace(scenario: ResolvedScenario, options: RetraceOptions): string {
   const { endUs, events } = options;
   const world = new World(planRecoveryPhase(scenario), new RangeTracer(options));
+  const isReleasing = !needsHistory(scenario);
+  if (isReleasing) world.users.log.all = null;
   world.start();
   while (world.nextUs <= endUs && world.events < events) {
     world.run(endUs, Math.min(EVENTS_PER_TURN, events - world.events));
+    if (isReleasing) world.users.log.release(releasableUntilUs(world));
     options.onProgress(Math.max(0, world.nowUs) / Math.max(1, endUs));
   }
   return world.digest();

@@ -1,5 +1,15 @@
-import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -39,6 +49,32 @@ describe('studies on the command line', function () {
     writeFileSync(join(folder, 'reseeded.yaml'), `${SCENARIO}seed: 9\n`);
   });
   after(() => rmSync(folder, { recursive: true }));
+
+  it('abandons a long run after Ctrl-C, and deletes its rows', async () => {
+    const users =
+      'users: [{ in: town, people: 5, rate: 50/s, demand: azure-conversation-2023, asks: [{ model: lifeos/memory-retriever-v1 }] }]';
+    const long = SCENARIO.replace('1s', '240h').replace(
+      'regions.yaml',
+      'regions.yaml, models.yaml, llm-demand.yaml',
+    );
+    writeFileSync(join(folder, 'long.yaml'), `${long}${users}\n`);
+    const args = 'run long.yaml --seeds 1..2 --jobs 1 --fast --out long'.split(' ');
+    const child = spawn(process.execPath, [CLI, ...args], {
+      cwd: folder,
+      timeout: 55_000,
+      killSignal: 'SIGKILL',
+    });
+    const closed = once(child, 'close');
+    let stderr = '';
+    child.stderr.on('data', (text: Buffer) => (stderr += text.toString()));
+    const parts = join(folder, 'long', 'parts');
+    while (child.exitCode === null && !child.killed && !(existsSync(parts) && readdirSync(parts).length > 0))
+      await sleep(50);
+    child.kill('SIGINT');
+    await closed;
+    expect(stderr).to.include('stopped after 0 of 2 runs');
+    expect(readdirSync(parts)).to.deep.equal([]);
+  });
 
   const values = Array.from({ length: 200 }, (_, i) => i).join();
   for (const [what, line, reason] of [
