@@ -18,6 +18,9 @@ export const FAST_GUARANTEES: readonly string[] = [
   'one-crossing',
 ];
 
+/** After this many requests, fast mode records no steps for requests that succeed at the first attempt. */
+export const FULL_TRACES = 10_000;
+
 /** The time that nodes get to discover each other after the start, and to converge after a later change. */
 const START_US = 20 * SECOND_US;
 const RECOVERY_US = 60 * SECOND_US;
@@ -53,6 +56,7 @@ export function listOmissions(scenario: ResolvedScenario): string[] {
   return [
     ...(listObstacles(scenario).length === 0 ? [messages] : []),
     `all built-in invariants except ${FAST_GUARANTEES.join(', ')}`,
+    'the steps of first-attempt successes in requests.jsonl, after 10,000 requests',
   ];
 }
 

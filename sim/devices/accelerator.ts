@@ -1,6 +1,5 @@
 import { assert } from '../../core/kernel/assert.ts';
-import { hexWord } from '../../core/kernel/digest.ts';
-import { mixWord } from '../../core/kernel/rng.ts';
+import { Digest, hexWord } from '../../core/kernel/digest.ts';
 import {
   INFERRED,
   MODEL_LOADED,
@@ -14,7 +13,7 @@ import type { Ref } from '../../core/kernel/shape.ts';
 import { activeFaults } from '../base/active-faults.ts';
 import type { ArmedFault } from '../faults/fault-handler.ts';
 import type { Machine } from '../world/machine.ts';
-import { drawKeyed, keyOfName } from '../engine/seeds.ts';
+import { drawKeyed } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';
 import { because, type Reason } from '../../core/wording/reason.ts';
@@ -35,9 +34,11 @@ const FAILURE_US = 1_000;
 
 /** Derives the simulated answer's hash from its inputs, so that invariants can verify its provenance. */
 function hashOfAnswer(promptHash: string, model: string, contexts: readonly Ref[] = []): string {
-  let word = mixWord(keyOfName(promptHash), keyOfName(model));
-  for (const { hash } of contexts) word = mixWord(word, keyOfName(hash));
-  return `answer-${hexWord(word)}`;
+  const digest = new Digest().text(promptHash).text(model);
+  for (const { hash } of contexts) digest.text(hash);
+  // With 32 bits, answers would collide in a long run, and look as if they had left their regions.
+  const [high, low] = [digest.high >>> 0, digest.low >>> 0];
+  return `a-${(high >>> 1).toString(36).padStart(6, '0')}${low.toString(36).padStart(7, '0')}`;
 }
 
 /** Returns true if `answer` is the correct output of the model for this prompt. */

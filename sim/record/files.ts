@@ -13,8 +13,9 @@ import {
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
+import { FULL_TRACES } from '../base/fast-mode.ts';
 import type { Decisions } from './decisions.ts';
-import type { Fact, Frame, FrameHeader, PodStory, RequestStory } from './frame.ts';
+import type { Fact, Frame, FrameHeader, PodStory, RequestStory, StoryStep } from './frame.ts';
 import type { Reel } from './recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { wrapResolved } from '../scenario/resolved-file.ts';
@@ -95,9 +96,11 @@ export class RunFolder implements Reel {
   /** Null if the scenario has no pods. */
   private readonly podStories: LineFile | null;
   private readonly metrics: LineFile;
+  private readonly fullTraces: number;
 
   constructor(path: string, scenario: ResolvedScenario, header: FrameHeader, withTrace: boolean) {
     this.path = path;
+    this.fullTraces = scenario.isFast === true ? FULL_TRACES : Infinity;
     makeFolder(path);
     if (!isRunOrEmpty(path))
       throw new Error('the folder is not empty and does not contain a run; choose another folder');
@@ -124,7 +127,8 @@ export class RunFolder implements Reel {
   }
 
   story(story: RequestStory): void {
-    this.stories.write(story);
+    const isBrief = this.stories.lines >= this.fullTraces && isFirstAttemptSuccess(story);
+    this.stories.write(isBrief ? { ...story, steps: [], isBrief } : story);
   }
 
   fact(fact: Fact): void {
@@ -159,6 +163,13 @@ export class RunFolder implements Reel {
     writeFileSync(partial, `${JSON.stringify(summary, null, 1)}\n`);
     renameSync(partial, join(this.path, 'summary.json'));
   }
+}
+
+/** A bridge that declines to take a request abroad is routine, and does not count as an attempt. */
+function isFirstAttemptSuccess({ outcome, steps }: RequestStory): boolean {
+  const hasFailed = ({ what, stage, about, refusal }: StoryStep): boolean =>
+    what === 'struck' && (refusal === null ? about !== null : stage !== 'federation');
+  return outcome === 'OK' && !steps.some(hasFailed);
 }
 
 /** The lock file, which names the process that is writing to the folder. */

@@ -251,6 +251,8 @@ export interface RequestStory {
   readonly detail: string;
   /** The reason code and arguments of `detail`. Absent if it has none. */
   readonly reason?: CodedReason;
+  /** True if fast mode left `steps` empty, because the first attempt succeeded. Otherwise absent. */
+  readonly isBrief?: true;
   /** The routing steps, in time order. */
   readonly steps: readonly StoryStep[];
 }

@@ -112,8 +112,12 @@ function describeStep(fact: Fact): string {
 export class Rejections {
   readonly counts = new Map<string, { count: number; example: string }>();
   asked = 0;
+  /** The number of requests that have no recorded steps. */
+  brief = 0;
 
   take(name: string, story: RequestStory): void {
+    if (story.isBrief) this.brief++;
+    if (story.isBrief && story.server === name && story.gateway !== name) this.asked++;
     const told = new Set<string>();
     for (const { what, about, struck } of story.steps) {
       if (what === 'asked' && about === name) this.asked++;
@@ -127,7 +131,7 @@ export class Rejections {
   }
 }
 
-function describeRejections({ counts, asked }: Rejections): string[] {
+function describeRejections({ counts, asked, brief }: Rejections): string[] {
   const lines =
     asked > 0 ? [`It was selected for a request ${asked === 1 ? 'once' : `${asked} times`}.`] : [];
   const rows = [...counts].sort(([, left], [, right]) => right.count - left.count);
@@ -138,5 +142,9 @@ function describeRejections({ counts, asked }: Rejections): string[] {
       `${reason} (${count === 1 ? 'once' : `${count} times`}, e.g. ${example})`,
   ))
     lines.push(`Reasons it was skipped: ${listOf(names)}.`);
+  if (brief > 0)
+    lines.push(
+      `For ${brief} requests, fast mode recorded only the serving node, not bridges or skipped nodes.`,
+    );
   return lines;
 }

@@ -1,5 +1,5 @@
 import type { RequestStory, StoryStep } from '../../sim/record/frame.ts';
-import { OPEN, reasonOf } from '../words/outcomes.ts';
+import { BRIEF_TRACE, OPEN, reasonOf } from '../words/outcomes.ts';
 import { at, groupByReason, listOf } from './format.ts';
 
 /** Where a request was served. */
@@ -20,7 +20,7 @@ export function explainRequest(story: RequestStory): string[] {
       : outcome === 'OK'
         ? `It was answered after ${seconds} s by ${server ?? 'nobody'}${servedBy === null ? '' : `, ${PLACES[servedBy]}`}.`
         : `It failed after ${seconds} s with ${outcome}: ${reasonOf(outcome)}${detail === '' ? '' : ` (${detail})`}.`,
-    ...describeSteps(story.steps, outcome === 'OK'),
+    ...(story.isBrief ? [BRIEF_TRACE] : describeSteps(story.steps, outcome === 'OK')),
   ];
 }
 

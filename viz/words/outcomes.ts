@@ -79,3 +79,5 @@ export function colourOf(series: string): string {
 export function seriesOf(outcome: string, servedBy: Place | null): string {
   return outcome === 'OK' && servedBy !== null ? servedBy : outcome;
 }
+
+export const BRIEF_TRACE = 'The first attempt succeeded, so fast mode did not record the steps.';

@@ -165,6 +165,8 @@ export interface Hop {
 }
 
 export function hopsOf(story: RequestStory): Hop[] {
+  if (story.isBrief && story.server !== story.gateway)
+    return [{ from: story.gateway, to: story.server!, fate: 'answered' }];
   const asked = story.steps.filter(
     (step): step is StoryStep & { about: string } => step.what === 'asked' && step.about !== null,
   );

@@ -1,7 +1,7 @@
 import type { RequestStory } from '../../../sim/record/frame.ts';
 import { formatClock, formatSpan } from '../../words/clock.ts';
 import { MEMBERSHIP_LABELS, membershipIn } from '../nodes.ts';
-import { colourOf, seriesOf } from '../../words/outcomes.ts';
+import { BRIEF_TRACE, colourOf, seriesOf } from '../../words/outcomes.ts';
 import {
   describeOutcome,
   describeRequest,
@@ -107,6 +107,7 @@ export class TracePanel {
         : [element('p', '', `Allowed regions: ${story.regions.join(', ')}.`)]),
       element('p', 'answer', describeOutcome(story, this.naming)),
       ...(story.detail === '' ? [] : [element('p', '', `Details: ${story.detail}.`)]),
+      ...(story.isBrief ? [element('p', '', BRIEF_TRACE)] : []),
       element('p', 'when', `${from} – ${until}`),
     );
   }
