@@ -40,6 +40,10 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'study runs per second with `--checks guarantees`, compared with all checks  [--scenario F] [--seeds N]',
     load: () => import('./checks.ts'),
   },
+  'long-run': {
+    summary: 'CPU time and memory of a million requests, compared with 100,000  [--requests N] [--out DIR]',
+    load: () => import('./long-run.ts'),
+  },
   subscribers: {
     summary: 'CPU time of twelve billing months, compared with a quarter of the subscribers  [--people N]',
     load: () => import('./subscribers.ts'),

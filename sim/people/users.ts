@@ -354,7 +354,7 @@ export class Users implements Population {
   }
 
   private wantOf(
-    { workload, totalWeight, demand, rows, conversations }: Group,
+    { workload, root, totalWeight, demand, rows, conversations }: Group,
     user: Peer,
     n: number,
     draw: (what: number) => number,
@@ -370,7 +370,7 @@ export class Users implements Population {
     const turn = isTurn ? conversations.addTurn(user, ask.model, messageTokens, generatedTokens) : null;
     const contextTokens = turn?.promptTokens ?? messageTokens;
     const { streamedPpm = 0, invalidPpm = 0 } = workload.streaming ?? {};
-    const hash = `${isDrawn(draw, INVALID, invalidPpm) ? OVERLONG_PROMPT_PREFIX : 'prompt'}-${hexWords(draw(WHO), draw(CONTEXT))}`;
+    const hash = `${isDrawn(draw, INVALID, invalidPpm) ? OVERLONG_PROMPT_PREFIX : 'prompt'}-${hexWords(root, n)}`;
     const podsAsked = ask.pods ?? 0;
     const deadlineUs = podsAsked > 0 ? Math.min(workload.deadlineUs, MAX_DEADLINE_US) : workload.deadlineUs;
     const want: RequestSpec = {

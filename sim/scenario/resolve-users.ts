@@ -130,7 +130,7 @@ function checkTimes(
   );
 }
 
-/** The simulator keeps every request until the run ends, so memory limits their number. */
+/** More requests than this take hours and over 10 GB of disk, and usually mean a wrong unit. */
 const MOST_REQUESTS = 20_000_000;
 
 function checkAmount(place: SourcePath, requests: number, problems: Problems): void {
