@@ -1,7 +1,7 @@
 import { SECOND_US } from '../../core/kernel/time.ts';
 import { configInForce } from '../../core/node/config-in-force.ts';
 import { plainConfig } from '../../core/schema/config.ts';
-import type { Parameters } from '../../core/schema/parameters.ts';
+import type { ParameterName, Parameters } from '../../core/schema/parameters.ts';
 import { PIECE_INTERVAL_US } from '../../core/schema/request-spec.ts';
 import { listDisturbances, STRETCHED_INTERVALS, STRETCHED_TIMEOUTS, type Period } from '../base/fast-mode.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -25,11 +25,17 @@ export class Pace {
   minTimeoutUs = 0;
   private readonly usual: Parameters;
   private readonly disturbances: readonly Period[];
+  private readonly intervals: readonly ParameterName[];
+  private readonly timeouts: readonly ParameterName[];
   private longTimeoutsUntilUs = 0;
 
   constructor(scenario: ResolvedScenario) {
     this.usual = scenario.parameters;
     this.disturbances = scenario.isFast === true ? listDisturbances(scenario) : [];
+    // A scaling policy stops nodes at any time. It drains them first, but members and peered clusters must notice.
+    const isScaled = scenario.clusters.some(({ scaling }) => scaling !== undefined);
+    this.intervals = isScaled ? ['workingUs'] : STRETCHED_INTERVALS;
+    this.timeouts = isScaled ? ['silenceUs'] : STRETCHED_TIMEOUTS;
   }
 
   /** Sets the timers until the next call, at `nextUs`. */
@@ -44,8 +50,8 @@ export class Pace {
     this.pieceIntervalUs = pieceIntervalUs;
     this.minTimeoutUs = minTimeoutUs;
     const parameters = { ...this.usual };
-    if (isQuiet) for (const name of STRETCHED_INTERVALS) parameters[name] = LONG_INTERVAL_US;
-    if (minTimeoutUs > 0) for (const name of STRETCHED_TIMEOUTS) parameters[name] = LONG_TIMEOUT_US;
+    if (isQuiet) for (const name of this.intervals) parameters[name] = LONG_INTERVAL_US;
+    if (minTimeoutUs > 0) for (const name of this.timeouts) parameters[name] = LONG_TIMEOUT_US;
     for (const { node, isUp } of machines) {
       // Checkpoints share configurations, so replace the old one instead of changing it.
       Object.assign(node, { given: Object.assign(plainConfig(node.given), { parameters }) });

@@ -8,6 +8,7 @@ import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { World } from '../../../sim/world/world.ts';
 import { itLong } from '../../support/long.ts';
 import { compareModes, generateScenario, runWorld } from './support/fast-agreement.ts';
+import { useFolders } from '../extensions/support.ts';
 
 /** Five minutes in which one server streams an answer of about 100 s every 20 s. */
 function longStreams(more = ''): ResolvedScenario {
@@ -26,6 +27,7 @@ ${more}`;
 
 describe('fast mode', function () {
   this.timeout(120_000);
+  const { define } = useFolders();
 
   it('completes long streams at the same times from a fraction of the events', () => {
     const [full, fast] = [false, true].map((isFast) => runWorld(withFastMode(longStreams(), isFast)));
@@ -85,6 +87,27 @@ describe('fast mode', function () {
       expect(requests.open).to.be.above(0);
       expect(verdict).to.equal('pass');
     }
+  });
+
+  it('agrees with the full simulation while a peered cluster scales to zero and back', async () => {
+    const extensions = await define(
+      'scalingPolicies: { x: { scale: (_, { time }) => (time % 90 < 50 ? 2 : 0) } }',
+    );
+    const text = `
+scenario: scaled
+duration: 6min
+include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
+clusters:
+  fr: { region: eu/fr, nodes: { gateway: 1, index: 1, bridge: 1 } }
+  de: { region: eu/de, exports: all, nodes: { index: 1, bridge: 1, helper: 2 }, scaling: { policy: x, startup: 5s } }
+peerings: full-mesh
+users:
+  - { in: fr, people: 9, rate: 1/s, streamed: 100%, demand: azure-conversation-2023, asks: [{ model: lifeos/memory-retriever-v1, regions: [eu] }] }`;
+    const { disagreements, noisy, eventShare } = compareModes(
+      loadScenarioText(text, 'scaled.yaml', { extensions }),
+    );
+    expect([...disagreements, ...noisy]).to.deep.equal([]);
+    expect(eventShare).to.be.below(0.85);
   });
 
   for (let seed = 1; seed <= 18; seed++)
