@@ -36,8 +36,8 @@ interface Example {
   readonly text: string;
 }
 
-/** test/docs/{extension,aggregate}-guide.long.ts run the examples of these pages, which need their own folders. */
-const TESTED_APART = ['docs/guides/extensions.md', 'docs/guides/aggregate.md'];
+/** These pages need their own folders. See {extension,aggregate}-guide.long.ts and test/sim/extensions/policies.test.ts. */
+const TESTED_APART = ['docs/guides/extensions.md', 'docs/guides/aggregate.md', 'docs/guides/policies.md'];
 
 const examples: Example[] = PAGES.filter(
   (page) => page.endsWith('.md') && !TESTED_APART.includes(page),

@@ -1,4 +1,7 @@
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { ExtensionError, loadExtensions, loadScenarioText, simulate } from '../../../sim/index.ts';
 import { measure } from '../../../sim/study/measures.ts';
@@ -26,6 +29,21 @@ describe('routing, retry and scaling policies', function () {
     expect(summary.reasons).to.deep.equal([]);
     return { summary, world: simulation.world, requests: simulation.world.users.requests };
   };
+
+  it("the guide's commands compare a policy with the baseline", () => {
+    const away = BASE.replace('baseline', 'away').replace('two-choices', 'away-at-peak');
+    const cwd = dirname(write({ 'policies.ts': block('ts'), 'baseline.yaml': BASE, 'away.yaml': away }));
+    const cli = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));
+    for (const line of block('sh').replaceAll('\\\n', '').trim().split('\n')) {
+      const words = line.replace('1..10', '1..2 --jobs 1').split(/\s+/).slice(2);
+      const report = execFileSync(process.execPath, [cli, ...words], {
+        cwd,
+        encoding: 'utf8',
+        stdio: 'pipe',
+      });
+      expect(report, line).to.contain('±');
+    }
+  });
 
   it('a cluster policy sends work away from an idle home while a series is high', async () => {
     const { requests } = await run(BASE.replace('two-choices', 'away-at-peak').replace('1/s', '20/min'));
@@ -61,7 +79,10 @@ describe('routing, retry and scaling policies', function () {
     const { world, requests } = await run(
       BASE.replace('two-choices', 'x')
         .replace('initial: 2', 'initial: 3')
-        .replace(/users:[^]*/, `traces: [{ text: ${text}, unit: ms, columns: { session: session, prefix: hash_ids }, in: paris, model: chat, retry: never }]`),
+        .replace(
+          /users:[^]*/,
+          `traces: [{ text: ${text}, unit: ms, columns: { session: session, prefix: hash_ids }, in: paris, model: chat, retry: never }]`,
+        ),
       `routingPolicies: { x: { choose({ candidates, prefix, session }, { state }) {
         if (session === null || session !== (state.session ??= session)) throw new Error('wrong session');
         state.seen = [...new Set([...(state.seen ?? []), prefix[1]])];
