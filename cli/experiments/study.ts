@@ -209,7 +209,7 @@ async function addReport(folder: string, { json }: StudyOptions): Promise<void> 
 
 /** Prints an expected error and returns the exit code. Rethrows any other error. */
 export function reportFailure(error: unknown): number {
-  // V8 limits a string to 512 MiB, and the rows of one run are passed as strings.
+  // V8 limits a string to 512 MiB, and Redis workers pass the rows of one run as strings.
   if (error instanceof Error && error.message.endsWith('Invalid string length'))
     printError('the tables of a single run exceed 512 MiB; shorten its duration and use more seeds instead');
   else if (isSystemError(error) || error instanceof PartLost || error instanceof StudyError)
