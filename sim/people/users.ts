@@ -1,4 +1,4 @@
-import { Digest, hexWords } from '../../core/kernel/digest.ts';
+import { Digest } from '../../core/kernel/digest.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
@@ -10,15 +10,14 @@ import {
   UNKNOWN_OUTCOME,
   type ErrorCode,
 } from '../../core/schema/outcomes.ts';
-import { MAX_DEADLINE_US, type RequestSpec } from '../../core/schema/request-spec.ts';
+import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
-import { LENGTH_MARK, outputTokensOf, OVERLONG_PROMPT_PREFIX } from '../devices/accelerator.ts';
+import { LENGTH_MARK, outputTokensOf } from '../devices/accelerator.ts';
 import type { ConsentFlow } from './consent-flow.ts';
 import { CONSENT_FLOW_BOOT } from './consent-requests.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Population } from './population.ts';
 import type { RequestId } from '../base/names.ts';
-import type { ResolvedAsk, ResolvedWorkload } from '../scenario/resolved.ts';
 import { drawKeyed, keyOfName, valueAtQuantile } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 import { isTraced, TraceReader } from '../base/trace-rows.ts';
@@ -26,6 +25,17 @@ import type { CacheablePrompt } from '../devices/prefix-cache.ts';
 import { Conversations } from './conversations.ts';
 import { Demand } from './demand.ts';
 import { RequestLog } from './request-log.ts';
+import {
+  CANCEL_AFTER,
+  CANCELLED,
+  GAP,
+  isDrawn,
+  POD,
+  sampleRequest,
+  WHO,
+  WORTH,
+  type Group,
+} from './request-sampling.ts';
 import { RequestTotals } from './request-totals.ts';
 import { explain, reasonField, type CodedReason } from '../../core/wording/reason.ts';
 
@@ -82,20 +92,6 @@ export function timeToFirstToken({ askedUs, firstTokenUs }: UserRequest): number
 const RETRY_US = 3_000_000;
 /** Time past the deadline after which a user gives up. */
 const GRACE_US = 5_000_000;
-
-/** Salts for a request's random samples. */
-const WORTH = 0;
-const GAP = 1;
-const WHO = 2;
-const WHAT = 3;
-const CONTEXT = 4;
-const GENERATED = 5;
-const POD = 6;
-const STREAMED = 101;
-const INVALID = 102;
-const CANCELLED = 103;
-const CANCEL_AFTER = 104;
-const CONVERSATION = 105;
 
 /** Requested lifetime of a consent. */
 const CONSENT_US = 86_400_000_000;
@@ -250,7 +246,7 @@ export class Users implements Population {
     // All requests of a session come from one user.
     const who = row?.session === undefined ? draw(WHO) : drawKeyed(group.root, row.session, WHO);
     const user = group.users[row?.user ?? Math.floor((who * group.users.length) / 4294967296)];
-    const { want, podsAsked } = this.wantOf(group, user, n, draw);
+    const { want, podsAsked } = sampleRequest(this.world, group, user, n, draw);
     if (!this.world.payers.asks(user, group.cluster, want, () => draw(WORTH))) {
       this.scheduleArrival(group, i, n + 1, this.world.nowUs);
       return;
@@ -353,52 +349,6 @@ export class Users implements Population {
     return found;
   }
 
-  private wantOf(
-    { workload, root, totalWeight, demand, rows, conversations }: Group,
-    user: Peer,
-    n: number,
-    draw: (what: number) => number,
-  ) {
-    const row = rows.at(n);
-    const ask =
-      row === undefined ? askAt(workload, (draw(WHAT) * totalWeight) / 4294967296) : workload.asks[row.ask];
-    const { contextTokens: messageTokens, generatedTokens } = demand.sizeOf(n, {
-      contextTokens: row?.contextTokens ?? valueAtQuantile(workload.contextTokens, draw(CONTEXT)),
-      generatedTokens: row?.generatedTokens ?? valueAtQuantile(workload.generatedTokens, draw(GENERATED)),
-    });
-    const isTurn = row?.session !== undefined || isDrawn(draw, CONVERSATION, workload.conversationsPpm ?? 0);
-    const turn = isTurn ? conversations.addTurn(user, ask.model, messageTokens, generatedTokens) : null;
-    const contextTokens = turn?.promptTokens ?? messageTokens;
-    const { streamedPpm = 0, invalidPpm = 0 } = workload.streaming ?? {};
-    const hash = `${isDrawn(draw, INVALID, invalidPpm) ? OVERLONG_PROMPT_PREFIX : 'prompt'}-${hexWords(root, n)}`;
-    const podsAsked = ask.pods ?? 0;
-    const deadlineUs = podsAsked > 0 ? Math.min(workload.deadlineUs, MAX_DEADLINE_US) : workload.deadlineUs;
-    const want: RequestSpec = {
-      model: ask.model,
-      prompt: {
-        hash: `${hash}${LENGTH_MARK}${generatedTokens}`,
-        sizeBytes: contextTokens * workload.bytesPerToken,
-        keyId: 0,
-      },
-      contextTokens,
-      maxTokens: workload.maxTokens ?? 0,
-      minTrust: ask.minTrust,
-      allowedRegions: ask.allowedRegions as string[],
-      pods: [],
-      timeLeftUs: deadlineUs,
-      notAfterWallUs: WALL_EPOCH_US + this.world.nowUs + deadlineUs,
-      isStreamed: isDrawn(draw, STREAMED, streamedPpm) ? true : null,
-      conversation: isTurn
-        ? drawKeyed(
-            this.world.keyOf(user),
-            keyOfName(ask.model),
-            row?.session ?? turn?.number ?? CONVERSATION,
-          )
-        : null,
-    };
-    return { want, podsAsked };
-  }
-
   private send(request: UserRequest): void {
     const { user, cluster, want, askedUs } = request;
     const timeLeftUs = Math.max(0, askedUs + want.timeLeftUs - this.world.nowUs);
@@ -483,29 +433,3 @@ type Attempt = Pick<
   UserRequest,
   'user' | 'workload' | 'want' | 'cacheable' | 'consentFlows' | 'cancelAtUs' | 'first' | 'retries'
 >;
-
-interface Group {
-  readonly workload: ResolvedWorkload;
-  readonly users: readonly Peer[];
-  readonly cluster: number;
-  readonly region: number;
-  readonly totalWeight: number;
-  readonly root: number;
-  readonly demand: Demand;
-  readonly rows: TraceReader;
-  readonly conversations: Conversations;
-  asked: number;
-}
-
-function isDrawn(draw: (what: number) => number, what: number, ppm: number): boolean {
-  return ppm > 0 && draw(what) * 1_000_000 < ppm * 4294967296;
-}
-
-function askAt(workload: ResolvedWorkload, at: number): ResolvedAsk {
-  let upTo = 0;
-  for (const ask of workload.asks) {
-    upTo += ask.weight;
-    if (at < upTo) return ask;
-  }
-  return workload.asks[workload.asks.length - 1];
-}
