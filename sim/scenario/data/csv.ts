@@ -1,6 +1,7 @@
 /**
  * Reads CSV files as spreadsheets and scripts save them. Papa Parse splits the text. This file finds the delimiter and
- * the header, and separates data from titles and notes. It uses no Node API. `csv-numbers.ts` converts cells to numbers.
+ * the header, and separates data from titles and notes. It yields rows in batches, also for JSON Lines (`json-lines.ts`).
+ * It uses no Node API. `csv-numbers.ts` converts cells to numbers.
  */
 import Papa from 'papaparse';
 import { decodeText, decodeWindows1252, SAVE_AS_UTF8 } from '../../../formats/text-encoding.ts';

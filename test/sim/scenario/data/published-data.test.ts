@@ -44,6 +44,12 @@ describe('published trace layouts', () => {
     expect(() => traced(MOONCAKE.replace('{', '{"turn":1,'))).to.throw('seconds or milliseconds');
   });
 
+  it("JSON Lines may have comments and Python's NaN", () => {
+    expect(secondsOf('// exported\n{"time":3,"input_tokens":1,"output_tokens":1,"user":NaN}')).to.deep.equal([
+      3,
+    ]);
+  });
+
   it('JSON Lines keeps nested fields and long ids, and other JSON is refused by name', () => {
     const { columns, rows } = readCsv('{"a":{"b":1}}\n\n{"id":12345678901234567891,"a":{"b":null}}');
     expect([columns, ...rows.map(({ cells }) => cells)]).to.deep.equal([

@@ -3,7 +3,9 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 
 export function createHash(_algorithm: 'sha256'): {
-  update(text: string): { digest(encoding: 'hex'): string };
+  update(text: string): void;
+  digest(encoding: 'hex'): string;
 } {
-  return { update: (text) => ({ digest: () => bytesToHex(sha256(utf8ToBytes(text))) }) };
+  const hash = sha256.create();
+  return { update: (text) => void hash.update(utf8ToBytes(text)), digest: () => bytesToHex(hash.digest()) };
 }
