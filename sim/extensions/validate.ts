@@ -1,5 +1,5 @@
 import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
-import { INVARIANTS_AND_ALIASES } from '../invariants/all.ts';
+import { INVARIANTS_AND_ALIASES } from '../invariants/names.ts';
 import { BUILT_INS } from './built-ins.ts';
 import { ExtensionError } from './extension-error.ts';
 import { describeValue, isPromise } from './guard.ts';

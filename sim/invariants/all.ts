@@ -1,5 +1,5 @@
 import type { Lineage } from '../checks/lineage.ts';
-import { INVARIANT_ALIASES } from './aliases.ts';
+import type { INVARIANT_ALIASES } from './aliases.ts';
 import { KeyLimitsCheck } from './economy/api-keys/limits.ts';
 import { KeyRevocationCheck } from './economy/api-keys/revocation.ts';
 import { RemittancesCheck } from './economy/settlement/remittances.ts';
@@ -271,9 +271,3 @@ export function createInvariants(lineage: Lineage, isChecking: boolean): Invaria
 
 /** The names of all invariants. Constructors only store their argument, so null is safe here. */
 export const INVARIANTS = createInvariants(null as never, true).map(({ name }) => name as CheckedName);
-
-/** The invariant names that a scenario may use. */
-export const INVARIANTS_AND_ALIASES = [...INVARIANTS, ...Object.keys(INVARIANT_ALIASES)] as [
-  InvariantName,
-  ...InvariantName[],
-];

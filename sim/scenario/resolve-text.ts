@@ -101,7 +101,8 @@ export function resolveScenarioText(
 
 /** Returns true if the text is a valid library for scenarios to include. Throws ScenarioError if it is an invalid one. */
 export function checkIfLibrary(text: string, path: string): boolean {
-  if (readResolved(text, path) !== null) return false;
+  // The first test saves parsing a scenario twice.
+  if (/^scenario: /m.test(text) || readResolved(text, path) !== null) return false;
   const { source, problems: duplicates } = parseSource(path, text);
   if (source === undefined || !isLibrary(source)) return false;
   const problems = new Problems();

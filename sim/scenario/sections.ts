@@ -133,7 +133,8 @@ export class SectionReader {
   }
 
   private parse<T extends z.ZodType>(place: SourcePath, value: unknown, schema: T): z.output<T> | null {
-    let parsed = schema.safeParse(value);
+    // Most schemas run once, so compiling them would cost more than it saves.
+    let parsed = schema.safeParse(value, { jitless: true });
     if (!parsed.success)
       parsed = schema.safeParse(readDecimals(value, parsed.error.issues, this.problems.decimals));
     if (parsed.success) return parsed.data;

@@ -280,15 +280,15 @@ export class World extends DeprecatedWorldMembers {
       const ahead = new ReadAhead(this.machines, this.rows, this.transport.pool, this.identities);
       schedule.onUpcoming = (slots, count, kinds) => ahead.look(slots, count, kinds);
     }
-    while (schedule.peekTime() <= untilUs + leadUs) {
-      if (this.events >= last) return;
-      schedule.pop();
-      this.nowUs = schedule.time - leadUs;
+    // No statement may follow this loop, or V8 leaves its optimised code at the end of every call.
+    while (this.events < last || this.nextUs > untilUs) {
+      const nextUs = schedule.peekTime() - leadUs;
+      this.nowUs = Math.min(nextUs, untilUs);
+      if (nextUs > untilUs || !schedule.pop()) return;
       if (++this.events > this.mostEvents)
         throw new BudgetExceeded(`more than ${this.mostEvents} events: ${this.whereabouts()}`);
       this.handle(schedule.kind, schedule.slot);
     }
-    this.nowUs = untilUs;
   }
 
   /** The time of the next event, or Infinity if there is none. */

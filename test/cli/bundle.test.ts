@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { Deadlines } from '../../core/kernel/deadlines.ts';
 import type * as Library from '../../index.ts';
 import { fileURLToPath } from 'node:url';
@@ -36,6 +36,7 @@ describe('the bundled command line', function () {
   });
 
   it('includes the licences of the packages that it contains', () => {
-    expect(readdirSync(BUNDLE)).to.include.members(['LICENSE.yaml', 'LICENSE.zod']);
+    const lines = readFileSync(new URL('LICENSES.txt', BUNDLE), 'utf8').split('\n');
+    expect(lines).to.include.members(['yaml', 'zod', 'MIT License']);
   });
 });

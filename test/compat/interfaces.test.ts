@@ -6,7 +6,7 @@ import ts from 'typescript';
 import { createProgram } from '../../cli/main.ts';
 import * as live from '../../live/index.ts';
 import * as simulator from '../../index.ts';
-import { INVARIANTS_AND_ALIASES } from '../../sim/invariants/all.ts';
+import { INVARIANTS_AND_ALIASES } from '../../sim/invariants/names.ts';
 import { TABLES } from '../../sim/tables/all.ts';
 import { ROOT } from './release.ts';
 import { COMMITS, expectKept, hasSample, readOffered, samplePath } from './samples.ts';

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { NOTES } from '../../../core/schema/kinds.ts';
 import { AGENT_STATES } from '../../../core/schema/agent-plan.ts';
 import { ERROR_CODES, STAGES } from '../../../core/schema/outcomes.ts';
-import { INVARIANTS_AND_ALIASES } from '../../invariants/all.ts';
+import { INVARIANTS_AND_ALIASES } from '../../invariants/names.ts';
 import {
   probabilityField,
   choiceField,
