@@ -11,7 +11,7 @@ import type { Inferred } from '../schema/kinds.ts';
 import { FAILURE_TIMED_OUT } from '../schema/infer-failures.ts';
 import type { Job } from './jobs.ts';
 import { freeCapacity } from './queue-limits.ts';
-import { countSamples, recordJob, typicalJobUs } from './service-times.ts';
+import { countSamples, LENGTH_WINDOW, recordJob, typicalJobUs } from './service-times.ts';
 
 /** An idle node reports its service time for this long per job timed. Callers then try it again, even if it was slow. */
 const TRUSTED_US_PER_SAMPLE = 4_000_000;
@@ -66,9 +66,16 @@ function withManaged(pinned: readonly string[], moving: readonly string[]): stri
   return [...all].sort((left, right) => (left < right ? -1 : 1)).slice(0, MAX_MODELS);
 }
 
-function serviceUsOf({ config }: Node, { times, running, changedUs }: Compute, now: Now): number {
-  const isStale = running === 0 && now.monoUs - changedUs >= countSamples(times) * TRUSTED_US_PER_SAMPLE;
-  return isStale ? 0 : typicalJobUs(times, Math.min(running, config.slots - 1));
+function serviceUsOf({ config }: Node, { times, jobs, running, changedUs }: Compute, now: Now): number {
+  const samples = countSamples(times);
+  const isStale = running === 0 && now.monoUs - changedUs >= samples * TRUSTED_US_PER_SAMPLE;
+  if (isStale || samples === 0) return 0;
+  const typicalUs = typicalJobUs(times, Math.min(running, config.slots - 1));
+  if (samples >= LENGTH_WINDOW) return typicalUs;
+  // Short jobs finish first. Without the time spent on its running jobs, a new node would look fast and be flooded.
+  let openUs = 0;
+  for (const { isStarted, startedUs } of jobs) if (isStarted) openUs += changedUs - startedUs;
+  return typicalUs + Math.round(openUs / samples - openUs / LENGTH_WINDOW);
 }
 
 /** Counts a job that starts or ends. */

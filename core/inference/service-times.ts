@@ -31,7 +31,7 @@ type ServiceTimes = Of<typeof serviceTimesShape>;
 /** Generating a token is assumed to cost as much as reading this many. Every job also has this much overhead. */
 export const WORK_PER_OUTPUT_TOKEN = 64;
 /** The numbers of jobs that the means cover. Lengths vary much more than the pace does. */
-const LENGTH_WINDOW = 64;
+export const LENGTH_WINDOW = 64;
 const PACE_WINDOW = 12;
 /** Until the batch size has varied by about half a job, the slope of the regression stays near zero. */
 const PRIOR_VARIANCE = 2_500;

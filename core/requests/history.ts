@@ -1,4 +1,4 @@
-import { WORK_PER_OUTPUT_TOKEN } from '../inference/service-times.ts';
+import { LENGTH_WINDOW, WORK_PER_OUTPUT_TOKEN } from '../inference/service-times.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { integer, peer, record, table, text, type Of } from '../kernel/shape.ts';
 import type { Answer } from '../schema/kinds.ts';
@@ -10,8 +10,9 @@ export type LastTurn = Of<typeof lastTurnShape>;
 
 /** Another cluster's recent answers for one model. Clusters do not report their load to each other. */
 const remoteShape = record({
-  /** The moving average of the time in the queue and on the accelerator, and when it expires. */
+  /** The moving averages of the time in the queue and on the accelerator and of the work, and when they expire. */
   answerUs: integer,
+  work: integer,
   untilUs: integer,
   /** The end of the retry delay of the cluster's last OVERLOADED. */
   busyUntilUs: integer,
@@ -22,6 +23,8 @@ export const historyShape = record({
   /** A direct-mapped cache: a conversation evicts the one whose key has the same remainder. */
   turns: table(integer, lastTurnShape),
   remotes: table(text(320), remoteShape),
+  /** The mean work of each model's answers, wherever they were computed. */
+  lengths: table(text(320), record({ samples: integer, work: integer })),
 });
 export type History = Of<typeof historyShape>;
 
@@ -34,7 +37,7 @@ const PREFIX_US = 300_000_000;
 const REMOTE_US = 30_000_000;
 
 export function createHistory(): History {
-  return { turns: new Map(), remotes: new Map() };
+  return { turns: new Map(), remotes: new Map(), lengths: new Map() };
 }
 
 export function recordTurn(
@@ -65,15 +68,31 @@ export function findLastTurn({ turns }: History, want: RequestSpec, monoUs: numb
   return turn?.conversation === conversation && monoUs < turn.untilUs ? turn : null;
 }
 
+/** The limit keeps a faulty node's counts from overflowing the means. */
+function workOf({ contextTokens, generatedTokens }: Answer): number {
+  return Math.min(contextTokens + (1 + generatedTokens) * WORK_PER_OUTPUT_TOKEN, 1e9);
+}
+
+export function recordLength({ lengths }: History, model: string, answer: Answer): void {
+  if (lengths.size >= MAX_REMOTES) lengths.clear();
+  const mean = lengths.get(model) ?? { samples: 0, work: 0 };
+  mean.samples = Math.min(mean.samples + 1, LENGTH_WINDOW);
+  mean.work += Math.round((workOf(answer) - mean.work) / mean.samples);
+  lengths.set(model, mean);
+}
+
 export function recordRemoteAnswer(
   history: History,
   cluster: string,
   model: string,
+  answer: Answer,
   tookUs: number,
   monoUs: number,
 ): void {
   const remote = ensureRemote(history, cluster, model);
-  remote.answerUs += Math.round((tookUs - remote.answerUs) / (monoUs < remote.untilUs ? 4 : 1));
+  const window = monoUs < remote.untilUs ? 4 : 1;
+  remote.answerUs += Math.round((tookUs - remote.answerUs) / window);
+  remote.work += Math.round((workOf(answer) - remote.work) / window);
   remote.untilUs = monoUs + REMOTE_US;
 }
 
@@ -87,10 +106,16 @@ export function recordRemoteOverload(
   ensureRemote(history, cluster, model).busyUntilUs = monoUs + Math.min(forUs, REMOTE_US);
 }
 
-/** Returns the cluster's recent time per answer, or 0 if that is unknown. */
-export function remoteAnswerUs({ remotes }: History, cluster: string, model: string, monoUs: number): number {
+/** Returns the cluster's time for an answer of mean length, or 0 if unknown. A few short answers do not make it look fast. */
+export function remoteAnswerUs(
+  { remotes, lengths }: History,
+  cluster: string,
+  model: string,
+  monoUs: number,
+): number {
   const remote = remotes.get(`${cluster} ${model}`);
-  return remote !== undefined && monoUs < remote.untilUs ? remote.answerUs : 0;
+  if (remote === undefined || monoUs >= remote.untilUs) return 0;
+  return (remote.answerUs * (lengths.get(model)?.work ?? remote.work)) / remote.work;
 }
 
 export function isRemoteBusy({ remotes }: History, cluster: string, model: string, monoUs: number): boolean {
@@ -101,7 +126,7 @@ function ensureRemote({ remotes }: History, cluster: string, model: string): Of<
   const key = `${cluster} ${model}`;
   if (!remotes.has(key)) {
     if (remotes.size >= MAX_REMOTES) remotes.clear();
-    remotes.set(key, { answerUs: 0, untilUs: 0, busyUntilUs: 0 });
+    remotes.set(key, { answerUs: 0, work: 0, untilUs: 0, busyUntilUs: 0 });
   }
   return remotes.get(key)!;
 }

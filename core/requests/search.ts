@@ -8,7 +8,13 @@ import { countRefusal, REFUSAL_REPLAYED } from '../base/refusals.ts';
 import { note, noteRequest, reply } from '../base/send.ts';
 import type { AgentState, Plan } from '../schema/agent-plan.ts';
 import { noteFailure, noteJob, noteRoundTrip, noteSuccess } from './breaker.ts';
-import { ANY_CLUSTER, recordRemoteAnswer, recordRemoteOverload, recordTurn } from './history.ts';
+import {
+  ANY_CLUSTER,
+  recordLength,
+  recordRemoteAnswer,
+  recordRemoteOverload,
+  recordTurn,
+} from './history.ts';
 import { errorOfRejections } from './decide.ts';
 import { bodyOf, kindOfOutcome, refusal, type Outcome } from '../base/request-outcome.ts';
 import {
@@ -220,10 +226,11 @@ function learnFromAnswer(
 ): void {
   const { want, asked, stage, scope } = search;
   recordTurn(history, want, asked, answer, monoUs);
+  recordLength(history, want.model, answer);
   if (stage !== STAGE_FEDERATION) return noteJob(targets, asked, 'endedUs', monoUs);
   const cluster = scope === SCOPE_OUTWARD ? clusterOf(node, asked) : ANY_CLUSTER;
   const tookUs = Math.min(answer.queuedUs + answer.computedUs, monoUs - search.foundUs);
-  recordRemoteAnswer(history, cluster, want.model, tookUs, monoUs);
+  recordRemoteAnswer(history, cluster, want.model, answer, tookUs, monoUs);
 }
 
 /** Copies field by field, because a spread gives the result a different V8 hidden class and slows down its readers. */
@@ -275,7 +282,8 @@ export function onRefused(
       searcher.history,
       clusterOf(node, envelope.from),
       search.want.model,
-      retryAfterUs,
+      // A cluster that declined an offer stays slow until some of its jobs have ended.
+      Math.max(retryAfterUs, Math.ceil(search.withinUs / 4)),
       now.monoUs,
     );
   if (isSpillingOver(search)) {

@@ -20,6 +20,8 @@ import { SCOPE_ALL, SCOPE_INWARD, reject, type Search, type Searcher } from './s
 
 /** Nodes do not report their service time when idle. A batch of this many jobs is assumed to double it. */
 const DOUBLING_BATCH = 32;
+/** By default, a request is offered to other clusters only if its delay is more than this share of its completion time. */
+const LEAST_GAIN = 0.25;
 
 /** Returns the node to ask, or null if none is eligible or the spillover rules exclude them all. */
 export function chooseOrSpill(
@@ -59,7 +61,10 @@ export function chooseOrSpill(
   if (!mayLeave(search)) return best.candidate;
   const remoteUs = remoteAnswerUs(history, ANY_CLUSTER, want.model, monoUs) || Infinity;
   const leastDelayUs = delayUs(soonest, Math.min(idleUs, remoteUs));
-  if (leastDelayUs <= leaveAfterUs) return best.candidate;
+  // A refused offer delays the request, and estimates vary with the lengths that each node happened to see.
+  const leastGainUs =
+    leaveAfterUs === DEFAULT_PARAMETERS.leaveAfterUs ? LEAST_GAIN * soonest.completionUs : 0;
+  if (leastDelayUs <= Math.max(leaveAfterUs, leastGainUs)) return best.candidate;
   search.waitUs = toFieldUs(leastDelayUs);
   search.withinUs = toFieldUs(clearlySoonerUs(Math.min(best.completionUs, soonest.completionUs)));
   return null;
