@@ -77,7 +77,7 @@ export function drawOutcomes(
     .attr('x', left - 8)
     .attr('y', (tick) => y(tick))
     .attr('dy', '0.32em')
-    .text((tick) => formatCount(tick));
+    .text((tick) => (ticks.at(-1)! < 10_000 ? formatCount(tick) : `${tick / 1_000}k`));
   series.forEach((name, s) => {
     const below = (bin: Bin): number => bin.counts.slice(0, s).reduce((sum, count) => sum + count, 0);
     const layer = area<Bin>()

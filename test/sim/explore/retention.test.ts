@@ -2,8 +2,10 @@ import { expect } from 'chai';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
 import { Distribution } from '../../../sim/base/distribution.ts';
 import { phaseAt } from '../../../sim/base/phases.ts';
+import { loadScenarioText } from '../../../sim/explore/load.ts';
 import { simulate, Simulation } from '../../../sim/explore/simulate.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
+import { useFolders } from '../extensions/support.ts';
 import { longScenario, MINUTE_US } from '../support/long-scenario.ts';
 
 /** Counts the entries of all reachable collections, by the name of the field that leads to them. */
@@ -32,6 +34,7 @@ function expectSameSummary(scenario: ResolvedScenario): Simulation[] {
 
 describe('a run that releases its requests', function () {
   this.timeout(120_000);
+  const { define } = useFolders();
 
   it('has the same summary and check counts as a run that keeps them', () => {
     const [kept, released] = expectSameSummary(longScenario(8));
@@ -55,6 +58,18 @@ describe('a run that releases its requests', function () {
       ...longScenario(11),
       faults: [{ kind: 'hold', from: ['france'], to: ['us-east'], bothWays: true, ...span }],
     });
+  });
+
+  it("gives all of them to an extension's metric", async () => {
+    const extensions = await define('metrics: { seen: { measure: ({ requests }) => requests.length } }');
+    const text = `scenario: counted
+duration: 7min
+include: [regions.yaml, models.yaml, machines.yaml, llm-demand.yaml]
+clusters: { town: { region: eu/fr, nodes: { gateway: 1, index: 1, helper: 1 } } }
+users: [{ in: town, people: 5, rate: 1/s, demand: azure-conversation-2023, asks: [{ model: lifeos/memory-retriever-v1 }] }]`;
+    const [, released] = expectSameSummary(loadScenarioText(text, 'counted.yaml', { extensions }));
+    const { metrics, requests } = released.summary();
+    expect(metrics![0].value).to.equal(requests.total);
   });
 
   it('has no collection that grows with the requests or the seconds', () => {

@@ -86,7 +86,10 @@ export class Source {
   }
 
   frames({ frameCount }: CountedHeader): Promise<Frame[]> {
-    return this.get('frames', { every: Math.max(1, Math.ceil(frameCount / MAX_FRAMES)) });
+    // Merged frames must divide the charts' bins evenly, or constant traffic would seem to ripple.
+    const least = frameCount / MAX_FRAMES;
+    const every = [1, 2, 5, 10, 15, 30].find((count) => count >= least) ?? 60 * Math.ceil(least / 60);
+    return this.get('frames', { every });
   }
 
   rows({ fromUs = 0, untilUs, outcome, from, model, order }: RowQuery, limit: number): Promise<RequestRow[]> {

@@ -10,7 +10,7 @@ import { clipText, widthOf } from '../../text-width.ts';
 import { hideTip, showTip } from '../../tooltip.ts';
 import type { Zoom } from './zoom.ts';
 
-const [TOP, RIGHT, BOTTOM] = [38, 22, 36];
+const [TOP, RIGHT, BOTTOM] = [38, 28, 36];
 /** The number of `--line-N` colours. A second round of them is dashed, and further lines are grey. */
 const COLOURS = 7;
 const TICK_SECONDS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 21_600, 86_400];

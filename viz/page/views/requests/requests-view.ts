@@ -11,7 +11,7 @@ const MAIN = `
     <div class="filters"></div>
     <figure class="latencies" data-test="latency-chart">
       <figcaption>
-        Latency of answered requests (logarithmic) over time (min:s):
+        Latency of answered requests (logarithmic) over time:
         <span class="median">median</span><span class="most">p95</span><span class="slowest">slowest</span>
       </figcaption>
       <svg role="img"></svg>
