@@ -12,7 +12,12 @@ function violationsOf(disks: string[][], remaining: Reason[] | null): string[] {
     ...{ spec: { name: `node-${i}` }, cluster: 0, lives: 1, isUp: true, adversary: null, diskLostUs: -1 },
     ...{ node: { membership: {}, affiliation: null }, platter: { records: new Set(keys) } },
   }));
-  const world = { machines, nowUs: 1, scenario: { faults: [] }, faults: { counts: [] } } as unknown as World;
+  const world = {
+    machines,
+    nowUs: 1,
+    scenario: { faults: [] },
+    faults: { disruptions: [] },
+  } as unknown as World;
   const check = new HandoverCheck(new Lineage());
   check.onHandled(world, { kind: LEAVE, to: 0 } as Envelope);
   check.onSent(world, { kind: LEFT, from: 0, body: { remaining } } as Envelope);
