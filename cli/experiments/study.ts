@@ -198,9 +198,7 @@ async function addReport(folder: string, { json }: StudyOptions): Promise<void> 
   try {
     await writeReport(folder).finally(() => status.clear());
     if (json !== true)
-      printLine(
-        `report   ${join(folder, 'report.html')}; to open its runs, use watershed view on the folder`,
-      );
+      printLine(`report   ${join(folder, 'report.html')}\nview     npx watershed view ${folder}`);
   } catch (error) {
     if (!(error instanceof ViewError) && !isSystemError(error)) throw error;
     printError(`warning: report.html was not written: ${(error as Error).message}`);
