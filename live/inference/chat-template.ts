@@ -1,7 +1,8 @@
 /** Renders a model's Jinja chat template so that only the template, and never a message, can produce a control token. */
 import { Template } from '@huggingface/jinja';
 import type { ControlTokens } from './control-tokens.ts';
-import { asConfig, readConfig, readText, type Config } from './model-folder.ts';
+import { asConfig, type Config } from '../models/json-config.ts';
+import { readConfig, readText } from './model-folder.ts';
 import { UnsupportedModel } from './model.ts';
 import { InvalidRequest, type ChatMessage } from './task.ts';
 

@@ -1,5 +1,6 @@
 /** Reads how sentence-transformers would pool, normalise and limit a model's input. */
-import { asConfig, findCount, findPositions, readConfig, readJson, type Config } from './model-folder.ts';
+import { asConfig, type Config } from '../models/json-config.ts';
+import { findCount, findPositions, readConfig, readJson } from './model-folder.ts';
 import { UnsupportedModel, exportCommand, type Pooling } from './model.ts';
 
 export interface EmbeddingConfig {

@@ -2,8 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { isAbsolute, join, relative, sep } from 'node:path';
 import { UnsupportedModel, describeError, exportCommand } from './model.ts';
-
-export type Config = Readonly<Record<string, unknown>>;
+import { asConfig, type Config } from '../models/json-config.ts';
 
 const MAX_CONFIG_MIB = 16;
 const DEFAULT_GRAPHS = ['onnx/model.onnx', 'model.onnx'];
@@ -66,10 +65,6 @@ function parseLeniently(text: string): unknown {
 /** Returns an empty object if the file is absent. */
 export function readConfig(folder: string, name: string): Config {
   return asConfig(readJson(folder, name));
-}
-
-export function asConfig(value: unknown): Config {
-  return typeof value === 'object' && value !== null ? (value as Config) : {};
 }
 
 /** Reads config.json. A multimodal model keeps the settings of its language model in `text_config`. */

@@ -1,6 +1,7 @@
 /** Chooses the next token. The steps follow transformers: repetition penalty, temperature, top-k, then top-p. */
 import seedrandom from 'seedrandom';
-import { findCount, type Config } from './model-folder.ts';
+import type { Config } from '../models/json-config.ts';
+import { findCount } from './model-folder.ts';
 import { InvalidRequest, type Sampling } from './task.ts';
 
 export interface SamplerSettings {

@@ -2,7 +2,7 @@
 import { Batcher, UNBATCHED_NOTE } from './batcher.ts';
 import type { EmbeddingConfig } from './embedding-config.ts';
 import type { IsolatedTokenizer } from './isolated-tokenizer.ts';
-import type { Config } from './model-folder.ts';
+import type { Config } from '../models/json-config.ts';
 import { UnsupportedModel, exportCommand } from './model.ts';
 import type { LoadedModel, ModelDescription, ModelJob, Pooling, Progress } from './model.ts';
 import { InvalidRequest, type Task } from './task.ts';

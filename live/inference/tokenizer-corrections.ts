@@ -1,5 +1,5 @@
 /** Patches tokenizer.json where `@huggingface/tokenizers` handles Unicode differently from Python's tokenizers. */
-import { asConfig } from './model-folder.ts';
+import { asConfig } from '../models/json-config.ts';
 
 /** JavaScript's \s includes the byte order mark and excludes U+0085, unlike this class. */
 const SPACE = '\\p{White_Space}';

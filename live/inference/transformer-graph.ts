@@ -1,6 +1,7 @@
 /** Builds the inputs of an exported transformer from the names and types that its graph declares. */
 import { Tensor, type InferenceSession } from 'onnxruntime-node';
-import { findCount, type Config } from './model-folder.ts';
+import type { Config } from '../models/json-config.ts';
+import { findCount } from './model-folder.ts';
 import { UnsupportedModel, exportCommand } from './model.ts';
 
 type Metadata = Extract<InferenceSession['inputMetadata'][number], { isTensor: true }>;

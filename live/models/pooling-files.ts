@@ -1,6 +1,6 @@
 /** Writes the sentence-transformers files for the options of `model publish`, and reports settings that a model lacks. */
 import { readFileSync } from 'node:fs';
-import { asConfig } from '../inference/model-folder.ts';
+import { asConfig } from './json-config.ts';
 import { ModelFault } from './file-names.ts';
 import { exportRemedy } from './hub-layout.ts';
 import type { ModelFiles, PackedFile } from './model-files.ts';

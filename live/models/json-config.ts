@@ -1,0 +1,6 @@
+/** The content of one of a model's JSON files. */
+export type Config = Readonly<Record<string, unknown>>;
+
+export function asConfig(value: unknown): Config {
+  return typeof value === 'object' && value !== null ? (value as Config) : {};
+}
