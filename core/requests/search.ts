@@ -283,7 +283,7 @@ export function onRefused(
       clusterOf(node, envelope.from),
       search.want.model,
       // A cluster that declined an offer stays slow until some of its jobs have ended.
-      Math.max(retryAfterUs, Math.ceil(search.withinUs / 4)),
+      search.withinUs > 0 ? Math.ceil(search.withinUs / 4) : retryAfterUs,
       now.monoUs,
     );
   if (isSpillingOver(search)) {

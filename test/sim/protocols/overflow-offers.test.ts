@@ -21,7 +21,7 @@ users:
 function medianFirstTokenMs(leaveAfter?: string): number {
   const text = SCENARIO + (leaveAfter === undefined ? '' : `parameters: { leaveAfter: ${leaveAfter} }\n`);
   const { serving } = simulate(loadScenarioText(text, 'distant-peers.yaml'), { fast: true }).summary();
-  return serving!.total.firstTokenMs!.p50;
+  return serving!.total.firstTokenMs!.p50!;
 }
 
 describe('overflow between lightly loaded, distant clusters', () => {
