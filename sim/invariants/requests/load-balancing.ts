@@ -12,6 +12,9 @@ import { isEligible, isGone } from './rejection-cause.ts';
 const HALF_LIFE_US = 10_000_000;
 /** The most by which a router assumes a full batch to be slower than reported. */
 const MOST_SLOWDOWN = 0.75;
+/** With the default threshold, a request may stay at home if it waits for at most this share of its completion time. */
+const LEAST_GAIN = 0.25;
+const DEFAULT_LEAVE_AFTER_US = 750_000;
 
 /** The range of the estimates that a router can justify for a node. */
 interface Bounds {
@@ -85,7 +88,11 @@ function findFault(
   if (router.node.compute !== null) return null;
   if (others.length > 0 && others.every(isNoSlower)) return 'sends it to the slowest node';
   const mayLeave = bridges.length > 0 && !hasLeft && want.pods.length === 0;
-  const isLong = all.every(({ leastWaitUs }) => leastWaitUs > router.node.config.parameters.leaveAfterUs + 1);
+  const { leaveAfterUs } = router.node.config.parameters;
+  const leastShare = leaveAfterUs === DEFAULT_LEAVE_AFTER_US ? LEAST_GAIN : 0;
+  const isLong = all.every(
+    ({ leastWaitUs, mostUs }) => leastWaitUs > Math.max(leaveAfterUs, leastShare && leastShare * mostUs) + 1,
+  );
   return mayLeave && isLong ? 'makes it wait without asking another cluster' : null;
 }
 
