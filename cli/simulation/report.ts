@@ -65,7 +65,7 @@ export function printSummary(
     .flatMap((omission) => wrap(`omits ${omission}`, 69))
     .forEach((line, i) => say((i === 0 ? 'fast' : '').padEnd(9) + line));
   summary.singlePointsOfFailure.forEach((point, i) => {
-    wrap(point, 56).forEach((line, j) =>
+    wrap(point, 54).forEach((line, j) =>
       say(`${i + j === 0 ? 'single points of failure' : ''}`.padEnd(26) + line),
     );
   });
