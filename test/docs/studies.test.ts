@@ -8,7 +8,8 @@ import { commandsOf, ROOT, STUDY_PAGES, valuesOf } from './study-pages.ts';
 describe('the shipped studies', function () {
   this.timeout(60_000);
 
-  for (const page of STUDY_PAGES)
+  // The residency study generates its scenarios, which residency-study.test.ts checks.
+  for (const page of STUDY_PAGES.filter((name) => name !== 'residency.md'))
     it(`${page} uses valid scenarios, extensions and settings`, async () => {
       const sweeps = commandsOf(page).filter(([command]) => command === 'sweep');
       expect(sweeps.length).to.be.greaterThan(1);
