@@ -499,6 +499,7 @@ describe('live accelerator', () => {
         'models/onnx-writer',
         'models/onnx-scan',
         'models/file-names',
+        'models/json-config',
         'devices/ngram-runner',
         'base/fresh-build',
         'base/no-telemetry',
