@@ -1,3 +1,4 @@
+import { compareTexts } from '../../core/kernel/texts.ts';
 import type { Pure } from '../../core/kernel/peers.ts';
 import { chooseCluster, type ClusterOption } from '../../core/requests/bridge-choice.ts';
 import type { CallerState } from '../../core/requests/decide.ts';
@@ -81,7 +82,7 @@ export class PolicyRouter implements Router {
         null,
       );
     }
-    for (const cluster of [...new Set(options.map(({ session }) => session.cluster))].sort()) {
+    for (const cluster of [...new Set(options.map(({ session }) => session.cluster))].sort(compareTexts)) {
       const own = options.filter(({ session }) => session.cluster === cluster);
       const best = chooseCluster(own);
       const view = {

@@ -1,3 +1,4 @@
+import { compareTexts } from '../../core/kernel/texts.ts';
 import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import type { RequestStory, StoryStep } from '../record/frame.ts';
@@ -211,7 +212,7 @@ export const OUTCOMES: Table<OutcomeCount> = {
   row: "a cluster's requests with the same outcome in a 10-second interval",
   isBatched: true,
   list: ({ spans }) =>
-    spans.flatMap(({ outcomes }) => [...outcomes.keys()].sort().map((key) => outcomes.get(key)!)),
+    spans.flatMap(({ outcomes }) => [...outcomes.keys()].sort(compareTexts).map((key) => outcomes.get(key)!)),
   columns: [
     count('from_us', 'Start of the interval', ({ fromUs }) => fromUs),
     text('home_cluster', "The users' cluster", ({ cluster }) => cluster),

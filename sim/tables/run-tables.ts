@@ -58,11 +58,10 @@ export const RUNS: Table<null> = {
       'nothing was answered',
     ),
     count('events', 'Number of simulation events', (_, { summary }) => summary.events),
-    text('checks', 'Invariants checked: all, or only guarantees', (_, { world }) => checksOf(world.scenario)),
     text(
-      'mode',
-      'full, or fast if the run omitted most keep-alives, probes, stream pieces and checks',
-      (_, { summary }) => (summary.fast === undefined ? 'full' : 'fast'),
+      'checks',
+      'Invariants checked: all, only guarantees, or fast for a run in fast mode',
+      (_, { summary, world }) => (summary.fast === undefined ? checksOf(world.scenario) : 'fast'),
     ),
   ],
 };

@@ -105,7 +105,7 @@ describe('studies on the command line', function () {
     const { stdout } = watershed('compare a.yaml b.yaml --set duration=2s --seeds 1 --jobs 1 --out c --json');
     expect(JSON.parse(stdout).version).to.equal(VERSION);
     const [header, first, second] = read('c/runs.csv').split('\n');
-    expect(header).to.match(/^run,.*,events,checks,mode,set\.duration,variant$/);
+    expect(header).to.match(/^run,.*,events,checks,set\.duration,variant$/);
     expect(first)
       .to.contain(`,${VERSION},`)
       .and.match(/,2s,a\.yaml$/);

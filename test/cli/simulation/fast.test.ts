@@ -49,7 +49,7 @@ describe('--fast', function () {
     };
     const fast = sweep(' --fast');
     expect([fast.fast, fast.runs[0].digest]).to.deep.equal([summary.fast, summary.digest]);
-    expect(readFileSync(join(folder, 'study/runs.csv'), 'utf8')).to.include(',guarantees,fast');
+    expect(readFileSync(join(folder, 'study/runs.csv'), 'utf8')).to.include(',fast,');
     const full = sweep('');
     expect(full).not.to.have.property('fast');
     expect(full.runs[0].digest).not.to.equal(summary.digest);
