@@ -1,5 +1,5 @@
 import { shareOf } from '../../core/economy/ledger/amounts.ts';
-import { balanceOf, billsOf, type Bill } from '../../core/economy/billing/bill.ts';
+import { balanceAfter, billsOf, hasArisen, type Bill } from '../../core/economy/billing/bill.ts';
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import { PURPOSES, type Purpose, type UsageRecord } from '../../core/economy/ledger/documents.ts';
@@ -280,7 +280,10 @@ function arrearsOf(
   const { user } = account.payer;
   const uses = records.uses.get(user)!.filter((use) => use.wallUs <= untilUs);
   const known = { ...records, uses: new Map([[user, uses]]) };
-  const owed = -(balanceOf(known, parameters, user, untilUs, wallUs) ?? 0);
+  const due = billsOf(known, parameters, user, untilUs)?.filter((bill) =>
+    hasArisen(known, parameters, bill, untilUs),
+  );
+  const owed = -(balanceAfter(due ?? null, known, user, wallUs) ?? 0);
   return owed < minorUnitOf(records.tariffs.at(-1)?.tariff.currency ?? '') ? 0 : owed;
 }
 

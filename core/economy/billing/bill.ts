@@ -93,8 +93,10 @@ export function findFirstTariff(
   billing: Billing,
   subscriber: Peer,
   month: number,
+  beforeUs = Infinity,
 ): Tariff | null {
-  const [startUs, endUs] = [startOfMonth(billing, month), startOfMonth(billing, month + 1)];
+  const startUs = startOfMonth(billing, month);
+  const endUs = Math.min(beforeUs, startOfMonth(billing, month + 1));
   const all = subscriptions.get(subscriber) ?? [];
   for (const [i, { fromWallUs, untilWallUs }] of all.entries()) {
     const firstUs = Math.max(startUs, fromWallUs, tariffs[0]?.fromWallUs ?? endUs);
@@ -102,6 +104,11 @@ export function findFirstTariff(
     if (firstUs < lastUs && !isAccountClosure(all[i])) return findTariff(tariffs, firstUs);
   }
   return null;
+}
+
+/** Returns true if a bill's fixed charge had arisen by a date. It arises no earlier than the account and the first tariff. */
+export function hasArisen(records: Records, billing: Billing, bill: BillSummary, wallUs: number): boolean {
+  return findFirstTariff(records, billing, bill.subscriber, bill.month, wallUs + 1) !== null;
 }
 
 /** Lists the months for which a subscriber has a bill, up to a date. */

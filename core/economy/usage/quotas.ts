@@ -8,7 +8,7 @@ import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../schema/priority.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { dayOf, startOfDay } from '../billing/calendar.ts';
 import { recordsOf, subscriptionOf, tariffAt } from '../ledger/accounts.ts';
-import { balanceAfter } from '../billing/bill.ts';
+import { balanceAfter, hasArisen } from '../billing/bill.ts';
 import { minorUnitOf } from '../billing/currencies.ts';
 import { nameOfRequest, nameOfStream } from '../ledger/names.ts';
 import { because } from '../../wording/reason.ts';
@@ -85,7 +85,8 @@ export function isInArrears(step: UsageStep, subscriber: Peer, account: Account)
   const records = recordsOf(node);
   const coin = minorUnitOf(records.tariffs.at(-1)?.tariff.currency ?? '');
   account.isInArrears = readHistory(node, subscriber, flag, (history) => {
-    const bills = summariseBills(history, records, parameters, untilWallUs, untilWallUs + 1);
+    const all = summariseBills(history, records, parameters, untilWallUs, untilWallUs + 1);
+    const bills = all?.filter((bill) => hasArisen(records, parameters, bill, untilWallUs)) ?? null;
     return (balanceAfter(bills, records, subscriber, now.wallUs) ?? 0) <= -coin;
   });
   return account.isInArrears;

@@ -62,6 +62,7 @@ export class KnownAccounts {
     uses: readonly UsageRecord[],
     dueWallUs: number,
     paidWallUs: number,
+    arisenWallUs = Infinity,
   ): number {
     const entries = entriesInForce(machine, subscriber);
     const subscriptions = entries
@@ -73,7 +74,7 @@ export class KnownAccounts {
       subscriptions,
       uses,
       dueWallUs,
-    );
+    ).filter(({ fromWallUs }) => fromWallUs <= arisenWallUs);
     const credits = entries
       .flatMap(({ payment, spending }) => payment ?? spending ?? [])
       .filter(({ wallUs }) => wallUs <= paidWallUs);

@@ -6,6 +6,8 @@ import type { EffectiveTariff } from './accounts.ts';
 export interface Charge {
   /** The tariff in force at the start of the month. */
   readonly tariff: Tariff;
+  /** When the subscriber's month began. */
+  readonly fromWallUs: number;
   /** The usage charge, in billionths of the currency. */
   readonly thousandths: number;
 }
@@ -40,6 +42,7 @@ export function chargesOf(
     if (firstUs === undefined) continue;
     charges.push({
       tariff: lastOf(tariffs, firstUs)!.tariff,
+      fromWallUs: firstUs,
       thousandths: chargeTokens(billingDayUs, tariffs, subscriptions, byMonth.get(month) ?? []),
     });
   }

@@ -269,7 +269,8 @@ export class PriorityAssignmentCheck extends InternalCheck {
     const dueWallUs = account.judgedWallUs - machine.node.config.parameters.arrearsNoticeUs;
     const uses = [...usesAt(machine.node, peer).values()].filter(({ wallUs }) => wallUs <= dueWallUs);
     const coin = world.payers.coinOf(world.scenario.clusters[machine.cluster].economy!.currency);
-    const owes = this.accounts.debtOf(machine, peer, uses, dueWallUs, account.judgedWallUs) >= coin;
+    const owes =
+      this.accounts.debtOf(machine, peer, uses, dueWallUs, account.judgedWallUs, dueWallUs) >= coin;
     if (owes === account.isInArrears) return;
     const who = world.identities.names[user];
     this.violate(

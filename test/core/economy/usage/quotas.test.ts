@@ -10,7 +10,7 @@ import { PRIORITIES } from '../../../../core/schema/priority.ts';
 import type { RequestSpec, Run } from '../../../../core/schema/request-spec.ts';
 import { SECOND_US, type Rig } from '../../../support/rig.ts';
 import { GATEWAYS, startMetered } from '../metered-rig.ts';
-import { paymentOf } from '../fixtures.ts';
+import { paymentOf, subscriptionOf } from '../fixtures.ts';
 import { Treasury } from '../treasury.ts';
 
 const DAY_US = 24 * HOUR_US;
@@ -175,6 +175,22 @@ describe('the priority of a request', () => {
     expect(treasury.bring([treasury.sign({ payment }, 1)])).to.deep.equal(['']);
     rig.wallOffsetUs += DAY_US;
     expect(use(21)).to.deep.equal(['lifeline', 'lifeline', 'lifeline', 'paid']);
+  });
+
+  it('R2-5: gives an account that opens late in a month the whole notice period', () => {
+    const rig = startMetered();
+    const year = new Date(rig.wallOffsetUs / 1_000).getUTCFullYear() + 1;
+    rig.wallOffsetUs = Date.UTC(year, 0, 31, 12) * 1_000;
+    const [keeper] = findKeepers(rig.node('front'), rig.peer('ben'));
+    const gateway = GATEWAYS.find((name) => rig.peer(name) === keeper)!;
+    const treasury = new Treasury(rig, gateway);
+    const subscription = subscriptionOf(rig.peer('ben'), { fromWallUs: rig.wallOffsetUs });
+    expect(treasury.bring([treasury.sign({ subscription }, 1)])).to.deep.equal(['']);
+    const priorities = [0, 29, 2].map((days, i) => {
+      rig.wallOffsetUs += days * DAY_US;
+      return [1, 2, 3, 4].map((n) => priorityOf(rig, 'ben', gateway, 10 * i + n)).at(-1);
+    });
+    expect(priorities).to.deep.equal(['paid', 'paid', 'arrears']);
   });
 
   it('R2-5: drops to arrears for a debt of one cent, but not for less', () => {
