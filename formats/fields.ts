@@ -45,6 +45,14 @@ function quantityField(quantity: Quantity, parse: (text: string) => number | nul
 export const durationField = quantityField(DURATION, (text) => parseQuantity(DURATION, text));
 /** Parses to ppm. */
 export const shareField = quantityField(SHARE, (text) => parseQuantity(SHARE, text));
+/** Parses a share that may be negative to ppm. */
+export const signedShareField = quantityField(
+  { ...SHARE, pattern: new RegExp(`^-?${SHARE.pattern.source.slice(1)}`) },
+  (text) => {
+    const ppm = parseQuantity(SHARE, text.replace('-', ''));
+    return ppm && text.startsWith('-') ? -ppm : ppm;
+  },
+);
 /** Parses to bytes. */
 export const sizeField = quantityField(SIZE, (text) => parseQuantity(SIZE, text));
 /** Parses to watts. */

@@ -154,6 +154,8 @@ function suggestNumbers(expected: string, text: string): string[] {
 function suggest(expected: string, found: unknown): string {
   if (typeof found !== 'string' && typeof found !== 'number') return '';
   const quantity = QUANTITIES.find((one) => one.expected === expected);
+  if (String(found).startsWith('-') && quantity?.pattern.test(String(found).slice(1)))
+    return 'it cannot be negative';
   if (quantity !== undefined)
     return didYouMean(...suggestQuantity(quantity, String(found)).filter((word) => word !== found));
   const numbers = suggestNumbers(expected, String(found)).filter((word) => word !== String(found));

@@ -164,7 +164,7 @@ export function parseGap(text: string): number | null {
  */
 export function isAmbiguousQuantity(quantity: Quantity, text: string): boolean {
   const [, number = '', unit] = /^([\d.]+0)([^\d.].*)$/.exec(text) ?? [];
-  return quantity !== SHARE && unit !== 's' && isAmbiguous(number);
+  return quantity.units !== SHARE.units && unit !== 's' && isAmbiguous(number);
 }
 
 function splitQuantity(
@@ -173,7 +173,7 @@ function splitQuantity(
 ): { digits: bigint; divisor: bigint; factor: bigint } | null {
   const { pattern, units } = quantity;
   if (!pattern.test(text) || isAmbiguousQuantity(quantity, text)) return null;
-  const [number] = /^[\d.]+/.exec(text)!;
+  const [number] = /^-?[\d.]+/.exec(text)!;
   const [whole, fraction = ''] = number.split('.');
   return {
     digits: BigInt(whole + fraction),
@@ -214,7 +214,7 @@ const SPELLINGS: Readonly<Record<string, readonly string[]>> = {
 /** Suggests corrections for an invalid quantity. The list may be empty. */
 export function suggestQuantity(quantity: Quantity, found: string): string[] {
   const { units } = quantity;
-  const [, written, rest] = /^-?(\d+(?:[.,'’_\s]\d+)*)\s*(.*)$/.exec(found.trim()) ?? [];
+  const [, written, rest] = /^(\d+(?:[.,'’_\s]\d+)*)\s*(.*)$/.exec(found.trim()) ?? [];
   if (written === undefined) return [];
   const numbers = possibleNumbersOf(written);
   if (rest === '' && units === SHARE.units && numbers.every((number) => Number(number) <= 1))

@@ -66,7 +66,7 @@ describe('the quantity parser', () => {
 
   it('suggests corrections for misspelt or missing units', () => {
     expect(suggestQuantity(DURATION, '250 minutes')).to.deep.equal(['250min']);
-    expect(suggestQuantity(DURATION, '-8min')).to.deep.equal(['8min']);
+    expect(suggestQuantity(DURATION, '-8min')).to.deep.equal([]);
     expect(suggestQuantity(DURATION, '250')).to.deep.equal(['250ms', '250s', '250min']);
     expect(suggestQuantity(SHARE, '1.5')).to.deep.equal(['1.5%']);
     expect(['0.99', '.5', '0.015', '0'].map((text) => suggestQuantity(SHARE, text))).to.deep.equal([

@@ -9,6 +9,7 @@ import {
   mapField,
   numberField,
   shareField,
+  signedShareField,
 } from '../../../formats/fields.ts';
 import { moneyField } from '../../../formats/money.ts';
 import type { ResolvedTrigger } from './resolved-aggregate.ts';
@@ -30,7 +31,12 @@ export const aggregateSchema = mapField('The behaviours and assumptions of aggre
   ).optional(),
   metrics: observersField('Parameters of the aggregate metrics that extensions define.'),
   invariants: observersField('Parameters of the aggregate invariants that extensions define.'),
-  growth: probabilityField("Yearly growth of each person's demand. Default 0%.").optional(),
+  growth: signedShareField(
+    "Yearly growth of each person's demand, negative for a decline. Default 0%.",
+    -990_000,
+    1_000_000,
+    'a share between -99% and 100%',
+  ).optional(),
   spread: probabilityField('Gini coefficient of demand within a group of users. Default 0%.').optional(),
   hardware: mapField('The costs of compute nodes. Default: they are free, and clusters buy none.', {
     price: moneyField('The price of a new node.'),

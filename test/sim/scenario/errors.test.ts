@@ -90,7 +90,7 @@ const CASES: Case[] = [
     '36:22: okAtLeast is "101%"',
     'a share between 0% and 100%',
   ],
-  ['a negative time', 'at: 1min', 'at: -1min', '33:9: at is "-1min"', TIME, 'did you mean "1min"?'],
+  ['a negative time', 'at: 1min', 'at: -1min', '33:9: at is "-1min"', TIME, 'it cannot be negative'],
   [
     'a negative count',
     'people: 10',
