@@ -22,7 +22,7 @@ governance:
   people:
     - { operators: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16], votes: 20% }
     # Later entries override earlier ones. These operators always vote like the first of them.
-    - { operators: [1, 2], are: colluding }
+    - { operators: [1, 2], are: colluding, votes: 100% }
   proposals:
     # Proposals that the first colluder supports and most operators oppose.
     - { at: 10s, by: 1, name: for-few-1, parameters: { retries: 3 }, for: 1, appeal: -0.8 }

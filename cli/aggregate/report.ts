@@ -32,6 +32,11 @@ export function printAggregate(
 ): void {
   printLine(`\n${scenario.name}, seed ${scenario.seed}: ${describeAggregate(scenario)}\n`);
   if (scenario.about !== '') printLine(`${wrap(scenario.about, COLUMNS).join('\n')}\n`);
+  const { warnings, reasons } = result;
+  for (const warning of warnings.slice(0, MOST_ROWS)) printLine(`warning  ${warning}`);
+  if (warnings.length > MOST_ROWS)
+    printLine(`         and ${warnings.length - MOST_ROWS} more, in summary.json`);
+  if (warnings.length > 0) printLine('');
   if (scenario.workloads.length > 0 && result.months.length > 0) {
     printPeriods(result);
     printQuintiles(result);
@@ -44,10 +49,6 @@ export function printAggregate(
       value === null ? '-' : figure(value),
     ]),
   );
-  const { warnings, reasons } = result;
-  for (const warning of warnings.slice(0, MOST_ROWS)) printLine(`warning  ${warning}`);
-  if (warnings.length > MOST_ROWS)
-    printLine(`         and ${warnings.length - MOST_ROWS} more, in summary.json`);
   printLine(`verdict  ${result.verdict}`);
   for (const reason of reasons.slice(0, MOST_ROWS)) printLine(`       · ${reason}`);
   printLine(`digest   ${result.digest}`);

@@ -2,6 +2,8 @@ import { allowsOutsideData } from '../terminal/outside-data.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { loadScenarioOrLibrary } from '../../sim/explore/load.ts';
 import { formatDuration } from '../../formats/units.ts';
+import { listCalendarWarnings } from '../../sim/aggregate/calendar.ts';
+import { listIgnoredInput } from '../../sim/aggregate/coverage.ts';
 import { findSinglePoints } from '../../sim/base/topology.ts';
 import { findScenarioShareWarnings } from '../../sim/scenario/governance/resolve-governance.ts';
 import { describeAggregate } from '../aggregate/report.ts';
@@ -28,7 +30,8 @@ export function validateFiles(files: string[]): Promise<number> {
     else if (scenario === null) console.log(`${file}: well-formed (for scenarios to include)`);
     else if (scenario.aggregate !== undefined) {
       printLine(`${file}: well-formed (${describeAggregate(scenario)})`);
-      for (const warning of findScenarioShareWarnings(scenario)) console.log(`  warning: ${warning}`);
+      for (const list of [listIgnoredInput, listCalendarWarnings, findScenarioShareWarnings])
+        for (const warning of list(scenario)) printLine(`  warning: ${warning}`);
     } else {
       console.log(`${file}: ${describeScenario(scenario)}`);
       const want = findMemoryShortage(scenario);

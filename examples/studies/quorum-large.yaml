@@ -117,7 +117,7 @@ governance:
           99,
           100,
         ]
-    - { operators: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12], are: colluding }
+    - { operators: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12], are: colluding, votes: 100% }
   proposals:
     - { name: for-few-1, at: 1d, for: 1, appeal: -0.8, parameters: { tariffNotice: 30d } }
     - { name: for-few-2, at: 1d, for: 1, appeal: -0.8, parameters: { tariffNotice: 30d } }

@@ -7,6 +7,7 @@ import { defaultEconomy } from '../scenario/economy/resolve-economy.ts';
 import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
 import type { ResolvedCluster, ResolvedNode, ResolvedPeering } from '../scenario/resolved.ts';
 import { clamp, sumOf } from '../base/arithmetic.ts';
+import { withBatching } from './batching.ts';
 import { MICROS, type RunContext } from './context.ts';
 import { Effects } from './effects.ts';
 import { capacityOf, isMemberAt } from './fleet.ts';
@@ -80,7 +81,9 @@ export class Cluster {
     this.subscribers = new Subscribers(context, name, this.economy, this.groups);
     this.tariffs = new TariffSchedule(this.economy, context.settings.monthUs);
     this.treasury = new Treasury(this.economy.spending);
-    this.listed = nodes.filter(({ cluster }) => cluster === name);
+    this.listed = nodes
+      .filter(({ cluster }) => cluster === name)
+      .map((node) => withBatching(node, context.scenario));
   }
 
   get tariff(): NamedTariff {
@@ -88,8 +91,8 @@ export class Cluster {
   }
 
   /** Returns false if the operators have switched off an export, a peering or a node. */
-  allows(what: 'export' | 'peering' | 'node', name: string): boolean {
-    return this.effects.valueAt(this.context.nowUs, what, name) !== 0;
+  allows(what: 'export' | 'peering' | 'node', name: string, us = this.context.nowUs): boolean {
+    return this.effects.valueAt(us, what, name) !== 0;
   }
 
   /** Returns the limits on tariffs. The council's bounds apply to those that the cluster has not decided itself. */
@@ -105,7 +108,12 @@ export class Cluster {
 
   beginMonth(): void {
     const delivered = this.bought.filter((node) => isMemberAt(node, this.context.nowUs));
-    this.nodes = [...this.listed.filter(({ name }) => this.allows('node', name)), ...delivered];
+    this.nodes = [
+      ...this.listed.filter(
+        ({ name }) => this.allows('node', name) || this.allows('node', name, this.context.endUs - 1),
+      ),
+      ...delivered,
+    ];
     this.work = new Work();
     this.nodesBought = 0;
     this.treasury.beginMonth();

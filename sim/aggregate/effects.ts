@@ -21,6 +21,13 @@ export class Effects {
         if (one.proposal === change.name && one.untilUs > fromUs) one.untilUs = Infinity;
   }
 
+  /** Returns the times at which changes of the given kinds start or end. */
+  timesOf(...kinds: readonly ChangeName[]): number[] {
+    return this.all.flatMap(({ change, fromUs, untilUs }) =>
+      kinds.includes(change.what) ? [fromUs, untilUs] : [],
+    );
+  }
+
   /** Returns the changes of the given kinds that are in force at a time. */
   at(us: number, ...kinds: readonly ChangeName[]): ResolvedChange[] {
     return this.all

@@ -3,9 +3,14 @@ import type { ResolvedAsk, ResolvedFault, ResolvedNode } from '../scenario/resol
 
 const MILLION = 1_000_000;
 
+export interface FleetNode extends ResolvedNode {
+  /** From a profile: the speed of a slot in a full batch, and the share of a request's time that the others then cause. */
+  readonly batching?: { readonly speed: number; readonly contention: number };
+}
+
 /** A node at one moment. `speed` is 0 if it cannot compute, and 1 for a healthy node of nominal speed. */
 export interface NodeState {
-  readonly node: ResolvedNode;
+  readonly node: FleetNode;
   readonly isUp: boolean;
   readonly speed: number;
 }
@@ -19,11 +24,11 @@ export function canServe(node: ResolvedNode, { model, minTrust, allowedRegions }
 }
 
 /** Returns the work that a node does per second without faults, in seconds of one slot at nominal speed. */
-export function capacityOf({ compute, slots, speedPpm }: ResolvedNode): number {
-  return compute === null ? 0 : (slots * speedPpm) / MILLION;
+export function capacityOf({ compute, slots, speedPpm, batching }: FleetNode): number {
+  return compute === null ? 0 : (slots * speedPpm * (batching?.speed ?? 1)) / MILLION;
 }
 
-/** The scenario's faults as outages. resolve-aggregate.ts lists the kinds that have no effect here. */
+/** The scenario's faults as outages. coverage.ts warns of the kinds that have no effect here. */
 export class Outages {
   private readonly faults: readonly { readonly fault: ResolvedFault; readonly untilUs: number }[];
 
@@ -44,7 +49,7 @@ export class Outages {
 
 /** The effects of the faults that are active at one moment. */
 export class Conditions {
-  private readonly down = new Set<string>();
+  readonly down = new Set<string>();
   private readonly speeds = new Map<string, number>();
   private readonly cuts: { readonly from: readonly string[]; readonly to: readonly string[] }[] = [];
 
@@ -64,10 +69,10 @@ export class Conditions {
     for (const name of names) this.speeds.set(name, (this.speeds.get(name) ?? 1) * factor);
   }
 
-  stateOf(node: ResolvedNode): NodeState {
+  stateOf(node: FleetNode): NodeState {
     const isUp = !this.down.has(node.name);
     const speed = isUp && node.compute !== null ? (this.speeds.get(node.name) ?? 1) * node.speedPpm : 0;
-    return { node, isUp, speed: speed / MILLION };
+    return { node, isUp, speed: (speed * (node.batching?.speed ?? 1)) / MILLION };
   }
 
   /** A cut in either direction stops the request or its answer. */

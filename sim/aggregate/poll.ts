@@ -22,6 +22,8 @@ export interface PollSetup {
   readonly electorate: readonly number[];
   /** The number of other recent ballots, which causes voter fatigue. */
   readonly recent: number;
+  /** The most operators that one delegate can represent. */
+  readonly delegateLimit: number;
   /** Returns the key of an operator's random streams. */
   keyOf(operator: number): number;
   /** Returns the amount that experience adds to the proposal's appeal for an operator. */
@@ -38,6 +40,8 @@ export class Poll {
   readonly setup: PollSetup;
   /** The operators who stand for election. Empty for a yes/no proposal. */
   readonly candidates: readonly number[];
+  /** After the count, the delegated votes that exceeded the limit. */
+  discarded = 0;
   private readonly views = new Map<number, ResolvedProposal>();
   private readonly utilities = new Map<number, number>();
 
@@ -90,8 +94,13 @@ export class Poll {
         : [];
     });
     const weights = electorate.map((operator) => opinions.peopleOf(operator).weight ?? 1);
-    const papers = weighBallots(electorate, ballots, delegations, weights);
-    return { papers, turnout: sumOf(papers, ({ votes }) => votes), electorate: sumOf(weights, (one) => one) };
+    const papers = weighBallots(electorate, ballots, delegations, weights, this.setup.delegateLimit);
+    const turnout = sumOf(papers, ({ votes }) => votes);
+    if (delegations.length > this.setup.delegateLimit) {
+      const unlimited = weighBallots(electorate, ballots, delegations, weights, Infinity);
+      this.discarded = sumOf(unlimited, ({ votes }) => votes) - turnout;
+    }
+    return { papers, turnout, electorate: sumOf(weights, (one) => one) };
   }
 
   /** Counts a yes/no proposal. `agenda` holds all yes/no polls that close in this month. */

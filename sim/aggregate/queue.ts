@@ -9,6 +9,8 @@ export interface Pool {
   readonly times: readonly number[];
   /** The deadline, as a multiple of the mean service time. */
   readonly deadline: number;
+  /** With batching, the share by which service is shorter in an empty pool than in a full one. */
+  readonly contention?: number;
 }
 
 /** State probabilities are rescaled when they exceed this bound, to avoid overflow. */
@@ -21,7 +23,7 @@ const LARGE = 1e100;
  * is rejected, and so is one whose wait would leave too little time for a long answer (R3-6). Any other request succeeds
  * if its wait plus its service time meets the deadline. A request is stopped at its deadline.
  */
-export function answeredShare({ slots, queue, times, deadline }: Pool, load: number): number {
+export function answeredShare({ slots, queue, times, deadline, contention = 0 }: Pool, load: number): number {
   if (slots === 0) return 0;
   const arrivals = load * slots;
   let [probability, total, answered, wait] = [1, 0, 0, 0];
@@ -31,11 +33,12 @@ export function answeredShare({ slots, queue, times, deadline }: Pool, load: num
   // A node never sheds a request that has waited for less than a fifth of its deadline.
   const longestWait = Math.max(deadline - LONG_JOB_FACTOR, deadline / 5);
   for (let present = 0; present < slots + queue && wait <= longestWait; present++) {
-    const left = Math.max(0, deadline - wait);
+    const pace = 1 - contention * Math.max(0, 1 - (present + 1) / slots);
+    const left = Math.max(0, deadline - wait) / pace;
     while (inTime > 0 && times[inTime - 1] > left) work -= times[--inTime];
     total += probability;
     answered += (probability * inTime) / times.length;
-    const held = Math.max(0, work + (times.length - inTime) * left) / times.length;
+    const held = (pace * Math.max(0, work + (times.length - inTime) * left)) / times.length;
     probability *= (arrivals * held) / Math.min(slots, present + 1);
     if (present + 1 >= slots) wait += held / slots;
     if (probability > LARGE)

@@ -26,7 +26,7 @@ interface Flow {
   readonly home: readonly Server[];
 }
 
-/** A part of a month in which no fault, node, peering or group of users starts or ends. */
+/** A part of a month in which no fault, decision, node, peering or group of users starts or ends. */
 export interface Period {
   readonly fromUs: number;
   readonly untilUs: number;
@@ -41,6 +41,7 @@ export function serveMonth(context: RunContext, clusters: readonly Cluster[], ou
   const changes = [
     ...faults.flatMap(({ fault, untilUs }) => [fault.atUs, untilUs]),
     ...[...scenario.workloads, ...scenario.peerings].flatMap(({ fromUs, untilUs }) => [fromUs, untilUs ?? 0]),
+    ...clusters.flatMap(({ effects }) => effects.timesOf('export', 'peering', 'node')),
     ...scenario.nodes.flatMap(({ joinsUs = 0, leavesUs = 0 }) => [joinsUs, leavesUs]),
   ];
   const starts = [nowUs, ...new Set(changes.filter((us) => us > nowUs && us < endUs))].sort((a, b) => a - b);
@@ -77,7 +78,7 @@ class PeriodService {
     this.seconds = (untilUs - fromUs) / 1e6;
     const serversOf = (cluster: Cluster): Server[] =>
       cluster.nodes
-        .filter((node) => isMemberAt(node, fromUs))
+        .filter((node) => isMemberAt(node, fromUs) && cluster.allows('node', node.name, fromUs))
         .map((node) => {
           const { isUp, speed } = conditions.stateOf(node);
           return { node, isUp, speed, cluster, work: [0, 0, 0, 0] };
@@ -121,6 +122,11 @@ class PeriodService {
     const working = this.has(cluster, 'gateway')
       ? this.servers.get(cluster)!.filter(({ speed }) => speed > 0)
       : [];
+    if (working.length > 0 && !this.has(cluster, 'index'))
+      this.context.warn(
+        `${cluster.name}, index nodes`,
+        `none is up in month ${this.context.month + 1}, but aggregate mode still routes requests`,
+      );
     return cluster.groups
       .filter((group) => group.activeUs(this.period.fromUs, this.period.untilUs) > 0)
       .flatMap((group) =>
@@ -152,9 +158,9 @@ class PeriodService {
       fromUs < (peering.untilUs ?? Infinity) &&
       this.has(seller, 'bridge') &&
       !this.conditions.isCut(seller.name, buyer.name) &&
-      seller.allows('export', model) &&
-      seller.allows('peering', buyer.name) &&
-      buyer.allows('peering', seller.name)
+      seller.allows('export', model, fromUs) &&
+      seller.allows('peering', buyer.name, fromUs) &&
+      buyer.allows('peering', seller.name, fromUs)
     );
   }
 
@@ -207,6 +213,7 @@ function poolOf(servers: readonly Server[], { stream, group }: Flow): Pool {
     slots,
     queue: sumOf(servers, (server) => queueOf(server, stream.seconds)),
     times: stream.times,
+    contention: sumOf(servers, ({ node }) => node.slots * (node.batching?.contention ?? 0)) / slots,
     deadline: ((group.workload.deadlineUs / 1e6) * (sumOf(servers, rateOf) / slots)) / stream.seconds,
   };
 }

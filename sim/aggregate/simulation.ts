@@ -8,8 +8,10 @@ import { VERSION } from '../../core/node/version.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Measurement } from '../record/measurement.ts';
+import { listCalendarWarnings } from './calendar.ts';
 import { Cluster } from './cluster.ts';
 import { RunContext } from './context.ts';
+import { listIgnoredInput } from './coverage.ts';
 import { Outages } from './fleet.ts';
 import { Hook } from './hook.ts';
 import { measureAggregate } from './measurements.ts';
@@ -29,7 +31,7 @@ export interface AggregateResult extends RunRecords {
   /** `violated` if an invariant failed, and `unknown` if the run stopped early. */
   readonly verdict: 'pass' | 'violated' | 'unknown';
   readonly reasons: readonly string[];
-  /** Planned events that did not happen. */
+  /** Input that had no effect, and planned events that did not happen, each as `subject: text`. */
   readonly warnings: readonly string[];
   readonly simulatedUs: number;
   readonly currency: string;
@@ -168,6 +170,8 @@ export class AggregateSimulation {
       verdict: violations.length > 0 ? 'violated' : isComplete ? 'pass' : 'unknown',
       reasons: violations.length > 0 || isComplete ? [...violations] : [unfinished],
       warnings: [
+        ...listIgnoredInput(scenario),
+        ...listCalendarWarnings(scenario),
         ...context.warnings.values(),
         ...records.votes
           .filter(({ outcome }) => outcome === 'not counted')

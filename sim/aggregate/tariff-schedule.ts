@@ -2,7 +2,8 @@ import { shareOf } from '../../core/economy/ledger/amounts.ts';
 import { findTariffFault, type TariffInForce, type TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
-import { explain } from '../../core/wording/reason.ts';
+import { codeOf, explain, type CodedReason, type Reason } from '../../core/wording/reason.ts';
+import { writeAmount, writeShare } from '../../formats/write-quantities.ts';
 
 export interface NamedTariff extends TariffTerms {
   readonly name: string;
@@ -50,11 +51,20 @@ export class TariffSchedule {
       { ...parameters, billingMonthUs: this.monthUs },
       true,
     );
-    if (fault !== null) return explain(fault);
+    if (fault !== null) return describeFault(fault, this.currency, parameters);
     this.adopted.push(next);
     this.terms.push(terms);
     return null;
   }
+}
+
+/** Gives amounts in the currency, and names the parameter that sets the limit. */
+function describeFault(fault: Reason, currency: string, { tariffRisePpm }: Parameters): string {
+  if (codeOf(fault) === 'lifeline-too-small') return `${explain(fault)} (parameters.lifelineRequests)`;
+  if (typeof fault === 'string' || codeOf(fault.args.at(-1)) !== 'micros') return explain(fault);
+  const most = writeAmount(Number((fault.args.at(-1) as CodedReason).args[0]), currency);
+  const limit = explain({ ...fault, args: fault.args.with(-1, most) });
+  return `${limit}, because tariffRise is ${writeShare(tariffRisePpm)} a year`;
 }
 
 /** Multiplies the fixed charge and all block prices by `ppm` millionths. */

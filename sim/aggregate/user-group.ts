@@ -39,18 +39,14 @@ export class UserGroup {
     const weights = sumOf(asks, ({ weight }) => weight);
     this.streams = asks.map((ask) => {
       const model = models.find(({ name }) => name === ask.model)!;
-      const secondsOf = (read: number, written: number): number =>
-        Math.max(1, model.requestUs ?? 0) / 1e6 +
-        read / model.readTokensPerSecond +
-        written / model.writeTokensPerSecond;
-      const all = sample(contextTokens).flatMap((read) =>
-        sample(generatedTokens).map((written) => secondsOf(read, written)),
+      const all = sampleOf(contextTokens).flatMap((read) =>
+        sampleOf(generatedTokens).map((written) => nominalSeconds(model, read, written)),
       );
       const mean = sumOf(all, (one) => one) / all.length;
       return {
         ask,
         share: ask.weight / weights,
-        seconds: secondsOf(meanOf(contextTokens), meanOf(generatedTokens)),
+        seconds: nominalSeconds(model, meanOf(contextTokens), meanOf(generatedTokens)),
         times: all.map((one) => one / mean).sort((left, right) => left - right),
       };
     });
@@ -62,11 +58,17 @@ export class UserGroup {
   }
 }
 
-function meanOf(table: QuantileTable): number {
+/** Returns the service time of a request at the model's token rates. */
+export function nominalSeconds(model: ResolvedModel, read: number, written: number): number {
+  const { requestUs = 0, readTokensPerSecond, writeTokensPerSecond } = model;
+  return Math.max(1, requestUs) / 1e6 + read / readTokensPerSecond + written / writeTokensPerSecond;
+}
+
+export function meanOf(table: QuantileTable): number {
   return (sumOf(table, (one) => one) - (table[0] + table.at(-1)!) / 2) / (table.length - 1);
 }
 
-function sample(table: QuantileTable): number[] {
+export function sampleOf(table: QuantileTable): number[] {
   return Array.from({ length: SAMPLES }, (_, i) =>
     valueAtQuantile(table, ((i + 0.5) / SAMPLES) * 4294967296),
   );

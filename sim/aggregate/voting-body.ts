@@ -1,3 +1,4 @@
+import { delegateLimit } from '../../core/governance/voting/delegation.ts';
 import { TRANSFERABLE } from '../../core/governance/voting/seats.ts';
 import { regionsOf, SEATS_OF_REGION } from '../../core/governance/rules/scopes.ts';
 import { changeTrack, type Track } from '../../core/governance/documents/tracks.ts';
@@ -15,6 +16,7 @@ import type { Cluster } from './cluster.ts';
 import { MICROS, type RunContext } from './context.ts';
 import { CouncilSeats } from './council-seats.ts';
 import { Effects } from './effects.ts';
+import { Conditions, Outages } from './fleet.ts';
 import { Hook } from './hook.ts';
 import { Poll, type PollResult } from './poll.ts';
 import type { VoteRecord } from './records.ts';
@@ -80,6 +82,7 @@ export class VotingBody {
   private readonly effects: Effects;
   private readonly opinions: Opinions;
   private readonly rule: Hook<'votingRules'>;
+  private readonly outages: Outages;
   private readonly seats = new CouncilSeats();
   private readonly submittedUs: number[] = [];
   private open: OpenVote[] = [];
@@ -99,6 +102,7 @@ export class VotingBody {
     this.cluster = cluster;
     this.homes = assembly.members.map((member) => clusters.find(({ name }) => name === member.cluster)!);
     this.bodies = bodies;
+    this.outages = new Outages(context.scenario.faults);
     this.effects = cluster?.effects ?? new Effects();
     this.opinions = new Opinions(createRoots(context.scenario.seed).users, this, context);
     this.rule = new Hook(context, 'votingRules', assembly.rule ?? { name: 'majority' });
@@ -213,6 +217,7 @@ export class VotingBody {
       track,
       electorate,
       recent,
+      delegateLimit: this.governance.delegateLimit ?? delegateLimit(electorate.length),
       keyOf,
       shiftOf,
     });
@@ -255,11 +260,35 @@ export class VotingBody {
       this.rule,
       agenda.map((one) => (one.setup.proposal === submission ? poll : one)),
     );
+    this.warnOfCount(vote, poll);
     return this.recordOf(vote, result, result.outcome === 'passed' ? this.enact(vote, fromUs) : '');
+  }
+
+  private warnOfCount({ submission, closesUs }: OpenVote, { discarded, setup }: Poll): void {
+    const { context, name, homes } = this;
+    if (discarded > 0)
+      context.warn(
+        `${name}, delegation`,
+        `the limit of ${setup.delegateLimit} per delegate discarded ${Number(discarded.toFixed(2))} of the delegated votes on ${submission.name}; governance.delegateLimit changes it`,
+      );
+    const faults = this.outages.during(submission.atUs, closesUs);
+    if (faults.length === 0) return;
+    const conditions = new Conditions(faults.map(({ fault }) => fault));
+    const { tellers } = this.governance;
+    const clusters = [...new Set(homes.map((home) => home.name))];
+    if (
+      3 * tellers.filter((node) => conditions.down.has(node)).length >= tellers.length ||
+      clusters.some((one) => clusters.some((other) => conditions.isCut(one, other)))
+    )
+      context.warn(
+        `${name}, validators`,
+        `a fault could delay the vote on ${submission.name}, but aggregate mode counts it on time`,
+      );
   }
 
   private elect(vote: OpenVote, poll: Poll, fromUs: number): VoteRecord {
     const { papers, stands, ...result } = poll.countElection();
+    this.warnOfCount(vote, poll);
     if (result.outcome !== 'passed') return this.recordOf(vote, result, '');
     const method = this.effects.valueAt(fromUs, 'election', 'method') ?? TRANSFERABLE;
     const returns = {

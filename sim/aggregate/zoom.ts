@@ -8,6 +8,7 @@ import type { RawScenario } from '../scenario/raw-scenario.ts';
 import type { ResolvedFault, ResolvedNode, ResolvedScenario } from '../scenario/resolved.ts';
 import { formatDuration } from '../../formats/units.ts';
 import { TRUST_LEVELS } from '../scenario/base/domain-fields.ts';
+import type { Curve, ResolvedProfile } from '../scenario/base/profile-schema.ts';
 import { writeTariff } from '../scenario/economy/write-economy.ts';
 import { writeAmount, writeDuration, writeShare, writeSize } from '../../formats/write-quantities.ts';
 import { sumOf } from '../base/arithmetic.ts';
@@ -84,8 +85,10 @@ class Hour {
         `the hour would end after the month; start it at ${formatDuration(lastUs)} or earlier`,
       );
     this.fromUs = this.monthStartUs + (atUs ?? Math.min(lastUs, this.findCriticalUs()));
-    for (const node of this.clusters.flatMap(({ nodes }) => nodes))
-      if (isMemberAt(node, this.fromUs)) this.nodes.set(node.name, node);
+    for (const cluster of this.clusters)
+      for (const node of cluster.nodes)
+        if (isMemberAt(node, this.fromUs) && cluster.allows('node', node.name, this.fromUs))
+          this.nodes.set(node.name, node);
   }
 
   private totalOf({ totals }: Period, field: 'sent' | 'answered'): number {
@@ -128,10 +131,7 @@ class Hour {
       this.notes.push(
         `${standIns} people send the requests of all subscribers, and billing days and months are shortened in proportion`,
       );
-    if ([...this.nodes.values()].some(({ profile }) => profile !== undefined))
-      this.notes.push(
-        "nodes use their models' token rates instead of their profiles, as in the aggregate run",
-      );
+    const profiles = [...this.nodes.values()].flatMap(({ profile }) => profile ?? []);
     const demands = groups.map(({ group }) => JSON.stringify(writeDemand(group)));
     const demandName = (i: number): string => `demand-${demands.indexOf(demands[i]) + 1}`;
     const written = {
@@ -142,6 +142,7 @@ class Hour {
       start: 'settled',
       ...writeGeography(scenario),
       models: Object.fromEntries(scenario.models.map((model) => [model.name, writeModel(model)])),
+      ...(profiles.length > 0 && { profiles: Object.fromEntries(profiles.map(writeProfile)) }),
       demands: Object.fromEntries(demands.map((text, i) => [demandName(i), JSON.parse(text) as unknown])),
       parameters: this.writeParameters(scale),
       clusters: Object.fromEntries(clusters.map((cluster) => [cluster.name, this.writeCluster(cluster)])),
@@ -203,14 +204,13 @@ class Hour {
 
   private writePeerings(): Written[] {
     const { fromUs } = this;
-    const nowUs = this.monthStartUs;
     return this.scenario.peerings.flatMap((peering) => {
       const sides = peering.between.map((name) => this.clusters.find((one) => one.name === name));
       if (peering.fromUs > fromUs || (peering.untilUs ?? Infinity) <= fromUs) return [];
       if (sides.filter(Boolean).length === 1)
         this.notes.push('peerings with clusters that are not included are left out');
       const isOn = (side: Cluster | undefined, what: 'peering' | 'export', name: string): boolean =>
-        side !== undefined && side.effects.valueAt(nowUs, what, name) !== 0;
+        side !== undefined && side.allows(what, name, fromUs);
       if (!sides.every((side, i) => isOn(side, 'peering', peering.between[1 - i]))) return [];
       const [left, right] = peering.exports.map((models, i) =>
         (models.includes('*') ? this.scenario.models.map(({ name }) => name) : models).filter((model) =>
@@ -304,6 +304,12 @@ function writeDemand({
   return { gaps: gapQuantiles.map(writeShare), contextTokens, generatedTokens, bytesPerToken };
 }
 
+function writeProfile({ name, prefill, decode }: ResolvedProfile): [string, Written] {
+  const write = (curve: Curve): Written =>
+    Object.fromEntries(curve.map(([size, us]) => [size, writeDuration(us)]));
+  return [name, { prefill: write(prefill), decode: write(decode) }];
+}
+
 function writeNode(node: ResolvedNode): Written {
   const { types, region, compute, podStorage, slots, queueLimit, speedPpm } = node;
   const common = {
@@ -322,5 +328,6 @@ function writeNode(node: ResolvedNode): Written {
     slots,
     ...(node.isQueueElastic === true ? {} : { queue: queueLimit }),
     speed: writeShare(speedPpm),
+    ...(node.profile && { profile: node.profile.name }),
   };
 }

@@ -65,7 +65,7 @@ export class Opinions {
   /** Returns the operator who controls this operator's vote: itself, its ringleader, its briber or its Sybil owner. */
   controllerOf(number: number): number {
     const { are, operators, whom, pays } = this.peopleOf(number);
-    if (are === 'colluding') return operators[0];
+    if (are === 'colluding') return whom ?? operators[0];
     if (are === 'sybils') return whom!;
     return are === 'bribed' && pays! >= this.priceOf(number) ? whom! : number;
   }

@@ -18,13 +18,14 @@ const CONFLICTING = -2;
 /**
  * Weights each ballot with the votes of non-voters that delegate to its operator (R8.2-2, R8.2-8). An operator that
  * contradicts itself loses its vote and the votes delegated to it. Only aggregate simulations pass `weights`, which
- * gives each operator's number of votes; the delegation limit counts operators, not votes.
+ * gives each operator's number of votes, and `limit`, which counts operators, not votes.
  */
 export function weighBallots(
   electorate: readonly Peer[],
   ballots: readonly ListedBallot[],
   delegations: readonly ListedDelegation[],
   weights?: readonly number[],
+  limit = delegateLimit(electorate.length),
 ): WeightedBallot[] {
   const places = new Map<Peer, number>();
   for (let i = 0; i < electorate.length; i++) places.set(electorate[i], i);
@@ -38,7 +39,7 @@ export function weighBallots(
   if (delegations.length > 0) {
     const delegates = findDelegates(places, delegations);
     followChains(said, delegates);
-    const most = 1 + delegateLimit(electorate.length);
+    const most = 1 + limit;
     // Without weights, it does not matter which delegators exceed the limit, because they would all cast the same vote.
     for (let i = 0; i < votes.length; i++) {
       const delegate = delegates[i];

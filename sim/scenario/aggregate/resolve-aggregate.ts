@@ -1,3 +1,4 @@
+import { didYouMean } from '../../../core/kernel/did-you-mean.ts';
 import { HOUR_US } from '../../../core/kernel/time.ts';
 import { BUILT_INS } from '../../extensions/built-ins.ts';
 import type { ResolvedUse } from '../../extensions/definition.ts';
@@ -20,6 +21,9 @@ const MAX_WEIGHT = 90_000;
 const MAX_PERSON_MONTHS = 250_000_000;
 const MAX_BALLOTS = 5_000_000;
 
+/** The parameters of built-in behaviours in which a number above 1 means that the percent sign is missing. */
+const SHARES = ['target', 'base', 'loss', 'returning'];
+
 const BEHAVIOURS = {
   use: ['useBehaviours', 'willingness-to-pay'],
   churn: ['churnBehaviours', 'dissatisfaction'],
@@ -38,12 +42,25 @@ export function resolveAggregate(
   const written: WrittenAggregate = reader.single('aggregate', aggregateSchema)?.value ?? {};
   const behaviour = (key: keyof typeof BEHAVIOURS): ResolvedUse => {
     const [kind, usual] = BEHAVIOURS[key];
-    const use = resolveExtensionUse(kind, written[key] ?? usual, place.at(key), problems);
+    const given = written[key] ?? usual;
+    const use = resolveExtensionUse(kind, given, place.at(key), problems);
     for (const [name, value] of Object.entries(
       Object.hasOwn(BUILT_INS[kind], use.name) ? use.parameters : {},
     ))
       if (typeof value === 'number' && value < 0)
         problems.add(place.at(key, name), `${name} is ${value}`, 'a number of at least 0');
+      else if (
+        SHARES.includes(name) &&
+        Number(value) > 1 &&
+        typeof given === 'object' &&
+        given[name] === value
+      )
+        problems.add(
+          place.at(key, name),
+          `${name} is ${value}`,
+          'a percentage, or a number from 0 to 1',
+          didYouMean(`${value}%`),
+        );
     return use;
   };
   const observers = (
@@ -60,7 +77,7 @@ export function resolveAggregate(
   };
   const { billingMonthUs, billingDayUs } = scenario.parameters;
   const monthUs = billingMonthUs === 0 ? MONTH_US : billingMonthUs;
-  const months = Math.ceil(scenario.durationUs / monthUs);
+  const months = Math.max(1, Math.floor(scenario.durationUs / monthUs));
   const { hardware } = written;
   if (hardware === undefined && (written.investment ?? 'none') !== 'none')
     problems.addOfKey(place.at('investment'), 'clusters cannot invest without a price', '"hardware" as well');

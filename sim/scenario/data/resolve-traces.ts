@@ -87,8 +87,6 @@ export function resolveTrace({ place, value }: Item<Trace>, context: WorkloadCon
       throw new DataError(0, `no row is inside the run: ${outside.join('; ')}`);
     problems.data.onColumns(name, file.describeColumns());
     problems.notes.push(...outside.map((note) => `${name}: ${note}`), ...file.listNotes(name));
-    if (problems.isAggregate)
-      problems.notes.push(`${name}: aggregate mode uses only the mean rate and sizes of a trace`);
     const isPacked = hasSessions || hasPrefixes || file.early + file.rows.count + file.late > MAX_PLAIN_ROWS;
     const { people, streamed = 0, prefixBlock = PREFIX_BLOCK_TOKENS } = value;
     const workloads = distribute(file, shared, context).map(([cluster, builder]) => {

@@ -21,7 +21,7 @@ import {
 import { extensionUseField } from '../base/extension-use.ts';
 import { parametersSchema } from '../base/parameters-schema.ts';
 import { nodesField } from '../places/place-fields.ts';
-import { operatorField } from '../base/domain-fields.ts';
+import { MAX_VOTERS, operatorField } from '../base/domain-fields.ts';
 import { trackSchema, trackFields } from '../../../formats/track-fields.ts';
 
 const coordinate = numberField('A number.', -10, 10);
@@ -87,7 +87,9 @@ const peopleSchema = mapField('The behaviour of a group of operators.', {
     'Share of ballots in which they vote. Default 100%, or 0% for delegating operators.',
   ).optional(),
   to: operatorField('The delegate of delegating operators.').optional(),
-  by: operatorField('The briber of bribed operators, or the controller of sybils.').optional(),
+  by: operatorField(
+    'The briber of bribed operators, the controller of sybils, or the leader of colluding operators.',
+  ).optional(),
   pays: numberField(
     'Size of the bribe. Each operator demands a random amount with a mean of 1. Default 1.',
     0,
@@ -242,6 +244,11 @@ const scopeFields = {
   ).optional(),
   people: listField('The behaviour of operators. Default honest.', peopleSchema).optional(),
   rule: ruleField.optional(),
+  delegateLimit: countField(
+    'Aggregate mode: the most operators that one delegate can represent. Default a tenth of all, and at least 1.',
+    0,
+    MAX_VOTERS,
+  ).optional(),
   ...trackFields,
   tracks: namedField(
     `Rules for individual tracks: membership, policy, emergency or custom ones. At most ${MAX_TRACKS}.`,

@@ -95,7 +95,7 @@ function resolveTellers(
   const names = named === null ? own : named.filter((name) => own.includes(name));
   // Aggregate mode has no validators, so operators may share a node.
   if (ground.problems.isAggregate)
-    return Array.from({ length: operators }, (_, i) => own[i % own.length] ?? '');
+    return Array.from({ length: operators }, (_, i) => names[i % names.length] ?? '');
   if (names.length < operators)
     ground.problems.add(
       named === null ? place : place.at('tellers'),

@@ -7,20 +7,18 @@ import {
   type Track,
 } from '../../../core/governance/documents/tracks.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
-import { VOTER_BEHAVIOURS } from '../../extensions/built-in-voters.ts';
 import { resolveExtensionUse } from '../base/extension-use.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
-import type { FederationGovernance, WrittenPeople, WrittenProposal } from './governance-schema.ts';
-import { resolveOperators, type VotingBody } from './resolve-operators.ts';
+import type { FederationGovernance, WrittenProposal } from './governance-schema.ts';
+import type { VotingBody } from './resolve-operators.ts';
+import { resolvePeople } from './resolve-people.ts';
 import { resolveProposals } from './resolve-proposals.ts';
-import type { ResolvedGovernance, ResolvedPeople, ResolvedProposal } from './resolved-governance.ts';
+import type { ResolvedGovernance, ResolvedProposal } from './resolved-governance.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 import { trackFrom, type WrittenTrack } from '../../../formats/track-fields.ts';
 import { explain } from '../../../core/wording/reason.ts';
 
 const LOOKS_A_BALLOT = 12;
-const SPAM_EVERY_US = 10 * SECOND_US;
-const ALL_PPM = 1_000_000;
 const PLAIN = CLUSTER_TRACKS[1];
 /** The name of the automatic proposal by which a cluster follows its region and the council. */
 export const FOLLOWING = 'decide-together';
@@ -49,7 +47,7 @@ export function resolveScope(
 ): ResolvedGovernance {
   const merged = Object.assign({}, ...all.map(({ value }) => value)) as WrittenGovernance['value'];
   const tracks = resolveTracks(all, usual, body);
-  const shortestUs = Math.min(...tracks.map(({ ballotUs }) => ballotUs));
+  const polling = defaultPolling(tracks);
   const { from: fromUs = usualFromUs, tires: tiresPpm = 0 } = merged;
   const written = all.flatMap(({ place, value }) =>
     (value.proposals ?? []).map((proposal, i) => ({ proposal, place: place.at('proposals', i) })),
@@ -67,6 +65,9 @@ export function resolveScope(
     }
   const admitted = written.filter(({ proposal }) => proposal.admit !== undefined);
   const operators = body.homes.length + admitted.length;
+  const entries = all.flatMap(({ place, value }) =>
+    (value.people ?? []).map((people, i) => ({ people, place: place.at('people', i) })),
+  );
   const ruled = all.findLast(({ value }) => value.rule !== undefined);
   return {
     ...(ruled === undefined
@@ -75,15 +76,22 @@ export function resolveScope(
           rule: resolveExtensionUse('votingRules', ruled.value.rule!, ruled.place.at('rule'), body.problems),
         }),
     fromUs,
-    lookUs: merged.looks ?? Math.max(SECOND_US, Math.floor(shortestUs / LOOKS_A_BALLOT)),
-    replaceUs: merged.replaces ?? Math.floor(shortestUs / 2),
+    lookUs: merged.looks ?? polling.lookUs,
+    replaceUs: merged.replaces ?? polling.replaceUs,
+    ...(merged.delegateLimit === undefined ? {} : { delegateLimit: merged.delegateLimit }),
     tiresPpm,
     tellers: body.tellers,
-    people: all.flatMap(({ place, value }) =>
-      (value.people ?? []).map((people, i) => resolvePeople(people, place.at('people', i), operators, body)),
-    ),
+    people: resolvePeople(entries, operators, body),
     tracks,
     proposals: resolveProposals(written, { ...body, fromUs, tracks, operators }),
+  };
+}
+
+export function defaultPolling(tracks: readonly Track[]): Pick<ResolvedGovernance, 'lookUs' | 'replaceUs'> {
+  const shortestUs = Math.min(...tracks.map(({ ballotUs }) => ballotUs));
+  return {
+    lookUs: Math.max(SECOND_US, Math.floor(shortestUs / LOOKS_A_BALLOT)),
+    replaceUs: Math.floor(shortestUs / 2),
   };
 }
 
@@ -140,57 +148,4 @@ function resolveTracks(
       problems.add(own ?? place, explain(fault), 'passes of at most half of passesUnheard and 50%');
     return track;
   });
-}
-
-function resolvePeople(
-  {
-    operators,
-    are = 'honest',
-    also,
-    behaviour,
-    votes: votesPpm = are === 'delegating' ? 0 : ALL_PPM,
-    to,
-    by,
-    pays,
-    every,
-    comments,
-    moves,
-    weight,
-    stake,
-  }: WrittenPeople,
-  place: SourcePath,
-  count: number,
-  body: VotingBody,
-): ResolvedPeople {
-  const { problems } = body;
-  const unknown = [to ?? 1, by ?? 1].find((number) => number > count);
-  if (unknown !== undefined)
-    problems.add(place, `there is no operator ${unknown}`, `a number from 1 to ${count}`);
-  const isOfAnother = are === 'bribed' || are === 'sybils';
-  const whom = are === 'delegating' ? to : isOfAnother ? by : undefined;
-  if (whom === undefined && (are === 'delegating' || isOfAnother))
-    problems.add(place, `${are} operators need to name another operator`, isOfAnother ? 'by' : 'to');
-  if (to !== undefined && are !== 'delegating')
-    problems.add(place, `"to" has no effect on ${are} operators`, 'are: delegating, or no "to"');
-  const use =
-    behaviour === undefined
-      ? null
-      : resolveExtensionUse('voterBehaviours', behaviour, place.at('behaviour'), problems);
-  if (use !== null && Object.hasOwn(VOTER_BEHAVIOURS, use.name))
-    problems.add(place.at('behaviour'), `${use.name} is a built-in behaviour`, `"are: ${use.name}"`);
-  return {
-    operators: resolveOperators(operators, place.at('operators'), count, body),
-    are,
-    ...(also === undefined ? {} : { also }),
-    ...(use === null ? {} : { behaviour: use }),
-    votesPpm,
-    ...(whom === undefined ? {} : { whom }),
-    ...(are === 'bribed' ? { pays: pays ?? 1 } : {}),
-    ...(are === 'spamming' ? { everyUs: every ?? SPAM_EVERY_US } : {}),
-    ...(are === 'delegating' && every !== undefined ? { everyUs: every } : {}),
-    ...(comments === undefined ? {} : { commentsPpm: comments }),
-    ...(moves === undefined ? {} : { movesUs: moves }),
-    ...(weight === undefined ? {} : { weight }),
-    ...(stake === undefined ? {} : { stake }),
-  };
 }

@@ -23,6 +23,8 @@ export interface ResolvedGovernance {
   readonly people: readonly ResolvedPeople[];
   /** The voting rule in aggregate mode. Defaults to `majority`. */
   readonly rule?: ResolvedUse;
+  /** In aggregate mode, replaces the protocol's limit on the operators that one delegate can represent. */
+  readonly delegateLimit?: number;
   /** True if the tracks have the majority rule of a newly drafted charter. */
   readonly hasSafeguards?: true;
   readonly tracks: readonly Track[];
@@ -50,7 +52,7 @@ export interface ResolvedPeople {
   /** An extension's voter behaviour, which replaces the choices of `are`. */
   readonly behaviour?: ResolvedUse;
   readonly votesPpm: number;
-  /** The delegate (for `delegating`), the briber (for `bribed`) or the controlling operator (for `sybils`). */
+  /** The delegate (for `delegating`), the briber (for `bribed`) or the controlling operator (for `sybils` and `colluding`). */
   readonly whom?: number;
   /** The size of the bribe. Operators demand 1 on average. */
   readonly pays?: number;

@@ -8,7 +8,7 @@ import type { Cluster, networkSchema, Region } from '../schema.ts';
 import type { Item, SectionEntries } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 
-const FIXED_PPM = 900_000;
+export const FIXED_PPM = 900_000;
 export const INTRA_REGION_US = 2_000;
 
 /** Returns the regions that contain a cluster or node, in definition order. */

@@ -121,7 +121,7 @@ describe('aggregate mode', function () {
     expect(town(...poor, 'economy.levy=0%').months.at(-1)!.cash).to.equal(-500);
   });
 
-  it('rejects features that a fidelity does not support, and notes ignored settings', () => {
+  it('rejects features that a fidelity does not support', () => {
     const falling = 'economy.blocks=[{ upTo: 1000, price: 2EUR }, { price: 1EUR }]';
     expect(refusal(falling)).to.equal('accepted');
     expect(refusal('fidelity=message')).to.contain('365d').and.contain('from 1 to 16');
@@ -129,8 +129,6 @@ describe('aggregate mode', function () {
     expect(refusal('duration=101y')).to.contain('100y');
     expect(refusal('duration=50y', 'users.0.people=1000000')).to.contain('250 million person-months');
     expect(refusal('aggregate.churn=disatisfaction')).to.contain('dissatisfaction');
-    const { notes } = load(TOWN, 'faults=[{ at: 1d, for: 1d, fullDisk: town/gpu }]', 'parameters.retries=1');
-    expect(notes).to.deep.equal(['aggregate mode ignores the parameter retries, fullDisk faults']);
     expect(() => simulate(load(TOWN))).to.throw('simulateAggregate');
   });
 

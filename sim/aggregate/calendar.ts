@@ -1,0 +1,29 @@
+import { formatDuration } from '../../formats/units.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+
+/** Users may miss this share of a month without a warning. */
+const NEGLIGIBLE = 0.1;
+
+/** Returns a warning for each time that does not fit the monthly steps. */
+export function listCalendarWarnings(scenario: ResolvedScenario): string[] {
+  const { durationUs, clusters, workloads, assemblies = [] } = scenario;
+  const { months, monthUs } = scenario.aggregate!;
+  const endUs = months * monthUs;
+  const warnings: string[] = [];
+  const remedy = `use a multiple of ${formatDuration(monthUs)}`;
+  const wholeCharge = "an incomplete month has a whole month's fixed charge and churn";
+  if (durationUs > endUs)
+    warnings.push(
+      `duration: the last ${formatDuration(durationUs - endUs)} are not a whole month, and are left out; ${remedy}`,
+    );
+  if (durationUs < endUs && workloads.length > 0) warnings.push(`duration: ${wholeCharge}; ${remedy}`);
+  const billed = workloads.filter(({ cluster }) => clusters.find(({ name }) => name === cluster)!.economy);
+  if (billed.some(({ fromUs }) => fromUs % monthUs > NEGLIGIBLE * monthUs))
+    warnings.push(`users.from: ${wholeCharge}; ${remedy}`);
+  if (durationUs >= endUs && billed.some(({ untilUs }) => (endUs - untilUs) % monthUs > NEGLIGIBLE * monthUs))
+    warnings.push(`users.until: ${wholeCharge}; ${remedy}`);
+  const bodies = [...clusters.flatMap(({ governance }) => governance ?? []), ...assemblies];
+  if (bodies.some(({ proposals }) => proposals.some(({ everyUs = Infinity }) => everyUs < monthUs)))
+    warnings.push('governance.proposals.every: a proposal is repeated at most once a month');
+  return warnings;
+}
