@@ -13,6 +13,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { scenarioOfRun, type StudyFile } from '../../sim/study/study-folder.ts';
 import { NotFound } from '../../viz/data/view.ts';
 import type { AggregateRun } from '../../viz/figures/aggregate-charts.ts';
+import { marksOf } from '../../viz/figures/marks.ts';
 import type { RerunState } from '../../viz/figures/rerun-state.ts';
 import type { ServedView } from '../../viz/server.ts';
 import { findMemoryShortage } from '../terminal/memory-check.ts';
@@ -118,7 +119,8 @@ async function simulateMonths(scenario: ResolvedScenario, pause: Pause): Promise
     simulation.step();
     if (!(await pause(simulation.month / scenario.aggregate!.months))) return null;
   }
-  return { ...simulation.result(), kind: 'aggregate', about: scenario.about };
+  const result = simulation.result();
+  return { ...result, kind: 'aggregate', about: scenario.about, marks: marksOf(result, scenario) };
 }
 
 /** Records a run in a folder. Returns its digest, or null if it was stopped. */

@@ -14,6 +14,8 @@ import {
   type Chart,
   type Drawing,
 } from './chart.ts';
+import { withMarkKey } from './mark-lanes.ts';
+import type { Mark } from './marks.ts';
 import {
   byMonth,
   drawLines,
@@ -28,6 +30,7 @@ import { ACCENT, EDGE, FAULT_COLOUR, INK, line, MUTED, node, text, type SvgNode 
 export interface AggregateRun extends AggregateResult {
   readonly kind: 'aggregate';
   readonly about: string;
+  readonly marks: readonly Mark[];
 }
 
 export function captionOfRun({ scenario, seed, digest }: AggregateRun): string {
@@ -39,7 +42,7 @@ export function hasSubscribers({ months }: AggregateRun): boolean {
 }
 
 /** Returns a chart of the whole federation and, if there are several clusters, a chart of the largest ones. */
-export function monthCharts({ months, currency }: AggregateRun, at: number): Chart[] {
+export function monthCharts({ months, currency, marks }: AggregateRun, at: number): Chart[] {
   const quantity = QUANTITIES[at];
   const axis = `${quantity.title.toLowerCase()}, ${unitOf(quantity, currency)}`;
   const chartOf = (name: string, subtitle: string, parts: [string, readonly MonthRecord[]][]): Chart => {
@@ -51,7 +54,7 @@ export function monthCharts({ months, currency }: AggregateRun, at: number): Cha
       name: `${name}-${quantity.name}`,
       title: `${quantity.title} by month${name === 'clusters' ? ' and cluster' : ''}`,
       subtitle,
-      draw: (width) => drawLines(lines.slice(0, MAX_LINES), axis, width),
+      draw: (width) => drawLines(lines.slice(0, MAX_LINES), axis, width, undefined, marks),
       columns: ['cluster', 'month', quantity.unit === '%' ? `${quantity.name}_pct` : quantity.name],
       rows: lines.flatMap(({ label, bands }) => bands.map((band, i) => [label, i + 1, band?.[0] ?? null])),
     };
@@ -155,13 +158,14 @@ function voteMark(outcome: VoteRecord['outcome'], x: number, y: number): SvgNode
 }
 
 /** Returns null if no proposal got a yes or no vote. */
-export function votesChart({ votes, months }: AggregateRun): Chart | null {
+export function votesChart({ votes, months, marks }: AggregateRun): Chart | null {
   const counted = votes.filter(({ yes, no, wantedBy }) => yes + no > 0 && wantedBy !== null);
   if (counted.length === 0) return null;
   const drawn = counted.slice(0, MAX_DRAWN_VOTES);
+  const others = marks.filter(({ kind }) => kind !== 'vote');
   const draw = (width: number): Drawing => {
     const last = Math.max(months.at(-1)?.month ?? 1, ...drawn.map(({ month }) => month));
-    const { x, y, nodes } = monthAxes(last, [0, 100], 'in favour, %', width);
+    const { x, y, nodes } = monthAxes(last, [0, 100], 'in favour, %', width, others);
     for (const { month, yes, no, wantedBy, operators, outcome } of drawn) {
       const [at, cast, wanted] = [x(month), y((100 * yes) / (yes + no)), y((100 * wantedBy!) / operators)];
       nodes.push(line(at, cast, at, wanted, EDGE, 2), line(at - 5, wanted, at + 5, wanted, MUTED, 2));
@@ -182,7 +186,7 @@ export function votesChart({ votes, months }: AggregateRun): Chart | null {
     subtitle:
       'Yes votes as a share of yes and no votes, beside the share of all operators who privately favour the proposal.' +
       (drawn.length < counted.length ? ` These are the first ${formatNumber(drawn.length)} votes.` : ''),
-    draw,
+    draw: (width) => withMarkKey(draw(width), others),
     columns: ['month', 'body', 'proposal', 'outcome', 'yes', 'no', 'operators', 'wanted_by'],
     rows: counted.map((one) => [
       one.month,

@@ -1,4 +1,5 @@
 /** The monthly quantities of aggregate runs, and their line chart. */
+import { extent } from 'd3-array';
 import type { MonthRecord } from '../../sim/aggregate/records.ts';
 import {
   AXIS_HEIGHT,
@@ -12,6 +13,8 @@ import {
   type LegendEntry,
   type Scale,
 } from './chart.ts';
+import { drawLanes, LANE_HEIGHT, lanesOf, withMarkKey } from './mark-lanes.ts';
+import type { Mark } from './marks.ts';
 import { line, MUTED, node, SERIES_COLOURS, text, through, type SvgNode } from './svg.ts';
 
 type Field = Exclude<keyof MonthRecord, 'cluster' | 'tariff' | 'month'>;
@@ -75,8 +78,17 @@ export function monthAxes(
   values: Iterable<number | null>,
   title: string,
   width: number,
+  marks: readonly Mark[] = [],
 ): { readonly x: Scale; readonly y: Scale; readonly nodes: SvgNode[] } {
-  const y = linearScale(values, BOTTOM, TOP, 50);
+  const [low = 0, high = 0] = extent(values, (one) => one);
+  // A flat line gets an axis from zero. A margin around it would magnify noise, and could exceed 100 %.
+  const isFlat = high - low <= Math.abs(high) / 1_000;
+  const y = linearScale(
+    [low, high, isFlat ? 0 : null],
+    BOTTOM,
+    TOP + lanesOf(marks).length * LANE_HEIGHT,
+    50,
+  );
   const [left, right] = [marginOf(y), width - 16];
   const least = (months * 45) / (right - left);
   const step = [1, 3, 6, 12, 24, 60, 120].find((one) => one >= least) ?? 120 * Math.ceil(least / 120);
@@ -88,6 +100,7 @@ export function monthAxes(
     text(0, 12, clip(title, width), { fill: MUTED }),
     ...leftAxis(y, left, right),
     ...bottomAxis(x, BOTTOM, [left, right], 'month'),
+    ...drawLanes(marks, x, right, TOP, BOTTOM),
   ];
   return { x, y, nodes };
 }
@@ -102,10 +115,16 @@ function segmentsOf({ bands }: Line): (readonly [month: number, band: Band])[][]
 }
 
 /** Draws up to `MAX_LINES` lines. `band` describes the bands in the legend, if there are any. */
-export function drawLines(lines: readonly Line[], title: string, width: number, band?: string): Drawing {
+export function drawLines(
+  lines: readonly Line[],
+  title: string,
+  width: number,
+  band?: string,
+  marks: readonly Mark[] = [],
+): Drawing {
   const months = Math.max(1, ...lines.map(({ bands }) => bands.length));
   const values = lines.flatMap(({ bands }) => bands.flat());
-  const { x, y, nodes } = monthAxes(months, values, title, width);
+  const { x, y, nodes } = monthAxes(months, values, title, width, marks);
   const strokes: SvgNode[] = [];
   const legend: LegendEntry[] = [];
   for (const [i, one] of lines.entries()) {
@@ -123,5 +142,5 @@ export function drawLines(lines: readonly Line[], title: string, width: number, 
   const box = { width: 16, height: 10, fill: MUTED, 'fill-opacity': 0.3 };
   if (band !== undefined)
     legend.push({ label: band, mark: (at, middle) => node('rect', { x: at - 8, y: middle - 5, ...box }) });
-  return withLegend([...nodes, ...strokes], width, MONTH_CHART_HEIGHT, legend);
+  return withMarkKey(withLegend([...nodes, ...strokes], width, MONTH_CHART_HEIGHT, legend), marks);
 }

@@ -3,6 +3,7 @@ import type { Chart } from './chart.ts';
 import { factorsChart } from './factors-chart.ts';
 import { heatMap } from './heat-map.ts';
 import { effectsChart, meansChart } from './interval-charts.ts';
+import { combineMarks } from './mark-lanes.ts';
 import { drawLines, MAX_LINES, QUANTITIES, unitOf } from './months.ts';
 import { MAX_ROWS, type StudyData } from './study-data.ts';
 
@@ -29,6 +30,7 @@ export function monthsChart(
   const { name, title } = QUANTITIES[quantity];
   const axis = `${title.toLowerCase()}, ${unitOf(QUANTITIES[quantity], study.currency)}`;
   const lines = chosen.map((i) => ({ ...study.months[i], bands: study.months[i].bands[quantity] }));
+  const marks = combineMarks(lines);
   const counts = [...new Set(lines.map(({ runs }) => runs))].sort((a, b) => a - b);
   const runs = counts.length > 1 ? `${counts[0]} to ${counts.at(-1)}` : (counts[0] ?? 0);
   return {
@@ -37,10 +39,11 @@ export function monthsChart(
     subtitle:
       `All clusters together. Each line is the mean of ${runs} ${runs === 1 ? 'run' : 'runs'}. ` +
       'Its band shows how the runs differ, and is not a confidence interval.' +
+      (marks.length > 0 ? ' An event is marked if at least half of the runs have it in that month.' : '') +
       (lines.length < study.months.length
         ? ` These are ${lines.length} of ${study.months.length} variants.`
         : ''),
-    draw: (width) => drawLines(lines, axis, width, '5th to 95th percentile of the runs'),
+    draw: (width) => drawLines(lines, axis, width, '5th to 95th percentile of the runs', marks),
     columns: ['variant', 'month', 'mean', 'p5', 'p95'],
     rows: lines.flatMap(({ label, bands }) =>
       bands.map((band, i) => [label, i + 1, ...(band ?? [null, null, null])]),

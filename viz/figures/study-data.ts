@@ -1,6 +1,7 @@
 /** A study as its page and its figures need it. `report.html` embeds this, so its size is limited. */
 import type { ExtensionId } from '../../sim/extensions/definition.ts';
 import type { StudyReport } from '../../sim/study/report.ts';
+import type { Mark } from './marks.ts';
 import type { Band } from './months.ts';
 
 export interface Mean {
@@ -84,6 +85,7 @@ export interface MonthlyLine {
   readonly runs: number;
   /** By quantity, then by month. */
   readonly bands: readonly (readonly (Band | null)[])[];
+  readonly marks: readonly Mark[];
 }
 
 /** A chart with a row or a line for each variant is readable up to this number of variants. */

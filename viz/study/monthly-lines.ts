@@ -1,6 +1,10 @@
 /** Summarises a study's months.csv as a mean and a band for each month. */
 import { mean } from 'd3-array';
-import type { MonthRecord } from '../../sim/aggregate/records.ts';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { MonthRecord, VoteRecord } from '../../sim/aggregate/records.ts';
+import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+import { commonMarks, marksOf, type Mark } from '../figures/marks.ts';
 import { byMonth, QUANTITIES, type Band } from '../figures/months.ts';
 import type { MonthlyLine } from '../figures/study-data.ts';
 import { readRows, recordOf, textIn } from './csv-rows.ts';
@@ -17,17 +21,32 @@ export function rounded(value: number): number {
 }
 
 /** Returns a line for each group that has runs with subscribers. */
-export async function readMonthlyLines(path: string, groups: readonly RunGroup[]): Promise<MonthlyLine[]> {
+export async function readMonthlyLines(
+  folder: string,
+  groups: readonly RunGroup[],
+  scenarios: ReadonlyMap<string, ResolvedScenario>,
+): Promise<MonthlyLine[]> {
+  const [path, votesPath] = [join(folder, 'months.csv'), join(folder, 'votes.csv')];
+  if (!existsSync(path)) return [];
   const wanted = new Set(groups.flatMap(({ runs }) => runs));
+  const votes = new Map([...wanted].map((run) => [run, [] as VoteRecord[]]));
+  if (existsSync(votesPath))
+    await readRows(votesPath, (row) => {
+      votes.get(textIn(row['run']))?.push(recordOf(row) as VoteRecord);
+      return true;
+    });
+  const marks = new Map<string, Mark[]>();
   /** Values by run, quantity and month. */
   const series = new Map<string, (number | null)[][]>();
   let [current, records] = ['', [] as MonthRecord[]];
   const finishRun = (): void => {
-    if (records.some(({ people }) => people > 0))
+    if (records.some(({ people }) => people > 0)) {
+      marks.set(current, marksOf({ months: records, votes: votes.get(current)! }, scenarios.get(current)));
       series.set(
         current,
         QUANTITIES.map((quantity) => byMonth(records, quantity)),
       );
+    }
     wanted.delete(current);
     records = [];
   };
@@ -47,7 +66,7 @@ export async function readMonthlyLines(path: string, groups: readonly RunGroup[]
     const bands = QUANTITIES.map((_, quantity) =>
       Array.from({ length }, (_, month) => bandOf(own.map((run) => run[quantity][month] ?? null))),
     );
-    return [{ label, runs: own.length, bands }];
+    return [{ label, runs: own.length, bands, marks: commonMarks(runs.map((run) => marks.get(run) ?? [])) }];
   });
 }
 

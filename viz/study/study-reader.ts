@@ -1,6 +1,5 @@
 /** Reads a study folder into the data of its page and figures. */
 import { rollups } from 'd3-array';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { StudyReport } from '../../sim/study/report.ts';
@@ -55,7 +54,14 @@ export async function readStudyData(
     ...changes.set,
   }));
   return {
-    ...(await describeResults(folder, report, (runs) => readValues(folder, study, runs), limits, renames)),
+    ...(await describeResults(
+      folder,
+      report,
+      (runs) => readValues(folder, study, runs),
+      limits,
+      renames,
+      scenarios,
+    )),
     command,
     scenarios: rollups(
       scenarios,
@@ -68,13 +74,14 @@ export async function readStudyData(
   };
 }
 
-/** Returns the data that does not depend on the study's scenarios. `valuesOf` supplies each run's values, by metric. */
+/** Returns the data that a study without stored scenarios also has. `valuesOf` supplies each run's values, by metric. */
 export async function describeResults(
   folder: string,
   study: StudyReport,
   valuesOf: (runs: ReadonlySet<string>) => Promise<Map<string, (number | null)[]>>,
   limits: Limits,
   renames: Renames,
+  scenarios: readonly ResolvedScenario[] = [],
 ): Promise<Omit<StudyData, 'scenarios' | 'command' | 'extensions' | 'notes' | 'currency'>> {
   const { variants: all, ...report } = study;
   const share = Math.min(1, USUAL_METRICS / study.metrics.length);
@@ -116,7 +123,7 @@ export async function describeResults(
     runs: own.slice(0, Math.ceil(MONTHLY_RUNS / shown.length)).map(({ run }) => run),
   }));
   const pooled = [{ label: 'all variants', runs: [...new Set(groups.flatMap((group) => group.runs))] }];
-  const monthsPath = join(folder, 'months.csv');
+  const scenarioByRun = new Map(groups.flatMap((group, i) => group.runs.map((run) => [run, scenarios[i]])));
   return {
     ...report,
     kind: 'study',
@@ -145,9 +152,7 @@ export async function describeResults(
         verdict,
         variant: labelVariant(variant, factors, renames),
       })),
-    months: existsSync(monthsPath)
-      ? await readMonthlyLines(monthsPath, all.length > MAX_ROWS ? pooled : groups)
-      : [],
+    months: await readMonthlyLines(folder, all.length > MAX_ROWS ? pooled : groups, scenarioByRun),
   };
 }
 

@@ -1,0 +1,104 @@
+/** Draws a monthly chart's marks: a lane for each kind above the plot, and a key below the legend. */
+import { groups } from 'd3-array';
+import { LINE_HEIGHT, wrap, type Drawing, type Scale } from './chart.ts';
+import type { Mark } from './marks.ts';
+import { FAULT_COLOUR, INK, MUTED, node, text, type SvgNode } from './svg.ts';
+
+const SYMBOLS: Readonly<Record<Mark['kind'], readonly [path: string, fill: string]>> = {
+  cluster: ['m0,-5l5,5l-5,5l-5,-5z', FAULT_COLOUR],
+  fault: ['m-4,-4h8v8h-8z', FAULT_COLOUR],
+  tariff: ['m-5,-4h10l-5,9z', INK],
+  vote: ['m-4,0a4,4 0 1 0 8,0a4,4 0 1 0 -8,0', MUTED],
+};
+export const LANE_HEIGHT = 13;
+/** Limits for each kind, so that frequent events do not hide the data. */
+const [MAX_ENTRIES, MAX_RULES] = [4, 12];
+
+/** Merges the marks of a chart's lines. A mark that only some lines have is labelled with their names. */
+export function combineMarks(lines: readonly { label: string; marks: readonly Mark[] }[]): Mark[] {
+  const all = lines.flatMap((line) => line.marks.map((mark) => ({ line, mark })));
+  return groups(all, ({ mark }) => JSON.stringify(mark)).map(([, same]) => {
+    const [{ mark }] = same;
+    const owners = [...new Set(same.map(({ line }) => line))].map(({ label }) => label);
+    return owners.length === lines.length ? mark : { ...mark, label: `${owners.join('; ')}: ${mark.label}` };
+  });
+}
+
+export function lanesOf(marks: readonly Mark[]): Mark[][] {
+  return Object.keys(SYMBOLS)
+    .map((kind) => marks.filter((mark) => mark.kind === kind).sort((a, b) => a.month - b.month))
+    .filter(({ length }) => length > 0);
+}
+
+function symbolOf({ kind }: Mark, x: number, y: number, ...children: SvgNode[]): SvgNode {
+  const [path, fill] = SYMBOLS[kind];
+  return node('path', { d: `M${x.toFixed(1)},${y}${path}`, fill, 'data-mark': kind }, ...children);
+}
+
+/** Returns one line for each label, e.g. `tariff “raise” starts (france; months 6, 18)`. */
+function describeMarks(marks: readonly Mark[]): string[] {
+  const list = (items: readonly string[], most: number): string => {
+    const all = [...new Set(items)];
+    return all.slice(0, most).join(', ') + (all.length > most ? ` and ${all.length - most} more` : '');
+  };
+  // The events of clusters are rare, and each cluster's own month matters.
+  return groups(marks, ({ kind, label, place }) => (kind === 'cluster' ? label + place : label)).map(
+    ([, same]) => {
+      const places = list(
+        same.flatMap(({ place }) => place ?? []),
+        3,
+      );
+      const spans = same.map(({ month, untilMonth = month }) =>
+        untilMonth > month ? `${month}–${untilMonth}` : `${month}`,
+      );
+      const months = list(spans, 6);
+      return `${same[0].label} (${places && `${places}; `}month${/\D/.test(months) ? 's' : ''} ${months})`;
+    },
+  );
+}
+
+export function drawLanes(
+  marks: readonly Mark[],
+  x: Scale,
+  right: number,
+  top: number,
+  bottom: number,
+): SvgNode[] {
+  return lanesOf(marks).flatMap((lane, i) => {
+    const y = top + i * LANE_HEIGHT;
+    const months = groups(lane, ({ month }) => month);
+    return months.flatMap(([month, same]) => {
+      const symbol = symbolOf(same[0], x(month), y, node('title', {}, describeMarks(same).join('\n')));
+      if (same[0].kind === 'fault') {
+        const until = Math.max(...same.map(({ untilMonth = month }) => untilMonth));
+        const width = Math.min(right, x(until + 0.5)) - x(month - 0.5);
+        const style = { fill: FAULT_COLOUR, 'fill-opacity': 0.12 };
+        return [node('rect', { x: x(month - 0.5), y, width, height: bottom - y, ...style }), symbol];
+      }
+      if (same[0].kind === 'vote' || months.length > MAX_RULES) return [symbol];
+      const style = { stroke: MUTED, 'stroke-dasharray': '2 4' };
+      return [node('line', { x1: x(month), x2: x(month), y1: y, y2: bottom, ...style }), symbol];
+    });
+  });
+}
+
+export function withMarkKey({ width, height, nodes }: Drawing, marks: readonly Mark[]): Drawing {
+  const key: SvgNode[] = [];
+  for (const lane of lanesOf(marks)) {
+    const entries = describeMarks(lane);
+    if (entries.length > MAX_ENTRIES + 1)
+      entries.splice(
+        MAX_ENTRIES,
+        Infinity,
+        `${entries.length - MAX_ENTRIES} more; point at a symbol to read it`,
+      );
+    for (const entry of entries) {
+      key.push(symbolOf(lane[0], 9, height + 8));
+      for (const row of wrap(entry, width - 22)) {
+        key.push(text(22, height + 12, row, { fill: MUTED }));
+        height += LINE_HEIGHT;
+      }
+    }
+  }
+  return { width, height, nodes: [...nodes, ...key] };
+}

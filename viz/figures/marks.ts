@@ -1,0 +1,64 @@
+/** Finds the events that monthly charts mark. mark-lanes.ts draws them. */
+import { groups } from 'd3-array';
+import { Outages } from '../../sim/aggregate/fleet.ts';
+import type { MonthRecord, RunRecords } from '../../sim/aggregate/records.ts';
+import { labelOfFault } from '../../sim/faults/faults.ts';
+import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
+
+export interface Mark {
+  /** Counted from 1. */
+  readonly month: number;
+  /** The last month of a fault. */
+  readonly untilMonth?: number;
+  readonly kind: 'vote' | 'tariff' | 'fault' | 'cluster';
+  readonly label: string;
+  /** The cluster or voting body. */
+  readonly place?: string;
+}
+
+/** Recurring proposals and their tariffs are numbered, but share one entry in a chart's key. */
+function unnumbered(name: string, { votes }: Pick<RunRecords, 'votes'>): string {
+  const stem = name.replace(/-\d+$/, '');
+  return votes.some(({ proposal }) => proposal === stem) ? stem : name;
+}
+
+export function marksOf(run: Pick<RunRecords, 'months' | 'votes'>, scenario?: ResolvedScenario): Mark[] {
+  const last = run.months.at(-1)?.month ?? 0;
+  const marks = scenario === undefined ? [] : markFaults(scenario, last);
+  for (const { month, body, proposal, outcome } of run.votes)
+    if (outcome !== 'not counted')
+      marks.push({
+        month,
+        kind: 'vote',
+        label: `vote on “${unnumbered(proposal, run)}”, ${outcome}`,
+        place: body,
+      });
+  const previous = new Map<string, MonthRecord>();
+  for (const record of run.months) {
+    const { month, cluster: place, tariff } = record;
+    const before = previous.get(place);
+    previous.set(place, record);
+    if (before !== undefined && before.tariff !== tariff)
+      marks.push({ month, kind: 'tariff', label: `tariff “${unnumbered(tariff, run)}” starts`, place });
+  }
+  return marks;
+}
+
+function markFaults({ faults, aggregate }: ResolvedScenario, months: number): Mark[] {
+  if (aggregate === undefined) return [];
+  const { monthUs } = aggregate;
+  return new Outages(faults).during(0, months * monthUs).map(({ fault, untilUs }) => ({
+    month: Math.floor(fault.atUs / monthUs) + 1,
+    untilMonth: Math.min(months, Math.ceil(untilUs / monthUs)),
+    kind: 'fault',
+    label: labelOfFault(fault),
+  }));
+}
+
+/** Returns the marks that at least half of the runs have in the same month. */
+export function commonMarks(runs: readonly (readonly Mark[])[]): Mark[] {
+  const all = runs.flatMap((marks) => [...new Set(marks.map((mark) => JSON.stringify(mark)))]);
+  return groups(all, (key) => key)
+    .filter(([, same]) => 2 * same.length >= runs.length)
+    .map(([key]) => JSON.parse(key) as Mark);
+}
