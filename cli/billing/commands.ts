@@ -174,6 +174,17 @@ function addLedgerCommands(program: CliCommand): void {
     .option('--end', 'close the account now, or on the given date')
     .examples('ledger subscribe "$USER_ID"', 'ledger subscribe "$USER_ID" --end')
     .action(operatorAction(async () => (await import('./ledger.ts')).enterSubscription));
+  add(
+    'invite',
+    'Print a link that opens one account',
+    'The link leads to the member page of one gateway, and can be used once.',
+  )
+    .argument('[name]', "name of the invited person, which the ledger shows beside the account's id")
+    .option('--expires <duration>', 'lifetime of the link, at most 90d', '7d')
+    .option('--prepaid <tokens>', 'tokens included in the monthly fee (default: 20000)')
+    .option('--url <url>', 'address at which browsers reach the gateway (default: from its settings)')
+    .examples('ledger invite Ann', 'ledger invite --expires 2d --url https://ai.example.org')
+    .action(operatorAction(async () => (await import('./invite.ts')).inviteMember));
   add('pay', 'Record a payment from a user', UNDO)
     .argument('<id>', "user's id, or at least its first four characters")
     .argument('<amount>', 'e.g. 10EUR')

@@ -39,6 +39,8 @@ export interface Session {
   readonly ledger: LedgerReport;
   readonly parameters: Parameters;
   readonly treasurer: Treasurer;
+  /** The chosen node if it is a gateway, and otherwise the cluster's first gateway. */
+  readonly gatewayUrl: string;
 }
 
 export async function withLedger(
@@ -55,7 +57,8 @@ export async function withLedger(
   try {
     // Read the getter first, so that "not an operator's key" is reported before any other error.
     void treasurer.operator;
-    await act({ log, ids, caller, ledger, treasurer, parameters: told['inForce'] as Parameters });
+    const gatewayUrl = at.nodesOf('gateway')[0]!;
+    await act({ log, ids, caller, ledger, treasurer, gatewayUrl, parameters: told['inForce'] as Parameters });
     return 0;
   } finally {
     caller.close();

@@ -36,9 +36,11 @@ export function describeDocument(session: Reader, document: LedgerDocument): str
     const { subscriber, fromWallUs, untilWallUs, prepaidTokens } = subscription;
     if (isAccountClosure(subscription))
       return [`The account of ${whom(subscriber)} ends ${when(untilWallUs)}.`];
+    const invitee = subscription.redemption?.voucher.invitee;
+    const invited = invitee ? ` (invited as ${escapeControls(invitee)})` : '';
     const until = untilWallUs === NEVER_US ? '' : ` until ${when(untilWallUs)}`;
     return [
-      `${whom(subscriber)} has an account from ${when(fromWallUs)}${until}, with ${counted(prepaidTokens, 'token')} a month.`,
+      `${whom(subscriber)}${invited} has an account from ${when(fromWallUs)}${until}, with ${counted(prepaidTokens, 'token')} a month.`,
     ];
   }
   const { micros, reference, wallUs } = (payment ?? spending)!;

@@ -1,6 +1,6 @@
 /**
  * The economy (R2) has four parts:
- * - ledger/ replicates operator-signed tariffs, subscriptions, payments and spending to every member.
+ * - ledger/ replicates operator-signed tariffs, subscriptions, payments and spending to every member, and redeems vouchers.
  * - usage/ meters answers and storage, replicates the usage records, and sets each request's priority.
  * - billing/ has pure functions that derive bills and double-entry books from those two sets of documents.
  * - settlement/ lets the bridges of two clusters agree on what the clusters owe each other.
@@ -41,6 +41,17 @@ import {
 } from './ledger/state.ts';
 import { namesVisibleTo } from './ledger/readers.ts';
 import { hasOneField, nameOfDocument } from './ledger/records.ts';
+import {
+  publishRedemption,
+  redeem,
+  REDEEM,
+  REDEEMED,
+  redeemedShape,
+  redeemShape,
+  reusesVoucher,
+  storeRedemption,
+  type Redeem,
+} from './ledger/vouchers.ts';
 import { startCounting, storage } from './usage/storage-metering.ts';
 import { because, type Reason } from '../wording/reason.ts';
 import { reasonShape } from '../wording/reason-shape.ts';
@@ -109,6 +120,15 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
         check?.('ledgers-compared', isSyncAnswered(step, held), 'a different ledger gets no reply');
       },
     },
+    {
+      ...{ kind: REDEEM, operation: 'voucher', direction: 'user → gateway' },
+      ...{ body: redeemShape, class: CONTROL, costUs: 200, saidBy: 'users' },
+      on: (step, body: Redeem, envelope) => step.reply(envelope, REDEEMED, { fault: redeem(step, body) }),
+    },
+    {
+      ...{ kind: REDEEMED, operation: 'voucher', direction: 'gateway → user' },
+      ...{ body: redeemedShape, class: CONTROL, costUs: 10 },
+    },
   ],
   onRestored(step, name, document) {
     const state = ledgerOf(step);
@@ -121,6 +141,7 @@ export const ledger: Feature<Ledger, LedgerDocument> = {
   nextWakeUs: ({ nextPassUs, nextRoundUs }) => Math.min(nextPassUs, nextRoundUs),
   onWake: (step) => gossipLedger(step, step.state!),
   onKept: confirm,
+  onSigned: storeRedemption,
   holdings: ({ documents }) => [
     { what: because('unmoved-ledger'), claims: [...documents.keys()].map((name) => [`ledger ${name}`]) },
   ],
@@ -150,6 +171,7 @@ function acceptDocument(step: LedgerStep, document: LedgerDocument): Reason | nu
   if (hasOneField(document) && state?.documents.has(nameOfDocument(pure, document))) return null;
   const fault = findEntryFault(node, now.wallUs, document);
   if (fault !== null) return fault;
+  if (reusesVoucher(node, document)) return because('voucher-used');
   if (isFull(step)) return because('ledger-full');
   put(step, nameOfDocument(pure, document), document, true);
   return null;
@@ -174,6 +196,7 @@ function onGossip(step: LedgerStep, { documents, isNews }: LedgerGossip, { from 
     if (step.state?.documents.has(name)) continue;
     const fault = findDocumentFault(pure, config.genesis, config.decided?.tariffs ?? null, document);
     if (fault !== null) continue;
+    if (reusesVoucher(step.node, document)) continue;
     put(step, name, document, isNews);
     hasHeard = true;
   }
@@ -185,6 +208,7 @@ const REFUSED_BY_DISK = because('disk-write-failed');
 
 /** Handles a finished write. A failed write is retried, and waiting operators are warned of the failure. */
 function confirm(step: LedgerStep, n: number, isKept: boolean): void {
+  if (isKept) publishRedemption(step, n);
   const state = step.state!;
   const name = state.storing.get(n);
   if (name === undefined) return;

@@ -40,6 +40,7 @@ import { Authenticator } from './authenticator.ts';
 import { routeAsk } from './ask-http.ts';
 import { routeSettlements } from './settlements-http.ts';
 import { routeTrust } from './trust-http.ts';
+import { routeVouchers } from './vouchers-http.ts';
 
 const BODY_LIMIT = '512kb';
 const readJson = jsonReader(BODY_LIMIT);
@@ -50,7 +51,7 @@ const BUSY: Refused = {
   detail: 'this gateway has too many open requests; retry later',
   struck: [],
 };
-const GATEWAY_PATHS = /^\/v1\/(ask|agents|keys|messages|pods|ledger|account|bill|receipts)(\/|$)/;
+const GATEWAY_PATHS = /^\/v1\/(ask|agents|keys|messages|pods|ledger|account|bill|receipts|vouchers)(\/|$)/;
 const PHASES = ['down', 'loading', 'storing', 'signing', 'ready'] as const;
 
 /** Routes from a higher layer. They are mounted behind the guard, so the route policy must declare them. */
@@ -103,6 +104,7 @@ export function createHttp(
     routeAsk(app, live, { user, keys, metrics, authenticator, readBody: readJson });
     routeMessages(app, live, user, readJson);
     routeAccounts(app, live, authenticator, bookkeeper);
+    routeVouchers(app, live, user, readJson);
   }
   if (user !== null && visitors !== null) {
     const visits = new SignedAgents(live, user.owner.calls, visitors);

@@ -1,4 +1,5 @@
 /** Rewrites envelopes for nodes of release 0.2.0, which drop a message that they cannot decode. */
+import { LEDGER_GOSSIP, type LedgerGossip } from '../../core/economy/ledger/gossip.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { Encoder } from '../../core/node/codec.ts';
@@ -21,6 +22,7 @@ export function downgrade(envelope: Envelope, ids: Ids): Uint8Array | null {
 
 function downgradeBody({ kind, body }: Envelope): object | null {
   if (kind === RUN) return shortenDeadline(body as RequestSpec);
+  if (kind === LEDGER_GOSSIP) return omitRedemptions(body as LedgerGossip);
   if (kind !== CROSS) return null;
   const { want } = body as Cross;
   return {
@@ -33,4 +35,9 @@ function downgradeBody({ kind, body }: Envelope): object | null {
 /** The wall-clock deadline stays, because both clusters derive the id for settlement from it. */
 function shortenDeadline(spec: RequestSpec): RequestSpec | null {
   return spec.timeLeftUs > LEGACY_DEADLINE_US ? { ...spec, timeLeftUs: LEGACY_DEADLINE_US } : null;
+}
+
+function omitRedemptions({ documents, isNews }: LedgerGossip): LedgerGossip | null {
+  const readable = documents.filter(({ subscription }) => !subscription?.redemption);
+  return readable.length === documents.length ? null : { documents: readable, isNews };
 }

@@ -10,6 +10,7 @@ import {
   upTo,
   type Of,
   type Shape,
+  type WithOptional,
 } from '../../kernel/shape.ts';
 import { name } from '../../schema/manifest.ts';
 import { MAX_OPERATORS, operatorSignatureShape } from '../../schema/admission-documents.ts';
@@ -71,6 +72,29 @@ export const tariffTermsShape = record({ ...tariffTerms, storageMicros });
 export const tariffShape = record({ ...tariffTerms, signatures, storageMicros });
 export type Tariff = Readonly<Of<typeof tariffShape>>;
 
+export const MAX_INVITEE_BYTES = 64;
+const voucherTerms = {
+  genesis: documentId,
+  operator: peer,
+  /** The only gateway that may redeem the voucher. */
+  gateway: peer,
+  /** The gateway's epoch. It changes when the gateway loses its disk, and with it the record of a redemption. */
+  epoch: integer,
+  /** A random value that distinguishes vouchers with equal terms. */
+  nonce: text(32),
+  /** The operator's name for the invited person, or ''. */
+  invitee: text(MAX_INVITEE_BYTES),
+  untilWallUs: integer,
+  prepaidTokens: integer,
+};
+export const voucherTermsShape = record(voucherTerms);
+/** An operator's permission to open one account. Any key can use it, so it is a secret until it is redeemed. */
+export const voucherShape = record({ ...voucherTerms, signature: text(256) });
+export type Voucher = Readonly<Of<typeof voucherShape>>;
+/** `acceptance` is the new subscriber's signature of the voucher's hash. */
+export const redemptionShape = record({ voucher: voucherShape, acceptance: text(256) });
+export type Redemption = Readonly<Of<typeof redemptionShape>>;
+
 const subscriptionTerms = {
   genesis: documentId,
   subscriber: peer,
@@ -80,9 +104,14 @@ const subscriptionTerms = {
   prepaidTokens: integer,
 };
 export const subscriptionTermsShape = record(subscriptionTerms);
-/** Opens an account. It needs one operator's signature. */
-export const subscriptionShape = record({ ...subscriptionTerms, signatures });
-export type Subscription = Readonly<Of<typeof subscriptionShape>>;
+const subscriptionFields = record({
+  ...subscriptionTerms,
+  signatures,
+  redemption: addedField(redemptionShape),
+});
+export type Subscription = WithOptional<Of<typeof subscriptionFields>, 'redemption'>;
+/** Opens an account. It needs one operator's signature, or a redeemed voucher and the signature of its gateway. */
+export const subscriptionShape: Shape<Subscription> = subscriptionFields;
 
 const paymentTerms = {
   genesis: documentId,

@@ -12,6 +12,7 @@ import {
   subscriptionTermsShape,
   tariffTermsShape,
   usageTermsShape,
+  voucherTermsShape,
 } from './documents.ts';
 import { remittanceTermsShape, statementTermsShape } from './settlement-documents.ts';
 
@@ -22,6 +23,7 @@ export const nameOf = createDocumentNamer({
   payment: paymentTermsShape,
   spending: spendingTermsShape,
   reversal: reversalTermsShape,
+  voucher: voucherTermsShape,
   use: usageTermsShape,
   statement: statementTermsShape,
   remittance: remittanceTermsShape,

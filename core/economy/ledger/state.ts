@@ -4,7 +4,7 @@ import { GrowingMap } from '../../kernel/growing-map.ts';
 import { nameSetOf, NO_NAMES, withName, type NameSet } from '../../kernel/name-set.ts';
 import { enqueueGossip, gossipListShape } from '../../kernel/gossip-queue.ts';
 import { derived, integer, list, record, shared, table, text, type Of } from '../../kernel/shape.ts';
-import { documentId, ledgerDocumentShape, type LedgerDocument } from './documents.ts';
+import { documentId, ledgerDocumentShape, subscriptionShape, type LedgerDocument } from './documents.ts';
 import { withEntry, type RecordCache } from './record-cache.ts';
 import { reasonShape } from '../../wording/reason-shape.ts';
 
@@ -25,6 +25,8 @@ export const ledgerShape = record({
   /** Hashes of documents with a pending write, by write id. */
   storing: table(integer, documentId),
   waiting: list(waitingShape, MAX_WAITING),
+  /** Subscriptions from vouchers that are not on disk yet, by the id of their pending signature or write. */
+  redeeming: table(integer, shared(subscriptionShape)),
   news: gossipListShape,
   /** Monotonic times of the next gossip and the next anti-entropy round. */
   nextPassUs: integer,
@@ -43,6 +45,7 @@ export function ledgerOf(step: LedgerStep): Ledger {
     documents: new GrowingMap(),
     storing: new Map(),
     waiting: [],
+    redeeming: new Map(),
     news: [],
     nextPassUs: monoUs,
     nextRoundUs: monoUs,
@@ -52,8 +55,14 @@ export function ledgerOf(step: LedgerStep): Ledger {
   });
 }
 
-/** Adds and persists a document, which must be new and valid. */
-export function putDocument(step: LedgerStep, name: string, document: LedgerDocument, isNews: boolean): void {
+/** Adds a document, which must be new and valid, and persists it unless it is already on disk. */
+export function putDocument(
+  step: LedgerStep,
+  name: string,
+  document: LedgerDocument,
+  isNews: boolean,
+  isOnDisk = false,
+): void {
   const ledger = ledgerOf(step);
   ledger.names = withName(namesOf(ledger), name);
   ledger.documents.set(name, document);
@@ -61,7 +70,7 @@ export function putDocument(step: LedgerStep, name: string, document: LedgerDocu
   if (document.reversal || reversedNamesOf(ledger).has(name)) ledger.records = null;
   if (document.reversal) reversedNamesOf(ledger).add(document.reversal.entry);
   if (ledger.records !== null) ledger.records = withEntry(step.node.pure, ledger.records, document);
-  ledger.storing.set(step.keep(name, document), name);
+  if (!isOnDisk) ledger.storing.set(step.keep(name, document), name);
   if (!isNews) return;
   enqueueGossip(ledger.news, name);
   ledger.nextPassUs = Math.min(ledger.nextPassUs, step.now.monoUs);

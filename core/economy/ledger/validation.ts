@@ -24,6 +24,7 @@ import {
   type Records,
 } from './records.ts';
 import { findTariffFault, type TariffInForce } from './tariffs.ts';
+import { isRedeemed } from './vouchers.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 
 /**
@@ -45,6 +46,10 @@ export function findDocumentFault(
   if (account !== null && account < 0) return because('invalid-subscriber');
   if (subscription !== null && subscription.untilWallUs <= subscription.fromWallUs)
     return because('ends-before-start');
+  if (subscription?.redemption) {
+    const operators = terms.flatMap((term) => term.operators);
+    return isRedeemed(pure, operators, subscription) ? null : because('voucher-damaged');
+  }
   const fault = spending === null ? null : findSpendingFault(spending);
   if (fault !== null) return fault;
   // One operator's signature is enough for a tariff that goes to a vote.

@@ -14,6 +14,17 @@ export const BILLING = {
   'key-unsigned': 'the key is not signed by its owner',
   'revocation-unsigned': 'the revocation is not signed by the owner of the key',
   'key-incomplete': 'a key needs a region, a trust level and a rate',
+  'voucher-pending': 'the gateway has not stored the account yet; try again with the same key',
+  'voucher-used': 'this invitation has already been used; ask an operator for a new one',
+  'voucher-expired': 'this invitation has expired; ask an operator for a new one',
+  'voucher-damaged': 'this invitation is incomplete or damaged; copy the whole link',
+  'voucher-other-gateway': 'this invitation is for another gateway; ask an operator for the right address',
+  'voucher-signer':
+    'the signer of this invitation is not an operator in office; ask an operator for a new one',
+  'voucher-predates-data':
+    "this invitation is older than the gateway's data, which is new or restored; ask an operator for a new one",
+  'voucher-unaccepted': "the new account's key has not signed the voucher",
+  'has-account': 'this key already has an account, so the invitation was not used',
   'lifeline-too-small': (lifelineRequests: number) =>
     `a tariff must include at least ${lifelineRequests} free requests a day`,
   'tariff-block-order': 'each block must end later than the one before, and cost no less',

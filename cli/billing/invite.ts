@@ -1,0 +1,87 @@
+/** `watershed ledger invite`: signs a voucher, and prints the link that redeems it. */
+import { randomBytes } from 'node:crypto';
+import { MAX_INVITEE_BYTES } from '../../core/economy/ledger/documents.ts';
+import { nameOf } from '../../core/economy/ledger/names.ts';
+import { HOUR_US, SECOND_US } from '../../core/kernel/time.ts';
+import { readCount } from '../../formats/numbers.ts';
+import { parseDuration } from '../../formats/units.ts';
+import { signHash } from '../../live/base/identity.ts';
+import { CallFailed, callSigned, fetchFrom, type Caller } from '../../live/client/caller.ts';
+import { MAX_TOKENS } from '../../live/client/tariff-text.ts';
+import { formatTime } from '../../live/client/times.ts';
+import { formatInvitationLink } from '../../live/client/vouchers.ts';
+import type { VoucherGateway } from '../../live/http/vouchers-http.ts';
+import { PREPAID_TOKENS } from '../../sim/scenario/economy/resolve-economy.ts';
+import type { ClusterOptions } from '../connection/cluster-client.ts';
+import { counted, escapeControls, printError } from '../terminal/lines.ts';
+import { UsageError } from '../terminal/usage.ts';
+import { withLedger } from './ledger-entry.ts';
+
+const MAX_LIFETIME_US = 90 * 24 * HOUR_US;
+const WAIT_MS = 10_000;
+
+interface InviteOptions extends ClusterOptions {
+  readonly expires: string;
+  readonly prepaid?: string;
+  readonly url?: string;
+}
+
+/** Prints only the link to stdout, so that scripts can capture it. */
+export function inviteMember(name: string | undefined, options: InviteOptions): Promise<number> {
+  const invitee = name ?? '';
+  if (Buffer.byteLength(invitee) > MAX_INVITEE_BYTES)
+    throw new UsageError(`the name is too long; use at most ${MAX_INVITEE_BYTES} bytes`);
+  const lastsUs = parseDuration(options.expires);
+  if (lastsUs === null || lastsUs < SECOND_US || lastsUs > MAX_LIFETIME_US)
+    throw new UsageError(`--expires ${options.expires}: expected a duration from 1s to 90d, e.g. 7d`);
+  const prepaidTokens =
+    options.prepaid === undefined ? PREPAID_TOKENS : readCount(options.prepaid, 0, MAX_TOKENS);
+  const publicOrigin = options.url === undefined ? undefined : readOrigin(options.url);
+  return withLedger(options, async ({ caller, ids, ledger, treasurer, gatewayUrl }) => {
+    const gateway = await readGateway(gatewayUrl, caller);
+    const origin = publicOrigin ?? gateway.address?.replace(/^watershed-gateway:.*@/, 'https://');
+    if (origin === undefined)
+      throw new UsageError(
+        `the address of ${escapeControls(gateway.name)} is unknown; give it as --url or --gateway`,
+      );
+    const wallUs = gateway.wallMs * 1_000;
+    const terms = {
+      ...{ genesis: ledger.genesis, operator: treasurer.operator, gateway: ids.peerOf(gateway.id) },
+      ...{ epoch: gateway.epoch, nonce: randomBytes(12).toString('base64url') },
+      ...{ invitee, untilWallUs: wallUs + lastsUs, prepaidTokens },
+    };
+    const signature = signHash(caller.identity, nameOf(ids, 'voucher', terms));
+    console.log(formatInvitationLink(escapeControls(origin), { ...terms, signature }, ids));
+    printError(
+      `This link opens one account at ${escapeControls(gateway.name)}, with ${counted(prepaidTokens, 'token')} a month. Anyone who has the link can use it until ${formatTime(terms.untilWallUs, wallUs)}, so send it privately.`,
+    );
+    if (gateway.address === null) return;
+    if (publicOrigin === undefined && origin !== gateway.address)
+      printError(
+        "warning: browsers do not trust this gateway's self-signed certificate; set users.certificateFile, or use a proxy",
+      );
+    const page = await fetchFrom(gatewayUrl, '/member/', { signal: AbortSignal.timeout(WAIT_MS) });
+    await page.arrayBuffer();
+    if (!page.ok)
+      printError(
+        'warning: the link works only once the member page is on; set users.memberPage in node.yaml, or run `watershed live` with --member-page',
+      );
+  });
+}
+
+function readOrigin(text: string): string {
+  if (/^https?:\/\/[^/?#@]+(\/|\/member\/?)?$/i.test(text) && URL.canParse(text)) return new URL(text).origin;
+  throw new UsageError(`--url ${text}: expected an address without a path, e.g. https://ai.example.org`);
+}
+
+async function readGateway(url: string, { identity }: Caller): Promise<VoucherGateway> {
+  const response = await callSigned(url, identity, '/v1/vouchers', undefined, WAIT_MS);
+  const gateway = (await response.json().catch(() => ({}))) as VoucherGateway & { detail?: string };
+  if (response.status === 404) throw new CallFailed('invitations need a gateway of release 0.3.0 or later');
+  if (!response.ok) throw new CallFailed(`${url}: ${gateway.detail ?? `status ${response.status}`}`);
+  if (gateway.legacyMembers.length > 0)
+    throw new CallFailed(
+      `invitations need release 0.3.0 on every node; upgrade ${gateway.legacyMembers.join(', ')}, or use watershed ledger subscribe`,
+    );
+  return gateway;
+}
