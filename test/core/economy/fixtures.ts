@@ -44,7 +44,7 @@ export function blocksOf(...blocks: [upToTokens: number, microsPerThousand: numb
 
 export function subscriptionOf(subscriber: number, changes: Partial<Subscription> = {}): Subscription {
   const terms = { fromWallUs: at('2026-01-01'), untilWallUs: NEVER_US, prepaidTokens: 0 };
-  return { ...common, subscriber, ...terms, ...changes };
+  return { ...common, subscriber, ...terms, redemption: null, ...changes };
 }
 
 export function paymentOf(subscriber: number, micros: number, changes: Partial<Payment> = {}): Payment {

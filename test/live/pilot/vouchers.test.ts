@@ -63,7 +63,7 @@ describe('invitation links', function () {
   it('refuse a malformed body, lifetime or address', async () => {
     const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"voucher":7}' };
     expect((await fetch(`${federation.nodes[0]!.url}/v1/vouchers`, init)).status).to.equal(400);
-    expect(await type('ledger invite --expires 7', 2)).to.contain('from 1s to 90d');
-    expect(await type('ledger invite --url example.org', 2)).to.contain('e.g. https://');
+    expect(await type('ledger invite --expires 7', 64)).to.contain('from 1s to 90d');
+    expect(await type('ledger invite --url example.org', 64)).to.contain('e.g. https://');
   });
 });
