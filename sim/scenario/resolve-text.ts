@@ -9,6 +9,7 @@ import type { ExtensionId } from '../extensions/definition.ts';
 import { identifyExtensions } from '../extensions/registry.ts';
 import { Problems } from './problems.ts';
 import { checkLibrary, resolveSections } from './resolve.ts';
+import { resolveExplore } from './resolve-explore.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { readResolved } from './resolved-file.ts';
 import { ScenarioError } from './scenario-error.ts';
@@ -43,6 +44,8 @@ export interface ScenarioFiles {
   find(main: string, name: string): string;
   isSame(one: string, other: string): boolean;
   readText(path: string): { text: string } | { problem: Problem };
+  /** Replaces `parseSource`, e.g. with a cache. */
+  readonly parse?: typeof parseSource;
   /** Describes what can be included instead of an unreadable file, and lists the candidates. */
   alternatives(main: string, name: string): { expected: string; names: readonly string[] };
   /** Throws DataError if the file cannot be read. */
@@ -77,7 +80,7 @@ export function resolveScenarioText(
     throw new ScenarioError([problemOfFile(path, found, 'the original YAML scenario')]);
   }
   if (before !== null) return seed === undefined ? before : { ...before, seed };
-  const parsed = parseSource(path, text);
+  const parsed = (files.parse ?? parseSource)(path, text);
   const { source } = parsed;
   if (source === undefined) throw new ScenarioError(parsed.problems);
   if (isLibrary(source)) {
@@ -93,6 +96,7 @@ export function resolveScenarioText(
   for (const problem of parsed.problems) problems.push(problem);
   problems.areNamesKnown = problems.list.length === 0;
   const resolved = resolveSections(new SectionReader(main, included, problems), included, problems);
+  resolveExplore(source, problems);
   if (problems.list.length > 0) throw new ScenarioError(inOrder(problems, [...included, source]));
   const extended = extensions.length === 0 ? resolved! : { ...resolved!, extensions: problems.extensions };
   const seeded = seed === undefined ? extended : { ...extended, seed };
@@ -155,7 +159,7 @@ function readIncluded(main: Source, files: ScenarioFiles, problems: Problems): S
       );
       return;
     }
-    const parsed = parseSource(path, read.text);
+    const parsed = (files.parse ?? parseSource)(path, read.text);
     if (parsed.source !== undefined) sources.push(parsed.source);
     for (const problem of parsed.problems) problems.push(problem);
   });

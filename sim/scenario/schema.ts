@@ -6,6 +6,7 @@ import { MAX_CHUNK_BYTES } from '../../core/schema/model-documents.ts';
 import { MAX_STREAM_US } from '../../core/schema/request-spec.ts';
 import { MAX_OPERATORS } from '../../core/schema/admission-documents.ts';
 import { aggregateSchema, fidelityField } from './aggregate/aggregate-schema.ts';
+import { exploreSchema } from './aggregate/explore-schema.ts';
 import { agentsSchema } from './agents/agents-schema.ts';
 import { computerSchema, costsField } from './places/computer-schema.ts';
 import { economySchema } from './economy/economy-schema.ts';
@@ -438,6 +439,7 @@ export const scenarioSchema = mapField(
       observerSchema,
     ).optional(),
     parameters: parametersSchema.optional(),
+    explore: exploreSchema.optional(),
   },
 );
 

@@ -81,7 +81,7 @@ export function applySettings(
   const changed = [...sources];
   const applied: Target[] = [];
   for (const { path, value } of chosen) {
-    const walks = changed.map(({ data }) => follow(data, path.replace(/\[(\d+)\]/g, '.$1').split('.')));
+    const walks = changed.map(({ data }) => follow(data, splitPath(path)));
     const depth = Math.min(...walks.map(({ rest }) => rest.length));
     const i = walks.findIndex(({ rest }) => rest.length === depth);
     const { steps, rest, end: written } = walks[i];
@@ -113,6 +113,16 @@ export function applySettings(
     };
   }
   return changed;
+}
+
+/** Returns the value that a file has at a setting's path, or undefined. */
+export function readSetting({ data }: Source, path: string): unknown {
+  const { end, rest } = follow(data, splitPath(path));
+  return rest.length === 0 ? end : undefined;
+}
+
+function splitPath(path: string): string[] {
+  return path.replace(/\[(\d+)\]/g, '.$1').split('.');
 }
 
 /** Returns true if the rest of a path can be created here: one key of a map, or a new section with one key. */
