@@ -24,6 +24,14 @@ export function combineMarks(lines: readonly { label: string; marks: readonly Ma
   });
 }
 
+/** Returns the marks that at least half of the runs have in the same month. */
+export function commonMarks(runs: readonly (readonly Mark[])[]): Mark[] {
+  const all = runs.flatMap((marks) => [...new Set(marks.map((mark) => JSON.stringify(mark)))]);
+  return groups(all, (key) => key)
+    .filter(([, same]) => 2 * same.length >= runs.length)
+    .map(([key]) => JSON.parse(key) as Mark);
+}
+
 export function lanesOf(marks: readonly Mark[]): Mark[][] {
   return Object.keys(SYMBOLS)
     .map((kind) => marks.filter((mark) => mark.kind === kind).sort((a, b) => a.month - b.month))

@@ -1,5 +1,4 @@
 /** Finds the events that monthly charts mark. mark-lanes.ts draws them. */
-import { groups } from 'd3-array';
 import { Outages } from '../../sim/aggregate/fleet.ts';
 import type { MonthRecord, RunRecords } from '../../sim/aggregate/records.ts';
 import { labelOfFault } from '../../sim/faults/faults.ts';
@@ -53,12 +52,4 @@ function markFaults({ faults, aggregate }: ResolvedScenario, months: number): Ma
     kind: 'fault',
     label: labelOfFault(fault),
   }));
-}
-
-/** Returns the marks that at least half of the runs have in the same month. */
-export function commonMarks(runs: readonly (readonly Mark[])[]): Mark[] {
-  const all = runs.flatMap((marks) => [...new Set(marks.map((mark) => JSON.stringify(mark)))]);
-  return groups(all, (key) => key)
-    .filter(([, same]) => 2 * same.length >= runs.length)
-    .map(([key]) => JSON.parse(key) as Mark);
 }
