@@ -53,5 +53,11 @@ export {
 export { AggregateSimulation, simulateAggregate, type AggregateResult } from './aggregate/simulation.ts';
 export { zoomIn, type Zoom, type ZoomOptions } from './aggregate/zoom.ts';
 export type * from './aggregate/definitions.ts';
-export type { MonthRecord, QuintileRecord, RunRecords, VoteRecord } from './aggregate/records.ts';
+export type {
+  ClusterEvent,
+  MonthRecord,
+  QuintileRecord,
+  RunRecords,
+  VoteRecord,
+} from './aggregate/records.ts';
 export type { CodedReason } from '../core/wording/reason.ts';

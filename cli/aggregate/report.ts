@@ -39,15 +39,19 @@ export function printAggregate(
   if (warnings.length > 0) printLine('');
   if (scenario.workloads.length > 0 && result.months.length > 0) {
     printPeriods(result);
+    if (scenario.clusters.length > 1) printClusters(result, scenario.clusters.length);
     printQuintiles(result);
   }
+  printEvents(result);
   printVotes(result.votes);
   printTable(
     'Metrics',
-    result.measurements.map(({ metric, value }) => [
-      isSurplus(metric) ? `${labelOf(metric)} ${SURPLUS_BASIS}` : labelOf(metric),
-      value === null ? '-' : figure(value),
-    ]),
+    result.measurements
+      .filter(({ metric }) => !metric.isDetail)
+      .map(({ metric, value }) => [
+        isSurplus(metric) ? `${labelOf(metric)} ${SURPLUS_BASIS}` : labelOf(metric),
+        value === null ? '-' : figure(value),
+      ]),
   );
   printLine(`verdict  ${result.verdict}`);
   for (const reason of reasons.slice(0, MOST_ROWS)) printLine(`       · ${reason}`);
@@ -82,7 +86,8 @@ function printPeriods({ months, currency }: AggregateResult): void {
     const sum = sumsOver(months.filter(({ month }) => month >= from && month <= to));
     const closing = sumsOver(months.filter(({ month }) => month === to));
     const period = from === to ? String(from) : `${from}-${to}`;
-    const amounts = [sum('revenue'), sum('fromOthers'), sum('spent'), closing('cash')];
+    const costs = sum('spent') - sum('levy') - sum('toOthers');
+    const amounts = [sum('revenue'), sum('sales'), costs, closing('cash'), closing('levyFund')];
     return {
       service: [
         period,
@@ -90,17 +95,41 @@ function printPeriods({ months, currency }: AggregateResult): void {
         formatNumber(closing('nodes')),
         percent(sum('answered'), sum('sent')),
       ],
-      money: [period, ...amounts.map((amount) => formatNumber(Math.round(amount)))],
+      money: [period, ...amounts.map(formatAmount)],
     };
   });
   printTable('All clusters (subscribers and nodes in the last month)', [
     ['months', 'subscribers', 'nodes', 'answered'],
     ...rows.map(({ service }) => service),
   ]);
-  printTable(`Money of all clusters (${currency}; spending includes payments to other clusters)`, [
-    ['months', 'revenue', 'from other clusters', 'spent', 'closing cash'],
+  printTable(`Money of all clusters (${currency}; without transfers between them)`, [
+    ['months', 'revenue', 'node sales', 'costs', 'closing cash', 'levy fund'],
     ...rows.map(({ money }) => money),
   ]);
+}
+
+function formatAmount(amount: number): string {
+  return formatNumber(Math.round(amount) || 0);
+}
+
+function printClusters({ months, currency }: AggregateResult, count: number): void {
+  const rows = months.slice(-count).map(({ cluster, status, subscribers, cash, owed }) => {
+    const sum = sumsOver(months.filter((one) => one.cluster === cluster));
+    const levy = sum('levy') - sum('levyReceived') - sum('levyRefund');
+    return [cluster, status, ...[subscribers, levy, cash, owed].map(formatAmount)];
+  });
+  printTable(`Clusters at the end (${currency})`, [
+    ['cluster', 'status', 'subscribers', 'net levy paid', 'cash', 'owed to peers'],
+    ...rows,
+  ]);
+}
+
+function printEvents({ events }: AggregateResult): void {
+  if (events.length === 0) return;
+  printLine('Events');
+  for (const { month, text } of events.slice(0, MOST_ROWS)) printLine(`  month ${month}: ${text}`);
+  if (events.length > MOST_ROWS) printLine(`  and ${events.length - MOST_ROWS} more, in summary.json`);
+  printLine();
 }
 
 function printQuintiles({ quintiles }: AggregateResult): void {

@@ -1,22 +1,21 @@
-import { isExact, shareOf } from '../../core/economy/ledger/amounts.ts';
+import { isExact } from '../../core/economy/ledger/amounts.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
-import { keyOfName } from '../engine/seeds.ts';
-import { expectNumber } from '../extensions/guard.ts';
-import { MAX_PURCHASED_NODES, TARIFF_PARAMETERS } from '../scenario/aggregate/resolved-aggregate.ts';
+import { expectBoolean } from '../extensions/guard.ts';
+import { ALL_PEERS, TARIFF_PARAMETERS } from '../scenario/aggregate/resolved-aggregate.ts';
 import { defaultEconomy } from '../scenario/economy/resolve-economy.ts';
 import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
-import type { ResolvedCluster, ResolvedNode, ResolvedPeering } from '../scenario/resolved.ts';
+import type { ResolvedCluster, ResolvedNode } from '../scenario/resolved.ts';
 import { clamp, sumOf } from '../base/arithmetic.ts';
-import { withBatching } from './batching.ts';
 import { MICROS, type RunContext } from './context.ts';
 import { Effects } from './effects.ts';
-import { capacityOf, isMemberAt } from './fleet.ts';
+import { isMemberAt } from './fleet.ts';
+import { Hardware } from './hardware.ts';
+import type { PeerAccount } from './peer-account.ts';
 import type { MonthRecord } from './records.ts';
 import { MonthTotals, Subscribers } from './subscribers.ts';
 import { TariffSchedule, type NamedTariff } from './tariff-schedule.ts';
-import { priceOfTokens, Treasury } from './treasury.ts';
+import { Treasury } from './treasury.ts';
 import { UserGroup } from './user-group.ts';
-import { omitFields } from './omit-fields.ts';
 
 /** A month's work, in seconds of one slot at nominal speed, and its tokens. serving.ts fills it in. */
 class Work {
@@ -25,18 +24,14 @@ class Work {
   capacity = 0;
   /** Tokens that the cluster computed for its own subscribers. */
   ownTokens = 0;
+  /** The time for which a peer served only lifeline requests. */
+  limitedUs = 0;
   readonly tokensBought = new Map<Cluster, number>();
 
   buy(seller: Cluster, tokens: number): void {
     this.tokensBought.set(seller, (this.tokensBought.get(seller) ?? 0) + tokens);
   }
 }
-
-/** The group name of the nodes that a cluster buys. */
-const BOUGHT = 'bought';
-
-const expectNodes = (result: unknown): string | null =>
-  Number.isInteger(result) ? expectNumber(0, MAX_PURCHASED_NODES)(result) : 'a whole number of nodes';
 
 /** A cluster without an `economy` charges nothing. */
 function freeEconomy(currency: string): ResolvedEconomy {
@@ -46,7 +41,7 @@ function freeEconomy(currency: string): ResolvedEconomy {
   return { ...usual, currency, tariffs: [tariff] };
 }
 
-/** One cluster's subscribers, nodes and money. A month is `beginMonth`, serving.ts, `settle`, `invest` and `endMonth`. */
+/** One cluster's subscribers, nodes and money. A month is `beginMonth`, serving.ts, `settle`, `act` and `endMonth`. */
 export class Cluster {
   readonly name: string;
   readonly economy: ResolvedEconomy;
@@ -55,23 +50,23 @@ export class Cluster {
   readonly tariffs: TariffSchedule;
   readonly treasury: Treasury;
   readonly effects = new Effects();
-  readonly peers: { readonly peer: Cluster; readonly peering: ResolvedPeering }[] = [];
+  readonly peers: PeerAccount[] = [];
+  status: MonthRecord['status'] = 'member';
+  /** The time at which the cluster left the federation or closed. */
+  private leftUs = Infinity;
   /** Frozen, because extensions see it. */
   months: readonly MonthRecord[] = Object.freeze([]);
   /** The nodes that exist in this month. */
   nodes: readonly ResolvedNode[] = [];
   work = new Work();
   private readonly context: RunContext;
-  private readonly listed: readonly ResolvedNode[];
-  /** Each bought node joins when it is delivered. */
-  private readonly bought: ResolvedNode[] = [];
+  private readonly hardware: Hardware;
   private totals = new MonthTotals();
-  private nodesBought = 0;
   /** Charges minus payments and rebates since the start, which the subscribers' balances must mirror. */
   private receivableMicros = 0;
 
   constructor(context: RunContext, { name, economy }: ResolvedCluster) {
-    const { workloads, models, nodes } = context.scenario;
+    const { workloads, models } = context.scenario;
     this.context = context;
     this.name = name;
     this.economy = economy ?? freeEconomy(context.settings.currency);
@@ -81,9 +76,7 @@ export class Cluster {
     this.subscribers = new Subscribers(context, name, this.economy, this.groups);
     this.tariffs = new TariffSchedule(this.economy, context.settings.monthUs);
     this.treasury = new Treasury(this.economy.spending);
-    this.listed = nodes
-      .filter(({ cluster }) => cluster === name)
-      .map((node) => withBatching(node, context.scenario));
+    this.hardware = new Hardware(context, this);
   }
 
   get tariff(): NamedTariff {
@@ -92,11 +85,21 @@ export class Cluster {
 
   /** Returns false if the operators have switched off an export, a peering or a node. */
   allows(what: 'export' | 'peering' | 'node', name: string, us = this.context.nowUs): boolean {
+    if (what === 'peering' && us >= this.leftUs) return false;
     return this.effects.valueAt(us, what, name) !== 0;
+  }
+
+  /** Returns true if both clusters are members, unless they had a peering that has expired or is suspended. */
+  cooperatesWith(other: Cluster, us: number): boolean {
+    const accounts = this.peers.filter(({ peer }) => peer === other);
+    const hasExpired = ({ peering }: PeerAccount): boolean => (peering.untilUs ?? Infinity) <= us;
+    if (other === this || (accounts.length > 0 && accounts.every(hasExpired))) return false;
+    return this.allows('peering', other.name, us) && other.allows('peering', this.name, us);
   }
 
   /** Returns the limits on tariffs. The council's bounds apply to those that the cluster has not decided itself. */
   parametersAt(us: number, council: Effects | null): Parameters {
+    if (this.status !== 'member') council = null;
     const parameters = { ...this.context.scenario.parameters };
     for (const name of TARIFF_PARAMETERS) {
       const [least, most] = ['least', 'most'].map((end) => council?.valueAt(us, 'limit', `${name}.${end}`));
@@ -107,20 +110,13 @@ export class Cluster {
   }
 
   beginMonth(): void {
-    const delivered = this.bought.filter((node) => isMemberAt(node, this.context.nowUs));
-    this.nodes = [
-      ...this.listed.filter(
-        ({ name }) => this.allows('node', name) || this.allows('node', name, this.context.endUs - 1),
-      ),
-      ...delivered,
-    ];
+    this.nodes = this.hardware.beginMonth();
     this.work = new Work();
-    this.nodesBought = 0;
     this.treasury.beginMonth();
     this.subscribers.plan(this.tariff);
   }
 
-  private get computeNodes(): ResolvedNode[] {
+  get computeNodes(): ResolvedNode[] {
     return this.nodes.filter((node) => node.compute !== null && isMemberAt(node, this.context.endUs - 1));
   }
 
@@ -130,9 +126,15 @@ export class Cluster {
     const totals = (this.totals = this.subscribers.settle(tariff));
     this.receivableMicros += totals.chargedMicros - totals.paidMicros;
     const gapMicros = this.receivableMicros + totals.balanceMicros;
+    const isOpen = this.status !== 'insolvent';
+    if (isOpen && treasury.cashMicros < 0)
+      treasury.pay(
+        'operations',
+        Math.round((-treasury.cashMicros * (context.settings.interestPpm ?? 0)) / MICROS / 12),
+      );
     treasury.cashMicros += totals.paidMicros;
     treasury.reserveMicros += totals.renewalMicros;
-    treasury.spend(context, tariff, totals.paidMicros, this.work.ownTokens);
+    if (isOpen) treasury.spend(context, tariff, totals.paidMicros, this.work.ownTokens);
     treasury.pay('operations', (context.settings.hardware?.upkeepMicros ?? 0) * this.computeNodes.length);
     const rebateMicros =
       treasury.month.rebateMicros === 0 ? 0 : this.subscribers.rebate(treasury.month.rebateMicros);
@@ -144,54 +146,56 @@ export class Cluster {
   /** Returns false once an amount is too large for exact integer arithmetic. */
   get hasExactBooks(): boolean {
     const { totals, treasury } = this;
-    const amounts = [totals.chargedMicros, totals.debtMicros, treasury.cashMicros, treasury.reserveMicros];
+    const amounts = [
+      totals.chargedMicros,
+      totals.debtMicros,
+      treasury.cashMicros,
+      treasury.reserveMicros,
+      treasury.levyFundMicros,
+    ];
     return amounts.every((micros) => isExact(Math.abs(micros)));
   }
 
-  /** Pays for the requests that other clusters answered. With `levy: true`, the seller's levy fund pays instead. */
-  payPeers(): void {
-    for (const { peer, peering } of this.peers) {
-      const own = peering.between.indexOf(this.name);
-      const due = priceOfTokens(this.work.tokensBought.get(peer) ?? 0, peering.price?.micros[1 - own] ?? 0);
-      const { sharePpm = MICROS, isByLevy = false } = peering.pays?.[own] ?? {};
-      const micros = isByLevy ? peer.treasury.takeLevy(due) : shareOf(due, sharePpm);
-      if (!isByLevy) this.treasury.pay('operations', micros);
-      peer.treasury.receiveFromOthers(micros);
-    }
+  /** Decides at the end of the month whether to sell or buy nodes, to close, or to leave the federation. */
+  act(): void {
+    if (this.status === 'insolvent') return;
+    this.hardware.divest();
+    this.hardware.invest();
+    if (this.isInsolvent()) {
+      this.hardware.sellAll();
+      this.subscribers.closeAll(this.totals);
+      this.leave('insolvent');
+      this.context.warn(
+        `${this.name}, insolvency`,
+        '"answered" and "served" omit its people after it closes; see "subscribed at the end"',
+      );
+    } else if (this.status === 'member' && this.wantsToLeave()) this.leave('left');
   }
 
-  /** Buys copies of the cluster's last listed compute node. */
-  invest(): void {
-    const { context, bought } = this;
-    const { hardware, monthUs } = context.settings;
-    const model = this.listed.findLast(({ compute }) => compute !== null);
-    if (hardware === undefined || model === undefined) return;
-    const view = {
-      months: [...this.months, this.record()],
-      price: hardware.priceMicros / MICROS,
-      ordered: bought.filter((node) => !isMemberAt(node, context.nowUs)).length,
-      capacity: sumOf(this.computeNodes, capacityOf) / capacityOf(model),
-    };
-    const key = keyOfName(this.name);
-    const wanted = context.investment.call(
-      (one, ...rest) => one.invest(...rest),
-      view,
-      key,
-      context.month,
-      expectNodes,
-    );
-    this.nodesBought = Math.min(wanted, MAX_PURCHASED_NODES - bought.length);
-    const joinsUs = context.endUs + Math.ceil(hardware.deliveryUs / monthUs) * monthUs;
-    const kind = omitFields(model, 'leavesUs');
-    for (let i = 0; i < this.nodesBought; i++)
-      bought.push({
-        ...kind,
-        name: `${this.name}/${BOUGHT}-${bought.length + 1}`,
-        types: ['compute'],
-        podStorage: null,
-        joinsUs,
-      });
-    this.treasury.pay('infrastructure', this.nodesBought * hardware.priceMicros);
+  private isInsolvent(): boolean {
+    const { insolvency } = this.context;
+    if (insolvency === null) return false;
+    const view = { months: this.monthsSoFar };
+    return insolvency.callFor(this.name, (one, ...rest) => one.fails(...rest), view, expectBoolean);
+  }
+
+  private wantsToLeave(): boolean {
+    const { exit, endUs } = this.context;
+    if (this.effects.hasStarted(endUs, 'peering', ALL_PEERS)) return true;
+    if (exit === null) return false;
+    const view = { months: this.monthsSoFar };
+    return exit.callFor(this.name, (one, ...rest) => one.leaves(...rest), view, expectBoolean);
+  }
+
+  private leave(status: 'left' | 'insolvent'): void {
+    this.status = status;
+    this.leftUs = Math.min(this.leftUs, this.context.endUs);
+    this.treasury.endLevy();
+  }
+
+  /** The completed months, and the current one as it stands. */
+  get monthsSoFar(): MonthRecord[] {
+    return [...this.months, this.record()];
   }
 
   endMonth(): MonthRecord {
@@ -218,7 +222,7 @@ export class Cluster {
       answered: Math.min(sent, Math.round(totals.answered)),
       answeredElsewhere: Math.round(sumOf(this.groups, ({ elsewhere }) => elsewhere)),
       nodes: this.computeNodes.length,
-      nodesBought: this.nodesBought,
+      nodesBought: this.hardware.nodesBought,
       load: ofCapacity(work.offered),
       availability: ofCapacity(work.available),
       charged: totals.chargedMicros / MICROS,
@@ -232,6 +236,15 @@ export class Cluster {
       debt: totals.debtMicros / MICROS,
       inArrears: totals.inArrears,
       surplus: Math.round(totals.surplus * 100) / 100,
+      status: this.status,
+      levyReceived: treasury.month.levyReceivedMicros / MICROS,
+      levyRefund: treasury.month.levyRefundMicros / MICROS,
+      levyFund: treasury.levyFundMicros / MICROS,
+      toOthers: treasury.month.toOthersMicros / MICROS,
+      owed: sumOf(this.peers, ({ owedMicros }) => owedMicros) / MICROS,
+      limited: Math.round((work.limitedUs / this.context.settings.monthUs) * MICROS) / MICROS,
+      nodesSold: this.hardware.nodesSold,
+      sales: treasury.month.salesMicros / MICROS,
     });
   }
 }

@@ -12,6 +12,9 @@ export class RunContext {
   readonly churn: Hook<'churnBehaviours'>;
   readonly investment: Hook<'investmentBehaviours'>;
   readonly opinion: Hook<'opinionBehaviours'>;
+  readonly divestment: Hook<'divestmentBehaviours'> | null;
+  readonly insolvency: Hook<'insolvencyBehaviours'> | null;
+  readonly exit: Hook<'exitBehaviours'> | null;
   /** Warnings about the run, by subject. Only the first one on each subject is kept. */
   readonly warnings = new Map<string, string>();
   /** The current month, counted from 0. */
@@ -29,6 +32,10 @@ export class RunContext {
     this.churn = new Hook(this, 'churnBehaviours', aggregate.churn);
     this.investment = new Hook(this, 'investmentBehaviours', aggregate.investment);
     this.opinion = new Hook(this, 'opinionBehaviours', aggregate.opinion);
+    const { divestment, insolvency, exit } = aggregate;
+    this.divestment = divestment === undefined ? null : new Hook(this, 'divestmentBehaviours', divestment);
+    this.insolvency = insolvency === undefined ? null : new Hook(this, 'insolvencyBehaviours', insolvency);
+    this.exit = exit === undefined ? null : new Hook(this, 'exitBehaviours', exit);
   }
 
   /** The start of the current month. */

@@ -1,10 +1,22 @@
 /** The kinds of definition that aggregate mode takes from extensions. Amounts are in units of the currency. */
 import type { Track } from '../../core/governance/documents/tracks.ts';
-import type { Definition, HookContext } from '../extensions/definition.ts';
+import type { Definition, HookContext, PolicyContext } from '../extensions/definition.ts';
 import type { InvariantResult } from '../extensions/invariant.ts';
 import type { MetricDefinition, MetricResult } from '../extensions/metric.ts';
 import type { Vote } from '../extensions/voter-behaviour.ts';
 import type { MonthRecord, RunRecords } from './records.ts';
+
+/** The second argument of the functions that aggregate mode calls. */
+export interface AggregateContext extends HookContext {
+  /** This definition's memory, which is empty at the start of each run. A voting rule has one per voting body. */
+  readonly state: PolicyContext['state'];
+  /** The current month, from 1. Metrics get the last month. */
+  readonly month: number;
+  /** The cluster concerned, or the person's. Null for a metric, and for the count of a region or the council. */
+  readonly cluster: string | null;
+  /** An id such as `subscriber 17 of france` or `operator 2 of france`. Null if the call concerns no person. */
+  readonly person: string | null;
+}
 
 /** A price that one subscriber faces. */
 export interface PriceView {
@@ -25,7 +37,7 @@ export interface PriceResponse {
 
 /** A demand curve. Scenarios select it with `aggregate.use`. */
 export interface UseBehaviour extends Definition {
-  use(subscriber: PriceView, context: HookContext): PriceResponse;
+  use(subscriber: PriceView, context: AggregateContext): PriceResponse;
 }
 
 /** One person's month. For a former subscriber, the figures are those that a subscription would have given. */
@@ -44,12 +56,15 @@ export interface SubscriberView {
 /** Decides who leaves and who returns. Scenarios select it with `aggregate.churn`. */
 export interface ChurnBehaviour extends Definition {
   /** Returns the probability that a subscriber leaves, or a former subscriber returns, at the end of the month. */
-  churn(person: SubscriberView, context: HookContext): number;
+  churn(person: SubscriberView, context: AggregateContext): number;
 }
 
-export interface InvestorView {
+export interface ClusterHistory {
   /** The cluster's months so far. The last one has just ended. */
   readonly months: readonly MonthRecord[];
+}
+
+export interface InvestorView extends ClusterHistory {
   /** The price of one node. */
   readonly price: number;
   /** Nodes that have been paid for but not delivered. */
@@ -61,7 +76,32 @@ export interface InvestorView {
 /** Decides on new hardware. Scenarios select it with `aggregate.investment`. */
 export interface InvestmentBehaviour extends Definition {
   /** Returns the number of nodes to buy. The cluster pays for them even if that makes its cash negative. */
-  invest(cluster: InvestorView, context: HookContext): number;
+  invest(cluster: InvestorView, context: AggregateContext): number;
+}
+
+export interface SellerView extends ClusterHistory {
+  /** The proceeds of one node. */
+  readonly resale: number;
+  /** Each compute node's share of the cluster's capacity, in the order in which they are sold. */
+  readonly shares: readonly number[];
+}
+
+/** Decides on selling hardware. Scenarios select it with `aggregate.divestment`. */
+export interface DivestmentBehaviour extends Definition {
+  /** Returns the number of compute nodes to sell. */
+  sell(cluster: SellerView, context: AggregateContext): number;
+}
+
+/** Decides when debt closes a cluster. Scenarios select it with `aggregate.insolvency`. */
+export interface InsolvencyBehaviour extends Definition {
+  /** Returns true if the cluster closes permanently at the end of this month. */
+  fails(cluster: ClusterHistory, context: AggregateContext): boolean;
+}
+
+/** Decides when a cluster continues on its own. Scenarios select it with `aggregate.exit`. */
+export interface ExitBehaviour extends Definition {
+  /** Returns true if the cluster leaves the federation permanently at the end of this month. */
+  leaves(cluster: ClusterHistory, context: AggregateContext): boolean;
 }
 
 export interface OpinionView {
@@ -73,12 +113,14 @@ export interface OpinionView {
   /** The forecast effects on monthly charges net of the levy and on consumer surplus, as shares of current charges. */
   readonly revenueChange: number;
   readonly surplusChange: number;
+  /** The change in the cluster's net levy from a new rate or from leaving, as a share of its revenue. */
+  readonly levyChange: number;
 }
 
 /** Lets outcomes change votes. Scenarios select it with `aggregate.opinion`. */
 export interface OpinionBehaviour extends Definition {
   /** Returns the amount that is added to the proposal's appeal for this operator. */
-  shift(operator: OpinionView, context: HookContext): number;
+  shift(operator: OpinionView, context: AggregateContext): number;
 }
 
 /** An operator who is about to fill in a ballot. If another operator controls the vote, the utilities are that one's. */
@@ -112,13 +154,13 @@ export interface Tally {
 /** A rule for yes/no proposals. Scenarios select it with `governance.rule`. The track's quorum applies to every rule. */
 export interface VotingRule extends Definition {
   /** Returns a ballot in any format. */
-  ballot(voter: BallotView, context: HookContext): unknown;
-  count(poll: PollView, context: HookContext): Tally;
+  ballot(voter: BallotView, context: AggregateContext): unknown;
+  count(poll: PollView, context: AggregateContext): Tally;
 }
 
 /** A figure that is computed at the end of every aggregate run. */
 export interface AggregateMetric extends Omit<MetricDefinition, 'measure'> {
-  measure(run: RunRecords, context: HookContext): MetricResult;
+  measure(run: RunRecords, context: AggregateContext): MetricResult;
 }
 
 /** A property that is checked for every cluster after every month. */
@@ -126,5 +168,5 @@ export interface AggregateInvariant extends Definition {
   /** The property, as one sentence. It describes the violation if `check` returns false. */
   readonly statement?: string;
   /** `months` are the cluster's months so far. The last one has just ended. */
-  check(months: readonly MonthRecord[], context: HookContext): InvariantResult;
+  check(months: readonly MonthRecord[], context: AggregateContext): InvariantResult;
 }

@@ -1,8 +1,8 @@
 /** One subscriber's requests in a month, as the expected result of deciding request by request. */
 import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
-import type { HookContext } from '../extensions/definition.ts';
 import { MICROS, type RunContext } from './context.ts';
-import type { PriceResponse, PriceView, UseBehaviour } from './definitions.ts';
+import type { AggregateContext, PriceResponse, PriceView, UseBehaviour } from './definitions.ts';
+import type { Subject } from './hook.ts';
 
 /** A range of a month's requests that have the same price. */
 export interface PriceStep {
@@ -39,7 +39,7 @@ export interface Plan {
   readonly othersValue: number;
 }
 
-const use = (behaviour: UseBehaviour, view: PriceView, context: HookContext): PriceResponse =>
+const use = (behaviour: UseBehaviour, view: PriceView, context: AggregateContext): PriceResponse =>
   behaviour.use(view, context);
 
 function expectResponse(result: unknown): string | null {
@@ -49,9 +49,21 @@ function expectResponse(result: unknown): string | null {
 }
 
 /** At each step, the subscriber sends the demand curve's share of the wanted requests until the step or the budget ends. */
-export function planMonth(context: RunContext, steps: readonly PriceStep[], buyer: Buyer): Plan {
+export function planMonth(
+  context: RunContext,
+  steps: readonly PriceStep[],
+  buyer: Buyer,
+  subject: Subject,
+): Plan {
   const { key, income, worth } = buyer;
-  const free = context.use.call(use, { price: 0, worth, income }, key, context.month, expectResponse);
+  const free = context.use.call(
+    use,
+    { price: 0, worth, income },
+    subject,
+    key,
+    context.month,
+    expectResponse,
+  );
   let { others: wanted, budget } = buyer;
   let others = 0;
   let othersValue = 0;
@@ -60,7 +72,7 @@ export function planMonth(context: RunContext, steps: readonly PriceStep[], buye
     const { share, value } =
       price === 0
         ? free
-        : context.use.call(use, { price, worth, income }, key, context.month, expectResponse);
+        : context.use.call(use, { price, worth, income }, subject, key, context.month, expectResponse);
     const sent = Math.min(wanted * share, requests, price === 0 ? Infinity : Math.max(0, budget) / price);
     others += sent;
     othersValue += sent * value;

@@ -35,6 +35,13 @@ export class Effects {
       .map(({ change }) => change);
   }
 
+  /** Returns true if a change has taken effect by a time, even if it has expired since. */
+  hasStarted(us: number, what: ChangeName, name: string): boolean {
+    return this.all.some(
+      ({ change, fromUs }) => change.what === what && change.name === name && fromUs <= us,
+    );
+  }
+
   /** Returns the decided value of a setting or a node's switch, or undefined. */
   valueAt(us: number, what: ChangeName, name: string): number | undefined {
     return this.at(us, what).findLast((change) => (change.node ?? change.name) === name)?.value ?? undefined;

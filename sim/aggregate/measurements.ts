@@ -3,13 +3,14 @@ import { expectMetric, metricValueOf } from '../extensions/measure.ts';
 import { count, fromExtension, mean, proportion, type Measurement } from '../record/measurement.ts';
 import { measureVotes } from '../record/vote-measurements.ts';
 import { sumOf } from '../base/arithmetic.ts';
-import type { RunContext } from './context.ts';
-import { Hook } from './hook.ts';
+import { MICROS, type RunContext } from './context.ts';
+import { FEDERATION, Hook } from './hook.ts';
 import { sumsOver, type MonthRecord, type RunRecords, type VoteRecord } from './records.ts';
 
-/** Returns the metrics of the whole federation, followed by those of the extensions. */
+/** Returns the metrics of the whole federation, then those of the extensions and of each cluster. */
 export function measureAggregate(context: RunContext, records: RunRecords): Measurement[] {
   const { workloads, clusters } = context.scenario;
+  const { currency } = context.settings;
   const hasPeople = workloads.length > 0;
   const hasVotes = [
     ...clusters.flatMap(({ governance }) => governance ?? []),
@@ -17,9 +18,83 @@ export function measureAggregate(context: RunContext, records: RunRecords): Meas
   ].some(({ proposals }) => proposals.length > 0);
   return [
     ...(hasPeople ? measureService(records) : []),
-    ...(hasPeople ? measureMoney(records, context.settings.currency) : []),
+    ...(hasPeople ? [...measureMoney(records, currency), ...measureFederation(context, records)] : []),
     ...(hasVotes ? measureDecisions(records.votes) : []),
     ...measureExtensions(context, records),
+    ...(clusters.length > 1 ? clusters : []).flatMap(({ name }) =>
+      (hasPeople ? measureCluster(records, name, currency) : []).map((one) => detailOf(name, one)),
+    ),
+  ];
+}
+
+function detailOf(cluster: string, { metric, ...values }: Measurement): Measurement {
+  return { metric: { ...metric, name: `${cluster}: ${metric.name}`, isDetail: true }, ...values };
+}
+
+/** Removes the error of floating-point sums, so that amounts that cancel give 0. */
+function roundAmount(value: number): number {
+  return Math.round(value * MICROS) / MICROS + 0;
+}
+
+function amount(name: string, currency: string, value: number, meaning: string): Measurement {
+  return mean(`${name}, ${currency}`, roundAmount(value), { unit: currency, meaning });
+}
+
+/** Transfers between clusters are neither receipts nor costs of the federation. */
+function measureFederation({ scenario, settings }: RunContext, { months }: RunRecords): Measurement[] {
+  const { currency } = settings;
+  const [sum, closing] = [sumsOver(months), sumsOver(months.slice(-scenario.clusters.length))];
+  const costs = sum('spent') - sum('levy') - sum('toOthers');
+  const covered = 'Cost recovery: revenue as a share of spending, without transfers between clusters';
+  const clustersThat = (status: MonthRecord['status']): number =>
+    new Set(months.filter((one) => one.status === status).map(({ cluster }) => cluster)).size;
+  const all = [
+    ratio('costs covered, %', '%', sum('revenue'), roundAmount(costs), covered, 'spending'),
+    count('nodes bought', sum('nodesBought'), { meaning: 'Compute nodes that the clusters bought' }),
+  ];
+  if (settings.divestment !== undefined || settings.insolvency !== undefined)
+    all.push(count('nodes sold', sum('nodesSold'), { meaning: 'Compute nodes that the clusters sold' }));
+  if (settings.insolvency !== undefined)
+    all.push(
+      count('clusters insolvent', clustersThat('insolvent'), { meaning: 'Clusters that debt closed' }),
+    );
+  if (scenario.clusters.length > 1)
+    all.push(
+      count('clusters that left', clustersThat('left'), { meaning: 'Clusters that left the federation' }),
+      amount('levy fund', currency, closing('levyFund'), 'Unspent levy at the end of the run'),
+      amount('unpaid between clusters', currency, closing('owed'), 'Debt to peers at the end of the run'),
+    );
+  return all;
+}
+
+function measureCluster(all: RunRecords, name: string, currency: string): Measurement[] {
+  const months = all.months.filter(({ cluster }) => cluster === name);
+  const records = { months, votes: [], quintiles: all.quintiles.filter(({ cluster }) => cluster === name) };
+  const [sum, closing] = [sumsOver(months), sumsOver(months.slice(-1))];
+  const fromLevy = sum('levyReceived') + sum('levyRefund');
+  const earned = sum('revenue') + sum('fromOthers') - fromLevy;
+  const costs = sum('spent') - sum('levy') + closing('owed');
+  const covered = 'Receipts as a share of costs, including unpaid ones, and without the levy';
+  const became = (status: MonthRecord['status'], meaning: string): Measurement =>
+    proportion(`${status}, %`, Number(months.some((one) => one.status === status)), 1, {
+      meaning,
+      per: 'runs',
+    });
+  const departure = months.find(({ status }) => status !== 'member');
+  return [
+    ...measureService(records),
+    ...measureMoney(records, currency),
+    ratio('costs covered, %', '%', earned, roundAmount(costs), covered, 'costs'),
+    count('nodes bought', sum('nodesBought'), { meaning: 'Compute nodes that the cluster bought' }),
+    count('nodes sold', sum('nodesSold'), { meaning: 'Compute nodes that the cluster sold' }),
+    amount('net levy', currency, sum('levy') - fromLevy, 'Levy paid, minus levy received or refunded'),
+    amount('closing cash', currency, closing('cash'), 'Cash at the end of the run'),
+    amount('owed to peers', currency, closing('owed'), 'Debt to peers at the end of the run'),
+    became('left', 'The cluster left the federation'),
+    became('insolvent', 'Debt closed the cluster'),
+    mean('months as a member', departure?.month ?? months.length, {
+      meaning: 'Months until the cluster left or closed, or the run ended',
+    }),
   ];
 }
 
@@ -125,15 +200,6 @@ function measureMoney({ months, quintiles }: RunRecords, currency: string): Meas
         per: 'subscribers in the last month',
       },
     ),
-    ratio(
-      'costs covered, %',
-      '%',
-      sum('revenue') + sum('fromOthers'),
-      sum('spent'),
-      'Cost recovery: receipts as a share of spending',
-      'spending',
-    ),
-    count('nodes bought', sum('nodesBought'), { meaning: 'Compute nodes that the clusters bought' }),
   ];
 }
 
@@ -168,11 +234,19 @@ function measureDecisions(votes: readonly VoteRecord[]): Measurement[] {
 }
 
 function measureExtensions(context: RunContext, { months, votes, quintiles }: RunRecords): Measurement[] {
+  const lastMonth = { scenario: context.scenario, nowUs: context.nowUs, month: context.month - 1 };
   return context.settings.metrics.map((use) => {
     const view = { months: [...months], votes: [...votes], quintiles: quintiles.map((one) => ({ ...one })) };
-    const hook = new Hook(context, 'aggregateMetrics', use);
+    const hook = new Hook(lastMonth, 'aggregateMetrics', use);
     const check = expectMetric(hook.definition);
-    const result = hook.call((one, ...rest) => one.measure(...rest), view, keyOfName(use.name), 0, check);
+    const result = hook.call(
+      (one, ...rest) => one.measure(...rest),
+      view,
+      FEDERATION,
+      keyOfName(use.name),
+      0,
+      check,
+    );
     return fromExtension(metricValueOf(use.name, hook.definition, result));
   });
 }

@@ -9,7 +9,7 @@ import type { Opinions } from '../people/opinions.ts';
 import type { ResolvedProposal } from '../scenario/governance/resolved-governance.ts';
 import { sumOf } from '../base/arithmetic.ts';
 import type { Tally } from './definitions.ts';
-import type { Hook } from './hook.ts';
+import type { Hook, Subject } from './hook.ts';
 import type { VoteRecord } from './records.ts';
 
 export type PollResult = Omit<VoteRecord, 'month' | 'body' | 'proposal' | 'track' | 'note'>;
@@ -24,6 +24,9 @@ export interface PollSetup {
   readonly recent: number;
   /** The most operators that one delegate can represent. */
   readonly delegateLimit: number;
+  /** The voting cluster, or null for a region or the council. */
+  readonly cluster: string | null;
+  subjectOf(operator: number): Subject;
   /** Returns the key of an operator's random streams. */
   keyOf(operator: number): number;
   /** Returns the amount that experience adds to the proposal's appeal for an operator. */
@@ -117,7 +120,13 @@ export class Poll {
         utility: this.utilityOf(controller),
         agenda: agenda.map((poll) => poll.utilityOf(controller)),
       };
-      const ballot = rule.call((one, ...rest) => one.ballot(...rest), voter, this.setup.keyOf(operator), key);
+      const ballot = rule.call(
+        (one, ...rest) => one.ballot(...rest),
+        voter,
+        this.setup.subjectOf(operator),
+        this.setup.keyOf(operator),
+        key,
+      );
       return { operator, weight: votes, ballot };
     });
     const poll = {
@@ -126,7 +135,15 @@ export class Poll {
       electorate,
       ballots,
     };
-    const { yes, no, passed } = rule.call((one, ...rest) => one.count(...rest), poll, 0, key, expectTally);
+    const body = { cluster: this.setup.cluster, person: null };
+    const { yes, no, passed } = rule.call(
+      (one, ...rest) => one.count(...rest),
+      poll,
+      body,
+      0,
+      key,
+      expectTally,
+    );
     return {
       outcome: hasQuorum(track, turnout, electorate) ? (passed ? 'passed' : 'rejected') : 'no quorum',
       ...{ yes, no, turnout, electorate, operators: operators.length },

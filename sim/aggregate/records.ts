@@ -30,9 +30,9 @@ export interface MonthRecord {
   readonly charged: number;
   /** Payments from subscribers. */
   readonly revenue: number;
-  /** Payments from other clusters, for their requests or from their levy. */
+  /** Payments from other clusters for their requests, plus `levyReceived` and `levyRefund`. */
   readonly fromOthers: number;
-  /** All payments by the cluster, including `invested` and `levy`. */
+  /** All payments by the cluster, including `invested`, `levy` and `toOthers`. */
   readonly spent: number;
   readonly invested: number;
   readonly levy: number;
@@ -43,6 +43,32 @@ export interface MonthRecord {
   readonly inArrears: number;
   /** Consumer surplus: the value of the answers, minus charges, plus rebates. */
   readonly surplus: number;
+  /** The cluster's place in the federation at the end of the month. */
+  readonly status: 'member' | 'left' | 'insolvent';
+  /** Grants from the levy funds of other clusters. */
+  readonly levyReceived: number;
+  /** The cluster's own unspent fund, which it takes back when it leaves or closes. */
+  readonly levyRefund: number;
+  /** The closing balance of the cluster's levy fund. It is not part of `cash`. */
+  readonly levyFund: number;
+  /** Payments to other clusters for their work. */
+  readonly toOthers: number;
+  /** The closing debt to other clusters. */
+  readonly owed: number;
+  /** The share of the month in which a peer served only lifeline requests, because of that debt. */
+  readonly limited: number;
+  readonly nodesSold: number;
+  /** The proceeds of the sold nodes. */
+  readonly sales: number;
+}
+
+/** A turning point of one cluster. */
+export interface ClusterEvent {
+  readonly month: number;
+  readonly cluster: string;
+  readonly kind: 'left' | 'insolvent' | 'sold' | 'limited' | 'restored';
+  /** For example `france leaves the federation`. */
+  readonly text: string;
 }
 
 /** One submitted proposal and its result. */

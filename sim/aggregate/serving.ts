@@ -6,10 +6,13 @@ import type { RunContext } from './context.ts';
 import { canServe, capacityOf, Conditions, isMemberAt, type NodeState, type Outages } from './fleet.ts';
 import { ELASTIC_JOBS, ELASTIC_WORK_US } from '../../core/inference/queue-limits.ts';
 import { answeredShare, type Pool } from './queue.ts';
-import { ARREARS, type Stream, type UserGroup } from './user-group.ts';
+import { ARREARS, LIFELINE, PAID, type Stream, type UserGroup } from './user-group.ts';
 
 /** Requests from other clusters get the capacity that a cluster's own subscribers leave. */
 const FOREIGN = ARREARS + 1;
+/** The priorities that overflow together. A debtor's lifeline requests reach more peers than its other requests. */
+const TOGETHER = [[LIFELINE, PAID, ARREARS]];
+const LIFELINE_APART = [[LIFELINE], [PAID, ARREARS]];
 
 /** A node during one period, with the work offered to it per second by priority. */
 interface Server extends NodeState {
@@ -42,6 +45,7 @@ export function serveMonth(context: RunContext, clusters: readonly Cluster[], ou
     ...faults.flatMap(({ fault, untilUs }) => [fault.atUs, untilUs]),
     ...[...scenario.workloads, ...scenario.peerings].flatMap(({ fromUs, untilUs }) => [fromUs, untilUs ?? 0]),
     ...clusters.flatMap(({ effects }) => effects.timesOf('export', 'peering', 'node')),
+    ...clusters.flatMap(({ peers }) => peers.flatMap(({ changesUs }) => changesUs)),
     ...scenario.nodes.flatMap(({ joinsUs = 0, leavesUs = 0 }) => [joinsUs, leavesUs]),
   ];
   const starts = [nowUs, ...new Set(changes.filter((us) => us > nowUs && us < endUs))].sort((a, b) => a - b);
@@ -90,16 +94,24 @@ class PeriodService {
     const flows = [...this.servers.keys()].flatMap((cluster) => this.flowsOf(cluster));
     for (const { home, stream, rates } of flows)
       rates.forEach((rate, priority) => offer(home, priority, rate * stream.seconds));
-    const overflows = flows.map((flow) => {
+    const creditors = new Map([...this.servers.keys()].map((one) => [one, this.findLimitingPeers(one)]));
+    for (const [{ work }, peers] of creditors)
+      if (peers.length > 0) work.limitedUs += this.period.untilUs - this.period.fromUs;
+    const overflows = flows.flatMap((flow) => {
       const atHome = flow.rates.map((_, priority) => shareAt(flow.home, flow, priority));
-      const rest = flow.rates.reduce((sum, rate, priority) => sum + rate * (1 - atHome[priority]), 0);
-      const abroad = this.serversAbroad(flow);
-      offer(abroad, FOREIGN, rest * flow.stream.seconds);
-      return { flow, atHome, rest, abroad };
+      const limiting = creditors.get(flow.cluster)!;
+      const all = this.serversAbroad(flow);
+      return (limiting.length === 0 ? TOGETHER : LIFELINE_APART).map((priorities) => {
+        const rest = sumOf(priorities, (priority) => flow.rates[priority] * (1 - atHome[priority]));
+        const abroad =
+          priorities[0] === LIFELINE ? all : all.filter(({ cluster }) => !limiting.includes(cluster));
+        offer(abroad, FOREIGN, rest * flow.stream.seconds);
+        return { flow, priorities, atHome, rest, abroad };
+      });
     });
-    for (const { flow, atHome, rest, abroad } of overflows) {
+    for (const { flow, priorities, atHome, rest, abroad } of overflows) {
       const there = shareAt(abroad, flow, FOREIGN);
-      this.record(flow, atHome, there);
+      this.record(flow, priorities, atHome, there);
       const tokens = rest * there * this.seconds * flow.group.tokens;
       const capacity = sumOf(abroad, rateOf);
       for (const server of abroad)
@@ -111,6 +123,16 @@ class PeriodService {
       work.capacity += this.seconds * sumOf(servers, ({ node }) => capacityOf(node));
     }
     return this.period;
+  }
+
+  /** Returns the peers that serve only a cluster's lifeline requests, because it is in arrears with them. */
+  private findLimitingPeers(cluster: Cluster): Cluster[] {
+    return cluster.peers
+      .filter(
+        (account) =>
+          account.isLimitedAt(this.period.fromUs) && cluster.cooperatesWith(account.peer, this.period.fromUs),
+      )
+      .map(({ peer }) => peer);
   }
 
   private has(cluster: Cluster, type: string): boolean {
@@ -166,14 +188,15 @@ class PeriodService {
 
   private record(
     { cluster, group, stream, rates, home }: Flow,
+    priorities: readonly number[],
     atHome: readonly number[],
     abroad: number,
   ): void {
     const { nowUs, endUs } = this.context;
     const weight = (stream.share * this.seconds * 1e6) / group.activeUs(nowUs, endUs);
     const totals = this.period.totals.get(cluster)!;
-    rates.forEach((rate, priority) => {
-      const requests = rate * this.seconds;
+    priorities.forEach((priority) => {
+      const requests = rates[priority] * this.seconds;
       const elsewhere = (1 - atHome[priority]) * abroad;
       group.answered[priority] += weight * (atHome[priority] + elsewhere);
       group.elsewhere += requests * elsewhere;

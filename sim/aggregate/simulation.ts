@@ -1,11 +1,11 @@
 /**
  * Aggregate mode steps through months instead of messages. In each month the voting bodies decide (voting-body.ts), the
  * subscribers choose their use (subscribers.ts), a queueing model serves it (serving.ts), and the clusters bill, spend
- * and invest (cluster.ts). Bills, bookings, tallies and elections come from the protocol's functions in core/.
+ * and decide whether to invest, sell, close or leave (cluster.ts). Bills, bookings, arrears, tallies and elections
+ * come from the protocol's functions in core/.
  */
 import { Digest } from '../../core/kernel/digest.ts';
 import { VERSION } from '../../core/node/version.ts';
-import { keyOfName } from '../engine/seeds.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Measurement } from '../record/measurement.ts';
 import { listCalendarWarnings } from './calendar.ts';
@@ -15,9 +15,11 @@ import { listIgnoredInput } from './coverage.ts';
 import { Outages } from './fleet.ts';
 import { Hook } from './hook.ts';
 import { measureAggregate } from './measurements.ts';
-import type { MonthRecord, RunRecords } from './records.ts';
+import type { ClusterEvent, MonthRecord, RunRecords } from './records.ts';
 import { serveMonth, type Period } from './serving.ts';
-import { shareLevy } from './treasury.ts';
+import { findLostMoney } from './conservation.ts';
+import { listEvents } from './events.ts';
+import { PeerAccount } from './peer-account.ts';
 import { createBodies, TARIFF_REFUSED, type DecidedProposal, type VotingBody } from './voting-body.ts';
 import { upgradeScenario } from '../scenario/upgrade.ts';
 
@@ -33,6 +35,8 @@ export interface AggregateResult extends RunRecords {
   readonly reasons: readonly string[];
   /** Input that had no effect, and planned events that did not happen, each as `subject: text`. */
   readonly warnings: readonly string[];
+  /** The clusters' turning points, by month. */
+  readonly events: readonly ClusterEvent[];
   readonly simulatedUs: number;
   readonly currency: string;
   readonly measurements: readonly Measurement[];
@@ -69,8 +73,8 @@ export class AggregateSimulation {
     this.clusters = scenario.clusters.map((cluster) => new Cluster(context, cluster));
     for (const peering of scenario.peerings) {
       const [one, other] = peering.between.map((side) => this.clusters.find(({ name }) => name === side)!);
-      one.peers.push({ peer: other, peering });
-      other.peers.push({ peer: one, peering });
+      one.peers.push(new PeerAccount(context, peering, one, other));
+      other.peers.push(new PeerAccount(context, peering, other, one));
     }
     this.outages = new Outages(scenario.faults);
     this.bodies = createBodies(context, this.clusters);
@@ -115,18 +119,15 @@ export class AggregateSimulation {
       if (cluster.hasExactBooks) this.note('books-balance', cluster, imbalance);
       else this.hasOverflowed = true;
     }
-    for (const cluster of clusters) cluster.payPeers();
-    shareLevy(clusters.map(({ treasury }) => treasury));
+    this.transfer();
     const records = clusters.map((cluster) => {
-      cluster.invest();
+      cluster.act();
       const record = cluster.endMonth();
       for (const invariant of this.invariants) {
-        const key = keyOfName(cluster.name);
-        const found = invariant.call(
+        const found = invariant.callFor(
+          cluster.name,
           (one, ...rest) => one.check(...rest),
           cluster.months,
-          key,
-          context.month,
           expectViolation,
         );
         if (found === false)
@@ -135,13 +136,28 @@ export class AggregateSimulation {
       }
       return record;
     });
+    for (const violation of findLostMoney(this.months.slice(-clusters.length), records))
+      this.note('money-conserved', { name: 'the federation' }, violation);
     for (const one of decided) this.decided.push(one);
     this.months.push(...records);
     context.month++;
     return records;
   }
 
-  private note(invariant: string, { name }: Cluster, violation: string | null): void {
+  /** Settles the peerings, and then covers deficits from the levy funds. */
+  private transfer(): void {
+    const { clusters } = this;
+    for (const { peers } of clusters) for (const account of peers) account.settle();
+    for (const giver of clusters) {
+      if (giver.treasury.levyFundMicros === 0) continue;
+      const needy = clusters.filter(
+        (other) => other.treasury.cashMicros < 0 && giver.cooperatesWith(other, this.context.endUs - 1),
+      );
+      giver.treasury.shareLevy(needy.map(({ treasury }) => treasury));
+    }
+  }
+
+  private note(invariant: string, { name }: Pick<Cluster, 'name'>, violation: string | null): void {
     if (violation !== null)
       this.violations.push(`${invariant} in ${name}, month ${this.month + 1}: ${violation}`);
   }
@@ -180,6 +196,7 @@ export class AggregateSimulation {
           agenda.untriggered.map((one) => `${name}, ${one}: its condition never held`),
         ),
       ],
+      events: clusters.flatMap(({ months }) => listEvents(months)).sort((a, b) => a.month - b.month),
       simulatedUs: Math.min(context.nowUs, scenario.durationUs),
       currency: settings.currency,
       measurements: measureAggregate(context, records),

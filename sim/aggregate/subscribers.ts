@@ -5,14 +5,14 @@ import { addTokens, createMeter, totalOf, type BillTotal } from '../../core/econ
 import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import type { Digest } from '../../core/kernel/digest.ts';
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
-import type { HookContext } from '../extensions/definition.ts';
 import { expectNumber } from '../extensions/guard.ts';
 import { randomRoot } from '../extensions/random.ts';
 import { incomesOf } from '../people/incomes.ts';
 import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
 import { meanCapped, power, sumOf } from '../base/arithmetic.ts';
 import { MICROS, type RunContext } from './context.ts';
-import type { ChurnBehaviour, SubscriberView } from './definitions.ts';
+import type { AggregateContext, ChurnBehaviour, SubscriberView } from './definitions.ts';
+import type { Subject } from './hook.ts';
 import { planMonth, priceSteps, type Plan } from './demand.ts';
 import type { QuintileRecord } from './records.ts';
 import { ARREARS, LIFELINE, PAID, type UserGroup } from './user-group.ts';
@@ -35,7 +35,7 @@ const HABITUATION = 1 / 6;
 
 const SUBSCRIBED = 0;
 const LEFT = 1;
-/** The account was closed by `people.close`, and is never reopened. */
+/** The account was closed by `people.close` or by insolvency, and is never reopened. */
 const CLOSED = 2;
 
 /** Returns the bill for a month's tokens beyond the lifeline. */
@@ -71,7 +71,22 @@ interface Span {
   readonly until: number;
 }
 
-const churn = (behaviour: ChurnBehaviour, view: SubscriberView, context: HookContext): number =>
+/** The subscriber whose behaviour is being called. One object serves all calls, and only extensions need the id. */
+class CurrentSubscriber implements Subject {
+  readonly cluster: string;
+  index = 0;
+  private readonly ids: string[] = [];
+
+  constructor(cluster: string) {
+    this.cluster = cluster;
+  }
+
+  get person(): string {
+    return (this.ids[this.index] ??= `subscriber ${this.index + 1} of ${this.cluster}`);
+  }
+}
+
+const churn = (behaviour: ChurnBehaviour, view: SubscriberView, context: AggregateContext): number =>
   behaviour.churn(view, context);
 const expectProbability = expectNumber(0, 1);
 
@@ -102,12 +117,14 @@ export class Subscribers {
   /** The current month: wanted requests, and then the four fields of a Plan, for each person. */
   private readonly plans: Float64Array;
   private readonly coinMicros: number;
+  private readonly current: CurrentSubscriber;
 
   constructor(context: RunContext, cluster: string, economy: ResolvedEconomy, groups: readonly UserGroup[]) {
     const count = sumOf(groups, ({ workload }) => workload.users);
     const { people } = economy;
     this.context = context;
     this.economy = economy;
+    this.current = new CurrentSubscriber(cluster);
     this.coinMicros = minorUnitOf(economy.currency);
     this.appetites = incomesOf(LEVELS, MICROS, context.settings.spreadPpm);
     this.keys = new Int32Array(count);
@@ -189,15 +206,16 @@ export class Subscribers {
     for (let i = from; i < until; i++) {
       const income = this.incomeMicros[i] / MICROS;
       const level = this.level[i];
-      const plan = planMonth(context, steps, {
+      const buyer = {
         key: this.keys[i],
         income,
         worth: income * worthPerIncome,
         budget: (income * spendsPpm - tariff.fixedMicros) / MICROS,
         lifeline: lifelines[level],
         others: wanted[level] - lifelines[level],
-      });
-      visit(i, wanted[level], plan);
+      };
+      this.current.index = i;
+      visit(i, wanted[level], planMonth(context, steps, buyer, this.current));
     }
   }
 
@@ -283,7 +301,15 @@ export class Subscribers {
     if (this.status[i] === CLOSED) return;
     const failed = sent === 0 ? 0 : Math.max(0, 1 - answered / sent);
     const view = { isSubscribed, income, bill, usualBill, surplus, failed };
-    const chance = context.churn.call(churn, view, this.keys[i], context.month, expectProbability);
+    this.current.index = i;
+    const chance = context.churn.call(
+      churn,
+      view,
+      this.current,
+      this.keys[i],
+      context.month,
+      expectProbability,
+    );
     if (this.lastMonth[i] === context.month) this.status[i] = CLOSED;
     else if (this.draw(i, CHURN, context.month) < chance) this.status[i] = isSubscribed ? LEFT : SUBSCRIBED;
     if (isSubscribed && this.status[i] !== SUBSCRIBED) totals.left++;
@@ -299,6 +325,12 @@ export class Subscribers {
     totals.chargedMicros += chargedMicros;
     totals.paidMicros += paidMicros;
     this.quintiles[this.quintile[i]].paid += paidMicros / MICROS;
+  }
+
+  /** Closes every account at the end of the month. */
+  closeAll(totals: MonthTotals): void {
+    this.status.fill(CLOSED);
+    [totals.left, totals.returned] = [totals.subscribers, 0];
   }
 
   private listSubscribed({ from, until }: Span): number[] {

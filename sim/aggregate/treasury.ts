@@ -10,7 +10,17 @@ export function priceOfTokens(tokens: number, microsPerThousand: number): number
 }
 
 function emptyMonth() {
-  return { fromOthersMicros: 0, spentMicros: 0, investedMicros: 0, levyMicros: 0, rebateMicros: 0 };
+  return {
+    fromOthersMicros: 0,
+    spentMicros: 0,
+    investedMicros: 0,
+    levyMicros: 0,
+    rebateMicros: 0,
+    levyReceivedMicros: 0,
+    levyRefundMicros: 0,
+    toOthersMicros: 0,
+    salesMicros: 0,
+  };
 }
 
 /** A cluster's closing balances, and its payments in the current month. */
@@ -20,6 +30,8 @@ export class Treasury {
   reserveMicros = 0;
   /** Levy that has been set aside and has not yet helped another cluster. */
   levyFundMicros = 0;
+  /** A cluster that has left the federation pays no levy. */
+  private paysLevy = true;
   month = emptyMonth();
   /** Each planned payment, with the revenue and the tokens since it was last made. */
   private readonly planned: { readonly spending: ResolvedSpending; paidMicros: number; tokens: number }[];
@@ -51,6 +63,7 @@ export class Treasury {
   }
 
   pay(purpose: Purpose, micros: number): void {
+    if (purpose === 'levy' && !this.paysLevy) return;
     if (purpose === 'rebate') {
       this.month.rebateMicros += micros;
       return;
@@ -66,31 +79,46 @@ export class Treasury {
     }
   }
 
-  receiveFromOthers(micros: number): void {
+  private receiveFromOthers(micros: number): void {
     this.cashMicros += micros;
     this.month.fromOthersMicros += micros;
   }
 
-  /** Takes up to `micros` from the levy fund, and returns the amount taken. */
-  takeLevy(micros: number): number {
-    const taken = Math.min(micros, this.levyFundMicros);
-    this.levyFundMicros -= taken;
-    return taken;
+  receiveSales(micros: number): void {
+    this.cashMicros += micros;
+    this.month.salesMicros += micros;
+  }
+
+  payPeer(peer: Treasury, micros: number): void {
+    this.pay('operations', micros);
+    this.month.toOthersMicros += micros;
+    peer.receiveFromOthers(micros);
+  }
+
+  grantLevy(other: Treasury, micros: number): void {
+    this.levyFundMicros -= micros;
+    other.month.levyReceivedMicros += micros;
+    other.receiveFromOthers(micros);
+  }
+
+  /** Covers the negative cash of other clusters from the levy fund, in proportion to their deficits. */
+  shareLevy(needy: readonly Treasury[]): void {
+    const needMicros = needy.reduce((sum, { cashMicros }) => sum - cashMicros, 0);
+    const covered = Math.min(1, this.levyFundMicros / needMicros);
+    for (const other of needy)
+      this.grantLevy(other, Math.min(this.levyFundMicros, Math.floor(-other.cashMicros * covered)));
+  }
+
+  /** Stops the levy, and returns the unspent fund to the cash. */
+  endLevy(): void {
+    this.paysLevy = false;
+    this.month.levyRefundMicros += this.levyFundMicros;
+    this.receiveFromOthers(this.levyFundMicros);
+    this.levyFundMicros = 0;
   }
 }
 
 function timesBefore({ atUs, everyUs }: ResolvedSpending, us: number): number {
   if (us <= atUs) return 0;
   return everyUs === null ? 1 : Math.ceil((us - atUs) / everyUs);
-}
-
-/** Each cluster's levy fund covers the negative cash of the other clusters, in proportion to their deficits. */
-export function shareLevy(treasuries: readonly Treasury[]): void {
-  for (const giver of treasuries) {
-    const needy = treasuries.filter((other) => other !== giver && other.cashMicros < 0);
-    const needMicros = needy.reduce((sum, { cashMicros }) => sum - cashMicros, 0);
-    const covered = Math.min(1, giver.levyFundMicros / needMicros);
-    for (const other of needy)
-      other.receiveFromOthers(giver.takeLevy(Math.floor(-other.cashMicros * covered)));
-  }
 }

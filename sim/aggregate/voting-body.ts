@@ -11,21 +11,22 @@ import type {
   ResolvedGovernance,
   ResolvedProposal,
 } from '../scenario/governance/resolved-governance.ts';
+import { ALL_PEERS } from '../scenario/aggregate/resolved-aggregate.ts';
 import { Agenda, type Submission } from './agenda.ts';
 import type { Cluster } from './cluster.ts';
 import { MICROS, type RunContext } from './context.ts';
 import { CouncilSeats } from './council-seats.ts';
 import { Effects } from './effects.ts';
 import { Conditions, Outages } from './fleet.ts';
-import { Hook } from './hook.ts';
+import { Hook, type Subject } from './hook.ts';
 import { Poll, type PollResult } from './poll.ts';
 import type { VoteRecord } from './records.ts';
-import { experienceOf } from '../extensions/built-in-aggregate.ts';
+import { experienceOf, netLevyOf } from '../extensions/built-in-aggregate.ts';
 import { scalePrices, type NamedTariff } from './tariff-schedule.ts';
 
 /** The number of months behind the `experience` of voter behaviours. */
 const MEMORY = 12;
-const NO_CHANGE = { revenueChange: 0, surplusChange: 0 };
+const NO_CHANGE = { revenueChange: 0, surplusChange: 0, levyChange: 0 };
 const NOT_COUNTED: PollResult = {
   ...{ outcome: 'not counted', yes: 0, no: 0, turnout: 0, electorate: 0, operators: 0 },
   ...{ wantedBy: null, utility: null },
@@ -124,10 +125,17 @@ export class VotingBody {
     return this.homes[operator - 1] ?? this.homes[0];
   }
 
+  /** A cluster that has left still governs itself, but has no part in its region or the council. */
+  private includes({ status }: Cluster): boolean {
+    return this.cluster === null ? status === 'member' : status !== 'insolvent';
+  }
+
   /** Submits this month's proposals, and decides those whose voting period ends in this month. */
   decideMonth(): DecidedProposal[] {
     const { context } = this;
-    for (const submission of this.agenda.submit(context, [...new Set(this.homes)])) {
+    const clusters = [...new Set(this.homes)].filter((home) => this.includes(home));
+    for (const submission of clusters.length === 0 ? [] : this.agenda.submit(context, clusters)) {
+      if (isExit(submission) && this.cluster?.status === 'left') continue;
       const { atUs } = submission;
       const track = this.trackAt(submission.track, atUs);
       const recent = this.submittedUs.filter((us) => atUs < us + track.ballotUs).length;
@@ -197,6 +205,10 @@ export class VotingBody {
   private pollOf({ submission, track, closesUs, recent }: OpenVote): Poll {
     const { context } = this;
     const keyOf = (operator: number): number => keyOfName(this.nameOf(operator));
+    const subjectOf = (operator: number): Subject => ({
+      cluster: this.homeOf(operator).name,
+      person: this.nameOf(operator),
+    });
     const key = keyOfName(submission.name);
     let forecast: typeof NO_CHANGE | undefined;
     const shiftOf = (operator: number): number => {
@@ -205,12 +217,13 @@ export class VotingBody {
       return context.opinion.call(
         (one, ...rest) => one.shift(...rest),
         view,
+        subjectOf(operator),
         keyOf(operator),
         key,
         expectShift,
       );
     };
-    const electorate = this.electorateAt(closesUs);
+    const electorate = this.electorateAt(closesUs).filter((one) => this.includes(this.homeOf(one)));
     return new Poll({
       opinions: this.opinions,
       proposal: submission,
@@ -218,6 +231,8 @@ export class VotingBody {
       electorate,
       recent,
       delegateLimit: this.governance.delegateLimit ?? delegateLimit(electorate.length),
+      cluster: this.cluster?.name ?? null,
+      subjectOf,
       keyOf,
       shiftOf,
     });
@@ -233,18 +248,22 @@ export class VotingBody {
   }
 
   private forecast(submission: Submission): typeof NO_CHANGE {
+    if (isExit(submission))
+      return { ...NO_CHANGE, levyChange: -netLevyOf(this.homes[0].months.slice(-MEMORY)) };
     const proposed = this.tariffOf(submission);
     if (proposed === null) return NO_CHANGE;
-    const { subscribers, tariffs } = this.cluster!;
+    const { subscribers, tariffs, status } = this.cluster!;
     const [before, after] = [tariffs.latest, proposed].map((tariff) => {
       const { charged, surplus } = subscribers.forecast(tariff);
-      return { charged, surplus, kept: charged * (1 - tariff.levyPpm / MICROS) };
+      const levy = status === 'member' ? tariff.levyPpm / MICROS : 0;
+      return { charged, surplus, levy, kept: charged * (1 - levy) };
     });
     const base = before.charged || after.charged;
     if (base === 0) return NO_CHANGE;
     return {
       revenueChange: (after.kept - before.kept) / base,
       surplusChange: (after.surplus - before.surplus) / base,
+      levyChange: after.levy - before.levy,
     };
   }
 
@@ -336,6 +355,10 @@ export class VotingBody {
 }
 
 export const TARIFF_REFUSED = "the tariff breaks the protocol's limits and is not applied: ";
+
+function isExit({ changes }: Submission): boolean {
+  return changes.some(({ what, name }) => what === 'peering' && name === ALL_PEERS);
+}
 
 function lifetimeOf({ lastsUs }: Track): number {
   return lastsUs === NEVER_US ? Infinity : lastsUs;

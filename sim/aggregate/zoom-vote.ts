@@ -39,7 +39,10 @@ export function writeVote(
     notes.push(`${decided[0].record.body}: the votes on ${others.join(', ')} are not replayed`);
   if (chosen === undefined) return null;
   const { record, proposal, track, tariff } = chosen;
-  const count = Math.min(record.electorate, MAX_OPERATORS);
+  const count = Math.min(
+    Number.isInteger(record.electorate) ? record.electorate : record.operators,
+    MAX_OPERATORS,
+  );
   const voters = Math.round((record.turnout * count) / record.electorate);
   const yes = record.yes <= 0 ? 0 : Math.round((voters * record.yes) / (record.yes + Math.max(0, record.no)));
   if (yes !== record.yes || voters - yes !== record.no || count !== record.electorate) {

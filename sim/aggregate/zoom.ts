@@ -75,7 +75,14 @@ class Hour {
       );
     this.simulation = simulation;
     this.scenario = scenario;
-    this.clusters = simulation.clusters.filter(({ name }) => clusters?.includes(name) ?? true);
+    this.clusters = simulation.clusters.filter(
+      ({ name, nodes }) => nodes.length > 0 && (clusters?.includes(name) ?? true),
+    );
+    if (this.clusters.length === 0)
+      throw new RangeError('the chosen clusters have no nodes left; choose an earlier month');
+    for (const { name, work } of this.clusters)
+      if (work.limitedUs > 0)
+        this.notes.push(`${name} starts without its arrears, so its peers serve it fully`);
     this.people = people;
     this.monthStartUs = nowUs - settings.monthUs;
     this.lengthUs = Math.min(HOUR_US, settings.monthUs);

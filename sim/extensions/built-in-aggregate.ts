@@ -1,9 +1,12 @@
 /** The built-in behaviours and voting rule of aggregate mode. docs/guides/aggregate.md gives their equations. */
 import { NO, PASSED, YES } from '../../core/governance/documents/documents.ts';
 import { countVotes } from '../../core/governance/voting/tally.ts';
-import { clamp, exp, log, power } from '../base/arithmetic.ts';
+import { clamp, exp, log, power, sumOf } from '../base/arithmetic.ts';
 import type {
   ChurnBehaviour,
+  DivestmentBehaviour,
+  ExitBehaviour,
+  InsolvencyBehaviour,
   InvestmentBehaviour,
   OpinionBehaviour,
   UseBehaviour,
@@ -56,17 +59,69 @@ export const INVESTMENT_BEHAVIOURS: Readonly<Record<string, InvestmentBehaviour>
   none: { invest: () => 0 },
 };
 
+export const DIVESTMENT_BEHAVIOURS: Readonly<Record<string, DivestmentBehaviour>> = {
+  'cover-deficit': {
+    parameters: { target: 0.9, keep: 1 },
+    sell({ months, resale, shares }, { parameters: { target, keep } }) {
+      const { cash, load } = months.at(-1)!;
+      let [count, capacity] = [0, 1];
+      while (count + 1 <= shares.length - keep && cash + count * resale < 0) {
+        capacity -= shares[count];
+        if (load > target * Math.max(0, capacity)) break;
+        count++;
+      }
+      return count;
+    },
+  },
+  none: { sell: () => 0 },
+};
+
+export const INSOLVENCY_BEHAVIOURS: Readonly<Record<string, InsolvencyBehaviour>> = {
+  'credit-limit': {
+    parameters: { months: 3, memory: 12 },
+    fails({ months }, { parameters }) {
+      const recent = months.slice(-Math.max(1, parameters['memory']));
+      const receipts = sumOf(recent, ({ revenue, fromOthers }) => revenue + fromOthers) / recent.length;
+      const { owed, cash, levyFund } = months.at(-1)!;
+      return owed - cash - levyFund > parameters['months'] * receipts;
+    },
+  },
+  none: { fails: () => false },
+};
+
+export const EXIT_BEHAVIOURS: Readonly<Record<string, ExitBehaviour>> = {
+  'net-contribution': {
+    parameters: { tolerance: 0.1, reliance: 1, memory: 12 },
+    leaves({ months }, { parameters: { tolerance, reliance, memory } }) {
+      if (months.length < memory) return false;
+      const recent = months.slice(-Math.max(1, memory));
+      const answered = sumOf(recent, (one) => one.answered);
+      const byPeers = answered === 0 ? 0 : sumOf(recent, (one) => one.answeredElsewhere) / answered;
+      return netLevyOf(recent) > tolerance + reliance * byPeers;
+    },
+  },
+  none: { leaves: () => false },
+};
+
+/** Returns the levy paid minus the levy received, as a share of revenue from -1 to 1. Rounding makes it equal a plain rate. */
+export function netLevyOf(months: readonly MonthRecord[]): number {
+  const net = sumOf(months, ({ levy, levyReceived }) => levy - levyReceived);
+  const revenue = sumOf(months, (one) => one.revenue);
+  return net === 0 ? 0 : clamp(Math.round((1e6 * net) / revenue) / 1e6, -1, 1);
+}
+
 /** A proposal that changes revenue by this share or more gets the full shift. */
 const LARGE_CHANGE = 0.1;
 
 export const OPINION_BEHAVIOURS: Readonly<Record<string, OpinionBehaviour>> = {
   retrospective: {
-    parameters: { failure: 50, deficit: 5, churn: 5, surplus: 0, memory: 12 },
-    shift({ months, revenueChange, surplusChange }, { parameters }) {
+    parameters: { failure: 50, deficit: 5, churn: 5, surplus: 0, levy: 0, memory: 12 },
+    shift({ months, revenueChange, surplusChange, levyChange }, { parameters }) {
       const { failed, deficit, churn } = experienceOf(months.slice(-Math.max(1, parameters['memory'])));
       const need =
         parameters['failure'] * failed + parameters['deficit'] * deficit - parameters['churn'] * churn;
-      return clamp(revenueChange / LARGE_CHANGE, -1, 1) * need + parameters['surplus'] * surplusChange;
+      const gain = parameters['surplus'] * surplusChange - parameters['levy'] * levyChange;
+      return clamp(revenueChange / LARGE_CHANGE, -1, 1) * need + gain;
     },
   },
   none: { shift: () => 0 },

@@ -1,6 +1,9 @@
 import type { Definitions, Kind } from './kinds.ts';
 import {
   CHURN_BEHAVIOURS,
+  DIVESTMENT_BEHAVIOURS,
+  EXIT_BEHAVIOURS,
+  INSOLVENCY_BEHAVIOURS,
   INVESTMENT_BEHAVIOURS,
   OPINION_BEHAVIOURS,
   USE_BEHAVIOURS,
@@ -24,6 +27,9 @@ export const BUILT_INS: { readonly [K in Kind]: Readonly<Record<string, Definiti
   churnBehaviours: CHURN_BEHAVIOURS,
   investmentBehaviours: INVESTMENT_BEHAVIOURS,
   opinionBehaviours: OPINION_BEHAVIOURS,
+  divestmentBehaviours: DIVESTMENT_BEHAVIOURS,
+  insolvencyBehaviours: INSOLVENCY_BEHAVIOURS,
+  exitBehaviours: EXIT_BEHAVIOURS,
   aggregateMetrics: {},
   aggregateInvariants: {},
 };

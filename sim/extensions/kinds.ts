@@ -7,6 +7,9 @@ import type {
   AggregateInvariant,
   AggregateMetric,
   ChurnBehaviour,
+  DivestmentBehaviour,
+  ExitBehaviour,
+  InsolvencyBehaviour,
   InvestmentBehaviour,
   OpinionBehaviour,
   UseBehaviour,
@@ -33,6 +36,9 @@ export interface Definitions {
   readonly churnBehaviours: ChurnBehaviour;
   readonly investmentBehaviours: InvestmentBehaviour;
   readonly opinionBehaviours: OpinionBehaviour;
+  readonly divestmentBehaviours: DivestmentBehaviour;
+  readonly insolvencyBehaviours: InsolvencyBehaviour;
+  readonly exitBehaviours: ExitBehaviour;
   readonly aggregateMetrics: AggregateMetric;
   readonly aggregateInvariants: AggregateInvariant;
 }
@@ -70,6 +76,9 @@ export const KINDS: Readonly<Record<Kind, KindRules>> = {
   churnBehaviours: { label: 'churn behaviour', required: ['churn'], optional: [] },
   investmentBehaviours: { label: 'investment behaviour', required: ['invest'], optional: [] },
   opinionBehaviours: { label: 'opinion behaviour', required: ['shift'], optional: [] },
+  divestmentBehaviours: { label: 'divestment behaviour', required: ['sell'], optional: [] },
+  insolvencyBehaviours: { label: 'insolvency behaviour', required: ['fails'], optional: [] },
+  exitBehaviours: { label: 'exit behaviour', required: ['leaves'], optional: [] },
   aggregateMetrics: {
     label: 'aggregate metric',
     required: ['measure'],

@@ -31,6 +31,7 @@ export function checkMessageLevel(main: Source, durationUs: number | null, probl
     'proposals.*.every',
     'proposals.*.when',
     'proposals.*.prices',
+    'proposals.*.leave',
   ])
     for (const { place, value } of findEverywhere(main, `governance.${key}`))
       if (value !== 'majority' && !(key.endsWith('weight') && value === 1))
@@ -54,7 +55,7 @@ const UNDECIDABLE = ['models', 'follow', 'release', 'protocol', 'clusters', 'rea
 export function checkAggregateLevel(main: Source, _faults: unknown, problems: Problems): void {
   const undecidable = [
     ...UNDECIDABLE.flatMap((key) => findEverywhere(main, `governance.proposals.*.${key}`)),
-    ...['exports', 'peerings', 'prices'].flatMap((key) =>
+    ...['exports', 'peerings', 'prices', 'leave'].flatMap((key) =>
       findKeys(main, `governance.council.proposals.*.${key}`),
     ),
   ];

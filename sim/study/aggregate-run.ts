@@ -30,7 +30,7 @@ const MONTHS: Columns<MonthRecord> = {
   charged: ['money', 'Total of the bills'],
   revenue: ['money', 'Payments from subscribers'],
   fromOthers: ['money', 'Payments from other clusters and from levy funds'],
-  spent: ['money', 'All payments by the cluster, including invested and levy'],
+  spent: ['money', 'All payments by the cluster, including invested, levy and to_others'],
   invested: ['money', 'Spent on infrastructure'],
   levy: ['money', 'Paid into the levy fund'],
   cash: ['money', 'Cash at the end of the month; negative for a deficit'],
@@ -38,6 +38,18 @@ const MONTHS: Columns<MonthRecord> = {
   debt: ['money', 'Unpaid bills at the end of the month'],
   inArrears: ['integer', 'Subscribers with debt at the end of the month'],
   surplus: ['money', 'Consumer surplus: the value of the answers, minus charges, plus rebates'],
+  status: ['text', 'member, left or insolvent, at the end of the month'],
+  levyReceived: ['money', "Grants from other clusters' levy funds; part of from_others"],
+  levyRefund: ['money', 'Own levy fund, taken back on leaving or closing; part of from_others'],
+  levyFund: ['money', 'Unspent levy at the end of the month; not part of cash'],
+  toOthers: ['money', 'Payments to other clusters for their work'],
+  owed: ['money', 'Debt to other clusters at the end of the month'],
+  limited: [
+    'number',
+    'Share of the month in which a peer served only lifeline requests, because of that debt',
+  ],
+  nodesSold: ['integer', 'Compute nodes sold at the end of the month'],
+  sales: ['money', 'Proceeds of the sold nodes'],
 };
 
 const NOT_YES_OR_NO = 'an election, or not counted';

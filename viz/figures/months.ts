@@ -17,7 +17,7 @@ import { drawLanes, LANE_HEIGHT, lanesOf, withMarkKey } from './mark-lanes.ts';
 import type { Mark } from './marks.ts';
 import { line, MUTED, node, SERIES_COLOURS, text, through, type SvgNode } from './svg.ts';
 
-type Field = Exclude<keyof MonthRecord, 'cluster' | 'tariff' | 'month'>;
+type Field = Exclude<keyof MonthRecord, 'cluster' | 'tariff' | 'month' | 'status'>;
 
 export interface Quantity {
   readonly name: string;

@@ -6,7 +6,7 @@ import type { Arrears, Remittance, Statement } from '../ledger/settlement-docume
 import { unsettledOf, type AccountState } from './state.ts';
 
 /** Number of recent statements whose volume determines the tolerated debt. */
-const MEMORY = 12;
+export const RECENT_STATEMENTS = 12;
 
 /** Returns the amount that `right` owes `left` under a statement. It is negative if `left` owes `right`. */
 export function debtOf({ leftMicros, rightMicros }: Statement): number {
@@ -30,14 +30,13 @@ export function findArrears(
   { wallUs }: Now,
 ): Arrears | null {
   const { account, statements, remittances } = held;
-  const { debtDueUs, debtNoticeUs, debtToleratedPpm } = parameters;
   const isLeft = own === account.left;
   /** Amounts owed, each dated at the end of its billing period. */
   const owed: { readonly endUs: number; readonly micros: number }[] = [];
   let served = 0;
   for (const statement of statements) {
     const { number, leftMicros, rightMicros } = statement;
-    if (number > statements.length - MEMORY) served += isLeft ? leftMicros : rightMicros;
+    if (number > statements.length - RECENT_STATEMENTS) served += isLeft ? leftMicros : rightMicros;
     const unpaid = unpaidOf(statement, remittances.get(number));
     if (unpaid !== 0) owed.push({ endUs: statement.wallUs, micros: isLeft ? unpaid : -unpaid });
   }
@@ -46,7 +45,18 @@ export function findArrears(
     served += entry.micros;
     owed.push({ endUs: endOfMonth(parameters, entry.wallUs), micros: entry.micros });
   }
-  const tolerated = Math.max((served * debtToleratedPpm) / 1_000_000, minorUnitOf(account.currency) - 1);
+  return arrearsOf(owed, served, account.currency, parameters, wallUs);
+}
+
+/** Returns the arrears among dated debts, or null. `served` is the price of the recent service. It sorts `owed`. */
+export function arrearsOf(
+  owed: { readonly endUs: number; readonly micros: number }[],
+  served: number,
+  currency: string,
+  { debtDueUs, debtNoticeUs, debtToleratedPpm }: Parameters,
+  wallUs: number,
+): Arrears | null {
+  const tolerated = Math.max((served * debtToleratedPpm) / 1_000_000, minorUnitOf(currency) - 1);
   let micros = 0;
   let sinceUs: number | null = null;
   for (const one of owed.sort((left, right) => left.endUs - right.endUs)) {

@@ -5,6 +5,7 @@ import {
   choiceField,
   countField,
   durationField,
+  flagField,
   listField,
   mapField,
   numberField,
@@ -29,6 +30,14 @@ export const aggregateSchema = mapField('The behaviours and assumptions of aggre
   opinion: extensionUseField(
     "How a cluster's outcomes change its operators' votes. Default retrospective.",
   ).optional(),
+  divestment: extensionUseField(
+    'When clusters sell nodes, e.g. cover-deficit. Needs `hardware`. Default none.',
+  ).optional(),
+  insolvency: extensionUseField('When debt closes a cluster, e.g. credit-limit. Default none.').optional(),
+  exit: extensionUseField(
+    'When clusters leave the federation, e.g. net-contribution. Default none.',
+  ).optional(),
+  interest: probabilityField("Yearly interest on a cluster's negative cash. Default 0%.").optional(),
   metrics: observersField('Parameters of the aggregate metrics that extensions define.'),
   invariants: observersField('Parameters of the aggregate invariants that extensions define.'),
   growth: signedShareField(
@@ -41,6 +50,7 @@ export const aggregateSchema = mapField('The behaviours and assumptions of aggre
   hardware: mapField('The costs of compute nodes. Default: they are free, and clusters buy none.', {
     price: moneyField('The price of a new node.'),
     upkeep: moneyField('The monthly cost of each compute node. Default 0.').optional(),
+    resale: moneyField('The proceeds of a sold node. Default 0.').optional(),
     delivery: durationField('The time from an order until the node works. Default 0s.').optional(),
   }).optional(),
 });
@@ -81,6 +91,7 @@ export const aggregateProposalFields = {
     1_000_000,
   ).optional(),
   when: triggerSchema.optional(),
+  leave: flagField('Aggregate mode, cluster only: leaves the federation permanently.').optional(),
   prices: shareField(
     'Aggregate mode: adopts the latest tariff with all prices multiplied by this share, e.g. 110%.',
     0,

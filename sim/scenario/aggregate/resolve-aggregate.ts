@@ -22,13 +22,16 @@ const MAX_PERSON_MONTHS = 250_000_000;
 const MAX_BALLOTS = 5_000_000;
 
 /** The parameters of built-in behaviours in which a number above 1 means that the percent sign is missing. */
-const SHARES = ['target', 'base', 'loss', 'returning'];
+const SHARES = ['target', 'base', 'loss', 'returning', 'tolerance'];
 
 const BEHAVIOURS = {
   use: ['useBehaviours', 'willingness-to-pay'],
   churn: ['churnBehaviours', 'dissatisfaction'],
   investment: ['investmentBehaviours', 'headroom'],
   opinion: ['opinionBehaviours', 'retrospective'],
+  divestment: ['divestmentBehaviours', 'none'],
+  insolvency: ['insolvencyBehaviours', 'none'],
+  exit: ['exitBehaviours', 'none'],
 } as const;
 
 /** Resolves the `aggregate` section of an otherwise resolved scenario, and checks the limits of aggregate mode. */
@@ -81,6 +84,12 @@ export function resolveAggregate(
   const { hardware } = written;
   if (hardware === undefined && (written.investment ?? 'none') !== 'none')
     problems.addOfKey(place.at('investment'), 'clusters cannot invest without a price', '"hardware" as well');
+  if (hardware === undefined && (written.divestment ?? 'none') !== 'none')
+    problems.addOfKey(
+      place.at('divestment'),
+      'clusters gain nothing by selling free nodes',
+      '"hardware" as well',
+    );
   if (hardware?.price.micros === 0)
     problems.add(place.at('hardware', 'price'), 'the price is 0', 'an amount above 0');
   for (const { place: at } of findEverywhere(reader.main, 'governance.proposals.*.prices'))
@@ -97,6 +106,10 @@ export function resolveAggregate(
     churn: behaviour('churn'),
     investment: behaviour('investment'),
     opinion: behaviour('opinion'),
+    ...(written.divestment === undefined ? {} : { divestment: behaviour('divestment') }),
+    ...(written.insolvency === undefined ? {} : { insolvency: behaviour('insolvency') }),
+    ...(written.exit === undefined ? {} : { exit: behaviour('exit') }),
+    ...(written.interest === undefined ? {} : { interestPpm: written.interest }),
     metrics: observers('metrics', 'aggregateMetrics'),
     invariants: observers('invariants', 'aggregateInvariants'),
     ...(hardware === undefined
@@ -105,6 +118,7 @@ export function resolveAggregate(
           hardware: {
             priceMicros: hardware.price.micros,
             upkeepMicros: hardware.upkeep?.micros ?? 0,
+            ...(hardware.resale === undefined ? {} : { resaleMicros: hardware.resale.micros }),
             deliveryUs: hardware.delivery ?? 0,
           },
         }),
@@ -130,6 +144,7 @@ function resolveCurrency(
     ...peerings.map(({ price }) => price),
     hardware?.price,
     hardware?.upkeep,
+    hardware?.resale,
   ];
   const currencies = [...new Set(priced.flatMap((one) => one?.currency ?? []))];
   if (currencies.length > 1)

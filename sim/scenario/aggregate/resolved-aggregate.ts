@@ -6,6 +6,9 @@ export const MAX_PEOPLE = 2_000_000;
 /** The nodes that one cluster can buy. */
 export const MAX_PURCHASED_NODES = 10_000;
 
+/** A proposal to leave the federation is resolved as a `peering` change with this name. */
+export const ALL_PEERS = '*';
+
 /** The protocol parameters that limit a new tariff. Decisions can change them. */
 export const TARIFF_PARAMETERS = ['tariffRisePpm', 'tariffNoticeUs', 'lifelineRequests'] as const;
 
@@ -24,6 +27,12 @@ export interface ResolvedAggregate {
   readonly churn: ResolvedUse;
   readonly investment: ResolvedUse;
   readonly opinion: ResolvedUse;
+  /** If absent, no cluster sells nodes, closes or leaves without a vote. */
+  readonly divestment?: ResolvedUse;
+  readonly insolvency?: ResolvedUse;
+  readonly exit?: ResolvedUse;
+  /** The yearly interest on negative cash. */
+  readonly interestPpm?: number;
   /** All aggregate metrics and invariants that the extensions define, with their parameters. */
   readonly metrics: readonly ResolvedUse[];
   readonly invariants: readonly ResolvedUse[];
@@ -31,6 +40,7 @@ export interface ResolvedAggregate {
   readonly hardware?: {
     readonly priceMicros: number;
     readonly upkeepMicros: number;
+    readonly resaleMicros?: number;
     readonly deliveryUs: number;
   };
 }

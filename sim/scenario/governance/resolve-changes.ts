@@ -1,4 +1,5 @@
 import type { ChangeName } from '../../../core/governance/documents/changes.ts';
+import { ALL_PEERS } from '../aggregate/resolved-aggregate.ts';
 import type { WrittenProposal } from './governance-schema.ts';
 import { readParameters } from '../base/parameters-schema.ts';
 import type { ResolvedChange } from './resolved-governance.ts';
@@ -71,6 +72,7 @@ export function changesOf(written: WrittenProposal, meaning: ProposalContext): R
     ...given(elections?.method, (method) => change('election', 'method', METHODS.indexOf(method))),
     ...given(elections?.perController, (seats) => change('election', 'seatsOfController', seats)),
     ...given(written.tariff, (name) => change('tariff', name, 1)),
+    ...(written.leave === true ? [change('peering', ALL_PEERS, 0)] : []),
     ...given(written.prices, (ppm) => change('tariff', '', ppm)),
     ...given(confirm, (name) => change('confirm', name, null)),
   ];

@@ -28,13 +28,13 @@ describe('the report of an aggregate run', () => {
   });
 
   it('has a money table that adds up', () => {
-    const header = lines.findIndex((line) => line.includes('from other clusters'));
+    const header = lines.findIndex((line) => line.includes('closing cash'));
     let opening = 0;
     for (const line of lines.slice(header + 1, header + 4)) {
-      const [, revenue, fromOthers, spent, cash] = line.trim().replaceAll(',', '').split(/ +/).map(Number);
-      expect(fromOthers).to.be.above(100);
-      expect(opening + revenue + fromOthers - spent).to.be.closeTo(cash, 2);
-      opening = cash;
+      const [, revenue, sales, costs, cash, fund] = line.trim().replaceAll(',', '').split(/ +/).map(Number);
+      expect(costs).to.be.above(2_000_000);
+      expect(opening + revenue + sales - costs).to.be.closeTo(cash + fund, 2);
+      opening = cash + fund;
     }
   });
 
