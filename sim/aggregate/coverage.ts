@@ -22,7 +22,7 @@ import type {
 /** The resolved fields that take effect or only describe something, by the section of the scenario file. */
 const FIELDS = {
   '': `format name about seed durationUs aggregate notes extensions parameters regions network models clusters
-    assemblies nodes peerings workloads faults expectations controls`,
+    assemblies nodes peerings workloads faults expectations`,
   parameters: `billingMonthUs billingDayUs debtDueUs debtNoticeUs debtToleratedPpm ${TARIFF_PARAMETERS.join(' ')}`,
   network: 'oneWayP95Us',
   expect: 'checks',

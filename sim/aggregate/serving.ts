@@ -8,11 +8,11 @@ import { ELASTIC_JOBS, ELASTIC_WORK_US } from '../../core/inference/queue-limits
 import { answeredShare, type Pool } from './queue.ts';
 import { ARREARS, LIFELINE, PAID, type Stream, type UserGroup } from './user-group.ts';
 
-/** Requests from other clusters get the capacity that a cluster's own subscribers leave. */
+/** Overflow from other clusters gets the capacity that a cluster's own subscribers leave. */
 const FOREIGN = ARREARS + 1;
 /** The priorities that overflow together. A debtor's lifeline requests reach more peers than its other requests. */
 const TOGETHER = [[LIFELINE, PAID, ARREARS]];
-const LIFELINE_APART = [[LIFELINE], [PAID, ARREARS]];
+const APART = [[LIFELINE], [PAID], [ARREARS]];
 
 /** A node during one period, with the work offered to it per second by priority. */
 interface Server extends NodeState {
@@ -97,20 +97,24 @@ class PeriodService {
     const creditors = new Map([...this.servers.keys()].map((one) => [one, this.findLimitingPeers(one)]));
     for (const [{ work }, peers] of creditors)
       if (peers.length > 0) work.limitedUs += this.period.untilUs - this.period.fromUs;
-    const overflows = flows.flatMap((flow) => {
+    // A request that no node at home can serve keeps its priority abroad, so it is offered before any overflow.
+    const ordered = flows.toSorted((a, b) => Math.sign(a.home.length) - Math.sign(b.home.length));
+    const overflows = ordered.flatMap((flow) => {
+      const isOverflow = flow.home.length > 0;
       const atHome = flow.rates.map((_, priority) => shareAt(flow.home, flow, priority));
       const limiting = creditors.get(flow.cluster)!;
       const all = this.serversAbroad(flow);
-      return (limiting.length === 0 ? TOGETHER : LIFELINE_APART).map((priorities) => {
+      return (isOverflow && limiting.length === 0 ? TOGETHER : APART).map((priorities) => {
         const rest = sumOf(priorities, (priority) => flow.rates[priority] * (1 - atHome[priority]));
         const abroad =
           priorities[0] === LIFELINE ? all : all.filter(({ cluster }) => !limiting.includes(cluster));
-        offer(abroad, FOREIGN, rest * flow.stream.seconds);
-        return { flow, priorities, atHome, rest, abroad };
+        const rank = isOverflow ? FOREIGN : priorities[0];
+        offer(abroad, rank, rest * flow.stream.seconds);
+        return { flow, priorities, atHome, rest, abroad, rank };
       });
     });
-    for (const { flow, priorities, atHome, rest, abroad } of overflows) {
-      const there = shareAt(abroad, flow, FOREIGN);
+    for (const { flow, priorities, atHome, rest, abroad, rank } of overflows) {
+      const there = shareAt(abroad, flow, rank);
       this.record(flow, priorities, atHome, there);
       const tokens = rest * there * this.seconds * flow.group.tokens;
       const capacity = sumOf(abroad, rateOf);
