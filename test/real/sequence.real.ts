@@ -92,6 +92,20 @@ describe('sequence charts', function () {
     expect(existsSync(join(folder, 'small', 'trace.jsonl'))).to.equal(false);
   });
 
+  it('distinguishes a failed job from a finished one', async () => {
+    recordRun(join(folder, 'failing'), loadScenario('scenarios/retries-under-load.yaml'), 30e6);
+    await serve('failing');
+    const endsOf = async (outcome: string) => {
+      const [{ id }] = await get('failing', `requests?outcome=${outcome}&until=30000000&limit=1`);
+      const { rows } = await chart('failing', `request:${id}`);
+      return rows
+        .filter(({ to }) => to === null)
+        .map(({ label, isFault, detail }) => [label, isFault, detail !== '']);
+    };
+    expect(await endsOf('NO_CAPABLE_NODE')).to.deep.equal([['the job fails', true, true]]);
+    expect(await endsOf('OK')).to.deep.equal([['the model finishes', false, false]]);
+  });
+
   it('follows a deletion past lost messages to its certificate', async () => {
     const sequence = await chart('deletion', DELETION);
     expect(causal(sequence)[0].label).to.equal('REQUEST/pod-delete');

@@ -36,14 +36,17 @@ describe('legibility of the shipped scenarios in the dashboard @browser', functi
     rmSync(folder, { recursive: true, force: true });
   });
 
-  async function open(name: string, { hash = '', width = 1440, changes = {} } = {}): Promise<Summary> {
+  async function open(
+    name: string,
+    { hash = '', width = 1440, height = 900, changes = {} } = {},
+  ): Promise<Summary> {
     if (!runs.has(name)) {
       const path = join(folder, name);
       const summary = recordRun(path, { ...loadScenario(`scenarios/${name}.yaml`), ...changes });
       runs.set(name, { summary, url: served.url + (await served.addRun(name, path)) });
     }
     const { summary, url } = runs.get(name)!;
-    page = await browser.browser.newPage({ viewport: { width, height: 900 } });
+    page = await browser.browser.newPage({ viewport: { width, height } });
     await page.goto(url + hash);
     await page.waitForSelector('html[data-ready]');
     return summary;
@@ -96,6 +99,18 @@ describe('legibility of the shipped scenarios in the dashboard @browser', functi
     expect(sentences.length).to.be.within(3, 5);
     expect(sentences[0]).not.to.include('requests');
     expect(sentences.join(' ')).to.include(`Of ${total} requests, ${total - ok} failed`);
+  });
+
+  it('shows a readable map and several requests in a window of 1366 × 650', async () => {
+    await open('quickstart', { width: 1366, height: 650 });
+    await page.waitForSelector(at('request'));
+    const [map] = await boxes('.map > svg');
+    expect(map.height).to.be.at.least(280);
+    const visible = (await boxes(at('request'))).filter(({ y, height }) => y + height <= 650);
+    expect(visible.length).to.be.at.least(3);
+    const [france] = await boxes('.cluster .name:text-is("France")');
+    expect(france.y - map.y).to.be.below(map.height / 2);
+    await expectAccessible(page);
   });
 
   it('keeps the markers of the vote chart clear of its labels on a phone', async () => {

@@ -183,11 +183,13 @@ describe('the page of a study @browser', function () {
     await page.reload();
     await page.waitForSelector('html[data-ready] .dashboard');
     expect(await page.textContent('.bar .about')).to.match(/^Study variant: .*90\/min$/);
-    // The statistics alone are taller than the side panel of this window.
+    // The statistics do not fit above the lists in this window.
     await page.setViewportSize({ width: 1280, height: 520 });
     await page.click(at('view-map'));
     const [tabs, side] = await Promise.all(['.tabs', '.side'].map((one) => page.locator(one).boundingBox()));
-    expect(await page.evaluate(`document.querySelector('.counters').scrollHeight`)).to.be.above(side!.height);
+    expect(await page.evaluate(`document.querySelector('.counters').scrollHeight`)).to.be.above(
+      tabs!.y - side!.y + 20,
+    );
     expect(tabs!.y + tabs!.height).to.be.below(side!.y + side!.height);
     await page.setViewportSize({ width: 1280, height: 720 });
   });

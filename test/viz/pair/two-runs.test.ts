@@ -193,6 +193,25 @@ describe('two runs side by side', function () {
       }
     });
 
+    it('opens on the difference in latency when the nodes of one run are slower', async () => {
+      const scenario = load(SMALL);
+      recordRun(
+        pathOf('slow'),
+        { ...scenario, nodes: scenario.nodes.map((node) => ({ ...node, speedPpm: 600_000 })) },
+        30_500_000,
+      );
+      const page = await openExport('short', 'slow');
+      expect(await page.locator('h2').first().textContent()).to.match(
+        /^In run B, the p95 latency was .* in run A\.$/,
+      );
+      await page.waitForSelector(`[data-run="b"] ${at('view-requests')}[aria-selected="true"]`);
+      const [header, ...rows] = (await download(page, 'difference', 'csv')).text.trim().split('\n');
+      expect(header).to.contain('latency_p95_s_b');
+      const [, a, b] = rows.at(-1)!.split(',').map(Number);
+      expect(b).to.be.above(a);
+      await page.close();
+    });
+
     it('exports runs of different lengths as one offline file', async () => {
       const page = await openExport('short', 'late');
       expect(await page.textContent(at('divergence'))).to.equal(

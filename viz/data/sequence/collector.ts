@@ -1,4 +1,5 @@
 /** Selects the messages of one sequence chart from a stream of trace lines, and finds their causal chain. */
+import { explain, type Reason } from '../../../core/wording/reason.ts';
 import type { EnvelopeLine } from '../../../sim/record/tracer.ts';
 import { boundRows } from './bounds.ts';
 import type { Sequence, SequencePlan, SequenceRow } from './sequence.ts';
@@ -11,6 +12,8 @@ interface Step extends Pick<EnvelopeLine, 'event' | 'dropped' | 'timeUs' | 'kind
   /** The step whose handling sent this one. Null if a timer or a person sent it. */
   readonly parent: Step | null;
   readonly depth: number;
+  /** Why an inference produced no answer. Null for any other step. */
+  readonly failure: string | null;
 }
 
 /** Background messages are remembered for this many events, in case they cause a message of the chart. */
@@ -46,7 +49,20 @@ export class SequenceCollector {
     const parent = cause !== undefined && cause.depth < MAX_DEPTH ? cause : null;
     const sentUs = line.sentUs ?? parent?.timeUs ?? null;
     const depth = (parent?.depth ?? 0) + 1;
-    const step: Step = { event, dropped, timeUs, kind, from, to, contents, sentEvent, sentUs, parent, depth };
+    const step: Step = {
+      event,
+      dropped,
+      timeUs,
+      kind,
+      from,
+      to,
+      contents,
+      sentEvent,
+      sentUs,
+      parent,
+      depth,
+      failure: failureOf(line),
+    };
     if (event !== null) this.remember(event, step);
     const isOutcome =
       timeUs === outcome.timeUs && event !== null && (event === outcome.event || to === outcome.node);
@@ -129,6 +145,12 @@ function isShown({ from, to, kind }: Step): boolean {
   return !DEVICES.has(to) && (!DEVICES.has(from) || kind === 'DEVICE/inferred');
 }
 
+function failureOf({ kind, body }: EnvelopeLine): string | null {
+  if (kind !== 'DEVICE/inferred') return null;
+  const { answer, error } = body as { answer: unknown; error: Reason };
+  return answer === null ? explain(error) : null;
+}
+
 function bySending(left: Step, right: Step): number {
   return (left.sentUs ?? left.timeUs) - (right.sentUs ?? right.timeUs) || left.sentEvent - right.sentEvent;
 }
@@ -151,8 +173,8 @@ function mergeRepeats(steps: readonly Step[], chain: ReadonlySet<Step>): Sequenc
   const rows: SequenceRow[] = [];
   const firsts = new Map<string, number>();
   for (const step of steps) {
-    const { kind, from, to, dropped, contents, sentUs, timeUs } = step;
-    const detail = summarize(contents);
+    const { kind, from, to, dropped, contents, sentUs, timeUs, failure } = step;
+    const detail = failure ?? summarize(contents);
     const isCausal = chain.has(step);
     const key = JSON.stringify([kind, from, to, dropped, detail]);
     const first = firsts.get(key);
@@ -163,8 +185,9 @@ function mergeRepeats(steps: readonly Step[], chain: ReadonlySet<Step>): Sequenc
     }
     firsts.set(key, rows.length);
     const spanUs = sentUs === null ? null : timeUs - sentUs;
-    const shared = { detail, spanUs, dropped, count: 1, isCausal, isFault: false };
-    if (DEVICES.has(from)) rows.push({ ...shared, timeUs, from: to, to: null, label: 'the model finishes' });
+    const shared = { detail, spanUs, dropped, count: 1, isCausal, isFault: failure !== null };
+    const label = failure === null ? 'the model finishes' : 'the job fails';
+    if (DEVICES.has(from)) rows.push({ ...shared, timeUs, from: to, to: null, label });
     else rows.push({ ...shared, timeUs: sentUs ?? timeUs, from, to, label: kind });
   }
   return rows;

@@ -18,7 +18,7 @@ export interface SequenceRow {
   readonly count: number;
   /** True if the row is on the causal chain that leads to the outcome. */
   readonly isCausal: boolean;
-  /** True for a violation or a node that goes down. */
+  /** True for a violation, a failed job or a node that goes down. */
   readonly isFault: boolean;
 }
 

@@ -3,8 +3,8 @@ import {
   area,
   create,
   curveStepBefore,
+  extent,
   line,
-  max,
   pointer,
   scaleLinear,
   sum,
@@ -18,6 +18,7 @@ import type { LegendEntry } from '../download/standalone-svg.ts';
 import { element, swatchOf } from '../elements.ts';
 import type { Store } from '../store.ts';
 import { drawAxis, TIME_AXIS } from '../playback/timeline.ts';
+import { countPodFailures } from '../../pair/main-effect.ts';
 
 type Layer = Selection<SVGGElement, unknown, null, undefined>;
 
@@ -26,7 +27,8 @@ interface Quantity {
   readonly column: string;
   /** True if a frame holds a count since the previous frame, and false if it holds a level. */
   readonly isRate: boolean;
-  of(frame: Frame): number;
+  /** Null for latency, which frames do not record. */
+  readonly of: ((frame: Frame) => number) | null;
 }
 
 interface Point {
@@ -48,14 +50,17 @@ const level = (label: string, column: string, of: Quantity['of']): Quantity => (
   of,
 });
 
-/** The chart opens on the first of these in which the runs differ. */
+/** Without a main effect, the chart opens on the first of these in which the runs differ. */
 const QUANTITIES: readonly Quantity[] = [
   rate('Failed requests', 'failed', ({ outcomes }) => sum(Object.values(outcomes)) - (outcomes['OK'] ?? 0)),
   rate('Answered requests', 'answered', ({ outcomes }) => outcomes['OK'] ?? 0),
+  level('Latency, p95, in seconds', 'latency_p95_s', null),
   level('Open requests', 'open', ({ open }) => open),
   level('Jobs on nodes', 'jobs', ({ loads }) => sum(loads)),
   level('Nodes that are up', 'nodes_up', ({ states }) => states.filter((state) => state === 'up').length),
   rate('Pod requests', 'pod_requests', ({ podsEnded = {} }) => sum(Object.values(podsEnded))),
+  rate('Failed pod requests', 'pod_failures', ({ podsEnded }) => countPodFailures(podsEnded)),
+  level('Cash of all clusters', 'cash', ({ cash = [] }) => sum(cash, ([, micros]) => micros / 1e6)),
   rate('Lost messages', 'lost', ({ traffic }) => sum(traffic, ([, , , lost]) => lost)),
   rate('Messages', 'messages', ({ traffic }) => sum(traffic, ([, , sent]) => sent)),
 ];
@@ -69,19 +74,31 @@ export class SeriesChart {
   private readonly choice = element('select', '');
   private readonly key = element('ul', 'key');
   private readonly stores: Pair<Store>;
+  /** By quantity. */
+  private readonly points: readonly (readonly Point[])[];
   private x: ScaleLinear<number, number> = scaleLinear();
   private divergenceUs: number | null = null;
 
-  constructor(stores: Pair<Store>, labels: Pair<string>, signal: AbortSignal) {
+  constructor(
+    stores: Pair<Store>,
+    labels: Pair<string>,
+    latencies: readonly Point[],
+    column: string | undefined,
+    signal: AbortSignal,
+  ) {
     this.stores = stores;
     const { clock } = stores[0];
-    const differs = QUANTITIES.map((quantity) =>
-      pointsOf(stores, quantity).some(({ values: [a, b] }) => a !== null && b !== null && a !== b),
+    this.points = QUANTITIES.map(({ of, isRate }) =>
+      of === null ? latencies : pointsOf(stores, of, isRate),
+    );
+    const differs = this.points.map((points) =>
+      points.some(({ values: [a, b] }) => a !== null && b !== null && a !== b),
     );
     this.choice.append(
       ...QUANTITIES.map(({ label }, i) => new Option(differs[i] ? label : `${label} (same)`)),
     );
-    this.choice.selectedIndex = differs.includes(true) ? differs.indexOf(true) : 1;
+    const main = QUANTITIES.findIndex((one) => one.column === column);
+    this.choice.selectedIndex = differs[main] ? main : differs.includes(true) ? differs.indexOf(true) : 1;
     this.choice.setAttribute('aria-label', 'Quantity over time');
     this.choice.addEventListener('change', () => this.draw());
     this.svg.on('click', (event: PointerEvent) => {
@@ -129,7 +146,7 @@ export class SeriesChart {
       }),
       data: () => ({
         columns: ['until_s', `${this.quantity.column}_a`, `${this.quantity.column}_b`],
-        rows: pointsOf(this.stores, this.quantity).map(({ timeUs, values }) => [timeUs / 1e6, ...values]),
+        rows: this.points[this.choice.selectedIndex].map(({ timeUs, values }) => [timeUs / 1e6, ...values]),
       }),
     });
   }
@@ -138,13 +155,11 @@ export class SeriesChart {
     const { svg, quantity } = this;
     const { width } = svg.node()!.getBoundingClientRect();
     if (width < 10) return;
-    const ends = pointsOf(this.stores, quantity);
+    const ends = this.points[this.choice.selectedIndex];
     const points = [...ends.slice(0, 1).map(({ values }) => ({ timeUs: 0, values })), ...ends];
     const x = (this.x = scaleLinear([0, this.stores[0].clock.endUs], [LEFT, width - RIGHT]));
-    const y = scaleLinear(
-      [0, max(points, ({ values }) => max(values, (one) => one)) || 1],
-      [BOTTOM, TOP],
-    ).nice(4);
+    const [low = 0, high = 0] = extent([0, ...points.flatMap(({ values }) => values)], (one) => one);
+    const y = scaleLinear([low, high > low ? high : 1], [BOTTOM, TOP]).nice(4);
     svg.attr('viewBox', `0 0 ${width} ${HEIGHT}`).attr('aria-label', `${quantity.label} in runs A and B`);
     svg.selectAll('*').remove();
     const tick = svg.append('g').selectAll('g').data(y.ticks(4)).join('g').attr('class', 'level');
@@ -154,7 +169,7 @@ export class SeriesChart {
       .append('text')
       .attr('x', LEFT - 6)
       .attr('dy', '0.32em')
-      .text(y.tickFormat(4, y.domain()[1] < 10_000 ? ',~f' : '~s'));
+      .text(y.tickFormat(4, high - low < 10_000 ? ',~f' : '~s'));
     drawAxis(svg.append('g').attr('class', 'axis') as unknown as Layer, x, BOTTOM);
     svg
       .append('text')
@@ -196,8 +211,21 @@ export class SeriesChart {
   }
 }
 
+/** Returns the p95 latency in equal periods, which are long enough to hold several answers each. */
+export async function readLatencies(stores: Pair<Store>): Promise<Point[]> {
+  const endUs = Math.max(...stores.map((store) => store.endUs));
+  const requests = Math.min(...stores.map(({ totals }) => totals.at(-1) ?? 0));
+  const parts = Math.max(1, Math.min(MAX_POINTS, Math.floor(requests / 20)));
+  const [a, b] = await Promise.all(stores.map(({ source }) => source.latencyParts([0, endUs], parts, {})));
+  const seconds = (us: number | null): number | null => us && us / 1e6;
+  return a.map(({ p95Us }, i) => ({
+    timeUs: ((i + 1) * endUs) / parts,
+    values: [seconds(p95Us), seconds(b[i].p95Us)],
+  }));
+}
+
 /** Averages a quantity over equal periods. Each point stands at the end of its period. */
-function pointsOf(stores: Pair<Store>, quantity: Quantity): Point[] {
+function pointsOf(stores: Pair<Store>, of: (frame: Frame) => number, isRate: boolean): Point[] {
   const endUs = Math.max(...stores.map((store) => store.endUs));
   const frameUs = Math.max(...stores.map(({ frames, header }) => frames[0]?.timeUs || header.periodUs));
   const periodUs = Math.ceil(endUs / MAX_POINTS / frameUs) * frameUs;
@@ -206,7 +234,7 @@ function pointsOf(stores: Pair<Store>, quantity: Quantity): Point[] {
     const frames = store.frames.slice(first, store.indexAt(untilUs) + 1);
     if (frames.length === 0) return null;
     const seconds = (frames.at(-1)!.timeUs - (store.frames[first - 1]?.timeUs ?? 0)) / 1_000_000;
-    return sum(frames, (frame) => quantity.of(frame)) / (quantity.isRate ? seconds : frames.length);
+    return sum(frames, of) / (isRate ? seconds : frames.length);
   };
   const points: Point[] = [];
   for (let fromUs = 0; fromUs < endUs; fromUs += periodUs) {

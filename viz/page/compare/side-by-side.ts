@@ -1,14 +1,16 @@
 /** Shows one run, or two runs on one clock below their differences. */
+import type { Summary } from '../../../sim/record/summary.ts';
 import type { Comparison, Divergence } from '../../data/comparison.ts';
 import { Clock } from '../clock.ts';
 import { mountDashboard, type Dashboard } from '../app/dashboard.ts';
 import { element } from '../elements.ts';
-import { showInitialView } from '../overview/panel.ts';
+import { goTo, showInitialView } from '../overview/panel.ts';
 import type { Source } from '../source/source.ts';
 import './compare.css';
 import { drawResults, drawSettings } from './difference-tables.ts';
 import { describeDivergence } from './divergence-text.ts';
-import { SeriesChart } from './series-chart.ts';
+import { findMainEffect, type MainEffect } from '../../pair/main-effect.ts';
+import { readLatencies, SeriesChart } from './series-chart.ts';
 
 type Side = 'a' | 'b';
 
@@ -20,6 +22,7 @@ export class SideBySide {
   private readonly divergence = element('div', 'divergence');
   private readonly runs = element('div', 'runs');
   private chart: SeriesChart | null = null;
+  private effect: MainEffect | null = null;
   private leaving = new AbortController();
 
   constructor(parent: HTMLElement) {
@@ -59,16 +62,29 @@ export class SideBySide {
     followView(b, a, signal);
     if (b.views.offers(a.store.view)) b.store.showView(a.store.view);
     const stores = [a.store, b.store] as const;
-    this.chart = new SeriesChart(stores, comparison.labels, signal);
+    this.effect = findMainEffect([a.store.summary as Summary | null, b.store.summary as Summary | null]);
+    const headline = element('h2', 'effect', this.effect.text);
+    headline.dataset['test'] = 'effect';
+    const latencies = await readLatencies(stores);
+    if (signal.aborted) return b;
+    this.chart = new SeriesChart(stores, comparison.labels, latencies, this.effect.column, signal);
     this.differences.replaceChildren(
-      this.divergence,
-      drawSettings(comparison.settings),
-      drawResults(stores),
+      headline,
       this.chart.root,
+      drawResults(stores),
+      drawSettings(comparison.settings),
+      this.divergence,
     );
     this.differences.hidden = false;
     this.showDivergence(comparison.divergence);
     return b;
+  }
+
+  /** Opens the view that shows the main effect in both runs. */
+  showEffect(): void {
+    const { view, options = {} } = this.effect?.target ?? {};
+    for (const { store, views } of [this.a!, this.b!])
+      if (view !== undefined && views.offers(view)) goTo(store, { view, options });
   }
 
   /** Returns the time of the divergence, if it is known. */

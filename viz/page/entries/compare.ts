@@ -27,6 +27,7 @@ async function showPair(main: HTMLElement): Promise<void> {
   const pair = new SideBySide(main);
   const a = await pair.showFirst(comparison.labels[0], sourceOf('a'));
   await pair.showSecond(sourceOf('b'), comparison);
+  pair.showEffect();
   const { clock } = pair;
   const isTimeNamed = seekToUrl(pair);
   const openedUs = clock.positionUs;

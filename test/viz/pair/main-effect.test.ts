@@ -1,0 +1,64 @@
+import { expect } from 'chai';
+import type { Summary } from '../../../sim/record/summary.ts';
+import { findMainEffect } from '../../../viz/pair/main-effect.ts';
+
+const withFailures = (failed: number, total = 1_000) => ({
+  total,
+  ok: total - failed,
+  errors: { BUSY: failed },
+});
+const voted = (fate: string) => [{ proposal: 'raise', cluster: 'france', fate }];
+const BASE = {
+  verdict: 'pass',
+  simulatedUs: 1e6,
+  requests: withFailures(10),
+  latencyMs: { p95: 1_000 },
+  messages: { ask: 5_000 },
+  proposals: voted('passed'),
+  pods: { total: 50, ended: { written: 50 } },
+  money: [1e6, 2e6].map((cashMicros) => ({ cluster: 'france', currency: 'EUR', cashMicros })),
+};
+
+describe('the main effect of a pair', () => {
+  for (const [changes, text, column, view] of [
+    [
+      { requests: withFailures(90), latencyMs: { p95: 1_100 } },
+      '90 of 1,000 requests failed, against 10 of 1,000',
+      'failed_per_s',
+      'metrics',
+    ],
+    [
+      { requests: withFailures(11), latencyMs: { p95: 2_000 } },
+      'latency was 2,000 ms, against 1,000 ms',
+      'latency_p95_s',
+      'requests',
+    ],
+    [{ requests: withFailures(20, 2_000) }, '1,980 requests were answered', 'answered_per_s', 'metrics'],
+    [
+      { pods: { total: 50, ended: { written: 45, NO_HOST: 5 } } },
+      '5 of 50 pod requests failed',
+      'pod_failures_per_s',
+      'map',
+    ],
+    [
+      { money: [{ ...BASE.money[0], cashMicros: -3e6 }] },
+      'cash was −3 EUR, against 2 EUR',
+      'cash',
+      'metrics',
+    ],
+    [
+      { proposals: voted('rejected'), requests: withFailures(90) },
+      '“rejected” in run B',
+      'failed_per_s',
+      'decisions',
+    ],
+    [{ verdict: 'violated' }, 'Only run B violated', undefined, 'map'],
+    [{ simulatedUs: 2e6 }, 'Run A is shorter', undefined, undefined],
+    [{}, 'the same in both runs', undefined, undefined],
+  ] as const)
+    it(`selects the chart and the view for "${text}"`, () => {
+      const effect = findMainEffect([BASE, { ...BASE, ...changes }] as unknown as [Summary, Summary]);
+      expect(effect.text).to.contain(text);
+      expect([effect.column, effect.target?.view]).to.deep.equal([column, view]);
+    });
+});

@@ -1,0 +1,115 @@
+/** Finds the main difference between the results of two runs, and the chart and the view that show it. */
+import { greatest, sum } from 'd3-array';
+import type { Pair } from '../../sim/explore/divergence.ts';
+import type { Summary } from '../../sim/record/summary.ts';
+import { formatNumber } from '../figures/chart.ts';
+
+interface Target {
+  readonly view: string;
+  readonly options?: Readonly<Record<string, string>>;
+}
+
+export interface MainEffect {
+  readonly text: string;
+  /** The CSV column of the quantity to chart. */
+  readonly column?: string;
+  readonly target?: Target;
+}
+
+interface Measure extends Omit<MainEffect, 'text'> {
+  /** Scales the difference. One percentage point of failures counts as much as 10 % of latency. */
+  readonly weight: number;
+  /** Returns the value, and the whole if the value is a part of one. */
+  of(summary: Summary): readonly [value: number | null | undefined, whole?: number];
+  describe(value: string): string;
+  unitOf?(summary: Summary): string;
+}
+
+/** Error codes are upper case, unlike the outcomes of successful pod requests. */
+export function countPodFailures(ended: Readonly<Record<string, number>> = {}): number {
+  return sum(Object.entries(ended), ([how, count]) => (/^[A-Z]/.test(how) ? count : 0));
+}
+
+const showMetric = (metric: string): Target => ({ view: 'metrics', options: { metric } });
+
+const MEASURES: readonly Measure[] = [
+  {
+    ...{ weight: 10, column: 'failed_per_s', target: showMetric('failed') },
+    of: ({ requests }) => [sum(Object.values(requests.errors)), requests.total],
+    describe: (value) => `${value} requests failed`,
+  },
+  {
+    ...{ weight: 10, column: 'pod_failures_per_s', target: { view: 'map', options: { tab: 'pods' } } },
+    of: ({ pods }) => [countPodFailures(pods?.ended), pods?.total ?? 0],
+    describe: (value) => `${value} pod requests failed`,
+  },
+  {
+    ...{ weight: 1, column: 'latency_p95_s', target: { view: 'requests' }, unitOf: () => 'ms' },
+    of: ({ latencyMs }) => [latencyMs.p95],
+    describe: (value) => `the p95 latency was ${value}`,
+  },
+  {
+    ...{ weight: 0.5, column: 'cash', target: showMetric('cash') },
+    // Later months replace earlier ones.
+    of: ({ money }) => [
+      money && sum(new Map(money.map((one) => [one.cluster, one.cashMicros / 1e6])).values()),
+    ],
+    unitOf: ({ money = [] }) => [...new Set(money.map(({ currency }) => currency))].join(' or '),
+    describe: (value) => `the clusters’ final cash was ${value}`,
+  },
+  {
+    ...{ weight: 0.5, column: 'answered_per_s', target: showMetric('answered') },
+    of: ({ requests }) => [requests.ok],
+    describe: (value) => `${value} requests were answered`,
+  },
+  {
+    ...{ weight: 0.2, column: 'messages_per_s', target: { view: 'map' } },
+    of: ({ messages }) => [sum(Object.values(messages))],
+    describe: (value) => `${value} messages were sent`,
+  },
+];
+
+function compare(measure: Measure, runs: Pair<Summary>): (MainEffect & { size: number })[] {
+  const [[a, wholeA], [b, wholeB]] = runs.map((run) => measure.of(run));
+  if (typeof a !== 'number' || typeof b !== 'number' || wholeA === 0 || wholeB === 0) return [];
+  const [textA, textB] = runs.map((run) => {
+    const amount = measure.of(run).map((one) => formatNumber(one!));
+    return `${amount.join(' of ')} ${measure.unitOf?.(run) ?? ''}`.trim();
+  });
+  const larger = Math.max(Math.abs(a), Math.abs(b));
+  const size = measure.weight * Math.abs(b / (wholeB ?? larger) - a / (wholeA ?? larger));
+  if (textA === textB || size === 0) return [];
+  return [{ ...measure, size, text: `In run B, ${measure.describe(textB)}, against ${textA} in run A.` }];
+}
+
+function compareOutcomes([a, b]: Pair<Summary>): MainEffect | undefined {
+  if (a.verdict !== b.verdict && [a, b].some(({ verdict }) => verdict === 'violated'))
+    return {
+      text: `Only run ${a.verdict === 'violated' ? 'A' : 'B'} violated an invariant.`,
+      target: { view: 'map', options: { tab: 'events' } },
+    };
+  for (const { proposal, cluster, fate } of b.proposals ?? []) {
+    const other = a.proposals?.find((one) => one.proposal === proposal && one.cluster === cluster);
+    if (other !== undefined && other.fate !== fate)
+      return {
+        text: `The vote on “${proposal}” in ${cluster} ended as “${fate}” in run B, and as “${other.fate}” in run A.`,
+        target: { view: 'decisions', options: { cluster } },
+      };
+  }
+  return undefined;
+}
+
+/** A different verdict or vote comes first, followed by the largest measured difference. */
+export function findMainEffect([a, b]: Pair<Summary | null>): MainEffect {
+  if (a === null || b === null)
+    return { text: 'The results cannot be compared, because a run has no summary.' };
+  const largest = greatest(
+    MEASURES.flatMap((one) => compare(one, [a, b])),
+    ({ size }) => size,
+  );
+  const outcome = compareOutcomes([a, b]);
+  const lengths =
+    a.simulatedUs === b.simulatedUs ? '' : `Run ${a.simulatedUs < b.simulatedUs ? 'A' : 'B'} is shorter.`;
+  const text = [outcome?.text, largest?.text, lengths].filter(Boolean).join(' ');
+  return { ...largest, ...outcome, text: text || 'The main results are the same in both runs.' };
+}
