@@ -3,6 +3,7 @@ import express from 'express';
 import { describeExtension, findLoaded } from '../../sim/extensions/registry.ts';
 import { buildIdOf } from '../../sim/study/build.ts';
 import type { StudyFile } from '../../sim/study/study-folder.ts';
+import type { AggregatePair } from '../../viz/figures/aggregate-pair.ts';
 import type { AggregateRun } from '../../viz/figures/aggregate-charts.ts';
 import type { Viewer } from '../../viz/figures/rerun-state.ts';
 import type { StudyData } from '../../viz/figures/study-data.ts';
@@ -26,7 +27,7 @@ export function findObstacle({ scenario: { extensions = [] } }: StudyFile): stri
 
 /** `study` is null for an aggregate run, and for a study that does not store its scenarios. */
 export async function serveResults(
-  data: StudyData | AggregateRun,
+  data: StudyData | AggregateRun | AggregatePair,
   study: StudyFile | null,
   port: number,
 ): Promise<ServedView> {

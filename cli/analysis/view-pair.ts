@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
 import type { Pair } from '../../sim/explore/divergence.ts';
 import { exportPair } from '../../viz/export.ts';
@@ -8,27 +10,36 @@ import { printError } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { serveUntilStopped } from './serve.ts';
 import { exportView } from './view-export.ts';
-import { findMisusedOption, hasResults } from './view-results.ts';
+import { findMisusedOption, hasResults, serveResultsIn, writeResults } from './view-results.ts';
 import type { ViewRunOptions } from './view.ts';
 import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
 
 /** `watershed view A B`: shows two runs side by side. Returns the exit code. */
 export async function viewPair(folders: Pair<string>, options: ViewRunOptions): Promise<number> {
-  const results = folders.find((folder) => hasResults(folder));
-  const misuse =
-    results === undefined
-      ? findMisusedOption(folders[0], options)
-      : `${results} is a study or an aggregate run, and only message-level runs can be shown side by side; view it alone`;
+  const misuse = findMismatch(folders) ?? findMisusedOption(folders[0], options);
   if (misuse !== null) {
     printError(misuse);
     return USAGE;
   }
   const both = folders.join(' and ');
+  const isAggregate = hasResults(folders[0]);
+  if (isAggregate && (options.export ?? options.figures) !== undefined)
+    return await writeResults(folders, options);
   if (options.export !== undefined)
     return await exportView(both, options.export, () => exportPair(folders, () => compare(folders)));
   return await serveUntilStopped(`Dashboard for ${both}`, options, () =>
-    servePair(folders, VERSION, { port: options.port }),
+    isAggregate ? serveResultsIn(folders, options) : servePair(folders, VERSION, { port: options.port }),
   );
+}
+
+function findMismatch(folders: Pair<string>): string | null {
+  const study = folders.find((folder) => hasResults(folder) && !existsSync(join(folder, 'scenario.json')));
+  if (study !== undefined) return `${study} is a study, which already compares its variants; view it alone`;
+  const [aggregate, other] = [true, false].map((is) => folders.find((folder) => hasResults(folder) === is));
+  if (aggregate === undefined || other === undefined) return null;
+  return existsSync(other)
+    ? `${aggregate} is an aggregate run, but ${other} is not; name two runs of the same fidelity`
+    : `${other}: no such folder`;
 }
 
 /** Completes the comparison, and shows its progress on a terminal. */

@@ -1,14 +1,16 @@
 /** `watershed view` for a study or an aggregate run, which have tables instead of frames. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Pair } from '../../sim/explore/divergence.ts';
 import { matchesWord } from '../../sim/study/analysis.ts';
 import { labelOf } from '../../sim/study/metric.ts';
 import type { StudyFile } from '../../sim/study/study-folder.ts';
 import { ViewError } from '../../viz/data/view.ts';
+import type { AggregatePair } from '../../viz/figures/aggregate-pair.ts';
 import type { AggregateRun } from '../../viz/figures/aggregate-charts.ts';
 import type { StudyData } from '../../viz/figures/study-data.ts';
 import type { ServedView } from '../../viz/server.ts';
-import { readAggregateRun } from '../../viz/study/aggregate-reader.ts';
+import { readAggregatePair, readAggregateRun } from '../../viz/study/aggregate-reader.ts';
 import { writeFigures } from '../../viz/study/figure-files.ts';
 import { resultsHtml } from '../../viz/study/report-file.ts';
 import { openStudy, readStudyData, VIEW_LIMITS } from '../../viz/study/study-reader.ts';
@@ -52,9 +54,10 @@ export function findMisusedOption(
 }
 
 async function readResults(
-  folder: string,
+  folder: string | Pair<string>,
   pairs: readonly string[] = [],
-): Promise<[StudyData | AggregateRun, StudyFile | null]> {
+): Promise<[StudyData | AggregateRun | AggregatePair, StudyFile | null]> {
+  if (typeof folder !== 'string') return [await readAggregatePair(folder), null];
   if (existsSync(join(folder, 'scenario.json'))) return [await readAggregateRun(folder), null];
   const study = existsSync(join(folder, 'study.json')) ? openStudy(folder) : null;
   const renames = new Map(pairs.map(parseLabel));
@@ -79,7 +82,10 @@ function parseLabel(pair: string): [string, string] {
 }
 
 /** @throws ViewError */
-export async function serveResultsIn(folder: string, { port, label }: ResultsOptions): Promise<ServedView> {
+export async function serveResultsIn(
+  folder: string | Pair<string>,
+  { port, label }: ResultsOptions,
+): Promise<ServedView> {
   const [data, study] = await readResults(folder, label);
   const obstacle = study && findObstacle(study);
   if (obstacle !== null) printError(obstacle);
@@ -89,7 +95,7 @@ export async function serveResultsIn(folder: string, { port, label }: ResultsOpt
 }
 
 /** Handles `--figures` and `--export`. Returns the exit code. */
-export async function writeResults(folder: string, options: ResultsOptions): Promise<number> {
+export async function writeResults(folder: string | Pair<string>, options: ResultsOptions): Promise<number> {
   try {
     const [data] = await readResults(folder, options.label);
     if (options.figures !== undefined) {

@@ -204,7 +204,7 @@ function findIgnoredChange({ what, name }: ResolvedChange): string | null {
   return isListed(DECISIONS, what) ? null : keyOf(what);
 }
 
-function checkFault(fault: ResolvedFault): string[] {
+export function checkFault(fault: ResolvedFault): string[] {
   if (!isListed(FAULTS, fault.kind)) return [ignored(`faults.${fault.kind}`, 'these faults')];
   const condition = ['after', 'flap', 'only'].find((key) => key in fault);
   if (condition !== undefined) return [ignored(`faults.${condition}`, 'the faults that have this key')];

@@ -1,6 +1,6 @@
 /** The charts of one aggregate run. */
 import { groups, sum } from 'd3-array';
-import type { MonthRecord, QuintileRecord, VoteRecord } from '../../sim/aggregate/records.ts';
+import type { QuintileRecord, VoteRecord } from '../../sim/aggregate/records.ts';
 import type { AggregateResult } from '../../sim/aggregate/simulation.ts';
 import {
   AXIS_HEIGHT,
@@ -24,6 +24,7 @@ import {
   monthAxes,
   QUANTITIES,
   unitOf,
+  type Quantity,
 } from './months.ts';
 import { ACCENT, EDGE, FAULT_COLOUR, INK, line, MUTED, node, text, type SvgNode } from './svg.ts';
 
@@ -41,32 +42,53 @@ export function hasSubscribers({ months }: AggregateRun): boolean {
   return months.some(({ people }) => people > 0);
 }
 
-/** Returns a chart of the whole federation and, if there are several clusters, a chart of the largest ones. */
-export function monthCharts({ months, currency, marks }: AggregateRun, at: number): Chart[] {
-  const quantity = QUANTITIES[at];
-  const axis = `${quantity.title.toLowerCase()}, ${unitOf(quantity, currency)}`;
-  const chartOf = (name: string, subtitle: string, parts: [string, readonly MonthRecord[]][]): Chart => {
-    const lines = parts.map(([label, records]) => ({
-      label,
-      bands: byMonth(records, quantity).map((one) => (one === null ? null : ([one, one, one] as const))),
-    }));
-    return {
-      name: `${name}-${quantity.name}`,
-      title: `${quantity.title} by month${name === 'clusters' ? ' and cluster' : ''}`,
-      subtitle,
-      draw: (width) => drawLines(lines.slice(0, MAX_LINES), axis, width, undefined, marks),
-      columns: ['cluster', 'month', quantity.unit === '%' ? `${quantity.name}_pct` : quantity.name],
-      rows: lines.flatMap(({ label, bands }) => bands.map((band, i) => [label, i + 1, band?.[0] ?? null])),
-    };
+const LINE_CHARTS = {
+  months: [' by month', 'The whole federation.'],
+  runs: [' by month', 'The whole federation.'],
+  clusters: [' by month and cluster', 'One line for each cluster.'],
+  changes: [', B − A', 'The difference between the runs in each cluster.'],
+};
+
+/** Charts the first `MAX_LINES` series, which must be ordered by size. */
+export function lineChart(
+  { currency, marks }: Pick<AggregateRun, 'currency' | 'marks'>,
+  quantity: Quantity,
+  kind: keyof typeof LINE_CHARTS,
+  series: readonly { readonly label: string; readonly values: readonly (number | null)[] }[],
+): Chart {
+  const { name, title, unit } = quantity;
+  const axis = `${title.toLowerCase()}, ${kind === 'changes' && unit === '%' ? 'percentage points' : unitOf(quantity, currency)}`;
+  const lines = series.slice(0, MAX_LINES).map(({ label, values }) => ({
+    label,
+    bands: values.map((one) => (one === null ? null : ([one, one, one] as const))),
+  }));
+  const [suffix, subtitle] = LINE_CHARTS[kind];
+  const omitted = ` These are the ${MAX_LINES} largest of ${series.length}. The CSV file has all of them.`;
+  return {
+    name: `${kind}-${name}`,
+    title: title + suffix,
+    subtitle: subtitle + (series.length > MAX_LINES ? omitted : ''),
+    draw: (width) => drawLines(lines, axis, width, undefined, marks),
+    columns: [kind === 'runs' ? 'run' : 'cluster', 'month', unit === '%' ? `${name}_pct` : name],
+    rows: series.flatMap(({ label, values }) => values.map((value, i) => [label, i + 1, value])),
   };
-  const clusters = groups(months, ({ cluster }) => cluster).sort((a, b) => b[1][0].people - a[1][0].people);
-  const total = chartOf('months', 'The whole federation.', [['all clusters', months]]);
-  if (clusters.length < 2) return [total];
-  const subtitle =
-    clusters.length > MAX_LINES
-      ? `The ${MAX_LINES} largest of ${clusters.length} clusters. The CSV file has all of them.`
-      : 'One line for each cluster.';
-  return [total, chartOf('clusters', subtitle, clusters)];
+}
+
+/** Returns a chart of the largest clusters, if there are several, and a chart of the whole federation. */
+export function monthCharts(run: AggregateRun, at: number): Chart[] {
+  const quantity = QUANTITIES[at];
+  const clusters = groups(run.months, ({ cluster }) => cluster)
+    .sort((a, b) => b[1][0].people - a[1][0].people)
+    .map(([label, records]) => ({ label, values: byMonth(records, quantity) }));
+  let total = lineChart(run, quantity, 'months', [
+    { label: 'all clusters', values: byMonth(run.months, quantity) },
+  ]);
+  if (quantity.name === 'transfers')
+    total = {
+      ...total,
+      subtitle: 'The whole federation. The sum is negative while unspent levy accumulates.',
+    };
+  return clusters.length < 2 ? [total] : [lineChart(run, quantity, 'clusters', clusters), total];
 }
 
 /** Returns a ratio as a percentage for each quintile, over all clusters. */

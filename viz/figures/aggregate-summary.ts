@@ -8,6 +8,8 @@ export interface Sentence {
   /** The section with the evidence, and the monthly quantity to show there. */
   readonly section: 'months' | 'quintiles' | 'votes' | 'metrics';
   readonly quantity?: string;
+  /** Sentences with a higher weight come first. Default: 0. */
+  readonly weight?: number;
 }
 
 function percent(part: number, whole = 100): string {
@@ -15,14 +17,58 @@ function percent(part: number, whole = 100): string {
   return `${formatNumber(value >= 10 && value < 99.9 ? Number(value.toFixed(1)) : value)}\u00a0%`;
 }
 
-/** Returns three to five sentences. */
+/** Returns the findings of a run, with the most notable one first. */
 export function summarizeRun(run: AggregateRun): Sentence[] {
-  const people = hasSubscribers(run)
-    ? [describeService(run), describeMoney(run), describeQuintiles(run)]
-    : [];
-  const opening = people.length > 0 ? people : [describeMajorities(run)];
-  const votes = run.votes.length > 0 || people.length === 0 ? [describeVotes(run)] : [];
-  return [...(people.length > 0 ? [...opening, ...votes] : [...votes, ...opening]), describeVerdict(run)];
+  const votes = run.votes.length > 0 ? [describeVotes(run)] : [];
+  const sentences = hasSubscribers(run)
+    ? [...describeClusters(run), describeMoney(run), describeService(run), describeQuintiles(run), ...votes]
+    : [describeVotes(run), describeMajorities(run)];
+  return [...sentences, describeVerdict(run)].sort((a, b) => (b.weight ?? 0) - (a.weight ?? 0));
+}
+
+/** Returns a clause about the clusters that left or closed, which is empty if there are none. */
+export function describeDepartures({ events }: AggregateRun): string {
+  const clauses = events
+    .filter(({ kind }) => kind === 'left' || kind === 'insolvent')
+    .map(
+      ({ cluster, kind, month }) =>
+        `${cluster} ${kind === 'left' ? 'left the federation' : 'became insolvent'} in month ${month}`,
+    );
+  if (clauses.length > 4)
+    clauses.splice(3, Infinity, `${clauses.length - 3} more departures or closures followed`);
+  return new Intl.ListFormat('en').format(clauses);
+}
+
+/** Describes departures, dependence on the levy, and debts between clusters. */
+function describeClusters(run: AggregateRun): Sentence[] {
+  const money = (amount: number): string => `${formatNumber(amount)}\u00a0${run.currency}`;
+  const clusters = groups(run.months, ({ cluster }) => cluster).map(([name, own]) => ({
+    name,
+    received: sum(own, (one) => one.levyReceived),
+    paid: sum(own, (one) => one.levy - one.levyRefund),
+    spent: sum(own, (one) => one.spent),
+    last: own.at(-1)!,
+  }));
+  const sentences: Sentence[] = [];
+  const add = (quantity: string, weight: number, text: string): void =>
+    void sentences.push({ text, section: 'months', quantity, weight });
+  const departures = describeDepartures(run);
+  if (departures !== '') add('cash', 4, `During the run, ${departures}.`);
+  const taker = greatest(clusters, ({ received, paid, spent }) => (received - paid) / spent);
+  const giver = greatest(clusters, ({ received, paid }) => paid - received)!;
+  if (taker !== undefined && taker.received > taker.paid) {
+    const net = taker.received - taker.paid;
+    add(
+      'transfers',
+      1,
+      `The cluster that depended most on the levy was ${taker.name}: it received ${money(net)} net, or ${percent(net, taker.spent)} of its spending. ` +
+        `The largest net payer was ${giver.name}, with ${money(giver.paid - giver.received)}.`,
+    );
+  }
+  const debtor = greatest(clusters, ({ last }) => last.owed);
+  if (debtor !== undefined && debtor.last.owed > 0)
+    add('owed', 1, `At the end, ${debtor.name} owed other clusters ${money(debtor.last.owed)}.`);
+  return sentences;
 }
 
 function describeService({ months }: AggregateRun): Sentence {
@@ -47,11 +93,12 @@ function describeService({ months }: AggregateRun): Sentence {
     worst.nodes === 0 ? 'it had no compute nodes' : `${outage}its load was ${percent(worst.load, 1)}`;
   return {
     text: `${total}; the low point was ${percent(worst.answered, worst.sent)} in ${worst.cluster} in month ${worst.month}, when ${state}.`,
+    weight: worst.answered < 0.95 * worst.sent ? 3 : 0,
     ...link,
   };
 }
 
-function describeMoney({ months, currency }: AggregateRun): Sentence {
+function describeMoney({ months, currency, measurements }: AggregateRun): Sentence {
   const byMonth = groups(months, ({ month }) => month).map(([, records]) => records);
   const [before, after] = [byMonth[0], byMonth.at(-1)!].map((records) =>
     sum(records, (one) => one.subscribers),
@@ -60,15 +107,17 @@ function describeMoney({ months, currency }: AggregateRun): Sentence {
     before === after
       ? `stayed at ${formatNumber(after)}`
       : `${after > before ? 'rose' : 'fell'} from ${formatNumber(before)} to ${formatNumber(after)}`;
-  const spent = sum(months, (one) => one.spent);
-  const received = sum(months, (one) => one.revenue + one.fromOthers);
-  const covered =
-    spent === 0 ? 'nothing was spent' : `receipts covered ${percent(received, spent)} of spending`;
+  const share = measurements.find(({ metric }) => metric.name === 'costs covered, %')?.value ?? null;
+  const covered = share === null ? 'nothing was spent' : `revenue covered ${percent(share)} of costs`;
+  const fund = sum(byMonth.at(-1)!, (one) => one.levyFund);
+  const unspent = fund >= 1 ? ` and ${formatNumber(fund)} ${currency} of unspent levy` : '';
+  const hasShrunk = after < 0.8 * before;
   const cash = formatNumber(Math.round(sum(byMonth.at(-1)!, (one) => one.cash)));
   return {
-    text: `Subscribers ${trend}, ${covered}, and the clusters ended with ${cash} ${currency} in cash.`,
+    text: `Subscribers ${trend}, ${covered}, and the clusters ended with ${cash} ${currency} in cash${unspent}.`,
     section: 'months',
-    quantity: 'cash',
+    quantity: hasShrunk ? 'subscribers' : 'cash',
+    weight: hasShrunk ? 2 : 0,
   };
 }
 
@@ -112,5 +161,5 @@ function describeVerdict({ verdict, reasons }: AggregateRun): Sentence {
     violated: `An invariant was violated: ${reasons[0]}${more}.`,
     unknown: `The run has no verdict${reasons.length > 0 ? `: ${reasons[0]}` : ', because it stopped early'}.`,
   }[verdict];
-  return { text, section: 'metrics' };
+  return { text, section: 'metrics', weight: verdict === 'pass' ? 0 : 5 };
 }

@@ -7,6 +7,7 @@ import { FAULT_COLOUR, INK, MUTED, node, text, type SvgNode } from './svg.ts';
 const SYMBOLS: Readonly<Record<Mark['kind'], readonly [path: string, fill: string]>> = {
   cluster: ['m0,-5l5,5l-5,5l-5,-5z', FAULT_COLOUR],
   fault: ['m-4,-4h8v8h-8z', FAULT_COLOUR],
+  finance: ['m0,-4l4,4l-4,4l-4,-4z', MUTED],
   tariff: ['m-5,-4h10l-5,9z', INK],
   vote: ['m-4,0a4,4 0 1 0 8,0a4,4 0 1 0 -8,0', MUTED],
 };
@@ -49,20 +50,17 @@ function describeMarks(marks: readonly Mark[]): string[] {
     const all = [...new Set(items)];
     return all.slice(0, most).join(', ') + (all.length > most ? ` and ${all.length - most} more` : '');
   };
-  // The events of clusters are rare, and each cluster's own month matters.
-  return groups(marks, ({ kind, label, place }) => (kind === 'cluster' ? label + place : label)).map(
-    ([, same]) => {
-      const places = list(
-        same.flatMap(({ place }) => place ?? []),
-        3,
-      );
-      const spans = same.map(({ month, untilMonth = month }) =>
-        untilMonth > month ? `${month}–${untilMonth}` : `${month}`,
-      );
-      const months = list(spans, 6);
-      return `${same[0].label} (${places && `${places}; `}month${/\D/.test(months) ? 's' : ''} ${months})`;
-    },
-  );
+  return groups(marks, ({ label }) => label).map(([, same]) => {
+    const places = list(
+      same.flatMap(({ place }) => place ?? []),
+      3,
+    );
+    const spans = same.map(({ month, untilMonth = month }) =>
+      untilMonth > month ? `${month}–${untilMonth}` : `${month}`,
+    );
+    const months = list(spans, 6);
+    return `${same[0].label} (${places && `${places}; `}month${/\D/.test(months) ? 's' : ''} ${months})`;
+  });
 }
 
 export function drawLanes(
@@ -83,7 +81,7 @@ export function drawLanes(
         const style = { fill: FAULT_COLOUR, 'fill-opacity': 0.12 };
         return [node('rect', { x: x(month - 0.5), y, width, height: bottom - y, ...style }), symbol];
       }
-      if (same[0].kind === 'vote' || months.length > MAX_RULES) return [symbol];
+      if (['vote', 'finance'].includes(same[0].kind) || months.length > MAX_RULES) return [symbol];
       const style = { stroke: MUTED, 'stroke-dasharray': '2 4' };
       return [node('line', { x1: x(month), x2: x(month), y1: y, y2: bottom, ...style }), symbol];
     });

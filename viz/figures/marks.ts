@@ -1,6 +1,9 @@
 /** Finds the events that monthly charts mark. mark-lanes.ts draws them. */
+import { groups } from 'd3-array';
+import { listEvents } from '../../sim/aggregate/events.ts';
+import { checkFault } from '../../sim/aggregate/coverage.ts';
 import { Outages } from '../../sim/aggregate/fleet.ts';
-import type { MonthRecord, RunRecords } from '../../sim/aggregate/records.ts';
+import type { RunRecords } from '../../sim/aggregate/records.ts';
 import { labelOfFault } from '../../sim/faults/faults.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 
@@ -9,7 +12,8 @@ export interface Mark {
   readonly month: number;
   /** The last month of a fault. */
   readonly untilMonth?: number;
-  readonly kind: 'vote' | 'tariff' | 'fault' | 'cluster';
+  /** `cluster` is a departure or a closure, and `finance` is any other event of a cluster. */
+  readonly kind: 'vote' | 'tariff' | 'fault' | 'cluster' | 'finance';
   readonly label: string;
   /** The cluster or voting body. */
   readonly place?: string;
@@ -32,13 +36,16 @@ export function marksOf(run: Pick<RunRecords, 'months' | 'votes'>, scenario?: Re
         label: `vote on “${unnumbered(proposal, run)}”, ${outcome}`,
         place: body,
       });
-  const previous = new Map<string, MonthRecord>();
-  for (const record of run.months) {
-    const { month, cluster: place, tariff } = record;
-    const before = previous.get(place);
-    previous.set(place, record);
-    if (before !== undefined && before.tariff !== tariff)
-      marks.push({ month, kind: 'tariff', label: `tariff “${unnumbered(tariff, run)}” starts`, place });
+  for (const [place, months] of groups(run.months, ({ cluster }) => cluster)) {
+    for (const { month, kind, text } of listEvents(months))
+      marks.push({
+        month,
+        kind: kind === 'left' || kind === 'insolvent' ? 'cluster' : 'finance',
+        label: text,
+      });
+    for (const [i, { month, tariff }] of months.entries())
+      if (i > 0 && tariff !== months[i - 1].tariff)
+        marks.push({ month, kind: 'tariff', label: `tariff “${unnumbered(tariff, run)}” starts`, place });
   }
   return marks;
 }
@@ -50,6 +57,6 @@ function markFaults({ faults, aggregate }: ResolvedScenario, months: number): Ma
     month: Math.floor(fault.atUs / monthUs) + 1,
     untilMonth: Math.min(months, Math.ceil(untilUs / monthUs)),
     kind: 'fault',
-    label: labelOfFault(fault),
+    label: labelOfFault(fault) + (checkFault(fault).length > 0 ? ', not fully simulated' : ''),
   }));
 }

@@ -24,6 +24,10 @@ export interface Quantity {
   readonly title: string;
   readonly unit: '%' | 'money' | 'people' | 'nodes';
   readonly field: Field;
+  /** Fields to subtract. */
+  readonly less?: readonly Field[];
+  /** Set for a level at the end of the month, which cannot be summed over months. */
+  readonly isBalance?: true;
   /** The denominator of a ratio. */
   readonly per?: Field;
 }
@@ -31,14 +35,31 @@ export interface Quantity {
 export const QUANTITIES: readonly Quantity[] = [
   { name: 'answered', title: 'Requests answered', unit: '%', field: 'answered', per: 'sent' },
   { name: 'served', title: 'Demand served', unit: '%', field: 'answered', per: 'wanted' },
-  { name: 'subscribers', title: 'Subscribers', unit: 'people', field: 'subscribers' },
+  { name: 'subscribers', title: 'Subscribers', unit: 'people', field: 'subscribers', isBalance: true },
   { name: 'bill', title: 'Mean monthly bill', unit: 'money', field: 'charged', per: 'subscribers' },
   { name: 'surplus', title: 'Consumer surplus per person', unit: 'money', field: 'surplus', per: 'people' },
   { name: 'revenue', title: 'Revenue from subscribers', unit: 'money', field: 'revenue' },
   { name: 'spent', title: 'Spending', unit: 'money', field: 'spent' },
-  { name: 'cash', title: 'Cash', unit: 'money', field: 'cash' },
-  { name: 'debt', title: 'Unpaid bills', unit: 'money', field: 'debt' },
-  { name: 'nodes', title: 'Compute nodes', unit: 'nodes', field: 'nodes' },
+  { name: 'cash', title: 'Cash', unit: 'money', field: 'cash', isBalance: true },
+  { name: 'debt', title: 'Unpaid bills', unit: 'money', field: 'debt', isBalance: true },
+  { name: 'nodes', title: 'Compute nodes', unit: 'nodes', field: 'nodes', isBalance: true },
+  { name: 'levy', title: 'Levy received', unit: 'money', field: 'levyReceived' },
+  {
+    name: 'levy-share',
+    title: 'Spending covered by the levy',
+    unit: '%',
+    field: 'levyReceived',
+    per: 'spent',
+  },
+  {
+    name: 'transfers',
+    title: 'Net transfers received',
+    unit: 'money',
+    field: 'fromOthers',
+    less: ['levy', 'toOthers'],
+  },
+  { name: 'levy-fund', title: 'Unspent levy', unit: 'money', field: 'levyFund', isBalance: true },
+  { name: 'owed', title: 'Debt to other clusters', unit: 'money', field: 'owed', isBalance: true },
 ];
 
 export function unitOf({ unit }: Quantity, currency: string): string {
@@ -46,15 +67,20 @@ export function unitOf({ unit }: Quantity, currency: string): string {
 }
 
 /** Returns a quantity for each month, summed over the clusters in `records`. A ratio without a denominator is null. */
-export function byMonth(records: readonly MonthRecord[], { field, per, unit }: Quantity): (number | null)[] {
+export function byMonth(
+  records: readonly MonthRecord[],
+  { field, less = [], per, unit }: Quantity,
+): (number | null)[] {
   const sums: [number, number][] = [];
   for (const record of records) {
     const sum = (sums[record.month - 1] ??= [0, 0]);
-    sum[0] += record[field];
+    sum[0] += less.reduce((rest, one) => rest - record[one], record[field]);
     if (per !== undefined) sum[1] += record[per];
   }
   return Array.from(sums, (sum: [number, number] | undefined) => {
-    if (sum === undefined || per === undefined) return sum?.[0] ?? null;
+    // Runs of earlier releases lack some fields.
+    if (sum === undefined || Number.isNaN(sum[0])) return null;
+    if (per === undefined) return sum[0];
     return sum[1] === 0 ? null : ((unit === '%' ? 100 : 1) * sum[0]) / sum[1];
   });
 }
@@ -125,6 +151,8 @@ export function drawLines(
   const months = Math.max(1, ...lines.map(({ bands }) => bands.length));
   const values = lines.flatMap(({ bands }) => bands.flat());
   const { x, y, nodes } = monthAxes(months, values, title, width, marks);
+  if (values.every((one) => one === null))
+    return { width, height: TOP, nodes: [text(0, 12, 'No values were recorded.', { fill: MUTED })] };
   const strokes: SvgNode[] = [];
   const legend: LegendEntry[] = [];
   for (const [i, one] of lines.entries()) {

@@ -1,30 +1,50 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Pair } from '../../sim/explore/divergence.ts';
+import { listDifferences } from '../../sim/scenario/differences.ts';
+import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { ResolvedFile } from '../../sim/scenario/resolved-file.ts';
 import { upgradeScenario } from '../../sim/scenario/upgrade.ts';
 import { ViewError } from '../data/view.ts';
+import type { AggregatePair } from '../figures/aggregate-pair.ts';
 import type { AggregateRun } from '../figures/aggregate-charts.ts';
 import { marksOf } from '../figures/marks.ts';
 import { readRows, recordOf } from './csv-rows.ts';
+
+function readJson(folder: string, name: string): unknown {
+  const path = join(folder, name);
+  try {
+    return JSON.parse(readFileSync(path, 'utf8'));
+  } catch {
+    throw new ViewError(`${path} is ${existsSync(path) ? 'damaged' : 'missing'}; run the scenario again`);
+  }
+}
+
+function readScenario(folder: string): ResolvedScenario {
+  return upgradeScenario((readJson(folder, 'scenario.json') as ResolvedFile).scenario);
+}
+
+/** @throws ViewError if a run is unreadable, or the currencies differ */
+export async function readAggregatePair(folders: Pair<string>): Promise<AggregatePair> {
+  const [a, b] = await Promise.all(folders.map(readAggregateRun));
+  if (a.currency !== b.currency)
+    throw new ViewError(
+      `the runs use ${a.currency} and ${b.currency}, so their amounts cannot be compared; view each alone`,
+    );
+  const settings = listDifferences(readScenario(folders[0]), readScenario(folders[1]));
+  return { kind: 'pair', labels: folders, settings, runs: [a, b] };
+}
 
 /**
  * Reads the folder of a run with `fidelity: aggregate`.
  * @throws ViewError if a file is missing or damaged
  */
 export async function readAggregateRun(folder: string): Promise<AggregateRun> {
-  const readJson = (name: string): unknown => {
-    const path = join(folder, name);
-    try {
-      return JSON.parse(readFileSync(path, 'utf8'));
-    } catch {
-      throw new ViewError(`${path} is ${existsSync(path) ? 'damaged' : 'missing'}; run the scenario again`);
-    }
-  };
-  const scenario = upgradeScenario((readJson('scenario.json') as ResolvedFile).scenario);
-  const summary = readJson('summary.json') as AggregateRun;
+  const scenario = readScenario(folder);
+  const summary = readJson(folder, 'summary.json') as Partial<AggregateRun>;
   const tables = { months: [] as unknown[], votes: [] as unknown[], quintiles: [] as unknown[] };
   for (const [name, records] of Object.entries(tables))
     await readRows(join(folder, `${name}.csv`), (row) => records.push(recordOf(row)) > 0);
-  const run = { ...summary, ...tables } as AggregateRun;
+  const run = { events: [], ...summary, ...tables } as AggregateRun;
   return { ...run, kind: 'aggregate', about: scenario.about, marks: marksOf(run, scenario) };
 }

@@ -40,7 +40,17 @@ export function textIn(cell = ''): string {
   return cell.replace(/^'(?=[=+\-@\t\r])/, '');
 }
 
-const TEXT_COLUMNS = new Set(['run', 'cluster', 'tariff', 'body', 'proposal', 'track', 'outcome', 'note']);
+const TEXT_COLUMNS = new Set([
+  'run',
+  'cluster',
+  'tariff',
+  'body',
+  'proposal',
+  'track',
+  'outcome',
+  'note',
+  'status',
+]);
 const fields = new Map<string, string>();
 
 /** Converts a row of months.csv, votes.csv or quintiles.csv to the record that it was written from. */

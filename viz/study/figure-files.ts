@@ -11,6 +11,7 @@ import {
   votesChart,
   type AggregateRun,
 } from '../figures/aggregate-charts.ts';
+import { pairCharts, type AggregatePair } from '../figures/aggregate-pair.ts';
 import { figureFile, type Chart } from '../figures/chart.ts';
 import { QUANTITIES } from '../figures/months.ts';
 import { metricCharts, monthsChart } from '../figures/study-charts.ts';
@@ -19,11 +20,15 @@ import { captionOf, type StudyData } from '../figures/study-data.ts';
 /** `metrics` are indexes into a study's metrics. Returns the names of the figures. */
 export function writeFigures(
   folder: string,
-  data: StudyData | AggregateRun,
+  data: StudyData | AggregateRun | AggregatePair,
   metrics: readonly number[],
 ): string[] {
-  const charts = data.kind === 'study' ? chartsOfStudy(data, metrics) : chartsOfRun(data);
-  const caption = data.kind === 'study' ? captionOf(data) : captionOfRun(data);
+  const [charts, caption] =
+    data.kind === 'study'
+      ? [chartsOfStudy(data, metrics), captionOf(data)]
+      : data.kind === 'pair'
+        ? [chartsOfPair(data), data.runs.map(captionOfRun).join(' (A) and ') + ' (B)']
+        : [chartsOfRun(data), captionOfRun(data)];
   makeFolder(folder);
   return charts.map((chart) => {
     // A column name from study.json must not lead out of the folder.
@@ -43,6 +48,18 @@ function chartsOfStudy(study: StudyData, metrics: readonly number[]): Chart[] {
       })),
     ),
     ...(study.months.length === 0 ? [] : QUANTITIES.map((_, i) => monthsChart(study, i))),
+  ];
+}
+
+function chartsOfPair(pair: AggregatePair): Chart[] {
+  const votes = pair.runs
+    .map(votesChart)
+    .flatMap((chart, i) =>
+      chart === null ? [] : { ...chart, name: `votes-${'ab'[i]}`, title: `${chart.title}, run ${'AB'[i]}` },
+    );
+  return [
+    ...(pair.runs.some(hasSubscribers) ? QUANTITIES.flatMap((_, i) => pairCharts(pair, i)) : []),
+    ...votes,
   ];
 }
 

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { StudyError } from '../../sim/study/variant.ts';
+import type { AggregatePair } from '../figures/aggregate-pair.ts';
 import type { AggregateRun } from '../figures/aggregate-charts.ts';
 import { nameOf, type StudyData } from '../figures/study-data.ts';
 import { standaloneHtml } from '../standalone.ts';
@@ -11,8 +12,13 @@ const REPORT = 'report.html';
 const DATA = 'results.json';
 const REPORT_LIMITS: Limits = { runs: 2_000, variants: 1_000 };
 
-export function resultsHtml(data: StudyData | AggregateRun): string {
-  const title = data.kind === 'study' ? `Study: ${nameOf(data)}` : `${data.scenario}, seed ${data.seed}`;
+export function resultsHtml(data: StudyData | AggregateRun | AggregatePair): string {
+  const title =
+    data.kind === 'study'
+      ? `Study: ${nameOf(data)}`
+      : data.kind === 'pair'
+        ? data.labels.join(' and ')
+        : `${data.scenario}, seed ${data.seed}`;
   return standaloneHtml({ page: 'study', title, files: { [DATA]: JSON.stringify(data) } });
 }
 

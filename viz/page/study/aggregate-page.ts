@@ -1,4 +1,4 @@
-/** The page of one run with `fidelity: aggregate`. */
+/** The pages of one run and of two runs with `fidelity: aggregate`. */
 import { labelOf } from '../../../sim/study/metric.ts';
 import {
   captionOfRun,
@@ -8,8 +8,9 @@ import {
   votesChart,
   type AggregateRun,
 } from '../../figures/aggregate-charts.ts';
+import { pairCharts, summarizePair, type AggregatePair } from '../../figures/aggregate-pair.ts';
 import { summarizeRun, type Sentence } from '../../figures/aggregate-summary.ts';
-import { formatNumber } from '../../figures/chart.ts';
+import { formatNumber, formatSigned, type Chart } from '../../figures/chart.ts';
 import { QUANTITIES } from '../../figures/months.ts';
 import type { Origin } from '../download/downloads.ts';
 import { element } from '../elements.ts';
@@ -20,17 +21,7 @@ export function showAggregateRun(root: HTMLElement, run: AggregateRun, isOfStudy
   const { scenario, seed, about, warnings, reasons, measurements } = run;
   document.title = `${scenario}, seed ${seed}`;
   const origin = { fileStem: `${scenario}-${seed}`, caption: captionOfRun(run) };
-  const picker = pickerOf(
-    'quantity',
-    'Quantity',
-    QUANTITIES.map(({ name, title }) => [name, title]),
-    0,
-  );
-  const sentences = listOf(
-    summarizeRun(run).map((one) => sentenceOf(one, picker)),
-    'lead',
-  );
-  sentences.dataset['test'] = 'opening';
+  const { picker, opening } = openingOf(summarizeRun(run), [...reasons, ...warnings]);
   const back = Object.assign(element('a', '', '← Back to the study'), { href: './' });
   const variant = new URLSearchParams(location.search).get('variant');
   root.append(
@@ -41,38 +32,107 @@ export function showAggregateRun(root: HTMLElement, run: AggregateRun, isOfStudy
       element('h1', '', document.title),
       ...(variant === null ? [] : [element('p', '', 'Study variant: ', element('b', '', variant))]),
       element('p', 'muted', about),
-      sentences,
+      ...opening,
     ),
   );
   if (hasSubscribers(run)) {
-    const [months, quintiles] = [element('div', 'cards beside'), element('div', 'cards beside')];
-    root.append(
-      sectionOf('months', 'Months', element('div', 'controls', picker.label), months),
-      sectionOf('quintiles', 'Income quintiles', quintiles),
-    );
-    follow(picker, (quantity) => showCharts(months, monthCharts(run, quantity), origin));
+    showMonths(root, picker, (quantity) => monthCharts(run, quantity), origin);
+    const quintiles = element('div', 'cards beside');
+    root.append(sectionOf('quintiles', 'Income quintiles', quintiles));
     showCharts(quintiles, quintileCharts(run), origin);
   }
-  if (run.votes.length > 0) showVotes(root, run, origin);
+  if (run.votes.length > 0) showVotes(root.appendChild(sectionOf('votes', 'Votes')), run, origin);
   const rows = measurements.map(({ metric, value }) => [
     labelOf(metric),
     value === null ? 'no value' : formatNumber(value),
     metric.meaning,
   ]);
-  const notes = [...reasons, ...warnings];
   root.append(
     sectionOf(
       'metrics',
       'Metrics and checks',
       element('p', '', `Verdict: ${run.verdict}. Digest: ${run.digest}. Watershed ${run.version}.`),
-      ...(notes.length === 0 ? [] : [listOf(notes, 'notes')]),
       tableOf('Metrics of the whole run', ['Metric', 'Value', 'Meaning'], rows),
     ),
   );
 }
 
+export function showAggregatePair(root: HTMLElement, pair: AggregatePair): void {
+  const { runs, labels, settings } = pair;
+  document.title = `A: ${labels[0]}, B: ${labels[1]}`;
+  const caption = `A: ${captionOfRun(runs[0])}. B: ${captionOfRun(runs[1])}`;
+  const origin = { fileStem: runs.map(({ scenario, seed }) => `${scenario}-${seed}`).join('-vs-'), caption };
+  const notes = runs.flatMap(({ reasons, warnings }, i) =>
+    [...reasons, ...warnings].map((note) => `Run ${'AB'[i]}: ${note}`),
+  );
+  const { picker, opening } = openingOf(summarizePair(pair), notes);
+  const caveat =
+    'Two single runs can differ by chance. watershed compare tests a difference over many seeds.';
+  root.append(
+    element('header', '', element('h1', '', document.title), element('p', 'muted', caveat), ...opening),
+  );
+  if (runs.some(hasSubscribers)) showMonths(root, picker, (quantity) => pairCharts(pair, quantity), origin);
+  if (runs.some(({ votes }) => votes.length > 0)) {
+    const sides = runs.map((_, i) => element('div', 'cards', element('h3', '', `Run ${'AB'[i]}`)));
+    root.append(sectionOf('votes', 'Votes', element('div', 'cards beside', ...sides)));
+    runs.forEach((run, i) => showVotes(sides[i], run, { ...origin, caption: captionOfRun(run) }));
+  }
+  const [before, after] = runs.map(metricsOf);
+  const rows = [...new Set([...before.keys(), ...after.keys()])].flatMap((name) => {
+    const [a, b] = [before.get(name) ?? null, after.get(name) ?? null];
+    const cells = [a, b].map((value) => (value === null ? 'no value' : formatNumber(value)));
+    return a === b ? [] : [[name, ...cells, a === null || b === null ? '' : formatSigned(b - a)]];
+  });
+  const changes = settings.map(({ setting, a, b }) => [setting, a ?? '–', b ?? '–']);
+  root.append(
+    sectionOf(
+      'metrics',
+      'Differences',
+      tableOf(`Settings that differ: ${changes.length}`, ['Setting', 'A', 'B'], changes),
+      tableOf(`Metrics that differ: ${rows.length}`, ['Metric', 'A', 'B', 'B − A'], rows),
+    ),
+  );
+}
+
+function metricsOf({ measurements }: AggregateRun): Map<string, number | null> {
+  return new Map(measurements.map(({ metric, value }) => [labelOf(metric), value]));
+}
+
+/** Returns the warnings and sentences, and a picker that starts on the first quantity that a sentence is about. */
+function openingOf(
+  sentences: readonly Sentence[],
+  notes: readonly string[],
+): { picker: Picker; opening: HTMLElement[] } {
+  const [first = 'cash'] = sentences.flatMap(({ quantity }) => quantity ?? []);
+  const options = QUANTITIES.map(({ name, title }) => [name, title] as const);
+  const picker = pickerOf(
+    'quantity',
+    'Quantity',
+    options,
+    options.findIndex(([name]) => name === first),
+  );
+  const list = listOf(
+    sentences.map((one) => sentenceOf(one, picker)),
+    'lead findings',
+  );
+  list.dataset['test'] = 'opening';
+  const warnings = Object.assign(listOf(notes, 'notes limited'), { tabIndex: 0, ariaLabel: 'Warnings' });
+  return { picker, opening: notes.length === 0 ? [list] : [element('b', '', 'Warnings'), warnings, list] };
+}
+
+function showMonths(
+  root: HTMLElement,
+  picker: Picker,
+  chartsOf: (at: number) => Chart[],
+  origin: Origin,
+): void {
+  const charts = element('div', 'cards beside');
+  root.append(sectionOf('months', 'Months', element('div', 'controls', picker.label), charts));
+  follow(picker, (quantity) => showCharts(charts, chartsOf(quantity), origin));
+}
+
 function sentenceOf({ text, section, quantity }: Sentence, { select }: Picker): HTMLElement {
-  const link = element('a', '', `See\u00a0${quantity === 'cash' ? 'cash' : section}`);
+  const link = element('a', '', `See\u00a0${quantity === undefined ? section : 'chart'}`);
   link.href = `#${section}`;
   link.addEventListener('click', () => {
     if (quantity === undefined) return;
@@ -83,6 +143,7 @@ function sentenceOf({ text, section, quantity }: Sentence, { select }: Picker): 
 }
 
 function showVotes(root: HTMLElement, run: AggregateRun, origin: Origin): void {
+  if (run.votes.length === 0) return root.append(element('p', 'muted', 'No proposal came to a vote.'));
   const rows = run.votes.map(({ body, proposal, month, outcome, yes, no, turnout, electorate, note }) => [
     `${body}: ${proposal}`,
     String(month),
@@ -94,7 +155,7 @@ function showVotes(root: HTMLElement, run: AggregateRun, origin: Origin): void {
   ]);
   const charts = element('div', 'cards');
   const header = ['Proposal', 'Month', 'Outcome', 'Yes', 'No', 'Turnout', 'Effect'];
-  root.append(sectionOf('votes', 'Votes', charts, tableOf('All proposals', header, rows)));
+  root.append(charts, tableOf('All proposals', header, rows));
   showCharts(
     charts,
     [votesChart(run)].filter((chart) => chart !== null),

@@ -1,0 +1,127 @@
+/** The opening sentences and the charts of two aggregate runs. */
+import { greatest, sum } from 'd3-array';
+import type { Pair } from '../../sim/explore/divergence.ts';
+import type { SettingDifference } from '../../sim/scenario/differences.ts';
+import { lineChart, type AggregateRun } from './aggregate-charts.ts';
+import { describeDepartures, type Sentence } from './aggregate-summary.ts';
+import { counted, formatNumber, type Chart } from './chart.ts';
+import { combineMarks } from './mark-lanes.ts';
+import { byMonth, QUANTITIES, type Quantity } from './months.ts';
+
+export interface AggregatePair {
+  readonly kind: 'pair';
+  readonly labels: Pair<string>;
+  readonly settings: readonly SettingDifference[];
+  readonly runs: Pair<AggregateRun>;
+}
+
+/** The quantities that can be the main effect. The others largely follow from them. */
+const OUTCOMES = ['answered', 'served', 'subscribers', 'bill', 'cash', 'debt', 'nodes', 'levy', 'owed'];
+const MAX_EFFECTS = 3;
+
+function lengthOf({ months }: AggregateRun): number {
+  return months.at(-1)?.month ?? 0;
+}
+
+function sharedClusters([a, b]: Pair<AggregateRun>): string[] {
+  const others = new Set(b.months.map(({ cluster }) => cluster));
+  return [...new Set(a.months.map(({ cluster }) => cluster))].filter((name) => others.has(name));
+}
+
+/** Describes a quantity over the months that both runs have, or a balance in the last of them. */
+function compare(runs: Pair<AggregateRun>, quantity: Quantity): (Sentence & { size: number })[] {
+  const { name, title, unit, per, isBalance } = quantity;
+  const last = Math.min(...runs.map(lengthOf));
+  // As a single month, the records give the total or the overall ratio.
+  const pooled = runs.map(({ months }) =>
+    months
+      .filter(({ month }) => (isBalance ? month === last : month <= last))
+      .map((one) => ({ ...one, month: 1 })),
+  );
+  const valuesIn = (cluster?: string): number[] =>
+    pooled.map(
+      (all) =>
+        byMonth(
+          all.filter((one) => one.cluster === (cluster ?? one.cluster)),
+          quantity,
+        )[0] ?? NaN,
+    );
+  const suffix = unit === '%' ? '\u00a0%' : unit === 'money' ? `\u00a0${runs[0].currency}` : '';
+  const format = (value: number): string => formatNumber(value) + suffix;
+  const [a, b] = valuesIn();
+  if (Number.isNaN(b - a) || format(a) === format(b)) return [];
+  // Sums of money can be near zero, so their change is measured against the turnover.
+  const turnover = sum(runs[0].months, ({ revenue, spent }) => Math.max(revenue, spent));
+  const whole = unit === '%' ? 100 : unit === 'money' && per === undefined ? turnover : Math.max(a, b);
+  const clusters = sharedClusters(runs).map((cluster) => ({ cluster, values: valuesIn(cluster) }));
+  const most = greatest(clusters, ({ values }) => Math.abs(values[1] - values[0]) || NaN);
+  const where =
+    most === undefined || clusters.length < 2
+      ? ''
+      : ` The largest change is in ${most.cluster}, from ${most.values.map(format).join(' to ')}.`;
+  const text = `${title} ${isBalance ? 'after' : 'over'} ${counted(last, 'month')} came to ${format(b)} in run B, against ${format(a)} in run A.${where}`;
+  // Nodes come in small numbers, so a single one would often outweigh the effects on people.
+  return [
+    { text, section: 'months', quantity: name, size: Math.abs(b - a) / whole / (unit === 'nodes' ? 5 : 1) },
+  ];
+}
+
+/** Returns the differences between two runs, with the most important one first. */
+export function summarizePair({ runs }: AggregatePair): Sentence[] {
+  const contrast = (section: Sentence['section'], describe: (run: AggregateRun) => string): Sentence[] => {
+    const [a, b] = runs.map(describe);
+    return a === b ? [] : [{ text: `In run B, ${b}. In run A, ${a}.`, section }];
+  };
+  const effects = QUANTITIES.filter(({ name }) => OUTCOMES.includes(name)).flatMap((one) =>
+    compare(runs, one),
+  );
+  const sentences = [
+    ...contrast('months', (run) => describeDepartures(run) || 'no cluster left or closed'),
+    ...effects.sort((a, b) => b.size - a.size).slice(0, MAX_EFFECTS),
+    ...contrast('votes', ({ votes }) =>
+      votes.length === 0
+        ? 'no proposal came to a vote'
+        : `${sum(votes, ({ outcome }) => Number(outcome === 'passed'))} of ${counted(votes.length, 'proposal')} passed`,
+    ),
+    ...contrast('metrics', (run) => `the metrics cover ${counted(lengthOf(run), 'month')}`),
+  ];
+  const text =
+    runs[0].digest === runs[1].digest
+      ? 'The runs have identical results.'
+      : 'The main totals are the same in both runs.';
+  return sentences.length > 0 ? sentences : [{ text, section: 'metrics' }];
+}
+
+/** Returns a chart of both federations and, if they share several clusters, a chart of each cluster's difference. */
+export function pairCharts({ runs }: AggregatePair, at: number): Chart[] {
+  const quantity = QUANTITIES[at];
+  const lines = runs.map(({ months, marks }, i) => ({
+    label: `run ${'AB'[i]}`,
+    values: byMonth(months, quantity),
+    marks,
+  }));
+  const shared = { currency: runs[0].currency, marks: combineMarks(lines) };
+  const changes = sharedClusters(runs).map((label) => {
+    const [a, b] = runs.map(({ months }) =>
+      byMonth(
+        months.filter(({ cluster }) => cluster === label),
+        quantity,
+      ),
+    );
+    const values = lines[0].values
+      .map((_, i) => (b[i] ?? NaN) - (a[i] ?? NaN))
+      .map((one) => (Number.isNaN(one) ? null : one));
+    return { label, values, size: sum(values, (one) => Math.abs(one ?? 0)) };
+  });
+  const total = lineChart(shared, quantity, 'runs', lines);
+  if (changes.length < 2) return [total];
+  return [
+    total,
+    lineChart(
+      shared,
+      quantity,
+      'changes',
+      changes.sort((a, b) => b.size - a.size),
+    ),
+  ];
+}
