@@ -25,7 +25,7 @@ clusters:
         - at: 30s
           name: try-more-often
           parameters: { retries: 4 }
-          for: [1, 2, 3, 4]
+          for: 1..4
           against: [5, 6, 7]
 
 expect:

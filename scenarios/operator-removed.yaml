@@ -18,7 +18,7 @@ clusters:
       ballot: 1min
       proposals:
         - { at: 20s, by: 1, name: without-the-fifth, remove: 5, for: [1, 2, 3], against: [4, 5] }
-        - { at: 2min, by: 1, name: without-it-after-all, remove: 5, for: [1, 2, 3, 4], against: 5 }
+        - { at: 2min, by: 1, name: without-it-after-all, remove: 5, for: 1..4, against: 5 }
         - { at: 5min, by: 5, name: too-late, parameters: { retries: 0 } }
 
 expect:

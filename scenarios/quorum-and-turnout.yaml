@@ -20,7 +20,7 @@ governance:
   tracks:
     policy: { quorum: 33% }
   people:
-    - { operators: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16], votes: 20% }
+    - { operators: 1..16, votes: 20% }
     # Later entries override earlier ones. These operators always vote like the first of them.
     - { operators: [1, 2], are: colluding, votes: 100% }
   proposals:

@@ -22,7 +22,7 @@ governance:
   regions:
     eu:
       proposals:
-        - { at: 40s, name: three-seats, elect: [1, 2, 3, 4] }
+        - { at: 40s, name: three-seats, elect: 1..4 }
         - { at: 90s, name: not-this-one, recall: 1 }
   council: {}
 

@@ -36,7 +36,7 @@ export function addExperimentCommands(program: CliCommand): void {
     .argument('<file>', 'scenario in YAML')
     .option(
       '--set <path=values>',
-      'values to try, e.g. clusters.leeds.nodes.gateway=1,2,3 (repeatable)',
+      'values to try, e.g. clusters.leeds.nodes.gateway=1,2,3, or a range such as 1..5 or 0%..20%:5% (repeatable)',
       repeatable,
     )
     .option('--design <file>', 'CSV file with a column for each --set path and a row for each variant')

@@ -14,6 +14,8 @@ export function settingsOf(set?: readonly string[]): TypedSetting[] | null {
   const choices = parseSetOptions(set);
   const many = choices?.find(({ values }) => values.length > 1);
   if (many === undefined) return choices?.map(({ path, values }) => ({ path, ...values[0] })) ?? null;
-  printError(`--set ${many.path}: expected one value; to compare several, use \`sweep\``);
+  printError(
+    `--set ${many.path}: expected one value; to compare several, use \`sweep\`, and for a list, add [brackets]`,
+  );
   return null;
 }

@@ -1,5 +1,6 @@
 import { parseDocument } from 'yaml';
 import { keepAmbiguousNumbers } from '../../formats/yaml-pitfalls.ts';
+import { expandRange } from './base/ranges.ts';
 import type { Problems } from './problems.ts';
 import { ScenarioError } from './scenario-error.ts';
 import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
@@ -17,16 +18,23 @@ export interface Choice {
   readonly values: readonly { readonly text: string; readonly value: unknown }[];
 }
 
-/** Parses `PATH=VALUE` or `PATH=VALUE,VALUE`. Values use scenario syntax. */
+/** Parses `PATH=VALUE` or `PATH=VALUE,VALUE`. Values use scenario syntax, and a range stands for its values. */
 export function parseChoice(text: string): Choice {
   const at = text.indexOf('=');
   const path = text.slice(0, at).trim();
-  const wrong = (found: string): ScenarioError =>
-    new ScenarioError([
-      problemOfFile(`--set ${text}`, found, 'PATH=VALUE, e.g. parameters.retries=2 or …=0,1,2'),
-    ]);
+  const wrong = (
+    found: string,
+    expected = 'PATH=VALUE, e.g. parameters.retries=2 or …=0,1,2',
+  ): ScenarioError => new ScenarioError([problemOfFile(`--set ${text}`, found, expected)]);
   if (at < 0 || path === '') throw wrong('the path or the value is missing');
-  const values = splitValues(text.slice(at + 1)).map((written) => {
+  const texts = splitValues(text.slice(at + 1)).flatMap((written) => {
+    try {
+      return expandRange(written) ?? [written];
+    } catch (error) {
+      throw wrong((error as RangeError).message, 'FROM..TO or FROM..TO:STEP, e.g. 1..5 or 0%..20%:5%');
+    }
+  });
+  const values = texts.map((written) => {
     try {
       return { text: written.trim(), value: parseValue(written) };
     } catch {

@@ -10,6 +10,7 @@ import {
   patternField,
   regionPath,
 } from '../../../formats/fields.ts';
+import { expandOperators, OPERATOR_RANGE } from './ranges.ts';
 import { extensionUseField } from './extension-use.ts';
 
 /** Schema fields for trust levels, regions, models, requests and operators, which several sections share. */
@@ -48,15 +49,22 @@ export const requestFields = () => ({
 });
 
 export const operatorField = (about: string) => countField(about, 1, MAX_VOTERS);
-export const operatorsField = (about: string) =>
-  z
+export const EXPECTED_OPERATORS =
+  'the number of an operator, counted from 1, a range such as 1..12, or a list of them';
+export function operatorsField(about: string) {
+  const each = z
     .union(
-      [operatorField('An operator.'), listField('A list of values.', operatorField('An operator.'), 1)],
-      {
-        error: `the number of an operator, counted from 1, or a list of them`,
-      },
+      [
+        operatorField('An operator.'),
+        patternField('A range of operators.', OPERATOR_RANGE, EXPECTED_OPERATORS),
+      ],
+      { error: EXPECTED_OPERATORS },
     )
-    .transform((found) => (typeof found === 'number' ? [found] : found))
+    .meta({ description: 'An operator number, or a range such as 1..12.' });
+  return z
+    .union([each, listField('A list of values.', each, 1)], { error: EXPECTED_OPERATORS })
+    .transform((found) => [found].flat().flatMap((word) => expandOperators(word)!))
     .meta({ description: about });
+}
 
 export const MAX_VOTERS = 1_000;

@@ -21,7 +21,8 @@ import {
 import { extensionUseField } from '../base/extension-use.ts';
 import { parametersSchema } from '../base/parameters-schema.ts';
 import { nodesField } from '../places/place-fields.ts';
-import { MAX_VOTERS, operatorField } from '../base/domain-fields.ts';
+import { OPERATOR_RANGE } from '../base/ranges.ts';
+import { EXPECTED_OPERATORS, MAX_VOTERS, operatorField } from '../base/domain-fields.ts';
 import { trackSchema, trackFields } from '../../../formats/track-fields.ts';
 
 const coordinate = numberField('A number.', -10, 10);
@@ -29,18 +30,19 @@ const eachOperator = z
   .union([
     operatorField('An operator.'),
     patternField(
-      'In a region or council, all operators from this cluster or region.',
-      REGION,
-      'a cluster or a region',
+      'A range of operators, or all operators from this cluster or region.',
+      new RegExp(`${OPERATOR_RANGE.source}|${REGION.source}`),
+      'a range such as 1..12, a cluster or a region',
     ),
   ])
   .meta({
-    description: 'An operator number. In a region or council, a place name selects all its operators.',
+    description:
+      'An operator number, or a range such as 1..12. In a region or council, a place name selects all its operators.',
   });
 const electorsField = (about: string) =>
   z
     .union([eachOperator, listField('A list of values.', eachOperator, 1)], {
-      error: `the number of an operator, counted from 1, or a list of them`,
+      error: EXPECTED_OPERATORS,
     })
     .transform((found) => (Array.isArray(found) ? found : [found]))
     .meta({ description: about });

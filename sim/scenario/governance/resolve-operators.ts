@@ -1,4 +1,5 @@
 import { coversRegion } from '../../../core/schema/regions.ts';
+import { expandOperators } from '../base/ranges.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import { sourcePathOfName } from '../places/resolve-places.ts';
 import type { ResolvedTariff } from '../economy/resolved-economy.ts';
@@ -25,7 +26,7 @@ export interface VotingBody extends ResolveContext {
   countVersions(model: string): number;
 }
 
-/** Expands operator numbers, cluster names and region names to operator numbers. */
+/** Expands operator numbers, ranges, cluster names and region names to operator numbers. */
 export function resolveOperators(
   words: readonly (number | string)[],
   place: SourcePath,
@@ -34,12 +35,15 @@ export function resolveOperators(
 ): number[] {
   const isFrom = (home: string, word: string): boolean =>
     home === word || coversRegion(word, clusters.get(home)?.value?.region ?? '');
-  const found = words.flatMap((word, i) => {
-    if (typeof word === 'number') {
-      if (word > count)
-        problems.add(placeOf(place, words, i), `there is no operator ${word}`, `a number from 1 to ${count}`);
-      return [word];
+  const found = words.flatMap((written, i) => {
+    const numbers = expandOperators(written);
+    if (numbers !== null) {
+      const last = Math.max(...numbers);
+      if (last > count)
+        problems.add(placeOf(place, words, i), `there is no operator ${last}`, `a number from 1 to ${count}`);
+      return numbers;
     }
+    const word = String(written);
     const inside = homes.flatMap((home, at) => (isFrom(home, word) ? [at + 1] : []));
     if (inside.length === 0)
       problems.addUnknown(placeOf(place, words, i), 'cluster or region of operators', word, new Set(homes));
