@@ -21,6 +21,7 @@ import { findLostMoney } from './conservation.ts';
 import { listEvents } from './events.ts';
 import { PeerAccount } from './peer-account.ts';
 import { createBodies, TARIFF_REFUSED, type DecidedProposal, type VotingBody } from './voting-body.ts';
+import { withFreshExtensions } from '../extensions/registry.ts';
 import { upgradeScenario } from '../scenario/upgrade.ts';
 
 /** The result of an aggregate run. Apart from the records, a run folder stores it as summary.json. */
@@ -68,7 +69,7 @@ export class AggregateSimulation {
   private hasOverflowed = false;
 
   constructor(scenario: ResolvedScenario) {
-    scenario = upgradeScenario(scenario);
+    scenario = withFreshExtensions(upgradeScenario(scenario));
     const context = (this.context = new RunContext(scenario));
     this.clusters = scenario.clusters.map((cluster) => new Cluster(context, cluster));
     for (const peering of scenario.peerings) {

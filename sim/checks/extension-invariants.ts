@@ -22,7 +22,8 @@ class ExtensionInvariant extends Guarantee {
   readonly name: string;
   readonly promise: string;
   readonly watches = { ticks: true } as const;
-  private readonly found: Found<'invariants'>;
+  /** It is looked up at the first tick, because the run's module instances belong to its world. */
+  private found: Found<'invariants'> | null = null;
   private readonly context: Omit<InvariantContext, 'time' | 'series'>;
   private readonly views: RunViews;
   /** The requests that were open at the last tick, and the number that had been sent by then. */
@@ -37,14 +38,14 @@ class ExtensionInvariant extends Guarantee {
   ) {
     super(lineage);
     this.name = name;
-    this.found = findDefinition(scenario, 'invariants', name);
-    this.promise = this.found.definition.statement ?? '';
+    this.promise = findDefinition(scenario, 'invariants', name).definition.statement ?? '';
     this.views = views;
     const random = new KeyedRandom(randomRoot(scenario.seed, 'invariants'), keyOfName(name));
     this.context = { parameters: { ...parameters }, random, state: {} };
   }
 
   override onTick(world: World): void {
+    this.found ??= findDefinition(world.scenario, 'invariants', this.name);
     const { definition } = this.found;
     for (const request of definition.onRequest === undefined ? [] : this.takeEnded(world)) {
       const view = this.views.request(world, request);
@@ -71,7 +72,7 @@ class ExtensionInvariant extends Guarantee {
   ): string | null {
     this.checked++;
     const context = { ...this.context, ...timeContextOf({ scenario, nowUs }) };
-    const result = guard(this.found, { scenario, nowUs }, () => call(context), expectResult);
+    const result = guard(this.found!, { scenario, nowUs }, () => call(context), expectResult);
     if (result === false)
       return this.promise === '' ? 'the check returned false' : `it is false that ${this.promise}`;
     return typeof result === 'string' ? result : null;

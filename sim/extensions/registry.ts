@@ -7,6 +7,8 @@ import { KINDS, type Definitions, type Extension, type Kind } from './kinds.ts';
 /** An extension whose module has been evaluated. */
 export interface LoadedExtension extends ExtensionId {
   readonly definitions: Extension;
+  /** Evaluates the module again. It is absent if the module has a top-level `await`, because runs start synchronously. */
+  readonly instantiate?: () => Extension;
   /** Returns the source position at which an error was thrown, e.g. `my-rules.ts:12`, or '' if it is unknown. */
   locate(error: unknown): string;
 }
@@ -39,8 +41,24 @@ export function identifyExtensions(extensions: readonly ExtensionId[]): Extensio
     .sort((left, right) => (left.name + left.hash < right.name + right.hash ? -1 : 1));
 }
 
+/** The module instances of each run, by the `extensions` of the run's own copy of its scenario. */
+const instances = new WeakMap<readonly ExtensionId[], LoadedExtension[]>();
+
+/** Returns a copy of the scenario whose extensions have fresh module state. Every run calls this when it starts. */
+export function withFreshExtensions<Scenario extends UsesExtensions>(scenario: Scenario): Scenario {
+  if (scenario.extensions === undefined) return scenario;
+  const extensions = [...scenario.extensions];
+  const fresh = extensionsOf({ extensions }).map((one) => ({
+    ...one,
+    definitions: one.instantiate?.() ?? one.definitions,
+  }));
+  instances.set(extensions, fresh);
+  return { ...scenario, extensions };
+}
+
 /** Returns a scenario's extensions. Throws ExtensionError if one has not been loaded. */
 export function extensionsOf({ extensions = [] }: UsesExtensions): LoadedExtension[] {
+  if (instances.has(extensions)) return instances.get(extensions)!;
   return extensions.map((id) => {
     const other = findLoaded(id);
     if (other?.hash === id.hash) return other;

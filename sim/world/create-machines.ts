@@ -11,7 +11,6 @@ import type { World } from './world.ts';
 import { Policy } from '../extensions/policy.ts';
 import { DEFAULT_ROUTING } from '../extensions/routing-policy.ts';
 import { PolicyRouter } from '../extensions/router.ts';
-import { extensionsOf } from '../extensions/registry.ts';
 
 /** Creates the scenario's machines in order, without booting their nodes. */
 export function createMachines(
@@ -22,8 +21,6 @@ export function createMachines(
   isChecking: boolean,
   world: World,
 ): Machine[] {
-  // Fail now if an extension is missing, and not when one of its definitions is first needed.
-  extensionsOf(scenario);
   const nodes = scenario.nodes.map(({ name }) => addPeer(name));
   const attestors = new Map(scenario.clusters.map(({ name }) => [name, addPeer(`attestor of ${name}`)]));
   const operators = new Map(

@@ -47,6 +47,7 @@ import { ARRIVE, ENTER, Transport } from './transport.ts';
 import { SimulatedEncryption } from '../base/sealed-contents.ts';
 import type { Fate, Watcher } from './watcher.ts';
 import type { WorldEvent } from '../base/world-events.ts';
+import { withFreshExtensions } from '../extensions/registry.ts';
 import { upgradeScenario } from '../scenario/upgrade.ts';
 import { Boards } from '../people/boards/boards.ts';
 import { Pace } from './pace.ts';
@@ -169,7 +170,7 @@ export class World extends DeprecatedWorldMembers {
     super();
     if (scenario.aggregate !== undefined)
       throw new Error(`${scenario.name} has "fidelity: aggregate"; run it with simulateAggregate()`);
-    this.scenario = scenario = upgradeScenario(scenario);
+    this.scenario = scenario = withFreshExtensions(upgradeScenario(scenario));
     this.leadUs = scenario.start === 'settled' ? SETTLING_US : 0;
     this.nowUs = 0 - this.leadUs;
     this.watcher = watcher;

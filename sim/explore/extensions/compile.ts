@@ -1,32 +1,44 @@
-/** Compiles an extension and everything that it imports into one JavaScript module. */
+/** Compiles an extension and everything that it imports into a function body, which each run can evaluate afresh. */
 import { createHash } from 'node:crypto';
 import { readFileSync, realpathSync, statSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
 import { basename, dirname, extname, relative, sep } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import type { BuildFailure, BuildOptions, Message, Plugin } from 'esbuild';
 import { ExtensionError } from '../../extensions/extension-error.ts';
-import type { CompiledExtension } from './evaluate.ts';
-import { findEntryPoint } from '../../base/entry-point.ts';
+import { HOST, importLibrary, type CompiledExtension } from './evaluate.ts';
 
 const SUFFIXES = ['.ts', '.mts', '.cts', '.js', '.mjs', '.cjs'];
 
-/** The running copy of the library, which an extension gets whether or not its folder has Watershed installed. */
-const LIBRARY = findEntryPoint('index').href;
+const SYNTAX = {
+  target: 'node20',
+  sourcesContent: false,
+  logLevel: 'silent',
+  // A repeated key would silently replace an earlier definition.
+  logOverride: { 'duplicate-object-key': 'error' },
+  // A tsconfig.json could change the behaviour without changing the hash.
+  tsconfigRaw: {},
+} as const;
 
 /** Throws ExtensionError if the file is missing or does not compile. It does not run any of the file's code. */
 export async function compileExtension(path: string): Promise<CompiledExtension> {
   const entry = findEntry(path);
-  const { build } = await import('esbuild');
+  const { build, transform } = await import('esbuild');
   const inputs = new Map<string, string>();
+  const paths = [entry];
   try {
     const { outputFiles = [] } = await build({
       ...optionsFor(entry),
-      plugins: [LINK_LIBRARY, readInto(inputs)],
+      plugins: [LINK_HOST, readInto(inputs, paths)],
     });
     const [sourceMap, code] = ['.map', '.mjs'].map(
       (end) => outputFiles.find((file) => file.path.endsWith(end))!.text,
     );
-    return { name: basename(path), hash: hashInputs(entry, inputs), code, sourceMap };
+    // The conversion to CommonJS fails only on a top-level `await`.
+    const isAsync = await transform(code, { format: 'cjs' }).then(
+      () => false,
+      () => true,
+    );
+    return { name: basename(path), hash: hashInputs(entry, inputs), code, sourceMap, paths, isAsync };
   } catch (error) {
     const { errors } = error as Partial<BuildFailure>;
     if (errors === undefined) throw error;
@@ -49,57 +61,78 @@ function findEntry(path: string): string {
 }
 
 function optionsFor(entry: string): BuildOptions {
-  const url = JSON.stringify(pathToFileURL(entry).href);
+  const contents = `import * as entry from ${JSON.stringify(entry)}; ${HOST}.exported = entry.default;`;
   return {
-    entryPoints: [entry],
+    ...SYNTAX,
+    stdin: { contents, resolveDir: dirname(entry) },
     absWorkingDir: dirname(entry),
     outfile: 'extension.mjs',
     write: false,
     bundle: true,
+    // Only this format allows a top-level `await`.
     format: 'esm',
     platform: 'node',
-    target: 'node20',
     sourcemap: 'external',
-    sourcesContent: false,
-    logLevel: 'silent',
-    // A repeated key would silently replace an earlier definition.
-    logOverride: { 'duplicate-object-key': 'error' },
-    // A tsconfig.json could change the behaviour without changing the hash.
-    tsconfigRaw: {},
     loader: { '.csv': 'text' },
-    define: { 'import.meta.url': url },
-    // CommonJS code needs `require` for Node's own modules.
-    banner: { js: `const require = (await import("node:module")).createRequire(${url});` },
   };
 }
 
-const LINK_LIBRARY: Plugin = {
+/** Replaces Watershed and Node's own modules with stubs, because a function body cannot have import statements. */
+const LINK_HOST: Plugin = {
   name: 'watershed',
   setup(build) {
-    build.onResolve({ filter: /^watershed$/ }, ({ kind }) =>
-      // `require` cannot load an ES module, so it gets a stub that imports the library.
-      kind === 'require-call' ? { path: 'watershed', namespace: 'stub' } : { path: LIBRARY, external: true },
+    build.onResolve({ filter: /^\w/ }, ({ path, kind }) =>
+      path === 'watershed' || (isBuiltin(path) && kind !== 'require-call')
+        ? { path, namespace: 'library' }
+        : undefined,
     );
-    build.onLoad({ filter: /^/, namespace: 'stub' }, () => ({ contents: 'export * from "watershed";' }));
+    build.onLoad({ filter: /^/, namespace: 'library' }, async ({ path }) => ({
+      contents:
+        path === 'watershed'
+          ? `export const { ${Object.keys(await importLibrary()).join()} } = ${HOST}.library;`
+          : `module.exports = require(${JSON.stringify(path)});`,
+    }));
   },
 };
 
 /** Reads each source file once, so that the hash covers exactly the text that is compiled. */
-function readInto(inputs: Map<string, string>): Plugin {
+function readInto(inputs: Map<string, string>, paths: string[]): Plugin {
   return {
     name: 'inputs',
     setup(build) {
-      build.onLoad({ filter: /^/, namespace: 'file' }, ({ path }) => {
+      build.onLoad({ filter: /^/, namespace: 'file' }, async ({ path }) => {
         const bytes = readFileSync(path);
         const isUtf16 = bytes[0] === 0xff && bytes[1] === 0xfe;
         const contents = new TextDecoder(isUtf16 ? 'utf-16le' : 'utf-8')
           .decode(bytes)
           .replaceAll('\r\n', '\n');
         inputs.set(path, contents);
-        return { contents, loader: 'default' };
+        const located = await bindLocation(path, contents, paths);
+        return located === null ? { contents, loader: 'default' } : { contents: located, loader: 'js' };
       });
     },
   };
+}
+
+/** Gives a module its own `import.meta`, `__dirname` and `__filename`, and adds it to `paths`. Returns null if it uses none. */
+async function bindLocation(path: string, contents: string, paths: string[]): Promise<string | null> {
+  if (!SUFFIXES.includes(extname(path)) || !/import\s*\.\s*meta|__dirname|__filename/.test(contents))
+    return null;
+  const { transform } = await import('esbuild');
+  const meta = `${HOST}.meta${paths.push(path) - 1}`;
+  try {
+    const { code } = await transform(contents, {
+      ...SYNTAX,
+      loader: path.endsWith('ts') ? 'ts' : 'js',
+      sourcefile: basename(path),
+      sourcemap: 'inline',
+      define: { 'import.meta': meta, __dirname: `${meta}.dirname`, __filename: `${meta}.filename` },
+    });
+    return code;
+  } catch {
+    // The bundler reports the same syntax error, with the file's path.
+    return null;
+  }
 }
 
 /** Names each file relative to the entry or to its `node_modules`, so that the hash is the same on every machine. */

@@ -174,7 +174,7 @@ describe('extensions in a run', () => {
       expect(() => simulate(scenario).summary()).to.throw(ExtensionError, reason);
     });
 
-  it('are deterministic with `random`, and are caught with Math.random or module state', async () => {
+  it('are deterministic with `random`, and are caught with Math.random or global state', async () => {
     const gaps = (random: string) =>
       load(`demandModels: { x: { gap: (v, c) => 1 + ${random} } }`, demanding('x'));
     const seeded = await gaps('c.random.next()');
@@ -184,7 +184,8 @@ describe('extensions in a run', () => {
     expect(firstUs(1)).not.to.equal(firstUs(2));
     expect(compareRuns(await gaps('Math.random()')).isEqual).to.equal(false);
     const counting = write({
-      'a.ts': 'let n = 0; export default { metrics: { x: { measure: () => ++n } } };',
+      'a.ts':
+        'export default { metrics: { x: { measure: () => (globalThis.calls = (globalThis.calls ?? 0) + 1) } } };',
     });
     const extensions = await loadExtensions(counting);
     expect(compareObservers(loadScenarioText(TOWN, 't.yaml', { extensions }))).to.match(

@@ -1,5 +1,11 @@
 import { expect } from 'chai';
-import { ExtensionError, loadExtensions, loadScenarioText, simulate } from '../../../sim/index.ts';
+import {
+  ExtensionError,
+  loadExtensions,
+  loadScenarioText,
+  simulate,
+  Simulation,
+} from '../../../sim/index.ts';
 import { wrapResolved } from '../../../sim/scenario/resolved-file.ts';
 import { hashScenario } from '../../../sim/scenario/hash.ts';
 import { TOWN, useFolders } from './support.ts';
@@ -35,6 +41,18 @@ describe('loading an extension', () => {
     CommonJS: {
       'a.js': `require('node:fs');\nmodule.exports = require('watershed').defineExtension(${BODY});`,
     },
+    'modules that read the files beside them': {
+      'a.ts': `import { four } from './lib/four.ts'; import three from 'three';
+        export default { metrics: { seven: { measure: () => four + three } } };`,
+      'n.txt': '100',
+      'lib/four.ts': `import fs, { readFileSync } from 'node:fs'; const { dirname } = import.meta;
+        const places = [new URL('n.txt', import.meta.url), dirname + '/n.txt', new URL(import.meta.resolve('./n.txt'))];
+        export const four: number = places.reduce((sum, one) => sum + Number(readFileSync(one)), +fs.existsSync(import.meta.filename));`,
+      'lib/n.txt': '1',
+      'node_modules/three/index.js': `module.exports = Number(require('fs').readFileSync(__dirname + '/n.txt'));`,
+      'node_modules/three/n.txt': '3',
+    },
+    'a computed import': { 'a.mjs': `await import(['node', 'os'].join(':'));\n${module}` },
     'an npm package, JSON and CSV': {
       'a.ts': `import two from 'two'; import four from './four.json'; import one from './one.csv';
         export default { metrics: { seven: { measure: () => two + four + Number(one) } } };`,
@@ -48,6 +66,20 @@ describe('loading an extension', () => {
       const { metrics } = simulate(loadScenarioText(IDLE, 'idle.yaml', { extensions })).summary();
       expect(metrics).to.deep.equal([{ name: 'seven', unit: '', meaning: '', value: 7 }]);
     });
+
+  it('gives interleaved runs their own module state, which the definitions of one run share', async () => {
+    const extensions = await loadExtensions(
+      write({
+        'a.ts': `import { ticks } from './lib.ts'; export default {
+        invariants: { tick: { onSecond: () => void ticks.push(1) } }, metrics: { ticks: { measure: () => ticks.length } } };`,
+        'lib.ts': 'export const ticks = [];',
+      }),
+    );
+    const first = new Simulation(loadScenarioText(IDLE.replace('1s', '3s'), 'idle.yaml', { extensions }));
+    const runs = [first, new Simulation(first.world.scenario)];
+    for (let second = 0; second < 3; second++) for (const run of runs) run.advance();
+    expect(runs.map((run) => run.summary().metrics![0].value)).to.deep.equal([3, 3]);
+  });
 
   it('hashes imported files, but not folders or line endings', async () => {
     const hash = await hashOf({ 'a.ts': IMPORTING, 'lib/n.ts': 'export const n = 1;\n' });
@@ -77,9 +109,12 @@ describe('loading an extension', () => {
     ["import './gone.ts';", /Could not resolve "\.\/gone\.ts"; check the path/],
     [
       "import { nope } from 'watershed'; export default nope;",
-      /'watershed' does not provide an export named 'nope'/,
+      /a\.ts:1:10: No matching export in "library:watershed" for import "nope"/,
     ],
     ['\n\nthrow new Error("boom");', /^a\.ts:3: the extension failed while loading: Error: boom$/],
+    ['type A = 1;\n\n\nthrow new Error(import.meta.url);', /^a\.ts:4: .*file:.*a\.ts$/],
+    ['import.meta.url;\n)', /a\.ts:2:1: Unexpected/],
+    ['await 0;\nthrow new Error("late");', /^a\.ts:2: .*late$/],
     [`export const mine = ${BODY};`, /there is no default export; write "export default/],
     ['export default () => 1;', /the default export is a function/],
     ['export default { metric: {} };', /unknown key "metric"; did you mean "metrics"\?/],
