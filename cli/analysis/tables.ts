@@ -7,7 +7,7 @@ import { executeRun, type StoredRun } from '../../sim/study/stored-run.ts';
 import { graphmlOf } from '../../sim/tables/graphml.ts';
 import { nameRun, type RunRecord } from '../../sim/tables/record.ts';
 import { TIMELINE_START, timelineEnd, timelineOfBatch } from '../../sim/tables/timeline.ts';
-import { measuresTable } from '../../sim/study/result-tables.ts';
+import { measuresTable, warningsTable } from '../../sim/study/result-tables.ts';
 import { compactResultOf, type VariantResults } from '../../sim/study/results.ts';
 import {
   checkFolder,
@@ -62,7 +62,8 @@ export function writeRunTables(names: readonly string[], options: TablesOptions)
   try {
     checkFolder(folder);
     const runs = simulateEach(sources, folder, results);
-    writeTables(folder, { labels, runs, summaries: () => [measuresTable(labels, results)] }, options);
+    const summaries = () => [measuresTable(labels, results), warningsTable(labels, results)];
+    writeTables(folder, { labels, runs, summaries }, options);
   } catch (error) {
     return reportFailure(error);
   }
@@ -101,6 +102,8 @@ function* simulateEach(
     }
     if (scenario.aggregate === undefined) renameSync(timeline, join(folder, `${run}.timeline.json`));
     writeFileSync(join(folder, `${run}.graphml`), graphmlOf(scenario));
+    for (const warning of part.warnings ?? [])
+      if (scenario.notes?.includes(warning) !== true) printError(`warning: ${name}: ${warning}`);
     results.push([compactResultOf(part)]);
     yield { label: { name, settings: {} }, tables: part.tables };
   }

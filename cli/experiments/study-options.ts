@@ -25,7 +25,7 @@ export function addStatisticsOptions(command: CliCommand, prefix = ''): void {
     .addOption(
       new Option(
         '--intervals <method>',
-        `${prefix}intervals for percentages; by default (auto), distribution-free (bounded) near 0 and 100 %, and Student's t elsewhere`,
+        `${prefix}intervals for percentages; by default (auto), Student's t, but distribution-free (bounded) for rare events and for means near 0 or 100 %`,
       ).choices(['auto', 'bounded', 't']),
     );
 }

@@ -1,8 +1,11 @@
 /** Prints the results of a study in 80 columns. */
 import type { Analysis } from '../../sim/study/analysis.ts';
 import { labelOf, type Metric } from '../../sim/study/metric.ts';
-import type { StudyOutcome } from '../../sim/study/report.ts';
+import { reportStudy, type StudyOutcome } from '../../sim/study/report.ts';
 import { isLargeDesign, type Variant } from '../../sim/study/variant.ts';
+import { describeWarnings } from '../../sim/study/warnings.ts';
+import { findHeadline } from '../../viz/study/headline.ts';
+import { findFactors, labelVariant } from '../../viz/study/labels.ts';
 import { alignColumns, COLUMNS, counted, printLine } from '../terminal/lines.ts';
 import { isSurplus, SURPLUS_BASIS } from '../aggregate/surplus.ts';
 import { ALIKE, formatDifference, formatEstimate, formatValue } from './study-format.ts';
@@ -19,9 +22,14 @@ export function printStudy(study: StudyOutcome, analysis: Analysis, words: reado
   const metrics = analysis.metrics.filter(({ isDetail }) => !isDetail);
   if (words.length > 0 && selected.length === 0)
     printLine(`no metric matches ${words.join(', ')}; the metrics are: ${metrics.map(labelOf).join('; ')}`);
+  const main = printOpening(study, analysis);
   const isSummary = isLargeDesign(variants);
   const shown =
-    selected.length > 0 ? selected : variants.length > 2 && !isSummary ? defaultMetrics(metrics) : metrics;
+    selected.length > 0
+      ? selected
+      : variants.length > 2 && !isSummary
+        ? defaultMetrics(metrics, main)
+        : metrics;
   const subject = isSummary
     ? `means of ${counted(variants.length, 'design row')}`
     : 'means with 95 % confidence intervals';
@@ -39,6 +47,24 @@ export function printStudy(study: StudyOutcome, analysis: Analysis, words: reado
   for (const line of [...legend, ...notes, ...listWarnings(study, analysis)]) printLine(line);
 }
 
+/** Prints the main result and the warnings, and returns the result's metric. */
+function printOpening(study: StudyOutcome, analysis: Analysis): Metric | undefined {
+  const report = reportStudy(study, analysis);
+  const { variants } = report;
+  const factors = findFactors(variants, variants, new Map());
+  const hasLongValues = factors.some(({ levels }) => levels.some(({ value }) => value.length > LONG));
+  const nameOf = (i: number): string =>
+    hasLongValues
+      ? `variant ${variants.length === 2 ? 'AB'[i] : i + 1}`
+      : labelVariant(variants[i], factors, new Map()).replaceAll('\u00a0', '');
+  const { metric, text } = findHeadline(report, nameOf);
+  printLine(`\n${text}`);
+  const warnings = [...describeWarnings(variants, nameOf), ...analysis.warnings];
+  if (warnings.length > 0) printLine();
+  for (const warning of warnings) printLine(`warning: ${warning}`);
+  return analysis.metrics.at(metric);
+}
+
 function explainNotation(cells: readonly string[], analysis: Analysis, shown: readonly Metric[]): string[] {
   const { familySize, selected, metrics, variants } = analysis;
   const notes: string[] = [];
@@ -53,10 +79,10 @@ function explainNotation(cells: readonly string[], analysis: Analysis, shown: re
   const isBounded = variants.some(({ measures, differences }) =>
     shown.some(({ name }) => [measures[name], differences[name]].some((one) => one?.method === 'bounded')),
   );
-  if (cells.some((cell) => cell.startsWith('[')))
+  if (cells.some((cell) => cell.includes('[')))
     notes.push(
       isBounded
-        ? '[low, high]: near 0 or 100 %, an interval allows for rare extreme runs that these seeds missed; narrow it with more seeds or --until-width. If no run can be all-or-nothing, as with shares of thousands of people without random faults, use --intervals t'
+        ? '[low, high]: if a variant is near 0 or 100 %, the metric’s intervals allow for rare extreme runs that these seeds missed; narrow them with more seeds or --until-width. If no run can be all-or-nothing, as with shares of thousands of people without random faults, use --intervals t'
         : '[low, high]: an interval clipped to the possible values; use more seeds',
     );
   return notes;
@@ -109,9 +135,11 @@ function designReport({ variants }: Analysis, metrics: readonly Metric[]): Repor
 /** The default metrics when there are more than two variants. The CSV tables have all the others. */
 const FIRST = ['answered, %', 'half answered within, s', '95 % answered within, s'];
 
-function defaultMetrics(metrics: readonly Metric[]): readonly Metric[] {
+function defaultMetrics(metrics: readonly Metric[], main?: Metric): readonly Metric[] {
   const usual = metrics.filter(({ name }) => FIRST.includes(name));
-  return usual.length > 0 ? usual : metrics.slice(0, 3);
+  return [
+    ...new Set([...(main === undefined ? [] : [main]), ...(usual.length > 0 ? usual : metrics.slice(0, 3))]),
+  ];
 }
 
 /** Puts as many metrics side by side as fit, and the rest in further tables. */

@@ -3,8 +3,11 @@ import { columnOf, hasNumber, listMetrics, type VariantResults } from './results
 import {
   adjustByHolm,
   ALPHA,
+  chooseMethods,
   estimate,
   estimateDifference,
+  isSparse,
+  subtractPairs,
   type Estimate,
   type IntervalMethod,
   type PairedEstimate,
@@ -46,6 +49,8 @@ export interface Analysis {
   readonly variants: readonly VariantAnalysis[];
   /** The number of tests for which the p-values were adjusted. */
   readonly familySize: number;
+  /** Says where there are too few seeds for reliable intervals. */
+  readonly warnings: readonly string[];
 }
 
 export function matchesWord(metric: Metric, word: string): boolean {
@@ -61,48 +66,72 @@ export function analyse(
 ): Analysis {
   const metrics = listMetrics(results).filter((metric) => hasNumber(results, metric, 'value'));
   const selected = metrics.filter((metric) => words.some((word) => matchesWord(metric, word)));
+  const tested = selected.length > 0 ? selected : metrics.filter(({ isDetail }) => !isDetail);
+  const bases = findBaselines(labels);
+  const estimates = metrics.map((metric) => estimateMetric(bases, results, metric, intervals));
   const family: { p: number; adjustedP: number | null; isSignificant: boolean }[] = [];
-  const differenceOf = (base: number, i: number, metric: Metric): Difference | null => {
-    const paired = compare(results[base], results[i], metric, intervals);
+  const differenceOf = (paired: PairedEstimate | null, metric: Metric): Difference | null => {
     if (paired === null) return null;
     const difference = { ...paired, adjustedP: null, isSignificant: false };
-    if (paired.p !== null && (selected.length === 0 ? !metric.isDetail : selected.includes(metric)))
-      family.push(difference as (typeof family)[number]);
+    if (paired.p !== null && tested.includes(metric)) family.push(difference as (typeof family)[number]);
     return difference;
   };
-  const variants = findBaselines(labels).map((base, i) => ({
+  const variants = bases.map((base, i) => ({
     base,
-    measures: Object.fromEntries(
-      metrics.map((one) => [one.name, estimateMetric(results[i], one, intervals)]),
-    ),
+    measures: Object.fromEntries(metrics.map(({ name }, j) => [name, estimates[j][i].measure])),
     differences: Object.fromEntries(
-      base === i ? [] : metrics.map((one) => [one.name, differenceOf(base, i, one)]),
+      base === i ? [] : metrics.map((one, j) => [one.name, differenceOf(estimates[j][i].difference, one)]),
     ),
   }));
   for (const [i, adjustedP] of adjustByHolm(family.map(({ p }) => p)).entries())
     Object.assign(family[i], { adjustedP, isSignificant: adjustedP < ALPHA });
-  return { metrics, selected, variants, familySize: family.length };
+  const scant = tested.filter((one) => estimates[metrics.indexOf(one)].some(({ needsSeeds }) => needsSeeds));
+  const warnings = describeFewSeeds(results[0].length, scant);
+  return { metrics, selected, variants, familySize: family.length, warnings };
 }
 
+const FEW_SEEDS = 5;
+
+function describeFewSeeds(seeds: number, scant: readonly Metric[]): string[] {
+  if (seeds < FEW_SEEDS) return [`too few seeds for reliable intervals; use at least ${FEW_SEEDS}`];
+  if (scant.length === 0) return [];
+  const names = scant.map((metric) => `“${labelOf(metric)}”`).join(', ');
+  return [`too few seeds for ${names}: only a few runs show the event or a difference; add seeds`];
+}
+
+interface VariantEstimate {
+  readonly measure: MetricEstimate | null;
+  readonly difference: PairedEstimate | null;
+  /** True if the mean or the difference rests on only a few runs. */
+  readonly needsSeeds: boolean;
+}
+
+/** Estimates one metric in every variant, with the same methods for all. `bases` has the index of each baseline. */
 export function estimateMetric(
-  runs: VariantResults,
+  bases: readonly number[],
+  results: readonly VariantResults[],
   metric: Metric,
-  method?: IntervalMethod,
-): MetricEstimate | null {
+  asked?: IntervalMethod,
+): VariantEstimate[] {
+  const { range } = metric;
   const present = (numbers: readonly (number | null)[]): number[] => numbers.filter((one) => one !== null);
-  const result = estimate(present(columnOf(runs, metric)), metric.range, method);
-  const totals = (['numerator', 'denominator'] as const).flatMap((field) => {
-    const numbers = present(columnOf(runs, metric, field));
-    return numbers.length === 0 ? [] : [[field, numbers.reduce((sum, one) => sum + one)] as const];
+  const columns = results.map((runs) => columnOf(runs, metric));
+  const methods = chooseMethods(columns, range, asked);
+  return bases.map((base, i) => {
+    const values = present(columns[i]);
+    const measure = estimate(values, range, methods.means);
+    const totals = (['numerator', 'denominator'] as const).flatMap((field) => {
+      const numbers = present(columnOf(results[i], metric, field));
+      return numbers.length === 0 ? [] : [[field, numbers.reduce((sum, one) => sum + one)] as const];
+    });
+    return {
+      measure: measure && { ...measure, ...Object.fromEntries(totals) },
+      difference:
+        base === i ? null : estimateDifference(columns[base], columns[i], range, methods.differences),
+      needsSeeds:
+        (measure !== null && measure.count < FEW_SEEDS) ||
+        present(range).some((bound) => isSparse(values, bound)) ||
+        isSparse(subtractPairs(columns[base], columns[i]), 0),
+    };
   });
-  return result === null ? null : { ...result, ...Object.fromEntries(totals) };
-}
-
-export function compare(
-  base: VariantResults,
-  runs: VariantResults,
-  metric: Metric,
-  method?: IntervalMethod,
-): PairedEstimate | null {
-  return estimateDifference(columnOf(base, metric), columnOf(runs, metric), metric.range, method);
 }

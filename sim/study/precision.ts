@@ -1,5 +1,5 @@
 /** The stopping rule behind `--until-width`. It depends only on the results of the first seeds, never on timing. */
-import { compare, estimateMetric, matchesWord } from './analysis.ts';
+import { estimateMetric, matchesWord } from './analysis.ts';
 import { labelOf, type Metric } from './metric.ts';
 import { listMetrics, type VariantResults } from './results.ts';
 import type { Estimate, IntervalMethod } from './statistics.ts';
@@ -53,10 +53,10 @@ export function checkPrecision(
   const metric = findMetric(listMetrics(results), word);
   const widestOf = (seeds: number): number => {
     const first = results.map((runs) => runs.slice(0, seeds));
-    const estimates = findBaselines(labels).flatMap((base, i) => [
-      estimateMetric(first[i], metric, intervals),
-      ...(base === i ? [] : [compare(first[base], first[i], metric, intervals)]),
-    ]);
+    const bases = findBaselines(labels);
+    const estimates = estimateMetric(bases, first, metric, intervals).flatMap(({ measure, difference }, i) =>
+      bases[i] === i ? [measure] : [measure, difference],
+    );
     return estimates.reduce((most, one) => Math.max(most, widthOf(one)), 0);
   };
   const seeds = results[0].length;

@@ -10,6 +10,7 @@ import { listMetrics } from './results.ts';
 import { ALPHA } from './statistics.ts';
 import type { Study } from './study.ts';
 import type { RunLabel, Seeds } from './variant.ts';
+import { countWarnings, type VariantWarning } from './warnings.ts';
 import { reportFastMode, type FastReport } from '../base/fast-mode.ts';
 
 /** The state of a study after its runs. */
@@ -20,6 +21,8 @@ export interface VariantReport extends RunLabel {
   /** Present if the variant ran in fast mode. */
   readonly fast?: FastReport;
   readonly runs: readonly Pick<RunResult, 'run' | 'seed' | 'digest' | 'verdict'>[];
+  /** The warnings of its runs. Absent in studies from before 0.3.0. */
+  readonly warnings?: readonly VariantWarning[];
   readonly measures: VariantAnalysis['measures'];
   /** The name of the baseline. It is absent, as is `differences`, if the variant has no baseline. */
   readonly base?: string;
@@ -45,6 +48,8 @@ export interface StudyReport {
   };
   /** The last check of the width target, if there was one. */
   readonly precision?: Precision;
+  /** Warnings about too few seeds. Each variant has the `warnings` of its runs. */
+  readonly warnings?: readonly string[];
   readonly variants: readonly VariantReport[];
 }
 
@@ -67,7 +72,7 @@ export function reportResults(
   variants: readonly (RunLabel & Pick<VariantReport, 'checks' | 'fast'>)[],
   results: StudyOutcome['results'],
   analysis: Analysis,
-): Pick<StudyReport, 'metrics' | 'comparisons' | 'variants'> {
+): Pick<StudyReport, 'metrics' | 'comparisons' | 'warnings' | 'variants'> {
   const columns = nameColumns(listMetrics(results));
   const tested = analysis.selected.length > 0 ? analysis.selected : analysis.metrics;
   return {
@@ -78,6 +83,7 @@ export function reportResults(
       count: analysis.familySize,
       metrics: tested.map(({ name }) => name),
     },
+    warnings: analysis.warnings,
     variants: variants.map(({ name, settings, designRow, checks, fast }, i) => {
       const { base, measures, differences } = analysis.variants[i];
       return {
@@ -89,6 +95,7 @@ export function reportResults(
         runs: results[i]
           .filter((one) => one !== null)
           .map(({ run, seed, digest, verdict }) => ({ run, seed, digest, verdict })),
+        warnings: countWarnings(results[i]),
         measures,
         ...(base === i ? {} : { base: variants[base].name, differences }),
       };

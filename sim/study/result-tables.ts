@@ -1,4 +1,4 @@
-/** The tables that summarise runs: `measures.csv`, `estimates.csv` and `differences.csv`. */
+/** The tables that summarise runs: `measures.csv`, `warnings.csv`, `estimates.csv` and `differences.csv`. */
 import type { Cell } from '../../formats/csv-writer.ts';
 import type { Analysis } from './analysis.ts';
 import { labelOf, type Metric } from './metric.ts';
@@ -106,6 +106,18 @@ export function measuresTable(labels: readonly RunLabel[], results: readonly Var
   }
   const columns = [...RUN_COLUMNS, ...labelColumns.columns, ...figures.map(({ info }) => info)];
   return { name: 'measures', columns, rows: rows() };
+}
+
+/** Returns a row for each warning of each run. */
+export function warningsTable(labels: readonly RunLabel[], results: readonly VariantResults[]): StudyTable {
+  const labelColumns = new LabelColumns(labels);
+  function* rows(): Generator<Cell[]> {
+    for (const [i, runs] of results.entries())
+      for (const { run, seed, verdict, warnings = [] } of runs.filter((one) => one !== null))
+        for (const text of warnings) yield [run, seed, verdict, ...labelColumns.cellsOf(labels[i]), text];
+  }
+  const warning = column('warning', 'text', 'Input that had no effect, or another caveat about the run');
+  return { name: 'warnings', columns: [...RUN_COLUMNS, ...labelColumns.columns, warning], rows: rows() };
 }
 
 const NO_INTERVAL = 'there was one run, or all runs agree and the method is t';

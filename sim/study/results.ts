@@ -21,12 +21,14 @@ export function compactResultOf({
   digest,
   verdict,
   reason,
+  warnings = [],
   measurements,
 }: RunResult): CompactResult {
   const numbers: number[] = [];
   for (const { value, numerator, denominator } of measurements)
     numbers.push(value ?? NaN, numerator ?? NaN, denominator ?? NaN);
-  return { run, seed, digest, verdict, reason, metrics: measurements.map(({ metric }) => metric), numbers };
+  const metrics = measurements.map(({ metric }) => metric);
+  return { run, seed, digest, verdict, reason, warnings, metrics, numbers };
 }
 
 const positions = new WeakMap<readonly Metric[], ReadonlyMap<string, number>>();

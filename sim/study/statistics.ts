@@ -7,7 +7,7 @@ export const ALPHA = 0.05;
 
 /**
  * The interval for a metric with a lower and an upper bound, such as a proportion. `bounded` is distribution-free, `t`
- * is Student's t, and `auto` uses `t` only for samples that `suitsStudent` accepts. Other metrics always use `t`.
+ * is Student's t, and `auto` leaves the choice to `chooseMethods`. Other metrics always use `t`.
  */
 export type IntervalMethod = 'auto' | 'bounded' | 't';
 
@@ -36,18 +36,39 @@ const UNBOUNDED: Bounds = [null, null];
 /** Values that differ by less than this fraction differ only by floating-point rounding. */
 const ROUNDING = 1e-12;
 
+/** The methods of one metric, which apply to every variant. */
+export type Methods = Readonly<Record<'means' | 'differences', Estimate['method']>>;
+
+/**
+ * Chooses a metric's methods from the values of all variants. Means are distribution-free if any variant is near a
+ * bound. Differences are distribution-free only for a rare event: in every variant, most runs lie exactly on a bound.
+ */
+export function chooseMethods(
+  variants: readonly (readonly (number | null)[])[],
+  bounds: Bounds,
+  asked: IntervalMethod = 'auto',
+): Methods {
+  const [low, high] = rangeOf(bounds);
+  if (!Number.isFinite(high - low)) return { means: 't', differences: 't' };
+  if (asked !== 'auto') return { means: asked, differences: asked };
+  const samples = variants.map((all) => all.filter((one) => one !== null)).filter(({ length }) => length > 1);
+  const isNearBound = (values: readonly number[]): boolean => {
+    const mean = meanOf(values);
+    return Math.min(mean - low, high - mean) < Math.max(0.01 * (high - low), 3 * deviationOf(values, mean));
+  };
+  const isOnBound = (values: readonly number[]): boolean =>
+    2 * values.filter((value) => value === low || value === high).length > values.length;
+  if (!samples.some(isNearBound)) return { means: 't', differences: 't' };
+  return { means: 'bounded', differences: samples.every(isOnBound) ? 'bounded' : 't' };
+}
+
 /** Returns the mean of runs with different seeds and its confidence interval, or null if there are no values. */
 export function estimate(
   values: readonly number[],
   bounds: Bounds = UNBOUNDED,
   method: IntervalMethod = 'auto',
 ): Estimate | null {
-  const range = rangeOf(bounds);
-  return estimateBy(
-    chooseMethod(method, range, () => suitsStudent(values, range)),
-    values,
-    range,
-  );
+  return estimateBy(chooseMethods([values], bounds, method).means, values, rangeOf(bounds));
 }
 
 /** Estimates `second − first` from runs that are paired by seed. `bounds` are those of the metric, not of the difference. */
@@ -57,40 +78,28 @@ export function estimateDifference(
   bounds: Bounds = UNBOUNDED,
   method: IntervalMethod = 'auto',
 ): PairedEstimate | null {
-  const paired = [...first.keys()].filter((i) => first[i] !== null && second[i] !== null);
-  const sides = [first, second].map((values) => paired.map((i) => values[i]!));
-  const differences = paired.map((i) => second[i]! - first[i]!);
+  const differences = subtractPairs(first, second);
   const [low, high] = rangeOf(bounds);
   const range = [low - high, high - low] as const;
-  const suits = (): boolean =>
-    sides.some((values) => suitsStudent(values, [low, high])) && isSpread(differences);
-  const result = estimateBy(chooseMethod(method, range, suits), differences, range);
+  const result = estimateBy(chooseMethods([first, second], bounds, method).differences, differences, range);
   return result === null ? null : { ...result, p: pValueOf(result, differences, range) };
+}
+
+export function subtractPairs(
+  first: readonly (number | null)[],
+  second: readonly (number | null)[],
+): number[] {
+  return first.flatMap((one, i) => (one === null || second[i] === null ? [] : second[i] - one));
+}
+
+/** True if the values depart from `usual` in fewer than ten runs and in a minority, so that a few runs decide the mean. */
+export function isSparse(values: readonly number[], usual: number): boolean {
+  const { length } = values.filter((value) => value !== usual);
+  return length > 0 && length < 10 && 2 * length < values.length;
 }
 
 function rangeOf([low, high]: Bounds): Range {
   return [low ?? -Infinity, high ?? Infinity];
-}
-
-function chooseMethod(asked: IntervalMethod, [low, high]: Range, suits: () => boolean): Estimate['method'] {
-  if (!Number.isFinite(high - low)) return 't';
-  if (asked !== 'auto') return asked;
-  return suits() ? 't' : 'bounded';
-}
-
-/** True if the values vary, and their mean is at least three standard deviations and 5 % of the range from each bound. */
-function suitsStudent(values: readonly number[], [low, high]: Range): boolean {
-  const mean = meanOf(values);
-  const room = Math.min(mean - low, high - mean);
-  return room >= 0.05 * (high - low) && room >= 3 * deviationOf(values, mean) && isSpread(values);
-}
-
-/** True if no value makes up a third of the sample or more. */
-function isSpread(values: readonly number[]): boolean {
-  const sorted = Float64Array.from(values).sort();
-  const span = Math.ceil(values.length / 3) - 1;
-  // Differences of equal size can differ by rounding.
-  return sorted.every((value, i) => i < span || value - sorted[i - span] > ROUNDING * Math.abs(value));
 }
 
 function meanOf(values: readonly number[]): number {

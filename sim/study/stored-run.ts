@@ -16,6 +16,8 @@ export interface RunResult {
   readonly verdict: string;
   /** The verdict's first reason, or an empty string. */
   readonly reason: string;
+  /** The scenario's notes and the run's warnings. */
+  readonly warnings?: readonly string[];
   readonly measurements: readonly Measurement[];
 }
 
@@ -32,8 +34,13 @@ export function executeRun(
   spool = new RowSpool(),
   listener: RecordListener = {},
 ): StoredRun {
-  if (scenario.aggregate !== undefined)
-    return storedAggregateRun(scenario, simulateAggregate(scenario, untilUs));
+  if (scenario.aggregate !== undefined) {
+    const result = simulateAggregate(scenario, untilUs);
+    return {
+      ...storedAggregateRun(scenario, result),
+      warnings: [...(scenario.notes ?? []), ...result.warnings],
+    };
+  }
   const record = new RunRecord(scenario, hashScenario(scenario), untilUs, {
     ...listener,
     onBatch: (batch) => {
@@ -54,6 +61,7 @@ export function storedRunOf(record: RunRecord, spool = new RowSpool()): StoredRu
     digest: summary.digest,
     verdict: summary.verdict,
     reason: summary.reasons[0] ?? '',
+    warnings: scenario.notes ?? [],
     measurements: measureRun(summary),
     tables: TABLES.map(({ name, rows }) => spool.finish(name, rows(record))),
   };

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Analysis } from './analysis.ts';
 import { reportStudy, type StudyReport, type VariantReport } from './report.ts';
-import { estimateTables, measuresTable } from './result-tables.ts';
+import { estimateTables, measuresTable, warningsTable } from './result-tables.ts';
 import type { Study } from './study.ts';
 import { MANIFEST, writeTables, type LabelledTables, type TableOptions } from './table-writer.ts';
 import { StudyError } from './variant.ts';
@@ -51,7 +51,11 @@ export function writeStudyFolder(study: Study, analysis: Analysis, options: Fold
       options.onWritten?.(++count);
     }
   }
-  const summaries = () => [measuresTable(variants, results), ...estimateTables(variants, results, analysis)];
+  const summaries = () => [
+    measuresTable(variants, results),
+    ...estimateTables(variants, results, analysis),
+    warningsTable(variants, results),
+  ];
   const manifest = manifestOf(study, analysis, options);
   writeTables(folder, { labels: variants, runs: runs(), summaries, manifest }, options);
 }

@@ -29,7 +29,7 @@ export interface TableContents {
 
 const CODEBOOK = 'columns.csv';
 export const MANIFEST = 'study.json';
-const SUMMARIES = ['measures', 'estimates', 'differences'];
+const SUMMARIES = ['measures', 'estimates', 'differences', 'warnings'];
 
 /** Prefix of the folder that holds unfinished tables. The writer's process id follows it. */
 const STAGING = '.unfinished-tables-';

@@ -50,8 +50,17 @@ export interface Factor {
   readonly levels: readonly { readonly value: string; readonly label: string }[];
 }
 
+/** The main result in a sentence, and the index of its metric. */
+export interface Headline {
+  readonly metric: number;
+  readonly text: string;
+}
+
 export interface StudyData extends Omit<StudyReport, 'variants'> {
   readonly kind: 'study';
+  readonly headline: Headline;
+  /** The warnings of the runs by variant, and those about too few seeds. */
+  readonly warnings: readonly string[];
   readonly scenarios: readonly { readonly name: string; readonly about: string; readonly size: string }[];
   readonly command: readonly string[] | null;
   /** Set if the study does not store its scenarios. It explains how else to reproduce a run. */
@@ -102,22 +111,17 @@ export function captionOf(study: StudyData): string {
   return `${nameOf(study)}, seeds ${seeds.from} to ${seeds.to}${state}, build ${build}`;
 }
 
-/**
- * Returns the metric on which a study opens: the one that set its precision, or else the first with a significant
- * difference, with means that differ between variants, or with values that differ between seeds.
- */
-export function headlineMetric({ metrics, variants, comparisons, precision }: StudyData): number {
-  const tested = [...metrics.keys()].filter((i) => comparisons.metrics.includes(metrics[i].name));
-  const differs = (i: number): boolean =>
-    new Set(variants.flatMap(({ means }) => means[i]?.mean ?? [])).size > 1;
-  const varies = (i: number): boolean =>
-    new Set(variants.flatMap(({ runs }) => runs.map(({ values }) => values[i]))).size > 1;
-  return (
-    tested.find((i) => metrics[i].name === precision?.metric) ??
-    tested.find((i) => variants.some(({ effects }) => effects[i]?.isSignificant === true)) ??
-    [...tested, ...metrics.keys()].find(differs) ??
-    tested.find(varies) ??
-    tested[0] ??
-    0
+/** A study opens on a smaller relative change than this only if it has no larger one. */
+export const NOTABLE_CHANGE = 0.02;
+
+/** Returns the first monthly quantity in which the variants differ notably, or else the first of all. */
+export function headlineQuantity({ months }: StudyData): number {
+  const first = months[0].bands.findIndex((baseline, quantity) =>
+    baseline.some((_, month) => {
+      const values = months.flatMap(({ bands }) => bands[quantity][month]?.[0] ?? []);
+      const [low, high] = [Math.min(...values), Math.max(...values)];
+      return high - low > NOTABLE_CHANGE * Math.abs(high);
+    }),
   );
+  return Math.max(0, first);
 }

@@ -6,10 +6,12 @@ import type { StudyReport } from '../../sim/study/report.ts';
 import type { Estimate } from '../../sim/study/statistics.ts';
 import { readStudy, type StudyFile } from '../../sim/study/study-folder.ts';
 import { findBaselines } from '../../sim/study/variant.ts';
+import { describeWarnings } from '../../sim/study/warnings.ts';
 import { ViewError } from '../data/view.ts';
 import { counted, formatNumber } from '../figures/chart.ts';
 import { MAX_ROWS, type Mean, type StudyData, type VariantData } from '../figures/study-data.ts';
 import { numberIn, readRows, textIn } from './csv-rows.ts';
+import { findHeadline } from './headline.ts';
 import { findFactors, labelVariant, valueOf, type Renames } from './labels.ts';
 import { readMonthlyLines, rounded } from './monthly-lines.ts';
 
@@ -124,9 +126,12 @@ export async function describeResults(
   }));
   const pooled = [{ label: 'all variants', runs: [...new Set(groups.flatMap((group) => group.runs))] }];
   const scenarioByRun = new Map(groups.flatMap((group, i) => group.runs.map((run) => [run, scenarios[i]])));
+  const nameOf = (i: number): string => labelVariant(all[i], factors, renames);
   return {
     ...report,
     kind: 'study',
+    headline: findHeadline(study, nameOf),
+    warnings: [...describeWarnings(all, nameOf), ...(study.warnings ?? [])],
     checks: all[0].checks,
     omissions: [...new Set(all.flatMap(({ fast }) => fast?.omits ?? []))],
     isDesign: all[0].designRow !== undefined,

@@ -157,6 +157,50 @@ describe('the caveats in a study report', () => {
     expect(text).to.contain('answered, % 95 [15, 99.9]').and.contain('covered, % 95 ± 63.53');
   });
 
+  const sixSeeds = (of: (variant: number, seed: number) => Record<string, number>): StoredRun[][] =>
+    [0, 1].map((i) => partsOf(...[1, 2, 3, 4, 5, 6].map((seed) => of(i, seed))).map(([first]) => first));
+
+  it('opens with a large effect rather than a tiny one or a count', () => {
+    const parts = sixSeeds((i, seed) => ({
+      requests: 50 + i * (50 + seed),
+      'answered, %': 90 + (i * (10 + seed)) / 1_000,
+      'served, %': 80 - i * (10 + seed),
+    }));
+    expect(textOf(parts))
+      .to.contain(
+        '“served” falls from 80 % with variant A to 66.5 % with variant B (−13.5 points; 95 % interval −15.46 to −11.54).',
+      )
+      .and.not.match(/warning|not statistically/);
+  });
+
+  it('warns above the results if one seed makes the difference', () => {
+    const parts = sixSeeds((i, seed) => ({ 'served, %': 50 + seed + (seed === 1 ? 9 * i : 0) }));
+    expect(textOf(parts)).to.match(
+      /not statistically significant.*too few seeds for “served, %”.*means with/,
+    );
+  });
+
+  it('uses one method for the means of all variants', () => {
+    const { results } = outcomeOf(
+      pair,
+      sixSeeds((i, seed) => ({ 'served, %': i === 0 ? 50 + seed : 100 })),
+    );
+    const methods = analyse(pair, results).variants.map(({ measures }) => measures['served, %']!.method);
+    expect(methods).to.deep.equal(['bounded', 'bounded']);
+  });
+
+  it('counts warnings that differ only in their figures together', () => {
+    const parts = sixSeeds(() => ({ messages: 1 })).map((runs, i) =>
+      runs.map((run, at) => ({
+        ...run,
+        warnings: ['key: ignored', ...(i * at > 3 ? [`town: full in month ${at}`] : [])],
+      })),
+    );
+    expect(textOf(parts)).to.contain(
+      'warning: variant B (2 of 6 runs): town: full in month 4 warning: every run: key: ignored',
+    );
+  });
+
   it('reports vacuous runs', () => {
     const [one, other] = partsOf({ messages: 7 }, { messages: 8 });
     const vacuous = other!.map((part) => ({ ...part, verdict: 'vacuous', reason: 'the fault never came' }));

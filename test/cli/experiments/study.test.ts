@@ -18,6 +18,8 @@ import { VERSION } from '../../../core/node/version.ts';
 import { EXIT_CODES } from '../../../sim/checks/checker.ts';
 import { executeRun } from '../../../sim/study/stored-run.ts';
 import { readStudy, scenarioOfRun } from '../../../sim/study/study-folder.ts';
+import { readStudyData, VIEW_LIMITS } from '../../../viz/study/study-reader.ts';
+import { CO_OP } from '../../viz/support/study-folders.ts';
 import { itLong } from '../../support/long.ts';
 
 const CLI = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));
@@ -125,6 +127,41 @@ describe('studies on the command line', function () {
         [1, 2].map((seed) => `${seed},pass,${Number(seconds.toFixed(6))}s,row ${i + 1},${i + 1}`),
       ),
     );
+  });
+
+  it("report a variant's warnings in every output, also from stored runs", async () => {
+    writeFileSync(
+      join(folder, 'co-op.yaml'),
+      CO_OP.replace('every: 6mo, ', '').replace('appeal: 0', 'appeal: 10'),
+    );
+    const line =
+      'sweep co-op.yaml --set governance.proposals.0.prices=110%..130%:20% --seeds 1..2 --jobs 1 --out v';
+    const { stdout } = watershed(line);
+    expect(stdout).to.match(/warning: prices=130% \(2 of 2 runs\): france, raise[^]*means with/);
+    expect(watershed(line).stdout).to.equal(stdout);
+    const refusals = readStudy(join(folder, 'v')).variants.map(({ warnings }) =>
+      warnings!.filter(({ text }) => text.startsWith('france, raise')).map(({ runs }) => runs),
+    );
+    expect(refusals).to.deep.equal([[], [2]]);
+    const path = join(folder, 'v');
+    expect((await readStudyData(path, readStudy(path), VIEW_LIMITS)).warnings[0]).to.contain(
+      '130% (2 of 2 runs)',
+    );
+    expect(read('v/warnings.csv').match(/130%,"france, raise/g)).to.have.length(2);
+  });
+
+  it('give each run fresh module state, with or without a top-level await', () => {
+    writeFileSync(join(folder, 'fresh.yaml'), CO_OP);
+    for (const [name, start] of Object.entries({ plain: '0', waits: 'await (0)' }))
+      writeFileSync(
+        join(folder, `${name}.mjs`),
+        `let n = ${start}; export default { aggregateMetrics: { ${name}: { measure: () => ++n } } };`,
+      );
+    const { stdout } = watershed(
+      'run fresh.yaml --extension plain.mjs --extension waits.mjs --seeds 1..4 --jobs 1 --out f --json',
+    );
+    const { plain, waits } = JSON.parse(stdout).variants[0].measures;
+    expect([plain.mean, waits.mean]).to.deep.equal([1, 1]);
   });
 
   itLong('add seeds until the intervals are narrow enough, and say so if the cap comes first', () => {

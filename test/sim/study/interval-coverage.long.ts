@@ -145,16 +145,16 @@ describe('the coverage of 95 % confidence intervals', function () {
   );
   const bell = (random: () => number): number => 40 + 10 * (random() + random() + random());
   const ordinary = populationOf((_, random) => [bell(random)]);
-  const pairs = [0.02, 0.1].flatMap((chance) => [
-    populationOf((at) => [at < chance ? 0 : 100, 100]),
+  const pairs = [0.02, 0.1].map((chance) => populationOf((at) => [at < chance ? 0 : 100, 100]));
+  const noisyPairs = [0.02, 0.1].map((chance) =>
     populationOf((at, random) => [at < chance ? 0 : 99 + random(), 99 + random()]),
-  ]);
+  );
   const ordinaryPairs = populationOf((_, random) => [bell(random) + 5, bell(random)]);
 
   for (const [title, populations, studies, isTooHardForT] of [
     ['all-or-nothing runs', allOrNothing, [...sizes, withSeeds(150)], true],
     ['runs near 100 % that sometimes collapse', collapsing, sizes, true],
-    ['paired differences near 100 %', pairs, sizes, true],
+    ['paired differences in a rare event', pairs, sizes, true],
     ['bell-shaped shares and their differences', [ordinary, ordinaryPairs], sizes, false],
     ['all-or-nothing runs until the width is 15', allOrNothing.slice(0, 3), [untilWidth(15)], true],
   ] as const)
@@ -171,7 +171,7 @@ describe('the coverage of 95 % confidence intervals', function () {
     expect(auto).to.be.at.least(92);
   });
 
-  it('holds in the 48 cells of the quorum study and their 36 differences, with nine seeds', () => {
+  it('holds in the 48 cells of the quorum study with nine seeds, but in their 36 differences only if bounded', () => {
     const policies = ['{quorum: 4%}', '{quorum: 15%}', '{quorum: 33%}', '{quorum: 4%, passesUnheard: 100%}'];
     const rows = ['5%', '20%', '60%'].flatMap((turnout) =>
       ['[1, 2]', '[1, 2, 3, 4]'].map((bloc) => policies.map((policy) => quorumCell(policy, turnout, bloc))),
@@ -183,13 +183,20 @@ describe('the coverage of 95 % confidence intervals', function () {
     );
     for (const populations of [rows.flat(2), differences]) {
       const { t, auto, bounded } = lowest(populations, [withSeeds(9)]);
-      expect(Math.min(auto, bounded)).to.be.at.least(ACCEPTED);
+      expect(bounded).to.be.at.least(ACCEPTED);
+      expect(auto >= ACCEPTED).to.equal(populations !== differences);
       expect(t).to.be.below(50);
     }
   });
 
   it('holds only with the bounded method if runs in the middle of the range sometimes collapse', () => {
     const { auto, bounded } = lowest([populationOf((at, random) => [at < 0.05 ? 0 : bell(random)])], sizes);
+    expect(auto).to.be.below(ACCEPTED);
+    expect(bounded).to.be.at.least(ACCEPTED);
+  });
+
+  it('holds only with the bounded method for differences between varying runs that sometimes collapse', () => {
+    const { auto, bounded } = lowest(noisyPairs, sizes);
     expect(auto).to.be.below(ACCEPTED);
     expect(bounded).to.be.at.least(ACCEPTED);
   });

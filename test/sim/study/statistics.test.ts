@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { adjustByHolm, estimate, estimateDifference } from '../../../sim/study/statistics.ts';
+import { adjustByHolm, chooseMethods, estimate, estimateDifference } from '../../../sim/study/statistics.ts';
 
 const PERCENT = [0, 100] as const;
 const repeat = (value: number, length: number): number[] => Array.from({ length }, () => value);
@@ -82,23 +82,34 @@ describe('the interval for a bounded mean', () => {
       for (let k = 0; k <= 12; k++)
         for (const sign of [1, -1]) {
           const changed = [...repeat(50 + 50 * sign, k), ...repeat(50, n - k)];
-          const { interval, p } = estimateDifference(repeat(50, n), changed, PERCENT)!;
+          const { interval, p } = estimateDifference(repeat(50, n), changed, PERCENT, 'bounded')!;
           expect(p! < 0.05, `${k} of ${n}`).to.equal(interval![0] > 0 || interval![1] < 0);
           outcomes.add(p! < 0.05);
         }
     expect(outcomes.size).to.equal(2);
   });
+});
 
-  it("is the default near a bound or with many ties, and Student's t elsewhere", () => {
-    const around = (centre: number) => Array.from({ length: 10 }, (_, i) => centre + i / 10);
-    const methods = [around(70), around(98), around(1), [...around(70), 0], repeat(50, 10)].map(
-      (values) => estimate(values, PERCENT)!.method,
-    );
-    expect(methods).to.deep.equal(['t', 'bounded', 'bounded', 'bounded', 'bounded']);
+describe('the default methods', () => {
+  const around = (centre: number) => Array.from({ length: 10 }, (_, i) => centre + i / 10);
+  const methodsOf = (...variants: number[][]) => Object.values(chooseMethods(variants, PERCENT)).join();
+
+  it("are Student's t away from the bounds, even with ties", () => {
+    expect(methodsOf(around(94), around(96), repeat(50, 10))).to.equal('t,t');
+    const { interval, p } = estimateDifference(repeat(95, 6), [98.5, 98.5, 98.7, 98.7, 98.9, 99.2], PERCENT)!;
+    expect(interval!.map((limit) => limit.toFixed(2))).to.deep.equal(['3.47', '4.03']);
+    expect(p).to.be.below(1e-6);
+  });
+
+  it('are distribution-free for all means if one is near a bound, and for differences in rare events', () => {
+    expect(methodsOf(around(70), repeat(100, 10))).to.equal('bounded,t');
+    expect(methodsOf(around(70), [...around(70), 0])).to.equal('bounded,t');
+    expect(methodsOf(repeat(0, 10), [...repeat(0, 9), 25])).to.equal('bounded,bounded');
+  });
+
+  it('can be overridden for a metric with two bounds', () => {
     expect(estimate(around(70), PERCENT, 'bounded')!.method).to.equal('bounded');
     expect(estimate(around(1), [0, null], 'bounded')!.method).to.equal('t');
-    expect(estimateDifference(around(70), repeat(100, 10), PERCENT)!.method).to.equal('t');
-    expect(estimateDifference(around(70), around(70), PERCENT)!.method).to.equal('bounded');
   });
 });
 

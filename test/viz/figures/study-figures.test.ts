@@ -7,7 +7,7 @@ import { BYTE_ORDER_MARK, forExcel } from '../../../formats/csv-writer.ts';
 import { linearScale } from '../../../viz/figures/chart.ts';
 import { rankCorrelation } from '../../../viz/figures/factors-chart.ts';
 import { metricCharts } from '../../../viz/figures/study-charts.ts';
-import { headlineMetric } from '../../../viz/figures/study-data.ts';
+import { headlineQuantity } from '../../../viz/figures/study-data.ts';
 import { findFactors } from '../../../viz/study/labels.ts';
 import { openStudy, readStudyData, VIEW_LIMITS } from '../../../viz/study/study-reader.ts';
 import { runCommandLine } from '../../live/support/terminal.ts';
@@ -58,17 +58,14 @@ describe('the figures of a study', function () {
     }
   });
 
-  it('open on a metric that differs between variants, and not only between seeds', async () => {
+  it('open on a significant effect, and on a monthly quantity that differs between variants', async () => {
     const study = await read(grid);
-    const [same, different] = [0, study.metrics.findIndex(({ column }) => column === 'monthly_bill_eur')];
-    const variants = study.variants.map((variant) => ({
-      ...variant,
-      effects: [],
-      means: variant.means.map((mean, i) => (i === different ? mean : study.variants[0].means[i])),
-      runs: variant.runs.map((run) => ({ ...run, values: run.values.with(same, run.seed) })),
-    }));
-    expect(different).to.be.above(same);
-    expect(headlineMetric({ ...study, variants })).to.equal(different);
+    const { metric, text } = study.headline;
+    expect(study.variants.some(({ effects }) => effects[metric]?.isSignificant)).to.equal(true);
+    expect(text).to.match(/(rises|falls) from .*1EUR.* to .*6EUR/);
+    const [first] = study.months;
+    const other = { ...first, bands: first.bands.with(3, study.months[2].bands[3]) };
+    expect(headlineQuantity({ ...study, months: [first, other] })).to.equal(3);
   });
 
   it('put each mean into the cell of its settings', () => {

@@ -127,6 +127,8 @@ describe('the page of a study @browser', function () {
     const csv = await download(page, 'means', 'csv');
     expect(csv.name).to.equal('co-op-monthly_bill_eur-means.csv');
     expect(Number(parseCsv(csv.text)[0]['low'])).to.be.closeTo(Number(stored['low']), 1e-4);
+    expect(await page.textContent('header .lead')).to.match(/(rises|falls) from/);
+    await page.selectOption(at('quantity'), 'answered');
     await page.uncheck('#months input');
     expect(parseCsv((await download(page, 'months-answered', 'csv')).text)).to.have.length(3 * 12);
     const { text } = await download(page, 'effects', 'svg');

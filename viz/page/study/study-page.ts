@@ -4,7 +4,7 @@ import { counted, formatNumber } from '../../figures/chart.ts';
 import { MAX_LINES, QUANTITIES } from '../../figures/months.ts';
 import type { Viewer } from '../../figures/rerun-state.ts';
 import { metricCharts, monthsChart } from '../../figures/study-charts.ts';
-import { captionOf, headlineMetric, nameOf, type StudyData } from '../../figures/study-data.ts';
+import { captionOf, headlineQuantity, nameOf, type StudyData } from '../../figures/study-data.ts';
 import type { Origin } from '../download/downloads.ts';
 import { buttonOf, element } from '../elements.ts';
 import { assumptionsOf } from './assumptions.ts';
@@ -31,7 +31,9 @@ function headerOf(study: StudyData, viewer: Viewer | null): HTMLElement {
   const failed = done - (verdicts.find(([verdict]) => verdict === 'pass')?.[1] ?? 0);
   const summary = [
     `${counted(variantCount, isDesign ? 'design row' : 'variant')}, ${counted(seeds.to - seeds.from + 1, 'seed')}, ${counted(done, 'run')}.`,
-    failed === 0 ? 'Every run passed its checks.' : `${counted(failed, 'run')} did not pass.`,
+    failed === 0
+      ? `Every run passed its checks${study.warnings.length > 0 ? ', but see the warnings' : ''}.`
+      : `${counted(failed, 'run')} did not pass.`,
     comparisons.count === 0
       ? ''
       : `Significant differences after Holm's correction: ${formatNumber(study.significantCount)} of ${formatNumber(comparisons.count)}.`,
@@ -47,6 +49,7 @@ function headerOf(study: StudyData, viewer: Viewer | null): HTMLElement {
           `This page has only the first ${counted(variants.length, 'variant')}. The study's CSV tables have all ${formatNumber(variantCount)}.`,
         ]
       : []),
+    ...study.warnings.map((warning) => `Warning: ${warning}`),
     ...study.notes,
     ...(viewer === null || viewer.obstacle === null ? [] : [viewer.obstacle]),
   ];
@@ -58,7 +61,8 @@ function headerOf(study: StudyData, viewer: Viewer | null): HTMLElement {
     '',
     element('h1', '', `Study: ${nameOf(study)}`),
     ...abouts,
-    element('p', 'lead', summary.join(' ')),
+    element('p', 'lead', element('strong', '', study.headline.text)),
+    element('p', 'muted', summary.join(' ')),
     ...(warnings.length === 0 ? [] : [listOf(warnings, 'notes')]),
   );
 }
@@ -73,7 +77,7 @@ function showMetric(
 ): (metric: number) => void {
   const { metrics, variants } = study;
   const options = metrics.map((metric) => [metric.column, labelOf(metric)] as const);
-  const picker = pickerOf('metric', 'Metric', options, headlineMetric(study));
+  const picker = pickerOf('metric', 'Metric', options, study.headline.metric);
   const [meaning, charts, table] = [element('span', 'muted'), element('div', 'cards'), element('div', '')];
   const hint = `Click a dot or a cell to ${canOpen ? 'open' : 'identify'} its run. With a keyboard, use Tab, the arrow keys and Enter.`;
   const controls = element('div', 'controls', picker.label, meaning);
@@ -101,7 +105,7 @@ function showMonths(root: HTMLElement, study: StudyData, origin: Origin): void {
     'quantity',
     'Quantity',
     QUANTITIES.map(({ name, title }) => [name, title]),
-    0,
+    headlineQuantity(study),
   );
   const boxes = study.months.map((_, i) =>
     Object.assign(element('input', ''), { type: 'checkbox', checked: i < MAX_LINES }),

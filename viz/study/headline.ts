@@ -1,0 +1,109 @@
+/** Finds a study's main result, and states it in a sentence. */
+import { greatest, least } from 'd3-array';
+import type { Difference } from '../../sim/study/analysis.ts';
+import { labelOf, type Metric } from '../../sim/study/metric.ts';
+import type { StudyReport } from '../../sim/study/report.ts';
+import { ALPHA, type Estimate } from '../../sim/study/statistics.ts';
+import { findBaselines } from '../../sim/study/variant.ts';
+import { formatNumber, formatSigned } from '../figures/chart.ts';
+import { NOTABLE_CHANGE, type Headline } from '../figures/study-data.ts';
+
+type NameOf = (variant: number) => string;
+
+interface Change {
+  readonly metric: Metric;
+  readonly variant: number;
+  readonly base: number;
+  readonly difference: Difference;
+  /** The difference as a fraction of the larger mean, or of 100 % for a percentage. */
+  readonly size: number;
+}
+
+export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
+  const { metrics, comparisons, precision, variants } = study;
+  const isNarrowed = comparisons.metrics.length < metrics.length;
+  const candidates = metrics
+    .filter(({ name, isDetail }) =>
+      precision === undefined
+        ? comparisons.metrics.includes(name) && (isNarrowed || !isDetail)
+        : name === precision.metric,
+    )
+    // Counts, such as the number of requests, often only restate the input.
+    .sort((a, b) => Number(a.kind === 'count') - Number(b.kind === 'count'));
+  if (candidates.length === 0) return { metric: 0, text: 'The runs had nothing to measure.' };
+  const change = chooseChange(listChanges(study, candidates));
+  const differs = ({ name }: Metric): boolean =>
+    new Set(variants.flatMap(({ measures }) => measures[name]?.mean ?? [])).size > 1;
+  const varies = ({ name }: Metric): boolean => variants[0].measures[name]?.isAlike === false;
+  const metric = change?.metric ?? candidates.find(differs) ?? candidates.find(varies) ?? candidates[0];
+  return {
+    metric: metrics.findIndex((one) => one === metric),
+    text: change === undefined ? describeMeans(study, metric, nameOf) : describeChange(study, change, nameOf),
+  };
+}
+
+function listChanges({ variants }: StudyReport, metrics: readonly Metric[]): Change[] {
+  const bases = findBaselines(variants);
+  return metrics.flatMap((metric) =>
+    bases.flatMap((base, variant) => {
+      const difference = variants[variant].differences?.[metric.name] ?? null;
+      if (difference === null || difference.mean === 0) return [];
+      const means = [base, variant].map((i) => Math.abs(variants[i].measures[metric.name]!.mean));
+      const size = Math.abs(difference.mean) / (metric.unit === '%' ? 100 : Math.max(...means));
+      return [{ metric, variant, base, difference, size }];
+    }),
+  );
+}
+
+/** Among the changes with the best evidence, returns the largest in the first metric that changes notably. */
+function chooseChange(all: readonly Change[]): Change | undefined {
+  const changes =
+    [
+      all.filter(({ difference }) => difference.isSignificant),
+      all.filter(({ difference }) => difference.isAlike || (difference.p ?? 1) < ALPHA),
+    ].find(({ length }) => length > 0) ?? all;
+  const first = changes.find(({ size }) => size >= NOTABLE_CHANGE) ?? greatest(changes, ({ size }) => size);
+  return greatest(
+    changes.filter(({ metric }) => metric === first?.metric),
+    ({ difference }) => Math.abs(difference.mean),
+  );
+}
+
+function describeChange({ variants }: StudyReport, change: Change, nameOf: NameOf): string {
+  const { metric, variant, base, difference } = change;
+  const [before, after] = [base, variant].map(
+    (i) => `${withUnit(variants[i].measures[metric.name]!.mean, metric)} with ${nameOf(i)}`,
+  );
+  const size = `${formatSigned(difference.mean)} ${metric.unit === '%' ? 'points' : metric.unit}`.trim();
+  const caveat = difference.isSignificant ? '' : ' This difference is not statistically significant.';
+  const isWarned = [base, variant].some((i) => (variants[i].warnings ?? []).length > 0);
+  return (
+    `${subjectOf(metric)} ${difference.mean > 0 ? 'rises' : 'falls'} from ${before} to ${after} ` +
+    `(${size}; ${describeInterval(difference)}).${caveat}${isWarned ? ' These runs have warnings.' : ''}`
+  );
+}
+
+function describeMeans({ variants }: StudyReport, metric: Metric, nameOf: NameOf): string {
+  const means = variants.flatMap(({ measures: { [metric.name]: one } }, i) =>
+    one === null ? [] : [{ ...one, i }],
+  );
+  const [low, high] = [least(means, ({ mean }) => mean)!, greatest(means, ({ mean }) => mean)!];
+  const [from, to] = [low, high].map(({ mean, i }) => `${withUnit(mean, metric)} with ${nameOf(i)}`);
+  if (low.mean < high.mean) return `${subjectOf(metric)} ranges from ${from} to ${to}.`;
+  const opening = means.length > 1 ? 'No tested mean differs between the variants. ' : '';
+  return `${opening}${subjectOf(metric)} averages ${withUnit(low.mean, metric)} (${describeInterval(low)}).`;
+}
+
+function subjectOf(metric: Metric): string {
+  const label = labelOf(metric);
+  return `“${label.endsWith(`, ${metric.unit}`) ? label.slice(0, label.lastIndexOf(', ')) : label}”`;
+}
+
+function withUnit(value: number, { unit }: Metric): string {
+  return `${formatNumber(value)} ${unit}`.trim();
+}
+
+function describeInterval({ interval, count }: Estimate): string {
+  if (interval !== null) return `95 % interval ${interval.map(formatNumber).join(' to ')}`;
+  return count === 1 ? 'one seed' : `the same in all ${count} seeds`;
+}
