@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { recordSources } from '../live/base/fresh-build.ts';
 import { buildAllPages, buildPlayground } from '../viz/build.ts';
+import { bundleMemberPage } from './bundle-member-page.ts';
 import { bundle } from './bundle.ts';
 
 const beganMs = Date.now();
@@ -11,4 +12,4 @@ if (error !== undefined) throw error;
 if (status !== 0) process.exit(status ?? 1);
 const dist = new URL('../dist/', import.meta.url);
 recordSources(dist, beganMs);
-await Promise.all([bundle(dist), buildAllPages(), buildPlayground()]);
+await Promise.all([bundle(dist), bundleMemberPage(), buildAllPages(), buildPlayground()]);

@@ -47,7 +47,7 @@ async function bundleCommandLine(root: string): Promise<void> {
 }
 
 /** Returns the licences of the packages that the input files belong to. */
-function readLicences(root: string, inputs: readonly string[]): string {
+export function readLicences(root: string, inputs: readonly string[]): string {
   const packages = new Set(
     inputs.flatMap((path) => /.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []),
   );

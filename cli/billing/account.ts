@@ -1,5 +1,4 @@
-/** The commands for account holders: `ask`, `account`, `bill` and `receipts`. */
-import { randomUUID } from 'node:crypto';
+/** The commands for account holders: `ask`, `account`, `bill`, `receipts` and `recover`. */
 import { existsSync } from 'node:fs';
 import type { Bill } from '../../core/economy/billing/bill.ts';
 import { monthOf } from '../../core/economy/billing/calendar.ts';
@@ -12,6 +11,7 @@ import { isRegionAllowed } from '../../core/schema/regions.ts';
 import { KeyError, LiveIds, ephemeralIdentity, type Identity } from '../../live/base/identity.ts';
 import { fieldsOf, JsonError, toJson } from '../../live/base/json-shape.ts';
 import { readMonth, formatMonth } from '../../live/base/months.ts';
+import { AccountClient, type GatewayFault } from '../../live/client/account-client.ts';
 import { formatAmount } from '../../live/client/amount-text.ts';
 import {
   checkBill,
@@ -21,9 +21,9 @@ import {
   type Difference,
   type ReportedAccount,
 } from '../../live/client/bill-check.ts';
-import { GatewayCalls, GatewayRefused, type Call, type Gateway } from '../../live/client/gateway-calls.ts';
+import { GatewayRefused } from '../../live/client/gateway-calls.ts';
 import { readReceipt, Receipts } from '../../live/client/receipts.ts';
-import { askStreamed } from '../../live/client/streamed-answer.ts';
+import { readRecoveryFile, restoreAccount } from '../../live/client/recovery-file.ts';
 import { currencyOf, readBillingInfo, type BillingInfo } from '../../live/client/ledger-client.ts';
 import { AnswerPrinter } from './answer-printer.ts';
 import { formatTime } from '../governance/format.ts';
@@ -36,7 +36,7 @@ import {
   escapeControls,
   printLine,
 } from '../terminal/lines.ts';
-import { checkOutput, describeFileFault, readJsonInput, writeOutput } from '../terminal/files.ts';
+import { checkOutput, describeFileFault, readInput, readJsonInput, writeOutput } from '../terminal/files.ts';
 import { ADDRESS_PATTERN } from '../connection/targets.ts';
 import { gatewaysAt, identityFor } from '../connection/owner.ts';
 import { createKey, listKeys, revokeKey } from './keys.ts';
@@ -58,6 +58,7 @@ const VERBS = {
   listKeys,
   revokeKey,
   ask,
+  recover,
   account: showAccount,
   bill: showBill,
   receipts: showReceipts,
@@ -66,7 +67,7 @@ export type AccountVerb = keyof typeof VERBS;
 
 export async function runAccountVerb(verb: AccountVerb, ...words: readonly unknown[]): Promise<number> {
   try {
-    return await (VERBS[verb] as (...words: readonly unknown[]) => Promise<number>)(...words);
+    return await (VERBS[verb] as (...words: readonly unknown[]) => Promise<number> | number)(...words);
   } catch (error) {
     if (error instanceof GatewayRefused) {
       printError(escapeControls(`${error.code}: ${error.message}`));
@@ -80,22 +81,13 @@ export async function runAccountVerb(verb: AccountVerb, ...words: readonly unkno
   }
 }
 
-/** Returns the reason why a gateway must not be contacted, or null. */
-type GatewayFault = (gateway: Gateway) => string | null;
-
-class Subscriber {
+class Subscriber extends AccountClient {
   readonly ids = new LiveIds([]);
   readonly identity: Identity;
-  private readonly calls: GatewayCalls;
 
   constructor({ at, owner }: AccountOptions, identity = identityFor('account', owner)) {
+    super(identity, gatewaysAt(at));
     this.identity = identity;
-    this.calls = new GatewayCalls(this.identity, gatewaysAt(at));
-  }
-
-  async read(path: string, findFault: GatewayFault = () => null): Promise<Record<string, unknown>> {
-    const answer = await this.calls.ask({ method: 'GET', path, patienceMs: TIMEOUT_MS, findFault });
-    return fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
   }
 
   /** Reads all pages of the account's receipts and bills. Gateways before release 0.3.0 send a single page. */
@@ -140,23 +132,6 @@ class Subscriber {
     return ({ cluster }) =>
       cluster === first.cluster ? null : `without --region, only gateways of ${first.cluster} are used`;
   }
-
-  /** After an unknown outcome, retries keep the idempotency key and deadline, so the request is billed once (R2-7). */
-  ask(
-    question: Readonly<Record<string, unknown> & { deadlineMs: number }>,
-    findFault: GatewayFault,
-    onText: (text: string) => void,
-  ): Promise<Record<string, unknown>> {
-    const { deadlineMs } = question;
-    const body = { ...question, untilMs: Date.now() + deadlineMs };
-    const call: Call = {
-      ...{ method: 'POST', path: '/v1/ask', key: randomUUID() },
-      ...{ patienceMs: deadlineMs, waitMs: deadlineMs, isRefusalCached: true },
-      body: Buffer.from(JSON.stringify(body)),
-      findFault,
-    };
-    return askStreamed(this.calls, call, onText);
-  }
 }
 
 interface AskOptions extends AccountOptions {
@@ -180,7 +155,7 @@ async function ask(text: string, options: AskOptions): Promise<number> {
   const findFault = await subscriber.limitGateways(home, options);
   const printer = new AnswerPrinter(json);
   const { answer, receipt, cluster } = await subscriber
-    .ask({ model, text, regions, minTrust, maxTokens, deadlineMs, stream: true }, findFault, (piece) =>
+    .ask({ model, text, regions, minTrust, maxTokens, deadlineMs, stream: true }, { findFault }, (piece) =>
       printer.write(piece),
     )
     .finally(() => printer.endLine());
@@ -197,6 +172,15 @@ async function ask(text: string, options: AskOptions): Promise<number> {
   printError(
     `${counted(tokensOf(use), 'token')}, computed in ${escapeControls(String(cluster))}. The receipt is saved with your key.`,
   );
+  return 0;
+}
+
+function recover(file: string, { owner }: AccountOptions): number {
+  const recovery = readRecoveryFile(readInput(file), file);
+  restoreAccount(owner, recovery);
+  printLine(`Restored account ${recovery.identity.id.slice(0, 8)} in ${owner}. Keep that folder private.`);
+  printLine(`Its gateway is ${recovery.gateway}; pass that to other commands as --gateway.`);
+  printLine('Before you verify a bill, run `watershed receipts --fetch`.');
   return 0;
 }
 

@@ -50,6 +50,16 @@ export function addBillingCommands(program: CliCommand): void {
     .examples('receipts --fetch', 'receipts --export receipts.json')
     .action(accountAction('receipts'));
   addKeyCommands(program);
+  program
+    .add(
+      'recover',
+      'Import a recovery file',
+      "The member page saves this file. The command copies the account's key and pod names from it into your folder.",
+    )
+    .argument('<file>', 'recovery file')
+    .addOption(ownerOption())
+    .examples('recover watershed-recovery.json --owner ann')
+    .action(accountAction('recover'));
 }
 
 function addKeyCommands(program: CliCommand): void {

@@ -26,6 +26,7 @@ export function addFederationCommands(program: CliCommand): void {
     )
     .option('--upstreams <file>', 'serve models from the OpenAI-compatible servers listed in this file')
     .option('--allow-origin <origin...>', 'let web pages from this origin call the OpenAI API')
+    .option('--member-page', 'serve the web page for members on every gateway')
     .option('-y, --yes', 'download models without asking')
     .option('--restart', 'restart a node when its process exits')
     .renamedOption(

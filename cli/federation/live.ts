@@ -31,6 +31,7 @@ export interface RunLiveOptions {
   readonly model?: readonly string[];
   readonly upstreams?: string;
   readonly allowOrigin?: readonly string[];
+  readonly memberPage?: boolean;
   readonly yes?: boolean;
   /** CPU threads for models, per compute node. */
   readonly threads?: number;
@@ -96,6 +97,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
       ...models,
       ...(options.allowOrigin && { allowedOrigins: options.allowOrigin }),
       ...(options.threads !== undefined && { cpuThreads: options.threads }),
+      ...(options.memberPage === true && { memberPage: true }),
       isSingleUser: options.singleUser === true,
       signal,
       ...(options.journals === undefined
@@ -113,7 +115,7 @@ export async function runLive(file: string, options: RunLiveOptions): Promise<nu
     return UNAVAILABLE;
   }
   const page = options.page === false ? null : await openPage(federation, options.port);
-  report(scenario, federation, folder, page, options.dir);
+  report(scenario, federation, folder, page, options);
   const endWatch = watch(federation);
   if (!stopped.signal.aborted)
     await new Promise((resolve) => stopped.signal.addEventListener('abort', resolve));
@@ -153,7 +155,7 @@ function report(
   federation: Federation,
   folder: string,
   page: ServedView | null,
-  dir: string | undefined,
+  { dir, memberPage }: RunLiveOptions,
 ): void {
   const { nodes, gatewayUrls } = federation;
   const width = Math.max(...nodes.map(({ name }) => name.length)) + 2;
@@ -195,6 +197,12 @@ function report(
     console.log('                    watershed pod --help');
     console.log();
   }
+  if (memberPage === true && gateway !== undefined) {
+    console.log(`  Member page       ${gateway}/member/`);
+    console.log('  To get an invitation link for it:');
+    printCommand(['watershed ledger invite'], { federation: dir });
+    console.log();
+  } else if (memberPage === true) printError('warning: --member-page has no effect without a gateway');
   const singlePoints = findSinglePoints(scenario);
   if (singlePoints.length > 0) console.log('  Single points of failure:');
   for (const point of singlePoints) printLine(`    ${point}`);

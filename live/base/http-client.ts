@@ -215,6 +215,8 @@ export interface ExchangeOptions {
   readonly maxBytes?: number;
   /** Receives the body of a successful response as it arrives. */
   readonly onData?: ((data: Uint8Array) => void) | undefined;
+  /** Ends the exchange, which then rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The response was missing or incomplete. */
@@ -236,7 +238,7 @@ const MIN_UPLOAD_RATE = 16;
 export async function exchange(
   url: string,
   request: Omit<RequestInit, 'body' | 'signal'> & Pick<ClientRequest, 'body' | 'isThirdParty'>,
-  { silentMs, maxBytes = Infinity, onData }: ExchangeOptions,
+  { silentMs, maxBytes = Infinity, onData, signal }: ExchangeOptions,
 ): Promise<Answer> {
   const silence = new AbortController();
   const waitFor = (ms: number): NodeJS.Timeout =>
@@ -245,7 +247,10 @@ export async function exchange(
       ms,
     );
   let timer = waitFor(silentMs + (request.body?.length ?? 0) / MIN_UPLOAD_RATE);
+  const abort = (): void => silence.abort();
+  signal?.addEventListener('abort', abort);
   try {
+    signal?.throwIfAborted();
     const init = { ...request, signal: silence.signal } as ClientRequest;
     const { ok, status, statusText, headers, body } = await clientFetch(url, init, silentMs);
     const bytes = await readReply(body, maxBytes, (piece) => {
@@ -255,8 +260,10 @@ export async function exchange(
     });
     return { ok, status, statusText, headers, bytes };
   } catch (error) {
+    signal?.throwIfAborted();
     throw error instanceof ExchangeError ? error : toExchangeError(error as Error);
   } finally {
+    signal?.removeEventListener('abort', abort);
     clearTimeout(timer);
   }
 }

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { rankOfId, type Ids, type Peer, type Pure } from '../../core/kernel/peers.ts';
 import { makeFolderDurably, writeOnceDurably } from './durable-file.ts';
 
-const KEY_FILE = 'key.pem';
+export const KEY_FILE = 'key.pem';
 const USER_FOLDER = 'user';
 /** Domain separation: a signature of one kind is never valid as another kind. */
 const DOCUMENT_DOMAIN = Buffer.from('watershed document\0');

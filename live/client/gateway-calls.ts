@@ -71,6 +71,8 @@ export interface Call {
   readonly isRefusalCached?: boolean;
   /** Receives the response's body as it arrives. After the first data, the call is never retried. */
   readonly onData?: (data: Uint8Array) => void;
+  /** Cancels the call, which then rejects with the signal's reason. */
+  readonly signal?: AbortSignal;
   /** Returns a reason to skip a gateway, or null. */
   readonly findFault?: (gateway: Gateway) => string | null;
 }
@@ -181,7 +183,7 @@ export class GatewayCalls {
     } = await send(
       url,
       `${url}${target}`,
-      { silentMs: waitMs + ROUND_TRIP_MS, onData: call.onData },
+      { silentMs: waitMs + ROUND_TRIP_MS, onData: call.onData, signal: call.signal },
       {
         method: call.method,
         headers,

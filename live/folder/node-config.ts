@@ -71,7 +71,7 @@ export function liveConfigOf(
   };
   if (launch === undefined) return config;
   const port = Number(new URL(launch.userUrls[identity.id]!).port);
-  const { allowedOrigins, defaultRegions, truncate } = users ?? {};
+  const { allowedOrigins, defaultRegions, truncate, memberPage } = users ?? {};
   return {
     ...config,
     launch,
@@ -86,6 +86,7 @@ export function liveConfigOf(
       allowedOrigins,
       defaultRegions,
       truncate,
+      memberPage,
     },
     journals: { bytes: settings.journals, parts: launch.journalParts },
   };

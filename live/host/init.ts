@@ -109,6 +109,7 @@ ${section(
   port: ${users?.port ?? 7443}
   hostnames: [${address === null ? '' : JSON.stringify(address.host)}] # the names that clients use
   # defaultRegions: [eu] # for requests and new API keys that name no regions
+  # memberPage: true # on a gateway, serve a web page for members at /member/
   # allowedOrigins: [https://chat.example.org] # web pages that may call /openai
   # truncate: [acme/embed-v1] # embedding models whose long inputs are cut
   # certificateFile: fullchain.pem

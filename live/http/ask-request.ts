@@ -3,10 +3,21 @@ import { MAX_NAME_BYTES } from '../../core/schema/manifest.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { WALL_SKEW_BOUND_US } from '../../core/schema/request-spec.ts';
 import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
+import type { Task } from '../inference/task.ts';
 import { isRegion, MAX_REGIONS } from '../node/users-config.ts';
 import type { InferenceRequest } from './gateway-user.ts';
 
-const FIELDS = ['model', 'text', 'minTrust', 'regions', 'deadlineMs', 'untilMs', 'maxTokens', 'stream'];
+const FIELDS = [
+  'model',
+  'text',
+  'minTrust',
+  'regions',
+  'deadlineMs',
+  'untilMs',
+  'maxTokens',
+  'stream',
+  'history',
+];
 export const MAX_TOKENS = 1_000_000;
 /** Plain text is decoded greedily, and a small model may then repeat itself without end. */
 export const DEFAULT_MAX_TOKENS = 512;
@@ -43,8 +54,20 @@ export function readQuestion(
     return `maxTokens: a whole number of 1 to ${MAX_TOKENS} is expected, found ${describeValue(maxTokens)}`;
   if (typeof isStreamed !== 'boolean')
     return `stream: true or false is expected, found ${describeValue(isStreamed)}`;
-  const task = { kind: 'text', text } as const;
+  const task = readTask(text, fields['history'] ?? []);
+  if (typeof task === 'string') return task;
   return { model, task, maxTokens, isStreamed, ...terms, deadlineMs: deadlineMs as number, ...until };
+}
+
+/** `history` holds the earlier turns of a conversation: a question, its answer, the next question and so on. */
+function readTask(text: string, history: unknown): Task | string {
+  if (!Array.isArray(history) || history.length % 2 !== 0 || !history.every((one) => typeof one === 'string'))
+    return 'history: a list of texts is expected, in which each question is followed by its answer';
+  if (history.length === 0) return { kind: 'text', text };
+  const messages = [...history, text].map(
+    (content, i) => ({ role: i % 2 === 0 ? 'user' : 'assistant', content }) as const,
+  );
+  return { kind: 'chat', messages, sampling: { temperature: 0 }, upstream: {} };
 }
 
 export function isCount(value: unknown, most: number): value is number {

@@ -31,6 +31,7 @@ import { routePods } from './pods-http.ts';
 import type { PodRequests } from './pod-requests.ts';
 import { OpenRequests } from './open-requests.ts';
 import { routeEnvelopes } from './envelopes-http.ts';
+import { routeMemberPage } from './member-page.ts';
 import { routeMembers } from './members-http.ts';
 import { routeMessages } from './messages-http.ts';
 import { routeModels } from './models-http.ts';
@@ -92,6 +93,7 @@ export function createHttp(
   app.get('/metrics', async (_request, response) => {
     response.type(metrics.contentType).send(await metrics.read());
   });
+  routeMemberPage(app, user !== null);
   routeMembers(app, live);
   routeEnvelopes(app, live, authenticator);
   routeContents(app, live);

@@ -6,6 +6,7 @@ import { ALIVE, LEFT } from '../../core/membership/member.ts';
 import type { Of } from '../../core/kernel/shape.ts';
 import { podPolicyShape } from '../../core/schema/pod-terms.ts';
 import { nameOf, sendError } from './http-replies.ts';
+import { relayPathOf } from '../base/relay-path.ts';
 import { memberUrlOf } from './members-http.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { describeAbsence } from '../node/pod-counts.ts';
@@ -81,7 +82,7 @@ export function routeInventory(app: Express, live: LiveNode, authenticator: Auth
 
 /** `GET /v1/pod-hosts`: lists the cluster's pod hosts. A pod host adds its own state as `self`. */
 export function routePodHosts(app: Express, live: LiveNode): void {
-  app.get('/v1/pod-hosts', (_request, response) => {
+  app.get('/v1/pod-hosts', (request, response) => {
     const { node } = live.driver;
     const table = node.membership?.table;
     const peers =
@@ -92,13 +93,15 @@ export function routePodHosts(app: Express, live: LiveNode): void {
         ? node.pods !== null
         : hasMemberType(node, peer, 'pod-host') && memberStateOf(node, peer) !== LEFT,
     );
+    // The member page may contact only its own gateway, even under `watershed live`.
+    const isBrowser = request.get('Sec-Fetch-Site') === 'same-origin';
     const self = describeAbsence(node, live.names);
     response.json({
       ...(self === null ? {} : { self }),
       hosts: hosts.map((peer) => ({
         id: node.pure.idOf(peer),
         name: nameOf(live, peer),
-        url: memberUrlOf(live, peer),
+        url: isBrowser ? relayPathOf(node.pure.idOf(peer)) : memberUrlOf(live, peer),
         isAlive: peer === node.self || memberStateOf(node, peer) === ALIVE,
       })),
     });

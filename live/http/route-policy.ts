@@ -22,6 +22,7 @@ const CLUSTER_READERS: readonly Role[] = [...PEOPLE, 'member'];
 const POD = '/v1/pods/:owner/:number';
 
 export const ROUTES: readonly RouteRule[] = [
+  { method: 'get', path: '/member{/:file}', allow: 'public' },
   { method: 'get', path: '/v1/health', allow: 'public' },
   // A client needs the node's id to sign a request. Callers without a role get only the node's identity.
   { method: 'get', path: '/v1/node', allow: 'public' },

@@ -75,6 +75,8 @@ export const usersSchema = z
     truncate: z
       .array(z.string().regex(MODEL, 'expected a model name in lower case, e.g. acme/embed-v1'))
       .optional(),
+    /** Serves the member page at /member/. */
+    memberPage: z.boolean().optional(),
     /** PEM files, relative to the node's folder. */
     certificateFile: z.string().min(1).optional(),
     keyFile: z.string().min(1).optional(),

@@ -20,6 +20,8 @@ export interface MachineOptions {
   readonly cpuThreads?: number;
   /** The origins of web pages that may call the OpenAI routes. Default: none. */
   readonly allowedOrigins?: readonly string[];
+  /** Makes every gateway serve the member page. Default false. */
+  readonly memberPage?: boolean;
   /** Declares that all anonymous requests come from one person, so that they share a prompt cache. Default false. */
   readonly isSingleUser?: boolean;
 }
@@ -37,7 +39,7 @@ export function settingsTextOf(
   { userPort, peerPort }: Ports,
   files: ReadonlyMap<string, ModelLocation>,
   upstreams: readonly UpstreamConfig[],
-  { provider, journals, cpuThreads, allowedOrigins }: MachineOptions,
+  { provider, journals, cpuThreads, allowedOrigins, memberPage }: MachineOptions,
 ): string {
   const { podStorage, compute, modelDiskBytes, wantedModels = [] } = spec;
   const pinned = localModelsOf(spec, upstreams).map((name) => {
@@ -50,7 +52,7 @@ export function settingsTextOf(
     region: spec.region,
     maxTrust: TRUST_LEVELS[spec.claimedTrust],
     address: `${HOST}:${peerPort}`,
-    users: { host: HOST, port: userPort, allowedOrigins, defaultRegions: spec.defaultRegions },
+    users: { host: HOST, port: userPort, allowedOrigins, memberPage, defaultRegions: spec.defaultRegions },
     ...(podStorage && {
       podStorage: {
         size: `${Math.max(podStorage.availableBytes, MIN_POD_STORAGE)}B`,

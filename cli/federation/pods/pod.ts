@@ -1,12 +1,11 @@
 import { buffer } from 'node:stream/consumers';
-import { patternShape, type Pattern } from '../../../core/schema/consent-documents.ts';
-import { compilePolicy } from '../../../core/schema/location-policy.ts';
 import { currentVersionsOf } from '../../../core/schema/pod-version.ts';
 import { hashBytes, KeyError } from '../../../live/base/identity.ts';
-import { fieldsOf, JsonError } from '../../../live/base/json-shape.ts';
+import { JsonError } from '../../../live/base/json-shape.ts';
 import { PodRecords, type RecordedPod } from '../../../live/client/pod-records.ts';
 import { counted, escapeControls } from '../../terminal/lines.ts';
 import { HALF_RECEIPT_LIMIT, PodLog } from '../../../live/client/pod-log.ts';
+import { formatGrant, readGrant, readShared } from '../../../live/client/pod-grants.ts';
 import { PodAgents } from '../../../live/client/pod-agents.ts';
 import {
   PodOwner,
@@ -271,16 +270,12 @@ class PodCommands {
       return USAGE;
     }
     const { number, policy } = this.records.find(name);
-    const { homeRegion, policy: places } = policy.terms;
-    const regions = compilePolicy(homeRegion, places).selectors;
     const untilWallUs = Date.now() * 1_000 + days * DAY_US;
     let isTold = true;
     const known = await this.owner.consentOf(number, () => (isTold = false));
     await warnOfGrant(this.owner, number, name, isTold);
     const pattern = this.owner.consentTo(number, reader, purpose, untilWallUs, known);
-    const consent = this.owner.toJson(patternShape, pattern);
-    const json = { owner: this.owner.id, number, regions, consent };
-    console.log(Buffer.from(JSON.stringify(json)).toString('base64url'));
+    console.log(formatGrant(this.owner, policy, pattern));
     return 0;
   }
 
@@ -320,7 +315,7 @@ class PodCommands {
 
   async export(name: string, file: string | undefined, options: ExportOptions): Promise<number> {
     const { exportArchive, withArchiveErrors: refusing } = await archives();
-    const patterns = (options.grant ?? []).map((grant) => this.patternOf(readGrant(grant)));
+    const patterns = (options.grant ?? []).map((grant) => readGrant(this.owner, grant).pattern);
     return refusing(() =>
       exportArchive(this.owner, this.records, this.usesOfPods, name, file, { ...options, patterns }),
     );
@@ -356,28 +351,11 @@ class PodCommands {
     return refusing(() => fetchArchive(this.owner, url, file, options));
   }
 
-  private patternOf({ consent }: Record<string, unknown>): Pattern {
-    return this.owner.fromJson(patternShape, consent, 'grant.consent') as Pattern;
-  }
-
   private async contentsOf(name: string, which: 'last' | 'all'): Promise<PodContents> {
     if (this.records.lookUp(name) !== undefined)
       return this.owner.read(this.records.find(name).number, this.owner.id, null, which);
     // A grant is much longer than any pod name.
-    const grant = name.length > 256 ? readGrant(name) : null;
-    if (grant === null) return this.owner.read(this.records.find(name).number);
-    const { owner, number, regions } = grant;
-    const pattern = this.patternOf(grant);
-    const places = Array.isArray(regions) ? regions.map(String) : [];
-    return this.owner.read(Number(number), String(owner), this.owner.readingUnder(pattern, places));
-  }
-}
-
-function readGrant(text: string): Record<string, unknown> {
-  try {
-    return fieldsOf(JSON.parse(Buffer.from(text, 'base64url').toString('utf8')), 'grant');
-  } catch {
-    throw new JsonError('grant: expected the text that `watershed pod grant` printed');
+    return name.length > 256 ? readShared(this.owner, name) : this.owner.read(this.records.find(name).number);
   }
 }
 

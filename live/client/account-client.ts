@@ -1,0 +1,42 @@
+/** Reads an account and sends inference requests that are billed to it. */
+import { randomUUID } from 'node:crypto';
+import type { Identity } from '../base/identity.ts';
+import { fieldsOf } from '../base/json-shape.ts';
+import { GatewayCalls, type Call, type Gateway } from './gateway-calls.ts';
+import { askStreamed } from './streamed-answer.ts';
+
+const TIMEOUT_MS = 10_000;
+
+/** Returns the reason why a gateway must not be contacted, or null. */
+export type GatewayFault = (gateway: Gateway) => string | null;
+
+/** All methods reject with GatewayRefused. */
+export class AccountClient {
+  readonly calls: GatewayCalls;
+
+  constructor(identity: Identity, gateways: readonly string[]) {
+    this.calls = new GatewayCalls(identity, gateways);
+  }
+
+  async read(path: string, findFault: GatewayFault = () => null): Promise<Record<string, unknown>> {
+    const answer = await this.calls.ask({ method: 'GET', path, patienceMs: TIMEOUT_MS, findFault });
+    return fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), 'answer');
+  }
+
+  /** After an unknown outcome, retries keep the idempotency key and deadline, so the request is billed once (R2-7). */
+  ask(
+    question: Readonly<Record<string, unknown> & { deadlineMs: number }>,
+    options: Pick<Call, 'findFault' | 'signal'>,
+    onText: (text: string) => void,
+  ): Promise<Record<string, unknown>> {
+    const { deadlineMs } = question;
+    const body = { ...question, untilMs: Date.now() + deadlineMs };
+    const call: Call = {
+      ...{ method: 'POST', path: '/v1/ask', key: randomUUID() },
+      ...{ patienceMs: deadlineMs, waitMs: deadlineMs, isRefusalCached: true },
+      body: Buffer.from(JSON.stringify(body)),
+      ...options,
+    };
+    return askStreamed(this.calls, call, onText);
+  }
+}

@@ -1,0 +1,125 @@
+/** The Account tab: the member's id, the recovery file, API keys and signing out. */
+import { MAX_LABEL_BYTES } from '../../core/economy/api-keys/documents.ts';
+import { COMMUNITY } from '../../core/trust/attestation.ts';
+import { ApiKeyClient, type ListedKey } from '../client/api-keys.ts';
+import {
+  action,
+  card,
+  copyable,
+  element,
+  field,
+  fold,
+  loaded,
+  note,
+  paragraph,
+  screen,
+  select,
+  selectDays,
+  stack,
+} from './elements.ts';
+import { DAY_US, eraseFiles, type Session } from './session.ts';
+import { saveRecoveryFile } from './welcome.ts';
+import { counted, formatDate } from './wording.ts';
+
+const STATUSES: Readonly<Record<ListedKey['status'], string>> = {
+  active: 'Active',
+  revoked: 'Revoked',
+  expired: 'Expired',
+  'used-up': 'Limit reached',
+  'no-account': 'Account ended',
+  unverified: 'Temporarily unavailable',
+  unknown: 'Unknown',
+};
+
+export function showAccount({ identity }: Session): HTMLElement {
+  const client = new ApiKeyClient(identity, [location.origin]);
+  const keys = loaded(async (reload) =>
+    stack(...(await client.list()).map((key) => showKey(client, key, reload))),
+  );
+  return screen(
+    'Account',
+    card(
+      'Recovery file',
+      paragraph('It signs you in on another device. A fresh copy also has the names of your latest files.'),
+      action('Save recovery file', saveRecoveryFile),
+    ),
+    card(
+      'API keys',
+      paragraph('An API key lets another app get answers on your bill. It cannot read your files.'),
+      fold('New API key', () => keyForm(client, keys.reload)),
+      keys,
+    ),
+    card(
+      'Sharing',
+      copyable('Your member ID', identity.id),
+      note('Others need this ID to share a file with you. It is not secret.'),
+    ),
+    action('Sign out', signOut, 'danger'),
+  );
+}
+
+function signOut(): void {
+  if (
+    !confirm(
+      'Sign out, and erase your key, file names and records from this browser? You can only sign in again with your recovery file.',
+    )
+  )
+    return;
+  eraseFiles();
+  location.reload();
+}
+
+function keyForm(client: ApiKeyClient, onCreated: () => void): HTMLElement {
+  const name = element('input', { required: true });
+  const days = selectDays();
+  const quota = select([
+    ...[1e5, 1e6, 1e7].map((tokens) => [tokens, counted(tokens, 'token')] as const),
+    [0, 'No limit'],
+  ]);
+  const created = stack();
+  const create = async (): Promise<void> => {
+    const label = name.value
+      .normalize()
+      .replace(/\p{Cc}/gu, ' ')
+      .trim();
+    if (label === '' || Buffer.byteLength(label) > MAX_LABEL_BYTES)
+      throw new Error('Give the key a short name, such as “laptop”.');
+    const { token } = await client.create({
+      ...{ label, regions: null, minTrust: COMMUNITY, requestsPerMinute: 60 },
+      ...{ quotaTokens: Number(quota.value) || null, lifetimeUs: Number(days.value) * DAY_US },
+    });
+    created.replaceChildren(
+      paragraph('Copy the key now. It cannot be shown again.', 'good'),
+      copyable('Your new key', token),
+      copyable('Address for the app (OpenAI base URL)', `${location.origin}/openai/v1`),
+    );
+    created.scrollIntoView({ block: 'nearest' });
+    name.value = '';
+    onCreated();
+  };
+  const fields = [field('Name of the app', name), field('Valid for', days), field('Usage limit', quota)];
+  return stack(action('Create key', create, 'primary', ...fields), created);
+}
+
+function showKey(
+  client: ApiKeyClient,
+  { grant, status, spentTokens }: ListedKey,
+  reload: () => void,
+): HTMLElement {
+  const isOver = status === 'revoked' || status === 'expired';
+  const revoke = async (): Promise<void> => {
+    if (!confirm(`Revoke “${grant.label}”? Apps that use it will stop working.`)) return;
+    await client.revoke(grant);
+    reload();
+  };
+  const expiry = isOver ? '' : ` Expires on ${formatDate(grant.untilWallUs)}.`;
+  return stack(
+    element(
+      'div',
+      {},
+      element('h3', {}, grant.label),
+      note(`${STATUSES[status]}. ${counted(spentTokens, 'token')} used.${expiry}`),
+    ),
+    !isOver && action(`Revoke ${grant.label}`, revoke, 'danger'),
+  );
+}

@@ -1,0 +1,169 @@
+/** The Bill tab. The browser recomputes each bill from signed receipts (R2-8). */
+import type { Bill, BillLine } from '../../core/economy/billing/bill.ts';
+import { monthOf, startOfMonth, type Billing } from '../../core/economy/billing/calendar.ts';
+import { useShape } from '../../core/economy/ledger/documents.ts';
+import { tokensOf } from '../../core/economy/ledger/records.ts';
+import { toJson } from '../base/json-shape.ts';
+import { formatMonth } from '../base/months.ts';
+import { formatAmount } from '../client/amount-text.ts';
+import {
+  checkBill,
+  isStorageUse,
+  readReportedAccount,
+  type CheckedBill,
+  type Difference,
+} from '../client/bill-check.ts';
+import { currencyOf, readBillingInfo } from '../client/ledger-client.ts';
+import { readReceipt } from '../client/receipts.ts';
+import {
+  action,
+  card,
+  download,
+  field,
+  fold,
+  list,
+  loaded,
+  note,
+  paragraph,
+  problem,
+  row,
+  screen,
+  select,
+  stack,
+} from './elements.ts';
+import type { Session } from './session.ts';
+import { counted, formatDate } from './wording.ts';
+
+const MAX_MONTHS = 120;
+/** The page handles input after checking this many signatures. */
+const RECEIPTS_PER_TURN = 20;
+const DIFFERENCES: Readonly<Record<Difference['what'], string>> = {
+  'no receipt': 'billed without a receipt',
+  'not billed': 'not billed yet',
+  tokens: 'the tokens differ from your receipt',
+  price: 'the price differs from the price list',
+};
+
+export function showBill(session: Session): HTMLElement {
+  return screen(
+    'Your bill',
+    loaded(() => loadAccount(session)),
+  );
+}
+
+async function loadAccount(session: Session): Promise<HTMLElement> {
+  const json = await session.readAccount('/v1/account');
+  const info = readBillingInfo(json, session.ids, 'account');
+  const { billing, tariffs, wallUs } = info;
+  if (!tariffs.some(({ fromWallUs }) => fromWallUs <= wallUs))
+    return paragraph('There is nothing to pay: no prices apply yet.', 'good');
+  const last = monthOf(billing, wallUs);
+  const length = Math.min(MAX_MONTHS, last - monthOf(billing, tariffs[0].fromWallUs) + 1);
+  const month = select(Array.from({ length }, (_, i) => [last - i, describeMonth(billing, last - i)]));
+  const bill = loaded(() => loadBill(session, billing, Number(month.value)));
+  month.onchange = bill.reload;
+  const { balanceMicros: balance, lifelinesLeft, isInArrears, subscription } = json;
+  return stack(
+    field('Month', month),
+    bill,
+    card(
+      'Your balance',
+      typeof balance === 'number' &&
+        row(balance < 0 ? 'You owe' : 'Your credit', formatAmount(Math.abs(balance), currencyOf(info))),
+      subscription !== null && row('Free answers left today', String(lifelinesLeft)),
+      isInArrears === true && problem('A payment is overdue, so others go first when the service is busy.'),
+      note('Your operator can tell you how to pay.'),
+    ),
+  );
+}
+
+function describeMonth(billing: Billing, month: number): string {
+  const startUs = startOfMonth(billing, month);
+  if (billing.billingMonthUs > 0) return `From ${formatDate(startUs)}`;
+  return new Date(startUs / 1_000).toLocaleString('en', { month: 'long', year: 'numeric', timeZone: 'UTC' });
+}
+
+async function loadBill(session: Session, billing: Billing, month: number): Promise<HTMLElement> {
+  const { ids } = session;
+  const json = await session.readAccount(`/v1/bill?month=${formatMonth(billing, month)}`);
+  for (const [i, receipt] of (json['receipts'] as unknown[]).entries()) {
+    readReceipt(receipt, ids, 'The bill cannot be verified');
+    if (i % RECEIPTS_PER_TURN === 0) await new Promise((resolve) => setTimeout(resolve));
+  }
+  const account = readReportedAccount(json, ids, 'bill');
+  if (ids.idOf(account.subscriber) !== session.identity.id)
+    throw new Error('The service sent the bill of another account. Tell your operator.');
+  // A receipt that arrived with an answer takes precedence over the cluster's copy.
+  const kept = session.receiptsOf(account.genesis, month).all();
+  const keptIds = new Set(kept.map(({ id }) => id));
+  const fetched = account.receipts.filter(({ id }) => !keptIds.has(id));
+  const receipts = [...kept, ...fetched];
+  const checked = checkBill(ids, account, account.tariffs, receipts, month);
+  const { own } = checked;
+  if (own === null) throw new Error('The totals are too large to compute exactly. Tell your operator.');
+  const currency = currencyOf(account);
+  const elsewhere = fetched.filter((use) => !isStorageUse(use)).length;
+  const exported = (): string =>
+    JSON.stringify({
+      ...json,
+      receipts: receipts.map((use) => toJson(useShape, use, (peer) => ids.idOf(peer))),
+    });
+  return card(
+    describeMonth(billing, month),
+    ...listCharges(own, currency),
+    describeCheck(checked, currency),
+    elsewhere > 0 &&
+      note(
+        `For ${counted(elsewhere, 'answer')}, this browser had no receipt and used the service's signed copy. That is normal for other devices, apps and stopped answers. Check that you recognise them under “Every item”.`,
+      ),
+    own.lines.length > 0 &&
+      fold('Every item', () => list(own.lines.map((line) => describeLine(line, currency, keptIds)))),
+    action('Save bill and receipts', () => download(`bill-${formatMonth(billing, month)}.json`, exported())),
+  );
+}
+
+function listCharges({ lines, fixedMicros, micros }: Bill, currency: string): HTMLElement[] {
+  const answers = lines.filter(({ use }) => !isStorageUse(use));
+  const charge = (label: string, some: readonly BillLine[]): HTMLElement[] =>
+    some.length === 0
+      ? []
+      : [
+          row(
+            label,
+            formatAmount(
+              some.reduce((sum, line) => sum + line.micros, 0),
+              currency,
+            ),
+          ),
+        ];
+  return [
+    row('Monthly fee', formatAmount(fixedMicros, currency)),
+    ...charge(counted(answers.length, 'answer'), answers),
+    ...charge(
+      'File storage',
+      lines.filter(({ use }) => isStorageUse(use)),
+    ),
+    row('Total', formatAmount(micros, currency), 'total'),
+  ];
+}
+
+function describeLine({ use, micros }: BillLine, currency: string, keptIds: ReadonlySet<string>): string {
+  const source = keptIds.has(use.id) ? '' : " (the service's copy)";
+  const what = isStorageUse(use) ? 'file storage' : counted(tokensOf(use), 'token') + source;
+  return `${formatDate(use.wallUs)}: ${what}, ${formatAmount(micros, currency)}`;
+}
+
+function describeCheck({ own, told, differences }: CheckedBill, currency: string): HTMLElement {
+  const billed = told?.micros ?? 0;
+  if (differences.length === 0 && own!.micros === billed)
+    return paragraph(
+      `Verified. Your browser recomputed this bill from the prices and ${counted(own!.lines.length, 'signed receipt')}, and it matches.`,
+      'good',
+    );
+  return stack(
+    problem(
+      `The service's bill of ${formatAmount(billed, currency)} does not match your receipts. If it still differs in a few minutes, save it and show it to your operator.`,
+    ),
+    list(differences.map(({ wallUs, what }) => `${formatDate(wallUs)}: ${DIFFERENCES[what]}`)),
+  );
+}

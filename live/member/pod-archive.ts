@@ -1,0 +1,13 @@
+import type { Receipt } from '../../core/schema/pod-records.ts';
+import { PodLog } from '../client/pod-log.ts';
+import type { PodOwner } from '../client/pod-owner.ts';
+import { writeArchive } from '../portability/archive.ts';
+import { exportPod } from '../portability/pod-migration.ts';
+import { FOLDER } from './session.ts';
+
+/** Returns the signed archive that `watershed pod export` would write. */
+export async function packPod(owner: PodOwner, number: number): Promise<Uint8Array> {
+  const usesWith = (held: readonly Receipt[]): Receipt[] => new PodLog(FOLDER, owner).keep(number, held);
+  const archive = await exportPod(owner, number, { form: 'turtle', nowMs: Date.now(), usesWith });
+  return writeArchive(archive, owner.identity, owner.ids);
+}

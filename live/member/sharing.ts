@@ -1,0 +1,151 @@
+/** Consent for other members to read a pod, and the log of their reads. */
+import { patternHash } from '../../core/consent/consent-hashes.ts';
+import { lastRevocation } from '../../core/consent/consent-log.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import type { Pattern } from '../../core/schema/consent-documents.ts';
+import { unwrapLine } from '../base/gateway-invitation.ts';
+import { JsonError } from '../base/json-shape.ts';
+import { formatGrant, readGrant, readShared } from '../client/pod-grants.ts';
+import { HALF_RECEIPT_LIMIT, PodLog } from '../client/pod-log.ts';
+import { versionsWithPrefix, type PodContents, type PodOwner } from '../client/pod-owner.ts';
+import type { RecordedPod } from '../client/pod-records.ts';
+import {
+  action,
+  copyable,
+  download,
+  element,
+  field,
+  list,
+  loaded,
+  note,
+  paragraph,
+  selectDays,
+  stack,
+  type Child,
+} from './elements.ts';
+import { DAY_US, FOLDER } from './session.ts';
+import { counted, formatDate } from './wording.ts';
+
+const MAX_PURPOSE_BYTES = 128;
+
+function nameMember(owner: PodOwner, peer: Peer | null): string {
+  if (peer === null) return 'Anyone';
+  return peer === owner.peer ? 'Your agent' : `Member ${owner.ids.idOf(peer).slice(0, 12)}`;
+}
+
+export async function showReaders(owner: PodOwner, number: number): Promise<Child> {
+  const log = new PodLog(FOLDER, owner);
+  const description = await owner.look(number);
+  const reads = log.keep(number, description.receipts).toReversed();
+  // The receipts stay on the hosts, where other devices can see them, until they threaten to block readers.
+  if (description.receipts.length >= HALF_RECEIPT_LIMIT) await log.makeRoom(number);
+  const elsewhere = log.countElsewhere(number, description);
+  if (reads.length + elsewhere === 0) return paragraph('Nobody else has read it.');
+  return stack(
+    list(
+      reads.map(
+        ({ reader, purpose, wallUs }) =>
+          `${nameMember(owner, reader)} read it on ${formatDate(wallUs)}, for “${purpose}”`,
+      ),
+    ),
+    elsewhere > 0 && note(`Another of your devices has the record of ${counted(elsewhere, 'earlier read')}.`),
+  );
+}
+
+export function showSharing(owner: PodOwner, pod: RecordedPod): Child {
+  const { number } = pod;
+  const consents = loaded(async (reload) => {
+    const { book } = await owner.say(number, {});
+    const isInForce = ({ terms }: Pattern): boolean =>
+      terms.untilWallUs > Date.now() * 1_000 &&
+      [0, terms.number].includes(lastRevocation(book)) &&
+      terms.wallUs > (book.all?.wallUs ?? 0) &&
+      !book.withdrawals.some(({ target }) => target === patternHash(owner.ids, terms));
+    return stack(
+      ...book.patterns.filter(isInForce).map((pattern) => showConsent(owner, pod, pattern, reload)),
+    );
+  });
+  const reader = element('input', { required: true, autocapitalize: 'none', spellcheck: false });
+  const purpose = element('input', { required: true });
+  const days = selectDays();
+  const grant = async (): Promise<void> => {
+    const id = unwrapLine(reader.value).toLowerCase();
+    if (!/^[0-9a-f]{64}$/.test(id))
+      throw new Error('A member ID has 64 letters and digits. The other person finds theirs under Account.');
+    if (id === owner.id) throw new Error("That is your own ID. Enter the other person's.");
+    if (Buffer.byteLength(purpose.value) > MAX_PURPOSE_BYTES)
+      throw new Error('Shorten the purpose to a few words.');
+    if (
+      !confirm(
+        `Let member ${id.slice(0, 12)} read ${pod.name} for ${counted(Number(days.value), 'day')}? They can keep what they download.`,
+      )
+    )
+      return;
+    const { book } = await owner.say(number, {});
+    const pattern = owner.consentTo(
+      number,
+      id,
+      purpose.value,
+      Date.now() * 1_000 + Number(days.value) * DAY_US,
+      book,
+    );
+    // Hosts would otherwise learn of the consent only at its first use, and could not list it.
+    await owner.say(number, { patterns: [pattern] });
+    reader.value = purpose.value = '';
+    consents.reload();
+  };
+  const withdrawAll = async (): Promise<Child> => {
+    await owner.withdraw(number);
+    consents.reload();
+    return note('All consent given so far is withdrawn.');
+  };
+  const fields = [field('Their member ID', reader), field('Purpose', purpose), field('Valid for', days)];
+  return stack(
+    action('Give consent', grant, 'primary', ...fields),
+    consents,
+    action('Stop all sharing', withdrawAll, 'danger'),
+  );
+}
+
+function showConsent(owner: PodOwner, pod: RecordedPod, pattern: Pattern, reload: () => void): HTMLElement {
+  const { proposer, purpose, untilWallUs } = pattern.terms;
+  const withdraw = (): Promise<void> =>
+    owner.withdraw(pod.number, patternHash(owner.ids, pattern.terms)).then(reload);
+  return stack(
+    paragraph(
+      `${nameMember(owner, proposer)} may read it for “${purpose}” until ${formatDate(untilWallUs)}.`,
+      'good',
+    ),
+    copyable('Send them this sharing code', formatGrant(owner, pod.policy, pattern, pod.name)),
+    action('Withdraw consent', withdraw, 'danger'),
+  );
+}
+
+export function sharedFileForm(reader: PodOwner): HTMLElement {
+  const code = element('textarea', { required: true, rows: 3, spellcheck: false });
+  const open = async (): Promise<Child> => {
+    const text = unwrapLine(code.value);
+    const contents = await readShared(reader, text).catch((error: unknown) => {
+      throw error instanceof JsonError
+        ? new Error('This sharing code is incomplete. Paste all of it.')
+        : error;
+    });
+    return downloadVersions(readGrant(reader, text).name ?? 'shared-file', contents);
+  };
+  return action(
+    'Download shared file',
+    open,
+    '',
+    field('Sharing code', code),
+    note('The owner will see that you read the file.'),
+  );
+}
+
+/** Downloads every version of a pod. It has several if two devices wrote to it at once. */
+export function downloadVersions(name: string, contents: PodContents): Child {
+  const versions = versionsWithPrefix(contents, '');
+  return stack(
+    versions.length !== 1 && paragraph(`This file has ${versions.length} versions.`),
+    ...versions.map(({ bytes }, i) => download(i === 0 ? name : `version-${i + 1}-${name}`, bytes)),
+  );
+}

@@ -1,0 +1,103 @@
+/** The screens for joining, saving the recovery file and signing in. Each calls `proceed` when it is done. */
+import { openIdentity, readIdentity } from '../base/identity.ts';
+import { GatewayRefused } from '../client/gateway-calls.ts';
+import { formatRecoveryFile, readRecoveryFile, restoreAccount } from '../client/recovery-file.ts';
+import { redeemVoucher } from '../client/vouchers.ts';
+import {
+  action,
+  card,
+  download,
+  fileAction,
+  note,
+  paragraph,
+  screen,
+  stack,
+  type Child,
+} from './elements.ts';
+import { eraseFiles, FOLDER, Session, STAGE } from './session.ts';
+
+/** More than the largest recovery file, so that a video chosen by mistake is not read whole. */
+const MAX_RECOVERY_BYTES = 8_000_000;
+
+export function showInvitation(voucher: string, isSignedIn: boolean, proceed: () => void): HTMLElement {
+  const join = async (): Promise<void> => {
+    // The key is stored first, so that a second click can finish the job if the response is lost.
+    await redeemVoucher(openIdentity(FOLDER), location.origin, voucher);
+    if (!isSignedIn) localStorage.setItem(STAGE, 'joined');
+    proceed();
+  };
+  if (isSignedIn)
+    return screen(
+      'You are already signed in',
+      paragraph('If this invitation is for someone else, they should open it in their own browser.'),
+      action('Go to my account', proceed, 'primary'),
+      action('Renew my account with this invitation', join),
+    );
+  return screen(
+    'You are invited',
+    paragraph(
+      `Join the community AI service at ${location.hostname}. You can chat, store files, and see where your data goes and what it costs.`,
+    ),
+    paragraph('You need no password or email address. This browser creates a private key for you.'),
+    action('Create my account', join, 'primary'),
+    note(
+      'Membership may have a monthly fee; the person who invited you can tell you the prices. This link works once, so use it on your own device.',
+    ),
+    signInCard(proceed),
+  );
+}
+
+export function showSignIn(proceed: () => void): HTMLElement {
+  return screen(
+    'Welcome',
+    paragraph('This is a community AI service. To join, ask the people who run it for an invitation link.'),
+    signInCard(proceed),
+  );
+}
+
+function signInCard(proceed: () => void): HTMLElement {
+  const signIn = async (file: File): Promise<void> => {
+    const bytes = new Uint8Array(await file.slice(0, MAX_RECOVERY_BYTES).arrayBuffer());
+    const recovery = readRecoveryFile(bytes, file.name);
+    await new Session(recovery.identity).readAccount('/v1/account').catch((error: unknown) => {
+      if (!(error instanceof GatewayRefused) || !['NOT_ADMITTED', 'ELSEWHERE'].includes(error.code))
+        throw error;
+      throw new Error(`This account was not found here. The file was saved at ${recovery.gateway}/member/.`);
+    });
+    // A refused invitation leaves an unused key behind.
+    eraseFiles();
+    restoreAccount(FOLDER, recovery);
+    localStorage.setItem(STAGE, 'saved');
+    proceed();
+  };
+  return card(
+    'Already a member?',
+    fileAction('Sign in with my recovery file', signIn),
+    note('The file stays on this device.'),
+  );
+}
+
+export function showRecoveryStep(proceed: () => void): HTMLElement {
+  const finish = (): void => {
+    localStorage.setItem(STAGE, 'saved');
+    proceed();
+  };
+  const next = stack();
+  const save = (): void =>
+    next.replaceChildren(stack(saveRecoveryFile(), action('I have saved it', finish, 'primary')));
+  return screen(
+    'Save your recovery file',
+    paragraph('Your account is open.', 'good'),
+    paragraph(
+      'The recovery file takes the place of a password. You need it on another device, or if this browser forgets you. Nobody can replace it for you.',
+    ),
+    paragraph('Keep a copy somewhere safe, and never share it. Anyone who has it can use your account.'),
+    action('Save recovery file', save, 'primary'),
+    next,
+  );
+}
+
+export function saveRecoveryFile(): Child {
+  const name = `watershed-recovery-${readIdentity(FOLDER).id.slice(0, 8)}.json`;
+  return download(name, formatRecoveryFile(FOLDER, location.origin));
+}

@@ -1,0 +1,41 @@
+/** Plain wording for errors, places, dates and counts. */
+import { GatewayRefused } from '../client/gateway-calls.ts';
+
+/** These replace a gateway's own explanation, which is written for people at a terminal. */
+const REFUSALS: Readonly<Record<string, string>> = {
+  VOUCHER_USED:
+    'This invitation has already been used. If you used it, sign in with your recovery file. Otherwise, ask for a new invitation.',
+  VOUCHER_EXPIRED: 'This invitation has expired. Ask the person who invited you for a new one.',
+  VOUCHER_INVALID:
+    'This invitation is not valid here. Check that you opened the whole link, or ask for a new one.',
+  HAS_ACCOUNT: 'You already have an account, so the invitation was not used.',
+  CONSENT_REQUIRED:
+    'You may not read this file. The consent was withdrawn, has expired or is for someone else.',
+  UNREACHABLE: 'The service did not answer. Check your connection and try again.',
+  OVERLOADED: 'The service is busy or full. Try again later.',
+  DEADLINE_EXCEEDED: 'That took too long. Try again in a moment.',
+  NO_POD_HOST: 'No computer that stores files is available. Try again later, or ask your operator.',
+};
+
+export function describeError(error: unknown): string {
+  if (error instanceof GatewayRefused) return REFUSALS[error.code] ?? `That did not work: ${error.message}.`;
+  if (error instanceof DOMException && error.name === 'QuotaExceededError')
+    return "This browser's storage is full. To empty it, save your recovery file, sign out and sign in again.";
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** Names the countries under `eu`. Elsewhere, two letters may mean a state, as in `us/ca`. */
+export function describeRegion(region: string): string {
+  const [, code] = /^eu\/([a-z]{2})(\/|$)/.exec(region) ?? [];
+  const country =
+    code && new Intl.DisplayNames('en', { type: 'region', fallback: 'none' }).of(code.toUpperCase());
+  return country ? `${country} (${region})` : region === 'eu' ? 'Europe (eu)' : region;
+}
+
+export function formatDate(wallUs: number): string {
+  return new Date(wallUs / 1_000).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
+}
+
+export function counted(count: number, noun: string): string {
+  return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
+}
