@@ -97,9 +97,15 @@ describe('the figures of a study', function () {
     expect(Number(p95)).to.be.closeTo(totals[4], 0.1);
   });
 
+  it('mark the faults and the usual votes of the runs', () => {
+    expect(readFileSync(join(figures, 'months-cash.svg'), 'utf8'))
+      .to.contain('crash france/gpu-1 (month 5)')
+      .and.contain('vote on “raise”');
+  });
+
   it('are valid SVG with fixed colours, in which labels stay text', () => {
     const files = readdirSync(figures).filter((name) => name.endsWith('.svg'));
-    expect(files).to.have.length(13);
+    expect(files).to.have.length(18);
     for (const name of files) {
       const text = readFileSync(join(figures, name), 'utf8');
       const fail = (problem: unknown) => expect.fail(`${name}: ${String(problem)}`);

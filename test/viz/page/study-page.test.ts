@@ -244,6 +244,21 @@ describe('the page of a study @browser', function () {
     await expectAccessible(page);
   });
 
+  it('opens two aggregate runs on their largest difference, below their warnings', async () => {
+    const changes = ['--set', 'economy.fixed=6EUR', '--set', 'parameters.silence=9s'];
+    expect(watershed(folder, 'run', 'co-op.yaml', '--out', 'cheap').status).to.equal(0);
+    expect(watershed(folder, 'run', 'co-op.yaml', ...changes, '--out', 'dear').status).to.equal(0);
+    await view('cheap', 'dear');
+    const title = await page.textContent(`${at('quantity')} option:checked`);
+    expect(title).not.to.equal('Requests answered');
+    expect(await page.textContent(`${at('opening')} li`)).to.match(
+      new RegExp(`^${title} .* in run B, against`),
+    );
+    expect(await page.textContent('header .notes')).to.contain('Run B: parameters.silence');
+    expect(await page.textContent('#metrics')).to.contain('parameters.silence3s9s');
+    await expectAccessible(page);
+  });
+
   it('shows the months, votes and quintiles of an aggregate run, after five sentences', async () => {
     expect(watershed(folder, 'run', 'co-op.yaml').status).to.equal(0);
     await view();
@@ -251,7 +266,7 @@ describe('the page of a study @browser', function () {
     expect(sentences).to.have.length(5);
     expect(sentences[0]).to.match(/in france in month 5, when faults removed 32\.9\s% of its capacity/);
     expect(sentences[3]).to.contain('4 proposals');
-    await page.click('text=/See.cash/');
+    await page.click(`${at('opening')} li:has-text("in cash") a`);
     const cash = readCsv(join(folder, 'runs', 'co-op-1', 'months.csv')).at(-1)!;
     const shown = parseCsv((await download(page, 'clusters-cash', 'csv')).text).at(-1);
     expect(shown).to.deep.equal({ cluster: 'germany', month: '12', cash: cash['cash'] });
