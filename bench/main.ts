@@ -53,6 +53,10 @@ const BENCHMARKS: Record<string, Benchmark> = {
       'CPU time per frame of the dashboard in Chromium, compared with 80 nodes  [--nodes N] [--frames N]',
     load: () => import('./playback.ts'),
   },
+  explorer: {
+    summary: 'time from a slider to the first curve in Chromium, compared with Node  [--rounds N]',
+    load: () => import('./explorer.ts'),
+  },
   swim: {
     summary:
       'failure detection times and false positives  [--seeds N] [--members 3,5,…] [--frozen SEEDS] [--hours H]',

@@ -14,6 +14,8 @@ export interface StandalonePage {
   readonly files: FileContents;
   /** The folder of the built pages. Default: dist/viz/page. */
   readonly pageFolder?: string | undefined;
+  /** Lets the page start a worker from embedded code. The worker inherits the page's policy. */
+  readonly hasWorker?: boolean;
 }
 
 /**
@@ -21,7 +23,7 @@ export interface StandalonePage {
  * that script to run, and forbids all network requests.
  * @throws ViewError if the page is not built
  */
-export function standaloneHtml({ page, title, files, pageFolder }: StandalonePage): string {
+export function standaloneHtml({ page, title, files, pageFolder, hasWorker }: StandalonePage): string {
   const folder = findPageFolder(page, pageFolder);
   // esbuild escapes `</script`. An HTML comment opener would also change how the script element is parsed.
   const script = readFileSync(join(folder, `${page}.js`), 'utf8').replaceAll('<!--', '\\x3C!--');
@@ -29,6 +31,7 @@ export function standaloneHtml({ page, title, files, pageFolder }: StandalonePag
   const policy = [
     "default-src 'none'",
     `script-src 'sha256-${createHash('sha256').update(script).digest('base64')}'`,
+    ...(hasWorker === true ? ['worker-src blob:'] : []),
     "style-src 'unsafe-inline'",
     'img-src data:',
     "base-uri 'none'",

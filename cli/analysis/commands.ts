@@ -1,5 +1,6 @@
 import type { TopologyOptions } from './topology.ts';
 import { EXCEL_HELP, portNumber, repeatable, wholeNumber, type CliCommand } from '../terminal/command.ts';
+import type { ExploreOptions } from './explore.ts';
 import type { TablesOptions } from './tables.ts';
 import type { ViewRunOptions } from './view.ts';
 
@@ -32,8 +33,21 @@ export function addAnalysisCommands(program: CliCommand): void {
     });
 
   program
+    .add('explore', 'Try out a policy with sliders in the browser')
+    .argument('<scenario>', 'scenario file in aggregate mode, with an "explore" section')
+    .option('--port <n>', 'port to listen on', portNumber, 4175)
+    .option('--export <file>', 'write one HTML file that works offline, and exit')
+    .examples(
+      'explore examples/clusters/levy.yaml',
+      'explore examples/studies/tariffs.yaml --export tariffs.html',
+    )
+    .action(async (file: string, options: ExploreOptions) => {
+      process.exitCode = await (await import('./explore.ts')).explore(file, options);
+    });
+
+  program
     .add('playground', 'Edit and rerun a scenario in the browser')
-    .argument('[scenario]', 'scenario file, or the folder of a run (default: a built-in scenario)')
+    .argument('[scenario]', 'scenario file, or the folder of a run (default: a list of questions)')
     .option('--port <n>', 'port to listen on', portNumber, 4174)
     .examples('playground', 'playground scenarios/canary.yaml', 'playground runs/quickstart-1')
     .action(async (path: string | undefined, options: { port: number }) => {

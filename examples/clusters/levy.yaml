@@ -83,3 +83,36 @@ users:
     rate: 15000/d # 30 requests per person, if all were free
     demand: azure-conversation-2023
     asks: [{ model: coop/assistant, regions: anywhere }]
+
+# To try the levy with sliders: watershed explore levy.yaml
+explore:
+  question: At what levy does the richest cluster leave, and who pays then?
+  controls:
+    levy:
+      label: Solidarity levy
+      about: The share of revenue that the capital and the harbour each pay for clusters in deficit.
+      set: economy.levy
+      from: 0%
+      to: 25%
+      step: 1%
+    tolerance:
+      label: Willingness to give
+      about: A cluster leaves after a year in which it gave more than this share of its revenue.
+      set: aggregate.exit.tolerance
+      from: 5%
+      to: 25%
+      step: 1%
+    island-charge:
+      label: Island’s monthly charge
+      about: The fixed part of each bill in the poorest cluster.
+      set: clusters.island.economy.fixed
+      from: 0EUR
+      to: 5EUR
+      step: 0.25EUR
+  charts: [levy, subscribers]
+  metrics: [clusters that left, clusters insolvent, consumer surplus]
+  assumptions:
+    - Each cluster has 500 people. Their incomes and the clusters’ costs are invented.
+    - A cluster decides to leave only by its net contribution, and never returns.
+    - After a deficit, the valley and the island vote on a price rise of 12 %, at most every 13 months.
+    - A cluster in debt pays 6 % interest, sells spare nodes, and closes when it owes four months of receipts.

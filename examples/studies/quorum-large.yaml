@@ -24,3 +24,26 @@ governance:
     - { name: for-most-2, at: 1d, against: 1, by: 100, appeal: 0.8, parameters: { tariffNotice: 30d } }
     - { name: for-most-3, at: 1d, by: 100, appeal: 0.8, parameters: { tariffNotice: 30d } }
     - { name: for-most-4, at: 1d, by: 100, appeal: 0.8, parameters: { tariffNotice: 30d } }
+
+# To try other rules with sliders: watershed explore quorum-large.yaml
+explore:
+  question: Which quorum stops a small bloc without blocking everyone?
+  seeds: 20
+  controls:
+    quorum:
+      label: Quorum
+      about: The share of operators who must vote for a decision to count.
+      set: governance.quorum
+      from: 5%
+      to: 60%
+      step: 5%
+    turnout:
+      label: Turnout
+      about: The chance that an operator outside the bloc votes on a proposal.
+      set: governance.people.0.votes
+      from: 5%
+      to: 100%
+      step: 5%
+  assumptions:
+    - The bloc supports four proposals that most operators oppose, and opposes two of four that most want.
+    - Turnout does not depend on the quorum or on the proposal.

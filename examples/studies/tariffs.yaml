@@ -42,3 +42,35 @@ users:
     rate: 120000/d # 30 requests per person, if all were free
     demand: azure-conversation-2023
     asks: [{ model: city/assistant }]
+
+# To try other prices with sliders: watershed explore tariffs.yaml
+explore:
+  question: Which tariff covers the costs without pricing out the poor?
+  controls:
+    fixed:
+      label: Monthly charge
+      about: Every subscriber pays this, however little they use.
+      set: economy.fixed
+      from: 0EUR
+      to: 8EUR
+      step: 0.5EUR
+    lifeline:
+      label: Free requests a day
+      about: The lifeline that every subscriber gets before prices apply.
+      set: economy.lifeline
+      from: 0
+      to: 20
+      step: 1
+    heavy-use:
+      label: Price for heavy use
+      about: The price of 1,000 tokens after a subscriber’s first 250,000 in a month.
+      set: economy.blocks.1.price
+      from: 0.005EUR
+      to: 0.02EUR
+      step: 0.001EUR
+  charts: [subscribers, cash]
+  metrics: [costs covered, subscribed at the end, poorest pay]
+  assumptions:
+    - The cluster costs 24,000 EUR a month plus energy, and has enough capacity for all demand.
+    - The mean income is 2,000 EUR a month. People with higher incomes value an answer more.
+    - People tend to leave when their bill exceeds the value of their answers.

@@ -72,6 +72,7 @@ describe('the playground @browser', function () {
     page.on('pageerror', (error) => errors.push(error.message));
     page.on('dialog', (dialog) => void dialog.accept());
     await page.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/some/folder/`);
+    await page.click('text=What happens if I crash a node');
     await stateIs('done');
   });
 
@@ -199,6 +200,34 @@ faults:
         '2',
       ]);
       expect(await downloadScenario()).to.equal(`# my comment\nseed: 5\n${SMALL}`);
+    } finally {
+      await served.close();
+    }
+  });
+
+  it('opens with six questions, and explores aggregate scenarios with and without the editor', async () => {
+    const served = await servePlayground(0, null, site);
+    const quorum = join(SHIPPED, '../examples/studies/quorum-large.yaml');
+    try {
+      await page.goto(served.url);
+      await page.waitForSelector('nav');
+      expect(await page.locator('nav a').count()).to.equal(6);
+      await expectAccessible(page);
+      await page.click('text=Which quorum');
+      await page.waitForSelector(`${at('assumptions')}:has-text("${await digestOfCli(quorum)}")`);
+      await page.goto(`${served.url}?scenario=quorum-large.yaml`);
+      await stateIs('done');
+      await replaceText(readFileSync(quorum, 'utf8').replace('quorum: 33%', 'quorum: 10%'));
+      await page.click(at('run'));
+      const frame = page.frameLocator('iframe');
+      await frame.getByText(await digestOfCli(quorum, '--set governance.quorum=10%')).waitFor();
+      await frame.locator('[data-choice="done"]').waitFor();
+      expect(await frame.locator(at('findings')).textContent()).to.match(/Captured: .*, up from/);
+      await replaceText(SMALL);
+      await page.click(at('run'));
+      await stateIs('done');
+      expect(await page.locator('iframe').count()).to.equal(0);
+      expect(await digestIn('a')).to.match(/^[0-9a-f]{16}$/);
     } finally {
       await served.close();
     }

@@ -15,6 +15,7 @@ export interface CheckResult {
   readonly problems: readonly Problem[];
   /** Remarks that do not make the scenario invalid. */
   readonly notes: readonly string[];
+  readonly isAggregate?: boolean;
 }
 
 export interface FinishedRun {

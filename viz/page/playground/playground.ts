@@ -1,14 +1,16 @@
 /** The playground: a scenario editor beside the dashboards of the original run and of the edited one. */
-import type { PlaygroundStart } from '../../playground-start.ts';
+import { decodeOwnFiles, type OpenedScenario, type PlaygroundStart } from '../../playground-start.ts';
 import { formatClock } from '../../words/clock.ts';
 import { SideBySide } from '../compare/side-by-side.ts';
 import { saveFile } from '../download/downloads.ts';
+import { element } from '../elements.ts';
+import type { ExplorerStart } from '../explorer/messages.ts';
 import { memorySource } from '../source/memory-source.ts';
 import { addFault } from './add-fault.ts';
 import { Editor } from './editor.ts';
 import { FaultBar } from './fault-bar.ts';
 import { JobWorker, JobStopped } from './job-worker.ts';
-import type { Draft, FinishedRun } from './messages.ts';
+import type { CheckResult, Draft, FinishedRun } from './messages.ts';
 import { isScenario, openFiles } from './open-files.ts';
 import './playground.css';
 
@@ -17,7 +19,7 @@ const CHECK_DELAY_MS = 250;
 
 const LAYOUT = `
   <section class="workbench" aria-label="Scenario">
-    <h1><span class="brand">Watershed</span> Playground</h1>
+    <h1><span class="brand">Watershed</span> Playground <a href="?scenario=">Questions</a></h1>
     <div class="tools">
       <select data-test="scenario" aria-label="Scenario"></select>
       <button type="button" data-test="open" title="Open a scenario with its include files and data files">Open files</button>
@@ -54,6 +56,8 @@ export class Playground {
   private savedText = '';
   /** The scenario of run A. It is null until a valid scenario is known. */
   private original: Draft | null = null;
+  /** The policy explorer, which replaces the dashboards while the scenario is in aggregate mode. */
+  private explorer: HTMLIFrameElement | null = null;
   /** True while the status line shows the result of a check. Later checks then update it. */
   private isReportingErrors = false;
   private task = new AbortController();
@@ -61,23 +65,19 @@ export class Playground {
   private idle = Promise.resolve();
   private timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(root: HTMLElement, start: PlaygroundStart) {
+  constructor(root: HTMLElement, builtIn: PlaygroundStart['builtIn'], opened: OpenedScenario) {
     this.root = root;
     root.innerHTML = LAYOUT;
-    this.builtIn = start.builtIn;
-    const decode = (base64: string): Uint8Array =>
-      Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0));
-    this.own = Object.fromEntries(
-      Object.entries(start.own ?? {}).map(([name, base64]) => [name, decode(base64)]),
-    );
+    this.builtIn = builtIn;
+    this.own = decodeOwnFiles(opened);
     this.editor = new Editor(root.querySelector('.editor')!, {
       onChange: () => this.checkSoon(),
       onRun: () => this.run(),
     });
     this.pair = new SideBySide(root.querySelector('.outcome')!);
     root.append(this.faultBar.root);
-    this.listen(start);
-    this.open(start.name, start.text, start.original);
+    this.listen(builtIn);
+    this.open(opened.name, opened.text, opened.original);
   }
 
   private find<T extends HTMLElement = HTMLButtonElement>(test: string): T {
@@ -88,7 +88,7 @@ export class Playground {
     return { name: this.name, text: this.editor.text, files: { ...this.builtIn, ...this.own } };
   }
 
-  private listen({ builtIn }: PlaygroundStart): void {
+  private listen(builtIn: PlaygroundStart['builtIn']): void {
     const choice = this.find<HTMLSelectElement>('scenario');
     const input = this.find<HTMLInputElement>('file');
     choice.append(
@@ -146,11 +146,17 @@ export class Playground {
     this.editor.load(text);
     this.savedText = this.editor.text;
     this.begin(async (signal) => {
-      this.faultBar.forget();
-      this.pair.clear();
+      this.clearOutcome();
       this.recorded = resolved === undefined ? null : { name: 'scenario.json', text: resolved, files: {} };
       await this.runDraft(signal);
     });
+  }
+
+  private clearOutcome(): void {
+    this.faultBar.forget();
+    this.pair.clear();
+    this.explorer?.remove();
+    this.explorer = null;
   }
 
   /** Selects the open scenario in the list. A file of the user has an entry only while it is open. */
@@ -179,14 +185,13 @@ export class Playground {
     }, CHECK_DELAY_MS);
   }
 
-  /** Marks the draft's errors in the editor, and returns their number. */
-  private async check(draft: Draft): Promise<number> {
+  /** Marks the draft's errors in the editor. */
+  private async check(draft: Draft): Promise<CheckResult> {
     const checked = await this.checker.run('check', draft);
-    const errors = checked.problems.length;
-    if (draft.text !== this.editor.text) return errors;
+    if (draft.text !== this.editor.text) return checked;
     this.editor.showProblems(draft.name, checked);
-    if (this.isReportingErrors) this.reportErrors(errors);
-    return errors;
+    if (this.isReportingErrors) this.reportErrors(checked.problems.length);
+    return checked;
   }
 
   private reportErrors(count: number): void {
@@ -224,9 +229,16 @@ export class Playground {
   /** Simulates the original if it is not shown yet, and then the editor's text if that differs. */
   private async runDraft(signal: AbortSignal): Promise<void> {
     const { draft, pair } = this;
-    const errors = await this.check(draft);
+    const { problems, isAggregate } = await this.check(draft);
+    // Runs of different fidelities cannot be compared.
+    if (problems.length === 0 && this.recorded !== null) {
+      const recorded = await this.checker.run('check', this.recorded);
+      if (recorded.isAggregate === !isAggregate) this.recorded = null;
+    }
     signal.throwIfAborted();
-    if (errors > 0) return this.reportErrors(errors);
+    if (problems.length > 0) return this.reportErrors(problems.length);
+    if (isAggregate === true) return this.explore(draft);
+    if (this.explorer !== null) this.clearOutcome();
     const startMs = performance.now();
     // If the first run was stopped or failed, the edited scenario becomes the original.
     if (pair.a === null) this.original = this.recorded ?? draft;
@@ -241,6 +253,20 @@ export class Playground {
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
     this.say(
       `Finished in ${seconds} s. Edit the scenario and run it again, or click a node or a link on the map to add a fault.`,
+      'done',
+    );
+  }
+
+  /** Opens the explorer, with the original scenario as its baseline. */
+  private explore(draft: Draft): void {
+    if (this.explorer === null) this.original = this.recorded ?? draft;
+    const start: ExplorerStart = this.original === draft ? { draft } : { draft, original: this.original! };
+    this.clearOutcome();
+    const frame = Object.assign(element('iframe', ''), { title: 'Policy explorer', src: 'explorer.html' });
+    frame.addEventListener('load', () => frame.contentWindow!.postMessage(start, location.origin));
+    this.root.querySelector('.outcome')!.prepend((this.explorer = frame));
+    this.say(
+      'Edit the scenario and run it again to compare it with the original, which is the baseline.',
       'done',
     );
   }

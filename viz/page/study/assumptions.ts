@@ -7,7 +7,7 @@ import { listOf, sectionOf, type Content } from './parts.ts';
 const MAX_LISTED = 12;
 
 /** Quotes a word for a POSIX shell. */
-function quote(word: string): string {
+export function quote(word: string): string {
   return /^[\w./:@+=,%-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 

@@ -29,7 +29,8 @@ function reportProgress(nowUs: number, untilUs: number): void {
 
 function check(draft: Draft): CheckResult {
   try {
-    return { problems: [], notes: resolveDraft(draft).notes ?? [] };
+    const { notes = [], aggregate } = resolveDraft(draft);
+    return { problems: [], notes, isAggregate: aggregate !== undefined };
   } catch (error) {
     if (!(error instanceof ScenarioError)) throw error;
     return { problems: error.problems, notes: [] };

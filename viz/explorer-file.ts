@@ -1,0 +1,29 @@
+/** The policy explorer as one HTML document, which `watershed explore` exports or serves. */
+import express from 'express';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { findPageFolder } from './page-folder.ts';
+import type { OpenedScenario } from './playground-start.ts';
+import { serveView, type ServedView } from './server.ts';
+import { standaloneHtml } from './standalone.ts';
+
+/** Throws ViewError if the page is not built. */
+export function explorerHtml(title: string, scenario: OpenedScenario): string {
+  const pageFolder = findPageFolder('explorer', join(findPageFolder('main'), '../../playground'));
+  const files = {
+    'start.json': JSON.stringify(scenario),
+    'worker.js': readFileSync(join(pageFolder, 'explorer-worker.js')),
+  };
+  return standaloneHtml({ page: 'explorer', title, files, pageFolder, hasWorker: true });
+}
+
+/** Throws ViewError if the port is unavailable. */
+export function serveExplorer(port: number, html: string): Promise<ServedView> {
+  const routes = express.Router();
+  // The document carries the rest of its policy.
+  routes.get(
+    '/',
+    (_request, response) => void response.set('Content-Security-Policy', "frame-ancestors 'none'").send(html),
+  );
+  return serveView({ port, routes });
+}

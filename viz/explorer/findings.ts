@@ -1,0 +1,213 @@
+/** The explorer's results as sentences. */
+import { extent, groups, least, mean, sum } from 'd3-array';
+import type { Control } from '../../sim/scenario/resolve-explore.ts';
+import { formatNumber } from '../figures/chart.ts';
+import {
+  bandOf,
+  changeOf,
+  directionOf,
+  formatGain,
+  gainsByCluster,
+  gainsByIncome,
+  valueOf,
+} from './effects.ts';
+import {
+  formatPosition,
+  labelOfCluster,
+  type ExploredRun,
+  type PairedRuns,
+  type Plan,
+  type RunOutline,
+  type Scan,
+} from './plan.ts';
+
+/** A sentence about a slider's range, and a position that shows it. */
+export interface RangeFinding {
+  readonly text: string;
+  readonly position?: number;
+}
+
+const TURNING_POINTS = [
+  ['left', 'leaves the federation'],
+  ['insolvent', 'becomes insolvent'],
+] as const;
+/** A cluster is called the richest or the poorest only if its mean income differs from the next by this factor. */
+const INCOME_GAP = 1.1;
+const MAX_NAMED = 3;
+const LIST = new Intl.ListFormat('en-GB');
+
+/** Lists the departures and insolvencies in any of the runs. `monthIn` returns undefined for a run without the event. */
+function listEvents(
+  plan: Plan,
+  runs: readonly RunOutline[],
+): { clause: string; monthIn: (run: RunOutline) => number | undefined }[] {
+  return TURNING_POINTS.flatMap(([kind, verb]) => {
+    const names = runs.flatMap(({ events }) =>
+      events.flatMap((one) => (one.kind === kind ? one.cluster : [])),
+    );
+    return [...new Set(names)].map((name) => ({
+      clause: `${introduce(plan, name)} ${verb}`,
+      monthIn: ({ events }: RunOutline) =>
+        events.find((one) => one.kind === kind && one.cluster === name)?.month,
+    }));
+  });
+}
+
+function introduce(plan: Plan, name: string): string {
+  const label = labelOfCluster(plan, name);
+  const own = plan.clusters.find((one) => one.name === name);
+  const others = plan.clusters.filter((one) => one !== own);
+  if (own === undefined || others.length === 0) return label;
+  if (others.every(({ income }) => own.income > INCOME_GAP * income)) return `${label}, the richest cluster,`;
+  return others.every(({ income }) => income > INCOME_GAP * own.income)
+    ? `${label}, the poorest cluster,`
+    : label;
+}
+
+/** Joins neighbouring positions, e.g. `2 % and 10 % to 30 %`. */
+function formatPositions(control: Control, positions: readonly number[]): string {
+  const stretches = groups(positions, (position, i) => position - i).map(([, all]) =>
+    [...new Set([all[0], all.at(-1)!])].map((end) => formatPosition(control, end)).join(' to '),
+  );
+  return LIST.format(stretches);
+}
+
+/** Returns a metric's name for the start of a sentence, and a function that formats a value with its unit. */
+export function nameMetric(name: string): { title: string; format: (value: number) => string } {
+  const [stem, ...unit] = name.split(', ');
+  return {
+    title: stem[0].toUpperCase() + stem.slice(1),
+    format: (value) => [formatNumber(value), ...unit].join('\u00a0'),
+  };
+}
+
+/** Says at which positions clusters leave or fail. If none does, it says where each metric is highest and lowest. */
+export function describeRange(plan: Plan, { control, runs }: Scan): RangeFinding[] {
+  const events = listEvents(plan, runs.flat()).map(({ clause, monthIn }) => {
+    const happens = (run: RunOutline): boolean => monthIn(run) !== undefined;
+    const ever = [...runs.keys()].filter((at) => runs[at].some(happens));
+    const always = ever.filter((at) => runs[at].every(happens));
+    const sometimes = ever.filter((at) => !always.includes(at));
+    const parts = [
+      ...(always.length === 0 ? [] : [`in every run at ${formatPositions(control, always)}`]),
+      ...(sometimes.length === 0 ? [] : [`in some runs at ${formatPositions(control, sometimes)}`]),
+    ];
+    const position = least(always.length > 0 ? always : ever, (at) => Math.abs(at - control.baseline))!;
+    return { text: `${clause} ${parts.join(', and ')}.`, position };
+  });
+  if (events.length > 0) return events;
+  return plan.metrics.flatMap((name) => {
+    const { title, format } = nameMetric(name);
+    const means = runs.map((own) => mean(own, (run) => valueOf(run, name)));
+    const [low, high] = extent(means, (one) => one);
+    if (low === undefined) return [];
+    if (low === high) return { text: `${title} is ${format(low)} at every position.` };
+    const where = (value: number): string =>
+      formatPositions(
+        control,
+        [...means.keys()].filter((at) => means[at] === value),
+      );
+    return {
+      text: `${title} is highest (${format(high)}) at ${where(high)}, and lowest (${format(low)}) at ${where(low)}.`,
+    };
+  });
+}
+
+/** Describes the runs with the chosen settings, and their differences from the baseline. */
+export function describeChoice(plan: Plan, runs: PairedRuns): string[] {
+  const { baseline, chosen } = runs;
+  const isChanged = baseline !== chosen;
+  if (isChanged && chosen.every(({ digest }, i) => digest === baseline[i].digest))
+    return ['These settings change nothing: every run equals the baseline.'];
+  const events = listEvents(plan, [...chosen, ...baseline]).map(({ clause, monthIn }) => {
+    const [before, after] = [baseline, chosen].map((own) => own.flatMap((run) => monthIn(run) ?? []));
+    const when = after.length === 0 ? '' : `, in month ${[...new Set(extent(after))].join(' to ')}`;
+    return `${clause} in ${after.length} of ${chosen.length} runs${isChanged ? ` (baseline: ${before.length})` : ''}${when}.`;
+  });
+  const sentences = [...events, ...describeLevy(plan, chosen), ...describeGains(plan, runs)];
+  return events.length > 0 ? sentences : [...sentences, ...describeMetrics(plan, runs)];
+}
+
+function describeLevy({ clusters, currency }: Plan, runs: readonly ExploredRun[]): string[] {
+  if (clusters.length < 2 || !runs.some(({ months }) => months.some(({ levy }) => levy > 0))) return [];
+  const lastYear = runs.flatMap(({ months }) =>
+    months.filter(({ month }) => month > months.at(-1)!.month - 12),
+  );
+  const net = clusters.map(({ name, label }) => {
+    const own = lastYear.filter(({ cluster }) => cluster === name);
+    return {
+      label,
+      paid: Math.round(sum(own, (one) => one.levy - one.levyReceived - one.levyRefund) / own.length),
+    };
+  });
+  const [payers, receivers] = [1, -1].map((sign) =>
+    LIST.format(
+      net
+        .filter(({ paid }) => sign * paid > 0)
+        .map(({ label, paid }) => `${label} (${formatNumber(sign * paid)}\u00a0${currency} a month)`),
+    ),
+  );
+  return [
+    `In the last year, the net levy is paid by ${payers || 'no cluster'}, and goes to ${receivers || 'no cluster'}.`,
+  ];
+}
+
+/** Names the groups with the largest gains and losses: clusters, or in a single cluster its income quintiles. */
+function describeGains(plan: Plan, runs: PairedRuns): string[] {
+  const byCluster = gainsByCluster(plan, runs);
+  const byIncome = gainsByIncome(runs).map(({ label, band }) => ({
+    label: `the ${label.toLowerCase()}`,
+    band,
+  }));
+  const gains = plan.clusters.length > 1 ? byCluster : [...byIncome, ...byCluster.slice(1)];
+  return [-1, 1].flatMap((sign) => {
+    const most = gains
+      .filter(({ band }) => directionOf(band) === sign && formatGain(band) !== '0.00')
+      .sort((a, b) => sign * (b.band![0] - a.band![0]))
+      .slice(0, MAX_NAMED)
+      .map(({ label, band }) => `${label} (${formatGain(band)}\u00a0${plan.currency})`);
+    return most.length === 0
+      ? []
+      : `Largest ${sign < 0 ? 'losses' : 'gains'} per person and month: ${LIST.format(most)}.`;
+  });
+}
+
+function describeMetrics({ metrics }: Plan, runs: PairedRuns): string[] {
+  return metrics.flatMap((name) => {
+    const { title, format } = nameMetric(name);
+    const [before, after] = [runs.baseline, runs.chosen].map((own) =>
+      bandOf(own.map((run) => valueOf(run, name))),
+    );
+    if (after === null) return [];
+    if (before === null || before[0] === after[0]) return `${title}: ${format(after[0])}.`;
+    const isClear = directionOf(changeOf(runs, (run) => valueOf(run, name))) !== 0;
+    return `${title}: ${format(after[0])}, ${after[0] > before[0] ? 'up' : 'down'} from ${format(before[0])}${isClear ? '' : ', but not in every run'}.`;
+  });
+}
+
+/** Groups warnings by subject, because their figures differ between runs. Returns one text for each, and the indexes of its lists. */
+function groupWarnings(lists: readonly (readonly RunOutline[])[]): { text: string; indexes: number[] }[] {
+  const all = lists.flatMap((runs, index) =>
+    runs.flatMap(({ reasons, warnings }) => [...reasons, ...warnings].map((text) => ({ text, index }))),
+  );
+  return groups(all, ({ text }) => text.split(': ')[0]).map(([, same]) => ({
+    text: same[0].text,
+    indexes: [...new Set(same.map(({ index }) => index))],
+  }));
+}
+
+export function listWarnings(runs: readonly RunOutline[]): string[] {
+  return groupWarnings(runs.map((run) => [run])).map(
+    ({ text, indexes }) => `${text} (${indexes.length} of ${runs.length} runs)`,
+  );
+}
+
+export function listRangeWarnings({ control, runs, errors }: Scan): string[] {
+  const invalid =
+    errors.size === 0
+      ? []
+      : [{ text: `nothing was run: ${[...errors.values()][0]}`, indexes: [...errors.keys()] }];
+  return [...invalid, ...groupWarnings(runs)].map(
+    ({ text, indexes }) => `At ${formatPositions(control, indexes)}: ${text}`,
+  );
+}

@@ -1,0 +1,127 @@
+/** The explorer's tables, and its assumptions. */
+import { groups, mean } from 'd3-array';
+import {
+  changeOf,
+  directionOf,
+  formatGain,
+  gainsByIncome,
+  INCOME_GROUPS,
+  valueOf,
+} from '../../explorer/effects.ts';
+import {
+  settingsOf,
+  type ExploredRun,
+  type PairedRuns,
+  type Plan,
+  type Positions,
+} from '../../explorer/plan.ts';
+import { formatNumber, formatSigned } from '../../figures/chart.ts';
+import { element } from '../elements.ts';
+import { quote } from '../study/assumptions.ts';
+import { listOf, tableOf, type Content } from '../study/parts.ts';
+
+function formatMean(runs: readonly ExploredRun[], name: string): string {
+  const value = mean(runs, (run) => valueOf(run, name));
+  return value === undefined ? '–' : formatNumber(value);
+}
+
+export function clusterTables({ clusters, currency }: Plan, runs: PairedRuns): HTMLElement[] {
+  if (clusters.length < 2) return [];
+  const sides = [...new Set([runs.baseline, runs.chosen])];
+  const metrics = [
+    `net levy, ${currency}`,
+    `monthly bill, ${currency}`,
+    'answered, %',
+    `closing cash, ${currency}`,
+  ];
+  const totals = tableOf(
+    `Each cluster over the whole period${sides.length === 1 ? '' : ': baseline → your settings'}`,
+    ['cluster', `monthly income, ${currency}`, ...metrics],
+    clusters.map(({ name, label, income }) => [
+      label,
+      formatNumber(Math.round(income)),
+      ...metrics.map((metric) => sides.map((own) => formatMean(own, `${name}: ${metric}`)).join(' → ')),
+    ]),
+  );
+  if (sides.length === 1) return [totals];
+  const rows = clusters.map(({ name, label }) => [
+    label,
+    ...gainsByIncome(runs, name).map(({ band }) =>
+      element('span', ['warning', 'muted', 'gain'][directionOf(band) + 1], formatGain(band)),
+    ),
+  ]);
+  return [
+    totals,
+    tableOf(
+      `Subscribers’ gain by cluster and income, ${currency} a month`,
+      ['cluster', ...INCOME_GROUPS],
+      rows,
+    ),
+  ];
+}
+
+export function figureTables(runs: PairedRuns): HTMLElement[] {
+  const sides = [runs.baseline, runs.chosen];
+  const metrics = runs.chosen[0].measurements.map(({ metric }) => metric).filter(({ isDetail }) => !isDetail);
+  const rows = metrics.map(({ name, meaning }) => {
+    const change = changeOf(runs, (run) => valueOf(run, name))?.map(formatSigned);
+    return [
+      element('span', '', element('b', '', name), element('small', 'muted', meaning)),
+      ...sides.map((own) => formatMean(own, name)),
+      ...(change === undefined ? ['–', '–'] : [change[0], `${change[1]} to ${change[2]}`]),
+    ];
+  });
+  const table = tableOf(
+    'Means of the runs',
+    ['Metric', 'Baseline', 'Your settings', 'Change', 'Range of the change'],
+    rows,
+  );
+  const votes = sides.flatMap((own, side) =>
+    own.flatMap((run) => run.votes.map((vote) => ({ ...vote, side }))),
+  );
+  const passed = groups(votes, ({ body, proposal }) => `${body}: ${proposal}`).map(([name, own]) => [
+    name,
+    ...sides.map(
+      ({ length }, side) =>
+        `${own.filter((one) => one.side === side && one.outcome === 'passed').length} of ${length}`,
+    ),
+  ]);
+  return passed.length === 0
+    ? [table]
+    : [table, tableOf('Runs in which a proposal passes', ['Proposal', 'Baseline', 'Your settings'], passed)];
+}
+
+export function assumptionsCard(plan: Plan, positions: Positions, run: ExploredRun): HTMLElement {
+  const { file, controls, seeds, assumptions } = plan;
+  const flags = settingsOf(controls, positions).flatMap(({ path, value }) => [
+    '--set',
+    // Without quotes, --set would read a list or a range as several values.
+    `${path}=${/,|\.\./.test(String(value)) ? JSON.stringify(value) : String(value)}`,
+  ]);
+  const command = ['watershed', 'run', file, '--seed', String(run.seed), ...flags].map(quote).join(' ');
+  const entries: [string, ...Content[]][] = [
+    [
+      'This scenario',
+      assumptions.length === 0 ? 'Its author has listed no assumptions.' : listOf(assumptions),
+    ],
+    [
+      'The model',
+      'It steps through months, with constant demand in each, and without inflation or ageing hardware. The behaviour of people and clusters is assumed, not measured, so the results are not forecasts.',
+    ],
+    [
+      'Runs',
+      `Each setting is run ${seeds.length} times with different random people and votes (seeds ${seeds[0]} to ${seeds.at(-1)}). A change compares runs with the same seed. Ranges show this randomness, not errors of the model.`,
+    ],
+    ['Behaviours', listOf(run.behaviours)],
+    [
+      'Check a run',
+      `In Watershed ${run.version}, this command repeats the first run and prints the digest ${run.digest}:`,
+      element('pre', '', command),
+    ],
+  ];
+  return element(
+    'dl',
+    'card',
+    ...entries.flatMap(([term, ...value]) => [element('dt', '', term), element('dd', '', ...value)]),
+  );
+}
