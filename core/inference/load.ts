@@ -66,10 +66,12 @@ function withManaged(pinned: readonly string[], moving: readonly string[]): stri
   return [...all].sort((left, right) => (left < right ? -1 : 1)).slice(0, MAX_MODELS);
 }
 
-function serviceUsOf({ config }: Node, { times, jobs, running, changedUs }: Compute, now: Now): number {
+function serviceUsOf({ config, models }: Node, { times, jobs, running, changedUs }: Compute, now: Now): number {
   const samples = countSamples(times);
   const isStale = running === 0 && now.monoUs - changedUs >= samples * TRUSTED_US_PER_SAMPLE;
   if (isStale || samples === 0) return 0;
+  // A slower canary would otherwise get no requests at a light load, and pass its version untested.
+  if (running === 0) for (const { isTrial } of models?.currents.values() ?? []) if (isTrial) return 0;
   const typicalUs = typicalJobUs(times, Math.min(running, config.slots - 1));
   if (samples >= LENGTH_WINDOW) return typicalUs;
   // Short jobs finish first. Without the time spent on its running jobs, a new node would look fast and be flooded.

@@ -3,6 +3,9 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { EXPERIMENTAL } from '../../../core/trust/attestation.ts';
 import { createCluster, pointChannelTo, putOnDisk, release, sendModelNews } from '../../support/publisher.ts';
 import { SECOND_US, type NodeSpec, type Rig } from '../../support/rig.ts';
+import { loadOf } from '../../../core/inference/load.ts';
+import { recordJob } from '../../../core/inference/service-times.ts';
+import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 
 const { cast } = createCluster(4);
@@ -45,6 +48,19 @@ describe('canary selection', () => {
     const rig = releaseSecond({ claimedTrust: EXPERIMENTAL, attestedTrust: EXPERIMENTAL });
     rig.advance(15 * SECOND_US);
     expect(trials(rig)).to.deep.equal([FIRST]);
+  });
+
+  it('R7.2-1: lets an idle canary attract requests, however slow its earlier jobs were', () => {
+    const rig = releaseSecond({});
+    rig.advance(15 * SECOND_US);
+    const want = { model: 'm', contextTokens: 9, prompt: { sizeBytes: 9 } } as RequestSpec;
+    const [canaryUs, otherUs] = [FIRST, SECOND].map((name) => {
+      const node = rig.node(name);
+      recordJob(node.compute!.times, want, { generatedTokens: 9, tookUs: SECOND_US, otherJobs: 0 });
+      return loadOf(node, { monoUs: node.compute!.changedUs, wallUs: rig.wallOffsetUs }).serviceUs;
+    });
+    expect(canaryUs).to.equal(0);
+    expect(otherUs).to.be.closeTo(SECOND_US, 1_000);
   });
 
   it('R7.2-1: adds one canary at a time when the first is stuck', () => {
