@@ -1,8 +1,8 @@
-import { withOperatorKey } from '../connection/operator-command.ts';
-import { FORCE_HELP, type CliCommand } from '../terminal/command.ts';
+import { operatorAction, withOperatorKey } from '../connection/operator-command.ts';
+import { FORCE_HELP, JOBS_HELP, positiveNumber, type CliCommand } from '../terminal/command.ts';
 import type { ObserveOptions } from './observe.ts';
 
-/** Adds `dashboard` and `export` to the `cluster` command. */
+/** Adds `dashboard`, `export` and `simulate` to the `cluster` command. */
 export function addObserveCommands(cluster: CliCommand): void {
   withOperatorKey(
     cluster.add(
@@ -32,4 +32,19 @@ export function addObserveCommands(cluster: CliCommand): void {
       const { exportCluster } = await import('./observe.ts');
       process.exitCode = await exportCluster(file, options);
     });
+
+  withOperatorKey(
+    cluster.add(
+      'simulate',
+      'Predict the effect of an open proposal',
+      'The running cluster is exported, and simulated with and without the proposal on the same seeds. The report compares the answered share, latency and bills.',
+    ),
+  )
+    .argument('<proposal>', 'title or id prefix, as `decisions` shows it')
+    .option('--seeds <range>', 'seeds to run, e.g. 1..20', '1..10')
+    .option('--jobs <n>', JOBS_HELP, positiveNumber)
+    .option('--out <dir>', 'output folder (default: runs/proposal-<id>-<time>)')
+    .option('--force', FORCE_HELP)
+    .examples('cluster simulate "End the peering" --key ./ann')
+    .action(operatorAction(async () => (await import('./simulate.ts')).simulateProposal));
 }

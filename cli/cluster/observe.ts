@@ -56,18 +56,22 @@ export function exportCluster(file: string, options: ObserveOptions): Promise<nu
   });
 }
 
+/** Logins and surveys go to the addressed node directly, without a gateway's relay. */
+export async function findNodeUrl(options: ObserveOptions): Promise<string> {
+  if (options.gateway !== undefined && options.node !== undefined)
+    throw new UsageError(
+      "--node cannot be combined with --gateway here; give that node's own user port with --gateway",
+    );
+  return urlOf(options.gateway ?? (await new ClusterClient(options).first()).url).origin;
+}
+
 /** Runs `act` at the first node that responds, and returns the exit code. */
 async function asOperator(
   options: ObserveOptions,
   act: (url: string, operator: Identity) => Promise<void>,
 ): Promise<number> {
-  if (options.gateway !== undefined && options.node !== undefined)
-    throw new UsageError(
-      "--node cannot be combined with --gateway here; give that node's own user port with --gateway",
-    );
   try {
-    // Both commands call the addressed node directly, without a gateway's relay.
-    const url = urlOf(options.gateway ?? (await new ClusterClient(options).first()).url).origin;
+    const url = await findNodeUrl(options);
     await act(url, readIdentity(keyFolder(options, (await readCard(url)).cluster)));
     return 0;
   } catch (error) {

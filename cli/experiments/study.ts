@@ -43,6 +43,8 @@ export interface StudyOptions extends TableOptions, StatisticsOptions, ModeOptio
   readonly json?: boolean;
   /** Comma-separated words that select the metrics to print and test. */
   readonly show?: string;
+  /** Set by a command that generates the scenarios: their names, its own caveats, and the command that repeats the study. */
+  readonly origin?: Readonly<Record<'names' | 'warnings' | 'command', readonly string[]>>;
 }
 
 /** `watershed run FILE --seeds 1..20`. */
@@ -55,7 +57,7 @@ export async function studySeeds(file: string, options: StudyOptions): Promise<n
 export async function compareScenarios(files: readonly string[], options: StudyOptions): Promise<number> {
   const settings = settingsOf(options.set);
   if (settings === null) return USAGE;
-  const requests = files.map((file) => ({ file, settings, name: file }));
+  const requests = files.map((file, i) => ({ file, settings, name: options.origin?.names[i] ?? file }));
   return study(files.length, requests, options).catch(reportFailure);
 }
 
@@ -149,7 +151,8 @@ async function conclude(runs: Study, failure: Failure, options: StudyOptions): P
     return EXIT_CODES.unknown;
   }
   const words = parseMetricFilter(options.show);
-  const analysis = analyse(runs.variants, runs.results, { metrics: words, intervals: options.intervals });
+  const found = analyse(runs.variants, runs.results, { metrics: words, intervals: options.intervals });
+  const analysis = { ...found, warnings: [...(options.origin?.warnings ?? []), ...found.warnings] };
   // Print the means first, so that they appear even if the tables cannot be written.
   if (options.json === true) console.log(JSON.stringify(reportStudy(runs, analysis)));
   else printStudy(runs, analysis, words);
@@ -176,7 +179,7 @@ function writeFolder(runs: Study, analysis: Analysis, options: StudyOptions): bo
   try {
     writeStudyFolder(runs, analysis, {
       ...options,
-      command: recordCommand(),
+      command: options.origin?.command ?? recordCommand(),
       notes: listWarnings(runs, analysis),
       onWritten,
     });

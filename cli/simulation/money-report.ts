@@ -6,7 +6,13 @@ const MOST_CLUSTERS = 12;
 const MILLION = 1_000_000;
 
 /** Prints each cluster's totals over the run, and usage by income quintile. */
-export function printMoney({ money, fifths = [] }: Summary, say: (line?: string) => void): void {
+export function printMoney({ money, fifths = [], monthlyBill }: Summary, say: (line?: string) => void): void {
+  if (monthlyBill !== undefined) {
+    say(
+      `Monthly bill at this load: ${(monthlyBill.micros / MILLION).toFixed(2)} ${monthlyBill.currency} per account`,
+    );
+    say();
+  }
   if (money === undefined) return;
   const clusters = [...new Set(money.map(({ cluster }) => cluster))];
   say('Money');

@@ -66,7 +66,11 @@ function withManaged(pinned: readonly string[], moving: readonly string[]): stri
   return [...all].sort((left, right) => (left < right ? -1 : 1)).slice(0, MAX_MODELS);
 }
 
-function serviceUsOf({ config, models }: Node, { times, jobs, running, changedUs }: Compute, now: Now): number {
+function serviceUsOf(
+  { config, models }: Node,
+  { times, jobs, running, changedUs }: Compute,
+  now: Now,
+): number {
   const samples = countSamples(times);
   const isStale = running === 0 && now.monoUs - changedUs >= samples * TRUSTED_US_PER_SAMPLE;
   if (isStale || samples === 0) return 0;

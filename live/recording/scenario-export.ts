@@ -1,13 +1,26 @@
 /** Writes a survey as a commented scenario. The text contains no ids, and every assumption is marked. */
 import { PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
-import { keyOfParameter } from '../../sim/scenario/base/parameters-schema.ts';
 import { writeDuration, writeShare, writeSize } from '../../formats/write-quantities.ts';
 import { coordinatesOf } from './coordinates.ts';
 import { ExportLayout, toName, type PlacedNode } from './export-layout.ts';
+import {
+  clamp,
+  comment,
+  indent,
+  list,
+  longList,
+  quote,
+  section,
+  writeBills,
+  writeModel,
+  writeParameter,
+  writeTime,
+} from './export-text.ts';
 import { predictUs, sumOf, type ServiceTime } from './statistics.ts';
 import type { Survey } from './survey.ts';
 import { MIN_ANSWERS, type Server } from './traffic-log.ts';
+import type { WhatIf } from './what-if.ts';
 
 /** The median of a simulated round trip, as a share of the 95th percentile that a scenario gives. */
 const MEDIAN_SHARE = 0.93;
@@ -17,22 +30,21 @@ const [MIN_MINUTES, MAX_MINUTES] = [3, 15];
 const ASSUMED_SLOTS = 4;
 const ASSUMED_MODEL_BYTES = 1e6;
 const ASSUMED_TIME: ServiceTime = { fixedUs: 0, contextTokenUs: 1_000, generatedTokenUs: 50_000 };
-const COLUMNS = 98;
 const USERS_NOTE =
   'From users to gateways. Their own network is assumed to add nothing. The value is estimated: it is the time per request that neither the round trips above nor the models explain.';
 
-export function exportScenario(survey: Survey, file: string, now: Date): string {
+export function exportScenario(survey: WhatIf, file: string, now: Date): string {
   return new ScenarioExport(survey).write(file, now);
 }
 
 class ScenarioExport {
-  private readonly survey: Survey;
+  private readonly survey: WhatIf;
   private readonly layout: ExportLayout;
   private readonly models: readonly string[];
   private readonly demands: Survey['demands'];
   private readonly minutes: number;
 
-  constructor(survey: Survey) {
+  constructor(survey: WhatIf) {
     this.survey = survey;
     this.layout = new ExportLayout(survey);
     const isGateway = (id: string): boolean =>
@@ -71,13 +83,15 @@ class ScenarioExport {
         'demands',
         this.demands.flatMap((_, i) => this.demand(i)),
       ),
+      writeBills(this.survey),
       this.regions(),
       this.roundTrips(),
       section(
         'parameters',
-        Object.entries(this.survey.parameters).map(([key, value]) =>
-          writeParameter(key as ParameterName, value),
-        ),
+        // The survey lists only approved models, and the scenario has no votes that could approve them again.
+        Object.entries(this.survey.parameters)
+          .filter(([key]) => key !== 'modelApproval')
+          .map(([key, value]) => writeParameter(key as ParameterName, value)),
       ),
     ];
     return `${sections.flatMap((lines) => (lines.length === 0 ? [] : [lines.join('\n')])).join('\n\n')}\n`;
@@ -88,8 +102,8 @@ class ScenarioExport {
   }
 
   private whatIf(file: string): string[] {
-    const { layout, survey, minutes } = this;
-    const own = layout.nodesOf(survey.cluster);
+    const { survey, minutes } = this;
+    const own = this.nodesOf(survey.cluster);
     const work = ({ id }: PlacedNode): number =>
       sumOf(this.serversWhere((server) => server.id === id).map(({ count }) => count));
     const { site } = own.toSorted((left, right) => work(right) - work(left))[0]!;
@@ -116,11 +130,18 @@ class ScenarioExport {
       ...indent(
         section(
           'nodes',
-          this.layout.nodesOf(cluster).flatMap((node) => this.node(node)),
+          this.nodesOf(cluster).flatMap((node) => this.node(node)),
         ),
       ),
     ]);
     return section('clusters', lines);
+  }
+
+  private nodesOf(cluster: string): PlacedNode[] {
+    const { removed = [], banned = [] } = this.survey;
+    const nodes = this.layout.nodesOf(cluster).filter(({ id }) => !removed.includes(id));
+    if (cluster !== this.survey.cluster) return nodes;
+    return nodes.map((node) => ({ ...node, models: node.models.filter((model) => !banned.includes(model)) }));
   }
 
   private node(node: PlacedNode): string[] {
@@ -167,7 +188,7 @@ class ScenarioExport {
     const own = clusters.get(this.survey.cluster)!.name;
     const lines = this.survey.partners.flatMap(({ cluster, exports, maxInFlight }) => {
       const other = clusters.get(cluster)?.name;
-      if (other === undefined) return [];
+      if (other === undefined || this.survey.suspended?.includes(cluster)) return [];
       const given = exports.includes('*')
         ? 'all'
         : list(exports.filter((model) => this.models.includes(model)).map(writeModel));
@@ -216,7 +237,7 @@ class ScenarioExport {
         `# Live: ${demand.answered} of ${demand.count} answered. Latency at the gateway: median ${writeTime(demand.medianUs)}, 95th percentile ${writeTime(demand.p95Us)}.`,
         `- in: ${this.layout.clusters.get(gateway.cluster)!.name}`,
         ...indent([
-          `gateway: ${this.selectorOf(gateway)}`,
+          ...(this.survey.removed?.includes(gateway.id) ? [] : [`gateway: ${this.selectorOf(gateway)}`]),
           `people: ${clamp(demand.people, 1, 1e6)}`,
           `rate: ${perHour >= 6_000 ? `${Math.round(perHour / 60)}/min` : `${perHour}/h`}`,
           `demand: ${this.demandName(i)}`,
@@ -308,55 +329,4 @@ class ScenarioExport {
   private demandName(i: number): string {
     return `${toName(this.demands[i]!.model.split('/').at(-1)!)}-${i + 1}`;
   }
-}
-
-function writeParameter(name: ParameterName, value: number): string {
-  const { unit } = PARAMETERS[name];
-  return `${keyOfParameter(name)}: ${unit === 'us' ? writeDuration(value) : unit === 'ppm' ? writeShare(value) : value}`;
-}
-
-function writeModel(name: string): string {
-  const steps = name.toLowerCase().split('/');
-  return quote(
-    steps.map((step) => step.replace(/[^a-z0-9._-]+/g, '-').replace(/^(?![a-z0-9])/, 'x')).join('/'),
-  );
-}
-
-/** Quotes a cleaned name if YAML would read it as a number, a boolean or null. */
-function quote(name: string): string {
-  return /^(true|false|null|[^a-z].*)$/.test(name) ? `"${name}"` : name;
-}
-
-/** Rounds to three digits, and to at least 10 µs. */
-function writeTime(us: number): string {
-  return writeDuration(Math.round(Number(us.toPrecision(3)) / 10) * 10);
-}
-
-function clamp(value: number, least: number, most: number): number {
-  return Math.min(most, Math.max(least, Math.round(value)));
-}
-
-function list(items: readonly string[]): string {
-  return `[${items.join(', ')}]`;
-}
-
-function longList(key: string, items: readonly string[]): string[] {
-  const line = `${key}: ${list(items)}`;
-  return line.length + 4 <= COLUMNS ? [line] : section(key, wrap(list(items), COLUMNS - 6));
-}
-
-function section(key: string, lines: readonly string[]): string[] {
-  return lines.length === 0 ? [] : [`${key}:`, ...indent(lines)];
-}
-
-function indent(lines: readonly string[]): string[] {
-  return lines.map((line) => `  ${line}`);
-}
-
-function comment(...paragraphs: readonly string[]): string[] {
-  return paragraphs.flatMap((text) => wrap(text, COLUMNS - 2)).map((line) => `# ${line}`);
-}
-
-function wrap(text: string, width: number): string[] {
-  return text.match(new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S+`, 'g')) ?? [];
 }

@@ -36,6 +36,10 @@ type Phased = Record<Phase, Outcomes>;
 export class RequestTotals {
   readonly all = new Outcomes();
   readonly servedBy = { local: 0, cluster: 0, federation: 0 };
+  /** The context and generated tokens of all answers. */
+  tokens = 0;
+  firstAskedUs = Infinity;
+  lastAskedUs = 0;
   /** The times to first token of successful streams. Null until a streamed request has ended. */
   firstTokenUs: Distribution | null = null;
   /** By the user's home region, or by service level. */
@@ -50,7 +54,12 @@ export class RequestTotals {
     const { world } = this;
     const { answer, askedUs, cluster } = request;
     this.all.add(request);
-    if (answer !== null) this.servedBy[STAGES[answer.stage]]++;
+    this.firstAskedUs = Math.min(this.firstAskedUs, askedUs);
+    this.lastAskedUs = Math.max(this.lastAskedUs, askedUs);
+    if (answer !== null) {
+      this.servedBy[STAGES[answer.stage]]++;
+      this.tokens += answer.contextTokens + answer.generatedTokens;
+    }
     if (request.want.isStreamed === true) {
       this.firstTokenUs ??= new Distribution();
       if (answer !== null) this.firstTokenUs.add(request.firstTokenUs! - askedUs);

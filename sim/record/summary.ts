@@ -17,6 +17,7 @@ import {
   type TariffReport,
 } from '../checks/money.ts';
 import type { Checker, InvariantCount, NamedViolation, Verdict } from '../checks/checker.ts';
+import { projectBill } from './projected-bill.ts';
 import type { DebtReport } from '../people/creditors.ts';
 import { endOf } from '../people/owned-pod.ts';
 import type { Phase } from '../base/phases.ts';
@@ -119,6 +120,8 @@ export interface Summary {
   readonly decisions?: readonly DecisionReport[];
   /** The result of each proposal in the scenario. Absent if no cluster has governance. */
   readonly proposals?: readonly ProposalOutcome[];
+  /** One account's projected bill, in millionths of the currency. Absent unless the scenario has `bills`. */
+  readonly monthlyBill?: { readonly micros: number; readonly currency: string };
   /** Finances by cluster and month. Absent if no cluster has billing. */
   readonly money?: readonly MoneyReport[];
   /** Usage and payments by income quintile. Absent if no cluster has billing. */
@@ -235,6 +238,9 @@ export function summarize(
     ...(world.creditors.debts.length > 0
       ? { debts: world.creditors.debts.map((debt) => ({ ...debt })) }
       : {}),
+    ...(scenario.bills && {
+      monthlyBill: { micros: projectBill(world, scenario.bills), currency: scenario.bills.currency },
+    }),
     latencyMs: latenciesOf(totals.all.latencyUs),
     ...(totals.firstTokenUs === null ? {} : { firstTokenMs: latenciesOf(totals.firstTokenUs) }),
     ...(isServing(scenario) ? { serving: reportServing(world) } : {}),

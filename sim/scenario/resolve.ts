@@ -31,6 +31,7 @@ import { distributionOf, resolveRollouts } from './models/resolve-models.ts';
 import { resolveNodes } from './places/resolve-nodes.ts';
 import { exportsOf, resolvePeerings } from './places/resolve-peerings.ts';
 import { resolveUsers } from './resolve-users.ts';
+import { resolveBills } from './economy/resolve-bills.ts';
 import { checkCarbon, listServingNotes, resolveObjective } from './resolve-serving.ts';
 import { rolloutSchema } from './models/rollout-schema.ts';
 import { agentsSchema } from './agents/agents-schema.ts';
@@ -166,6 +167,7 @@ export function resolveSections(
     ...town,
     start: start ?? undefined,
   });
+  const bills = resolveBills(reader, problems);
   const objective = resolveObjective(reader, problems);
   checkCarbon(clusters, logged.series, problems);
   const prospect = { durationUs, clusters, faults, swarm, problems };
@@ -217,6 +219,7 @@ export function resolveSections(
     ...(malice.length > 0 ? { malice } : {}),
     ...(swarm === null ? {} : { swarm }),
     ...objective,
+    ...bills,
     expectations,
     ...(calm === null ? {} : { calm }),
     ...observers,

@@ -10,7 +10,7 @@ import type { ResolvedVouch } from './trust/resolved-vouches.ts';
 import type { ResolvedAgents } from './agents/resolved-agents.ts';
 import type { ResolvedPods } from './pods/resolved-pods.ts';
 import type { ResolvedCalm, ResolvedExpectations } from './expect/resolved-expectations.ts';
-import type { ResolvedEconomy } from './economy/resolved-economy.ts';
+import type { ResolvedBills, ResolvedEconomy } from './economy/resolved-economy.ts';
 import type { ResolvedFault } from './faults/resolved-faults.ts';
 import type { ResolvedAssembly, ResolvedGovernance } from './governance/resolved-governance.ts';
 import type { ResolvedMalice } from './malice/resolved-malice.ts';
@@ -111,6 +111,8 @@ export interface ResolvedScenario {
   readonly swarm?: ResolvedSwarm;
   /** The latency objective that defines goodput. */
   readonly objective?: ResolvedObjective;
+  /** The prices of the projected monthly bill. */
+  readonly bills?: ResolvedBills;
   /** The expected results of the run. */
   readonly expectations: ResolvedExpectations;
   /** The recovery phase, if the run has one. */

@@ -9,7 +9,7 @@ import { aggregateSchema, fidelityField } from './aggregate/aggregate-schema.ts'
 import { exploreSchema } from './aggregate/explore-schema.ts';
 import { agentsSchema } from './agents/agents-schema.ts';
 import { computerSchema, costsField } from './places/computer-schema.ts';
-import { economySchema } from './economy/economy-schema.ts';
+import { billsSchema, economySchema } from './economy/economy-schema.ts';
 import { podsSchema } from './pods/pods-schema.ts';
 import { profileSchema } from './base/profile-schema.ts';
 import { acceleratorFields, carbonField, objectiveSchema } from './base/serving-schema.ts';
@@ -428,6 +428,7 @@ export const scenarioSchema = mapField(
     malice: listField('Byzantine nodes.', maliceSchema).optional(),
     swarm: swarmSchema.optional(),
     objective: objectiveSchema.optional(),
+    bills: billsSchema.optional(),
     expect: expectSchema.optional(),
     calm: recoveryPhaseSchema.optional(),
     metrics: listField(

@@ -32,6 +32,7 @@ export function measureRun(summary: Summary): Measurement[] {
     ...measureRetries(summary),
     ...(decisions === undefined ? [] : measureDecisions(decisions, summary.proposals ?? [])),
     ...measureMoney(summary),
+    ...measureBill(summary),
     ...countOutcomes(pods?.ended ?? {}, 'Pod requests').map((one) => scoped('pods', one)),
     ...countOutcomes(agents?.ended ?? {}, 'Agent jobs').map((one) => scoped('agents', one)),
     ...(pods === undefined
@@ -187,6 +188,13 @@ function measureMoney({ money = [], fifths = [] }: Pick<Summary, 'money' | 'fift
       covered(money.filter((one) => one.cluster === cluster)),
     ].map((one) => (clusters.length === 1 ? one : scoped(cluster, one)));
   });
+}
+
+function measureBill({ monthlyBill }: Summary): Measurement[] {
+  if (monthlyBill === undefined) return [];
+  const { micros, currency: unit } = monthlyBill;
+  const meaning = "One account's bill if the load of the run lasted a month";
+  return [mean(`monthly bill, ${unit}`, micros / 1e6, { unit, range: [0, null], meaning })];
 }
 
 /** A quintile can be empty if there are fewer than five subscribers. Payments can exceed income. */

@@ -147,6 +147,6 @@ export function configure(
   };
 }
 
-export function clampToLimit({ name, value }: DecidedSetting, of: number): number {
+export function clampToLimit({ name, value }: Pick<DecidedSetting, 'name' | 'value'>, of: number): number {
   return name.endsWith('.most') ? Math.min(of, value!) : Math.max(of, value!);
 }

@@ -111,3 +111,18 @@ export const economySchema = mapField('The tariffs, customers and spending of a 
   ).optional(),
 });
 export type Economy = z.output<typeof economySchema>;
+
+export const billsSchema = mapField(
+  'Prices for the metric "monthly bill", which extends the load of the run to a month. They do not affect the run.',
+  {
+    accounts: countField('Number of accounts that share the load equally.', 1, 1_000_000_000),
+    fixed: moneyField('Fixed monthly charge per account.'),
+    blocks: tariffFields.blocks.unwrap().meta({ description: 'Price tiers by monthly token usage.' }),
+    lifeline: countField('Free requests per day. Default 20.', 0, 100_000).optional(),
+    prepaid: countField(
+      'Tokens per month included in the fixed charge. Default 0.',
+      0,
+      MOST_TOKENS,
+    ).optional(),
+  },
+);

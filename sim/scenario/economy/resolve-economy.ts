@@ -9,6 +9,7 @@ import type {
   ResolvedSpending,
   ResolvedTariff,
 } from './resolved-economy.ts';
+import type { Problems } from '../problems.ts';
 import type { Item } from '../sections.ts';
 import type { SourcePath } from '../../../formats/source.ts';
 import { formatDuration } from '../../../formats/units.ts';
@@ -75,7 +76,7 @@ function resolveOne(all: readonly Written[], operators: number, ground: TariffCo
   const merged = Object.assign({}, ...all.map(({ value }) => value)) as Economy;
   const people = Object.assign({}, ...all.map(({ value }) => value.people)) as NonNullable<Economy['people']>;
   const tariffs = resolveTariffs(all, merged, ground);
-  const currency = resolveCurrency(all, ground);
+  const currency = resolveCurrency(all, ground.problems);
   const amounts = {
     fixed: merged.fixed,
     blocks: merged.blocks,
@@ -113,7 +114,7 @@ function resolveOne(all: readonly Written[], operators: number, ground: TariffCo
 }
 
 /** Checks that all amounts in a cluster use one currency, because the simulator has no exchange rates. */
-function resolveCurrency(all: readonly Written[], { problems }: ResolveContext): string {
+export function resolveCurrency(all: readonly Written[], problems: Problems): string {
   let currency: string | null = null;
   const look = (place: SourcePath, value: unknown): void => {
     if (typeof value !== 'object' || value === null) return;
@@ -174,7 +175,7 @@ function resolveTariffs(all: readonly Written[], merged: Economy, ground: Tariff
   return tariffs;
 }
 
-function readTariff({
+export function readTariff({
   fixed,
   lifeline,
   blocks,
@@ -203,7 +204,7 @@ function readTariff({
 
 function checkTariff(
   { name, renewalPpm, jobsPpm, levyPpm, fromUs, announcedUs }: ResolvedTariff,
-  { blocks = [] }: WrittenTariff,
+  written: WrittenTariff,
   place: SourcePath,
   { problems, durationUs, noticeUs }: TariffContext,
 ): void {
@@ -214,15 +215,7 @@ function checkTariff(
       `renewal, jobs and levy are ${sharesPpm / 10_000}% of the income`,
       'at most 100% in total',
     );
-  blocks.forEach(({ upTo = NEVER_US }, i) => {
-    const isLast = i === blocks.length - 1;
-    const at = place.at('blocks', i);
-    if (isLast && upTo !== NEVER_US)
-      problems.add(at, 'the last block has an upper limit', 'no upTo on the last block');
-    if (!isLast && upTo === NEVER_US) problems.add(at, 'only the last block may be unlimited', 'upTo');
-    if (i > 0 && upTo <= (blocks[i - 1].upTo ?? NEVER_US) && upTo !== NEVER_US)
-      problems.add(at, `a block up to ${upTo}`, 'a higher upTo than the previous block');
-  });
+  checkBlocks(written, place, problems);
   if (fromUs >= durationUs)
     problems.add(
       place.at('from'),
@@ -235,6 +228,18 @@ function checkTariff(
       `the tariff starts ${formatDuration(fromUs - announcedUs)} after it is announced`,
       `at least ${formatDuration(noticeUs)} (the tariffNotice parameter plus ${formatDuration(PROPAGATION_US)} to reach all nodes)`,
     );
+}
+
+export function checkBlocks({ blocks = [] }: WrittenTariff, place: SourcePath, problems: Problems): void {
+  blocks.forEach(({ upTo = NEVER_US }, i) => {
+    const isLast = i === blocks.length - 1;
+    const at = place.at('blocks', i);
+    if (isLast && upTo !== NEVER_US)
+      problems.add(at, 'the last block has an upper limit', 'no upTo on the last block');
+    if (!isLast && upTo === NEVER_US) problems.add(at, 'only the last block may be unlimited', 'upTo');
+    if (i > 0 && upTo <= (blocks[i - 1].upTo ?? NEVER_US) && upTo !== NEVER_US)
+      problems.add(at, `a block up to ${upTo}`, 'a higher upTo than the previous block');
+  });
 }
 
 function resolveSpending(

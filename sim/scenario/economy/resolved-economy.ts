@@ -1,3 +1,4 @@
+import type { TariffTerms } from '../../../core/economy/ledger/tariffs.ts';
 import type { Purpose, Tariff } from '../../../core/economy/ledger/documents.ts';
 
 /** The tariffs, customers and spending of a cluster. Amounts are in millionths of the currency unit. */
@@ -59,4 +60,11 @@ export interface ResolvedSpending {
   readonly fairMicros: number | null;
   /** The numbers of the signing operators, or null for all operators. */
   readonly signers: readonly number[] | null;
+}
+
+export interface ResolvedBills {
+  readonly currency: string;
+  readonly tariff: TariffTerms;
+  readonly accounts: number;
+  readonly prepaidTokens: number;
 }

@@ -8,6 +8,11 @@ import type { Survey } from '../../../live/recording/survey.ts';
 import type { Member } from '../../../live/ops/topology.ts';
 import { loadScenarioText } from '../../../sim/explore/load.ts';
 import { simulate } from '../../../sim/explore/simulate.ts';
+import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
+import { changeOf } from '../../../live/client/change-text.ts';
+import { applyChange, type ChangeContext, type WhatIf } from '../../../live/recording/what-if.ts';
+import { projectBill } from '../../../sim/record/projected-bill.ts';
+import { tariffOf } from '../../core/economy/fixtures.ts';
 
 const flat = (value: number) => new Array<number>(21).fill(value);
 
@@ -156,5 +161,65 @@ describe('the statistics of an export', () => {
     const table = quantileTable(gaps, 20);
     expect((sumOf(table) - (table[0]! + table[20]!) / 2) / 20).to.be.closeTo(sumOf(gaps) / 200, 1e-9);
     expect(table[10]).to.equal(1);
+  });
+});
+
+describe('an exported scenario with a proposed change', function () {
+  this.timeout(60_000);
+  const tariff = tariffOf({
+    fixedMicros: 3e6,
+    lifelineRequests: 20,
+    blocks: [{ upToTokens: 0, microsPerThousand: 100_000 }],
+  });
+  const context = {
+    ids: { idOf: (peer: number) => SURVEY.members[peer]!.id },
+    tariffs: new Map([['new', { tariff }]]),
+    configured: { ...DEFAULT_PARAMETERS, retries: 1 },
+  } as unknown as ChangeContext;
+  const apply = (...[what, fields]: Parameters<typeof changeOf>) =>
+    applyChange(
+      { ...SURVEY, accounts: { count: 1_728, prepaidTokens: 44_000 } },
+      changeOf(what, { value: 0, ...fields }),
+      context,
+    ) as WhatIf;
+  const run = (survey: WhatIf) => simulate(load(write(survey).replace(/duration: .*/, 'duration: 100s')));
+  const answered = (survey: WhatIf) => [
+    ...new Set(
+      run(survey).world.users.requests.flatMap(({ want, code }) => (code === OK ? [want.model] : [])),
+    ),
+  ];
+
+  it('loses the models behind a suspended peering, a removed bridge or a ban', () => {
+    expect(answered(apply('peering', { name: 'germany' }))).to.deep.equal(['a/near']);
+    expect(answered(apply('node', { subject: 0 }))).to.deep.equal(['a/near']);
+    expect(answered(apply('model', { name: 'a/near@local' }))).to.deep.equal(['a/far']);
+  });
+
+  it('keeps serving the models of a cluster that approves them by vote', () => {
+    expect(answered({ ...SURVEY, parameters: { modelApproval: 1 } })).to.have.members(['a/near', 'a/far']);
+  });
+
+  it('sets, restores and limits parameters', () => {
+    const changed = [
+      apply('parameter', { name: 'retries', value: 5 }),
+      apply('parameter', { name: 'retries', value: null }),
+      apply('limit', { name: 'retries.most', value: 2 }),
+    ];
+    expect(changed.map((one) => load(write(one)).parameters.retries)).to.deep.equal([5, 1, 2]);
+  });
+
+  it('projects the bill beyond the lifeline and the prepaid tokens', () => {
+    const { world } = run(apply('tariff', { name: 'new' }));
+    // Each account has 100 requests a day and pays for 80. A month then has 144,000 tokens, of which 100,000 are metered.
+    expect(projectBill(world, world.scenario.bills!) / 1e6).to.be.closeTo(13, 0.4);
+  });
+
+  it('gives the reason for each change that it cannot model', () => {
+    expect(apply('node', { subject: 1 })).to.contain('last index node');
+    expect(apply('peering', { name: 'spain', value: 1 })).to.contain('before it is in use');
+    expect(apply('peering', { name: 'spain' })).to.contain('no bridge');
+    expect(apply('model', { name: 'a/near@sha256:00' })).to.contain('versions');
+    expect(apply('tariff', { name: 'other' })).to.contain('proposed prices');
+    expect(apply('threshold', { value: 2 })).to.contain('no operators');
   });
 });

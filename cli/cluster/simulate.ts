@@ -1,0 +1,111 @@
+/** `watershed cluster simulate`: compares the running federation with and without an open proposal. */
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { subscriptionAt } from '../../core/economy/ledger/records.ts';
+import { findTariff } from '../../core/economy/ledger/tariffs.ts';
+import { CHANGES } from '../../core/governance/documents/changes.ts';
+import { DEFAULT_PARAMETERS, type Parameters } from '../../core/schema/parameters.ts';
+import { LiveIds, readIdentity } from '../../live/base/identity.ts';
+import { describeChange, describeDuration } from '../../live/client/change-text.ts';
+import { readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
+import { fetchSurvey } from '../../live/recording/operator-calls.ts';
+import { exportScenario } from '../../live/recording/scenario-export.ts';
+import { sumOf } from '../../live/recording/statistics.ts';
+import { MIN_ANSWERS } from '../../live/recording/traffic-log.ts';
+import { applyChange, type WhatIf } from '../../live/recording/what-if.ts';
+import { ClusterClient, keyFolder } from '../connection/cluster-client.ts';
+import { compareScenarios, type StudyOptions } from '../experiments/study.ts';
+import { findProposal } from '../governance/find-proposal.ts';
+import { checkOutput, writeOutput } from '../terminal/files.ts';
+import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
+import { findNodeUrl, type ObserveOptions } from './observe.ts';
+
+const NAMES = ['current', 'proposed'];
+const REFUSED = 1;
+
+export async function simulateProposal(
+  word: string,
+  options: ObserveOptions & StudyOptions,
+): Promise<number> {
+  const url = await findNodeUrl(options);
+  const client = new ClusterClient(options);
+  const { log, told } = await client.read(new LiveIds([]));
+  const [id, { title, changes }] = findProposal(log, word);
+  const now = new Date();
+  const out =
+    options.out ??
+    join('runs', `proposal-${id.slice(0, 8)}-${now.toISOString().slice(0, 19).replace(/[-:]/g, '')}`);
+  const files = NAMES.map((name) => join(out, `${name}.yaml`));
+
+  const operator = readIdentity(keyFolder(options, (await client.first()).card.cluster));
+  const survey = await fetchSurvey(url, operator);
+  if (survey.demands.length === 0) {
+    printError(
+      `There is no load to simulate. Try again after a gateway has answered ${MIN_ANSWERS} requests for one model.`,
+    );
+    return REFUSED;
+  }
+  const current = { ...survey, ...billingOf(await readLedger(client.nodesOf('gateway'), operator, log.ids)) };
+  const configured = { ...DEFAULT_PARAMETERS, ...(told['configured'] as Partial<Parameters>) };
+  let proposed: WhatIf = current;
+  const warnings: string[] = [];
+  for (const change of changes) {
+    const result = applyChange(proposed, change, { ids: log.ids, tariffs: log.tariffs, configured });
+    const text = escapeControls(describeChange(change, log));
+    if (typeof result === 'string') {
+      warnings.push(`Not modelled: ${text} (${result}).`);
+      continue;
+    }
+    proposed = result;
+    printLine(`Modelled: ${text}.`);
+    if (['parameter', 'limit'].includes(CHANGES[change.what]))
+      warnings.push(`Not modelled: any effect on pods, agents, payments or votes when ${text}.`);
+  }
+  // Until the first tariff starts, the service is free.
+  const free = proposed.tariff && { tariff: { ...proposed.tariff, fixedMicros: 0, blocks: [] } };
+  const variants = [{ ...free, ...current }, proposed];
+  if (new Set(variants.map((one) => exportScenario(one, '', now))).size === 1) {
+    for (const warning of warnings) printError(warning);
+    printError(`"${escapeControls(title)}" changes nothing that can be simulated, so there is no report.`);
+    return REFUSED;
+  }
+
+  mkdirSync(out, { recursive: true });
+  for (const file of files) checkOutput(file, options.force);
+  for (const [i, file] of files.entries())
+    writeOutput(file, Buffer.from(exportScenario(variants[i]!, file, now)), options.force);
+  const show = `answered, %,latency p${proposed.tariff === undefined ? '' : ',monthly bill'}`;
+  return compareScenarios(files, {
+    ...options,
+    out,
+    show,
+    origin: {
+      names: NAMES,
+      warnings: [...warnings, ...listAssumptions(proposed)],
+      command: ['compare', ...files, '--seeds', options.seeds!, '--metrics', show],
+    },
+  });
+}
+
+function billingOf({ tariffs, records, wallUs }: LedgerReport): Pick<WhatIf, 'tariff' | 'accounts'> {
+  const tariff = findTariff(tariffs, wallUs);
+  const open = [...(records?.subscriptions.keys() ?? [])].flatMap(
+    (one) => subscriptionAt(records!, one, wallUs) ?? [],
+  );
+  const count = Math.max(1, open.length);
+  const prepaidTokens = sumOf(open.map((one) => one.prepaidTokens)) / count;
+  return { accounts: { count, prepaidTokens }, ...(tariff === null ? {} : { tariff }) };
+}
+
+function listAssumptions({ demands, members, tariff, accounts }: WhatIf): string[] {
+  const requests = counted(sumOf(demands.map(({ count }) => count)), 'request');
+  const spanUs = Math.max(...demands.map(({ count, meanGapUs }) => count * meanGapUs));
+  const silent = members.filter(({ source }) => source !== 'self').map(({ name }) => escapeControls(name));
+  return [
+    `The load repeats the last ${requests} of this cluster's users, which arrived within ${describeDuration(Math.ceil(spanUs / 1e6) * 1e6)}.`,
+    tariff === undefined
+      ? 'There are no bills, because the cluster has no tariff.'
+      : `The monthly bill assumes this load day and night, shared equally by ${counted(accounts!.count, 'account')}, and leaves out storage. Demand does not respond to prices.`,
+    ...(silent.length === 0 ? [] : [`No measurements came from ${silent.join(', ')}.`]),
+  ];
+}

@@ -1,0 +1,77 @@
+/** Applies a proposal's changes to a survey, and explains those that a scenario cannot express. */
+import type { Tariff } from '../../core/economy/ledger/documents.ts';
+import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
+import { clampToLimit } from '../../core/governance/rules/effects.ts';
+import { DEFAULT_PARAMETERS, type ParameterName, type Parameters } from '../../core/schema/parameters.ts';
+import type { DecisionLog } from '../client/decision-log.ts';
+import type { Survey } from './survey.ts';
+
+/** A survey and its alterations. All measurements stay, so that both scenarios of a pair get the same sites and speeds. */
+export interface WhatIf extends Survey {
+  readonly suspended?: readonly string[];
+  /** Node ids. */
+  readonly removed?: readonly string[];
+  /** The models that the cluster's own nodes may not run. */
+  readonly banned?: readonly string[];
+  readonly tariff?: Tariff;
+  /** The number of open accounts, and their mean allowance. */
+  readonly accounts?: { readonly count: number; readonly prepaidTokens: number };
+}
+
+export interface ChangeContext extends Pick<DecisionLog, 'ids' | 'tariffs'> {
+  /** The parameters before any decision. */
+  readonly configured: Parameters;
+}
+
+/** Returns the changed federation, or the reason why the change cannot be modelled. */
+export function applyChange(before: WhatIf, change: Change, context: ChangeContext): WhatIf | string {
+  const { name, value, subject } = change;
+  const what = CHANGES[change.what];
+  if (what === 'parameter' || what === 'limit') return setParameter(before, change, context.configured);
+  if (what === 'tariff') {
+    const tariff = context.tariffs.get(name)?.tariff;
+    return tariff === undefined ? 'this node does not have the proposed prices' : { ...before, tariff };
+  }
+  if (what === 'export') return 'the requests of other clusters are not measured here';
+  if (what !== 'peering' && what !== 'node' && what !== 'model')
+    return 'the scenario has no operators, votes, attestations or model releases';
+  if (value !== 0) return `a ${what} cannot be measured before it is in use`;
+  if (what === 'node') return removeNode(before, context.ids.idOf(subject!));
+  if (what === 'model') return banModel(before, name);
+  return before.partners.some(({ cluster }) => cluster === name)
+    ? { ...before, suspended: [...(before.suspended ?? []), name] }
+    : 'no bridge reports that peering';
+}
+
+function setParameter(before: WhatIf, change: Change, configured: Parameters): WhatIf | string {
+  const name = change.name.split('.')[0] as ParameterName;
+  if (!Object.hasOwn(DEFAULT_PARAMETERS, name)) return 'this release does not know the parameter';
+  if (name === 'modelApproval') return 'the scenario has no approvals of models';
+  const current = before.parameters[name] ?? DEFAULT_PARAMETERS[name];
+  const isLimit = CHANGES[change.what] === 'limit' && change.value !== null;
+  const value = isLimit ? clampToLimit(change, current) : (change.value ?? configured[name]);
+  if (value === current) return 'the value stays as it is';
+  return { ...before, parameters: { ...before.parameters, [name]: value } };
+}
+
+function removeNode(before: WhatIf, id: string): WhatIf | string {
+  const node = before.members.find((one) => one.id === id);
+  if (node === undefined) return 'the node is not a current member';
+  const removed = [...(before.removed ?? []), id];
+  const left = before.members.filter((one) => !removed.includes(one.id)).flatMap(({ types }) => types);
+  const lost = node.types.filter((type) => !left.includes(type));
+  const needed = lost.find((type) => type === 'gateway' || type === 'index');
+  if (needed !== undefined) return `it is the last ${needed} node, and the cluster cannot work without one`;
+  const suspended = lost.includes('bridge')
+    ? before.partners.map(({ cluster }) => cluster)
+    : before.suspended;
+  return { ...before, removed, suspended: suspended ?? [] };
+}
+
+function banModel(before: WhatIf, version: string): WhatIf | string {
+  const model = /^(.*)@local$/.exec(version)?.[1];
+  if (model === undefined) return 'the scenario does not distinguish the versions of a published model';
+  return before.members.some(({ models }) => models.includes(model))
+    ? { ...before, banned: [...(before.banned ?? []), model] }
+    : 'no member runs that model';
+}
