@@ -170,7 +170,7 @@ class Month:
     def __init__(self):
         self.subscribers = self.left = self.bought = 0
         self.sent = self.answered = self.surplus = self.load = 0.0
-        self.charged = self.revenue = self.from_others = self.spent = 0.0
+        self.charged = self.revenue = self.from_others = self.spent = self.levy = 0.0
 
 
 class Cluster:
@@ -290,7 +290,7 @@ class Cluster:
     def spend(self):
         month, terms = self.month, self.terms
         (operations,) = self.economy["spending"]
-        levy = month.revenue * terms["levyPpm"] / M
+        levy = month.levy = month.revenue * terms["levyPpm"] / M
         upkeep = self.model.settings["hardware"]["upkeepMicros"] * self.nodes
         month.spent = levy + (month.revenue * terms["jobsPpm"] + operations["micros"] + upkeep) / M
         self.cash += month.revenue - month.spent
@@ -368,7 +368,7 @@ class Federation(mesa.Model):
             "consumer surplus, EUR": total["surplus"] / len(everyone) / self.month,
             "monthly bill, EUR": total["charged"] / total["subscribers"],
             "poorest pay, % of income": percent(quintiles[0], "total_paid", "total_income"),
-            "costs covered, %": 100 * (total["revenue"] + total["from_others"]) / total["spent"],
+            "costs covered, %": 100 * total["revenue"] / (total["spent"] - total["levy"]),
             "nodes bought": total["bought"],
             "proposals voted on": len(self.votes),
             "passed, %": 100 * sum(self.votes) / len(self.votes),

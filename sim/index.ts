@@ -22,7 +22,7 @@ export { defineExtension, type Extension } from './extensions/kinds.ts';
 export { ExtensionError } from './extensions/extension-error.ts';
 export type { ExtensionId, HookContext, PolicyContext, RunContext } from './extensions/definition.ts';
 export type { Random } from './extensions/random.ts';
-export type { VoterBehaviour, VoterView } from './extensions/voter-behaviour.ts';
+export type { VoterBehaviour, VoterContext, VoterView } from './extensions/voter-behaviour.ts';
 export type { DemandModel, DemandView, GapView, RequestSize } from './extensions/demand-model.ts';
 export type {
   CandidateView,

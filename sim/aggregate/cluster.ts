@@ -44,6 +44,8 @@ function freeEconomy(currency: string): ResolvedEconomy {
 /** One cluster's subscribers, nodes and money. A month is `beginMonth`, serving.ts, `settle`, `act` and `endMonth`. */
 export class Cluster {
   readonly name: string;
+  /** The top-level region, e.g. `eu`. */
+  readonly region: string;
   readonly economy: ResolvedEconomy;
   readonly groups: readonly UserGroup[];
   readonly subscribers: Subscribers;
@@ -65,10 +67,11 @@ export class Cluster {
   /** Charges minus payments and rebates since the start, which the subscribers' balances must mirror. */
   private receivableMicros = 0;
 
-  constructor(context: RunContext, { name, economy }: ResolvedCluster) {
+  constructor(context: RunContext, { name, region, economy }: ResolvedCluster) {
     const { workloads, models } = context.scenario;
     this.context = context;
     this.name = name;
+    this.region = region.split('/')[0];
     this.economy = economy ?? freeEconomy(context.settings.currency);
     this.groups = workloads
       .filter(({ cluster }) => cluster === name)

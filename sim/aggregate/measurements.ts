@@ -6,9 +6,14 @@ import { sumOf } from '../base/arithmetic.ts';
 import { MICROS, type RunContext } from './context.ts';
 import { FEDERATION, Hook } from './hook.ts';
 import { sumsOver, type MonthRecord, type RunRecords, type VoteRecord } from './records.ts';
+import type { DecidedProposal } from './voting-body.ts';
 
 /** Returns the metrics of the whole federation, then those of the extensions and of each cluster. */
-export function measureAggregate(context: RunContext, records: RunRecords): Measurement[] {
+export function measureAggregate(
+  context: RunContext,
+  records: RunRecords,
+  decided: readonly DecidedProposal[],
+): Measurement[] {
   const { workloads, clusters } = context.scenario;
   const { currency } = context.settings;
   const hasPeople = workloads.length > 0;
@@ -22,7 +27,10 @@ export function measureAggregate(context: RunContext, records: RunRecords): Meas
     ...(hasVotes ? measureDecisions(records.votes) : []),
     ...measureExtensions(context, records),
     ...(clusters.length > 1 ? clusters : []).flatMap(({ name }) =>
-      (hasPeople ? measureCluster(records, name, currency) : []).map((one) => detailOf(name, one)),
+      [
+        ...(hasPeople ? measureCluster(records, name, currency) : []),
+        ...(hasVotes ? measureRepresentation(decided, name) : []),
+      ].map((one) => detailOf(name, one)),
     ),
   ];
 }
@@ -230,6 +238,22 @@ function measureDecisions(votes: readonly VoteRecord[]): Measurement[] {
       counted.map((one) => ({ ...one, electorate: one.operators })),
       votes.map(({ outcome }) => ({ fate: outcome })),
     ),
+  ];
+}
+
+/** Measures how well the decisions of a cluster, its region and the council suit the cluster's operators. */
+function measureRepresentation(decided: readonly DecidedProposal[], cluster: string): Measurement[] {
+  let [all, agreeing, gained] = [0, 0, 0];
+  for (const { record, interests } of decided) {
+    const { operators = 0, wantedBy = 0, utility = 0 } = interests.get(cluster) ?? {};
+    all += operators;
+    agreeing += record.outcome === 'passed' ? wantedBy : operators - wantedBy;
+    if (record.outcome === 'passed') gained += utility;
+  }
+  const per = 'operators times proposals';
+  return [
+    ratio('welfare', '', gained, all, "Operators' utility from the passed proposals", per),
+    ratio('agreement, %', '%', agreeing, all, 'Operators who wanted the outcome of a vote', per),
   ];
 }
 

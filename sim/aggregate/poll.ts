@@ -7,6 +7,7 @@ import { hasQuorum } from '../../core/governance/voting/tally.ts';
 import { keyOfName } from '../engine/seeds.ts';
 import type { Opinions } from '../people/opinions.ts';
 import type { ResolvedProposal } from '../scenario/governance/resolved-governance.ts';
+import { WEIGHT_UNITS } from '../scenario/aggregate/resolved-aggregate.ts';
 import { sumOf } from '../base/arithmetic.ts';
 import type { Tally } from './definitions.ts';
 import type { Hook, Subject } from './hook.ts';
@@ -20,6 +21,10 @@ export interface PollSetup {
   readonly track: Track;
   /** The numbers of the eligible operators. */
   readonly electorate: readonly number[];
+  /** The operators whose welfare counts. In the council, these include the operators without a seat. */
+  readonly represented: readonly number[];
+  /** Returns the operators whose majority a voter follows, or null if it follows its own opinion. */
+  constituentsOf(operator: number): readonly number[] | null;
   /** The number of other recent ballots, which causes voter fatigue. */
   readonly recent: number;
   /** The most operators that one delegate can represent. */
@@ -39,6 +44,9 @@ function expectTally(result: unknown): string | null {
   return isValid ? null : '{ yes, no, passed }, with two finite numbers and true or false';
 }
 
+/** The private opinions of some operators on a yes/no proposal. */
+export type Interest = Readonly<Record<'operators' | 'wantedBy' | 'utility', number>>;
+
 export class Poll {
   readonly setup: PollSetup;
   /** The operators who stand for election. Empty for a yes/no proposal. */
@@ -47,6 +55,8 @@ export class Poll {
   discarded = 0;
   private readonly views = new Map<number, ResolvedProposal>();
   private readonly utilities = new Map<number, number>();
+  /** Filled together with `utilities`. */
+  private readonly supporters = new Set<number>();
 
   constructor(setup: PollSetup) {
     this.setup = setup;
@@ -63,19 +73,55 @@ export class Poll {
   }
 
   /** Returns an operator's gain from the proposal. `for` and `against` set its sign, and `stake` scales it. */
-  utilityOf(operator: number): number {
+  private utilityOf(operator: number): number {
     if (!this.utilities.has(operator)) {
       const { opinions } = this.setup;
       const proposal = this.seenBy(operator);
       const size =
         Math.abs(opinions.utilityOf(operator, proposal)) * (opinions.peopleOf(operator).stake ?? 1);
-      this.utilities.set(operator, opinions.wants(operator, proposal) ? size : -size);
+      if (opinions.wants(operator, proposal)) this.supporters.add(operator);
+      this.utilities.set(operator, this.supporters.has(operator) ? size : -size);
     }
     return this.utilities.get(operator)!;
   }
 
+  interestOf(operators: readonly number[]): Interest {
+    const utility = sumOf(operators, (operator) => this.utilityOf(operator));
+    const wantedBy = sumOf(operators, (operator) => Number(this.supporters.has(operator)));
+    return { operators: operators.length, wantedBy, utility };
+  }
+
+  interestsByCluster(): Map<string, Interest> {
+    const { cluster, represented } = this.setup;
+    const groups = new Map<string, number[]>();
+    for (const operator of represented) {
+      const home = cluster ?? this.setup.subjectOf(operator).cluster!;
+      if (!groups.has(home)) groups.set(home, []);
+      groups.get(home)!.push(operator);
+    }
+    return new Map([...groups].map(([home, operators]) => [home, this.interestOf(operators)]));
+  }
+
+  /** Returns the utility by which a voter acts: its own, or the mean of its constituents. */
+  private stakeOf(voter: number): number {
+    const constituents = this.setup.constituentsOf(voter);
+    return constituents === null
+      ? this.utilityOf(voter)
+      : this.interestOf(constituents).utility / constituents.length;
+  }
+
+  /** Returns the proposal with a voter's instruction from its constituents. A tie leaves the voter free. */
+  private instruct(voter: number): ResolvedProposal {
+    const proposal = this.seenBy(voter);
+    const { operators, wantedBy } = this.interestOf(this.setup.constituentsOf(voter) ?? []);
+    if (2 * wantedBy === operators) return proposal;
+    return { ...proposal, wantedBy: [voter], unwantedBy: 2 * wantedBy > operators ? [] : [voter] };
+  }
+
   /** Returns one paper per valid ballot, with delegated votes added. Its choice holds only the operator's number. */
   private weigh(): {
+    /** The other fields count whole units, of which a vote has this many. */
+    readonly units: number;
     readonly papers: WeightedBallot[];
     readonly turnout: number;
     readonly electorate: number;
@@ -96,29 +142,31 @@ export class Poll {
         ? [{ operator, to: whom!, version: 1 }]
         : [];
     });
-    const weights = electorate.map((operator) => opinions.peopleOf(operator).weight ?? 1);
+    const written = electorate.map((operator) => opinions.peopleOf(operator).weight ?? 1);
+    const units = written.every(Number.isInteger) ? 1 : WEIGHT_UNITS;
+    const weights = written.map((weight) => Math.round(weight * units));
     const papers = weighBallots(electorate, ballots, delegations, weights, this.setup.delegateLimit);
     const turnout = sumOf(papers, ({ votes }) => votes);
     if (delegations.length > this.setup.delegateLimit) {
       const unlimited = weighBallots(electorate, ballots, delegations, weights, Infinity);
-      this.discarded = sumOf(unlimited, ({ votes }) => votes) - turnout;
+      this.discarded = (sumOf(unlimited, ({ votes }) => votes) - turnout) / units;
     }
-    return { papers, turnout, electorate: sumOf(weights, (one) => one) };
+    return { units, papers, turnout, electorate: sumOf(weights, (one) => one) };
   }
 
   /** Counts a yes/no proposal. `agenda` holds all yes/no polls that close in this month. */
   count(rule: Hook<'votingRules'>, agenda: readonly Poll[]): PollResult {
-    const { opinions, proposal, track, electorate: operators } = this.setup;
-    const { papers, turnout, electorate } = this.weigh();
+    const { opinions, proposal, track, represented } = this.setup;
+    const { units, papers, turnout, electorate } = this.weigh();
     const key = keyOfName(proposal.name);
     const ballots = papers.map(({ choice: [operator], votes }) => {
       const controller = opinions.controllerOf(operator);
       const voter = {
         operator,
         proposal: proposal.name,
-        vote: opinions.voteOf(operator, this.seenBy(controller)),
-        utility: this.utilityOf(controller),
-        agenda: agenda.map((poll) => poll.utilityOf(controller)),
+        vote: opinions.voteOf(operator, this.instruct(controller)),
+        utility: this.stakeOf(controller),
+        agenda: agenda.map((poll) => poll.stakeOf(controller)),
       };
       const ballot = rule.call(
         (one, ...rest) => one.ballot(...rest),
@@ -127,12 +175,12 @@ export class Poll {
         this.setup.keyOf(operator),
         key,
       );
-      return { operator, weight: votes, ballot };
+      return { operator, weight: votes / units, ballot };
     });
     const poll = {
       proposal: proposal.name,
       track: { ...track, decides: [...track.decides] },
-      electorate,
+      electorate: electorate / units,
       ballots,
     };
     const body = { cluster: this.setup.cluster, person: null };
@@ -146,16 +194,15 @@ export class Poll {
     );
     return {
       outcome: hasQuorum(track, turnout, electorate) ? (passed ? 'passed' : 'rejected') : 'no quorum',
-      ...{ yes, no, turnout, electorate, operators: operators.length },
-      wantedBy: operators.filter((operator) => opinions.wants(operator, this.seenBy(operator))).length,
-      utility: sumOf(operators, (operator) => this.utilityOf(operator)),
+      ...{ yes, no, turnout: turnout / units, electorate: electorate / units },
+      ...this.interestOf(represented),
     };
   }
 
   /** Counts an election. As in the protocol, a candidate agrees to stand by casting a ballot. */
   countElection(): PollResult & Pick<ElectionBallots, 'papers' | 'stands'> {
     const { opinions, track } = this.setup;
-    const { papers: cast, turnout, electorate } = this.weigh();
+    const { units, papers: cast, turnout, electorate } = this.weigh();
     const stands = this.candidates.map((candidate) => cast.some(({ choice }) => choice[0] === candidate));
     const papers = cast.map(({ choice, votes }) => ({
       choice: opinions.prefer(choice[0], this.candidates),
@@ -164,8 +211,8 @@ export class Poll {
     const { outcome, yes, no } = countElection(electorate, track, { papers, stands });
     return {
       outcome: OUTCOMES[outcome] as VoteRecord['outcome'],
-      ...{ yes, no, turnout, electorate, operators: this.setup.electorate.length },
-      ...{ wantedBy: null, utility: null, papers, stands },
+      ...{ yes: yes / units, no: no / units, turnout: turnout / units, electorate: electorate / units },
+      ...{ operators: this.setup.electorate.length, wantedBy: null, utility: null, papers, stands },
     };
   }
 }

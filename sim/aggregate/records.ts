@@ -87,7 +87,7 @@ export interface VoteRecord {
   /** The total weight of the operators who voted or were represented, and of all eligible operators. */
   readonly turnout: number;
   readonly electorate: number;
-  /** The number of eligible operators. */
+  /** The number of eligible operators. For the council, it includes the operators that the members represent. */
   readonly operators: number;
   /** The number of them who privately favour the proposal. Null for an election, or if there was no count. */
   readonly wantedBy: number | null;

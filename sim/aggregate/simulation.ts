@@ -200,7 +200,7 @@ export class AggregateSimulation {
       events: clusters.flatMap(({ months }) => listEvents(months)).sort((a, b) => a.month - b.month),
       simulatedUs: Math.min(context.nowUs, scenario.durationUs),
       currency: settings.currency,
-      measurements: measureAggregate(context, records),
+      measurements: measureAggregate(context, records, this.decided),
       ...records,
     };
   }

@@ -14,19 +14,19 @@ import type {
 import { ALL_PEERS } from '../scenario/aggregate/resolved-aggregate.ts';
 import { Agenda, type Submission } from './agenda.ts';
 import type { Cluster } from './cluster.ts';
-import { MICROS, type RunContext } from './context.ts';
+import type { RunContext } from './context.ts';
 import { CouncilSeats } from './council-seats.ts';
 import { Effects } from './effects.ts';
 import { Conditions, Outages } from './fleet.ts';
+import { forecastTariff, NO_CHANGE, type Forecast } from './forecast.ts';
 import { Hook, type Subject } from './hook.ts';
-import { Poll, type PollResult } from './poll.ts';
+import { Poll, type Interest, type PollResult } from './poll.ts';
 import type { VoteRecord } from './records.ts';
 import { experienceOf, netLevyOf } from '../extensions/built-in-aggregate.ts';
 import { scalePrices, type NamedTariff } from './tariff-schedule.ts';
 
 /** The number of months behind the `experience` of voter behaviours. */
 const MEMORY = 12;
-const NO_CHANGE = { revenueChange: 0, surplusChange: 0, levyChange: 0 };
 const NOT_COUNTED: PollResult = {
   ...{ outcome: 'not counted', yes: 0, no: 0, turnout: 0, electorate: 0, operators: 0 },
   ...{ wantedBy: null, utility: null },
@@ -47,6 +47,8 @@ export interface DecidedProposal {
   readonly track: Track;
   /** The proposed tariff, or null. */
   readonly tariff: NamedTariff | null;
+  /** The opinions of each cluster's operators. Empty unless a yes/no proposal was counted. */
+  readonly interests: ReadonlyMap<string, Interest>;
 }
 
 /** Creates the voting bodies of all clusters, then those of the regions and the council. */
@@ -117,6 +119,10 @@ export class VotingBody {
     return `operator ${number} of ${cluster}`;
   }
 
+  get month(): number {
+    return this.context.month + 1;
+  }
+
   experienceOf(operator: number): Readonly<Record<string, number>> {
     return experienceOf(this.homeOf(operator).months.slice(-MEMORY));
   }
@@ -147,13 +153,24 @@ export class VotingBody {
       .filter(({ closesUs }) => closesUs < endUs)
       .sort((a, b) => a.closesUs - b.closesUs);
     this.open = this.open.filter(({ closesUs }) => closesUs >= endUs);
-    const agenda = closing
-      .map((vote) => this.pollOf(vote))
-      .filter(({ candidates }) => candidates.length === 0);
-    return closing.map((vote) => {
+    const polls = closing.map((vote) => this.pollOf(vote));
+    const forecastFrom = this.cluster?.tariffs.latest;
+    return closing.map((vote, i) => {
+      // An earlier decision of this month may have changed the electorate or the tariff.
+      const isCurrent =
+        forecastFrom === this.cluster?.tariffs.latest &&
+        String(polls[i].setup.electorate) === String(this.present(this.electorateAt(vote.closesUs)));
+      const poll = isCurrent ? polls[i] : this.pollOf(vote);
+      const agenda = polls.with(i, poll).filter(({ candidates }) => candidates.length === 0);
       const tariff = this.tariffOf(vote.submission);
-      return { record: this.decide(vote, agenda), proposal: vote.submission, track: vote.track, tariff };
+      const record = this.decide(vote, poll, agenda);
+      const interests = record.utility === null ? new Map<string, Interest>() : poll.interestsByCluster();
+      return { record, proposal: vote.submission, track: vote.track, tariff, interests };
     });
+  }
+
+  private present(operators: readonly number[]): number[] {
+    return operators.filter((operator) => this.includes(this.homeOf(operator)));
   }
 
   /** The proposals whose voting period has not ended. */
@@ -210,7 +227,7 @@ export class VotingBody {
       person: this.nameOf(operator),
     });
     const key = keyOfName(submission.name);
-    let forecast: typeof NO_CHANGE | undefined;
+    let forecast: Forecast | undefined;
     const shiftOf = (operator: number): number => {
       forecast ??= this.forecast(submission);
       const view = { operator, proposal: submission.name, months: this.homeOf(operator).months, ...forecast };
@@ -223,12 +240,23 @@ export class VotingBody {
         expectShift,
       );
     };
-    const electorate = this.electorateAt(closesUs).filter((one) => this.includes(this.homeOf(one)));
+    const electorate = this.present(this.electorateAt(closesUs));
+    const isCouncil = this.assembly.scope.startsWith('council ');
+    const represented = isCouncil ? this.present(this.homes.map((_, i) => i + 1)) : electorate;
+    const { mandate = 'free' } = context.settings;
+    const placeOf = (operator: number): string =>
+      this.homeOf(operator)[mandate === 'region' ? 'region' : 'name'];
+    const constituentsOf = (voter: number): number[] | null =>
+      isCouncil && mandate !== 'free' && represented.includes(voter)
+        ? represented.filter((one) => placeOf(one) === placeOf(voter))
+        : null;
     return new Poll({
       opinions: this.opinions,
       proposal: submission,
       track,
       electorate,
+      represented,
+      constituentsOf,
       recent,
       delegateLimit: this.governance.delegateLimit ?? delegateLimit(electorate.length),
       cluster: this.cluster?.name ?? null,
@@ -247,38 +275,20 @@ export class VotingBody {
     return economy.tariffs.find((one) => one.name === change.name)!;
   }
 
-  private forecast(submission: Submission): typeof NO_CHANGE {
-    if (isExit(submission))
-      return { ...NO_CHANGE, levyChange: -netLevyOf(this.homes[0].months.slice(-MEMORY)) };
+  private forecast(submission: Submission): Forecast {
     const proposed = this.tariffOf(submission);
-    if (proposed === null) return NO_CHANGE;
-    const { subscribers, tariffs, status } = this.cluster!;
-    const [before, after] = [tariffs.latest, proposed].map((tariff) => {
-      const { charged, surplus } = subscribers.forecast(tariff);
-      const levy = status === 'member' ? tariff.levyPpm / MICROS : 0;
-      return { charged, surplus, levy, kept: charged * (1 - levy) };
-    });
-    const base = before.charged || after.charged;
-    if (base === 0) return NO_CHANGE;
-    return {
-      revenueChange: (after.kept - before.kept) / base,
-      surplusChange: (after.surplus - before.surplus) / base,
-      levyChange: after.levy - before.levy,
-    };
+    const forecast = proposed === null ? NO_CHANGE : forecastTariff(this.cluster!, proposed);
+    if (!isExit(submission)) return forecast;
+    return { ...forecast, levyChange: -netLevyOf(this.cluster!.months.slice(-MEMORY)) };
   }
 
-  private decide(vote: OpenVote, agenda: readonly Poll[]): VoteRecord {
+  private decide(vote: OpenVote, poll: Poll, agenda: readonly Poll[]): VoteRecord {
     const { submission, track, closesUs } = vote;
-    // An earlier decision of this month may have changed the electorate or the tariff, so the poll is set up anew.
-    const poll = this.pollOf(vote);
     if (!poll.setup.electorate.includes(submission.by))
       return this.recordOf(vote, NOT_COUNTED, `its author, operator ${submission.by}, has no vote`);
     const fromUs = closesUs + track.timelockUs;
     if (poll.candidates.length > 0) return this.elect(vote, poll, fromUs);
-    const result = poll.count(
-      this.rule,
-      agenda.map((one) => (one.setup.proposal === submission ? poll : one)),
-    );
+    const result = poll.count(this.rule, agenda);
     this.warnOfCount(vote, poll);
     return this.recordOf(vote, result, result.outcome === 'passed' ? this.enact(vote, fromUs) : '');
   }

@@ -2,6 +2,7 @@
 import { NO, PASSED, YES } from '../../core/governance/documents/documents.ts';
 import { countVotes } from '../../core/governance/voting/tally.ts';
 import { clamp, exp, log, power, sumOf } from '../base/arithmetic.ts';
+import { WEIGHT_UNITS } from '../scenario/aggregate/resolved-aggregate.ts';
 import type {
   ChurnBehaviour,
   DivestmentBehaviour,
@@ -132,9 +133,13 @@ export const VOTING_RULES: Readonly<Record<string, VotingRule>> = {
   majority: {
     ballot: ({ vote }) => (vote === 'abstain' ? [] : [vote === 'yes' ? YES : NO]),
     count({ track, electorate, ballots }) {
-      const papers = ballots.map(({ ballot, weight }) => ({ choice: ballot as number[], votes: weight }));
-      const { yes, no, outcome } = countVotes(track, electorate, papers);
-      return { yes, no, passed: outcome === PASSED };
+      const unitsOf = (weight: number): number => Math.round(weight * WEIGHT_UNITS);
+      const papers = ballots.map(({ ballot, weight }) => ({
+        choice: ballot as number[],
+        votes: unitsOf(weight),
+      }));
+      const { yes, no, outcome } = countVotes(track, unitsOf(electorate), papers);
+      return { yes: yes / WEIGHT_UNITS, no: no / WEIGHT_UNITS, passed: outcome === PASSED };
     },
   },
 };

@@ -1,4 +1,4 @@
-import type { Definition, HookContext } from './definition.ts';
+import type { Definition, HookContext, PolicyContext } from './definition.ts';
 
 /** A proposal as a voter sees it. */
 interface ProposalView {
@@ -27,12 +27,24 @@ export interface VoterView {
   readonly experience: Readonly<Record<string, number>>;
 }
 
+/** The second argument of the functions of a voter behaviour. */
+export interface VoterContext extends HookContext {
+  /** This behaviour's memory in one voting body. It is empty at the start of each run. Store no functions in it. */
+  readonly state: PolicyContext['state'];
+  /** The current month from 1, or null at the message level. */
+  readonly month: number | null;
+  /** The operator's cluster. */
+  readonly cluster: string;
+  /** The operator's id, e.g. `operator 2 of france`. */
+  readonly person: string;
+}
+
 export type Vote = 'yes' | 'no' | 'abstain';
 
 /** Decides how a group of operators votes. Scenarios select it with `behaviour` in `governance.people`. */
 export interface VoterBehaviour extends Definition {
   /** Returns whether the operator casts a ballot. Default: `voter.turnsOut`. */
-  takesPart?(voter: VoterView, context: HookContext): boolean;
+  takesPart?(voter: VoterView, context: VoterContext): boolean;
   /** Returns the operator's vote. An abstention counts towards the quorum. */
-  vote(voter: VoterView, context: HookContext): Vote;
+  vote(voter: VoterView, context: VoterContext): Vote;
 }

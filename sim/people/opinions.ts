@@ -1,9 +1,8 @@
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
-import type { HookContext } from '../extensions/definition.ts';
 import { expectBoolean, expectOneOf, guard, type RunPosition } from '../extensions/guard.ts';
 import { KeyedRandom, randomRoot } from '../extensions/random.ts';
 import { findDefinition, type Found } from '../extensions/registry.ts';
-import type { Vote, VoterView } from '../extensions/voter-behaviour.ts';
+import type { Vote, VoterContext, VoterView } from '../extensions/voter-behaviour.ts';
 import type {
   Behaviour,
   ResolvedGovernance,
@@ -23,12 +22,22 @@ const WORDS = 4_294_967_296;
 const NO_EXPERIENCE = Object.freeze({});
 const NO_RUN: RunPosition = { scenario: { seed: 0 }, nowUs: 0 };
 /** The built-in behaviours have no parameters and take no samples of their own. */
-const BUILT_IN_CONTEXT: HookContext = { parameters: {}, random: new KeyedRandom(0, 0) };
+const BUILT_IN_CONTEXT: VoterContext = {
+  parameters: {},
+  random: new KeyedRandom(0, 0),
+  state: {},
+  month: null,
+  cluster: '',
+  person: '',
+};
 const expectVote = expectOneOf('yes', 'no', 'abstain');
 
 /** A voting body's rules, and its operators' names by number. */
 export interface Electors {
   readonly governance: ResolvedGovernance;
+  /** The current month of an aggregate run, from 1. */
+  readonly month?: number;
+  /** Returns a name of the form `operator 2 of france`. */
   nameOf(number: number): string;
   /** Returns the figures that a voter behaviour sees as `experience`. */
   experienceOf?(number: number): VoterView['experience'];
@@ -44,6 +53,7 @@ export class Opinions {
   private readonly electors: Electors;
   private readonly run: RunPosition;
   private readonly behaviours = new Map<string, Found<'voterBehaviours'>>();
+  private readonly states = new Map<string, VoterContext['state']>();
 
   /** `run` is needed only to call behaviours from extensions. */
   constructor(root: number, electors: Electors, run: RunPosition = NO_RUN) {
@@ -123,12 +133,21 @@ export class Opinions {
     return found;
   }
 
-  private contextOf(number: number, { name }: ResolvedProposal, hook: string): HookContext {
+  private contextOf(number: number, { name }: ResolvedProposal, hook: string): VoterContext {
     const { behaviour } = this.peopleOf(number);
     if (behaviour === undefined) return BUILT_IN_CONTEXT;
     const root = randomRoot(this.run.scenario.seed, hook);
-    const random = new KeyedRandom(root, keyOfName(this.electors.nameOf(number)), keyOfName(name));
-    return { parameters: { ...behaviour.parameters }, random };
+    const person = this.electors.nameOf(number);
+    const random = new KeyedRandom(root, keyOfName(person), keyOfName(name));
+    if (!this.states.has(behaviour.name)) this.states.set(behaviour.name, {});
+    return {
+      parameters: { ...behaviour.parameters },
+      random,
+      state: this.states.get(behaviour.name)!,
+      month: this.electors.month ?? null,
+      cluster: person.split(' of ')[1],
+      person,
+    };
   }
 
   /** Ranks the candidates' indexes by distance from the controller's ideal point. A candidate ranks itself first. */

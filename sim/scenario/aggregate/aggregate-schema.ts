@@ -3,7 +3,6 @@ import { extensionUseField } from '../base/extension-use.ts';
 import {
   probabilityField,
   choiceField,
-  countField,
   durationField,
   flagField,
   listField,
@@ -38,6 +37,10 @@ export const aggregateSchema = mapField('The behaviours and assumptions of aggre
     'When clusters leave the federation, e.g. net-contribution. Default none.',
   ).optional(),
   interest: probabilityField("Yearly interest on a cluster's negative cash. Default 0%.").optional(),
+  mandate: choiceField(
+    'free (default): council members vote by their own opinion. cluster, region: they follow the majority of its operators.',
+    ['free', 'cluster', 'region'],
+  ).optional(),
   metrics: observersField('Parameters of the aggregate metrics that extensions define.'),
   invariants: observersField('Parameters of the aggregate invariants that extensions define.'),
   growth: signedShareField(
@@ -62,9 +65,9 @@ export const ruleField = extensionUseField(
 
 /** The keys of `governance.people` that only aggregate mode has. */
 export const aggregatePeopleFields = {
-  weight: countField(
-    'Aggregate mode: the number of votes of each operator. Default 1.',
-    1,
+  weight: numberField(
+    'Aggregate mode: the number of votes of each operator, rounded to three decimals. Default 1.',
+    0.001,
     10_000,
   ).optional(),
   stake: numberField(

@@ -90,6 +90,14 @@ export function resolveAggregate(
       'clusters gain nothing by selling free nodes',
       '"hardware" as well',
     );
+  if ((written.mandate ?? 'free') !== 'free' && !scenario.assemblies?.some(({ name }) => name === 'council'))
+    problems.addOfKey(place.at('mandate'), 'there is no council', '"governance.council" as well');
+  if (hardware?.resale !== undefined && (written.divestment ?? written.insolvency) === undefined)
+    problems.addOfKey(
+      place.at('hardware', 'resale'),
+      'no cluster sells nodes',
+      '"divestment" or "insolvency" as well',
+    );
   if (hardware?.price.micros === 0)
     problems.add(place.at('hardware', 'price'), 'the price is 0', 'an amount above 0');
   for (const { place: at } of findEverywhere(reader.main, 'governance.proposals.*.prices'))
@@ -110,6 +118,7 @@ export function resolveAggregate(
     ...(written.insolvency === undefined ? {} : { insolvency: behaviour('insolvency') }),
     ...(written.exit === undefined ? {} : { exit: behaviour('exit') }),
     ...(written.interest === undefined ? {} : { interestPpm: written.interest }),
+    ...(written.mandate === undefined ? {} : { mandate: written.mandate }),
     metrics: observers('metrics', 'aggregateMetrics'),
     invariants: observers('invariants', 'aggregateInvariants'),
     ...(hardware === undefined
@@ -179,18 +188,23 @@ function checkSize(
       `${people} people for ${months} months`,
       `at most ${MAX_PERSON_MONTHS / 1e6} million person-months`,
     );
-  const bodies: (ResolvedGovernance & { readonly name: string })[] = [
+  const bodies: (ResolvedGovernance & { readonly name: string; readonly members?: readonly unknown[] })[] = [
     ...scenario.clusters.flatMap(({ name, governance }) =>
       governance === undefined ? [] : [{ ...governance, name }],
     ),
     ...(scenario.assemblies ?? []),
   ];
   let ballots = 0;
-  for (const { name, tellers, people, proposals } of bodies) {
+  for (const { name, tellers, members = tellers, people, proposals } of bodies) {
     const weights = new Map(
       people.flatMap(({ operators, weight = 1 }) => operators.map((one) => [one, weight] as const)),
     );
-    const total = [...weights.values()].reduce((sum, weight) => sum + weight - 1, tellers.length);
+    // In a council, only the seat holders vote.
+    const seats = members.length > tellers.length ? tellers.length : Infinity;
+    const total = [...weights.values()]
+      .sort((a, b) => b - a)
+      .slice(0, seats)
+      .reduce((sum, weight) => sum + weight - 1, tellers.length);
     if (total > MAX_WEIGHT)
       problems.add(
         root.at('fidelity'),
@@ -198,7 +212,7 @@ function checkSize(
         `weights that sum to at most ${MAX_WEIGHT}`,
       );
     for (const { everyUs = Infinity } of proposals)
-      ballots += tellers.length * Math.max(1, scenario.durationUs / Math.max(everyUs, monthUs));
+      ballots += members.length * Math.max(1, scenario.durationUs / Math.max(everyUs, monthUs));
   }
   if (ballots > MAX_BALLOTS)
     problems.add(

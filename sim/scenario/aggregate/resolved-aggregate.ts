@@ -6,6 +6,9 @@ export const MAX_PEOPLE = 2_000_000;
 /** The nodes that one cluster can buy. */
 export const MAX_PURCHASED_NODES = 10_000;
 
+/** Fractional weights are counted in thousandths of a vote, so that ties and thresholds stay exact. */
+export const WEIGHT_UNITS = 1_000;
+
 /** A proposal to leave the federation is resolved as a `peering` change with this name. */
 export const ALL_PEERS = '*';
 
@@ -33,6 +36,8 @@ export interface ResolvedAggregate {
   readonly exit?: ResolvedUse;
   /** The yearly interest on negative cash. */
   readonly interestPpm?: number;
+  /** The operators whose majority a council member follows. Defaults to `free`, its own opinion. */
+  readonly mandate?: 'free' | 'cluster' | 'region';
   /** All aggregate metrics and invariants that the extensions define, with their parameters. */
   readonly metrics: readonly ResolvedUse[];
   readonly invariants: readonly ResolvedUse[];

@@ -1,5 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import type { VoterContext } from '../../../sim/extensions/voter-behaviour.ts';
+import type { AggregateContext } from '../../../sim/aggregate/definitions.ts';
 import { simulateAggregate } from '../../../sim/aggregate/simulation.ts';
 import { loadExtensions } from '../../../sim/explore/extensions/load.ts';
 import { loadScenario, loadScenarioText } from '../../../sim/explore/load.ts';
@@ -19,6 +21,60 @@ function runWith(definitions: Extension, section: string) {
 
 describe('extensions in aggregate mode', function () {
   this.timeout(60_000);
+
+  it('gives every hook its own state in each run, with the month, the cluster and the person', () => {
+    const last: Record<string, unknown[]> = {};
+    const spy =
+      <Result>(name: string, result: Result) =>
+      (_: unknown, { state, month, cluster, person }: AggregateContext | VoterContext) => {
+        state['calls'] = (state['calls'] ?? 0) + 1;
+        last[name] = [state['calls'], month, cluster, person];
+        return result;
+      };
+    const definitions: Extension = {
+      useBehaviours: { own: { use: spy('use', { share: 1, value: 1 }) } },
+      churnBehaviours: { own: { churn: spy('churn', 0) } },
+      investmentBehaviours: { own: { invest: spy('invest', 0) } },
+      divestmentBehaviours: { own: { sell: spy('sell', 0) } },
+      insolvencyBehaviours: { own: { fails: spy('fails', false) } },
+      exitBehaviours: { own: { leaves: spy('leaves', true) } },
+      opinionBehaviours: { own: { shift: spy('shift', 0) } },
+      voterBehaviours: { own: { vote: spy('vote', 'yes' as const) } },
+      votingRules: {
+        own: { ballot: spy('ballot', 1), count: spy('count', { yes: 0, no: 1, passed: false }) },
+      },
+      aggregateInvariants: { own: { check: spy('check', true) } },
+      aggregateMetrics: { own: { measure: spy('measure', 0) } },
+    };
+    const section = `
+aggregate: { use: own, churn: own, investment: own, divestment: own, insolvency: own, exit: own, opinion: own, hardware: { price: 1EUR } }
+governance:
+  rule: own
+  people: [{ operators: [2, 3], behaviour: own }]
+  proposals: [{ at: 4mo, exports: { m: false } }, { at: 4mo, exports: { m: true } }]`;
+    const monthly = [36, 36, 'town', null];
+    for (let run = 0; run < 2; run++) {
+      runWith(definitions, section);
+      expect(last).to.deep.equal({
+        use: [2 * 300 * 36, 36, 'town', 'subscriber 300 of town'],
+        churn: [300 * 36, 36, 'town', 'subscriber 300 of town'],
+        ...{ invest: monthly, sell: monthly, fails: monthly, check: monthly },
+        leaves: [1, 1, 'town', null],
+        shift: [60, 5, 'town', 'operator 30 of town'],
+        vote: [4, 5, 'town', 'operator 3 of town'],
+        ballot: [61, 5, 'town', 'operator 30 of town'],
+        count: [62, 5, 'town', null],
+        measure: [1, 36, null, null],
+      });
+    }
+  });
+
+  it('refuses a sale of more nodes than the cluster has', () => {
+    const section = 'aggregate: { divestment: own, hardware: { price: 1EUR } }';
+    expect(() => runWith({ divestmentBehaviours: { own: { sell: () => 3 } } }, section)).to.throw(
+      'from 0 to 2',
+    );
+  });
 
   it('gives quadratic voting a higher welfare than majority rule on the same opinions', async () => {
     const extensions = await loadExtensions([example('quadratic.ts')]);
