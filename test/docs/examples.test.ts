@@ -36,8 +36,13 @@ interface Example {
   readonly text: string;
 }
 
-/** These pages need their own folders. See {extension,aggregate}-guide.long.ts and test/sim/extensions/policies.test.ts. */
-const TESTED_APART = ['docs/guides/extensions.md', 'docs/guides/aggregate.md', 'docs/guides/policies.md'];
+/** These pages need their own folders. See *-guide.long.ts and test/sim/extensions/policies.test.ts. */
+const TESTED_APART = [
+  'docs/guides/extensions.md',
+  'docs/guides/aggregate.md',
+  'docs/guides/clusters.md',
+  'docs/guides/policies.md',
+];
 
 const examples: Example[] = PAGES.filter(
   (page) => page.endsWith('.md') && !TESTED_APART.includes(page),

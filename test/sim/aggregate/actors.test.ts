@@ -154,7 +154,9 @@ describe('clusters as actors', function () {
           POOR,
           `economy.levy=${levy}%`,
           pays(`share: ${share}%, after: ${days}d, levy: ${byLevy}`),
-          `aggregate.hardware={ price: 900EUR, upkeep: ${upkeep}EUR, resale: 70EUR }`, 'aggregate.interest=9%', 'aggregate.divestment=cover-deficit',
+          `aggregate.hardware={ price: 900EUR, upkeep: ${upkeep}EUR, resale: 70EUR }`,
+          'aggregate.interest=9%',
+          'aggregate.divestment=cover-deficit',
           `aggregate.insolvency={ name: credit-limit, months: ${credit} }`,
           'aggregate.exit={ name: net-contribution, memory: 5 }',
         );
