@@ -1,7 +1,7 @@
 import { closingBalance } from '../../core/economy/billing/bill.ts';
-import { splitBill } from '../../core/economy/billing/bookkeeping.ts';
 import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import { addTokens, createMeter, totalOf, type BillTotal } from '../../core/economy/billing/meter.ts';
+import { shareOf } from '../../core/economy/ledger/amounts.ts';
 import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import type { Digest } from '../../core/kernel/digest.ts';
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
@@ -289,7 +289,8 @@ export class Subscribers {
       totals.sent += sent;
       totals.answered += answered;
       totals.surplus += surplus;
-      totals.renewalMicros += splitBill(total, tariff).renewal;
+      // Of the shares that `splitBill` books, only this one is needed.
+      totals.renewalMicros += shareOf(total.micros - total.roundingMicros, tariff.renewalPpm);
       if (this.priorityOf(i) === ARREARS) totals.inArrears++;
       quintile.income += income;
       quintile.wanted += plans[5 * i];
