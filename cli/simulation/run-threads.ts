@@ -4,7 +4,7 @@ import { divideClusters } from '../../sim/world/divide-clusters.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';
 import { USAGE } from '../terminal/load-scenario.ts';
-import { printError, counted, formatNumber } from '../terminal/lines.ts';
+import { printError, printNote, counted, formatNumber } from '../terminal/lines.ts';
 import { printRequests } from './report.ts';
 import { readRun, type RunOptions } from './run.ts';
 import { reportFastMode } from '../../sim/base/fast-mode.ts';
@@ -21,6 +21,8 @@ export async function runOnCores(file: string, jobs: number, options: RunOptions
   const { scenario, untilUs = scenario.durationUs } = wanted;
   const partOf = divideClusters(scenario, jobs);
   const cores = Math.max(...partOf) + 1;
+  if (cores > 1 && scenario.extensions !== undefined)
+    printNote("each thread has its own copy of an extension's variables; if clusters share one, omit --jobs");
   const beganMs = performance.now();
   let run: Awaited<ReturnType<typeof runInThreads>>;
   try {
