@@ -74,7 +74,7 @@ function readBaseline(paths: readonly string[], place: SourcePath, problems: Pro
 }
 
 /** Splits a value such as `2.5EUR` into its number and its unit. Returns null for other text. */
-export function splitUnit(value: Value): { readonly number: number; readonly unit: string } | null {
+function splitUnit(value: Value): { readonly number: number; readonly unit: string } | null {
   const [, digits, unit] = /^(-?\d*\.?\d+)\s*([^\d.,]*)$/.exec(String(value)) ?? [];
   return digits === undefined ? null : { number: Number(digits), unit };
 }

@@ -101,14 +101,14 @@ export function describeRange(plan: Plan, { control, runs }: Scan): RangeFinding
     const means = runs.map((own) => mean(own, (run) => valueOf(run, name)));
     const [low, high] = extent(means, (one) => one);
     if (low === undefined) return [];
-    if (low === high) return { text: `${title} is ${format(low)} at every position.` };
+    if (low === high) return { text: `“${title}” is ${format(low)} at every position.` };
     const where = (value: number): string =>
       formatPositions(
         control,
         [...means.keys()].filter((at) => means[at] === value),
       );
     return {
-      text: `${title} is highest (${format(high)}) at ${where(high)}, and lowest (${format(low)}) at ${where(low)}.`,
+      text: `“${title}” is highest (${format(high)}) at ${where(high)}, and lowest (${format(low)}) at ${where(low)}.`,
     };
   });
 }
