@@ -106,6 +106,17 @@ export function addGovernanceCommands(program: CliCommand): void {
       'allow (on) or forbid (off) the key with this id to publish models',
       repeatable,
     )
+    .option(
+      '--auditor <key=on>',
+      'accredit (on) or dismiss (off) the key with this id as an auditor',
+      repeatable,
+    )
+    .addOption(
+      new Option(
+        '--require-audits <on>',
+        'whether new attestations of the level verified need an audit',
+      ).choices(['on', 'off']),
+    )
     .option('--confirm <decision>', 'make the temporary decision with this number permanent', repeatable)
     .option(
       '--track <track>',

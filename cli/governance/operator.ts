@@ -35,6 +35,7 @@ import { checkNewName, checkOperatorChanges, assignedValidators } from './operat
 import { findUnknownLogs, findUnknownNames } from './unknown-names.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { changedTracks, checkDelegation, currentDelegates, describeVotesNeeded } from './vote-counts.ts';
+import { checkAuditChanges } from '../trust/audits.ts';
 import { warnOfDemotions } from '../trust/show.ts';
 import { warnOfStoppedModels } from './model-approval.ts';
 import { findNodeIds } from '../trust/session.ts';
@@ -101,6 +102,7 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
         isDeepStrictEqual(one.changes, changes),
     );
     if (known === undefined) checkOperatorChanges(log, changes);
+    await checkAuditChanges({ at, url, log, identity }, changes);
     const { name, proposal } =
       known === undefined
         ? await operator.propose(title, changes, wanted)
@@ -187,6 +189,7 @@ export function vote(word: string, choice: string, where: ClusterOptions): Promi
     )?.ballot;
     if (cast && cast.choice.join() !== chosen.join())
       throw new CallFailed('you have already voted differently; a second vote would invalidate both');
+    if (choice === 'yes') await checkAuditChanges({ at, url, log, identity }, proposal.changes);
     if (choice === 'yes') await warnOfDemotions({ at, url, log, identity }, proposal.changes);
     const isNew = await operator.vote(name, chosen);
     printLine(`${log.shortNameOf(name)}  ${escapeControls(proposal.title)}: ${choice}`);

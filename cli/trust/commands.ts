@@ -11,7 +11,7 @@ export function addTrustCommands(program: CliCommand): void {
   const trust = program
     .add('trust', 'Show and change the trust levels of nodes', 'Changes apply to running nodes.')
     .examples('trust show', 'trust attest gpu-1 --level community', 'trust revoke gpu-1');
-  withOperatorKey(trust.add('show', 'List the nodes with their levels and expiry dates'))
+  withOperatorKey(trust.add('show', 'List the nodes with their levels, audits and expiry dates'))
     .option('--json', 'print JSON')
     .examples('trust show', 'trust show --json')
     .action(operatorAction(async () => (await import('./show.ts')).showTrust));
@@ -56,6 +56,35 @@ export function addTrustCommands(program: CliCommand): void {
     )
     .examples('trust renew', 'trust renew --from 1 --key 2')
     .action(operatorAction(async () => (await import('./rulings.ts')).renewTrust));
+  withOperatorKey(
+    trust.add(
+      'audit',
+      'Sign an audit of a node',
+      'The operators must first accredit your key with `propose --auditor`. Only the SHA-256 hashes of the files are sent.',
+    ),
+  )
+    .argument('<node>', NODE_HELP)
+    .option('--report <file>', 'your audit report')
+    .option('--disclosure <file>', "financial disclosure of the node's operator")
+    .option('--uptime <share>', 'uptime that the operator pledges, e.g. 99.9%')
+    .option(
+      '--expires <time>',
+      'lifetime (default: the longest that the cluster allows, normally 366d)',
+      lifetime,
+    )
+    .addOption(
+      new Option('--withdraw', 'withdraw your audit').conflicts([
+        'report',
+        'disclosure',
+        'uptime',
+        'expires',
+      ]),
+    )
+    .examples(
+      'trust audit gpu-1 --report a.pdf --disclosure b.pdf --uptime 99.9%',
+      'trust audit gpu-1 --withdraw',
+    )
+    .action(operatorAction(async () => (await import('./audits.ts')).auditNode));
   trust
     .add(
       'vouch',

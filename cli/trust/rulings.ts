@@ -21,7 +21,7 @@ interface GrantOptions extends ClusterOptions {
   readonly expires: number;
 }
 
-interface Wanted extends Pick<RulingTerms, 'level' | 'ceiling' | 'runBy'> {
+interface Wanted extends Pick<RulingTerms, 'level' | 'ceiling' | 'runBy' | 'audit'> {
   readonly node: NodeTrust;
 }
 
@@ -38,6 +38,10 @@ export async function attest(
   const node = findNode(view.nodes, word);
   if (typeof node === 'string') throw new UsageError(node);
   const level = (TRUST_LEVELS as readonly string[]).indexOf(options.level);
+  if (level === VERIFIED && view.needsAudit(node))
+    throw new CallFailed(
+      `the cluster requires an audit for the level verified, and ${node.name} has none; ask an auditor to run watershed trust audit first`,
+    );
   const runBy = options.runBy ?? view.attestedOf(node).runBy;
   await rule(context, view, [{ node, level, ceiling: level, runBy }], options.expires);
   const claimed = node.listed?.claimed ?? VERIFIED;
@@ -75,9 +79,18 @@ export async function renewTrust(options: GrantOptions & { from?: string }): Pro
   const former =
     from === undefined ? [] : [KEY_ID_PATTERN.test(from) ? log.ids.peerOf(from) : findOperator(log, from)];
   const view = await readTrust(context);
-  const wanted = view.nodes
+  const attested = view.nodes
     .map((node) => ({ node, ...view.attestedOf(node, [...view.attestors, ...former]) }))
     .filter(({ level, ceiling }) => level > EXPERIMENTAL || ceiling < VERIFIED);
+  const wanted = attested.flatMap((one) => {
+    if (one.level < VERIFIED || !view.needsAudit(one.node)) return one;
+    // A new ruling would replace an earlier one that still keeps the node verified.
+    const isExempt = view.attestedOf({ ...one.node, attestations: [] }).unauditedUntilWallUs !== null;
+    warn(
+      `${one.node.name} needs an audit, so it is ${isExempt ? 'not renewed' : 'renewed only as community'}`,
+    );
+    return isExempt ? [] : { ...one, level: COMMUNITY };
+  });
   if (wanted.length === 0) printLine('No node has an attested level to renew.');
   else await rule(context, view, wanted, options.expires);
   const missed = view.nodes.filter((node) => node.types.length > 0 && node.listed === null);
@@ -88,7 +101,7 @@ export async function renewTrust(options: GrantOptions & { from?: string }): Pro
   return 0;
 }
 
-async function rule(
+export async function rule(
   context: TrustContext,
   view: TrustView,
   wanted: readonly Wanted[],
@@ -99,7 +112,7 @@ async function rule(
   const rulings: Ruling[] = [];
   const caller = await Caller.open(url, identity, ids);
   try {
-    for (const { node, level, ceiling, runBy } of wanted) {
+    for (const { node, level, ceiling, runBy, audit = null } of wanted) {
       // Use the node's clock, because the local one may be wrong. The time must be later than every known ruling.
       const wallUs = Math.max(view.wallUs, ...node.rulings.map((one) => one.wallUs + 1));
       const terms = {
@@ -108,7 +121,7 @@ async function rule(
           subject: ids.peerOf(node.id),
           issuer: ids.peerOf(identity.id),
         },
-        ...{ wallUs, level, untilWallUs: wallUs + lastsUs, ceiling, runBy },
+        ...{ wallUs, level, untilWallUs: wallUs + lastsUs, ceiling, runBy, audit },
       };
       const ruling = { ...terms, signature: signHash(identity, hashRuling(ids, terms)) };
       const { fault } = await caller.ask<TrustResult>(RULE, { ruling }, TRUST_RESULT);
@@ -117,19 +130,20 @@ async function rule(
           `${caller.card.name} reports a problem with the change: ${explainReceived(fault)}`,
         );
       rulings.push(ruling);
-      const state =
-        level > EXPERIMENTAL
-          ? `${TRUST_LEVELS[level]} until ${formatDay(terms.untilWallUs)}`
-          : ceiling === EXPERIMENTAL
-            ? 'revoked'
-            : `limited to ${TRUST_LEVELS[ceiling]}`;
-      printLine(escapeControls(`${node.name} is ${state}.`));
+      printLine(escapeControls(`${node.name} is ${describeEffect(ruling)}.`));
     }
   } finally {
     caller.close();
   }
   await confirm(context, view, rulings);
   warnOfBridges(view, wanted);
+}
+
+function describeEffect({ audit, level, ceiling, wallUs, untilWallUs }: Ruling): string {
+  if (audit)
+    return untilWallUs > wallUs ? `audited until ${formatDay(untilWallUs)}` : 'no longer audited by you';
+  if (level > EXPERIMENTAL) return `${TRUST_LEVELS[level]} until ${formatDay(untilWallUs)}`;
+  return ceiling === EXPERIMENTAL ? 'revoked' : `limited to ${TRUST_LEVELS[ceiling]}`;
 }
 
 /** Reports which members have stored the rulings, because a node that they demote might not forward them. */
@@ -169,6 +183,6 @@ function warnOfBridges(view: TrustView, wanted: readonly Wanted[]): void {
     );
 }
 
-function warn(text: string): void {
+export function warn(text: string): void {
   printError(escapeControls(`warning: ${text}`));
 }

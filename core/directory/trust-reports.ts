@@ -218,6 +218,7 @@ function recomputeLevels(node: Node, index: IndexNode, book: StandingLog, now: N
       isGuilty,
       now.wallUs,
       parameters,
+      node.config.ruled?.get(subject)?.audits,
     );
     const isNew = before === undefined || before.untilWallUs === UNLISTED;
     book.earned.set(subject, { level: found.level, untilWallUs: found.untilWallUs });

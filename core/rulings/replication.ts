@@ -4,8 +4,15 @@ import { nameSetOf } from '../kernel/name-set.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { flag, integer, list, record, shared, type Of } from '../kernel/shape.ts';
 import { kindOf } from '../schema/kinds.ts';
-import { isAttestor } from '../trust/authority.ts';
-import { findRulingFault, hashRuling, outranks, rulingShape, type Ruling } from './ruling.ts';
+import {
+  findRulingFault,
+  hashRuling,
+  isAuthorised,
+  isSameSeries,
+  outranks,
+  rulingShape,
+  type Ruling,
+} from './ruling.ts';
 import {
   MAX_ISSUERS,
   MAX_RULED_NODES,
@@ -31,17 +38,17 @@ export type Gossip = Readonly<Of<typeof gossipShape>>;
 export const syncShape = record({ sum: integer, isReply: flag });
 export type Sync = Readonly<Of<typeof syncShape>>;
 
-/** Returns the rulings of current attestors in a deterministic order. Other nodes would reject the rest. */
+/** Returns the rulings of current attestors and auditors in a deterministic order. Other nodes would reject the rest. */
 export function currentRulings({ config, features }: Pick<Node, 'config' | 'features'>): Ruling[] {
   const all = [...((features['rulings'] as Rulings | null)?.rulings.values() ?? [])].flat();
   return all
-    .filter(({ issuer }) => isAttestor(config, issuer))
+    .filter((ruling) => isAuthorised(config, ruling))
     .sort((left, right) => (left.signature < right.signature ? -1 : 1));
 }
 
 /** Returns the stored ruling of the same issuer on the same node. */
-function storedVersionOf({ state }: RulingsStep, { subject, issuer }: Ruling): Ruling | undefined {
-  return state?.rulings.get(subject)?.find((one) => one.issuer === issuer);
+function storedVersionOf({ state }: RulingsStep, ruling: Ruling): Ruling | undefined {
+  return state?.rulings.get(ruling.subject)?.find((one) => isSameSeries(one, ruling));
 }
 
 /** Returns the reason why a ruling cannot be stored, or null. */
@@ -61,10 +68,8 @@ export function findMergeFault(step: RulingsStep, ruling: Ruling): Reason | null
 export function storeRuling(step: RulingsStep, ruling: Ruling): number {
   const { pure } = step.node;
   updateRulings(step, (state) => putRuling(state, ruling));
-  return step.keep(pure.idOf(ruling.subject) + pure.idOf(ruling.issuer).slice(0, 32), {
-    ...NO_RECORD,
-    ruling,
-  });
+  const key = pure.idOf(ruling.subject) + pure.idOf(ruling.issuer).slice(0, 32);
+  return step.keep(ruling.audit ? `audit/${key}` : key, { ...NO_RECORD, ruling });
 }
 
 /** Merges received rulings. Returns true if any was new. */

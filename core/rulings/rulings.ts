@@ -2,6 +2,7 @@
  * Changes of trust on running nodes (R8.1-5). An attestor signs a ruling that promotes, demotes or revokes a node
  * (ruling.ts). Every member stores it (replication.ts) and enforces it, so the node itself need not cooperate. Bridges
  * tell peered clusters about demoted bridges (bridge-reports.ts). A node's owner can also make the node vouch for another.
+ * An auditor's audit (R8.1-4) is a kind of ruling, and is stored and replicated in the same way.
  */
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import type { Feature } from '../feature/feature.ts';
@@ -12,6 +13,7 @@ import { kindOf } from '../schema/kinds.ts';
 import { CONTROL } from '../schema/message-classes.ts';
 import { MAX_SUBJECTS, vouchShape, type Vouch } from '../schema/standing-documents.ts';
 import { ownTrust, TRUST_LEVELS } from '../trust/attestation.ts';
+import { isOperatorInOffice } from '../trust/authority.ts';
 import { isPermitted } from '../trust/permissions.ts';
 import { hashVouch } from '../trust/standing-hashes.ts';
 import { DEMOTED_BRIDGES, onBridgeReport, reportBridges } from './bridge-reports.ts';
@@ -30,7 +32,7 @@ import {
   type Gossip,
   type Sync,
 } from './replication.ts';
-import { MAX_GRANT_US, resolveRulings, rulingShape, type Ruling } from './ruling.ts';
+import { auditsIn, isAuthorised, MAX_GRANT_US, resolveRulings, rulingShape, type Ruling } from './ruling.ts';
 import {
   bridgeReportShape,
   NO_RECORD,
@@ -126,7 +128,13 @@ export const rulings: Feature<Rulings, RulingsRecord> = {
     },
   ],
   configure(state, config) {
-    const ruled = [...state.rulings].map(([peer, all]) => [peer, resolveRulings(config, peer, all)] as const);
+    const ruled = [...state.rulings].map(([peer, all]) => {
+      const accredited = all.filter((one) => isAuthorised(config, one));
+      return [
+        peer,
+        { ...resolveRulings(config, peer, all), audits: auditsIn(accredited, config.parameters) },
+      ] as const;
+    });
     const made = [...state.vouches.values()].sort((left, right) =>
       left.signature < right.signature ? -1 : 1,
     );
@@ -136,8 +144,10 @@ export const rulings: Feature<Rulings, RulingsRecord> = {
 };
 
 function onRule(step: RulingsStep, ruling: Ruling, envelope: Envelope): void {
-  // Only the issuer may submit a ruling, so that a stranger cannot cause disk writes by replaying one.
-  const isOwn = envelope.from === ruling.issuer;
+  // Only the issuer may submit a ruling, or an operator an audit, so that a stranger cannot cause disk writes by replaying one.
+  const isOwn =
+    envelope.from === ruling.issuer ||
+    (!!ruling.audit && isOperatorInOffice(step.node.config, envelope.from));
   const fault = isOwn ? (findMergeFault(step, ruling) ?? findBusyFault(step)) : because('signer-only');
   if (fault !== null) return step.reply(envelope, TRUST_RESULT, { fault });
   const n = storeRuling(step, ruling);

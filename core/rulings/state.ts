@@ -3,7 +3,7 @@ import { replyAddressShape } from '../base/reply-address.ts';
 import { integer, list, optional, peer, record, shared, table, type Of } from '../kernel/shape.ts';
 import { SECOND_US } from '../kernel/time.ts';
 import { vouchShape } from '../schema/standing-documents.ts';
-import { rulingShape, type Ruling } from './ruling.ts';
+import { isSameSeries, rulingShape, type Ruling } from './ruling.ts';
 
 export const ROUND_US = 2 * SECOND_US;
 /** The number of nodes that one issuer may rule on. The limit is per issuer, so that no issuer can crowd out the others. */
@@ -53,7 +53,7 @@ export function updateRulings(step: RulingsStep, change: (state: Rulings) => voi
 
 /** Replaces the issuer's ruling on the subject. The list is sorted, so that it does not depend on arrival order. */
 export function putRuling({ rulings }: Rulings, ruling: Ruling): void {
-  const others = (rulings.get(ruling.subject) ?? []).filter(({ issuer }) => issuer !== ruling.issuer);
+  const others = (rulings.get(ruling.subject) ?? []).filter((one) => !isSameSeries(one, ruling));
   const all = [...others, ruling].sort((left, right) => (left.signature < right.signature ? -1 : 1));
   rulings.set(ruling.subject, all);
 }

@@ -54,6 +54,9 @@ interface Decided {
   /** The keys that have been given a role (true) or have lost it (false). */
   readonly attestors: ReadonlyMap<Peer, boolean>;
   readonly publishers: ReadonlyMap<Peer, boolean>;
+  readonly auditors?: ReadonlyMap<Peer, boolean>;
+  /** The time from which attestations of the level `verified` need an audit. Absent if they need none (R8.1-4). */
+  readonly auditsSinceWallUs?: number | undefined;
   /** When each node's latest removal took effect. It includes nodes that have been readmitted since. */
   readonly removals: ReadonlyMap<Peer, number>;
 }
@@ -64,6 +67,10 @@ export interface Ruled {
   readonly ceiling: number;
   /** The granted trust level, in the form of an attestation. Null if no current attestor has ruled. */
   readonly grant: Attestation | null;
+  /** When the grant was signed. */
+  readonly grantedWallUs?: number;
+  /** The audits by accredited auditors that meet the cluster's parameters, including expired ones. */
+  readonly audits?: readonly (Audit & { readonly report: string })[];
 }
 
 /** The configuration that an operator supplies at boot. It is immutable, so nodes may share parts of it. */

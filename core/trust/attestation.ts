@@ -105,7 +105,8 @@ export function attestedTrust(
   attestations: readonly Attestation[],
   validBits: number,
 ): number {
-  if (config.ruled === undefined) return effectiveTrust(now, manifest, attestations, validBits);
+  if (config.ruled === undefined && config.decided?.auditsSinceWallUs === undefined)
+    return effectiveTrust(now, manifest, attestations, validBits);
   return effectiveTrust(
     now,
     manifest,

@@ -18,6 +18,11 @@ export function isPublisher(config: NodeConfig, key: Peer): boolean {
   return hasRole(config, config.publishers, config.decided?.publishers, key);
 }
 
+/** An auditor must be a third party, so an operator in office is never one. */
+export function isAuditor(config: Pick<NodeConfig, 'genesis' | 'auditors' | 'decided'>, key: Peer): boolean {
+  return !isOperatorInOffice(config, key) && hasRole(config, config.auditors, config.decided?.auditors, key);
+}
+
 /**
  * Operators in office have every role. For other keys, a decision overrides the configuration. A removed operator gets
  * no role from the configuration, which may predate the removal.

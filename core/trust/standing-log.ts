@@ -10,6 +10,7 @@ import {
   MAX_AUDITS,
   MAX_SUBJECTS,
   vouchShape,
+  type Audit,
   type Testimony,
   type Vouch,
 } from '../schema/standing-documents.ts';
@@ -140,6 +141,7 @@ export function standingIn(
   isGuilty: (peer: Peer) => boolean,
   wallUs: number,
   rules: Parameters,
+  ruledAudits: readonly Audit[] = [],
 ): Standing {
   const spoken = log.speakers.get(subject);
   const own = attestedLevelOf(attestations, wallUs);
@@ -151,7 +153,7 @@ export function standingIn(
       attested: own.level,
       attestedUntilWallUs: own.untilWallUs,
       vouches,
-      audits: spoken?.audits ?? [],
+      audits: [...(spoken?.audits ?? []), ...ruledAudits],
       observedUs,
       uptimePpm: observedUs === 0 ? 0 : Math.floor(((observedUs - awayUs) / observedUs) * 1_000_000),
       isGuilty: isOver || isGuilty(subject),

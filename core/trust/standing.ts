@@ -146,10 +146,10 @@ function lastUntil(backing: readonly BackedVouch[], level: number, count: number
 }
 
 /** Returns true if an audit is current, lasts at most `auditUs`, has a disclosure and pledges enough uptime. */
-function isValidAudit(
+export function isValidAudit(
   { disclosure, promisedPpm, fromWallUs, untilWallUs }: Audit,
   wallUs: number,
-  { auditUs, auditPledgePpm }: Parameters,
+  { auditUs, auditPledgePpm }: Pick<Parameters, 'auditUs' | 'auditPledgePpm'>,
 ): boolean {
   if (disclosure === '' || promisedPpm < auditPledgePpm || untilWallUs - fromWallUs > auditUs) return false;
   return wallUs >= fromWallUs && wallUs < untilWallUs;

@@ -115,6 +115,8 @@ export interface ChangeOptions {
   /** Node ids. */
   readonly attestor?: readonly string[];
   readonly publisher?: readonly string[];
+  readonly auditor?: readonly string[];
+  readonly requireAudits?: 'on' | 'off';
   readonly confirm?: readonly string[];
 }
 
@@ -138,9 +140,12 @@ export function readChanges(wanted: ChangeOptions, log: DecisionLog): Change[] {
     ...(['export', 'peering', 'model', 'join'] as const).flatMap((what) =>
       (wanted[what] ?? []).map((text) => readSwitch(what, text)),
     ),
-    ...(['attestor', 'publisher'] as const).flatMap((role) =>
+    ...(['attestor', 'publisher', 'auditor'] as const).flatMap((role) =>
       (wanted[role] ?? []).map((text) => readRole(role, text, log)),
     ),
+    ...(wanted.requireAudits === undefined
+      ? []
+      : [changeOf('audits', { value: Number(wanted.requireAudits === 'on') })]),
     ...(wanted.confirm ?? []).map((word) => {
       const step = log.steps.find(({ height }) => height === Number(word));
       if (step === undefined) throw new RangeError(`there is no decision ${word}`);
@@ -178,7 +183,7 @@ function readSwitch(what: ChangeName, text: string): Change {
   return changeOf(what, { name, value: place });
 }
 
-function readRole(role: 'attestor' | 'publisher', text: string, { ids }: DecisionLog): Change {
+function readRole(role: ChangeName, text: string, { ids }: DecisionLog): Change {
   const { name, value } = readSwitch(role, text);
   if (!/^[0-9a-f]{64}$/.test(name))
     throw new RangeError(`--${role} ${text}: expected the id of a key, which has 64 hexadecimal digits`);
@@ -213,6 +218,8 @@ export function describeChange(change: Change, log: DecisionLog): string {
       `${name || log.callNode(subject!)} ${value === 1 ? 'may be a member again' : 'is no longer a member'}`,
     attestor: () => `the key ${log.ids.idOf(subject!)} may ${value === 1 ? '' : 'not '}attest trust levels`,
     publisher: () => `the key ${log.ids.idOf(subject!)} may ${value === 1 ? '' : 'not '}publish models`,
+    auditor: () => `the key ${log.ids.idOf(subject!)} may ${value === 1 ? '' : 'not '}audit nodes`,
+    audits: () => `a node needs ${value === 1 ? 'an' : 'no'} audit to be attested as verified`,
     parameter: () => `${keyOfParameter(name)} is ${formatChangeValue(change)}`,
     track: () => {
       const [track = '', field = ''] = name.split('.');

@@ -1,10 +1,19 @@
 /** Combines nodes' trust reports. It verifies signatures, so an index node cannot get a forged attestation renewed. */
 import type { Peer } from '../../core/kernel/peers.ts';
-import { hashRuling, resolveRulings, rulingShape, type Ruling } from '../../core/rulings/ruling.ts';
+import {
+  auditsIn,
+  hashRuling,
+  isSameSeries,
+  outranks,
+  resolveRulings,
+  rulingShape,
+  type Ruling,
+} from '../../core/rulings/ruling.ts';
 import type { Genesis } from '../../core/schema/admission-documents.ts';
 import { attestationShape, type Attestation } from '../../core/schema/manifest.ts';
-import { hashAttestation } from '../../core/trust/attestation.ts';
+import { hashAttestation, VERIFIED } from '../../core/trust/attestation.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
+import { applyAudits, currentAuditOf } from '../../core/trust/ruled-levels.ts';
 import { attestedLevelOf } from '../../core/trust/standing-log.ts';
 import type { Identity, LiveIds } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
@@ -27,7 +36,7 @@ export interface NodeTrust extends Pick<NodeTrustReport, 'id' | 'name' | 'types'
   readonly attestations: readonly Attestation[];
 }
 
-/** A node's attested level. Levels earned through vouches are not included. */
+/** A node's attested level. Levels earned through vouches or audits are not included. */
 export interface AttestedLevel {
   readonly level: number;
   readonly ceiling: number;
@@ -35,12 +44,16 @@ export interface AttestedLevel {
   readonly runBy: string;
   /** The keys whose current attestations grant this level. */
   readonly issuers: readonly Peer[];
+  /** The time until which the attestations make the node verified without an audit, or null if they do not. */
+  readonly unauditedUntilWallUs: number | null;
 }
 
 export class TrustView {
   readonly wallUs: number;
   readonly attestors: readonly Peer[];
   readonly publishers: readonly Peer[];
+  readonly auditors: readonly Peer[];
+  readonly auditing: TrustReport['auditing'];
   readonly nodes: readonly NodeTrust[];
   private readonly ids: LiveIds;
   private readonly genesis: Genesis;
@@ -52,6 +65,8 @@ export class TrustView {
     this.wallUs = first.wallMs * 1_000;
     this.attestors = first.attestors.map((id) => ids.peerOf(id));
     this.publishers = first.publishers.map((id) => ids.peerOf(id));
+    this.auditing = first.auditing;
+    this.auditors = (first.auditing?.auditors ?? []).map((id) => ids.peerOf(id));
     const all = [first, ...others].flatMap(({ nodes }) => nodes);
     this.nodes = first.nodes
       .map((node) =>
@@ -66,16 +81,38 @@ export class TrustView {
   /** Returns the node's attested trust level, assuming that exactly these keys are attestors. */
   attestedOf(node: NodeTrust, attestors = this.attestors): AttestedLevel {
     const authority = { genesis: { ...this.genesis, operators: [...attestors] }, attestors: [] };
-    const { ceiling, grant } = resolveRulings(authority, this.ids.peerOf(node.id), node.rulings);
-    const counted = [...node.attestations, ...(grant === null ? [] : [grant])]
-      .filter(
-        ({ issuer, fromWallUs, untilWallUs }) =>
-          attestors.includes(issuer) && fromWallUs <= this.wallUs && this.wallUs < untilWallUs,
-      )
-      .map((one) => ({ ...one, level: Math.min(one.level, ceiling) }));
+    const ruled = resolveRulings(authority, this.ids.peerOf(node.id), node.rulings);
+    const { ceiling, grant } = ruled;
+    const valid = [...node.attestations, ...(grant === null ? [] : [grant])].filter(
+      ({ issuer, fromWallUs, untilWallUs }) =>
+        attestors.includes(issuer) && fromWallUs <= this.wallUs && this.wallUs < untilWallUs,
+    );
+    const counted = valid.map((one) => ({ ...one, level: Math.min(one.level, ceiling) }));
     const root = attestedLevelOf(counted, this.wallUs);
     const issuers = new Set(counted.filter(({ level }) => level === root.level).map(({ issuer }) => issuer));
-    return { ...root, ceiling, issuers: [...issuers] };
+    const alone = attestedLevelOf(
+      applyAudits(valid, ruled, this.auditing?.requiredSinceWallUs ?? undefined),
+      this.wallUs,
+    );
+    const unauditedUntilWallUs = Math.min(alone.level, ceiling) === VERIFIED ? alone.untilWallUs : null;
+    return { ...root, ceiling, issuers: [...issuers], unauditedUntilWallUs };
+  }
+
+  /** Returns the node's audit in force, assuming that exactly these keys are auditors. */
+  auditOf({ rulings }: NodeTrust, auditors = this.auditors): ReturnType<typeof currentAuditOf> {
+    if (this.auditing === undefined) return null;
+    // The reports may hold several versions of an audit, of which the latest may be its withdrawal.
+    const latest = rulings.filter(
+      (one) =>
+        auditors.includes(one.issuer) &&
+        !rulings.some((other) => isSameSeries(one, other) && outranks(other, one)),
+    );
+    return currentAuditOf({ audits: auditsIn(latest, this.auditing) }, this.wallUs);
+  }
+
+  /** Returns true if a new attestation could not make the node verified. */
+  needsAudit(node: NodeTrust): boolean {
+    return typeof this.auditing?.requiredSinceWallUs === 'number' && this.auditOf(node) === null;
   }
 
   /** Returns true if only former attestors cap this node's trust level. Nodes that join later will not see the cap. */
@@ -95,7 +132,7 @@ export class TrustView {
       report.rulings
         .map((json) => fromJson(rulingShape, json, ids, 'ruling'))
         .filter((one) => one.subject === subject && one.genesis === cluster)
-        .filter((one) => i === 0 || this.attestors.includes(one.issuer))
+        .filter((one) => i === 0 || (one.audit ? this.auditors : this.attestors).includes(one.issuer))
         .filter((one) => ids.verify(one.issuer, hashRuling(ids, one), one.signature)),
     );
     const attestations = listings

@@ -4,7 +4,7 @@ import { certificateOf } from '../../core/membership/affiliation.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import type { Certificate } from '../../core/schema/admission-documents.ts';
 import type { NodeConfig } from '../../core/schema/config.ts';
-import { attestationsInForce } from '../../core/trust/ruled-levels.ts';
+import { attestationsInForce, currentAuditOf } from '../../core/trust/ruled-levels.ts';
 import { attestedLevelOf } from '../../core/trust/standing-log.ts';
 import { PEER } from '../../core/trust/attestation.ts';
 
@@ -58,13 +58,20 @@ export function expiriesOf(
 export function expiriesOfNode(node: Node): Expiry[] {
   const { genesis, peerings, vouches } = node.config;
   // Only the attestations and rulings that determine the node's trust level matter.
-  const inForce = attestationsInForce(node.config, node.self, node.config.attestations);
+  // Audits are left out here, because their expiry has another remedy.
+  const ruled = node.config.ruled?.get(node.self);
+  const unaudited = { ...node.config, ruled: new Map(ruled && [[node.self, { ...ruled, audits: [] }]]) };
+  const inForce = attestationsInForce(unaudited, node.self, node.config.attestations);
   const { level } = attestedLevelOf(inForce, Date.now() * 1_000);
   const attestations = inForce.filter((one) => one.level >= Math.max(level, PEER));
-  return expiriesOf(
+  const expiries = expiriesOf(
     { genesis, attestations, peerings, vouches, certificate: certificateOf(node) },
     node.pure,
   );
+  const audit = currentAuditOf(ruled, Date.now() * 1_000);
+  if (audit === null) return expiries;
+  const remedy = 'an auditor renews it with `watershed trust audit`';
+  return [...expiries, { what: 'the audit', untilMs: Math.floor(audit.untilWallUs / 1_000), remedy }];
 }
 
 export function daysLeft({ untilMs }: Expiry): number {

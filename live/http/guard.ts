@@ -148,6 +148,7 @@ const ROLE_NAMES: Readonly<Record<Role, string>> = {
   operator: 'operators in office',
   publisher: 'model publishers',
   attestor: 'attestors',
+  auditor: 'auditors',
   admin: "the keys under `admins` in this node's node.yaml",
   member: 'nodes of this cluster',
   bridge: 'bridges of peered clusters',

@@ -2,7 +2,7 @@
 import { recordsOf, subscriptionOf } from '../../core/economy/ledger/accounts.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Node } from '../../core/node/node-state.ts';
-import { isAttestor, isOperatorInOffice, isPublisher } from '../../core/trust/authority.ts';
+import { isAttestor, isAuditor, isOperatorInOffice, isPublisher } from '../../core/trust/authority.ts';
 import { isRemoved } from '../../core/trust/genesis.ts';
 
 /**
@@ -12,6 +12,7 @@ import { isRemoved } from '../../core/trust/genesis.ts';
  * - `operator`: is an operator in office.
  * - `publisher`: may publish models.
  * - `attestor`: may change trust levels.
+ * - `auditor`: may sign audits of nodes.
  * - `admin`: this node's owner has listed the key under `admins` in node.yaml.
  * - `member`, `bridge`: a node of this cluster, or a bridge of a peered cluster, on the peer port.
  * - `tester`: a conformance tester that has joined this node, on the peer port.
@@ -23,6 +24,7 @@ export type Role =
   | 'operator'
   | 'publisher'
   | 'attestor'
+  | 'auditor'
   | 'admin'
   | 'member'
   | 'bridge'
@@ -39,6 +41,7 @@ export function rolesOf(node: Node, peer: Peer): Role[] {
   if (isOperatorInOffice(node.config, peer)) roles.push('operator');
   if (isPublisher(node.config, peer)) roles.push('publisher');
   if (isAttestor(node.config, peer)) roles.push('attestor');
+  if (isAuditor(node.config, peer)) roles.push('auditor');
   if (node.config.orderedBy.includes(peer)) roles.push('admin');
   return roles;
 }

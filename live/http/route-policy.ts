@@ -17,7 +17,7 @@ const USERS: readonly Role[] = ['user', 'operator'];
 const INFERENCE: readonly Role[] = [...USERS, 'key'];
 /** The end of an account must not lock its owner out of bills and personal data. */
 const OWNERS: readonly Role[] = [...USERS, 'former'];
-const PEOPLE: readonly Role[] = [...OWNERS, 'publisher', 'attestor', 'admin'];
+const PEOPLE: readonly Role[] = [...OWNERS, 'publisher', 'attestor', 'auditor', 'admin'];
 const CLUSTER_READERS: readonly Role[] = [...PEOPLE, 'member'];
 const POD = '/v1/pods/:owner/:number';
 
@@ -58,13 +58,13 @@ export const ROUTES: readonly RouteRule[] = [
   { method: 'get', path: '/v1/vouchers', allow: ['operator'] },
   { method: 'post', path: '/v1/vouchers', allow: 'public', checks: 'a voucher that an operator has signed' },
   { method: 'get', path: '/v1/settlements', allow: ['operator'] },
-  { method: 'get', path: '/v1/trust', allow: ['operator', 'attestor'] },
+  { method: 'get', path: '/v1/trust', allow: ['operator', 'attestor', 'auditor'] },
 
   { method: 'get', path: '/v1/members', allow: PEOPLE },
   // The member applies this table to the relayed request again.
   { method: 'all', path: '/v1/members/:id/*path', allow: PEOPLE },
   // The core accepts orders about the node's models and pods only from an admin.
-  { method: 'post', path: '/v1/envelopes', allow: [...USERS, 'publisher', 'attestor', 'admin'] },
+  { method: 'post', path: '/v1/envelopes', allow: [...USERS, 'publisher', 'attestor', 'auditor', 'admin'] },
   { method: 'post', path: '/v1/vouches', allow: ['admin'] },
 
   { method: 'get', path: '/v1/decisions', allow: CLUSTER_READERS },

@@ -1,4 +1,4 @@
-/** `GET /v1/trust`: what a node knows about the trust levels in its cluster, for operators and attestors. */
+/** `GET /v1/trust`: what a node knows about the trust levels in its cluster, for operators, attestors and auditors. */
 import type { Express } from 'express';
 import { trustAt } from '../../core/directory/trust-reports.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
@@ -6,8 +6,9 @@ import { hasMemberType, membersOf } from '../../core/membership/members.ts';
 import { rulingShape } from '../../core/rulings/ruling.ts';
 import type { Rulings } from '../../core/rulings/state.ts';
 import { attestationShape, NODE_TYPES } from '../../core/schema/manifest.ts';
-import { isAttestor, isPublisher } from '../../core/trust/authority.ts';
+import { isAttestor, isAuditor, isPublisher } from '../../core/trust/authority.ts';
 import { toJson } from '../base/json-shape.ts';
+import { listLegacyMembers } from '../node/legacy-members.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { Authenticator } from './authenticator.ts';
 import { sendError } from './http-replies.ts';
@@ -38,15 +39,32 @@ export interface TrustReport {
   readonly attestors: readonly string[];
   readonly publishers: readonly string[];
   readonly nodes: readonly NodeTrustReport[];
+  /** Absent in version 0.2.0. */
+  readonly auditing?: {
+    readonly auditors: readonly string[];
+    /** Null unless the cluster requires audits. */
+    readonly requiredSinceWallUs: number | null;
+    readonly auditUs: number;
+    readonly auditPledgePpm: number;
+    /** The members that cannot read decisions about audits. */
+    readonly legacyMembers: readonly string[];
+  };
 }
 
 export function routeTrust(app: Express, live: LiveNode, authenticator: Authenticator): void {
   app.get('/v1/trust', (request, response) => {
     const visit = authenticator.admitPerson(request, response);
     if (visit === null) return;
-    if (isAttestor(live.driver.node.config, visit.person)) response.json(describeTrust(live));
+    const { config } = live.driver.node;
+    if (isAttestor(config, visit.person) || isAuditor(config, visit.person))
+      response.json(describeTrust(live));
     else
-      sendError(response, 403, 'NOT_ADMITTED', 'this key is neither an operator in office nor an attestor');
+      sendError(
+        response,
+        403,
+        'NOT_ADMITTED',
+        'this key is neither an operator in office nor an attestor or auditor',
+      );
   });
 }
 
@@ -65,6 +83,13 @@ function describeTrust(live: LiveNode): TrustReport {
     attestors: idsOf(attestors.filter((key) => isAttestor(config, key))),
     publishers: idsOf(publishers.filter((key) => isPublisher(config, key))),
     nodes: [...peers].map((peer) => describeNode(live, peer)),
+    auditing: {
+      auditors: idsOf([...(decided?.auditors?.keys() ?? [])].filter((key) => isAuditor(config, key))),
+      requiredSinceWallUs: decided?.auditsSinceWallUs ?? null,
+      auditUs: config.parameters.auditUs,
+      auditPledgePpm: config.parameters.auditPledgePpm,
+      legacyMembers: listLegacyMembers(live),
+    },
   };
 }
 

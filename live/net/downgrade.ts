@@ -3,6 +3,7 @@ import { LEDGER_GOSSIP, type LedgerGossip } from '../../core/economy/ledger/goss
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { Encoder } from '../../core/node/codec.ts';
+import { RULINGS_GOSSIP, type Gossip } from '../../core/rulings/replication.ts';
 import { CROSS, RUN, type Cross } from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import type { Greeting } from './greeting.ts';
@@ -23,6 +24,7 @@ export function downgrade(envelope: Envelope, ids: Ids): Uint8Array | null {
 function downgradeBody({ kind, body }: Envelope): object | null {
   if (kind === RUN) return shortenDeadline(body as RequestSpec);
   if (kind === LEDGER_GOSSIP) return omitRedemptions(body as LedgerGossip);
+  if (kind === RULINGS_GOSSIP) return omitAudits(body as Gossip);
   if (kind !== CROSS) return null;
   const { want } = body as Cross;
   return {
@@ -40,4 +42,9 @@ function shortenDeadline(spec: RequestSpec): RequestSpec | null {
 function omitRedemptions({ documents, isNews }: LedgerGossip): LedgerGossip | null {
   const readable = documents.filter(({ subscription }) => !subscription?.redemption);
   return readable.length === documents.length ? null : { documents: readable, isNews };
+}
+
+function omitAudits({ rulings, isNews }: Gossip): Gossip | null {
+  const readable = rulings.filter(({ audit }) => !audit);
+  return readable.length === rulings.length ? null : { rulings: readable, isNews };
 }

@@ -1,5 +1,5 @@
 /** Merges the nodes' reports about models and trust into the state that the dashboard lists. */
-import { EXPERIMENTAL, TRUST_LEVELS } from '../../core/trust/attestation.ts';
+import { EXPERIMENTAL, TRUST_LEVELS, VERIFIED } from '../../core/trust/attestation.ts';
 import type { FrameHeader, ModelRelease, NodeStanding, Standings } from '../../sim/record/frame.ts';
 import { shortNodeName } from '../../viz/words/sentences.ts';
 import type { ReportedRelease, ReportedTrust, StandingReport } from './standing-report.ts';
@@ -59,14 +59,18 @@ export class LiveStandings {
     const ceiling = ceilings.length === 0 ? null : Math.min(...ceilings);
     if (trust !== undefined) {
       const level = Math.min(trust.level, ceiling ?? trust.level);
-      return { level, claimed: trust.claimed, why: this.explain(level, ceiling, trust.vouchers), models };
+      return { level, claimed: trust.claimed, why: this.explain(level, ceiling, trust), models };
     }
     // A node that is down keeps its last level, unless an attestor lowers it.
     if (before === null || ceiling === null || ceiling >= before.level) return before;
-    return { ...before, level: ceiling, why: this.explain(ceiling, ceiling, []) };
+    return { ...before, level: ceiling, why: this.explain(ceiling, ceiling, { vouchers: [] }) };
   }
 
-  private explain(level: number, ceiling: number | null, vouchers: readonly string[]): string {
+  private explain(
+    level: number,
+    ceiling: number | null,
+    { vouchers, audit }: Pick<ReportedTrust, 'vouchers' | 'audit'>,
+  ): string {
     if (ceiling === EXPERIMENTAL) return 'revoked by an attestor';
     const names = vouchers.map((id) =>
       shortNodeName(this.header.nodes[this.ids.indexOf(id)]?.name ?? 'another node'),
@@ -75,6 +79,8 @@ export class LiveStandings {
       ...(ceiling === level ? ['set by an attestor'] : []),
       ...(ceiling !== null && ceiling > level ? [`limited to ${TRUST_LEVELS[ceiling]} by an attestor`] : []),
       ...(names.length === 0 ? [] : [`vouched for by ${names.sort().join(', ')}`]),
+      ...(audit === undefined ? [] : [`audited by ${audit.auditor.slice(0, 8)} until ${audit.untilDay}`]),
+      ...(audit === undefined && level === VERIFIED ? ['not audited'] : []),
     ].join('; ');
   }
 }

@@ -7,7 +7,8 @@ import { approvedPinnedModels } from '../../core/models/approval.ts';
 import { managedModels } from '../../core/models/model-host.ts';
 import { entryOf, keysInOrder, stableVersionOf, type ModelHost } from '../../core/models/model-state.ts';
 import { READY, type Node } from '../../core/node/node-state.ts';
-import { ownTrust } from '../../core/trust/attestation.ts';
+import { ownTrust, VERIFIED } from '../../core/trust/attestation.ts';
+import { currentAuditOf } from '../../core/trust/ruled-levels.ts';
 import { isInForce } from '../../core/trust/standing.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { amountSchema, idSchema, textSchema } from '../ops/neighbours.ts';
@@ -22,6 +23,8 @@ const trustSchema = z.object({
   claimed: levelSchema,
   /** The nodes whose vouches are in force. Only index nodes know them. */
   vouchers: z.array(idSchema),
+  /** Absent if the node has no audit in force. */
+  audit: z.object({ auditor: idSchema, untilDay: z.iso.date() }).optional(),
 });
 export type ReportedTrust = z.output<typeof trustSchema>;
 
@@ -58,11 +61,18 @@ export function standingOf({ driver, ids }: LiveNode): StandingReport | null {
   for (const { vouches } of index?.book?.speakers.values() ?? [])
     for (const { subject, voucher } of vouches.filter((one) => isInForce(one, now.wallUs)))
       vouchers.set(subject, (vouchers.get(subject) ?? new Set<string>()).add(ids.idOf(voucher)));
+  const auditOf = (peer: Peer): Pick<ReportedTrust, 'audit'> => {
+    const audit = currentAuditOf(config.ruled?.get(peer), now.wallUs);
+    if (audit === null) return {};
+    const untilDay = new Date(audit.untilWallUs / 1_000).toISOString().slice(0, 10);
+    return { audit: { auditor: ids.idOf(audit.auditor), untilDay } };
+  };
   const trustOf = ({ id, claimedTrust }: typeof config.manifest, level: number): ReportedTrust => ({
     id: ids.idOf(id),
     level: Math.max(1, level),
     claimed: Math.max(1, claimedTrust),
     vouchers: [...(vouchers.get(id) ?? [])].sort(),
+    ...auditOf(id),
   });
   const listed = (index?.directory.slots() ?? []).map((slot) =>
     trustOf(index!.directory.at(slot).manifest, trustAt(node, index!, now, slot)),
@@ -71,6 +81,7 @@ export function standingOf({ driver, ids }: LiveNode): StandingReport | null {
     own: trustOf(config.manifest, ownTrust(node, now)),
     listed: listed.sort((left, right) => (left.id < right.id ? -1 : 1)),
     ceilings: [...(config.ruled ?? [])]
+      .filter(([, { grant, ceiling }]) => grant !== null || ceiling < VERIFIED)
       .map(([peer, { ceiling }]): [string, number] => [ids.idOf(peer), ceiling])
       .sort(([left], [right]) => (left < right ? -1 : 1)),
     models: listServedModels(node, now),

@@ -57,6 +57,7 @@ const DECISIONS = 'admit-operator remove-operator export peering node confirm st
 const KEYS: Readonly<Record<string, string>> = {
   ...{ lookUs: 'looks', replaceUs: 'replaces', signers: 'by', maxInFlight: 'inFlight' },
   ...{ publishedModels: 'publishes', attestor: 'attestors', publisher: 'publishers' },
+  ...{ auditor: 'auditors' },
 };
 
 /** The queueing model has no network delay, which matters if a round trip exceeds this share of a deadline. */

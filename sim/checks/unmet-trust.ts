@@ -85,7 +85,7 @@ function holds(
   return vouches.some((one) => one.subject === own && one.version >= version);
 }
 
-/** Checks that members have the latest ruling of each operator in office, and that peered bridges know its effect (R8.1-5). */
+/** Checks that members have the latest ruling of each operator and auditor, and that peered bridges know its effect (R8.1-5). */
 export function missingRulings(world: World, machines: readonly Machine[]): string[] {
   if (machines.every((machine) => rulingsAt(machine) === null)) return [];
   const members = machines.filter(
@@ -116,7 +116,9 @@ function datesOfRulings(machine: Machine): Map<string, number> {
   const { pure, config } = machine.node;
   return new Map(
     flatten(rulingsAt(machine)?.rulings.values() ?? [])
-      .filter(({ issuer }) => config.genesis.operators.includes(issuer))
+      .filter(({ issuer, audit }) =>
+        audit ? config.decided?.auditors?.get(issuer) === true : config.genesis.operators.includes(issuer),
+      )
       .map(({ issuer, subject, wallUs }) => [
         `${machine.cluster} ${pure.idOf(issuer)} ${pure.idOf(subject)}`,
         wallUs,

@@ -124,6 +124,8 @@ import { LedgerVisibilityCheck } from './economy/ledger/visibility.ts';
 import { TesterIsolationCheck } from './membership/tester-isolation.ts';
 import { LedgerPersistenceCheck } from './economy/ledger/persistence.ts';
 import { PriorityAssignmentCheck } from './economy/usage/priority-assignment.ts';
+import { VoucherCheck } from './economy/ledger/vouchers.ts';
+import { AuditCheck } from './trust/audits.ts';
 import { DemotionCheck } from './trust/demotions.ts';
 import { BoardSignaturesCheck } from './membership/board-signatures.ts';
 
@@ -250,6 +252,8 @@ const CLASSES = [
   ProtocolUpgradeCheck,
   KeyRevocationCheck,
   KeyLimitsCheck,
+  VoucherCheck,
+  AuditCheck,
   RemittancesCheck,
   TesterIsolationCheck,
   ContentReferencesCheck,

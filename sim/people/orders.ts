@@ -11,7 +11,8 @@ import { KeyOwners } from './key-owners.ts';
 import type { Actor } from './population.ts';
 import type { World } from '../world/world.ts';
 import { TEST_US, testersOf } from './testers.ts';
-import { demote } from './demotion.ts';
+import { Invitees, REDEEMING_US } from './invitees.ts';
+import { demote, verify } from './rulings.ts';
 import { lacksDocuments, supplyDocuments } from './supplied-documents.ts';
 import { submitVouch } from './vouchers.ts';
 import type { ResolvedVouch } from '../scenario/trust/resolved-vouches.ts';
@@ -38,6 +39,8 @@ export class Orders implements Actor {
   readonly keyOwners: KeyOwners;
   private readonly world: World;
   private readonly tasks: readonly Task[];
+  /** The holders of each task's vouchers. */
+  private readonly invitees: readonly Invitees[][];
 
   constructor(world: World) {
     this.world = world;
@@ -50,6 +53,11 @@ export class Orders implements Actor {
         return { order: { kind: 'vouch', atUs: vouch.fromUs, vouch }, cluster, pod: -1 };
       });
     this.tasks = [...orders.flatMap((order) => this.tasksOf(order)), ...submitted];
+    this.invitees = this.tasks.map(({ order, cluster }, slot) =>
+      order.kind === 'inviteMember'
+        ? this.among(order.nodes, cluster).map((one) => new Invitees(world, one, `${slot}.${one.index}`))
+        : [],
+    );
   }
 
   start(): void {
@@ -96,6 +104,13 @@ export class Orders implements Actor {
         return;
       case 'demote':
         for (const machine of this.among(order.nodes, cluster)) demote(world, machine, order.level);
+        return;
+      case 'verify':
+        for (const machine of this.among(order.nodes, cluster)) verify(world, machine, order);
+        return;
+      case 'inviteMember':
+        for (const invitees of this.invitees[slot]) invitees.attempt();
+        if (world.nowUs < order.atUs + REDEEMING_US) this.schedule(slot, world.nowUs + BUSY_US);
         return;
       case 'peer':
       case 'unpeer':

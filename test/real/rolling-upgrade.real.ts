@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
+import { openIdentity } from '../../live/base/identity.ts';
+import { redeemVoucher } from '../../live/client/vouchers.ts';
 import type { Client } from '../../live/index.ts';
 import { IN_THE_EU, Pilot, type PilotNode } from '../compat/pilot.ts';
 import { CURRENT, PREVIOUS } from '../compat/release.ts';
@@ -116,6 +118,10 @@ describe(`a three-node pilot of ${PREVIOUS.version} under load`, function () {
         const releases = new Map([...status.members, status].map((one) => [one.id, one.release]));
         expect([...releases.values()]).to.have.members(nodes.map(({ release }) => release.version));
       });
+      if (i === 0)
+        expect((await CURRENT.run('ledger invite', pilot.at(node))).said).to.contain(
+          'release 0.3.0 on every node',
+        );
       await makeProgress();
     });
 
@@ -127,6 +133,13 @@ describe(`a three-node pilot of ${PREVIOUS.version} under load`, function () {
         const { versions } = await pods.read(number);
         expect(versions.map(({ bytes }) => Buffer.from(bytes).toString())).to.deep.equal([text]);
       });
+  });
+
+  it('opens an account from a voucher afterwards, which a client of the previous release can use', async () => {
+    const { out: link } = await CURRENT.must('ledger invite Ann', pilot.at(nodes[2]));
+    await redeemVoucher(openIdentity(join(pilot.cwd, 'ann')), nodes[2].url, link);
+    await eventually('the bill', () => PREVIOUS.must('bill --owner ann', pilot.at(nodes[0])));
+    await PREVIOUS.must('ledger', pilot.at(nodes[0]));
   });
 
   it('has billed every answer exactly once, according to both gateways that store the account', async () => {

@@ -50,6 +50,10 @@ export const CHANGES = [
   /** Lets the key `subject` attest trust levels or publish models (1), or stops it (0). See trust/authority.ts. */
   'attestor',
   'publisher',
+  /** Accredits the key `subject` as an auditor (1), or dismisses it (0). */
+  'auditor',
+  /** New attestations of the level `verified` count only with an audit (1), or also without one (0). */
+  'audits',
 ] as const;
 export type ChangeName = (typeof CHANGES)[number];
 

@@ -69,8 +69,11 @@ export const EMERGENCY_TRACK = 'emergency';
 
 /** Returns true if a track may decide a change. For older charters, deciding `join` also covers `ready` and `tariff`. */
 export function mayDecide({ decides }: Pick<Track, 'decides'>, what: number): boolean {
-  // The tracks that can expel a node also decide who attests and publishes.
-  if (['attestor', 'publisher'].includes(CHANGES[what]) && decides.includes(numberOfChange('node')))
+  // The tracks that can expel a node also decide who attests, publishes and audits.
+  if (
+    ['attestor', 'publisher', 'auditor', 'audits'].includes(CHANGES[what]) &&
+    decides.includes(numberOfChange('node'))
+  )
     return true;
   const isLater = ['ready', 'tariff'].includes(CHANGES[what]);
   return decides.includes(what) || (isLater && decides.includes(numberOfChange('join')));

@@ -76,6 +76,15 @@ const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
     subject !== null && (value === 0 || value === 1) ? null : because('expected-node-and-flag'),
   attestor: findRoleFault,
   publisher: findRoleFault,
+  auditor(change, rules) {
+    const isOperator = rules.seats.some(({ operator }) => operator === change.subject);
+    return isOperator ? because('auditor-in-office') : findRoleFault(change, rules);
+  },
+  audits({ name, subject, value }, { effects }) {
+    if (name !== '' || subject !== null || (value !== 0 && value !== 1)) return because('expected-flag');
+    // A second decision would move the date from which attestations need an audit.
+    return value === 1 && effects.get('audits ')?.change.value === 1 ? because('audits-required') : null;
+  },
   threshold({ value }, { seats }) {
     const isPossible = value !== null && value >= 1 && value <= seats.length;
     return isPossible ? null : because('admission-threshold-range', seats.length);

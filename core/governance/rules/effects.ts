@@ -45,7 +45,7 @@ export const activeEffectsShape = record({
   ),
   removedNodes: list(peer, MAX_SETTLED),
   untilWallUs: integer,
-  /** The keys that were named or dismissed as attestors and publishers. Null if there are none. */
+  /** The keys that were named or dismissed as attestors, publishers or auditors. Null if there are none. */
   roles: addedField(list(record({ what: upTo(CHANGES.length - 1), key: peer, isHeld: flag }), MAX_SETTLED)),
   /** The node removals that have taken effect, oldest first, including those that have ended. Null if there are none. */
   removals: addedField(list(record({ node: peer, fromWallUs: integer }), MAX_SETTLED)),
@@ -69,7 +69,9 @@ export function findActiveEffects(chain: Chain, wallUs: number): ActiveEffects {
     CHANGES[what] === 'node' && value === 0 ? [subject!] : [],
   );
   const roles = all.flatMap(({ change: { what, subject, value } }) =>
-    ['attestor', 'publisher'].includes(CHANGES[what]) ? [{ what, key: subject!, isHeld: value === 1 }] : [],
+    ['attestor', 'publisher', 'auditor'].includes(CHANGES[what])
+      ? [{ what, key: subject!, isHeld: value === 1 }]
+      : [],
   );
   const removals = chain.effects.flatMap(({ change: { what, subject, value }, fromWallUs }) =>
     CHANGES[what] === 'node' && value === 0 && fromWallUs <= wallUs ? [{ node: subject!, fromWallUs }] : [],
@@ -124,6 +126,9 @@ export function configure(
   const decided = {
     attestors: keysOf('attestor'),
     publishers: keysOf('publisher'),
+    auditors: keysOf('auditor'),
+    auditsSinceWallUs: settled.find(({ what, value }) => CHANGES[what] === 'audits' && value === 1)
+      ?.fromWallUs,
     removals: new Map((removals ?? []).map(({ node, fromWallUs }) => [node, fromWallUs])),
     withheldModels: offOf('export'),
     suspendedClusters: offOf('peering'),

@@ -1,6 +1,7 @@
 /** The steps of `drawStorm` that aim faults, orders and workload at one feature. */
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { drawApiKeys } from './economy/api-keys.ts';
+import { drawVouchers } from './economy/vouchers.ts';
 import { withCloseVotes } from './governance/close-votes.ts';
 import { drawAbsence } from './membership/absences.ts';
 import { drawConsensusFaults } from './governance/consensus-faults.ts';
@@ -69,6 +70,8 @@ export function addBillingEpisodes(
   const keys = drawApiKeys(scenario, window, seed);
   if (schedule.add({ orders: keys.orders })) schedule.add({ faults: keys.faults });
   schedule.add(drawGatewayReplacement(scenario, window, seed));
+  const vouchers = drawVouchers(scenario, window, seed);
+  if (schedule.add({ orders: vouchers.orders })) schedule.add({ faults: vouchers.faults });
   return { ...trade, ...crowd };
 }
 

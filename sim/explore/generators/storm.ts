@@ -32,6 +32,7 @@ import { withMembershipChanges, type MembershipChanges } from './membership/vari
 import { drawExtraPods, withExtraPods, type ExtraPods } from './pods/extra-pods.ts';
 import { BoundedSchedule, namedBounds, withoutSwarm } from './base/bounds.ts';
 import { drawUntil, profileOf, uses, type FuzzFeature } from './profiles.ts';
+import { withAudits } from './audits.ts';
 import { withBoards } from './boards.ts';
 import { drawIndependent, limitClockFaults, swarmOf } from './independent.ts';
 import {
@@ -198,7 +199,9 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
   const hasStreams = scenario.workloads.some(({ streaming }) => streaming !== undefined);
   if (isStrained && (hasStreams || (feature !== null && storm.streaming !== undefined)))
     schedule.add({ faults: drawStreamFaults(varied, window, seed) });
-  const whole = uses(profile, 'membership', 'governance') ? withBoards(voters, window, storm) : storm;
+  const whole = uses(profile, 'membership', 'governance')
+    ? withAudits(voters, window, withBoards(voters, window, storm))
+    : storm;
   schedule.add(whole);
   return {
     ...whole,

@@ -33,6 +33,7 @@ export const UNSEATED = 14;
 export const RELEASED = 16;
 export const NAMED_ATTESTOR = 23;
 export const NAMED_PUBLISHER = 24;
+export const NAMED_AUDITOR = 25;
 export const CHANGED_PROTOCOL = 17;
 export const ASKED_CLUSTER = 18;
 export const IS_READY = 19;

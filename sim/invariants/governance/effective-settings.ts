@@ -11,6 +11,7 @@ import {
   EXPORTED,
   LIMITED,
   NAMED_ATTESTOR,
+  NAMED_AUDITOR,
   NAMED_PUBLISHER,
   PEERED,
   RELEASED,
@@ -27,6 +28,7 @@ const ACTING: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED
 const ROLES = [
   { role: 'attestor', what: NAMED_ATTESTOR, field: 'attestors' },
   { role: 'publisher', what: NAMED_PUBLISHER, field: 'publishers' },
+  { role: 'auditor', what: NAMED_AUDITOR, field: 'auditors' },
 ] as const;
 
 /** Checks that each node's configuration follows the decisions in force (R8.2-3, R8.2-4, R8.2-6, R8.2-7). */
@@ -87,7 +89,7 @@ export class EffectiveSettingsCheck extends Guarantee {
       for (const key of new Set(decided.map(({ whom }) => whom))) {
         const isHeldAt = (at: number): boolean =>
           decided.findLast((one) => one.whom === key && isOn(one, at))?.value === 1;
-        const isHeld = config.decided?.[field].get(pure.peerOf(key)) === true;
+        const isHeld = config.decided?.[field]?.get(pure.peerOf(key)) === true;
         this.checked++;
         if (times.some((at) => isHeldAt(at) === isHeld)) continue;
         const name = world.identities.names[world.identities.peerOf(key)];

@@ -1,4 +1,5 @@
 import type { Vouch } from '../../../core/schema/standing-documents.ts';
+import { isVerifiedAt } from '../../people/rulings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { VERIFIED, COMMUNITY } from '../support/constants.ts';
@@ -26,6 +27,7 @@ export function hasFixedTrust(world: World, peer: number): boolean {
     spoken !== null &&
     !spoken.has(world.machines[peer].spec.name) &&
     !wasDemoted(world, world.machines[peer]) &&
+    !mayHaveRisen(world, world.machines[peer]) &&
     !mayLackAttestations(world, world.machines[peer])
   );
 }
@@ -51,8 +53,10 @@ export function trustOf({ machines }: World, peer: number): number {
 export function ownLevelOf(world: World, machine: Machine): number {
   const { toldLevel, toldUntilUs } = machine.node.presence;
   const ceiling = ceilingKnownTo(world, machine, machine.peer);
-  if (world.stepper.clockOf(machine).monoUs >= toldUntilUs)
+  if (world.stepper.clockOf(machine).monoUs >= toldUntilUs) {
+    if (mayHaveRisen(world, machine) && isVerifiedAt(world, machine, machine)) return VERIFIED;
     return isAttested(world, machine) ? Math.min(trustOf(world, machine.peer), ceiling) : 1;
+  }
   return Math.min(Math.max(1, machine.spec.claimedTrust), toldLevel, ceiling);
 }
 
@@ -82,4 +86,17 @@ export function wasDemoted({ scenario, nowUs }: World, { spec }: Machine): boole
   return (scenario.orders ?? []).some(
     (order) => order.kind === 'demote' && order.atUs <= nowUs && order.nodes.includes(spec.name),
   );
+}
+
+/** Returns true if the node has been audited or attested as verified during this run. */
+export function wasVerified({ scenario, nowUs }: World, { spec }: Machine): boolean {
+  return (scenario.orders ?? []).some(
+    (order) => order.kind === 'verify' && order.atUs <= nowUs && order.nodes.includes(spec.name),
+  );
+}
+
+/** Returns true if a `verify` order may have raised the node from community to verified. `AuditCheck` checks that step. */
+export function mayHaveRisen(world: World, machine: Machine): boolean {
+  const { attestedTrust, claimedTrust } = machine.spec;
+  return attestedTrust < VERIFIED && claimedTrust === VERIFIED && wasVerified(world, machine);
 }

@@ -66,9 +66,14 @@ export class DemotionCheck extends Guarantee {
     const { spec } = machine;
     const received = this.received.of(machine);
     // The node's own table adds the rulings from earlier boots.
-    for (const { signature, wallUs, ceiling } of flatten(rulingsAt(machine)?.rulings.values() ?? [])) {
+    for (const { signature, wallUs, ceiling, audit } of flatten(rulingsAt(machine)?.rulings.values() ?? [])) {
       const genuine = this.signed.get(signature);
-      if (genuine?.wallUs === wallUs && genuine.ceiling === ceiling) received.add(genuine);
+      if (
+        genuine?.wallUs === wallUs &&
+        genuine.ceiling === ceiling &&
+        genuine.audit?.promisedPpm === audit?.promisedPpm
+      )
+        received.add(genuine);
       else this.violate(world, `${spec.name} stores a ruling that no operator signed`);
     }
     for (const { subject } of received) {
@@ -123,11 +128,11 @@ export function rulingsAt({ node }: Machine): Rulings | null {
 /** The latest ruling of an operator in office applies. A former operator's last ruling can only lower the ceiling. */
 function ceilingBy(world: World, machine: Machine, rulings: Iterable<Ruling>, subject: Peer): number {
   const latestFirst = [...rulings]
-    .filter((one) => one.subject === subject)
+    .filter((one) => one.subject === subject && !one.audit)
     .sort((left, right) => right.wallUs - left.wallUs || left.ceiling - right.ceiling)
     .filter((one, i, all) => all.findIndex(({ issuer }) => issuer === one.issuer) === i);
   const end = latestFirst.findIndex((one) => isInOffice(world, machine, one)) + 1 || Infinity;
-  return Math.min(...latestFirst.slice(0, end).map(({ ceiling }) => ceiling));
+  return Math.min(VERIFIED, ...latestFirst.slice(0, end).map(({ ceiling }) => ceiling));
 }
 
 function isInOffice(world: World, machine: Machine, { issuer }: Ruling): boolean {

@@ -13,7 +13,7 @@ import type { LevelReport } from '../../../core/schema/standing-documents.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { ceilingKnownTo, wasDemoted, latestVouchesOf } from './attested-trust.ts';
+import { ceilingKnownTo, mayHaveRisen, wasDemoted, wasVerified, latestVouchesOf } from './attested-trust.ts';
 import { isHonest, acceptsFrom } from '../support/node-conditions.ts';
 import { InternalCheck } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
@@ -95,7 +95,10 @@ export class LevelAssignmentCheck extends InternalCheck {
         names(to, 'a level or validity period that differs from its records');
     } else
       for (const { peer, trust } of (body as Found).candidates)
-        if (trust !== Math.min(worthOf(world, index, peer, wallUs), ceilingKnownTo(world, machine, peer)))
+        if (
+          trust !== Math.min(worthOf(world, index, peer, wallUs), ceilingKnownTo(world, machine, peer)) &&
+          !(trust === VERIFIED && mayHaveRisen(world, world.machines[peer]))
+        )
           names(peer, `trust level ${trust}, which differs from its records`);
   }
 
@@ -115,7 +118,8 @@ export class LevelAssignmentCheck extends InternalCheck {
     const { wallUs } = world.stepper.clockOf(machine);
     const toldUs = this.toldIn(book);
     const judge = (peer: number): void => {
-      if (!index.directory.has(peer) || wasDemoted(world, world.machines[peer])) {
+      const subject = world.machines[peer];
+      if (!index.directory.has(peer) || wasDemoted(world, subject) || wasVerified(world, subject)) {
         toldUs.delete(peer);
         return;
       }

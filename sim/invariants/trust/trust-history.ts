@@ -6,6 +6,7 @@ import type { ResolvedAudit } from '../../scenario/trust/resolved-audits.ts';
 import type { ResolvedNode } from '../../scenario/resolved.ts';
 import type { World } from '../../world/world.ts';
 import { parameterRangesOf } from '../support/node-conditions.ts';
+import { mayHaveRisen } from './attested-trust.ts';
 
 interface Said {
   readonly level: number;
@@ -41,7 +42,7 @@ export class TrustUpperBound {
   /** Returns the bound, from 1 (experimental) to 4 (verified). */
   mostOf(world: World, { peer, spec }: Machine): number {
     const level = Math.max(spec.attestedTrust, this.earnedBy(world, peer));
-    const isVerified = level === 3 && isAudited(world, spec);
+    const isVerified = level === 3 && (isAudited(world, spec) || mayHaveRisen(world, world.machines[peer]));
     return Math.min(spec.claimedTrust, isVerified ? 4 : level);
   }
 

@@ -149,6 +149,11 @@ const proposalSchema = mapField('A proposal and the time of its submission.', {
     "Gives the attestor role to each node's key (true) or takes it away (false).",
     REGION,
   ).optional(),
+  auditors: switches(
+    "Accredits each node's key as an auditor (true) or dismisses it (false).",
+    REGION,
+  ).optional(),
+  requireAudits: flagField('Whether new attestations of the level verified need an audit.').optional(),
   publishers: switches(
     "Gives the publisher role to each node's key (true) or takes it away (false).",
     REGION,

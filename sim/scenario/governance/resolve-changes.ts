@@ -51,6 +51,8 @@ export function changesOf(written: WrittenProposal, meaning: ProposalContext): R
     ...eachNode('node', written.nodes),
     ...eachNode('attestor', written.attestors),
     ...eachNode('publisher', written.publishers),
+    ...eachNode('auditor', written.auditors),
+    ...given(written.requireAudits, (value) => change('audits', '', value)),
     ...each('join', written.follow, (name) => meaning.scopes.get(name) ?? name),
     ...(['least', 'most'] as const).flatMap((end) =>
       each('limit', readParameters(limits[end] ?? {}), (name) => `${name}.${end}`),

@@ -96,6 +96,7 @@ function checkChanges(
     nodes = {},
     attestors = {},
     publishers = {},
+    auditors = {},
     clusters = {},
     tariff,
     prices,
@@ -149,7 +150,7 @@ function checkChanges(
   if (tariff !== undefined && prices !== undefined)
     problems.addOfKey(place.at('prices'), 'this proposal has both "tariff" and "prices"', 'only one of them');
   const names = own.map(({ name }) => name);
-  for (const [field, named] of Object.entries({ nodes, attestors, publishers }))
+  for (const [field, named] of Object.entries({ nodes, attestors, publishers, auditors }))
     for (const name of Object.keys(named))
       if (!names.includes(name))
         problems.addUnknown(place.at(field, name), 'cluster node', name, names, true);

@@ -154,6 +154,8 @@ const CHANGED: { readonly [K in ChangeName]?: Write } = {
   node: ({ node, value }) => ['nodes', { [node!]: value === 1 }],
   attestor: ({ node, value }) => ['attestors', { [node!]: value === 1 }],
   publisher: ({ node, value }) => ['publishers', { [node!]: value === 1 }],
+  auditor: ({ node, value }) => ['auditors', { [node!]: value === 1 }],
+  audits: ({ value }) => ['requireAudits', value === 1],
   join: ({ name, value }) => ['follow', { [name.replace(/^region /, '').split(' ')[0]]: value === 1 }],
   limit({ name, value }) {
     const [parameter, end] = name.split('.');

@@ -7,6 +7,7 @@ import {
   NAME,
   namedField,
   patternField,
+  shareField,
 } from '../../../formats/fields.ts';
 import { priceField } from '../places/peering-schema.ts';
 import { nodesField, pairField, placesField } from '../places/place-fields.ts';
@@ -44,6 +45,17 @@ const orderFields = {
     nodes: nodesField('The target nodes.'),
     to: trustLevel('The highest level that they may have. `verified` lifts the limit.'),
   }).optional(),
+  verify: mapField('An auditor audits the nodes, or an operator attests community nodes as verified.', {
+    nodes: nodesField('The target nodes.'),
+    auditor: nodesField(
+      'The nodes whose keys sign the audit. Default: an operator attests without one.',
+    ).optional(),
+    uptime: shareField('The uptime pledge of the audit. Default 99.9%.').optional(),
+    for: durationField('The lifetime. 0s withdraws an earlier audit.'),
+  }).optional(),
+  inviteMember: nodesField(
+    'An operator signs a voucher for each of these gateways, which several new keys then try to redeem.',
+  ).optional(),
   peer: mapField('Creates a peering between two clusters, or replaces its terms.', {
     between: pairField('Two sides.'),
     exports: z

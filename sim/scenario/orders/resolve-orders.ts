@@ -116,6 +116,18 @@ const RESOLVE: Resolve = {
     },
   ],
   inviteTester: toNodes,
+  inviteMember: (words, place, stage) => {
+    const nodes = resolveNodeNames(words, place, stage);
+    for (const { name, types } of [...stage.nodes.values()].flatMap((own) => own ?? []))
+      if (nodes.includes(name) && !types.includes('gateway'))
+        stage.problems.add(place, `${name} is not a gateway`, 'only gateways');
+    return [{ kind: 'inviteMember', nodes }];
+  },
+  verify: ({ nodes, auditor, uptime = 999_000, for: forUs }, place, stage) => {
+    const terms = { nodes: resolveNodeNames(nodes, place.at('nodes'), stage), uptimePpm: uptime, forUs };
+    const signers = auditor === undefined ? [null] : resolveNodeNames(auditor, place.at('auditor'), stage);
+    return signers.map((signer) => ({ kind: 'verify', ...terms, auditor: signer }));
+  },
   demote: ({ nodes, to }, place, stage) => [
     { kind: 'demote', nodes: resolveNodeNames(nodes, place.at('nodes'), stage), level: trustOf(to) },
   ],

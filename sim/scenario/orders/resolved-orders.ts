@@ -5,7 +5,7 @@ import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts
 /** A timed command from an operator, publisher or pod owner. Pods are named by number, starting at `p1`. */
 export type ResolvedOrder =
   | ({
-      readonly kind: 'join' | 'leave' | 'drain' | 'supplyDocuments' | 'inviteTester';
+      readonly kind: 'join' | 'leave' | 'drain' | 'supplyDocuments' | 'inviteTester' | 'inviteMember';
       readonly nodes: readonly string[];
     } & Timed)
   /** Operators release pod hosts from quarantine and confirm their clocks. */
@@ -18,6 +18,14 @@ export type ResolvedOrder =
     } & Timed)
   /** An operator limits these nodes to a trust level. The highest level lifts the limit. */
   | ({ readonly kind: 'demote'; readonly nodes: readonly string[]; readonly level: number } & Timed)
+  /** The key of the node `auditor` signs an audit. If it is null, an operator attests community nodes as verified. */
+  | ({
+      readonly kind: 'verify';
+      readonly nodes: readonly string[];
+      readonly auditor: string | null;
+      readonly uptimePpm: number;
+      readonly forUs: number;
+    } & Timed)
   | ({ readonly kind: 'peer' } & PeeringTerms & Timed)
   /** The first cluster withdraws from the peering. */
   | ({ readonly kind: 'unpeer'; readonly between: readonly [string, string] } & Timed)

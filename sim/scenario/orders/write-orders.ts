@@ -27,10 +27,9 @@ export function writeOrder(order: ResolvedOrder, told: OrderTargets): Record<str
   return { at: writeDuration(order.atUs), [order.kind]: write(order, told) };
 }
 
-const toNodes: Write<'join' | 'leave' | 'drain' | 'supplyDocuments' | 'inviteTester' | 'releasePods'> = (
-  { nodes },
-  told,
-) => writeNodes(nodes, told);
+const toNodes: Write<
+  'join' | 'leave' | 'drain' | 'supplyDocuments' | 'inviteTester' | 'inviteMember' | 'releasePods'
+> = ({ nodes }, told) => writeNodes(nodes, told);
 const onModel: Write<'pull' | 'remove' | 'check' | 'update'> = ({ nodes, model }, told) => ({
   nodes: writeNodes(nodes, told),
   model,
@@ -49,6 +48,13 @@ const ORDERS: { readonly [K in OrderKind]: Write<K> } = {
     parameters: writeParameters(parameters),
   }),
   inviteTester: toNodes,
+  inviteMember: toNodes,
+  verify: ({ nodes, auditor, uptimePpm, forUs }, told) => ({
+    nodes: writeNodes(nodes, told),
+    ...(auditor === null ? {} : { auditor }),
+    uptime: writeShare(uptimePpm),
+    for: writeDuration(forUs),
+  }),
   demote: ({ nodes, level }, told) => ({ nodes: writeNodes(nodes, told), to: TRUST_LEVELS[level - 1] }),
   peer: ({ between, exports, untilUs, maxInFlight, price }) => ({
     between: [...between],

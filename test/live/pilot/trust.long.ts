@@ -1,9 +1,10 @@
 /** The trust commands against the node processes of `watershed live`. */
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { LEAVE, REFUSED } from '../../../core/schema/kinds.ts';
 import { TRUST_LEVELS } from '../../../core/trust/attestation.ts';
-import { openIdentity, readIdentity } from '../../../live/base/identity.ts';
+import { hashBytes, openIdentity, readIdentity } from '../../../live/base/identity.ts';
 import { Caller } from '../support/legacy-client.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { viewStandings } from '../../../viz/data/standings.ts';
@@ -126,6 +127,40 @@ describe('trust in a live cluster', function () {
     await decide('Auditor', `--attestor ${id}=on --publisher ${id}=on`);
     await type('trust attest index --level community --key ~/auditor');
     expect(JSON.parse(await type('trust show --json')).publishers).to.include(id);
+  });
+
+  it('shows which nodes are audited, and needs an audit for a promotion once a vote requires it', async () => {
+    const { id } = openIdentity(join(folder, 'court'));
+    for (const name of ['report', 'accounts']) writeFileSync(join(folder, name), name);
+    const audit = 'trust audit gpu --report ~/report --disclosure ~/accounts --key ~/court --uptime';
+    await type(`${audit} 99.9%`, 1);
+    await type('trust attest door --level verified --key 2');
+    expect(await decide('Court', `--auditor ${id}=on --require-audits on`)).to.contain(
+      'not audited: france/door',
+    );
+    expect(
+      await until(async () => (await type('trust show')).includes('Audits are required'), 30_000),
+    ).to.equal(true);
+    expect(await type('trust attest gpu --level verified', 1)).to.contain('requires an audit');
+    expect(await type(`${audit} 99%`, 64)).to.contain('at least 99.5%');
+    expect(await type(`${audit} 99.9%`)).to.contain('france/gpu is audited until');
+    await type('trust attest gpu --level verified');
+    await expectLevel('verified');
+    expect(await type('trust show')).to.match(
+      /door +verified .* not audited\s+france\/gpu +verified .*\d +audited/,
+    );
+    const shown = JSON.parse(await type('trust show --json --key ~/court')).nodes[1].audit;
+    expect(shown).to.include({
+      auditor: id,
+      report: hashBytes('report'),
+      disclosure: hashBytes('accounts'),
+      uptime: 0.999,
+    });
+    await expectListed('trust', { node: 'france/door', level: 4, why: 'set by an attestor; not audited' });
+    const why = `set by an attestor; audited by ${id.slice(0, 8)} until ${shown.expires.slice(0, 10)}`;
+    await expectListed('trust', { node: 'france/gpu', why });
+    await type('trust audit gpu --withdraw --key ~/court');
+    await expectLevel('community');
   });
 
   it('warns before the removal of an operator demotes a node, and restores its level afterwards', async () => {

@@ -122,6 +122,8 @@ const IDLE = [
   'protocol-agreed',
   'demotion-honoured',
   'api-key-revocation',
+  'voucher-single-use',
+  'audits-honoured',
   'boards-signed',
   'tester-isolated',
 ];

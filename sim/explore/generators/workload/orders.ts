@@ -269,6 +269,9 @@ const ORDER_GENERATORS: Readonly<Record<OrderKind, DrawOrder>> = {
   releasePods: () => null,
   // demotions.ts generates this order.
   demote: () => null,
+  // audits.ts and vouchers.ts generate these orders.
+  verify: () => null,
+  inviteMember: () => null,
   // testers.ts generates this order.
   inviteTester: () => null,
   // maintenance.ts generates these two orders.

@@ -1,0 +1,72 @@
+import type { Voucher } from '../../../../core/economy/ledger/documents.ts';
+import type { Redeem, Redeemed } from '../../../../core/economy/ledger/vouchers.ts';
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import type { Peer } from '../../../../core/kernel/peers.ts';
+import { kindOf } from '../../../../core/schema/kinds.ts';
+import { codeOf, explain } from '../../../../core/wording/reason.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { Guarantee, mayLoseData } from '../../support/invariant.ts';
+import { isHonest, ownPeerOf } from '../../support/node-conditions.ts';
+import { indexOfLedger } from '../support/ledger-index.ts';
+
+const [REDEEM, REDEEMED] = [kindOf('REQUEST', 15), kindOf('ANNOUNCE', 14)];
+
+export class VoucherCheck extends Guarantee {
+  readonly name = 'voucher-single-use';
+  readonly promise =
+    'a voucher opens at most one account, only at its gateway and before it expires, and a confirmed account is on disk and is confirmed again on a retry';
+  readonly watches = { handled: [REDEEM], sent: [REDEEMED], ticks: true } as const;
+  /** The request that is being handled. Its reply is sent in the same step. */
+  private request: Redeem | null = null;
+  private readonly holders = new Map<Peer, Voucher>();
+  /** The first account that any ledger showed for each voucher, by nonce. */
+  private readonly accounts = new Map<string, { subscriber: Peer; fromWallUs: number }>();
+
+  override onHandled(world: World, { from, body }: Envelope): void {
+    this.request = world.operators.holds(from) ? (body as Redeem) : null;
+    if (this.request !== null) this.holders.set(this.request.subscriber, this.request.redemption.voucher);
+  }
+
+  override onSent(world: World, { from, body }: Envelope): void {
+    const machine = world.machines[from];
+    if (this.request === null || machine.adversary !== null) return;
+    const { subscriber, redemption } = this.request;
+    const { gateway, nonce } = redemption.voucher;
+    const { fault } = body as Redeemed;
+    const { name } = machine.spec;
+    this.checked++;
+    this.checkLedger(world, machine);
+    if (from !== gateway) {
+      if (codeOf(fault) !== 'voucher-other-gateway')
+        this.violate(world, `${name} handles another gateway's voucher`);
+      return;
+    }
+    if (machine.diskLostUs >= 0 || mayLoseData(world, name)) return;
+    const [entry] = indexOfLedger(machine)?.bySubscriber.get(ownPeerOf(world, machine, subscriber)) ?? [];
+    if (fault === '' && !machine.platter.records.has(`ledger/${entry}`))
+      this.violate(world, `${name} confirms an account that is not on its disk`);
+    const owner = this.accounts.get(nonce)?.subscriber;
+    if (owner === undefined ? codeOf(fault) === 'voucher-used' : owner === subscriber && fault !== '')
+      this.violate(world, `${name} wrongly refuses a voucher: ${explain(fault)}`);
+  }
+
+  override onTick(world: World): void {
+    if (this.holders.size === 0) return;
+    for (const machine of world.own) if (isHonest(machine)) this.checkLedger(world, machine);
+  }
+
+  private checkLedger(world: World, machine: Machine): void {
+    const subscriptions = indexOfLedger(machine)?.subscriptions;
+    for (const [subscriber, { nonce, untilWallUs }] of this.holders)
+      for (const { fromWallUs } of subscriptions?.get(ownPeerOf(world, machine, subscriber)) ?? []) {
+        this.checked++;
+        const first = this.accounts.get(nonce) ?? { subscriber, fromWallUs };
+        this.accounts.set(nonce, first);
+        if (first.subscriber !== subscriber || first.fromWallUs !== fromWallUs)
+          this.violate(world, `${machine.spec.name} has a second account from one voucher`);
+        if (fromWallUs >= untilWallUs)
+          this.violate(world, `${machine.spec.name} has an account from an expired voucher`);
+      }
+  }
+}

@@ -1,0 +1,21 @@
+import { expect } from 'chai';
+import type { Ledger } from '../../../../core/economy/ledger/state.ts';
+import { simulate } from '../../../../sim/explore/simulate.ts';
+import { tinyScenario } from '../../support/tiny-scenario.ts';
+
+describe('voucher-single-use', () => {
+  it('reports a gateway that forgets a redemption and opens a second account', () => {
+    const orders = [{ kind: 'inviteMember', atUs: 10e6, nodes: ['france/front'] }] as const;
+    const { world, checker } = simulate(tinyScenario({ faults: [], orders }), { untilUs: 15e6 });
+    expect(checker.breaches()).to.deep.equal([]);
+    for (const { node } of world.machines.filter(({ cluster }) => cluster === 0)) {
+      const ledger = node.features['ledger'] as Ledger;
+      expect(ledger.documents.size).to.equal(1);
+      Object.assign(ledger, { documents: new Map(), names: null, records: null });
+    }
+    world.run(20e6);
+    expect(checker.breaches().map(({ what }) => what)).to.include(
+      'france/front has a second account from one voucher',
+    );
+  });
+});
