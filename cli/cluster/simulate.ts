@@ -80,7 +80,7 @@ export async function simulateProposal(
     out,
     show,
     origin: {
-      names: NAMES,
+      names: NAMES.map((name) => `the ${name} setup`),
       warnings: [...warnings, ...listAssumptions(proposed)],
       command: ['compare', ...files, '--seeds', options.seeds!, '--metrics', show],
     },

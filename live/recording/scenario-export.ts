@@ -251,7 +251,8 @@ class ScenarioExport {
   }
 
   private demand(i: number): string[] {
-    const { gapsUs, meanGapUs, contextTokens, generatedTokens } = this.demands[i]!;
+    const { gapsUs, contextTokens, generatedTokens } = this.demands[i]!;
+    const meanGapUs = sumOf(gapsUs) / gapsUs.length;
     const gaps = gapsUs.map((us) => `${meanGapUs === 0 ? 100 : Math.round((100 * us) / meanGapUs)}%`);
     const tokens = (table: readonly number[]): string[] => table.map((count) => String(clamp(count, 0, 1e7)));
     return section(this.demandName(i), [

@@ -67,14 +67,22 @@ export class TrafficLog {
     const sinceUs = (Date.now() - MAX_AGE_MS) * 1_000;
     const recent = this.samples.filter(({ askedUs }) => askedUs >= sinceUs);
     recent.sort((left, right) => left.askedUs - right.askedUs);
-    return groupBy(recent, ({ model }) => model).flatMap((samples) => {
-      const answered = samples.filter(({ answer }) => answer !== null);
-      return answered.length < MIN_ANSWERS ? [] : [summarizeModel(live, samples, answered)];
-    });
+    const groups = groupBy(recent, ({ model }) => model).filter(
+      (one) => answeredIn(one).length >= MIN_ANSWERS,
+    );
+    // All rates cover the same period, so that each model keeps its share of the requests.
+    const timesUs = groups.flat().map(({ askedUs }) => askedUs);
+    const periodUs = ((Math.max(...timesUs) - Math.min(...timesUs)) * timesUs.length) / (timesUs.length - 1);
+    return groups.map((samples) => summarizeModel(live, samples, periodUs));
   }
 }
 
-function summarizeModel(live: LiveNode, samples: readonly Sample[], answered: readonly Sample[]): Demand {
+function answeredIn(samples: readonly Sample[]): Sample[] {
+  return samples.filter(({ answer }) => answer !== null);
+}
+
+function summarizeModel(live: LiveNode, samples: readonly Sample[], periodUs: number): Demand {
+  const answered = answeredIn(samples);
   const gaps = samples.slice(1).map(({ askedUs }, i) => askedUs - samples[i]!.askedUs);
   const answers = answered.map(({ answer }) => answer!);
   const latencies = answered.map(({ tookUs }) => tookUs);
@@ -82,7 +90,7 @@ function summarizeModel(live: LiveNode, samples: readonly Sample[], answered: re
     model: samples[0]!.model,
     count: samples.length,
     people: new Set(samples.map(({ person }) => person)).size,
-    meanGapUs: (samples.at(-1)!.askedUs - samples[0]!.askedUs) / gaps.length,
+    meanGapUs: periodUs / samples.length,
     gapsUs: quantileTable(gaps, QUANTILE_STEPS),
     contextTokens: quantileTable(
       answers.map(({ contextTokens }) => contextTokens),

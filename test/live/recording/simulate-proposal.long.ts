@@ -1,11 +1,15 @@
 /** Compares the prediction for a proposal with what `node start` nodes show after it has passed. */
+import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { readIdentity } from '../../../live/base/identity.ts';
 import { cli, eventually, Hosts, must, peer, type Host } from '../hosts.ts';
 
+const COMMAND = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));
 const [NEAR, FAR] = ['pilot/near-v1', 'pilot/far-v1'];
 
 describe('simulating a proposal on separate hosts', function () {
@@ -75,19 +79,10 @@ describe('simulating a proposal on separate hosts', function () {
     );
     const before = await load();
     const out = join(hosts.root, 'study');
-    const { said } = await must(
-      'cluster',
-      'simulate',
-      'Go alone',
-      '--seeds',
-      '1..3',
-      '--jobs',
-      '1',
-      '--out',
-      out,
-      ...operator,
-    );
-    console.log(said);
+    // Studies start threads, which need the built command.
+    const words = ['cluster', 'simulate', 'Go alone', '--seeds', '1..3', '--jobs', '1', '--out', out];
+    const { stdout } = await promisify(execFile)(process.execPath, [COMMAND, ...words, ...operator]);
+    const said = stdout.replace(/\s+/g, ' ');
     expect(said).to.contain('Modelled: the peering with germany is suspended');
     expect(said).to.contain(`Not modelled: the model ${NEAR} is not exported`);
     expect(existsSync(join(out, 'report.html'))).to.equal(true);
@@ -99,7 +94,6 @@ describe('simulating a proposal on separate hosts', function () {
     await must('vote', 'Go alone', 'yes', ...operator);
     await eventually('the decision', async () => !(await ask(FAR)));
     const change = (await load()) - before;
-    console.log(change, differences['answered, %']);
     expect(change).to.be.below(-25);
     expect(differences['answered, %'].mean).to.be.closeTo(change, 5);
   });
