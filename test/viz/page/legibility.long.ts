@@ -108,7 +108,7 @@ describe('legibility of the shipped scenarios in the dashboard @browser', functi
     expect(map.height).to.be.at.least(280);
     const visible = (await boxes(at('request'))).filter(({ y, height }) => y + height <= 650);
     expect(visible.length).to.be.at.least(3);
-    const [france] = await boxes('.cluster .name:text-is("France")');
+    const [france] = await boxes('.cluster .name:has-text("France")');
     expect(france.y - map.y).to.be.below(map.height / 2);
     await expectAccessible(page);
   });
