@@ -52,7 +52,7 @@ export function checkMessageLevel(main: Source, durationUs: number | null, probl
 const UNDECIDABLE = ['models', 'follow', 'release', 'protocol', 'clusters', 'ready', 'implements', 'objects'];
 
 /** Refuses the proposals that aggregate mode cannot decide. sim/aggregate/coverage.ts warns of ignored input. */
-export function checkAggregateLevel(main: Source, _faults: unknown, problems: Problems): void {
+export function checkAggregateLevel(main: Source, problems: Problems): void {
   const undecidable = [
     ...UNDECIDABLE.flatMap((key) => findEverywhere(main, `governance.proposals.*.${key}`)),
     ...['exports', 'peerings', 'prices', 'leave'].flatMap((key) =>

@@ -91,7 +91,9 @@ export function resolveScenarioText(
   problems.data.source = readData ?? ((name) => files.readData(path, name, allowOutsideData));
   if (onColumns !== undefined) problems.data.onColumns = onColumns;
   problems.extensions = identifyExtensions(extensions);
-  const written = [source, ...readIncluded(source, files, problems)];
+  const includeSettings = settings.filter((one) => /^include\b/.test(one.path));
+  const [including] = applySettings([source], includeSettings, problems);
+  const written = [source, ...readIncluded(including, files, problems)];
   const [main, ...included] = applySettings(written, settings, problems);
   for (const problem of parsed.problems) problems.push(problem);
   problems.areNamesKnown = problems.list.length === 0;
@@ -100,7 +102,7 @@ export function resolveScenarioText(
   if (problems.list.length > 0) throw new ScenarioError(inOrder(problems, [...included, source]));
   const extended = extensions.length === 0 ? resolved! : { ...resolved!, extensions: problems.extensions };
   const seeded = seed === undefined ? extended : { ...extended, seed };
-  return seeded.swarm === undefined ? seeded : expandSwarm(seeded);
+  return seeded.swarm === undefined || seeded.aggregate !== undefined ? seeded : expandSwarm(seeded);
 }
 
 /** Returns true if the text is a valid library for scenarios to include. Throws ScenarioError if it is an invalid one. */

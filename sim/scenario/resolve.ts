@@ -163,7 +163,7 @@ export function resolveSections(
   const malice = resolveMalice(reader.listed('malice', maliceSchema), town);
   const audits = resolveAudits(reader.listed('audits', auditSchema), town);
   const vouches = resolveVouches(reader.listed('vouches', vouchSchema), town);
-  const swarm = resolveSwarm(problems.isAggregate ? null : reader.single('swarm', swarmSchema), {
+  const swarm = resolveSwarm(reader.single('swarm', swarmSchema), {
     ...town,
     start: start ?? undefined,
   });
@@ -179,7 +179,7 @@ export function resolveSections(
   const calm = resolveRecoveryPhase(reader.single('calm', recoveryPhaseSchema), prospect);
   const observers = resolveObservers(reader, problems);
   const policies = resolveClusterPolicies(town);
-  if (problems.isAggregate) checkAggregateLevel(reader.main, faults, problems);
+  if (problems.isAggregate) checkAggregateLevel(reader.main, problems);
   if (problems.list.length > 0) return null;
   const scenario: ResolvedScenario = {
     format: 1,
