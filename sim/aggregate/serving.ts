@@ -13,6 +13,8 @@ const FOREIGN = ARREARS + 1;
 /** The priorities that overflow together. A debtor's lifeline requests reach more peers than its other requests. */
 const TOGETHER = [[LIFELINE, PAID, ARREARS]];
 const APART = [[LIFELINE], [PAID], [ARREARS]];
+/** Below this many mean service times, an overloaded pool's results depend on which jobs the nodes shed. */
+const TIGHT_DEADLINE = 3;
 
 /** A node during one period, with the work offered to it per second by priority. */
 interface Server extends NodeState {
@@ -115,6 +117,7 @@ class PeriodService {
     });
     for (const { flow, priorities, atHome, rest, abroad, rank } of overflows) {
       const there = shareAt(abroad, flow, rank);
+      this.warnOfTightDeadline(flow, rank === FOREIGN ? flow.home : abroad);
       this.record(flow, priorities, atHome, there);
       const tokens = rest * there * this.seconds * flow.group.tokens;
       const capacity = sumOf(abroad, rateOf);
@@ -137,6 +140,14 @@ class PeriodService {
           account.isLimitedAt(this.period.fromUs) && cluster.cooperatesWith(account.peer, this.period.fromUs),
       )
       .map(({ peer }) => peer);
+  }
+
+  private warnOfTightDeadline(flow: Flow, servers: readonly Server[]): void {
+    if (loadOf(servers, 0, FOREIGN) > 1 && poolOf(servers, flow).deadline < TIGHT_DEADLINE)
+      this.context.warn(
+        `${flow.cluster.name}, overload`,
+        `in month ${this.context.month + 1}, the deadline is under ${TIGHT_DEADLINE} service times, so the answered share may be off by 10 points or more; check it with zoom`,
+      );
   }
 
   private has(cluster: Cluster, type: string): boolean {
