@@ -3,6 +3,7 @@ import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import { MICROS, type RunContext } from './context.ts';
 import type { AggregateContext, PriceResponse, PriceView, UseBehaviour } from './definitions.ts';
 import type { Subject } from './hook.ts';
+import type { UserGroup } from './user-group.ts';
 
 /** A range of a month's requests that have the same price. */
 export interface PriceStep {
@@ -18,6 +19,24 @@ export function priceSteps({ blocks }: TariffTerms, prepaidTokens: number, token
     price: (microsPerThousand * tokens) / 1_000 / MICROS,
   }));
   return prepaidTokens === 0 ? metered : [{ requests: prepaidTokens / tokens, price: 0 }, ...metered];
+}
+
+/** The relative error of the metered charges at which a run warns. */
+const MAX_SIZE_ERROR = 0.1;
+
+/** Warns if a price would deter long requests much more than short ones. The error is a first-order estimate. */
+export function checkMeanSize(
+  context: RunContext,
+  group: UserGroup,
+  tariff: TariffTerms,
+  worthMicros: number,
+): void {
+  const microsPerToken = Math.max(...tariff.blocks.map((one) => one.microsPerThousand)) / 1_000;
+  if ((microsPerToken * group.tokenVariance) / group.tokens <= MAX_SIZE_ERROR * worthMicros) return;
+  context.warn(
+    'economy.people.worth',
+    'people decide as if all requests had the mean size; at these prices they would skip more of the long ones, so usage charges may be over 10 % too high',
+  );
 }
 
 export interface Buyer {

@@ -194,7 +194,9 @@ export class AggregateSimulation {
           .filter(({ outcome }) => outcome === 'not counted')
           .map(({ body, proposal, note }) => `${body}, ${proposal}: ${note}`),
         ...bodies.flatMap(({ name, agenda }) =>
-          agenda.untriggered.map((one) => `${name}, ${one}: its condition never held`),
+          agenda.untriggered.map(
+            (one) => `${name}, ${one}: this proposal was never made, because its condition never held`,
+          ),
         ),
       ],
       events: clusters.flatMap(({ months }) => listEvents(months)).sort((a, b) => a.month - b.month),

@@ -13,7 +13,7 @@ import { meanCapped, power, sumOf } from '../base/arithmetic.ts';
 import { MICROS, type RunContext } from './context.ts';
 import type { AggregateContext, ChurnBehaviour, SubscriberView } from './definitions.ts';
 import type { Subject } from './hook.ts';
-import { planMonth, priceSteps, type Plan } from './demand.ts';
+import { checkMeanSize, planMonth, priceSteps, type Plan } from './demand.ts';
 import type { QuintileRecord } from './records.ts';
 import { ARREARS, LIFELINE, PAID, type UserGroup } from './user-group.ts';
 
@@ -239,6 +239,7 @@ export class Subscribers {
         sent[LIFELINE] += plan.lifeline;
         sent[this.priorityOf(i)] += plan.others;
       });
+      if (sent[PAID] >= 1) checkMeanSize(this.context, span.group, tariff, this.economy.people.worthMicros);
     }
   }
 

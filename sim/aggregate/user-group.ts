@@ -26,6 +26,8 @@ export class UserGroup {
   readonly workload: ResolvedWorkload;
   /** The mean number of tokens of a request and its answer. */
   readonly tokens: number;
+  /** The variance of that number. */
+  readonly tokenVariance: number;
   readonly streams: readonly Stream[];
   sent: ByPriority = [0, 0, 0];
   /** The share of the sent requests that are answered, and of all sent requests that other clusters answer. */
@@ -36,6 +38,7 @@ export class UserGroup {
     const { contextTokens, generatedTokens, asks } = workload;
     this.workload = workload;
     this.tokens = Math.max(1, meanOf(contextTokens) + meanOf(generatedTokens));
+    this.tokenVariance = varianceOf(contextTokens) + varianceOf(generatedTokens);
     const weights = sumOf(asks, ({ weight }) => weight);
     this.streams = asks.map((ask) => {
       const model = models.find(({ name }) => name === ask.model)!;
@@ -72,4 +75,9 @@ export function sampleOf(table: QuantileTable): number[] {
   return Array.from({ length: SAMPLES }, (_, i) =>
     valueAtQuantile(table, ((i + 0.5) / SAMPLES) * 4294967296),
   );
+}
+
+function varianceOf(table: QuantileTable): number {
+  const mean = meanOf(table);
+  return sumOf(sampleOf(table), (one) => (one - mean) * (one - mean)) / SAMPLES;
 }

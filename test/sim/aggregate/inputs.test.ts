@@ -21,6 +21,7 @@ describe('input in aggregate mode', () => {
     ['parameters.retries', 'parameters.retries=1'],
     ['objective', 'objective={ latency: 5s }'],
     ['bills', 'bills={ accounts: 10, fixed: 1EUR, blocks: [{ price: 0.01EUR }] }'],
+    ['economy.people.worth', 'users.0.demand=azure-conversation-2023', 'economy.people={ worth: 0.001EUR }'],
     ['swarm', 'swarm={}'],
     ['network.loss', 'network.loss=1%'],
     ['expect.okAtLeast', 'expect.okAtLeast=90%'],

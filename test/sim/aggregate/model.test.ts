@@ -61,7 +61,9 @@ describe('aggregate mode', function () {
   it('submits triggered and recurring proposals, and reports a tariff beyond the limits', () => {
     const triggered =
       'governance.proposals=[{ name: p, at: 1mo, when: { answeredBelow: 90% }, prices: 105% }]';
-    expect(town(triggered).warnings).to.deep.equal(['town, p: its condition never held']);
+    expect(town(triggered).warnings).to.deep.equal([
+      'town, p: this proposal was never made, because its condition never held',
+    ]);
     expect(town(triggered, OUTAGE).votes.map(({ month }) => month)).to.deep.equal([14]);
     const { votes, warnings } = town('governance.proposals=[{ name: p, at: 1mo, every: 6mo, prices: 110% }]');
     expect(votes.map(({ month }) => month)).to.deep.equal([2, 8, 14, 20, 26, 32]);
