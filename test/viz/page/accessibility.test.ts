@@ -110,7 +110,7 @@ describe('dashboard layout and navigation @browser', function () {
   });
 
   it('navigates from a cluster or link to a node’s explanation and back', async () => {
-    await page.click('[data-cluster="france"] .plate');
+    await page.click('[data-cluster="france"] .plate', { position: { x: 8, y: 20 } });
     await page.waitForSelector(`${at('reasons')}:has-text("2 of 2 nodes up")`);
     await page.click(`${at('reasons')} [data-name="france/compute"]`);
     await page.waitForSelector(`${at('reasons')}:has-text("It is running, and has been ready since")`);
