@@ -9,6 +9,7 @@ import { tracksWith } from '../../live/client/charter-draft.ts';
 import { counted } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import type { BoardView, Call, DraftItem } from './board-access.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
 
 export interface CharterChoices {
   readonly ballot?: number;
@@ -42,7 +43,7 @@ export async function chooseCharter(
   const { ballot, rule, validator } = choices;
   const tracks = tracksWith(ballot, rule ?? []);
   const validators = chooseValidators(view, candidates, validator);
-  const waiting = view.drafts.filter(({ terms, fault }) => terms.charter !== null && fault === '');
+  const waiting = view.drafts.filter(({ terms, fault }) => terms.charter?.council === null && fault === '');
   const same = waiting.find(
     ({ terms: { charter, draftedWallUs } }) =>
       charter!.wallUs === draftedWallUs &&
@@ -62,27 +63,49 @@ export async function chooseCharter(
     throw new UsageError(
       `a charter needs a separate validator node for each of the ${counted(operators.length, 'operator')}, but got ${validators.length}; ${validator === undefined ? 'admit more nodes first, or in the same command' : 'repeat --validator once per operator'}`,
     );
+  const boots = await fetchBoots(
+    view,
+    validators.map(({ node }) => node),
+    call,
+  );
+  const tellers = operators.map((operator, i) => ({
+    operator,
+    teller: validators[i]!.node,
+    boot: boots[i]!,
+  }));
+  const { wallUs } = log;
+  const charter = {
+    scope: CLUSTER,
+    genesis: board.genesis,
+    wallUs,
+    tellers,
+    tracks,
+    signatures: [],
+    council: null,
+  };
+  const terms: DraftTerms = { draftedWallUs: wallUs, basis: '', charter, entry: null };
+  return view.draftItemOf({ terms, endorsements: [] });
+}
+
+/** Returns the boot number of each validator. */
+export async function fetchBoots(
+  { board }: BoardView,
+  validators: readonly Peer[],
+  call: Call | null,
+): Promise<number[]> {
   const answer = await call?.('', {
     batches: [],
-    validators: validators.map(({ node }) => board.ids.idOf(node)),
+    validators: validators.map((node) => board.ids.idOf(node)),
   });
   const boots = answer?.['boots'];
   if (!Array.isArray(boots))
     throw new ClusterError(
       'drafting a charter needs a running node of release 0.3.0 or later; with an older one, use `watershed charter FILE`',
     );
-  const tellers = operators.map((operator, i) => ({
-    operator,
-    teller: validators[i]!.node,
-    boot: Number(boots[i]),
-  }));
-  const { wallUs } = log;
-  const charter = { scope: CLUSTER, genesis: board.genesis, wallUs, tellers, tracks, signatures: [] };
-  const terms: DraftTerms = { draftedWallUs: wallUs, basis: '', charter, entry: null };
-  return view.draftItemOf({ terms, endorsements: [] });
+  return boots.map(Number);
 }
 
-function chooseValidators(
+export function chooseValidators(
   { board }: BoardView,
   candidates: readonly Card[],
   names?: readonly string[],

@@ -9,6 +9,7 @@ import {
 } from '../terminal/command.ts';
 import { addObserveCommands } from './observe-commands.ts';
 import type { ClusterVerb } from './run.ts';
+import { scopeOption } from '../connection/operator-command.ts';
 
 const TEN_YEARS_US = 3_650 * 24 * 3_600_000_000;
 
@@ -135,6 +136,19 @@ export function addClusterCommands(program: CliCommand): CliCommand {
         'charter: node that counts votes; repeat once per operator, in their order',
         repeatable,
       )
+      .addOption(scopeOption('charter: the body that it founds'))
+      .option('--name <name>', 'council: its name')
+      .option(
+        '--seat <cluster[=key]>',
+        'council: a peered cluster and its seat holder (repeatable; default: its first operator)',
+        repeatable,
+      )
+      .option('--reviewers <n>', 'council: seats that review a model (default: 5)', positiveNumber)
+      .option(
+        '--implementations <n>',
+        'council: implementations that an RFC needs (default: 2)',
+        positiveNumber,
+      )
       .option('--export <file>', 'write the pending items to a file, for signing offline')
       .option('--force', FORCE_HELP),
     'peer',
@@ -144,6 +158,7 @@ export function addClusterCommands(program: CliCommand): CliCommand {
       'cluster sign --approve 3f9a-07c2-b1d4-66e0-9a5b --trust community',
       'cluster sign --approve renewal',
       'cluster sign --approve charter --ballot 3d',
+      'cluster sign --approve charter --scope council --name eu --seat spain',
       'cluster sign founding.json --key ./my-key',
     )
     .action(action('sign'));

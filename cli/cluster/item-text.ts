@@ -19,6 +19,9 @@ import { describeTrack } from '../governance/format.ts';
 import { describeVotesNeeded } from '../governance/vote-counts.ts';
 import { beginChain } from '../../core/governance/log/chain.ts';
 import { findRuleWarnings } from '../../live/client/governance-warnings.ts';
+import { describeCouncil } from './council.ts';
+import { printJoinCommand } from '../governance/council-text.ts';
+import { nameOf } from '../../core/governance/documents/hashes.ts';
 
 const TITLES: Readonly<Record<AgendaItem['kind'], string>> = {
   admission: 'Admit a node',
@@ -54,6 +57,7 @@ export function printItem(
 
 export function printDraft(view: BoardView, draft: DraftItem): void {
   const { code, terms, signers } = draft;
+  if (terms.charter?.council) return printCouncilDraft(view, draft, terms.charter);
   const needed = countNeeded(terms, view.board.authority);
   const signed = signers.map((one) => view.log.callOperator(one)).join(', ');
   const lines = [
@@ -63,6 +67,16 @@ export function printDraft(view: BoardView, draft: DraftItem): void {
   ];
   printLine(`${code}  ${terms.charter === null ? 'Make a ledger entry' : 'Adopt a charter'}`);
   for (const line of lines) printLine(`    ${escapeControls(line)}`);
+}
+
+function printCouncilDraft(view: BoardView, { code, signers }: DraftItem, charter: Charter): void {
+  const { scope, tellers, council } = charter;
+  const signed = council!.clusters.filter((_, i) => signers.includes(tellers[i]!.operator)).join(', ');
+  const count = `${signers.length} of ${tellers.length} signatures${signed === '' ? '' : ` (${signed})`}`;
+  printLine(`${code}  Found the ${escapeControls(scope)}`);
+  for (const line of [...describeCouncil(view, charter), count]) printLine(`    ${escapeControls(line)}`);
+  printLine("The council binds a cluster only after that cluster's own vote:");
+  printJoinCommand(charter, nameOf(view.board.ids, 'charter', charter));
 }
 
 function describeEntry({ log }: BoardView, { terms, reverses }: DraftItem): string[] {

@@ -1,4 +1,4 @@
-import { operatorAction, withOperatorKey } from '../connection/operator-command.ts';
+import { operatorAction, withOperatorKey, scopeOption } from '../connection/operator-command.ts';
 import { FORCE_HELP, JOBS_HELP, positiveNumber, type CliCommand } from '../terminal/command.ts';
 import type { ObserveOptions } from './observe.ts';
 
@@ -45,6 +45,7 @@ export function addObserveCommands(cluster: CliCommand): void {
     .option('--jobs <n>', JOBS_HELP, positiveNumber)
     .option('--out <dir>', 'output folder (default: runs/proposal-<id>-<time>)')
     .option('--force', FORCE_HELP)
+    .addOption(scopeOption())
     .examples('cluster simulate "End the peering" --key ./ann')
     .action(operatorAction(async () => (await import('./simulate.ts')).simulateProposal));
 }

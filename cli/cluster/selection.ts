@@ -1,17 +1,18 @@
 /** Finds the items that `cluster sign` should sign, from --approve or by asking on the terminal. */
 import { createInterface } from 'node:readline/promises';
 import type { AdmissionChoices, AgendaItem } from '../../core/board/agenda.ts';
-import { countNeeded } from '../../core/board/drafts.ts';
+import { countNeeded, signersOf } from '../../core/board/drafts.ts';
 import { ClusterError, fingerprintOf, type Card } from '../../core/board/shapes.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { PEER, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
 import { UsageError } from '../terminal/usage.ts';
 import type { BoardView, Call, DraftItem } from './board-access.ts';
-import { chooseCharter, listCandidates, type CharterChoices } from './charter.ts';
+import { chooseCharter, listCandidates } from './charter.ts';
 import { dateOf, printDraft, printItem } from './item-text.ts';
+import { draftCouncil, type CouncilChoices } from './council.ts';
 
-export interface Choices extends CharterChoices {
+export interface Choices extends CouncilChoices {
   readonly approve?: readonly string[];
   readonly trust?: string | undefined;
   readonly runBy?: string;
@@ -50,6 +51,12 @@ export function readApprovals(choices: Choices): Map<string, { typed: string; tr
   );
   if (!approvals.has('charter') && [ballot, rule, validator].some((one) => one !== undefined))
     throw new UsageError('--ballot, --rule and --validator describe a charter; add --approve charter');
+  const { scope, name, seat, reviewers, implementations } = choices;
+  const isCouncil = approvals.has('charter') && scope === 'council';
+  if (!isCouncil && [name, seat, reviewers, implementations].some((one) => one !== undefined))
+    throw new UsageError(
+      '--name, --seat, --reviewers and --implementations describe a council; add --approve charter --scope council',
+    );
   return approvals;
 }
 
@@ -87,8 +94,15 @@ export async function select(
     else if (draft?.fault === '') drafts.push(draft);
     else if (draft !== undefined) throw new ClusterError(`${typed} is out of date, so nothing was signed`);
   }
-  if (approvals.has('charter'))
+  if (approvals.has('charter') && choices.scope === 'council')
+    drafts.push(await draftCouncil(view, self, choices, call));
+  else if (approvals.has('charter'))
     drafts.push(await chooseCharter(view, candidatesOf(view, listed, items, self), choices, call));
+  const foreign = drafts.find(({ terms }) => !signersOf(terms, board.authority).includes(self));
+  if (foreign !== undefined)
+    throw new ClusterError(
+      `only the seat holders sign ${foreign.code}; the other operators vote on joining the council`,
+    );
   const combined = agenda.combine(items, self);
   for (const item of combined) printItem(view, item);
   for (const draft of drafts) printDraft(view, draft);
@@ -154,7 +168,7 @@ export async function ask(
   if (self !== null && items.some(({ kind }) => kind === 'admission')) {
     const candidates = candidatesOf(view, listed, items, self);
     const { length } = board.authority.operators;
-    const hasCharter = log.archive !== null || waiting.some(({ terms }) => terms.charter !== null);
+    const hasCharter = log.archive !== null || waiting.some(({ terms }) => terms.charter?.council === null);
     // A charter that cannot be drafted must not cost the operator the admissions.
     if (!hasCharter && length > 1 && candidates.length === length)
       await chooseCharter(view, candidates, {}, call).then(
@@ -165,9 +179,10 @@ export async function ask(
   for (const draft of waiting) {
     printLine();
     printDraft(view, draft);
-    const isComplete = draft.signers.length >= countNeeded(draft.terms, board.authority);
-    if (self !== null && (isComplete || !draft.signers.includes(self)) && (await confirm('Sign')))
-      drafts.push(draft);
+    if (self === null || !signersOf(draft.terms, board.authority).includes(self)) continue;
+    const isComplete =
+      !draft.terms.charter?.council && draft.signers.length >= countNeeded(draft.terms, board.authority);
+    if ((isComplete || !draft.signers.includes(self)) && (await confirm('Sign'))) drafts.push(draft);
   }
   printLine();
   if (self !== null) return { items: agenda.combine(items, self), drafts };

@@ -138,7 +138,12 @@ async function signDraft(
       : await submitSigned(call, [], [draft], ids);
   if (faults.length > 0) throw new ClusterError(`${code} cannot take effect, because ${faults[0]}`);
   const waiting = after.drafts.find((one) => one.hash === hash);
-  if (waiting !== undefined) printSigned(code, countNeeded(terms, authority) - waiting.signers.length);
+  const missing = waiting === undefined ? 0 : countNeeded(terms, authority) - waiting.signers.length;
+  if (terms.charter?.council)
+    printLine(
+      `Signed ${code}. ${missing > 0 ? `${counted(missing, 'more seat holder')} must run \`cluster sign\`.` : 'All seat holders have signed.'}`,
+    );
+  else if (waiting !== undefined) printSigned(code, missing);
   else
     printLine(
       `Signed ${code}. ${terms.charter === null ? 'The entry is in the ledger.' : 'The charter is in force.'}`,

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { subscriptionAt } from '../../core/economy/ledger/records.ts';
 import { findTariff } from '../../core/economy/ledger/tariffs.ts';
-import { CHANGES } from '../../core/governance/documents/changes.ts';
+import { CHANGES, type Change } from '../../core/governance/documents/changes.ts';
 import { DEFAULT_PARAMETERS, type Parameters } from '../../core/schema/parameters.ts';
 import { LiveIds, readIdentity } from '../../live/base/identity.ts';
 import { describeChange, describeDuration } from '../../live/client/change-text.ts';
@@ -19,6 +19,8 @@ import { findProposal } from '../governance/find-proposal.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { findNodeUrl, type ObserveOptions } from './observe.ts';
+import type { DecisionLog } from '../../live/client/decision-log.ts';
+import { keyOf, rulesAt } from '../../core/governance/rules/rules.ts';
 
 const NAMES = ['current', 'proposed'];
 const REFUSED = 1;
@@ -49,8 +51,14 @@ export async function simulateProposal(
   const configured = { ...DEFAULT_PARAMETERS, ...(told['configured'] as Partial<Parameters>) };
   let proposed: WhatIf = current;
   const warnings: string[] = [];
-  for (const change of changes) {
-    const result = applyChange(proposed, change, { ids: log.ids, tariffs: log.tariffs, configured });
+  const own = log.isCouncil
+    ? (await new ClusterClient({ ...options, scope: 'cluster' }).read(log.ids)).log
+    : null;
+  for (const change of changes.flatMap((one) => expandEviction(log, one))) {
+    const result =
+      own !== null && changes.includes(change) && isOverridden(own, change)
+        ? "this cluster's own decision takes precedence"
+        : applyChange(proposed, change, { ids: log.ids, tariffs: log.tariffs, configured });
     const text = escapeControls(describeChange(change, log));
     if (typeof result === 'string') {
       warnings.push(`Not modelled: ${text} (${result}).`);
@@ -85,6 +93,21 @@ export async function simulateProposal(
       command: ['compare', ...files, '--seeds', options.seeds!, '--metrics', show],
     },
   });
+}
+
+/** If a council evicts this cluster, the other members suspend their peerings with it. */
+function expandEviction({ isCouncil, genesis, archive }: DecisionLog, change: Change): Change[] {
+  if (!isCouncil || CHANGES[change.what] !== 'peering' || change.name !== genesis.cluster) return [change];
+  return archive!.chain.rules.seats.flatMap(({ place }) =>
+    place === change.name ? [] : [{ ...change, name: place }],
+  );
+}
+
+function isOverridden({ archive, wallUs }: DecisionLog, change: Change): boolean {
+  const key = CHANGES[change.what] === 'limit' ? `parameter ${change.name.split('.')[0]}` : keyOf(change);
+  return (
+    typeof rulesAt(archive!.chain, archive!.chain.effects, wallUs).effects.get(key)?.change.value === 'number'
+  );
 }
 
 function billingOf({ tariffs, records, wallUs }: LedgerReport): Pick<WhatIf, 'tariff' | 'accounts'> {

@@ -18,11 +18,13 @@ import {
 } from '../../live/pilot/federation-file.ts';
 import { gatewaysIn, matchesNodeName } from './targets.ts';
 import { UsageError } from '../terminal/usage.ts';
+import { fieldsOf } from '../../live/base/json-shape.ts';
 
 export interface ClusterOptions {
   readonly dir?: string;
   readonly node?: string;
   readonly key?: string;
+  readonly scope?: 'cluster' | 'council';
 }
 
 const RUNS = 'runs';
@@ -34,12 +36,14 @@ export class ClusterClient {
   /** The addresses of --gateway. `read` then fetches the list of nodes from them. */
   private readonly gateways: readonly string[] | null;
   private readonly node: string | undefined;
+  private readonly isCouncil: boolean;
   private nodes: readonly ListedNode[];
   /** The nodes to try, in order, until one answers. */
   private asked: readonly ListedNode[];
 
   /** Throws UsageError if the node or the federation does not exist. */
-  constructor({ dir, node, key = '1' }: ClusterOptions) {
+  constructor({ dir, node, key = '1', scope }: ClusterOptions) {
+    this.isCouncil = scope === 'council';
     this.node = node;
     this.reader = !/^\d+$/.test(key) && hasIdentity(key) ? readIdentity(key) : null;
     this.gateways = node !== undefined && AN_ADDRESS.test(node) ? null : gatewaysIn(dir);
@@ -80,11 +84,13 @@ export class ClusterClient {
     let last: unknown;
     for (const { name, url } of this.asked) {
       try {
-        const told = await readFrom(url, '/v1/decisions', this.reader);
+        const answer = await readFrom(url, '/v1/decisions', this.reader);
+        const told = this.isCouncil ? selectCouncil(answer) : answer;
         return { url, told, log: new DecisionLog(told, ids, name) };
       } catch (error) {
         if (!(error instanceof CallFailed)) throw error;
-        last = error;
+        // A node that is not upgraded yet must not hide the gateway's reason for having no council.
+        if (!this.isCouncil || last === undefined) last = error;
       }
     }
     throw last;
@@ -159,6 +165,21 @@ export class ClusterClient {
       `unknown node ${word}; the nodes are ${this.nodes.map(({ name }) => name).join(', ')}`,
     );
   }
+}
+
+/** Replaces the cluster's log in a node's answer with its council's. */
+export function selectCouncil({ council, ...answer }: Record<string, unknown>): Record<string, unknown> {
+  if (council === undefined) throw new CallFailed('councils need release 0.3.0 or later; upgrade the node');
+  if (council === null)
+    throw new CallFailed(
+      'the cluster belongs to no council; its operators join one with watershed propose --join',
+    );
+  const { documents, names } = fieldsOf(council, 'council');
+  if (Array.isArray(documents) && documents.length === 0)
+    throw new CallFailed(
+      "the council's charter has not arrived; check its signatures with watershed cluster sign, and the peerings with watershed cluster peer",
+    );
+  return { ...answer, scope: 'council', documents, names, tariffs: [] };
 }
 
 function folderOf(dir: string | undefined): string | null {

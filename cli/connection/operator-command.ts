@@ -29,3 +29,7 @@ export function operatorAction(load: () => Promise<OperatorVerb>) {
     process.exitCode = await runOperatorVerb(await load(), ...words.slice(0, -1));
   };
 }
+
+export function scopeOption(about = 'the body that decides'): Option {
+  return new Option('--scope <scope>', `${about} (default: cluster)`).choices(['cluster', 'council']);
+}

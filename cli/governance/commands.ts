@@ -2,7 +2,7 @@ import { InvalidArgumentError, Option } from 'commander';
 import { MAX_COMMENT_BYTES } from '../../core/governance/documents/documents.ts';
 import { parseDuration } from '../../formats/units.ts';
 import { FORCE_HELP, repeatable, type CliCommand } from '../terminal/command.ts';
-import { withOperatorKey, operatorAction, withCluster } from '../connection/operator-command.ts';
+import { withOperatorKey, operatorAction, withCluster, scopeOption } from '../connection/operator-command.ts';
 
 const PROPOSAL_HELP = 'title or id prefix, as `decisions` shows it';
 
@@ -40,7 +40,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     .action(operatorAction(async () => (await import('./charter.ts')).signCharter));
   add('apply', 'Write an operator application', 'An existing operator submits it with `propose --admit`.')
     .argument('<file>', 'output file')
-    .requiredOption('--name <name>', 'your display name')
+    .option('--name <name>', 'your display name (required, except for a council seat)')
     .requiredOption('--key <dir>', 'folder of your operator key; created if missing')
     .renamedOption(
       '--teller',
@@ -49,12 +49,13 @@ export function addGovernanceCommands(program: CliCommand): void {
         'node that will count votes for you (default: the first unassigned node)',
       ),
     )
+    .addOption(scopeOption())
     .examples('apply ann.json --name Ann --key ann-key')
     .action(operatorAction(async () => (await import('./operator.ts')).apply));
   signed(
     'propose',
     'Submit a proposal',
-    'Every option that names a change can be repeated, except --threshold.',
+    'Every option that names a change can be repeated, except --threshold, --seat and the options for RFCs and reviews.',
   )
     .argument('<title>', 'short title')
     .option(
@@ -67,7 +68,11 @@ export function addGovernanceCommands(program: CliCommand): void {
       'admit the operator whose application (from `apply`) is in this file',
       repeatable,
     )
-    .option('--remove <operator>', 'remove an operator, by name or number', repeatable)
+    .option(
+      '--remove <operator>',
+      'remove an operator, by name or number, or a cluster from the council',
+      repeatable,
+    )
     .option(
       '--replace-key <operator=key>',
       "replace an operator's lost key with one that `cluster key` printed",
@@ -93,7 +98,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     )
     .option(
       '--join <log=on>',
-      'start (on) or stop (off) following the decisions of a region or council, named as SCOPE@CHARTER',
+      'start (on) or stop (off) following the decisions of a region or council, named as SCOPE@CHARTER; council=off leaves the council',
       repeatable,
     )
     .option(
@@ -117,25 +122,52 @@ export function addGovernanceCommands(program: CliCommand): void {
         'whether new attestations of the level verified need an audit',
       ).choices(['on', 'off']),
     )
+    .option('--seat <operator>', "appoint the holder of the cluster's council seat", once)
+    .option('--ready <rfc>', 'declare the cluster ready for an RFC; RFC=off withdraws this', once)
+    .option('--limit <bound=value>', 'council: bound a parameter, e.g. retries.most=3', repeatable)
+    .option(
+      '--release <version>',
+      'council: review a model version, e.g. my/model-v1@2; VERSION=REGION chooses the trial region (default: yours)',
+      once,
+    )
+    .option('--rfc <rfc>', 'council: sign off a protocol change, e.g. overflow; RFC=off repeals it', once)
+    .option(
+      '--object <rfc>',
+      'council: object, with the title as your reason; RFC=off withdraws the objection',
+      once,
+    )
+    .option('--implements <rfc=program>', 'council: declare an implementation of an RFC', once)
+    .option(
+      '--maintainer <dir>',
+      "with --implements: key folder of the program's maintainer (default: your key)",
+    )
     .option('--confirm <decision>', 'make the temporary decision with this number permanent', repeatable)
     .option(
       '--track <track>',
       'voting track (set of voting rules), e.g. emergency (default: the first track that covers the changes)',
     )
-    .examples('propose "More retries" --set retries=5', 'propose "Admit Ann" --admit ann.json')
+    .addOption(scopeOption())
+    .examples(
+      'propose "More retries" --set retries=5',
+      'propose "Admit Ann" --admit ann.json',
+      'propose "Few retries" --scope council --limit retries.most=3',
+    )
     .action(operatorAction(async () => (await import('./operator.ts')).propose));
   signed('discuss', 'Comment on a proposal', 'All operators can read the comment.')
     .argument('<proposal>', `${PROPOSAL_HELP}, or the number of a recent decision`)
     .argument('<text>', `comment of at most ${MAX_COMMENT_BYTES} bytes`)
+    .addOption(scopeOption())
     .examples('discuss "More retries" "This would add load during outages."')
     .action(operatorAction(async () => (await import('./operator.ts')).discuss));
   signed('vote', 'Vote on a proposal', 'You cannot change your vote afterwards.')
     .argument('<proposal>', PROPOSAL_HELP)
     .argument('<choice>', 'yes, no or abstain')
+    .addOption(scopeOption())
     .examples('vote "More retries" yes --key 2')
     .action(operatorAction(async () => (await import('./operator.ts')).vote));
   signed('delegate', 'Delegate your vote', 'Your delegate votes for you whenever you do not vote yourself.')
     .argument('<operator>', 'operator name or number, or "nobody" to end the delegation')
+    .addOption(scopeOption())
     .examples('delegate 2', 'delegate nobody')
     .action(operatorAction(async () => (await import('./operator.ts')).delegate));
   signed(
@@ -144,6 +176,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     'Your validator counts votes and signs decisions on your behalf.',
   )
     .argument('<node>', 'node name or URL')
+    .addOption(scopeOption())
     .examples('appoint france/gateway-1')
     .action(operatorAction(async () => (await import('./operator.ts')).appoint));
   signed(
@@ -152,6 +185,7 @@ export function addGovernanceCommands(program: CliCommand): void {
     'If the decision log has forked, each operator chooses the decision to keep.',
   )
     .argument('<decision>', 'id prefix of the decision to keep, as `decisions` shows it')
+    .addOption(scopeOption())
     .examples('settle "$DECISION_ID"')
     .action(operatorAction(async () => (await import('./operator.ts')).settle));
   reading('decisions', 'List and verify decisions', 'The list includes open proposals and their votes.')
@@ -163,6 +197,7 @@ export function addGovernanceCommands(program: CliCommand): void {
       '--genesis <file>',
       "with --verify: check that the log belongs to the same cluster as this trusted file (an export, or a node's documents.json)",
     )
+    .addOption(scopeOption())
     .examples('decisions', 'decisions --export decisions.json', 'decisions --verify decisions.json')
     .action(operatorAction(async () => (await import('./decisions.ts')).showDecisions));
   reading(
@@ -189,4 +224,9 @@ function count(text: string, previous: number | undefined): number {
   if (previous !== undefined && previous !== Number(text))
     throw new InvalidArgumentError(`The threshold is already set to ${previous}.`);
   return Number(text);
+}
+
+function once(text: string, previous: string | undefined): string {
+  if (previous !== undefined) throw new InvalidArgumentError('Give this option once per proposal.');
+  return text;
 }

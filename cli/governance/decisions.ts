@@ -15,12 +15,15 @@ import {
   describeProposal,
   describeConflicts,
   formatTime,
+  councilVoterOf,
 } from './format.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
 import { printError, counted, escapeControls, printLine } from '../terminal/lines.ts';
 import { readJsonInput, writeOutput } from '../terminal/files.ts';
 import { UsageError } from '../terminal/usage.ts';
 import { describeLostVotes, describeVotesNeeded } from './vote-counts.ts';
+import { printCouncil } from './council-text.ts';
+import { votersOn } from '../../core/governance/councils/model-reviews.ts';
 
 export interface DecisionsOptions extends ClusterOptions {
   readonly export?: string;
@@ -41,13 +44,13 @@ export async function showDecisions(which: string | undefined, options: Decision
   if (options.export !== undefined) {
     writeOutput(options.export, Buffer.from(`${JSON.stringify(ofCluster(told), null, 1)}\n`), options.force);
     printLine(
-      `${counted(log.steps.length, 'decision')} of ${log.genesis.cluster} written to ${options.export}`,
+      `${counted(log.steps.length, 'decision')} of ${escapeControls(log.name)} written to ${options.export}`,
     );
     return 0;
   }
   if (which !== undefined) return showOne(log, which);
   printLine(
-    `${log.genesis.cluster}, as reported by ${escapeControls(log.node)} at ${formatTime(log.wallUs)}`,
+    `${escapeControls(log.name)}, as reported by ${escapeControls(log.node)} at ${formatTime(log.wallUs)}`,
   );
   if (log.archive === null && log.faults.length > 0) {
     printLine(
@@ -59,6 +62,7 @@ export async function showDecisions(which: string | undefined, options: Decision
     printLine('The cluster has no charter yet. To draft one: watershed charter FILE');
     return 0;
   }
+  if (log.isCouncil) printCouncil(log);
   const { proposals } = log;
   if (proposals.length > 0) printLine('\nOpen proposals');
   for (const [name, proposal] of proposals) printBlock(describeOpen(log, name, proposal));
@@ -77,7 +81,9 @@ export async function showDecisions(which: string | undefined, options: Decision
 /** Omits the node's own settings from an export. */
 function ofCluster(told: Record<string, unknown>): unknown {
   return Object.fromEntries(
-    Object.entries(told).filter(([name]) => !['configured', 'inForce', 'divergences'].includes(name)),
+    Object.entries(told).filter(
+      ([name]) => !['configured', 'inForce', 'divergences', 'council'].includes(name),
+    ),
   );
 }
 
@@ -102,7 +108,15 @@ function describeOpen(log: DecisionLog, name: string, proposal: Proposal): strin
   return [
     ...describeProposal(log, name, proposal),
     ...describeLostVotes(chain, ballots, openDocumentsOf(archive, 'delegation')),
-    ...(track === undefined ? [] : [describeVotesNeeded(track, chain.electorate.length)]),
+    ...(track === undefined || track.ballotUs === 0
+      ? []
+      : [
+          describeVotesNeeded(
+            track,
+            votersOn(log.ids, chain, proposal).length,
+            log.isCouncil ? councilVoterOf(track) : undefined,
+          ),
+        ]),
   ];
 }
 
@@ -120,7 +134,12 @@ function printBlock([head = '', ...more]: readonly string[]): void {
 function verifyDecisions(file: string, genesisFile: string | undefined): number {
   const log = new DecisionLog(readJsonInput(file), new LiveIds([]), file);
   const { cluster, region, operators } = log.genesis;
-  printLine(`${cluster} in ${region}, founded by ${counted(operators.length, 'operator')}`);
+  if (log.isCouncil && genesisFile !== undefined)
+    throw new UsageError(
+      `${file} is a council's log, which has no genesis record; omit --genesis, and compare the charter hash`,
+    );
+  if (log.isCouncil) printLine(`${escapeControls(log.name)}, charter ${log.archive?.chain.id ?? 'invalid'}`);
+  else printLine(`${cluster} in ${region}, founded by ${counted(operators.length, 'operator')}`);
   if (
     genesisFile !== undefined &&
     genesisHash(log.ids, readGenesis(genesisFile, log)) !== genesisHash(log.ids, log.genesis)

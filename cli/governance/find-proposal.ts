@@ -19,11 +19,15 @@ export function findProposal(log: DecisionLog, word: string): Named {
   if (meant.open.length > 1)
     throw new UsageError(`${word} matches several proposals; choose one by id: ${list(meant.open)}`);
   if (meant.decided.length > 0)
-    throw new UsageError(`${word} has already been decided; see watershed decisions`);
+    throw new UsageError(
+      `${word} has already been decided; see watershed decisions${log.isCouncil ? ' --scope council' : ''}`,
+    );
+  const isMember = log.archive?.chain.rules.effects.get('join council')?.change.value === 1;
+  const hint = isMember ? "; for the council's proposals, add --scope council" : '';
   throw new UsageError(
     log.proposals.length === 0
-      ? 'there are no open proposals'
-      : `${word || 'an empty word'} matches no open proposal: ${list(log.proposals)}`,
+      ? `there are no open proposals${hint}`
+      : `${word || 'an empty word'} matches no open proposal: ${list(log.proposals)}${hint}`,
   );
 }
 

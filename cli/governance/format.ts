@@ -25,6 +25,8 @@ import { escapeControls } from '../terminal/lines.ts';
 import { describeConsequences } from './consequences.ts';
 import { describeReplacement } from './key-replacement.ts';
 import { describeProposedTariff } from './tariff-proposal.ts';
+import { isReview, votersOn } from '../../core/governance/councils/model-reviews.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
 
 export { formatTime };
 
@@ -45,14 +47,19 @@ function sayShare(ppm: number): string {
   return SHARE_NAMES[ppm] ?? formatNumber(ppm, 'ppm');
 }
 
+/** Names the voters on a council's track. */
+export function councilVoterOf({ decides }: Track): string {
+  return decides.every((what) => CHANGES[what] === 'release') ? 'reviewer' : 'seat';
+}
+
 /** Summarises the voting rules of a track. */
-export function describeTrack(track: Track): string {
+export function describeTrack(track: Track, voters = 'operators'): string {
   const { discussionUs, ballotUs, quorumPpm, yesPpm, passPpm, passUnheardPpm, timelockUs, lastsUs } = track;
   const said = [
     discussionUs > 0 ? `discussion lasts ${describeDuration(discussionUs)}` : '',
     `voting lasts ${describeDuration(ballotUs)}${track.endsEarly ? ', or until the proposal is certain to pass' : ''}`,
     `${sayShare(quorumPpm)} must vote`,
-    yesPpm > 0 ? `${sayShare(yesPpm)} of all operators must vote yes` : '',
+    yesPpm > 0 ? `${sayShare(yesPpm)} of all ${voters} must vote yes` : '',
     `${sayShare(passPpm)} of the yes and no votes must be yes`,
     passUnheardPpm === passPpm ? '' : `${sayShare(passUnheardPpm)} if turnout is very low`,
     timelockUs > 0 ? `in force ${describeDuration(timelockUs)} after the count` : '',
@@ -67,14 +74,14 @@ type SaidDelegations = readonly Pick<Delegation, 'operator' | 'to' | 'version'>[
 
 /** Returns one line per choice, with the operators who made it, and a line for those who have not voted. */
 function describeVoters(
-  { electorate }: Chain,
+  voters: readonly Peer[],
   ballots: SaidBallots,
   delegations: SaidDelegations,
   log: DecisionLog,
   isOpen: boolean,
 ): string[] {
   const heard = new Map<string, string[]>();
-  for (const { operator } of electorate) {
+  for (const operator of voters) {
     const choices = new Set(
       ballots.filter((one) => one.operator === operator).map(({ choice }) => choice.join()),
     );
@@ -119,6 +126,7 @@ export function describeProposal(log: DecisionLog, name: string, proposal: Propo
   const by = `proposed by ${escapeControls(log.callOperator(proposal.author))}, track ${proposal.track}`;
   const changes = describeChanges(log, proposal);
   if (track === undefined) return [head, by, ...changes, 'cannot be decided: its track was removed'];
+  if (track.ballotUs === 0) return [head, ...changes, 'needs no vote, and waits to be recorded'];
   const { opensWallUs, closesWallUs } = scheduleOf(chain, name, proposal, track);
   const extended = chain.outcomes.get(name) === EXTENDED ? ', extended because the leading side changed' : '';
   const window =
@@ -133,9 +141,16 @@ export function describeProposal(log: DecisionLog, name: string, proposal: Propo
     ...changes,
     ...describeConsequences(log, proposal.changes, track.probationUs).map(escapeControls),
     window,
-    ...describeVoters(chain, ballots, delegations, log, nowUs < closesWallUs),
+    ...describeReviewers(log, chain, proposal),
+    ...describeVoters(votersOn(log.ids, chain, proposal), ballots, delegations, log, nowUs < closesWallUs),
     ...describeComments(log, name),
   ];
+}
+
+export function describeReviewers(log: DecisionLog, chain: Chain, proposal: Proposal): string[] {
+  if (!isReview(proposal)) return [];
+  const names = votersOn(log.ids, chain, proposal).map((one) => log.callOperator(one));
+  return [escapeControls(`reviewers: ${names.join(', ')}`)];
 }
 
 export function describeChanges(log: DecisionLog, { changes }: Proposal): string[] {
@@ -174,9 +189,14 @@ function describeCount(log: DecisionLog, name: string): string {
   return `${told.size} of the ${quorum} required validators have counted the votes; waiting for ${names}`;
 }
 
-export function describeDecision(log: DecisionLog, { height, decision }: DecidedStep): string {
+export function describeDecision(log: DecisionLog, { height, decision, before }: DecidedStep): string {
   const { entry } = decision;
-  const outcome = entry.proposal === null ? formatAppointments(log, entry) : describeOutcome(entry);
+  const outcome =
+    entry.proposal === null
+      ? formatAppointments(log, entry)
+      : trackOf(before, entry.proposal)?.ballotUs === 0
+        ? describeDeclaration(log, entry)
+        : describeOutcome(entry);
   return `${height}  ${formatTime(entry.wallUs, log.wallUs)}  ${outcome}`;
 }
 
@@ -185,6 +205,15 @@ function formatAppointments(log: DecisionLog, { appointments }: Entry): string {
     ({ operator, teller }) => `${log.callNode(teller)} is the validator for ${log.callOperator(operator)}`,
   );
   return escapeControls(said.join('; '));
+}
+
+/** A validator's declarations have generated titles, so their change is shown instead. */
+function describeDeclaration(log: DecisionLog, { proposal, count }: Entry): string {
+  const { author, title, changes } = proposal!;
+  const text = log.operators.includes(author)
+    ? `${title}  (${log.callOperator(author)})`
+    : describeChange(changes[0]!, log);
+  return `${count!.outcome === PASSED ? 'recorded' : 'refused'}  ${escapeControls(text)}`;
 }
 
 function describeOutcome({ proposal, count }: Entry): string {
@@ -207,10 +236,15 @@ export function describeEntry(log: DecisionLog, { decision, before }: DecidedSte
   const { proposal, ballots, delegations, count } = decision.entry;
   if (proposal === null || count === null) return [];
   const track = trackOf(before, proposal)!;
+  if (track.ballotUs === 0)
+    return [
+      ...describeChanges(log, proposal),
+      ...describeComments(log, nameOf(log.ids, 'proposal', proposal)),
+    ];
   return [
-    `proposed by ${escapeControls(log.callOperator(proposal.author))}, track ${proposal.track}: ${describeTrack(track)}`,
+    `proposed by ${escapeControls(log.callOperator(proposal.author))}, track ${proposal.track}: ${describeTrack(track, log.isCouncil ? `${councilVoterOf(track)}s` : undefined)}`,
     ...describeChanges(log, proposal),
-    ...describeVoters(before, ballots, delegations, log, false),
+    ...describeVoters(votersOn(log.ids, before, proposal), ballots, delegations, log, false),
     ...(count.outcome === PASSED ? describeEffect(log, decision.entry.height) : []),
     ...describeComments(log, nameOf(log.ids, 'proposal', proposal)),
   ];
@@ -219,8 +253,15 @@ export function describeEntry(log: DecisionLog, { decision, before }: DecidedSte
 function describeEffect(log: DecisionLog, height: number): string[] {
   const effects = log.archive!.chain.effects.filter((effect) => effect.height === height);
   const [first] = effects;
+  const { changes } = log.steps[height - 1]!.decision.entry.proposal!;
+  if (first === undefined && changes.some(({ what }) => CHANGES[what] === 'protocol'))
+    return ['signed off, but not adopted'];
   if (first === undefined) return ['no effect, because it conflicts with an earlier decision'];
   const { fromWallUs, untilWallUs } = first;
   const until = untilWallUs === NEVER_US ? '' : ` until ${formatTime(untilWallUs, log.wallUs)}`;
+  if (CHANGES[first.change.what] === 'release')
+    return [
+      `on trial from ${formatTime(fromWallUs, log.wallUs)}${until}${effects.length > 1 ? ', then approved everywhere' : ''}`,
+    ];
   return [`in force from ${formatTime(fromWallUs, log.wallUs)}${until}`];
 }

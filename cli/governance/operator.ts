@@ -26,7 +26,7 @@ import { findShareWarnings } from '../../formats/vote-shares.ts';
 import { gatewaysIn } from '../connection/targets.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { describeConsequences, findContradiction } from './consequences.ts';
-import { describeChanges, formatTime } from './format.ts';
+import { describeChanges, formatTime, describeReviewers } from './format.ts';
 import { isReplacementKey, withKeyReplacements } from './key-replacement.ts';
 import { findDecision, findProposal } from './find-proposal.ts';
 import { printError, escapeControls, printLine } from '../terminal/lines.ts';
@@ -39,8 +39,16 @@ import { checkAuditChanges } from '../trust/audits.ts';
 import { warnOfDemotions } from '../trust/show.ts';
 import { warnOfStoppedModels } from './model-approval.ts';
 import { findNodeIds } from '../trust/session.ts';
+import {
+  checkScope,
+  findCouncilWarnings,
+  withCouncilChanges,
+  type CouncilOptions,
+} from './council-changes.ts';
+import { votersOn } from '../../core/governance/councils/model-reviews.ts';
+import { fingerprintOf } from '../../core/board/shapes.ts';
 
-interface ProposeOptions extends ClusterOptions, Omit<ChangeOptions, 'admit'> {
+interface ProposeOptions extends ClusterOptions, CouncilOptions, Omit<ChangeOptions, 'admit'> {
   readonly admit?: readonly string[];
   readonly replaceKey?: readonly string[];
   readonly track?: string;
@@ -76,7 +84,8 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
     throw new UsageError(
       `the title must have 1 to ${MAX_TITLE_BYTES} bytes; add details with watershed discuss`,
     );
-  const admit = options.admit?.map(readCandidate);
+  checkScope(options, options.scope === 'council');
+  const admit = options.admit?.map((file) => readCandidate(file, options.scope));
   return withOperator(options, async ({ at, url, log, identity, operator }) => {
     const { chain } = operator;
     const model = (
@@ -84,7 +93,10 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
     ).flat();
     const removeNode = await findNodeIds({ at, url, log, identity }, options.removeNode ?? []);
     const given = readChanges({ ...options, model, removeNode, admit: admit ?? [] }, log);
-    const changes = withKeyReplacements(given, options.replaceKey ?? [], log);
+    const release = options.release?.replace(/^[^=]*$/, `$&=${log.genesis.region.split('/')[0]}`);
+    const releases = release === undefined ? [] : await withHashes(release, url, at.reader, '--release');
+    const replaced = withKeyReplacements(given, options.replaceKey ?? [], log);
+    const changes = withCouncilChanges(replaced, options, releases, log, identity);
     if (changes.length === 0)
       throw new UsageError(
         'the proposal changes nothing; watershed propose --help lists the possible changes',
@@ -107,10 +119,11 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
       known === undefined
         ? await operator.propose(title, changes, wanted)
         : { name: known[0], proposal: known[1] };
-    const { closesWallUs } = scheduleOf(chain, name, proposal, trackOf(chain, proposal)!);
+    const { opensWallUs, closesWallUs } = scheduleOf(chain, name, proposal, trackOf(chain, proposal)!);
     const short = log.shortNameOf(name);
     printLine(`${short}  ${escapeControls(title)}`);
-    for (const line of describeChanges(log, proposal)) printLine(`  ${line}`);
+    for (const line of [...describeChanges(log, proposal), ...describeReviewers(log, chain, proposal)])
+      printLine(`  ${line}`);
     for (const track of changedTracks(chain, changes)) {
       printLine(`  new rule for ${track.name}: ${describeVotesNeeded(track, chain.electorate.length)}`);
       for (const warning of findShareWarnings(track)) printError(`warning: ${warning}`);
@@ -125,25 +138,42 @@ export function propose(title: string, options: ProposeOptions): Promise<number>
         `The removal lapses after ${describeDuration(lastsUs)}, unless \`watershed propose --confirm\` makes it permanent.`,
       );
     if (known !== undefined) printLine('This has already been proposed, so no second proposal was made.');
-    printLine(`Voting is open until ${formatTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes`);
+    const scope = scopeFlagOf(log);
+    const voting = `until ${formatTime(closesWallUs, log.wallUs)}: watershed vote ${short} yes${scope}`;
+    if (opensWallUs === closesWallUs) printLine(`This needs no vote; see watershed decisions${scope}`);
+    else if (log.wallUs < opensWallUs)
+      printLine(
+        `Discussion lasts until ${formatTime(opensWallUs, log.wallUs)}. Voting is then open ${voting}`,
+      );
+    else printLine(`Voting is open ${voting}`);
     const warnings = [
       ...describeConsequences(log, changes, probationUs),
       ...findUnknownLogs(changes, chain),
+      ...findCouncilWarnings(changes),
       ...(await findUnknownNames(changes, at, log.genesis.cluster)),
     ];
     for (const warning of warnings) printError(escapeControls(warning));
-    await warnOfDemotions({ at, url, log, identity }, changes);
+    if (!log.isCouncil) await warnOfDemotions({ at, url, log, identity }, changes);
     await warnOfStoppedModels(at, log, changes);
   });
 }
 
+function scopeFlagOf({ isCouncil }: DecisionLog): string {
+  return isCouncil ? ' --scope council' : '';
+}
+
 /** Expands `my/model-v1@2=off` to one entry per version with that number, each identified by its hash. */
-async function withHashes(text: string, url: string, reader: Identity | null): Promise<string[]> {
+async function withHashes(
+  text: string,
+  url: string,
+  reader: Identity | null,
+  flag = '--model-version',
+): Promise<string[]> {
   const [, name, version, value] = /^(.+)@(\d+)(=.*)$/.exec(text) ?? [];
   if (/@(sha256:[0-9a-f]{64}|local)=/.test(text)) return [text];
   if (name === undefined)
     throw new UsageError(
-      `--model-version ${text}: name one version, e.g. my/model-v1@2=off or my/model-v1@local=on`,
+      `${flag} ${text}: name one version, e.g. ${flag === '--release' ? 'my/model-v1@2 or my/model-v1@local' : 'my/model-v1@2=off or my/model-v1@local=on'}`,
     );
   const model = (await listModelsAt(url, reader)).find((one) => one.name === name);
   const found = model?.versions.filter((one) => String(one.version) === version) ?? [];
@@ -151,11 +181,15 @@ async function withHashes(text: string, url: string, reader: Identity | null): P
   return found.map(({ id }) => `${name}@sha256:${id}${value}`);
 }
 
-function readCandidate(file: string): Candidate {
-  const { name, operator, teller, boot } = fieldsOf(readJsonInput(file), file);
+function readCandidate(file: string, wanted = 'cluster'): Candidate {
+  const { name, operator, teller, boot, scope = 'cluster' } = fieldsOf(readJsonInput(file), file);
   const isId = (id: unknown): id is string => typeof id === 'string' && /^[0-9a-f]{64}$/.test(id);
   if (typeof name !== 'string' || !isId(operator) || !isId(teller) || !Number.isSafeInteger(boot))
     throw new UsageError(`${file}: expected an application written by watershed apply`);
+  if (scope !== wanted)
+    throw new UsageError(
+      `${file} is not an application to a ${wanted}; give apply and propose the same --scope`,
+    );
   return { name, operator, teller, boot: boot as number };
 }
 
@@ -171,6 +205,7 @@ export function vote(word: string, choice: string, where: ClusterOptions): Promi
     if (track === undefined)
       throw new CallFailed("this proposal's voting track was removed, so it cannot be decided");
     const { opensWallUs, closesWallUs } = scheduleOf(chain, name, proposal, track);
+    if (track.ballotUs === 0) throw new CallFailed('this is a declaration, which is recorded without a vote');
     if (log.wallUs < opensWallUs)
       throw new CallFailed(
         `the proposal is under discussion; voting opens at ${formatTime(opensWallUs, log.wallUs)}`,
@@ -190,9 +225,14 @@ export function vote(word: string, choice: string, where: ClusterOptions): Promi
     if (cast && cast.choice.join() !== chosen.join())
       throw new CallFailed('you have already voted differently; a second vote would invalidate both');
     if (choice === 'yes') await checkAuditChanges({ at, url, log, identity }, proposal.changes);
-    if (choice === 'yes') await warnOfDemotions({ at, url, log, identity }, proposal.changes);
+    if (choice === 'yes' && !log.isCouncil)
+      await warnOfDemotions({ at, url, log, identity }, proposal.changes);
     const isNew = await operator.vote(name, chosen);
     printLine(`${log.shortNameOf(name)}  ${escapeControls(proposal.title)}: ${choice}`);
+    if (!votersOn(log.ids, chain, proposal).includes(operator.peer))
+      printLine(
+        'You are not a reviewer of this model. Your vote counts only if a change of seats makes you one.',
+      );
     if (!isNew) printLine('You had already cast this vote. It counts once.');
     else if (log.wallUs >= closesWallUs)
       printLine(
@@ -217,7 +257,9 @@ export function discuss(word: string, text: string, where: ClusterOptions): Prom
     );
     if (isKnown) return printLine(`You have already made this comment on “${escapeControls(title)}”.`);
     await operator.comment(name, text);
-    printLine(`Comment added to “${escapeControls(title)}”. Operators can read it with watershed decisions`);
+    printLine(
+      `Comment added to “${escapeControls(title)}”. Operators can read it with watershed decisions${scopeFlagOf(log)}`,
+    );
   });
 }
 
@@ -281,17 +323,22 @@ export function appoint(node: string, where: ClusterOptions): Promise<number> {
 /** Writes an application, which existing operators need in order to admit a new one. */
 export async function apply(
   file: string,
-  options: ClusterOptions & { name: string; teller?: string },
+  options: ClusterOptions & { name?: string; teller?: string },
 ): Promise<number> {
   const { key } = options;
-  if (key === undefined || /^\d+$/.test(key))
+  if ((options.name === undefined) !== (options.scope === 'council'))
+    throw new UsageError(
+      'give either --name, to become an operator, or --scope council, for a seat that is named after your cluster',
+    );
+  if (key === undefined || (options.scope !== 'council' && /^\d+$/.test(key)))
     throw new UsageError('--key must be a folder; a key is created there if it has none');
   if (existsSync(file)) throw new UsageError(`${file} already exists`);
   // A gateway answers only signed requests.
-  if (gatewaysIn(options.dir) !== null) openApplicantKey(key);
+  if (options.scope !== 'council' && gatewaysIn(options.dir) !== null) openApplicantKey(key);
   const at = new ClusterClient(options);
   const { log } = await at.read(new LiveIds([]));
-  checkNewName(log, options.name);
+  const { name = log.genesis.cluster } = options;
+  if (!log.isCouncil) checkNewName(log, name);
   const taken = assignedValidators(log).map((teller) => log.ids.idOf(teller));
   const cards =
     options.teller === undefined ? await at.cards(log.genesis.cluster) : [await at.card(options.teller)];
@@ -299,10 +346,11 @@ export async function apply(
   if (card === undefined) throw new UsageError('no free validator node; each operator needs a separate node');
   if (card.cluster !== log.genesis.cluster)
     throw new UsageError(`${card.name} belongs to another cluster: ${card.cluster}`);
-  const { id } = openApplicantKey(key);
+  const { id } = log.isCouncil ? readIdentity(keyFolder(options, name)) : openApplicantKey(key);
   const application = {
     format: 1,
-    name: options.name,
+    ...(log.isCouncil && { scope: 'council' }),
+    name,
     operator: id,
     node: card.name,
     teller: card.id,
@@ -310,8 +358,9 @@ export async function apply(
   };
   writeOutput(file, Buffer.from(`${JSON.stringify(application, null, 1)}\n`));
   printLine(
-    `Application written to ${file}, with ${escapeControls(card.name)} as your validator. Ask an operator to run: watershed propose "Admit ${options.name}" --admit ${file}`,
+    `Application written to ${file}, with ${escapeControls(card.name)} as your validator. Ask ${log.isCouncil ? 'a seat holder' : 'an operator'} to run: watershed propose "Admit ${name}" --admit ${file}${scopeFlagOf(log)}`,
   );
+  if (log.isCouncil) printLine(`The voters should compare your key's fingerprint: ${fingerprintOf(id)}`);
   return 0;
 }
 

@@ -1,7 +1,7 @@
 /** `watershed settings`: prints a node's effective settings, and the decision behind each change. */
 import { keyOf, rulesAt, type Effect } from '../../core/governance/rules/rules.ts';
 import { CHANGES } from '../../core/governance/documents/changes.ts';
-import type { Divergence } from '../../core/governance/councils/guidance.ts';
+import { type Divergence, isActing } from '../../core/governance/councils/guidance.ts';
 import type { DecidedSetting } from '../../core/governance/rules/effects.ts';
 import type { Track } from '../../core/governance/documents/tracks.ts';
 import { NEVER_US } from '../../core/kernel/time.ts';
@@ -13,10 +13,11 @@ import {
   formatChangeValue,
   keyOfParameter,
 } from '../../live/client/change-text.ts';
-import type { DecisionLog } from '../../live/client/decision-log.ts';
-import { ClusterClient, type ClusterOptions } from '../connection/cluster-client.ts';
+import { DecisionLog } from '../../live/client/decision-log.ts';
+import { ClusterClient, type ClusterOptions, selectCouncil } from '../connection/cluster-client.ts';
 import { formatTime } from './format.ts';
 import { escapeControls, printLine } from '../terminal/lines.ts';
+import { CAPABILITIES } from '../../core/schema/capabilities.ts';
 
 export async function showSettings(
   node: string | undefined,
@@ -28,6 +29,7 @@ export async function showSettings(
   const inForce = told['inForce'] as Parameters;
   printLine(`${escapeControls(log.node)} at ${formatTime(log.wallUs)}`);
   const decided = log.archive === null ? [] : describeDecided(log, configured, inForce);
+  decided.push(...describeCouncil(told, log));
   const sayThat = (one: DecidedSetting): string =>
     describeChange({ ...one, subject: null, teller: null }, log);
   const others = (Object.keys(PARAMETERS) as ParameterName[]).filter(
@@ -49,6 +51,43 @@ export async function showSettings(
   return 0;
 }
 
+/** Prints the council's decisions that the cluster has not overridden. Returns the names of the parameters that they set. */
+function describeCouncil(told: Record<string, unknown>, { ids, node, wallUs }: DecisionLog): string[] {
+  if (!(told['council'] as { documents?: unknown[] } | null | undefined)?.documents?.length) return [];
+  const log = new DecisionLog(selectCouncil(told), ids, node);
+  if (log.archive === null) return [];
+  const { chain } = log.archive;
+  const overridden = (told['divergences'] as Divergence[]).map(({ council }) => council);
+  return [...rulesAt(chain, chain.effects, wallUs).effects.values()].flatMap(
+    ({ change, height, decision, fromWallUs }) => {
+      const isOverridden = overridden.some(
+        (one) => one.decision === decision && one.name === change.name.split(' ').at(-1),
+      );
+      if (isOverridden || !isActing(change)) return [];
+      const isAdopted = CHANGES[change.what] === 'protocol' && change.value === 1;
+      const values = isAdopted
+        ? (CAPABILITIES[change.name]?.usual ?? {})
+        : { [change.name.split('.')[0]!]: change.value };
+      const inForce = told['inForce'] as Record<string, number>;
+      const names = Object.entries(values).flatMap(([name, value]) =>
+        inForce[name] === value ? [name] : [],
+      );
+      const defaults = names.map(
+        (name) => `, so ${keyOfParameter(name)} is ${formatParameter(name, inForce[name]!)}`,
+      );
+      const text = isAdopted
+        ? `RFC ${change.name} is adopted${defaults.join('')}`
+        : describeChange(change, log);
+      printLine(
+        escapeControls(
+          `  ${text}: by decision ${height} of ${log.name} since ${formatTime(fromWallUs, wallUs)}`,
+        ),
+      );
+      return names;
+    },
+  );
+}
+
 /** Prints the operators and the decided settings. Returns the names of the decided parameters. */
 function describeDecided(log: DecisionLog, configured: Parameters, inForce: Parameters): string[] {
   const { chain } = log.archive!;
@@ -63,7 +102,8 @@ function describeDecided(log: DecisionLog, configured: Parameters, inForce: Para
   for (const effect of effects.values()) {
     const { change, height, fromWallUs } = effect;
     const name = change.name as ParameterName;
-    if (change.subject !== null || CHANGES[change.what] === 'confirm') continue;
+    if ((change.subject !== null && CHANGES[change.what] !== 'join') || CHANGES[change.what] === 'confirm')
+      continue;
     const by = `by decision ${height} since ${formatTime(fromWallUs, log.wallUs)}; previously ${formatPreviousValue(log, effect, configured)}`;
     printLine(`  ${escapeControls(describeChange(change, log))}: ${by}`);
     if (CHANGES[change.what] !== 'parameter') continue;

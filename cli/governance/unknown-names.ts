@@ -37,7 +37,7 @@ export function findUnknownLogs(changes: readonly Change[], { rules }: Chain): s
       : 'a charter hash has 64 hexadecimal digits, so it cannot exist';
     return [
       change.value === 1
-        ? `warning: ${joined.scope} is unknown to this cluster; ${advice}`
+        ? `warning: ${joined.scope} is unknown to this cluster's decision log; ${advice}`
         : `warning: the cluster does not follow ${change.name}`,
       ...(followed === null ? [] : [`warning: the cluster would stop following ${followed}`]),
     ];

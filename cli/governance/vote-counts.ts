@@ -18,7 +18,7 @@ import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { counted, escapeControls } from '../terminal/lines.ts';
 
 /** Converts the voting thresholds of a track from fractions to numbers of operators. */
-export function describeVotesNeeded(track: Track, electorate: number): string {
+export function describeVotesNeeded(track: Track, electorate: number, voter = 'operator'): string {
   const [votes, yes] = findVotesNeeded(track, {
     outcome: PASSED,
     yes: electorate,
@@ -27,7 +27,7 @@ export function describeVotesNeeded(track: Track, electorate: number): string {
     electorate,
   });
   const least = Math.max(1, votes, Math.ceil((track.yesPpm * electorate) / 1_000_000));
-  return `${least} of ${counted(electorate, 'operator')} must vote; if all vote yes or no, it needs ${yes} yes`;
+  return `${least} of ${counted(electorate, voter)} must vote; if all vote yes or no, it needs ${yes} yes`;
 }
 
 /** Returns the voting tracks that a proposal changes, with the changes applied. */

@@ -36,7 +36,7 @@ import {
   type Signer,
 } from './shapes.ts';
 import { because, type Reason } from '../wording/reason.ts';
-import { draftHash, genesisOfDraft, isDraftEndorsed } from './drafts.ts';
+import { draftHash, isDraftEndorsed, isDraftFor, signersOf } from './drafts.ts';
 
 /** An expired admission can be renewed for this long. After that the node needs a new invitation. */
 const RENEWABLE_US = 365 * DAY_US;
@@ -206,12 +206,12 @@ export class Board<Ids extends Pure = Pure> {
   /** Returns null if the draft is now on the board, and otherwise the reason. */
   mergeDraft({ terms, endorsements }: Draft): Reason | null {
     const { ids, authority } = this;
-    if (genesisOfDraft(terms) !== this.genesis) return because('batch-other-cluster');
+    if (!isDraftFor(terms, this.genesis, authority)) return because('batch-other-cluster');
     if (terms.draftedWallUs > this.wallUs + MAX_AHEAD_US) return because('dated-in-future');
     if (this.hasLapsed(terms)) return because('batch-expired');
     const hash = draftHash(terms, ids);
     const held = this.drafts.get(hash)?.endorsements ?? [];
-    const valid = authority.operators.flatMap(
+    const valid = signersOf(terms, authority).flatMap(
       (operator) =>
         held.find((one) => one.operator === operator) ??
         endorsements.find((one) => one.operator === operator && isDraftEndorsed(terms, one, ids)) ??
@@ -250,7 +250,8 @@ export class Board<Ids extends Pure = Pure> {
     return Math.max(untilWallUs, ...peerings.map((one) => one.untilWallUs)) < this.wallUs - RENEWABLE_US;
   }
 
-  private hasLapsed({ draftedWallUs }: DraftTerms): boolean {
+  private hasLapsed({ draftedWallUs, charter }: DraftTerms): boolean {
+    if (charter?.council) return draftedWallUs < this.wallUs - PENDING_US;
     return draftedWallUs < Math.max(this.wallUs - PENDING_US, presentSinceWallUs(this.authority));
   }
 

@@ -80,11 +80,10 @@ export function findDraftFault(
 ): Reason | null {
   const { pure, given, config } = node;
   if (charter !== null) {
-    if (config.decided) return because('other-charter');
+    if (config.decided && charter.council === null) return because('other-charter');
     const fault = findCharterFault(pure, given.genesis, { ...charter, signatures: [] });
-    return codeOf(fault) === 'charter-signatures'
-      ? findCancelledTariff(tariffsOf(node), charter.wallUs, wallUs)
-      : fault;
+    if (codeOf(fault) !== 'charter-signatures') return fault;
+    return charter.council === null ? findCancelledTariff(tariffsOf(node), charter.wallUs, wallUs) : null;
   }
   const { tariff, spending } = entry!;
   if (tariff !== null && config.decided && needsVote(tariff, config.decided.tariffs))

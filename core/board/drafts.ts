@@ -1,10 +1,13 @@
 /**
  * Drafts: charters and ledger entries that collect their signatures on the board. A draft has no effect there. The node
  * that receives the last signature from an operator checks the draft against its ledger, and submits the document.
+ *
+ * A council's charter is signed by the seat holders of several clusters, whose bridges exchange the draft. It is
+ * submitted once the cluster has voted to join.
  */
 import { hasOneField, nameOfDocument } from '../economy/ledger/records.ts';
 import { nameOf } from '../governance/documents/hashes.ts';
-import type { Pure } from '../kernel/peers.ts';
+import type { Pure, Peer } from '../kernel/peers.ts';
 import type { Genesis, OperatorSignature } from '../schema/admission-documents.ts';
 import {
   draftTermsShape,
@@ -15,13 +18,38 @@ import {
   type Endorsement,
   type Signer,
 } from './shapes.ts';
+import type { Charter } from '../governance/documents/documents.ts';
 
 export const draftHash = memoizeByDocument((terms: DraftTerms, ids: Pure): string =>
   hashOf('draft', draftTermsShape, terms, ids),
 );
 
+/** Returns the draft's charter if it founds a council in which this cluster has a seat, and otherwise null. */
+export function councilCharterOf({ charter, entry }: DraftTerms, cluster: string): Charter | null {
+  return entry === null && charter?.council?.clusters.includes(cluster) === true ? charter : null;
+}
+
+/** Returns a cluster's seat in a council's charter. */
+export function foundingSeatOf(
+  { tellers, council }: Charter,
+  cluster: string,
+): Charter['tellers'][number] | undefined {
+  return tellers[council!.clusters.indexOf(cluster)];
+}
+
+/** Returns the keys that may sign a draft. */
+export function signersOf({ charter }: DraftTerms, { operators }: Genesis): readonly Peer[] {
+  return charter?.council ? charter.tellers.map(({ operator }) => operator) : operators;
+}
+
+export function isDraftFor(terms: DraftTerms, genesis: string, { cluster }: Genesis): boolean {
+  return terms.charter?.council
+    ? councilCharterOf(terms, cluster) !== null
+    : genesisOfDraft(terms) === genesis;
+}
+
 /** Returns the genesis hash that the document names, or null unless the draft holds exactly one document. */
-export function genesisOfDraft({ charter, entry }: DraftTerms): string | null {
+function genesisOfDraft({ charter, entry }: DraftTerms): string | null {
   if (entry === null) return charter?.genesis ?? null;
   if (charter !== null || !hasOneField(entry)) return null;
   return (entry.tariff ?? entry.spending ?? entry.reversal)?.genesis ?? null;
@@ -53,8 +81,8 @@ export function isDraftEndorsed(
 }
 
 /** A charter needs every operator, and a ledger entry needs the threshold. */
-export function countNeeded({ charter }: DraftTerms, { operators, threshold }: Genesis): number {
-  return charter === null ? threshold : operators.length;
+export function countNeeded(terms: DraftTerms, authority: Genesis): number {
+  return terms.charter === null ? authority.threshold : signersOf(terms, authority).length;
 }
 
 /** Returns the draft's document with the collected signatures. */

@@ -104,8 +104,8 @@ function isParty({ left, right }: PeeringTerms, hash: string, { cluster }: Genes
   return [left, right].some((side) => side.genesis === hash && side.cluster === cluster);
 }
 
-/** Returns null if the report's decision log is invalid or belongs to another cluster. */
-function authorityOf({ decisions, record }: Report, { ids, wallUs }: Receiver): Genesis | null {
+/** Returns a partner's current operators, or null if the report's decision log is invalid or belongs to another cluster. */
+export function authorityOf({ decisions, record }: Report, { ids, wallUs }: Receiver): Genesis | null {
   if (decisions === '') return record.genesis;
   try {
     const { format, genesis, documents } = fieldsOf(JSON.parse(decisions), 'decisions');

@@ -65,6 +65,7 @@ import { onConsensusStored, onSigned, runValidator, WRITE_FAILED } from './valid
 import { revalidateAttestations } from '../directory/revalidation.ts';
 import { because, type Reason } from '../wording/reason.ts';
 import { reasonShape } from '../wording/reason-shape.ts';
+import { reportSeat } from './seat-reports.ts';
 
 /** Anyone may submit signed documents, and may read all documents in pages. Each rejected document gets an error. */
 export const GOVERNANCE_SUBMIT = kindOf('REQUEST', 10);
@@ -301,6 +302,7 @@ function resume(step: GovernanceStep): void {
 function runDueWork(step: GovernanceStep): void {
   for (const state of allOf(step)) runDueWorkFor(step, state);
   for (const state of allOf(step)) if (isOfCouncil(state.archive.charter)) declareReadiness(step, state);
+  for (const state of allOf(step)) if (state.archive.charter.council !== null) reportSeat(step, state);
 }
 
 function runDueWorkFor(step: GovernanceStep, state: Governance): void {

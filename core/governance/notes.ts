@@ -8,6 +8,7 @@ import type { ActiveEffects, DecidedSetting } from './rules/effects.ts';
 import { isOfCluster } from './rules/scopes.ts';
 import type { Track } from './documents/tracks.ts';
 import { because, type Reason } from '../wording/reason.ts';
+import { findJoinedCouncil } from './councils/following.ts';
 
 /** Consensus and gossip take a few seconds. A decision that arrives later than this is reported as late. */
 const LATE_US = 10_000_000;
@@ -27,6 +28,8 @@ export function noteEntries({ node, out }: GovernanceStep, { archive }: Governan
 
 /** Reports each setting that changed since `before`, with the decision that caused it (R8.2-6). */
 export function noteSettings(step: GovernanceStep, state: Governance, before: ActiveEffects): void {
+  const { id, rules } = state.archive.chain;
+  if (rules.council !== null && findJoinedCouncil(step.state!)?.charter !== id) return;
   const find = ({ settled }: ActiveEffects, { what, name }: DecidedSetting): DecidedSetting | undefined =>
     settled.find((one) => one.what === what && one.name === name);
   const heightOf = ({ decision }: DecidedSetting): number => state.archive.chain.names.indexOf(decision);

@@ -44,7 +44,8 @@ export function declareReadiness(step: GovernanceStep, council: Governance): voi
   }
 }
 
-function proposalsBy({ archive, signing }: Governance, node: Peer): Proposal[] {
+/** Returns a node's open proposals, including those that it is still signing, oldest first. */
+export function proposalsBy({ archive, signing }: Governance, node: Peer): Proposal[] {
   const unsigned = [...signing.values()].flatMap(({ proposal }) => proposal ?? []);
   return [...openDocumentsOf(archive, 'proposal'), ...unsigned]
     .filter(({ author }) => author === node)

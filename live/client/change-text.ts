@@ -176,7 +176,7 @@ export function readParameter(text: string): Change {
   return changeOf('parameter', { name, value: readNumber(value, PARAMETERS[name].unit, word) });
 }
 
-function readSwitch(what: ChangeName, text: string): Change {
+export function readSwitch(what: ChangeName, text: string): Change {
   const [name, value] = splitAt(text, `e.g. --${what} NAME=off`);
   const place = ['off', 'on'].indexOf(value);
   if (place < 0) throw new RangeError(`${text}: expected on or off`);
@@ -207,6 +207,8 @@ export function formatChangeValue({ what, name, value }: Change): string {
 export function describeChange(change: Change, log: DecisionLog): string {
   const { what, name, value, subject, teller } = change;
   const whom = subject === null ? '' : name || log.callOperator(subject);
+  const isAppointed = Boolean(log.archive?.charter.council);
+  const key = subject === null ? '' : `the key ${fingerprintOf(log.ids.idOf(subject))}`;
   const phrases: Record<ChangeName, () => string> = {
     'admit-operator': () =>
       teller === subject
@@ -229,26 +231,35 @@ export function describeChange(change: Change, log: DecisionLog): string {
       `the model ${name} is ${value === 1 ? 'exported according to the peerings' : 'not exported'}`,
     peering: () => `the peering with ${name} is ${value === 1 ? 'in force' : 'suspended'}`,
     model: () => `${shortVersion(name)} may ${value === 1 ? '' : 'not '}run`,
-    join: () => `the decisions of ${shortVersion(name)} are ${value === 1 ? '' : 'no longer '}followed`,
+    join: () =>
+      `the decisions of ${shortVersion(name)} are ${value === 1 ? '' : 'no longer '}followed${subject === null ? '' : `, and ${log.callOperator(subject)} holds the cluster's seat`}`,
     limit: () => {
       const [parameter = '', end = ''] = name.split('.');
       const bound = value === null ? 'any' : `at ${end} ${formatParameter(parameter, value)}`;
       return `${keyOfParameter(parameter)} is ${bound}, unless a cluster has decided otherwise`;
     },
     stand: () => `${log.callOperator(subject!)} is a candidate for a council seat`,
-    seat: () => `${log.callOperator(subject!)} holds council seat ${placeOfSeat(name)}`,
-    recall: () => `the holder of council seat ${placeOfSeat(name)} is recalled`,
+    seat: () =>
+      isAppointed
+        ? `${placeOfSeat(name)} has appointed ${key}`
+        : `${log.callOperator(subject!)} holds council seat ${placeOfSeat(name)}`,
+    recall: () =>
+      isAppointed
+        ? `${placeOfSeat(name)} has left the council`
+        : `the holder of council seat ${placeOfSeat(name)} is recalled`,
     release: () => `${shortVersion(name.split(' ')[1]!)} may run, starting in ${name.split(' ')[0]}`,
     election: () =>
       `the council election setting "${name}" is ${name === 'method' ? METHODS[value ?? 0] : value}`,
     protocol: () =>
       value === 1
-        ? `protocol feature ${name} is enabled once it has two implementations and most clusters are ready`
+        ? `protocol feature ${name} is enabled once it has enough implementations and most clusters are ready`
         : `protocol feature ${name} is disabled`,
-    cluster: () =>
-      value === 1
+    cluster: () => {
+      if (isAppointed) return value === 1 ? `${name} has a seat, held by ${key}` : `${name} loses its seat`;
+      return value === 1
         ? `cluster ${name} counts in readiness checks for protocol changes, and is represented by ${log.callNode(teller!)}`
-        : `cluster ${name} no longer counts in readiness checks for protocol changes`,
+        : `cluster ${name} no longer counts in readiness checks for protocol changes`;
+    },
     ready: () => {
       const [protocol, cluster = 'the cluster'] = name.split(' ');
       return `${cluster} is ${value === 1 ? '' : 'not '}ready for ${protocol}`;

@@ -42,6 +42,7 @@ export class CharterDraft {
     const { node, wallMs, genesis, names } = told;
     const charter = {
       ...{ scope: CLUSTER, genesis: genesisHash(ids, founding), wallUs, tracks: [...tracks], signatures: [] },
+      council: null,
       tellers: founding.operators.map((operator, i) => {
         const { id, bootNumber: boot } = tellers[i]!;
         return { operator, teller: ids.peerOf(id), boot };
@@ -103,8 +104,12 @@ export class CharterDraft {
 }
 
 /** Returns the default tracks, with an optional ballot duration and rules such as `policy.quorum=40%`. */
-export function tracksWith(ballot: number | undefined, rules: readonly string[]): Track[] {
-  const names = SAFEGUARDED_TRACKS.map(({ name }) => name);
+export function tracksWith(
+  ballot: number | undefined,
+  rules: readonly string[],
+  defaults = SAFEGUARDED_TRACKS,
+): Track[] {
+  const names = defaults.map(({ name }) => name);
   const said = rules.map(readTrackRule);
   const stray = said.find(({ track }) => !names.includes(track));
   if (stray !== undefined)
@@ -114,7 +119,7 @@ export function tracksWith(ballot: number | undefined, rules: readonly string[])
   );
   if (repeated !== undefined)
     throw new RangeError(`${repeated.track}.${repeated.word} is given two different values; keep one`);
-  return SAFEGUARDED_TRACKS.map((usual) => {
+  return defaults.map((usual) => {
     const own = said
       .filter(({ track }) => track === usual.name)
       .map(({ word, value }) => [word, word === 'endsEarly' ? value === 1 : value]);

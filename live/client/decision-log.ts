@@ -1,4 +1,4 @@
-/** A cluster's decisions and open proposals, read from a node or a file and verified by the same rules as on a node. */
+/** A cluster's or a council's decisions and open proposals, read from a node or a file and verified by the same rules as on a node. */
 import { tariffShape, type Tariff } from '../../core/economy/ledger/documents.ts';
 import { nameOf as nameOfEntry } from '../../core/economy/ledger/names.ts';
 import type { Archive } from '../../core/governance/log/archive.ts';
@@ -14,6 +14,7 @@ import { fieldsOf, fromJson, JsonError } from '../base/json-shape.ts';
 import { findNamed } from './name-matching.ts';
 import { readDocument, verifyLog, type LogFault } from '../../core/governance/log/exported-log.ts';
 import type { TariffInForce } from '../../core/economy/ledger/tariffs.ts';
+import { placeOfSeat } from '../../core/governance/rules/scopes.ts';
 
 /** A decision, with the state of the log before it. */
 export interface DecidedStep {
@@ -31,6 +32,8 @@ export class DecisionLog {
   readonly node: string;
   readonly wallUs: number;
   readonly genesis: Genesis;
+  /** True for a council's log. Its operators are the seat holders, who are named after their clusters. */
+  readonly isCouncil: boolean;
   /** Null if the cluster has no charter yet. */
   readonly archive: Archive | null;
   /** The current operators and admission threshold: the genesis record as amended by decisions. */
@@ -43,10 +46,11 @@ export class DecisionLog {
 
   /** Throws JsonError if the JSON is not a decision log. */
   constructor(json: unknown, ids: LiveIds, what: string) {
-    const { format, node, wallMs, genesis, names, documents, tariffs } = fieldsOf(json, what);
+    const { format, node, wallMs, genesis, names, documents, tariffs, scope } = fieldsOf(json, what);
     if (format !== 1 || !Array.isArray(documents) || typeof wallMs !== 'number')
       throw new JsonError(`${what}: expected a file from watershed decisions --export`);
     this.ids = ids;
+    this.isCouncil = scope === 'council';
     this.node = String(node);
     this.wallUs = Math.floor(wallMs) * 1_000;
     this.genesis = fromJson(genesisShape, genesis, ids, `${what}: genesis`);
@@ -64,7 +68,7 @@ export class DecisionLog {
       archive: this.archive,
       faults: this.faults,
       authority: this.authority,
-    } = verifyLog(ids, this.genesis, read, this.wallUs));
+    } = verifyLog(ids, this.genesis, read, this.wallUs, this.isCouncil));
     if (this.archive !== null) this.steps = this.stepsOf(this.archive);
   }
 
@@ -75,6 +79,11 @@ export class DecisionLog {
       chain = extendChain(this.ids, before, decision);
       return { height: i + 1, decision, before };
     });
+  }
+
+  /** The name of the cluster or council. */
+  get name(): string {
+    return this.isCouncil ? (this.archive?.charter.scope ?? 'the council') : this.genesis.cluster;
   }
 
   /** The tariffs that have started or will start, by start time. */
@@ -138,6 +147,7 @@ export class DecisionLog {
 
 /** Returns all current and former operators, in order of admission. */
 function operatorsOf({ genesis, archive }: Pick<DecisionLog, 'genesis' | 'archive'>): Peer[] {
+  if (archive?.charter.council) return [...seatHoldersOf(archive).keys()];
   const admitted = (archive?.chain.effects ?? [])
     .filter(({ change }) => CHANGES[change.what] === 'admit-operator')
     .sort((left, right) => left.height - right.height)
@@ -150,10 +160,23 @@ export function operatorLabel(
   known: Pick<DecisionLog, 'ids' | 'genesis' | 'archive'>,
   operator: Peer,
 ): string {
+  const cluster = known.archive?.charter.council && seatHoldersOf(known.archive).get(operator);
+  if (cluster) return cluster;
   const place = operatorsOf(known).indexOf(operator);
   if (place < 0) return `${known.ids.idOf(operator).slice(0, 8)}…`;
   const admission = known.archive?.chain.effects.find(
     ({ change }) => change.subject === operator && CHANGES[change.what] === 'admit-operator',
   );
   return admission?.change.name || `operator ${place + 1}`;
+}
+
+/** Returns the cluster of each current and former seat holder of an appointed council. */
+function seatHoldersOf({ charter, chain }: Archive): Map<Peer, string> {
+  const holders = new Map(
+    charter.tellers.map(({ operator }, i) => [operator, charter.council!.clusters[i]!]),
+  );
+  for (const { what, name, subject } of chain.effects.map(({ change }) => change))
+    if (subject !== null && ['seat', 'cluster'].includes(CHANGES[what]!))
+      holders.set(subject, placeOfSeat(name));
+  return holders;
 }

@@ -13,6 +13,7 @@ export interface GovernanceWarning {
     | 'operator-key-final'
     | 'validator-key-final'
     | 'validator-missing'
+    | 'seat-missing'
     | 'log-missing';
   readonly message: string;
   readonly remedy: string;
@@ -40,6 +41,7 @@ function describeLockout(operators: number, threshold: number): string {
 
 /** Returns the warnings for a charter's rules. `wallUs` determines which operators are still on probation. */
 export function findRuleWarnings(rules: Rules, wallUs: number): GovernanceWarning[] {
+  if (rules.council !== null) return [];
   return [...checkMajority(rules), ...checkOperatorKeys(rules), ...checkValidators(rules, wallUs)];
 }
 

@@ -39,7 +39,9 @@ export class Operator {
     const isSeated = archive.chain.rules.seats.some(({ operator }) => operator === this.peer);
     if (!isSeated || !this.log.authority.operators.includes(this.peer))
       throw new CallFailed(
-        `this key does not belong to an operator of ${genesis.cluster}: operators are ${this.names}`,
+        this.log.isCouncil
+          ? `this key holds no seat in ${this.log.name}; watershed decisions --scope council lists the seat holders`
+          : `this key does not belong to an operator of ${genesis.cluster}: operators are ${this.names}`,
       );
     return archive.chain;
   }

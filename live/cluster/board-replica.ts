@@ -30,6 +30,7 @@ import { because, codeOf, type ReasonCode } from '../../core/wording/reason.ts';
 import { explainReceived } from '../../core/wording/released.ts';
 import { JOIN_RETRY_US, TICK_US } from '../../core/board/sync-plan.ts';
 import type { UserListener } from '../http/user-listener.ts';
+import { submitCouncilCharter } from './drafts.ts';
 
 /** Interval for passing the documents to the core again, in case an index node missed their announcement. */
 const RESUPPLY_MS = 600_000;
@@ -185,6 +186,7 @@ export class BoardReplica {
       if (inputs !== this.applied) this.apply();
       this.applied = inputs;
       this.followWish();
+      submitCouncilCharter(this);
       this.sync.tick();
       this.lastFault = '';
     } catch (error) {

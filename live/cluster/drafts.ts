@@ -1,6 +1,13 @@
 /** A node's part in signing charters and ledger entries: it checks drafts, stores signatures, and submits the documents. */
 import { findDraftFault } from '../../core/board/conflicts.ts';
-import { countNeeded, draftHash, genesisOfDraft, signedDocumentOf } from '../../core/board/drafts.ts';
+import {
+  countNeeded,
+  draftHash,
+  signedDocumentOf,
+  isDraftFor,
+  councilCharterOf,
+  foundingSeatOf,
+} from '../../core/board/drafts.ts';
 import {
   ClusterError,
   fingerprintOf,
@@ -24,19 +31,24 @@ import { readReply, sendRequest } from '../base/http-client.ts';
 import { fieldsOf, parseJson } from '../base/json-shape.ts';
 import { PeerAgent } from '../net/peer-tls.ts';
 import type { BoardReplica } from './board-replica.ts';
+import { findJoinedCouncil } from '../../core/governance/councils/following.ts';
+import { relationsOf } from '../../core/board/relations.ts';
 
 const CALL_MS = 10_000;
 const MAX_DESCRIPTION_BYTES = 1_000_000;
 
-/** Describes the drafts that have not taken effect. Once a charter is in force, it omits all other charters. */
-export function listDraftStates({ board, live }: BoardReplica): DraftState[] {
+/** Describes the drafts that have not taken effect. Once a charter is in force, it omits the cluster's other charters. */
+export function listDraftStates(replica: BoardReplica): DraftState[] {
+  const { board, live } = replica;
   const { node } = live.driver;
   const ledger = node.features['ledger'] as Ledger | null;
   return [...board.drafts]
-    .filter(([, { terms }]) => (terms.charter === null ? !isEntered(node, terms) : !node.config.decided))
+    .filter(([, { terms }]) =>
+      terms.charter?.council === null ? !node.config.decided : !isEntered(node, terms),
+    )
     .map(([hash, { terms }]) => ({
       hash,
-      fault: explain(findDraftFault(node, board.wallUs, terms) ?? ''),
+      fault: explain(findFault(replica, terms) ?? ''),
       reverses: ledger?.documents.get(terms.entry?.reversal?.entry ?? '') ?? null,
     }));
 }
@@ -45,16 +57,14 @@ export function listDraftStates({ board, live }: BoardReplica): DraftState[] {
  * Stores an operator's signature, and submits the document if it is complete. Returns the error, or null.
  * Nodes never submit a draft unasked, because a node that has just joined would check it against an empty ledger.
  */
-export async function receiveDraft(
-  { board, live, console }: BoardReplica,
-  draft: Draft,
-): Promise<Reason | null> {
+export async function receiveDraft(replica: BoardReplica, draft: Draft): Promise<Reason | null> {
+  const { board, live, console } = replica;
   const { node } = live.driver;
   const { terms } = draft;
-  if (genesisOfDraft(terms) !== board.genesis) return because('batch-other-cluster');
+  if (!isDraftFor(terms, board.genesis, board.authority)) return because('batch-other-cluster');
   if (isEntered(node, terms)) return null;
-  const fault = findDraftFault(node, board.wallUs, terms) ?? board.mergeDraft(draft);
-  if (fault !== null) return fault;
+  const fault = findFault(replica, terms) ?? board.mergeDraft(draft);
+  if (fault !== null || terms.charter?.council) return fault;
   const held = board.drafts.get(draftHash(terms, board.ids))!;
   if (held.endorsements.length < countNeeded(terms, board.authority)) return null;
   const { charter, entry } = signedDocumentOf(held);
@@ -73,18 +83,53 @@ export async function receiveDraft(
     : faults[0] || null;
 }
 
+function findFault({ board, live }: BoardReplica, terms: DraftTerms): Reason | null {
+  const fault = findDraftFault(live.driver.node, board.wallUs, terms);
+  if (fault !== null || !terms.charter?.council) return fault;
+  const { cluster, operators } = board.authority;
+  const { operator, teller } = foundingSeatOf(terms.charter, cluster)!;
+  return operators.includes(operator) && board.grants.has(teller) ? null : because('council-seat-foreign');
+}
+
+/** Passes a council's charter to the core, once every seat holder has signed it and the cluster has voted to join. */
+export function submitCouncilCharter({ board, live, console }: BoardReplica): void {
+  const state = live.driver.node.features['governance'] as Scopes | null;
+  const joined = state && findJoinedCouncil(state);
+  if (!joined || state.scopes.has(joined.charter)) return;
+  for (const draft of board.drafts.values()) {
+    const charter = councilCharterOf(draft.terms, board.authority.cluster);
+    if (
+      charter?.tellers.length !== draft.endorsements.length ||
+      nameOf(board.ids, 'charter', charter) !== joined.charter
+    )
+      continue;
+    console.ask(
+      GOVERNANCE_SUBMIT,
+      { documents: [documentOf({ charter: signedDocumentOf(draft).charter })] },
+      () => true,
+    );
+  }
+}
+
 function isEntered({ features, pure }: Node, { charter, entry }: DraftTerms): boolean {
   if (charter === null)
     return (features['ledger'] as Ledger | null)?.documents.has(nameOfDocument(pure, entry!)) === true;
-  const log = (features['governance'] as Scopes | null)?.scopes.get(CLUSTER);
-  return log?.archive.chain.id === nameOf(pure, 'charter', charter);
+  const id = nameOf(pure, 'charter', charter);
+  const log = (features['governance'] as Scopes | null)?.scopes.get(charter.council === null ? CLUSTER : id);
+  return log?.archive.chain.id === id;
 }
 
-/** Asks a member or an applicant for its boot number, which a charter names for each validator. Throws ClusterError. */
+/** Asks a member, an applicant or a peered bridge for its boot number, which a charter names for each validator. Throws ClusterError. */
 export async function fetchBootNumber({ board, live }: BoardReplica, validator: Peer): Promise<number> {
   if (validator === live.driver.node.self) return live.bootNumber;
-  const card = board.cards.get(validator);
-  if (card === undefined) throw new ClusterError('a validator must be a member or an applicant');
+  const bridges = relationsOf(board)
+    .filter(({ isPeered }) => isPeered)
+    .flatMap(({ name, record }) =>
+      record.bridges.map(({ peer, address }) => ({ peer, address, name: `of ${name}` })),
+    );
+  const card = board.cards.get(validator) ?? bridges.find(({ peer }) => peer === validator);
+  if (card === undefined)
+    throw new ClusterError('a validator must be a member or an applicant, or a peered bridge');
   const id = live.ids.idOf(validator);
   const agent = new PeerAgent(
     live.identity,

@@ -160,7 +160,8 @@ export function report(replica: BoardReplica, body: Fields, id: string): object 
     invitation.usedBy = id;
     replica.store();
   }
-  return { report: partners.reportFor(genesis) };
+  partners.receiveCouncils(genesis, body['councils']);
+  return { report: partners.reportFor(genesis), councils: partners.councilsFor(genesis) };
 }
 
 function checkMember({ isMember, isRunning, live }: BoardReplica): void {

@@ -8,10 +8,22 @@ import type { LiveNode } from '../node/live-node.ts';
 import type { Contact } from '../net/peer-tls.ts';
 import { callPeer } from './peer-calls.ts';
 import { mergeReport } from '../../core/board/reports.ts';
-import { ClusterError, jsonOf, partnerShape, reportShape } from '../../core/board/shapes.ts';
+import {
+  ClusterError,
+  jsonOf,
+  partnerShape,
+  reportShape,
+  draftsShape,
+  type Draft,
+} from '../../core/board/shapes.ts';
 import { isListedBridge } from '../../core/board/supply.ts';
 import { signerOf, type LiveBoard, wallUs } from './live-board.ts';
 import { ReportWriter } from '../../core/board/report-writer.ts';
+import { councilCharterOf, draftHash } from '../../core/board/drafts.ts';
+import { relationsOf } from '../../core/board/relations.ts';
+
+/** Partners cannot add council drafts beyond this number, so they cannot fill the board. */
+const MAX_COUNCIL_DRAFTS = 16;
 
 export class PartnerExchange {
   private readonly live: LiveNode;
@@ -33,12 +45,41 @@ export class PartnerExchange {
 
   /** Sends this cluster's report to another cluster's bridge, and merges the report in the reply. */
   async exchange(genesis: string, contact: Contact, secret?: string): Promise<void> {
-    const body = { report: this.reportFor(genesis), secret };
+    const body = { report: this.reportFor(genesis), councils: this.councilsFor(genesis), secret };
     const answer = await callPeer(this.live.identity, contact, 'report', body);
     this.receive(answer['report'], (sender) => {
       if (sender !== genesis)
         throw new ClusterError(`${contact.address} does not belong to the expected cluster`);
     });
+    this.receiveCouncils(genesis, answer['councils']);
+  }
+
+  /** Returns the council drafts for a partner, as JSON. They travel beside the signed report, where 0.2.0 ignores them. */
+  councilsFor(genesis: string): unknown {
+    const { drafts, ids } = this.board;
+    return jsonOf(
+      draftsShape,
+      this.sharedWith(genesis, () => [...drafts.values()]),
+      ids,
+    );
+  }
+
+  receiveCouncils(genesis: string, json: unknown): void {
+    const { board } = this;
+    const read = (): Draft[] => fromJson(draftsShape, json ?? [], board.ids.forStrangers, 'councils');
+    for (const draft of this.sharedWith(genesis, read)) {
+      const count = [...board.drafts.values()].filter(({ terms }) => terms.charter?.council).length;
+      if (count < MAX_COUNCIL_DRAFTS || board.drafts.has(draftHash(draft.terms, board.ids)))
+        board.mergeDraft(draft);
+    }
+  }
+
+  /** Selects the council drafts that give a partner a seat. Without a peering in force, it does not read them. */
+  private sharedWith(genesis: string, read: () => Draft[]): Draft[] {
+    const relation = relationsOf(this.board).find((one) => one.genesis === genesis && one.isPeered);
+    return relation === undefined
+      ? []
+      : read().filter(({ terms }) => councilCharterOf(terms, relation.name) !== null);
   }
 
   /**

@@ -7,6 +7,7 @@ import { ownTrust, TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { isStarted } from '../../core/membership/members.ts';
 import type { Upstream } from '../upstream/upstream.ts';
 import { VoteLog } from './vote-log.ts';
+import { archiveOf, councilArchiveOf } from '../ops/decision-height.ts';
 
 const CHECK_MS = 1_000;
 /** Every node is alone for a moment after it boots, which deserves no warning. */
@@ -15,7 +16,7 @@ const JOIN_MS = 3_000;
 export class HealthLog {
   private readonly live: LiveNode;
   private readonly log: Logger;
-  private readonly votes: VoteLog;
+  private readonly votes: readonly VoteLog[];
   private timer: NodeJS.Timeout | undefined;
   private startedMs = 0;
   private warnedMs = -Infinity;
@@ -26,7 +27,7 @@ export class HealthLog {
   constructor(live: LiveNode, log: Logger) {
     this.live = live;
     this.log = log;
-    this.votes = new VoteLog(live, log);
+    this.votes = [archiveOf, councilArchiveOf].map((read) => new VoteLog(live, log, read));
   }
 
   start(): void {
@@ -45,7 +46,7 @@ export class HealthLog {
     this.logReadiness();
     this.logTrust();
     this.logConflicts();
-    this.votes.check();
+    for (const votes of this.votes) votes.check();
     if (performance.now() - this.warnedMs < DAY_MS) return;
     this.warnedMs = performance.now();
     for (const expiry of expiriesOfNode(this.live.driver.node)) {

@@ -12,6 +12,7 @@ import { genesisShape } from '../../core/schema/admission-documents.ts';
 import { toJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { documentJson } from '../../core/governance/log/exported-log.ts';
+import { findJoinedCouncil } from '../../core/governance/councils/following.ts';
 
 /** The response, which is also the export format. Peers are ids, and documents omit their null fields. */
 interface DecisionsResponse {
@@ -37,7 +38,11 @@ interface SettingsResponse {
 }
 
 export function routeDecisions(app: Express, live: LiveNode): void {
-  app.get('/v1/decisions', (_request, response) => void response.json(describeDecisions(live)));
+  app.get(
+    '/v1/decisions',
+    (_request, response) =>
+      void response.json({ ...describeDecisions(live), council: describeCouncil(live) }),
+  );
 }
 
 export function describeDecisions(live: LiveNode): DecisionsResponse & SettingsResponse {
@@ -63,6 +68,24 @@ export function describeDecisions(live: LiveNode): DecisionsResponse & SettingsR
     configured: node.given.parameters,
     inForce: node.config.parameters,
     divergences: governance === null ? [] : findDivergences(governance, genesis.region),
+  };
+}
+
+/** Returns the log of the cluster's council, or null if it has joined none. It has no documents until the charter arrives. */
+function describeCouncil({
+  ids,
+  names,
+  driver,
+}: LiveNode): Pick<DecisionsResponse, 'documents' | 'names'> | null {
+  const state = driver.node.features['governance'] as Scopes | null;
+  const joined = state && findJoinedCouncil(state);
+  if (!joined) return null;
+  const archive = state.scopes.get(joined.charter)?.archive;
+  if (archive === undefined) return { documents: [], names: {} };
+  const validators = new Set(archive.chain.rules.seats.map(({ teller }) => ids.idOf(teller)));
+  return {
+    documents: documentsIn(archive).map((document) => documentJson(document, ids)),
+    names: Object.fromEntries([...names].filter(([id]) => validators.has(id))),
   };
 }
 

@@ -7,6 +7,7 @@ import { RULINGS_GOSSIP, type Gossip } from '../../core/rulings/replication.ts';
 import { CROSS, RUN, type Cross } from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import type { Greeting } from './greeting.ts';
+import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
 
 const LEGACY_DEADLINE_US = 60_000_000;
 
@@ -25,6 +26,7 @@ function downgradeBody({ kind, body }: Envelope): object | null {
   if (kind === RUN) return shortenDeadline(body as RequestSpec);
   if (kind === LEDGER_GOSSIP) return omitRedemptions(body as LedgerGossip);
   if (kind === RULINGS_GOSSIP) return omitAudits(body as Gossip);
+  if (kind === GOVERNANCE_GOSSIP) return omitCouncil(body as DocumentBatch);
   if (kind !== CROSS) return null;
   const { want } = body as Cross;
   return {
@@ -47,4 +49,9 @@ function omitRedemptions({ documents, isNews }: LedgerGossip): LedgerGossip | nu
 function omitAudits({ rulings, isNews }: Gossip): Gossip | null {
   const readable = rulings.filter(({ audit }) => !audit);
   return readable.length === rulings.length ? null : { rulings: readable, isNews };
+}
+
+/** Release 0.2.0 cannot decode an appointed council's charter. A batch holds the documents of one log. */
+function omitCouncil({ documents }: DocumentBatch): DocumentBatch | null {
+  return documents.some(({ charter }) => charter?.council) ? { documents: [] } : null;
 }

@@ -1,7 +1,7 @@
 /** The open votes and governance warnings of a running node's cluster, for its status, log and metrics. */
-import { findFollowedLogs } from '../../core/governance/councils/following.ts';
+import { findFollowedLogs, findJoinedCouncil } from '../../core/governance/councils/following.ts';
 import { CHANGES, type ChangeName } from '../../core/governance/documents/changes.ts';
-import { sortedOpenDocuments, openDocumentsOf } from '../../core/governance/log/archive.ts';
+import { sortedOpenDocuments, openDocumentsOf, type Archive } from '../../core/governance/log/archive.ts';
 import { scheduleOf, trackOf } from '../../core/governance/log/chain.ts';
 import { rulesAt } from '../../core/governance/rules/rules.ts';
 import type { Scopes } from '../../core/governance/state.ts';
@@ -15,11 +15,15 @@ import {
   type GovernanceWarning,
 } from '../client/governance-warnings.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { archiveOf } from './decision-height.ts';
+import { archiveOf, councilArchiveOf } from './decision-height.ts';
+import { votersOn } from '../../core/governance/councils/model-reviews.ts';
+import { isOfCouncil } from '../../core/governance/rules/scopes.ts';
 
 export interface OpenVote {
   /** The proposal's hash. */
   readonly id: string;
+  /** `cluster`, or a council such as `council pilot`. */
+  readonly scope: string;
   readonly title: string;
   readonly author: string;
   readonly track: string;
@@ -36,23 +40,25 @@ export interface GovernanceReport {
   readonly warnings: readonly GovernanceWarning[];
 }
 
-function labelOf(live: LiveNode, operator: Peer): string {
-  return operatorLabel(
-    { ids: live.ids, genesis: live.driver.node.given.genesis, archive: archiveOf(live) },
-    operator,
-  );
+function labelOf(live: LiveNode, operator: Peer, archive = archiveOf(live)): string {
+  return operatorLabel({ ids: live.ids, genesis: live.driver.node.given.genesis, archive }, operator);
 }
 
-/** Returns the proposals that have not been counted, in the order of their deadlines. */
+/** Returns the open votes of the cluster, and then those of its council. */
 export function openVotesOf(live: LiveNode): OpenVote[] {
-  const archive = archiveOf(live);
+  return [archiveOf(live), councilArchiveOf(live)].flatMap((archive) => openVotesIn(live, archive));
+}
+
+/** Returns the proposals that have not been counted, in the order of their deadlines. Declarations need no vote. */
+export function openVotesIn(live: LiveNode, archive: Archive | null): OpenVote[] {
   if (archive === null) return [];
   const { chain } = archive;
-  const voters = chain.electorate.map(({ operator }) => operator);
+  const { scope } = archive.charter;
   const votes = sortedOpenDocuments(archive, 'proposal').flatMap(([id, document]): OpenVote[] => {
     const proposal = document.proposal!;
     const track = trackOf(chain, proposal);
-    if (track === undefined) return [];
+    if (track === undefined || track.ballotUs === 0) return [];
+    const voters = votersOn(live.ids, chain, proposal);
     const ballots = openDocumentsOf(archive, 'ballot').filter((ballot) => ballot.proposal === id);
     const { yes, no, electorate } = countBallots(
       track,
@@ -62,8 +68,10 @@ export function openVotesOf(live: LiveNode): OpenVote[] {
     );
     const changes = [...new Set(proposal.changes.map(({ what }) => CHANGES[what]!))];
     const closesMs = Math.floor(scheduleOf(chain, id, proposal, track).closesWallUs / 1_000);
-    const author = labelOf(live, proposal.author);
-    return [{ id, title: proposal.title, author, track: track.name, changes, closesMs, yes, no, electorate }];
+    const author = labelOf(live, proposal.author, archive);
+    return [
+      { id, scope, title: proposal.title, author, track: track.name, changes, closesMs, yes, no, electorate },
+    ];
   });
   return votes.sort((left, right) => left.closesMs - right.closesMs);
 }
@@ -81,11 +89,35 @@ export function governanceWarningsOf(live: LiveNode): GovernanceWarning[] {
       remedy: 'Ask that operator to run `watershed appoint NODE`.',
     });
   const state = live.driver.node.features['governance'] as Scopes;
-  for (const { scope } of findFollowedLogs(state).filter(({ charter }) => !state.scopes.has(charter)))
+  const followed = findFollowedLogs(state).filter(
+    (one) => !isOfCouncil(one) || one.charter === findJoinedCouncil(state)?.charter,
+  );
+  for (const { scope } of followed.filter(({ charter }) => !state.scopes.has(charter)))
     warnings.push({
       code: 'log-missing',
       message: `The cluster follows ${scope}, but no peered cluster has supplied that log.`,
-      remedy: 'Check the peerings, and the charter hash in `watershed settings`.',
+      remedy:
+        'Check the peerings, the signatures in `watershed cluster sign`, and the charter hash in `watershed settings`.',
     });
-  return warnings;
+  return [...warnings, ...checkSeat(live)];
+}
+
+function* checkSeat(live: LiveNode): Generator<GovernanceWarning> {
+  const chain = councilArchiveOf(live)?.chain;
+  if (!chain?.rules.council) return;
+  const { cluster, operators } = live.driver.node.config.genesis;
+  const seat = chain.rules.seats.find(({ place }) => place === cluster);
+  if (seat === undefined)
+    yield {
+      code: 'seat-missing',
+      message: `The cluster applies the decisions of ${chain.charter.scope}, but has no seat there.`,
+      remedy:
+        'Ask for a seat with `watershed apply FILE --scope council`, or leave: watershed propose Leave --join council=off',
+    };
+  else if (!operators.includes(seat.operator))
+    yield {
+      code: 'seat-missing',
+      message: `The holder of the cluster's seat in ${chain.charter.scope} is not one of its operators.`,
+      remedy: 'Appoint another holder: watershed propose Seat --seat OPERATOR',
+    };
 }

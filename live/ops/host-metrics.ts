@@ -121,9 +121,12 @@ export function addHostMetrics(
         { document: what.replace(/^the /, '') },
       ]),
   );
-  gauge('watershed_votes_open', "Proposals of the cluster's operators that have not been counted", [], () => [
-    [openVotesOf(live).length],
-  ]);
+  gauge(
+    'watershed_votes_open',
+    'Proposals in the cluster and its council that have not been counted',
+    [],
+    () => [[openVotesOf(live).length]],
+  );
   gauge(
     'watershed_vote_deadline_timestamp_seconds',
     'When voting on an open proposal ends, in seconds since 1970',

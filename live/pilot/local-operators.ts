@@ -17,7 +17,7 @@ import { liveBoard, signerOf, wallUs, type LiveBoard } from '../cluster/live-boa
 import { callAdmin } from '../folder/admin-socket.ts';
 import { readAuthority, readStoredNode, type StoredNode } from './stored-node.ts';
 import { explain } from '../../core/wording/reason.ts';
-import { genesisOfDraft } from '../../core/board/drafts.ts';
+import { isDraftFor } from '../../core/board/drafts.ts';
 
 const ADMISSION_US = 365 * DAY_US;
 /** A document is renewed when it has less than this time left. */
@@ -45,7 +45,7 @@ export function readBoard(
   return board.adopt({
     drafts: copies
       .flatMap(({ drafts }) => drafts ?? [])
-      .filter(({ terms }) => genesisOfDraft(terms) === board.genesis)
+      .filter(({ terms }) => isDraftFor(terms, board.genesis, authority))
       .sort((left, right) => left.endorsements.length - right.endorsements.length),
     cards: copies
       .flatMap(({ cards }) => cards.filter((card) => card.genesis === board.genesis))

@@ -41,7 +41,7 @@ const FIELDS = {
   'economy.people': 'incomeMicros inequalityPpm spendsPpm worthMicros neverPpm closesPpm',
   'economy.spending': 'atUs everyUs purpose micros sharePpm microsPerThousand payee',
   governance:
-    'name scope members fromUs tiresPpm tellers people rule delegateLimit hasSafeguards tracks proposals',
+    'name scope council members fromUs tiresPpm tellers people rule delegateLimit hasSafeguards tracks proposals',
   'governance.people': 'operators are also behaviour votesPpm whom pays weight stake',
   'governance.tracks': `name decides discussionUs ballotUs quorumPpm yesPpm passPpm passUnheardPpm timelockUs lastsUs
     probationUs`,

@@ -11,7 +11,7 @@ const NEED_SEVERAL_CLUSTERS: readonly InvariantName[] = [
   ...(['exports-honoured', 'one-crossing', 'records-authentic'] as const),
   ...(['settlements-true', 'settlements-whole', 'debtors-warned'] as const),
 ];
-const NEED_COUNCIL: readonly InvariantName[] = ['seats-filled'];
+const NEED_COUNCIL: readonly InvariantName[] = ['seats-filled', 'seats-appointed'];
 
 /** The constructors only store the lineage, and these instances check nothing. */
 export const BUILT_IN_INVARIANTS = createInvariants(null as never, false);

@@ -128,6 +128,7 @@ import { VoucherCheck } from './economy/ledger/vouchers.ts';
 import { AuditCheck } from './trust/audits.ts';
 import { DemotionCheck } from './trust/demotions.ts';
 import { BoardSignaturesCheck } from './membership/board-signatures.ts';
+import { AppointedCouncilCheck } from './governance/appointed-council.ts';
 
 /** Every invariant, in the order in which they run. To add an invariant, add its class to this list. */
 const CLASSES = [
@@ -225,6 +226,7 @@ const CLASSES = [
   DecisionAgreementCheck,
   BallotCountCheck,
   MajorityRuleCheck,
+  AppointedCouncilCheck,
   ValidatorSafetyCheck,
   ValidatorLivenessCheck,
   DocumentPersistenceCheck,

@@ -135,7 +135,14 @@ export function makeInvalidCharter(scene: AdversaryContext, choices: RandomChoic
     { tracks: [{ ...track, passPpm: 1_000_000, passUnheardPpm: 0 }] },
     { signatures: [] },
   ]);
-  const usual = { scope: 'cluster', genesis: genesisHash(pure, genesis), wallUs, tellers, tracks: [track] };
+  const usual = {
+    scope: 'cluster',
+    genesis: genesisHash(pure, genesis),
+    wallUs,
+    tellers,
+    tracks: [track],
+    council: null,
+  };
   const terms = { ...usual, ...flaw };
   const name = nameOf(pure, 'charter', terms as never);
   const signatures = genesis.operators.map((operator) => ({

@@ -8,7 +8,7 @@ import type { Peer } from '../../core/kernel/peers.ts';
 export function findSeatChanges(council: Chain, region: Chain, operator: Peer): Change[] {
   const track = council.rules.tracks.find(({ name }) => name === SEATS_TRACK);
   const isSeated = council.rules.seats.some((seat) => seat.operator === operator);
-  if (track === undefined) return [];
+  if (track === undefined || council.rules.council !== null) return [];
   return [...region.rules.effects.values()]
     .map(({ change }) => change)
     .filter(({ what, subject }) => {

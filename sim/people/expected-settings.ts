@@ -66,6 +66,7 @@ const NODE = numberOfChange('node');
 const PEERING = numberOfChange('peering');
 const SEAT = numberOfChange('seat');
 const RECALL = numberOfChange('recall');
+const CLUSTER = numberOfChange('cluster');
 const UNVOTED = [
   SEAT,
   RECALL,
@@ -236,7 +237,7 @@ function readChain(
     whom: idOf(operator),
     teller: idOf(teller),
     votesFromWallUs: 0,
-    place: placeAt(archive.charter.scope, at),
+    place: archive.charter.council?.clusters[at] ?? placeAt(archive.charter.scope, at),
   }));
   const appointed = new Map<string, string>();
   const voters: Voter[][] = [[]];
@@ -280,6 +281,12 @@ function readChain(
       if (what === CONFIRM) {
         for (const one of effects)
           if (one.entry === name && one.untilWallUs > terms.fromWallUs) one.untilWallUs = Infinity;
+      } else if (what === CLUSTER && archive.charter.council !== null) {
+        // An appointed council's vote on a seat has no timelock.
+        const seat = { ...terms, name, value, whom, fromWallUs: wallUs, votesFromWallUs: 0 };
+        effects.push(
+          value === 1 ? { ...seat, what: SEAT, teller: idOf(teller!) } : { ...seat, what: RECALL },
+        );
       } else if (what === RELEASE) {
         const [first, version] = name.split(' ');
         const mayRun = region.split('/')[0] === first ? 1 : 0;

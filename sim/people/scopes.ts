@@ -69,6 +69,7 @@ function scopeOfAssembly(assembly: ResolvedAssembly, identities: Identities, see
   const charter = signCharter(identities, {
     scope,
     genesis: '',
+    council: assembly.council ?? null,
     // The charter's hash seeds the lottery of the first election, so its date must depend on the run's seed.
     wallUs: WALL_EPOCH_US - drawKeyed(createRoots(seed).users, keyOfName(name), CHARTER_DATE),
     tellers: tellers.map((teller, i) => ({

@@ -179,6 +179,7 @@ export class Voters implements Population {
     const genesis = operators.genesisOf(machines.find((machine) => machine.cluster === cluster)!);
     return signCharter(identities, {
       scope: CLUSTER,
+      council: null,
       genesis: genesisHash(identities, genesis),
       wallUs: WALL_EPOCH_US + nowUs,
       tellers,
@@ -249,7 +250,8 @@ export class Voters implements Population {
       return { ...change, name: this.world.treasurers.nameOfTariff(voter.cluster, name) };
     if (what === 'join') {
       const followed = this.deciding.find(({ scope }) => scope.charter?.document.charter!.scope === name)!;
-      return { ...change, name: `${name}@${followed.charter!.name}` };
+      const subject = operator === undefined ? null : this.operatorOf(voter.deciding, operator);
+      return { ...change, name: `${name}@${followed.charter!.name}`, subject };
     }
     if (what === 'model' || what === 'release') {
       // Replace the version number in e.g. `lifeos/summary-v1@2` with the version's hash.
@@ -257,7 +259,11 @@ export class Voters implements Population {
       const { id } = library!.versionOf(model, Number(version));
       return { ...change, name: name.replace(/\d+$/, `sha256:${id}`) };
     }
-    if (what === 'cluster') return { ...change, teller: identities.find(teller!)! };
+    if (what === 'cluster') {
+      const isSeat = value === 1 && voter.deciding.charter!.document.charter!.council !== null;
+      const subject = isSeat ? identities.find(`operator 1 of ${name}`)! : null;
+      return { ...change, subject, teller: identities.find(teller!)! };
+    }
     if (what === 'implementation') return this.implement(voter, change);
     if (node !== undefined) return { ...change, subject: identities.find(node)! };
     if (operator === undefined) return change;

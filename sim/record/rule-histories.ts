@@ -84,7 +84,7 @@ export function describeChange(
   return {
     what: CHANGES[what],
     name: isOfNode ? naming.nodeOf(subject!) : name,
-    value: isOfOperator ? null : value,
+    value: isOfOperator && CHANGES[what] !== 'join' ? null : value,
     before: isOfOperator ? null : findValue(naming, chain, rules, change),
     operator: isNamed ? name : isOfOperator ? naming.operatorOf(subject) : null,
   };

@@ -44,6 +44,7 @@ const ASSIGNED: Readonly<Record<string, readonly string[]>> = {
     'audits-honoured',
   ],
   'seat-recalled': ['seats-filled'],
+  'small-council': ['seats-appointed'],
   'right-to-delete': ['pod-slots-shared'],
   'bad-model': ['models-whole', 'copies-allowed', 'last-copy-kept', 'revoked-not-served'],
 };

@@ -19,6 +19,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'late-swing.yaml': { digest: '75161c2c9ddc447f', verdict: 'pass' },
   'operator-removed.yaml': { digest: '08fc42a88abd817c', verdict: 'pass' },
   'retries-under-load.yaml': { digest: '077712c43654d573', verdict: 'pass' },
+  'small-council.yaml': { digest: '66456f5a24edb612', verdict: 'pass' },
   'split-decision.yaml': { digest: '44fa74acb4138ac3', verdict: 'pass' },
   'few-machines.yaml': { digest: '7559ef4bbc02214b', verdict: 'pass' },
   'flapping-link.yaml': { digest: '1a700f44a508a61f', verdict: 'pass' },

@@ -50,14 +50,14 @@ const SWITCHES: Readonly<Record<string, readonly [off: string, on: string]>> = {
   node: ['excluded', 'eligible for membership'],
   tariff: ['not in force', 'in force'],
   protocol: ['not in the protocol', 'in the protocol'],
-  cluster: ['not counted for readiness', 'counted for readiness'],
+  cluster: ['off the council’s list', 'counted for readiness'],
   ready: ['no', 'yes'],
   objection: ['withdrawn', 'raised'],
 };
 
 /** Names the setting or operator that a change affects. */
 export function describeTarget({ what, name, operator }: ChangeRecord): string {
-  if (operator !== null) return operator;
+  if (operator !== null && what !== 'join') return operator;
   switch (what) {
     case 'track': {
       const [track, field = ''] = name.split('.');
@@ -101,7 +101,11 @@ export function describeChange(change: ChangeRecord, { proposals }: Decisions): 
   if (what === 'admit-operator') return `${change.operator} becomes an operator`;
   if (what === 'remove-operator') return `${change.operator} is removed as an operator`;
   if (what === 'stand') return `${change.operator} is a candidate for the council`;
-  if (what === 'seat') return `${change.operator} takes council seat ${name.split('@')[0]}`;
+  if (what === 'join' && change.operator !== null)
+    return `${change.operator} holds the cluster's council seat`;
+  if (what === 'recall' && !name.includes('.')) return `${name.split('@')[0]} leaves the council`;
+  if (what === 'seat' || (what === 'cluster' && change.operator !== null))
+    return `${change.operator} takes council seat ${name.split('@')[0]}`;
   if (what === 'recall') return `the holder of council seat ${name.split('@')[0]} is recalled`;
   if (what === 'implementation') {
     const [protocol, program] = name.split(' ');

@@ -1,18 +1,33 @@
 import { CHANGES, type Change } from '../documents/changes.ts';
 import { CLUSTER } from '../documents/documents.ts';
 import type { Governance, Scopes } from '../state.ts';
-import { isOfRegion, parseJoinTarget, type JoinTarget } from '../rules/scopes.ts';
+import {
+  isOfRegion,
+  parseJoinTarget,
+  type JoinTarget,
+  isOfAppointedCouncil,
+  isOfCouncil,
+} from '../rules/scopes.ts';
 
 /**
  * Returns the other decision logs that the cluster's operators have chosen to follow. Following a council includes its
  * current and former regions, whose logs a new node needs to verify the council's seats.
+ *
+ * A cluster that has left an appointed council still replicates its log, without applying it. The other seats may need
+ * its validator and bridges to record the departure, and it cannot tell when all of them have done so.
  */
 export function findFollowedLogs({ scopes }: Scopes): JoinTarget[] {
   const own = joinsOf(scopes.get(CLUSTER)?.inForce.settled ?? []);
   const joined = own.flatMap(({ charter }) => scopes.get(charter) ?? []);
   const named = joined.flatMap((state) => joinsOf([...state.inForce.settled, ...pastOf(state)]));
-  const all = [...own, ...named.filter(isOfRegion)];
+  const past = scopes.has(CLUSTER) ? joinsOf(pastOf(scopes.get(CLUSTER)!)) : [];
+  const all = [...own, ...named.filter(isOfRegion), ...past.filter(isOfAppointedCouncil)];
   return all.filter((one, place) => all.findIndex(({ charter }) => charter === one.charter) === place);
+}
+
+/** Returns the council whose decisions apply in the cluster. */
+export function findJoinedCouncil({ scopes }: Scopes): JoinTarget | undefined {
+  return joinsOf(scopes.get(CLUSTER)?.inForce.settled ?? []).find(isOfCouncil);
 }
 
 /** Returns every change that has taken effect, latest first. */

@@ -1,6 +1,6 @@
 import { CHANGES, numberOfChange, type ChangeName } from '../documents/changes.ts';
 import { CLUSTER } from '../documents/documents.ts';
-import { followedLogsOf } from './following.ts';
+import { findJoinedCouncil } from './following.ts';
 import type { Scopes } from '../state.ts';
 import { clampToLimit, type ActiveEffects, type DecidedSetting } from '../rules/effects.ts';
 import { releaseOf } from './model-reviews.ts';
@@ -54,8 +54,9 @@ function findOwn({ scopes }: Scopes, council: DecidedSetting): DecidedSetting[] 
 
 /** Returns the council's decisions for a region. A model version on trial may run only in the trial region. */
 function settledByCouncil(state: Scopes, region: string): DecidedSetting[] {
-  const council = followedLogsOf(state).find(({ archive }) => isOfCouncil(archive.charter));
-  return (council?.inForce.settled ?? []).filter(isActing).map((one) => {
+  const council = state.scopes.get(findJoinedCouncil(state)?.charter ?? '');
+  if (council === undefined || !isOfCouncil(council.archive.charter)) return [];
+  return council.inForce.settled.filter(isActing).map((one) => {
     const release = CHANGES[one.what] === 'release' ? releaseOf(one.name) : null;
     if (release === null) return one;
     const isTriedHere = region.split('/')[0] === release.region;
@@ -63,7 +64,7 @@ function settledByCouncil(state: Scopes, region: string): DecidedSetting[] {
   });
 }
 
-function isActing({ what, value }: DecidedSetting): boolean {
+export function isActing({ what, value }: Pick<DecidedSetting, 'what' | 'value'>): boolean {
   return value !== null && ACTING.includes(CHANGES[what]);
 }
 

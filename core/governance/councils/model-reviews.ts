@@ -4,22 +4,41 @@ import { CHANGES, numberOfChange, type Change } from '../documents/changes.ts';
 import type { Proposal } from '../documents/documents.ts';
 import { lotteryOrder } from './lottery.ts';
 import type { Effect } from '../rules/rules.ts';
+import { DEFAULT_REVIEWERS } from '../rules/appointed-council.ts';
+import { Digest } from '../../kernel/digest.ts';
+import { compareTexts } from '../../kernel/texts.ts';
 
 /** A council approves a model version by a vote of randomly drawn reviewers and a trial in one region (R8.2-1). */
-const REVIEWERS = 5;
 
 export function isReview({ changes }: Proposal): boolean {
   return changes.some(({ what }) => CHANGES[what] === 'release');
 }
 
-/** Draws the reviewers, excluding the author. All members may still vote, since each new log entry changes the draw. */
+/** Returns the operators whose ballots count: the reviewers of a model version, and otherwise the whole electorate. */
+export function votersOn(pure: Pure, chain: Chain, proposal: Proposal): Peer[] {
+  if (!isReview(proposal)) return chain.electorate.map(({ operator }) => operator);
+  return chain.rules.council === null ? drawReviewers(pure, chain, proposal) : drawClusters(chain, proposal);
+}
+
+/** Draws an appointed council's reviewers by version and cluster, so proposing a version again draws the same clusters. */
+function drawClusters({ id, electorate, rules }: Chain, { author, changes }: Proposal): Peer[] {
+  const version = releaseOf(changes[0].name)?.version ?? '';
+  const lotOf = (cluster: string): string => new Digest().text(cluster).text(version).text(id).hex();
+  return electorate
+    .filter(({ operator }) => operator !== author)
+    .sort((left, right) => compareTexts(lotOf(left.place), lotOf(right.place)))
+    .slice(0, rules.council!.reviewers)
+    .map(({ operator }) => operator);
+}
+
+/** Draws an elected council's reviewers, excluding the author. All members may still vote, since each new log entry changes the draw. */
 export function drawReviewers(pure: Pure, chain: Chain, { author }: Pick<Proposal, 'author'>): Peer[] {
   const others = chain.electorate.map(({ operator }) => operator).filter((operator) => operator !== author);
   const order = lotteryOrder(
     chain,
     others.map((operator) => pure.rank(operator)),
   );
-  return order.slice(0, REVIEWERS).map((place) => others[place]);
+  return order.slice(0, DEFAULT_REVIEWERS).map((place) => others[place]);
 }
 
 /** Parses a trial region and version, e.g. `eu lifeos/summary-v1@sha256:…`. Returns null if malformed. */

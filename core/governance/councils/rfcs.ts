@@ -7,6 +7,7 @@ import { nameOf } from '../documents/hashes.ts';
 import { sortEffects, type Effect, type Rules } from '../rules/rules.ts';
 import { isOfCouncil } from '../rules/scopes.ts';
 import { because, type Reason } from '../../wording/reason.ts';
+import { DEFAULT_IMPLEMENTATIONS } from '../rules/appointed-council.ts';
 
 /**
  * Protocol changes (R8.2-1). A council's sign-off starts a final comment period, which an objection suspends.
@@ -14,7 +15,6 @@ import { because, type Reason } from '../../wording/reason.ts';
  * the requirements enacts the change, so all nodes enact it at the same entry, however long that takes.
  */
 
-const LEAST_IMPLEMENTATIONS = 2;
 const READY_PPM = 800_000;
 
 interface Implementation {
@@ -67,6 +67,9 @@ function findDeclarationFault(pure: Pure, chain: Chain, proposal: Proposal, wall
     if (who === undefined || clusterOf(chain.rules, author) !== who) return because('readiness-signer');
     return rfc.ready.includes(who) === (change.value === 1) ? because('already-declared') : null;
   }
+  // Otherwise a seat could object or declare an implementation twice, through its validator.
+  if (chain.rules.council !== null && clusterOf(chain.rules, author) !== undefined)
+    return because('not-an-operator');
   if (CHANGES[change.what] === 'objection') {
     const standing = rfc.objections.get(author);
     if (change.value === 0) return standing === true ? null : because('no-objection');
@@ -84,7 +87,8 @@ function findDeclarationFault(pure: Pure, chain: Chain, proposal: Proposal, wall
 }
 
 /** Returns the cluster that a node represents in the council, if any. */
-export function clusterOf({ effects }: Pick<Rules, 'effects'>, node: Peer): string | undefined {
+export function clusterOf({ effects, council, seats }: Rules, node: Peer): string | undefined {
+  if (council !== null) return seats.find(({ teller }) => teller === node)?.place;
   return [...effects.values()]
     .map(({ change }) => change)
     .find((one) => one.teller === node && isCounted(one))?.name;
@@ -95,7 +99,8 @@ function isCounted({ what, value }: Change): boolean {
 }
 
 /** Returns the clusters that count towards the readiness threshold. */
-function clustersOf({ effects }: Pick<Rules, 'effects'>): string[] {
+function clustersOf({ effects, council, seats }: Rules): string[] {
+  if (council !== null) return seats.map(({ place }) => place);
   return [...effects.values()].flatMap(({ change }) => (isCounted(change) ? [change.name] : []));
 }
 
@@ -168,8 +173,7 @@ export function signOff(
 
 /** Enacts the protocol changes that the last entry completed. Returns null if there are none. */
 export function enact({ rfcs, rules, effects, wallUs }: Chain): Pick<Chain, 'rfcs' | 'effects'> | null {
-  const clusters = clustersOf(rules);
-  const complete = [...rfcs].filter(([, rfc]) => !rfc.isInForce && isComplete(rfc, clusters, wallUs));
+  const complete = [...rfcs].filter(([, rfc]) => !rfc.isInForce && isComplete(rfc, rules, wallUs));
   if (complete.length === 0) return null;
   const inForce = complete.map(([name, { decision, height }]): Effect => ({
     change: { what: numberOfChange('protocol'), name, value: 1, subject: null, teller: null },
@@ -183,11 +187,12 @@ export function enact({ rfcs, rules, effects, wallUs }: Chain): Pick<Chain, 'rfc
   return { rfcs: new Map([...rfcs, ...enacted]), effects: sortEffects([...effects, ...inForce]) };
 }
 
-function isComplete(rfc: Rfc, clusters: readonly string[], wallUs: number): boolean {
+function isComplete(rfc: Rfc, rules: Rules, wallUs: number): boolean {
+  const clusters = clustersOf(rules);
   const ready = clusters.filter((name) => rfc.ready.includes(name)).length;
   return (
     wallUs >= rfc.commentEndsWallUs &&
-    rfc.implementations.length >= LEAST_IMPLEMENTATIONS &&
+    rfc.implementations.length >= (rules.council?.implementations ?? DEFAULT_IMPLEMENTATIONS) &&
     ready > 0 &&
     ready * 1_000_000 >= clusters.length * READY_PPM
   );

@@ -21,6 +21,9 @@ export function findSeatsFault({ charter }: Chain, { changes }: Proposal): Reaso
     return ['seat', 'recall'].includes(CHANGES[what]) ? 'seats' : 'other';
   });
   if (!kinds.every((kind) => kind === kinds[0])) return because('needs-own-proposal');
+  // Each model version has its own reviewers.
+  if (charter.council !== null && kinds[0] === 'release' && kinds.length > 1)
+    return because('needs-own-proposal');
   return kinds[0] === 'stand' && !isOfRegion(charter) ? because('regions-only') : null;
 }
 
@@ -43,6 +46,7 @@ export function makeSeating(chain: Chain, proposal: Proposal): Entry {
 /** Returns false if a proposal seats a council member whose election this node cannot find in the region's log. */
 export function isElectionProven(state: Scopes, chain: Chain, proposal: Proposal | null): boolean {
   if (proposal === null || !isSeating(chain, proposal)) return true;
+  if (chain.rules.council !== null) return true;
   return proposal.changes.every((change) => {
     const [region] = placeOfSeat(change.name).split('.');
     const isOfIt = ({ archive }: Governance): boolean => archive.charter.scope === `region ${region}`;

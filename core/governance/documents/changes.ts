@@ -19,7 +19,7 @@ export const CHANGES = [
   'model',
   /** Makes the temporary decision `name` permanent. */
   'confirm',
-  /** Follows (1) or stops following (0) another decision log. `name` is `SCOPE@CHARTER_HASH`. */
+  /** Follows (1) or stops following (0) another decision log. `name` is `SCOPE@CHARTER_HASH`. `subject` may name a seat holder. */
   'join',
   /** Bounds a parameter for clusters that have not decided it themselves. `name` is e.g. `retries.most`. */
   'limit',
@@ -37,7 +37,10 @@ export const CHANGES = [
   'release',
   /** In a council: signs off protocol capability `name` (1), or withdraws it (0). See rfcs.ts. */
   'protocol',
-  /** In a council: adds (1) or removes (0) cluster `name`, represented by node `teller`, in the count of ready clusters. */
+  /**
+   * In a council: adds (1) or removes (0) cluster `name`, represented by node `teller`, in the count of ready clusters.
+   * In an appointed council, this also adds or removes the cluster's seat, which `subject` holds.
+   */
   'cluster',
   /** The cluster is ready for capability `name` (1) or not (0). In a council's log, `name` is `CAPABILITY CLUSTER`. */
   'ready',

@@ -33,6 +33,16 @@ const seatShape = record({ operator: peer, teller: peer, boot: integer });
 /** The scope in which a cluster's own operators decide. See scopes.ts for the others. */
 export const CLUSTER = 'cluster';
 
+const councilShape = record({
+  /** The cluster of each founding seat, in the order of `tellers`. */
+  clusters: list(text(64), MAX_OPERATORS),
+  /** The number of seats that review a model version, and of implementations that an RFC needs. */
+  reviewers: upTo(MAX_OPERATORS),
+  implementations: upTo(MAX_OPERATORS),
+});
+/** The terms of a council in which each cluster appoints one seat (R8.2-11). Other charters have none. */
+export type CouncilTerms = Readonly<Of<typeof councilShape>>;
+
 const charterTerms = {
   scope: text(64),
   /** Hash of the cluster's genesis record, or '' for other scopes. */
@@ -41,11 +51,12 @@ const charterTerms = {
   tellers: list(seatShape, MAX_OPERATORS),
   tracks: list(trackShape, MAX_TRACKS),
 };
-export const charterTermsShape = record(charterTerms);
+export const charterTermsShape = record({ ...charterTerms, council: addedField(councilShape) });
 /** Starts a decision log. A cluster's charter needs all genesis operators' signatures; others need all listed operators'. */
 export const charterShape = record({
   ...charterTerms,
   signatures: list(operatorSignatureShape, MAX_OPERATORS),
+  council: addedField(councilShape),
 });
 export type Charter = Readonly<Of<typeof charterShape>>;
 

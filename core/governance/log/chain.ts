@@ -33,6 +33,7 @@ import { findScopeFault, isOfCluster, isOfCouncil, SEATS_OF_REGION } from '../ru
 import { isSeating } from '../councils/seating.ts';
 import { findTrackFault, type Track } from '../documents/tracks.ts';
 import { because, type Reason } from '../../wording/reason.ts';
+import { findCouncilFault } from '../rules/appointed-council.ts';
 
 /** The immutable state derived from one scope's decision log (R8.2-5). */
 export interface Chain extends Founding {
@@ -62,8 +63,12 @@ export function findCharterFault(pure: Pure, genesis: Genesis, charter: Charter)
   const { scope, tellers, tracks, signatures } = charter;
   const isOwn = isOfCluster(charter);
   const operators = isOwn ? genesis.operators : [...new Set(tellers.map(({ operator }) => operator))];
-  const scopeFault = isOwn ? null : findScopeFault(scope, operators.length);
-  if (scopeFault !== null) return scopeFault;
+  if (!isOwn || charter.council !== null) {
+    const { length } = operators;
+    const fault =
+      charter.council === null ? findScopeFault(scope, length) : findCouncilFault(charter, length);
+    if (fault !== null) return fault;
+  }
   if (charter.genesis !== (isOwn ? genesisHash(pure, genesis) : '')) return because('charter-other-cluster');
   const isComplete = tellers.length === operators.length && operators.every((one) => hasTeller(charter, one));
   const isShared = new Set(tellers.map(({ teller }) => teller)).size < tellers.length;

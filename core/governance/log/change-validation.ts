@@ -14,6 +14,7 @@ import {
 import { METHODS } from '../voting/seats.ts';
 import { changeTrack, mayDecide, findTrackFault, MEMBERSHIP_TRACK, type Track } from '../documents/tracks.ts';
 import { because, type Reason } from '../../wording/reason.ts';
+import { findHolderFault, findMinorityFault } from '../rules/appointed-council.ts';
 
 export function findChangeFault(change: Change, track: Track, rules: Rules): Reason | null {
   const name = CHANGES[change.what];
@@ -96,7 +97,7 @@ const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
       ? null
       : because('out-of-range', name, least, most);
   },
-  track({ name, value }, { tracks }, deciding) {
+  track({ name, value }, { tracks, council }, deciding) {
     const [ofTrack, field] = name.split('.');
     const track = tracks.find((one) => one.name === ofTrack);
     if (track === undefined) return because('unknown-track', ofTrack);
@@ -104,7 +105,8 @@ const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
     if (deciding !== ofTrack && deciding !== MEMBERSHIP_TRACK)
       return because('track-protected', ofTrack, MEMBERSHIP_TRACK);
     const changed = value === null ? null : changeTrack(track, field, value);
-    return changed === null ? because('invalid-track-value', field, String(value)) : findTrackFault(changed);
+    if (changed === null) return because('invalid-track-value', field, String(value));
+    return findTrackFault(changed) ?? (council === null ? null : findMinorityFault(changed));
   },
   export: isSwitch,
   peering: isSwitch,
@@ -138,10 +140,11 @@ const FAULTS: Record<ChangeName, (change: Change, rules: Rules, deciding: string
     const isInForce = effects.get(`protocol ${change.name}`)?.change.value === 1;
     return isInForce && change.value === 1 ? because('capability-exists') : isSwitch(change);
   },
-  cluster(change, { effects }) {
+  cluster(change, rules) {
     const { name, teller, value } = change;
+    if (value === 1 && rules.council !== null) return findHolderFault(change, rules);
     if (value === 1 && teller === null) return because('expected-representative');
-    const isTaken = clusterOf({ effects }, teller ?? NOBODY) !== undefined;
+    const isTaken = clusterOf(rules, teller ?? NOBODY) !== undefined;
     if (value === 1 && isTaken) return because('representative-taken');
     return name.includes(' ') ? because('cluster-name-spaces') : isSwitch(change);
   },

@@ -16,13 +16,14 @@ import {
 import { countElection, isElection, readElection } from '../councils/elections.ts';
 import { findConflicting, findEvidence } from './evidence.ts';
 import { nameOf } from '../documents/hashes.ts';
-import { drawReviewers, isReview } from '../councils/model-reviews.ts';
+import { votersOn } from '../councils/model-reviews.ts';
 import { clusterOf, countDeclaration, findRfcFault, isDeclaration } from '../councils/rfcs.ts';
 import { findSeatsFault, isSeating, makeSeating } from '../councils/seating.ts';
 import { countPolls, listedIn, isCertainToPass } from '../voting/tally.ts';
 import { isVetoed } from '../councils/veto.ts';
 import { quantile } from '../../kernel/quantile.ts';
 import { because, type Reason } from '../../wording/reason.ts';
+import { isSeatReport } from '../rules/appointed-council.ts';
 
 /** The verified documents available for an entry. They may include ballots and delegations that do not count. */
 export interface EntryEvidence {
@@ -56,6 +57,7 @@ function isGenuine(pure: Pure, chain: Chain, proposal: Proposal): boolean {
 /** Returns true if the author is an operator, a newly elected member, or a cluster's node making a declaration. */
 function mayPropose(chain: Chain, proposal: Proposal): boolean {
   const { author, changes } = proposal;
+  if (chain.rules.council !== null && isSeating(chain, proposal)) return isSeatReport(chain.rules, proposal);
   if (chain.rules.seats.some(({ operator }) => operator === author)) return true;
   if (isDeclaration(chain, proposal)) return clusterOf(chain.rules, author) !== undefined;
   return isSeating(chain, proposal) && changes.some(({ subject }) => subject === author);
@@ -74,10 +76,13 @@ export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: E
     ballots: heard.ballots.filter((one) => one.proposal === id),
     delegations: heard.delegations,
   };
+  const voters = votersOn(pure, chain, proposal);
   const all = pollsOf(operators, id, heard.polls, false);
   const named = track.endsEarly ? findEvidence(all, operators, known) : null;
+  // The other seats must not end a review before its reviewers have voted.
   const isDone =
     named !== null &&
+    (chain.rules.council === null || isCertainToPass(track, voters, named.ballots)) &&
     isCertainToPass(track, operators, [...listedIn(all, operators).ballots, ...named.ballots]);
   const last = isDone ? all : all.filter(({ wallUs }) => wallUs >= closesWallUs);
   const tellers = last.map(({ operator }) => operator);
@@ -87,7 +92,6 @@ export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: E
   const found = findEvidence(polls, operators, known);
   if (found === null) return null;
   const contrary = findConflicting({ polls, ...found }, operators);
-  const voters = isReview(proposal) ? drawReviewers(pure, chain, proposal) : operators;
   const dates = last.map((poll) => poll.wallUs);
   const wallUs = Math.max(chain.wallUs, quantile(dates, 0.5));
   const count = isDeclaration(chain, proposal)

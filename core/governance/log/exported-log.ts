@@ -8,7 +8,8 @@ import { documentShape, type GovernanceDocument } from '../documents/documents.t
 import { acceptDocument } from './intake.ts';
 import { findActiveEffects } from '../rules/effects.ts';
 import { findCharterFault } from './chain.ts';
-import { explain } from '../../wording/reason.ts';
+import { explain, because } from '../../wording/reason.ts';
+import { isOfCluster } from '../rules/scopes.ts';
 
 /** An invalid document and the reason. */
 export interface LogFault {
@@ -30,9 +31,12 @@ export function verifyLog(
   genesis: Genesis,
   documents: readonly GovernanceDocument[],
   wallUs: number,
+  /** Anyone can sign a council's charter, so such a log must never pass for the cluster's own. */
+  isCouncil = false,
 ): VerifiedLog {
   const charter = documents.find((one) => one.charter !== null)?.charter;
-  const fault = charter ? findCharterFault(pure, genesis, charter) : null;
+  const isOther = charter && isOfCluster(charter) === isCouncil;
+  const fault = isOther ? because('other-log') : charter ? findCharterFault(pure, genesis, charter) : null;
   if (!charter || fault !== null)
     return {
       archive: null,

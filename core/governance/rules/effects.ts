@@ -56,7 +56,7 @@ export function findActiveEffects(chain: Chain, wallUs: number): ActiveEffects {
   const { effects, untilWallUs } = rulesAt(chain, chain.effects, wallUs);
   const all = [...effects.values()];
   const settled = all
-    .filter(({ change }) => change.subject === null)
+    .filter(({ change }) => change.subject === null || CHANGES[change.what] === 'join')
     .map(({ change: { what, name, value }, decision, fromWallUs }) => ({
       what,
       name,
@@ -87,11 +87,13 @@ export function findActiveEffects(chain: Chain, wallUs: number): ActiveEffects {
 }
 
 const OF_TERMS: readonly ChangeName[] = ['admit-operator', 'remove-operator', 'threshold'];
+const OF_APPOINTED_SEATS: readonly ChangeName[] = ['cluster', 'seat', 'recall'];
 
 function termsUntil(chain: Chain, wallUs: number): ActiveEffects['terms'] {
   const dates = new Set([0]);
+  const kinds = chain.charter.council === null ? OF_TERMS : OF_APPOINTED_SEATS;
   for (const { change, fromWallUs, untilWallUs } of chain.effects)
-    if (OF_TERMS.includes(CHANGES[change.what])) dates.add(fromWallUs).add(untilWallUs);
+    if (kinds.includes(CHANGES[change.what])) dates.add(fromWallUs).add(untilWallUs);
   return [...dates]
     .filter((date) => date <= wallUs)
     .sort((left, right) => left - right)

@@ -25,7 +25,7 @@ export interface Seat {
   readonly teller: Peer;
   readonly boot: number;
   readonly votesFromWallUs: number;
-  /** The council seat, e.g. `eu.2`, or '' outside a council. */
+  /** The council seat, e.g. `eu.2` or `france`, or '' outside a council. */
   readonly place: string;
 }
 
@@ -35,6 +35,8 @@ export interface Rules {
   /** Number of operator signatures needed to admit a node. */
   readonly threshold: number;
   readonly tracks: readonly Track[];
+  /** Null except in an appointed council. */
+  readonly council: Charter['council'];
   /** For a region, the rules of its council elections. */
   readonly election: Pick<Election, 'method' | 'seatsOfController'>;
   /** The latest effect on each subject, keyed by `keyOf`, e.g. `parameter retries`. */
@@ -63,10 +65,11 @@ export function rulesAt(
       teller,
       boot,
       votesFromWallUs: 0,
-      place: seatAt(charter.scope, place),
+      place: charter.council?.clusters[place] ?? seatAt(charter.scope, place),
     })),
     threshold,
     tracks: charter.tracks as Track[],
+    council: charter.council,
     election: { method: TRANSFERABLE, seatsOfController: 2 },
     effects: new Map<string, Effect>(),
     untilWallUs: NEVER_US,
@@ -119,6 +122,7 @@ export function keyOf({ what, name, subject }: Change): string {
 }
 
 interface Draft {
+  readonly council: Rules['council'];
   seats: Seat[];
   threshold: number;
   tracks: Track[];
@@ -142,6 +146,7 @@ const APPLY: { readonly [K in ChangeName]?: (rules: Draft, effect: Effect) => vo
     if (rules.seats.every((seat) => seat.place === '')) return;
     const others = rules.seats.filter((seat) => seat.place !== place && seat.operator !== subject);
     if (others.some((seat) => seat.teller === teller)) return;
+    if (rules.council !== null && others.length >= MAX_OPERATORS) return;
     // Boot 0 forces recovery, because this validator may have voted before.
     const seat = { operator: subject!, teller: teller!, boot: 0, votesFromWallUs, place };
     rules.seats = [...others, seat].sort((left, right) => (left.place < right.place ? -1 : 1));
@@ -149,6 +154,11 @@ const APPLY: { readonly [K in ChangeName]?: (rules: Draft, effect: Effect) => vo
   recall(rules, { change: { name } }) {
     const others = rules.seats.filter(({ place }) => place !== placeOfSeat(name));
     if (others.length > 0) rules.seats = others;
+  },
+  cluster(rules, effect) {
+    if (rules.council === null) return;
+    if (effect.change.value === 0) APPLY.recall!(rules, effect);
+    else APPLY.seat!(rules, { ...effect, votesFromWallUs: 0 });
   },
   election(rules, { change: { name, value } }) {
     rules.election = { ...rules.election, [name]: value! };

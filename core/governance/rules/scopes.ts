@@ -1,7 +1,10 @@
 import { CLUSTER, type Charter } from '../documents/documents.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 
-/** A log's scope is `cluster`, a top-level region (`region eu`) or a council of regions (`council eu americas asia`). */
+/**
+ * A log's scope is `cluster`, a top-level region (`region eu`), an elected council of regions
+ * (`council eu americas asia`) or an appointed council with its name (`council pilot`).
+ */
 const REGION = /^region [^ /@]+$/;
 const COUNCIL = /^council( [^ /@]+)+$/;
 
@@ -15,6 +18,10 @@ export function isOfCluster({ scope }: Pick<Charter, 'scope'>): boolean {
 
 export function isOfCouncil({ scope }: Pick<Charter, 'scope'>): boolean {
   return COUNCIL.test(scope);
+}
+
+export function isOfAppointedCouncil({ scope }: Pick<Charter, 'scope'>): boolean {
+  return /^council [a-z0-9][a-z0-9-]{0,55}$/.test(scope);
 }
 
 export function isOfRegion({ scope }: Pick<Charter, 'scope'>): boolean {

@@ -85,6 +85,11 @@ export const GOVERNANCE = {
   'duplicate-region': 'a region is named twice',
   'council-too-small': (limit: number) => `there is no council of fewer than ${limit} operators`,
   'council-seats': (seats: number) => `a council of these regions has ${seats} seats`,
+  'council-name': 'a council’s name has up to 56 lower-case letters, digits and hyphens',
+  'council-clusters': 'a council needs at least two clusters, each with one seat and a separate seat holder',
+  'council-majority': (track: string) =>
+    `the track ${track} must require yes votes from more than half of all seats`,
+  'council-seat-foreign': 'this cluster’s seat must name one of its own operators and one of its own nodes',
   'track-unnamed': 'a track must have a name',
   'voting-period-zero': (name: string) => `the voting period of the track ${name} must be longer than zero`,
   'thresholds-not-monotonic': (name: string) =>

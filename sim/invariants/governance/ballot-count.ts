@@ -89,7 +89,7 @@ export class BallotCountCheck extends Guarantee {
       voters.filter((one) => one.region === region).map(({ operator }) => operator),
     );
     const fault = isOf(RELEASED)
-      ? findMisreview(entry, operators, track)
+      ? findMisreview(entry, operators, track, charter.council?.reviewers ?? REVIEWERS)
       : findMiscount(
           entry,
           recount(entry, { voters: operators, track, wasExtended, vetoing }, isOf(ELECTED)),
@@ -116,7 +116,7 @@ function isExtended({ held }: Holding, { signature }: Proposal, height: number):
 
 /** Returns true if a region's majority has a veto, as it does in non-emergency council votes on exports and peerings. */
 function isSovereign({ scope, held }: Holding, { changes }: Proposal, track: Track): boolean {
-  if (scope.name !== 'council' || track.endsEarly) return false;
+  if (scope.name !== 'council' || track.endsEarly || held.archive.charter.council !== null) return false;
   const isTouched = ({ what }: { readonly what: number }): boolean => what === EXPORTED || what === PEERED;
   return changes.some((change) => {
     if (change.what !== CONFIRMED) return isTouched(change);
@@ -168,10 +168,11 @@ function findMisreview(
   { proposal, count, ballots, delegations }: Entry,
   operators: readonly Peer[],
   track: Track,
+  reviewers: number,
 ): string | null {
   const able = operators.filter((one) => one !== proposal!.author);
   const { yes, no, electorate, outcome } = count!;
-  if (electorate !== Math.min(REVIEWERS, able.length))
+  if (electorate !== Math.min(reviewers, able.length))
     return `the review panel has the wrong size, ${electorate}`;
   const countOf = (choice: string): number =>
     ballots.filter((one) => able.includes(one.operator) && one.choice.join() === choice).length;

@@ -58,7 +58,10 @@ export class EffectiveSettingsCheck extends Guarantee {
       const isOfBoot = before?.bootCount === machine.bootCount;
       if (!isSame || !isOfBoot) {
         // The node may have received the decisions just before its clock was set back.
-        const latestWallUs = Math.max(wallUs, isOfBoot ? before.recentWallUs : 0);
+        const recentWallUs = Math.max(wallUs, isOfBoot ? before.recentWallUs : 0);
+        // A change in the council's log does not make the node evaluate its cluster's decisions again.
+        const isOwnSame = isOfBoot && before.settled.own === settled.own;
+        const latestWallUs = Math.max(recentWallUs, isOwnSame ? before.wallUs : 0);
         this.since.set(machine.index, {
           bootCount: machine.bootCount,
           settled,
@@ -203,7 +206,9 @@ function expect(
   if (what !== CHANGED_PARAMETER) return lastOf(council, what) ?? 1;
   const least = lastOf(council, LIMITED, `${name}.least`) ?? -Infinity;
   const most = lastOf(council, LIMITED, `${name}.most`) ?? Infinity;
-  return Math.min(most, Math.max(least, node.given.parameters[name as ParameterName]));
+  return (
+    lastOf(council, what) ?? Math.min(most, Math.max(least, node.given.parameters[name as ParameterName]))
+  );
 }
 
 function actualOf({ node }: Machine, what: number, name: string): number | null {

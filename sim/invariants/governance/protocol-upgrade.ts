@@ -32,7 +32,7 @@ export class ProtocolUpgradeCheck extends InternalCheck {
   readonly name = 'protocol-agreed';
   override readonly subject = 'decisions';
   readonly promise =
-    'nodes enable a protocol change once the council has approved it, no objection remains, two implementations exist and four fifths of the clusters are ready';
+    'nodes enable a protocol change once the council has approved it, no objection remains, enough implementations exist and four fifths of the clusters are ready';
   readonly watches = { ticks: true } as const;
   /** Each node's log head and since when it has held it, by node index. */
   private readonly since = new Map<number, Since>();
@@ -142,11 +142,16 @@ function readEntries(
       one.spent.add(proposal.author);
       one.endsWallUs = wallUs + one.commentUs;
     }
-    const clusters = [...asked.keys()].filter(
-      (name) => asked.get(name)!.findLast(({ untilWallUs }) => wallUs < untilWallUs)?.isAsked === true,
-    );
+    const { council } = held.archive.charter;
+    const clusters =
+      council !== null
+        ? settlements.votersOn(machine, scope, entry.height + 1).map(({ place }) => place)
+        : [...asked.keys()].filter(
+            (name) => asked.get(name)!.findLast(({ untilWallUs }) => wallUs < untilWallUs)?.isAsked === true,
+          );
     for (const [name, { endsWallUs, objectors, programs, ready }] of known) {
-      const isHeard = objectors.size === 0 && wallUs >= endsWallUs && programs.size >= 2;
+      const isHeard =
+        objectors.size === 0 && wallUs >= endsWallUs && programs.size >= (council?.implementations ?? 2);
       const count = clusters.filter((cluster) => ready.has(cluster)).length;
       const isReady = count > 0 && 5 * count >= 4 * clusters.length;
       if (isHeard && isReady && agreed.get(name) === Infinity) agreed.set(name, wallUs);

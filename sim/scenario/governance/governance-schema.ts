@@ -24,6 +24,7 @@ import { nodesField } from '../places/place-fields.ts';
 import { OPERATOR_RANGE } from '../base/ranges.ts';
 import { EXPECTED_OPERATORS, MAX_VOTERS, operatorField } from '../base/domain-fields.ts';
 import { trackSchema, trackFields } from '../../../formats/track-fields.ts';
+import { MAX_OPERATORS } from '../../../core/schema/admission-documents.ts';
 
 const coordinate = numberField('A number.', -10, 10);
 const eachOperator = z
@@ -162,6 +163,9 @@ const proposalSchema = mapField('A proposal and the time of its submission.', {
     'Sets whether to follow the decisions of a region, e.g. eu, or of the council.',
     NAME,
   ).optional(),
+  seat: operatorField(
+    'Cluster only: appoints this operator to its seat in an appointed council, and follows that council.',
+  ).optional(),
   limits: mapField(
     'Council only: lower and upper bounds on protocol parameters that a cluster has not decided itself.',
     { least: parametersSchema.optional(), most: parametersSchema.optional() },
@@ -172,11 +176,11 @@ const proposalSchema = mapField('A proposal and the time of its submission.', {
     patternField('A region.', NAME, 'a region, e.g. eu'),
   ).optional(),
   protocol: switches(
-    'Council only: enables or disables a protocol feature, e.g. overflow. Enabling waits for two implementations and for most clusters to be ready.',
+    'Council only: enables or disables a protocol feature, e.g. overflow. Enabling waits for enough implementations and for most clusters to be ready.',
     NAME,
   ).optional(),
   clusters: switches(
-    'Council only: the clusters whose readiness counts. Default: all, if any protocol change is proposed.',
+    'Council only: the clusters whose readiness counts. Default: all, if any protocol change is proposed. In an appointed council: gives each cluster a seat (true) or removes it (false).',
     NAME,
   ).optional(),
   ready: switches('Cluster only: the protocol features that its nodes are ready for.', NAME).optional(),
@@ -288,6 +292,23 @@ const scopeSchema = mapField(
   {
     from: durationField(
       'Founding time. Default: as soon as all its clusters can have voted to follow it.',
+    ).optional(),
+    seats: listField(
+      'Council only: the founding clusters, which appoint one seat each. Default: the regions elect the council.',
+      patternField('A cluster.', NAME, EXACT_NAME),
+      2,
+    )
+      .max(MAX_OPERATORS, { error: `at most ${MAX_OPERATORS} clusters` })
+      .optional(),
+    reviewers: countField(
+      'With seats: the number of seats that review a model version. Default 5.',
+      1,
+      MAX_OPERATORS,
+    ).optional(),
+    implementations: countField(
+      'With seats: the number of implementations that a protocol change needs. Default 2.',
+      1,
+      MAX_OPERATORS,
     ).optional(),
     ...scopeFields,
   },

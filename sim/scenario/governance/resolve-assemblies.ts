@@ -9,6 +9,13 @@ import type { VotingBody } from './resolve-operators.ts';
 import { decidedUs, resolveScope, type WrittenGovernance } from './resolve-scope.ts';
 import type { ResolvedAssembly, ResolvedGovernance } from './resolved-governance.ts';
 import type { SourcePath } from '../../../formats/source.ts';
+import {
+  APPOINTED_TRACKS,
+  DEFAULT_IMPLEMENTATIONS,
+  DEFAULT_REVIEWERS,
+  findCouncilFault,
+} from '../../../core/governance/rules/appointed-council.ts';
+import { explain } from '../../../core/wording/reason.ts';
 
 const COUNCIL = 'council';
 const LEAST_REGIONS = 3;
@@ -16,7 +23,7 @@ const LEAST_REGIONS = 3;
 const AGREED_US = 10 * SECOND_US;
 
 type Clusters = ReadonlyMap<string, ResolvedGovernance>;
-type Common = Pick<VotingBody, keyof ResolveContext | 'scopes' | 'countVersions'>;
+type Common = Pick<VotingBody, keyof ResolveContext | 'scopes' | 'countVersions' | 'hasAppointedSeats'>;
 
 export function findScopes(
   { regions = {}, council }: Partial<FederationGovernance>,
@@ -24,7 +31,8 @@ export function findScopes(
 ): Map<string, string> {
   const scopes = new Map(Object.keys(regions).map((name) => [name, `region ${name}`]));
   const all = [...clusters.values()].flatMap(({ value }) => value?.region.split('/')[0] ?? []);
-  if (council !== undefined) scopes.set(COUNCIL, [COUNCIL, ...new Set(all)].join(' '));
+  if (council?.seats !== undefined) scopes.set(COUNCIL, `${COUNCIL} appointed`);
+  else if (council !== undefined) scopes.set(COUNCIL, [COUNCIL, ...new Set(all)].join(' '));
   return scopes;
 }
 
@@ -37,14 +45,22 @@ export function resolveAssemblies(
   const resolve = (name: string, value: WrittenScope, place: SourcePath): ResolvedAssembly[] => {
     const scope = common.scopes.get(name)!;
     const isCouncil = scope.startsWith(`${COUNCIL} `);
-    const own = clustersIn(scope, clusters, common);
-    const members = isCouncil ? findSeats(scope, own, clusters, common) : membersOf(own, clusters);
-    const fault = findFault(scope, members, common);
+    const seats = isCouncil ? value.seats : undefined;
+    if (!checkSeats(seats, value, place, clusters, common)) return [];
+    const own = seats === undefined ? clustersIn(scope, clusters, common) : [...clusters.keys()];
+    const members =
+      seats !== undefined
+        ? findHolders(seats, clusters)
+        : isCouncil
+          ? findSeats(scope, own, clusters, common)
+          : membersOf(own, clusters);
+    const fault = seats === undefined ? findFault(scope, members, common) : null;
     if (fault !== null) {
       common.problems.addOfKey(place, ...fault);
       return [];
     }
-    const founders = isCouncil ? SEATS_OF_REGION * regionsOf(scope).length : members.length;
+    const founders =
+      seats?.length ?? (isCouncil ? SEATS_OF_REGION * regionsOf(scope).length : members.length);
     const body: VotingBody = {
       ...common,
       homes: members.map(({ cluster }) => cluster),
@@ -57,16 +73,20 @@ export function resolveAssemblies(
       region: isCouncil ? '' : name,
       speakers: new Map(isCouncil ? own.map((cluster) => [cluster, clusters.get(cluster)!.tellers[0]]) : []),
     };
-    const usual = isCouncil ? COUNCIL_TRACKS : REGION_TRACKS;
+    const usual = seats !== undefined ? APPOINTED_TRACKS : isCouncil ? COUNCIL_TRACKS : REGION_TRACKS;
     const fromUs = Math.max(...own.map((cluster) => decidedUs(clusters.get(cluster)!))) + AGREED_US;
-    const followed = isCouncil ? Object.keys(regions) : [];
+    const followed = isCouncil && seats === undefined ? Object.keys(regions) : [];
     const all = [
       { place: forAll.place, value: sharedOf(forAll.value) },
       { place, value },
     ];
-    return [
-      { name: isCouncil ? name : scope, scope, members, ...resolveScope(all, usual, fromUs, body, followed) },
-    ];
+    const assembly = {
+      name: isCouncil ? name : scope,
+      scope,
+      members,
+      ...resolveScope(all, usual, fromUs, body, followed),
+    };
+    return [seats === undefined ? assembly : withCouncilTerms(assembly, value, place, common)];
   };
   return [
     ...Object.entries(regions).flatMap(([name, value]) =>
@@ -74,6 +94,53 @@ export function resolveAssemblies(
     ),
     ...(council === undefined ? [] : resolve(COUNCIL, council, forAll.place.at(COUNCIL))),
   ];
+}
+
+/** Reports the keys of an appointed council that cannot take effect. Returns false if a cluster is unknown. */
+function checkSeats(
+  seats: readonly string[] | undefined,
+  value: WrittenScope,
+  place: SourcePath,
+  clusters: Clusters,
+  { problems }: Common,
+): boolean {
+  for (const key of ['seats', 'reviewers', 'implementations'] as const)
+    if (seats === undefined && value[key] !== undefined)
+      problems.addOfKey(place.at(key), `"${key}" has no effect here`, 'a council with "seats"');
+  if (seats === undefined) return true;
+  if (problems.isAggregate)
+    problems.addOfKey(
+      place.at('seats'),
+      'aggregate mode has only elected councils',
+      'no "seats", or "fidelity: message"',
+    );
+  const unknown = seats.filter((name) => !clusters.has(name));
+  for (const name of unknown)
+    problems.addUnknown(place.at('seats', seats.indexOf(name)), 'cluster', name, clusters.keys());
+  return unknown.length === 0;
+}
+
+/** Returns the first operator of each founding cluster, followed by the operators that may get a seat later. */
+function findHolders(seats: readonly string[], clusters: Clusters): ResolvedAssembly['members'] {
+  const others = membersOf([...clusters.keys()], clusters).filter(
+    ({ cluster, number }) => number > 1 || !seats.includes(cluster),
+  );
+  return [...seats.map((cluster) => ({ cluster, number: 1 })), ...others];
+}
+
+function withCouncilTerms(
+  assembly: ResolvedAssembly,
+  { seats, reviewers = DEFAULT_REVIEWERS, implementations = DEFAULT_IMPLEMENTATIONS }: WrittenScope,
+  place: SourcePath,
+  { problems }: Common,
+): ResolvedAssembly {
+  const council = { clusters: seats!, reviewers, implementations };
+  const fault = findCouncilFault(
+    { scope: assembly.scope, tracks: [...assembly.tracks], council },
+    seats!.length,
+  );
+  if (fault !== null) problems.addOfKey(place, explain(fault), 'a valid charter for an appointed council');
+  return { ...assembly, council };
 }
 
 /** Returns the voting settings that regions and the council inherit from the top-level `governance` section. */
@@ -124,7 +191,7 @@ function findFault(
     const most = common.problems.isAggregate ? MAX_VOTERS : MAX_OPERATORS;
     return members.length > most ? [`${members.length} operators in ${regions[0]}`, `at most ${most}`] : null;
   }
-  const expected = `${LEAST_REGIONS} regions, each with ${SEATS_OF_REGION} operators: operators: { count: ${SEATS_OF_REGION} }`;
+  const expected = `${LEAST_REGIONS} regions, each with ${SEATS_OF_REGION} operators: operators: { count: ${SEATS_OF_REGION} }; or "seats" with a list of clusters`;
   if (regions.length < LEAST_REGIONS) return [`the council covers only ${regions.join(' and ')}`, expected];
   const small = regions.find(
     (region) =>

@@ -54,6 +54,9 @@ export function changesOf(written: WrittenProposal, meaning: ProposalContext): R
     ...eachNode('auditor', written.auditors),
     ...given(written.requireAudits, (value) => change('audits', '', value)),
     ...each('join', written.follow, (name) => meaning.scopes.get(name) ?? name),
+    ...given(written.seat, (operator) =>
+      change('join', meaning.scopes.get('council') ?? '', 1, { operator }),
+    ),
     ...(['least', 'most'] as const).flatMap((end) =>
       each('limit', readParameters(limits[end] ?? {}), (name) => `${name}.${end}`),
     ),

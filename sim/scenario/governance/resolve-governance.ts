@@ -34,7 +34,8 @@ export function resolveGovernance(
     const { size, versions } = ground.models.get(model)?.value ?? {};
     return size === undefined ? 0 : (versions?.length ?? 1);
   };
-  const common = { ...ground, scopes, countVersions };
+  const seats = forAll?.value?.council?.seats;
+  const common = { ...ground, scopes, countVersions, hasAppointedSeats: seats !== undefined };
   for (const { name, place, value } of ground.clusters.values()) {
     const nodes = ground.nodes.get(name) ?? null;
     const all: WrittenGovernance[] = [];
@@ -43,7 +44,9 @@ export function resolveGovernance(
     if (value === null || nodes === null || all.length === 0) continue;
     const operators = value.operators?.count ?? 1;
     const [region] = value.region.split('/');
-    const followed = [region, 'council'].filter((one) => scopes.has(one));
+    const followed = (seats?.includes(name) === false ? [region] : [region, 'council']).filter((one) =>
+      scopes.has(one),
+    );
     const body: VotingBody = {
       ...common,
       homes: Array<string>(operators).fill(name),

@@ -14,6 +14,8 @@ export interface VotingBody extends ResolveContext {
   readonly tellers: readonly string[];
   readonly own: readonly ResolvedNode[];
   readonly isCouncil: boolean;
+  /** True if the scenario's council has one appointed seat per cluster. */
+  readonly hasAppointedSeats: boolean;
   /** The region's name, if the body is a region. */
   readonly region: string;
   /** In a council, the node that represents each cluster. */

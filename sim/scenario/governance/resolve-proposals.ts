@@ -89,6 +89,7 @@ function checkChanges(
   {
     by = 1,
     remove,
+    seat,
     admit,
     follow = {},
     models = {},
@@ -106,7 +107,9 @@ function checkChanges(
   stage: ProposalScope,
 ): void {
   const { problems, operators, tellers, own, scopes, tariffs, countVersions } = stage;
-  const unknown = [by, remove ?? 1].find((number) => number > operators);
+  if (seat !== undefined && !stage.hasAppointedSeats)
+    problems.addOfKey(place.at('seat'), 'there is no appointed council', '"seats" in governance.council');
+  const unknown = [by, remove ?? 1, seat ?? 1].find((number) => number > operators);
   if (unknown !== undefined)
     problems.add(place, `there is no operator ${unknown}`, `a number from 1 to ${operators}`);
   if (changes.length === 0 || changes.length > MAX_CHANGES)

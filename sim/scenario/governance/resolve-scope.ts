@@ -99,9 +99,9 @@ export function defaultPolling(tracks: readonly Track[]): Pick<ResolvedGovernanc
 function askClusters(
   written: readonly { readonly proposal: WrittenProposal }[],
   at: number,
-  { speakers }: VotingBody,
+  { speakers, hasAppointedSeats }: VotingBody,
 ): WrittenProposal[] {
-  const isAsked = written.some(({ proposal }) => proposal.clusters !== undefined);
+  const isAsked = hasAppointedSeats || written.some(({ proposal }) => proposal.clusters !== undefined);
   if (isAsked || !written.some(({ proposal }) => proposal.protocol !== undefined)) return [];
   const names = [...speakers.keys()];
   return Array.from({ length: Math.ceil(names.length / MAX_CHANGES) }, (_, i) => ({

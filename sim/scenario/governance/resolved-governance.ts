@@ -3,6 +3,7 @@ import type { Track } from '../../../core/governance/documents/tracks.ts';
 import type { ResolvedUse } from '../../extensions/definition.ts';
 import type { ResolvedTrigger } from '../aggregate/resolved-aggregate.ts';
 import type { BEHAVIOURS, EXTRA_BEHAVIOURS } from './governance-schema.ts';
+import type { CouncilTerms } from '../../../core/governance/documents/documents.ts';
 
 /**
  * The voting rules, operator behaviour and proposals of a cluster. Operators are numbered from 1, and those admitted
@@ -36,6 +37,8 @@ export interface ResolvedGovernance {
 export interface ResolvedAssembly extends ResolvedGovernance {
   /** `region eu`, or `council`. */
   readonly name: string;
+  /** Set for a council in which each cluster appoints one seat. */
+  readonly council?: CouncilTerms;
   /** The scope, e.g. `region eu` or `council eu americas asia`. See core/governance/scopes.ts. */
   readonly scope: string;
   /** Each member's cluster and operator number there. Members without a validator start as candidates without a seat. */

@@ -29,6 +29,9 @@ export function withGovernance(
     return tellers === undefined ? {} : { tellers };
   };
   const { regions = {}, council } = (governance ?? {}) as Written;
+  const terms = Object.entries(council ?? {}).filter(([key]) =>
+    ['seats', 'reviewers', 'implementations'].includes(key),
+  );
   const ownOf = (name: string, cluster: Written): Written =>
     name in deciding
       ? {
@@ -43,7 +46,7 @@ export function withGovernance(
       : {
           governance: {
             regions: mapEntries(regions as Readonly<Record<string, Written>>, (name) => of(`region ${name}`)),
-            ...(council === undefined ? {} : { council: of('council') }),
+            ...(council === undefined ? {} : { council: { ...Object.fromEntries(terms), ...of('council') } }),
           },
         }),
   };
@@ -156,7 +159,10 @@ const CHANGED: { readonly [K in ChangeName]?: Write } = {
   publisher: ({ node, value }) => ['publishers', { [node!]: value === 1 }],
   auditor: ({ node, value }) => ['auditors', { [node!]: value === 1 }],
   audits: ({ value }) => ['requireAudits', value === 1],
-  join: ({ name, value }) => ['follow', { [name.replace(/^region /, '').split(' ')[0]]: value === 1 }],
+  join: ({ name, value, operator }) =>
+    operator !== undefined
+      ? ['seat', operator]
+      : ['follow', { [name.replace(/^region /, '').split(' ')[0]]: value === 1 }],
   limit({ name, value }) {
     const [parameter, end] = name.split('.');
     return ['limits', { [end]: writeParameters({ [parameter]: value! }) }];

@@ -70,7 +70,15 @@ function contentsOf({ subject, operator, atUs, isForged }: Act): BoardContents {
     models: [],
     hasLeft: false,
   };
-  const charter = { scope: 'cluster', genesis, wallUs: atUs, tellers: [], tracks: [], signatures: [] };
+  const charter = {
+    scope: 'cluster',
+    genesis,
+    wallUs: atUs,
+    tellers: [],
+    tracks: [],
+    council: null,
+    signatures: [],
+  };
   return {
     drafts: [endorseDraft({ draftedWallUs: atUs, basis: '', charter, entry: null }, signerOf(operator))],
     cards: [signCard({ ...card, issuedWallUs: atUs }, signerOf(subject))],

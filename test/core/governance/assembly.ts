@@ -70,6 +70,7 @@ export class Assembly {
     }));
     const terms = {
       scope: CLUSTER,
+      council: null,
       genesis: genesisHash(rig.cast, genesis),
       wallUs: this.wallUs,
       tellers,

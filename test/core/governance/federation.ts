@@ -89,6 +89,7 @@ export class Federation {
     tracks: readonly Track[],
     genesis = '',
     nodes = operators,
+    council: Charter['council'] = null,
   ): Charter {
     const { rig, wallUs } = this;
     const tellers = operators.map((name, i) => ({
@@ -98,7 +99,7 @@ export class Federation {
         boot: rig.station(nodes[i]!).bootCount,
       },
     }));
-    const terms = { scope, genesis, wallUs, tellers, tracks: [...tracks] };
+    const terms = { scope, genesis, wallUs, tellers, tracks: [...tracks], council };
     const name = nameOf(rig.cast, 'charter', terms);
     const signatures = tellers.map(({ operator }) => ({
       operator,

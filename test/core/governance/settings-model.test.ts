@@ -64,7 +64,15 @@ describe('effective settings against an independent model', () => {
           votesFromWallUs: 0,
         },
       }));
-      const charter = { scope: 'cluster', genesis: '', wallUs: 0, tellers: [], tracks: [], signatures: [] };
+      const charter = {
+        scope: 'cluster',
+        genesis: '',
+        wallUs: 0,
+        tellers: [],
+        tracks: [],
+        council: null,
+        signatures: [],
+      };
       const chain = {
         ...beginChain(new TestPeers([]), { threshold: 1 }, charter),
         effects: sortEffects(effects),

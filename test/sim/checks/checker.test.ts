@@ -94,6 +94,7 @@ const IDLE = [
   'one-decision',
   'ballots-counted',
   'majority-rule',
+  'seats-appointed',
   'decisions-act',
   'tellers-true',
   'tellers-prompt',

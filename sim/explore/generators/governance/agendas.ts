@@ -5,7 +5,6 @@
 import { METHODS } from '../../../../core/governance/voting/seats.ts';
 import { MAX_CHANGES } from '../../../../core/governance/documents/documents.ts';
 import type { ChangeName } from '../../../../core/governance/documents/changes.ts';
-import { regionsOf } from '../../../../core/governance/rules/scopes.ts';
 import { MS_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import { DEFAULT_APPEAL } from '../../../scenario/governance/resolve-proposals.ts';
 import { FOLLOWING } from '../../../scenario/governance/resolve-scope.ts';
@@ -18,7 +17,7 @@ import type { ResolvedModel, ResolvedScenario } from '../../../scenario/resolved
 import { trackFrom } from '../../../../formats/track-fields.ts';
 import { randomStream } from '../base/random-streams.ts';
 import type { GovernanceByScope } from './governance.ts';
-import { CAPABILITY_NAMES, speakersOf, trackFor, type Dice } from './proposals.ts';
+import { CAPABILITY_NAMES, speakersOf, trackFor, type Dice, trialRegionsOf } from './proposals.ts';
 
 /** A proposal: its time in seconds after the start of the agenda, its author, and its changes. */
 export type AgendaItem = readonly [afterS: number, by: number, changes: readonly ResolvedChange[]];
@@ -50,7 +49,12 @@ export function drawAgendas(scenario: ResolvedScenario): {
   const deciding: Record<string, ResolvedGovernance> = {};
   for (const { name, governance } of clusters)
     if (governance !== undefined)
-      deciding[name] = withAgenda(governance, governance.fromUs, drawForCluster(scenario, draw), durationUs);
+      deciding[name] = withAgenda(
+        governance,
+        governance.fromUs,
+        [...drawForCluster(scenario, draw), ...drawForSeat(assemblies, name, governance, draw)],
+        durationUs,
+      );
   const startUs = Math.max(0, ...Object.values(deciding).map(({ fromUs }) => fromUs)) + JOINED_US;
   for (const assembly of assemblies) {
     const items = assembly.scope.startsWith('council')
@@ -103,6 +107,36 @@ function drawForCluster({ models }: ResolvedScenario, draw: Dice): AgendaItem[] 
   return [[1 + draw(10), 1, changeOf('ready', CAPABILITY_NAMES[0], 1)], ...own.filter(() => draw(2) === 0)];
 }
 
+/** A cluster joins an appointed council. It may then appoint other seat holders, refuse an eviction, leave and return. */
+function drawForSeat(
+  assemblies: readonly ResolvedAssembly[],
+  cluster: string,
+  { tellers }: ResolvedGovernance,
+  draw: Dice,
+): AgendaItem[] {
+  const assembly = assemblies.find(({ council }) => council !== undefined);
+  if (assembly === undefined) return [];
+  const { clusters } = assembly.council!;
+  const join = (value: number): ResolvedChange[] => changeOf('join', assembly.scope, value);
+  const appoint = (): ResolvedChange[] => [{ ...join(1)[0], operator: 1 + draw(tellers.length - 1) }];
+  const optional: AgendaItem[] = [
+    [10 + draw(30), 1, appoint()],
+    [
+      20 + draw(30),
+      1,
+      changeOf(
+        'peering',
+        clusters.findLast((name) => name !== cluster)!,
+        1,
+      ),
+    ],
+    [25 + draw(30), 1, join(0)],
+    [40 + draw(30), 1, appoint()],
+  ];
+  const chosen = optional.filter(() => draw(1) === 0);
+  return clusters.includes(cluster) ? chosen : [[0, 1, join(1)], ...chosen];
+}
+
 /** A region changes its election method, and then elects its seats twice. */
 function drawForRegion({ members }: ResolvedAssembly, draw: Dice): AgendaItem[] {
   const candidates = (): ResolvedChange[] =>
@@ -123,12 +157,12 @@ function drawForRegion({ members }: ResolvedAssembly, draw: Dice): AgendaItem[] 
 /** A council changes the protocol, limits a parameter, stops an export and releases model versions. */
 function drawForCouncil(
   scenario: ResolvedScenario,
-  { scope, members }: ResolvedAssembly,
+  { scope, members, council }: ResolvedAssembly,
   draw: Dice,
 ): AgendaItem[] {
   const [protocol] = CAPABILITY_NAMES;
-  const anybody = (): number => 1 + draw(members.length - 1);
-  const regions = regionsOf(scope);
+  const anybody = (): number => 1 + draw((council?.clusters ?? members).length - 1);
+  const regions = trialRegionsOf(scenario, scope);
   const release = (version: number): ResolvedChange[] =>
     changeOf('release', `${regions[draw(regions.length - 1)]} ${REVIEWED.name}@${version}`, 1);
   const optional: AgendaItem[] = [
@@ -141,6 +175,8 @@ function drawForCouncil(
     [8 + draw(10), anybody(), changeOf('model', `${REVIEWED.name}@1`, 0)],
     [25 + draw(20), anybody(), changeOf('protocol', protocol, draw(1))],
   ];
+  if (council !== undefined)
+    optional.push([35 + draw(20), anybody(), changeOf('peering', council.clusters.at(-1)!, 0)]);
   return [
     [0, 1, speakersOf(scenario).slice(0, MAX_CHANGES)],
     [0, anybody(), changeOf('protocol', protocol, 1)],

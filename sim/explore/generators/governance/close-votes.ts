@@ -21,7 +21,10 @@ export function withCloseVotes(
   const drawAbstentions = randomStream(scenario.seed, 'abstentions');
   const { assemblies = [] } = scenario;
   const vary = (name: string, governance: ResolvedGovernance): ResolvedGovernance => {
-    if (name === 'council') return withVetoes(scenario, governance, draw);
+    if (name === 'council')
+      return assemblies.some(({ council }) => council !== undefined)
+        ? governance
+        : withVetoes(scenario, governance, draw);
     // A council needs its member clusters to make their decisions.
     if (assemblies.length > 0 || governance.tellers.length < 3) return governance;
     const variant = draw(5);

@@ -20,6 +20,7 @@ import type { ResolvedCluster, ResolvedNode, ResolvedScenario } from '../../../s
 import { drawProposal, speakersOf, trackFor, type Dice, type ProposalContext } from './proposals.ts';
 import { COUNTED_US, drawProposalSequences, drawThemes, type Themes } from './proposal-sequences.ts';
 import { withSafeguards } from './safeguards.ts';
+import { isOfAppointedCouncil } from '../../../../core/governance/rules/scopes.ts';
 
 /** The voting rules, operator behaviour and proposals of each cluster, region and council. */
 export type GovernanceByScope = Readonly<Record<string, ResolvedGovernance>>;
@@ -134,6 +135,9 @@ function drawGovernance(
       ...(isBrief ? { lasts: (1 + draw(2)) * ballotUs } : {}),
     };
     const sampled = drawTrack(trackFrom(track, { ballot: ballotUs, ...times }), draw);
+    // Every appointed seat votes, and a majority of them is always needed.
+    if (isOfAppointedCouncil({ scope }))
+      return Object.assign(sampled, { yesPpm: track.yesPpm, probationUs: 0 });
     return governance.hasSafeguards === true ? Object.assign(sampled, { yesPpm: track.yesPpm }) : sampled;
   });
   const admitted = governance.proposals.flatMap(({ changes }) =>
@@ -163,7 +167,7 @@ function drawGovernance(
   const whats = new Set(
     [...governance.proposals, ...drawn].flatMap(({ changes }) => changes.map(({ what }) => what)),
   );
-  if (whats.has('protocol') && !whats.has('cluster'))
+  if (whats.has('protocol') && !whats.has('cluster') && !isOfAppointedCouncil({ scope }))
     drawn.push({
       atUs: fromUs,
       by: 1,

@@ -1,6 +1,10 @@
 import { numberOfChange, type ChangeName } from '../../../../core/governance/documents/changes.ts';
 import { MAX_CHANGES } from '../../../../core/governance/documents/documents.ts';
-import { regionsOf, SEATS_OF_REGION } from '../../../../core/governance/rules/scopes.ts';
+import {
+  regionsOf,
+  SEATS_OF_REGION,
+  isOfAppointedCouncil,
+} from '../../../../core/governance/rules/scopes.ts';
 import {
   mayDecide,
   MEMBERSHIP_TRACK,
@@ -92,7 +96,8 @@ export function trackFor(tracks: readonly Track[], what: ChangeName): Track | un
 /** A regional majority can veto a council decision on exports or peerings. In half of the cases, one region opposes. */
 function drawOpposition(scope: string, changes: readonly ResolvedChange[], draw: Dice): number[] {
   const isTouched = changes.some(({ what }) => what === 'export' || what === 'peering');
-  if (!scope.startsWith('council ') || !isTouched || draw(1) === 0) return [];
+  if (!scope.startsWith('council ') || isOfAppointedCouncil({ scope }) || !isTouched || draw(1) === 0)
+    return [];
   const first = SEATS_OF_REGION * draw(regionsOf(scope).length - 1);
   return Array.from({ length: SEATS_OF_REGION }, (_, i) => first + i + 1);
 }
@@ -114,6 +119,12 @@ const ofScope = (what: ChangeName, more: Partial<ResolvedChange>): ResolvedChang
   value: null,
   ...more,
 });
+
+export function trialRegionsOf({ clusters }: ResolvedScenario, scope: string): string[] {
+  return isOfAppointedCouncil({ scope })
+    ? clusters.map(({ region }) => region.split('/')[0])
+    : regionsOf(scope);
+}
 
 function versionsOf({ scenario }: ProposalContext): string[] {
   return scenario.models.flatMap(({ name, moves }) =>
@@ -191,7 +202,7 @@ const CHANGES_DRAWN: { readonly [K in ChangeName]?: DrawChange } = {
       })),
   release: (stage, draw) =>
     oneOf(versionsOf(stage), draw).flatMap((version) =>
-      oneOf(regionsOf(stage.scope), draw).map((region) => ({
+      oneOf(trialRegionsOf(stage.scenario, stage.scope), draw).map((region) => ({
         what: 'release',
         name: `${region} ${version}`,
         value: 1,

@@ -167,7 +167,7 @@ describe('a council', () => {
     });
     const election = { method: 0, seatsOfController: 2 };
     const rules = {
-      ...{ seats: [], threshold: 0, tracks: [], election, untilWallUs: 9 },
+      ...{ seats: [], council: null, threshold: 0, tracks: [], election, untilWallUs: 9 },
       effects: new Map(inForce),
     };
     const faultOf = (name: string): string | null =>

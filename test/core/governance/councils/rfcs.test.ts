@@ -98,7 +98,12 @@ describe('a protocol change', () => {
         names.map((name, i) => effectOf(change('cluster', { name, teller: speakers[i]!, value: 1 }))),
       );
       const founding = { id: 'c', charter: { scope: SCOPE }, effects: [], electorate: [] };
-      chain = { ...founding, wallUs: 0, rules: { effects }, rfcs: new Map() } as unknown as Chain;
+      chain = {
+        ...founding,
+        wallUs: 0,
+        rules: { effects, council: null },
+        rfcs: new Map(),
+      } as unknown as Chain;
       chain = { ...chain, rfcs: signOff(chain, 'p', [overflow], at, 0, 10) };
     });
 
