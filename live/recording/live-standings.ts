@@ -79,7 +79,7 @@ export class LiveStandings {
       ...(ceiling === level ? ['set by an attestor'] : []),
       ...(ceiling !== null && ceiling > level ? [`limited to ${TRUST_LEVELS[ceiling]} by an attestor`] : []),
       ...(names.length === 0 ? [] : [`vouched for by ${names.sort().join(', ')}`]),
-      ...(audit === undefined ? [] : [`audited by ${audit.auditor.slice(0, 8)} until ${audit.untilDay}`]),
+      ...(audit === undefined ? [] : [`audited until ${audit.untilDay}`]),
       ...(audit === undefined && level === VERIFIED ? ['not audited'] : []),
     ].join('; ');
   }

@@ -24,7 +24,7 @@ const trustSchema = z.object({
   /** The nodes whose vouches are in force. Only index nodes know them. */
   vouchers: z.array(idSchema),
   /** Absent if the node has no audit in force. */
-  audit: z.object({ auditor: idSchema, untilDay: z.iso.date() }).optional(),
+  audit: z.object({ untilDay: z.iso.date() }).optional(),
 });
 export type ReportedTrust = z.output<typeof trustSchema>;
 
@@ -65,7 +65,7 @@ export function standingOf({ driver, ids }: LiveNode): StandingReport | null {
     const audit = currentAuditOf(config.ruled?.get(peer), now.wallUs);
     if (audit === null) return {};
     const untilDay = new Date(audit.untilWallUs / 1_000).toISOString().slice(0, 10);
-    return { audit: { auditor: ids.idOf(audit.auditor), untilDay } };
+    return { audit: { untilDay } };
   };
   const trustOf = ({ id, claimedTrust }: typeof config.manifest, level: number): ReportedTrust => ({
     id: ids.idOf(id),

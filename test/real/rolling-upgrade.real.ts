@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
+import { trustCertificates } from '../../live/base/http-client.ts';
 import { openIdentity } from '../../live/base/identity.ts';
 import { redeemVoucher } from '../../live/client/vouchers.ts';
 import type { Client } from '../../live/index.ts';
@@ -137,6 +138,7 @@ describe(`a three-node pilot of ${PREVIOUS.version} under load`, function () {
 
   it('opens an account from a voucher afterwards, which a client of the previous release can use', async () => {
     const { out: link } = await CURRENT.must('ledger invite Ann', pilot.at(nodes[2]));
+    trustCertificates(readFileSync(join(pilot.cwd, 'berlin/users-cert.pem'), 'utf8'), nodes[2].url);
     await redeemVoucher(openIdentity(join(pilot.cwd, 'ann')), nodes[2].url, link);
     await eventually('the bill', () => PREVIOUS.must('bill --owner ann', pilot.at(nodes[0])));
     await PREVIOUS.must('ledger', pilot.at(nodes[0]));

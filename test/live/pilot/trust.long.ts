@@ -157,7 +157,7 @@ describe('trust in a live cluster', function () {
       uptime: 0.999,
     });
     await expectListed('trust', { node: 'france/door', level: 4, why: 'set by an attestor; not audited' });
-    const why = `set by an attestor; audited by ${id.slice(0, 8)} until ${shown.expires.slice(0, 10)}`;
+    const why = `set by an attestor; audited until ${shown.expires.slice(0, 10)}`;
     await expectListed('trust', { node: 'france/gpu', why });
     await type('trust audit gpu --withdraw --key ~/court');
     await expectLevel('community');
