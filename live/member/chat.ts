@@ -75,6 +75,8 @@ async function openConversation(session: Session, restart: () => void): Promise<
           ? note('You stopped this answer. The part that was written may be billed.')
           : problem(error),
       );
+      if (!isStopped && history.length > 0)
+        reply.append(note('If the conversation has grown too long, start a new chat.'));
       if (!isStopped) message.value ||= text;
     }
     [reply.hidden, reply.ariaBusy, stop.hidden, again.hidden] = [false, null, true, false];

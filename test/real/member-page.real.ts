@@ -1,10 +1,11 @@
 /** The member page, in Chromium at phone width against real nodes. Set SCREENSHOTS to a folder to keep a picture of each screen. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Page } from 'playwright-core';
 import { parse, stringify } from 'yaml';
 import { clientFetch } from '../../live/base/http-client.ts';
+import { readIdentity } from '../../live/base/identity.ts';
 import { startFederation } from '../../live/pilot/federation.ts';
 import { loadScenario } from '../../sim/explore/load.ts';
 import { readUpstreamsFile } from '../../live/upstream/config.ts';
@@ -106,6 +107,7 @@ describe('the member page @browser', function () {
   async function createAccount(page: Page): Promise<string> {
     await press(page, 'Create my account');
     await see(page, 'Your account is open');
+    expect(new URL(page.url()).hash).to.equal('');
     // Reloading must not skip the recovery file.
     await page.reload();
     const file = await download(page, 'Save recovery file');
@@ -179,7 +181,6 @@ describe('the member page @browser', function () {
     await checkScreen(ann, 'invitation');
     expect(await ann.evaluate('localStorage.length')).to.equal(0);
     recovery = await createAccount(ann);
-    expect(ann.url()).to.equal(`${gate.url}/member/`);
   });
 
   it('refuses a used, expired or truncated link', async () => {
@@ -361,6 +362,18 @@ describe('the member page @browser', function () {
     await must('recover', await download(ann, 'Save recovery file'), '--owner', owner);
     await must('pod', 'read', NAME, '--out', out, '--owner', owner, ...gate.gateway);
     expect(readFileSync(out)).to.deep.equal(DIARY);
+    const [reader, shared] = [asOperator[1], join(hosts.root, 'shared')];
+    const grant = await must(
+      'pod',
+      'grant',
+      NAME,
+      readIdentity(reader).id,
+      '--owner',
+      owner,
+      ...gate.gateway,
+    );
+    await must('pod', 'read', grant.out.trim(), '--out', shared, '--owner', reader, ...gate.gateway);
+    expect(readFileSync(shared)).to.deep.equal(DIARY);
   });
 
   it('deletes a file and shows the certificate', async () => {
@@ -418,6 +431,42 @@ describe('the member page @browser', function () {
       await see(page, 'Deletion certificate');
       await page.close();
     }
+  });
+
+  it('renames and exports a pod that holds RDF', async () => {
+    const [folder, packed] = [join(hosts.root, 'tree'), join(hosts.root, 'tree.zip')];
+    mkdirSync(folder);
+    writeFileSync(join(folder, 'a.ttl'), '<#a> <http://x.example/p> [ <http://x.example/q> "é" ] .');
+    await must('pod', 'pack', folder, packed, '--owner', hosts.key('other'));
+    await choose(bo, 'Upload a file', 'tree.zip', readFileSync(packed));
+    await unfold(bo, 'More');
+    await bo.getByLabel('File name').fill('notes');
+    await press(bo, 'Rename');
+    await bo.getByRole('heading', { name: 'notes' }).waitFor();
+    await unfold(bo, 'More');
+    const archive = await download(bo, 'Export for another service');
+    expect((await must('pod', 'show', archive, '--owner', hosts.key('other'))).said).to.contain('2 triples');
+  });
+
+  it('keeps the files and bills of an ended account available', async () => {
+    await visit(bo, 'Account');
+    await must(
+      'ledger',
+      'subscribe',
+      await bo.getByLabel('Your member ID').inputValue(),
+      '--end',
+      ...asOperator,
+    );
+    await visit(bo, 'Chat');
+    await eventually('the end of the account', async () => {
+      await bo.reload();
+      await bo.getByText('Your account has ended').waitFor({ timeout: 5_000 });
+    });
+    await seeOnBill(bo, 'Verified.');
+    await visit(bo, 'Files');
+    expect(readFileSync(await download(bo, 'Download'))).to.deep.equal(
+      readFileSync(join(hosts.root, 'tree.zip')),
+    );
   });
 
   it('has never sent the private key, and erases it on signing out', async () => {

@@ -24,6 +24,11 @@ Buffer.prototype.toString = function (
     .replaceAll('=', '');
 };
 
+// Unlike Node's, the package's `equals` refuses a plain Uint8Array.
+Buffer.prototype.equals = function (this: Buffer, other: Uint8Array): boolean {
+  return Buffer.compare(this, other) === 0;
+};
+
 // Safari cannot iterate over a response's body.
 ReadableStream.prototype[Symbol.asyncIterator] ??= async function* (this: ReadableStream) {
   const reader = this.getReader();
