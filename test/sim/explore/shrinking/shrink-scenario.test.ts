@@ -85,6 +85,7 @@ describe('a scenario with a random fault schedule', () => {
     'agents-at-work',
     'protocol-change-waits',
     'seat-recalled',
+    'small-council',
     'dear-tariff',
     'levy-carries',
     'pods-paid',
