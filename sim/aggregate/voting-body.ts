@@ -290,7 +290,36 @@ export class VotingBody {
     if (poll.candidates.length > 0) return this.elect(vote, poll, fromUs);
     const result = poll.count(this.rule, agenda);
     this.warnOfCount(vote, poll);
+    this.warnOfSeats(poll);
+    this.warnOfPriceCut(submission);
     return this.recordOf(vote, result, result.outcome === 'passed' ? this.enact(vote, fromUs) : '');
+  }
+
+  /** Weights and cluster mandates apply per seat, so they mislead if clusters hold different numbers of seats. */
+  private warnOfSeats({ setup: { electorate, represented } }: Poll): void {
+    const { context, assembly } = this;
+    if (!assembly.scope.startsWith('council ')) return;
+    const isWeighted = assembly.people.some(({ weight = 1 }) => weight !== 1);
+    if (!isWeighted && context.settings.mandate !== 'cluster') return;
+    const clusters = [...new Set(represented.map((operator) => this.homeOf(operator)))];
+    const seats = clusters.map((home) => electorate.filter((one) => this.homeOf(one) === home).length);
+    if (new Set(seats).size === 1) return;
+    const unusual = clusters.flatMap(({ name }, i) => (seats[i] === 1 ? [] : `${name} has ${seats[i]}`));
+    context.warn(
+      `${this.name}, seats`,
+      `clusters hold unequal numbers of seats (${unusual.join(', ')}), because each region has ${SEATS_OF_REGION}; weights and mandates apply per seat, so a cluster without one has no vote`,
+    );
+  }
+
+  /** A `prices` factor below a half is probably a rise that was written without its 100 %. */
+  private warnOfPriceCut({ changes, plannedAs }: Submission): void {
+    const ppm = changes.find(({ what, name }) => what === 'tariff' && name === '')?.value ?? 0;
+    if (ppm === 0 || ppm >= 500_000) return;
+    const [written, cut, rise] = [ppm, 1e6 - ppm, 1e6 + ppm].map((one) => `${one / 1e4}%`);
+    this.context.warn(
+      `${this.name}, prices of ${plannedAs}`,
+      `${written} cuts prices by ${cut}; for a rise, write ${rise}`,
+    );
   }
 
   private warnOfCount({ submission, closesUs }: OpenVote, { discarded, setup }: Poll): void {

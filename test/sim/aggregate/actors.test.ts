@@ -93,6 +93,13 @@ describe('clusters as actors', function () {
     expect(of('valley')[4].answered).to.equal(0);
   });
 
+  it('warns of a price factor that looks like a rise', () => {
+    const warnings = (prices: string) =>
+      run(TOWN, 'duration=6mo', townVotes(`prices: ${prices}`)).warnings.join();
+    expect(warnings('12%')).to.contain('12% cuts prices by 88%; for a rise, write 112%');
+    expect(warnings('90%')).not.to.contain('cuts prices');
+  });
+
   it('lets the levy change a vote on leaving', () => {
     const vote = [
       townVotes('leave: true, appeal: -2'),
@@ -216,6 +223,16 @@ describe('representation in a council', function () {
     const against = (mandate: string) =>
       council(motion('against: [paris, 9]'), `aggregate.mandate=${mandate}`).votes[0].no;
     expect(['free', 'cluster', 'region'].map(against)).to.deep.equal([5.47, 4.47, 6.47]);
+  });
+
+  it('warns if weights or cluster mandates apply to unequal numbers of seats', () => {
+    const warnings = (...set: string[]) => council(...set).warnings.join();
+    const fourth = 'clusters.bonn={ region: eu/de, nodes: { door: 1 } }';
+    const [free, unweighted] = ['aggregate.mandate=free', 'governance.council.people.0.weight=1'];
+    expect(warnings()).to.equal('');
+    expect(warnings(fourth, free, unweighted)).to.equal('');
+    for (const other of [free, unweighted]) expect(warnings(fourth, other)).to.contain('(bonn has 0)');
+    expect(warnings('clusters.perth.region=eu/de')).to.contain('(osaka has 2, perth has 0)');
   });
 
   it('removes the seat and the operators of a cluster that has left', () => {
