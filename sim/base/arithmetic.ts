@@ -1,5 +1,8 @@
 /** Exponential and logarithm from basic arithmetic, because the built-in ones differ between JavaScript engines. */
 
+/** Fractional weights are counted in thousandths of a vote, so that ties and thresholds stay exact. */
+export const WEIGHT_UNITS = 1_000;
+
 const LN2 = 0.6931471805599453;
 
 /** Returns e^x, with a relative error below 1e-9. */

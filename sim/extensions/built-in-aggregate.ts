@@ -1,8 +1,7 @@
 /** The built-in behaviours and voting rule of aggregate mode. docs/guides/aggregate.md gives their equations. */
 import { NO, PASSED, YES } from '../../core/governance/documents/documents.ts';
 import { countVotes } from '../../core/governance/voting/tally.ts';
-import { clamp, exp, log, power, sumOf } from '../base/arithmetic.ts';
-import { WEIGHT_UNITS } from '../scenario/aggregate/resolved-aggregate.ts';
+import { clamp, exp, log, power, sumOf, WEIGHT_UNITS } from '../base/arithmetic.ts';
 import type {
   ChurnBehaviour,
   DivestmentBehaviour,

@@ -5,6 +5,7 @@ import { APPROVE, JOIN, JOINED, LEAVE, PENDING } from '../../core/schema/kinds.t
 import type { Certificate, Genesis } from '../../core/schema/admission-documents.ts';
 import { presentSinceWallUs, termAt } from '../../core/trust/genesis.ts';
 import { certify, operatorNames } from '../base/configure.ts';
+import { attestedTrust, VERIFIED } from '../../core/trust/attestation.ts';
 import type { Machine } from '../world/machine.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { Population } from './population.ts';
@@ -81,6 +82,18 @@ export class Operators implements Population {
     if (this.world.settlements.isRemoved(machine, this.world.nowUs)) return false;
     const isFounder = machine.spec.joinsUs === undefined && !this.called.has(index);
     return isFounder || node.membership !== null;
+  }
+
+  /** Returns true if a member would accept the subject's claim to be verified. */
+  isVerifiedAt(member: Machine, subject: Machine): boolean {
+    const { config, pure } = member.node;
+    const renumber = (peer: number): number => pure.peerOf(subject.node.pure.idOf(peer));
+    const attestations = subject.node.config.attestations.map((one) => ({
+      ...one,
+      issuer: renumber(one.issuer),
+    }));
+    const claim = { id: renumber(subject.node.self), claimedTrust: VERIFIED };
+    return attestedTrust(config, this.world.stepper.clockOf(member), claim, attestations, -1) === VERIFIED;
   }
 
   private termUsOf({ cluster }: Machine): number | null {

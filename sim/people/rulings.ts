@@ -1,6 +1,6 @@
 import { hashRuling, MAX_GRANT_US, type RulingTerms } from '../../core/rulings/ruling.ts';
 import { RULE } from '../../core/rulings/rulings.ts';
-import { attestedTrust, COMMUNITY, VERIFIED } from '../../core/trust/attestation.ts';
+import { COMMUNITY, VERIFIED } from '../../core/trust/attestation.ts';
 import { genesisHash } from '../../core/trust/genesis.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import type { ResolvedOrder } from '../scenario/orders/resolved-orders.ts';
@@ -27,18 +27,6 @@ export function verify(
   if (issuer !== undefined) submitRuling(world, subject, { untilWallUs, issuer, audit });
   else if (subject.spec.attestedTrust >= COMMUNITY)
     submitRuling(world, subject, { untilWallUs, level: VERIFIED, runBy: subject.spec.runBy ?? '' });
-}
-
-/** Returns true if a member would accept the subject's claim to be verified. */
-export function isVerifiedAt(world: World, member: Machine, subject: Machine): boolean {
-  const { config, pure } = member.node;
-  const renumber = (peer: number): number => pure.peerOf(subject.node.pure.idOf(peer));
-  const attestations = subject.node.config.attestations.map((one) => ({
-    ...one,
-    issuer: renumber(one.issuer),
-  }));
-  const claim = { id: renumber(subject.node.self), claimedTrust: VERIFIED };
-  return attestedTrust(config, world.stepper.clockOf(member), claim, attestations, -1) === VERIFIED;
 }
 
 /** Signs a ruling, and has an operator submit it to other members of the cluster. */

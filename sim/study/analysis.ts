@@ -20,7 +20,7 @@ export interface AnalysisOptions {
   readonly intervals?: IntervalMethod | undefined;
 }
 
-export interface MetricEstimate extends Estimate {
+interface MetricEstimate extends Estimate {
   /** Totals over all runs, if the metric has them. `mean` weights runs equally, so it need not equal their ratio. */
   readonly numerator?: number;
   readonly denominator?: number;

@@ -114,10 +114,10 @@ function accountsOf(pure: Pure, { purpose, subscriber, isImport }: Spending): [f
 }
 
 /** The amounts that a bill credits to each account. They sum to the bill's total. */
-export type BillShares = Readonly<Record<'income' | 'renewal' | 'jobs' | 'levy' | 'rounding', number>>;
+type BillShares = Readonly<Record<'income' | 'renewal' | 'jobs' | 'levy' | 'rounding', number>>;
 
 /** Splits a bill into income, the tariff's reserved shares and the rounding remainder (R2-3, R2-6). */
-export function splitBill({ micros, roundingMicros }: BillTotal, tariff: TariffTerms): BillShares {
+function splitBill({ micros, roundingMicros }: BillTotal, tariff: TariffTerms): BillShares {
   const { renewalPpm, jobsPpm, levyPpm } = tariff;
   const earned = micros - roundingMicros;
   const income = shareOf(earned, 1_000_000 - renewalPpm - jobsPpm - levyPpm);

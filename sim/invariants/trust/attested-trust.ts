@@ -1,5 +1,4 @@
 import type { Vouch } from '../../../core/schema/standing-documents.ts';
-import { isVerifiedAt } from '../../people/rulings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { VERIFIED, COMMUNITY } from '../support/constants.ts';
@@ -54,7 +53,7 @@ export function ownLevelOf(world: World, machine: Machine): number {
   const { toldLevel, toldUntilUs } = machine.node.presence;
   const ceiling = ceilingKnownTo(world, machine, machine.peer);
   if (world.stepper.clockOf(machine).monoUs >= toldUntilUs) {
-    if (mayHaveRisen(world, machine) && isVerifiedAt(world, machine, machine)) return VERIFIED;
+    if (mayHaveRisen(world, machine) && world.operators.isVerifiedAt(machine, machine)) return VERIFIED;
     return isAttested(world, machine) ? Math.min(trustOf(world, machine.peer), ceiling) : 1;
   }
   return Math.min(Math.max(1, machine.spec.claimedTrust), toldLevel, ceiling);

@@ -1,5 +1,4 @@
 import type { Ruling } from '../../../core/rulings/ruling.ts';
-import { isVerifiedAt } from '../../people/rulings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { COMMUNITY, VERIFIED } from '../support/constants.ts';
@@ -61,6 +60,6 @@ export class AuditCheck extends Guarantee {
       latest.wallUs < (decided?.auditsSinceWallUs ?? Infinity);
     const isEarned = isGranted || subject.spec.attestedTrust >= (isAudited ? COMMUNITY : VERIFIED);
     const isAllowed = ceilingKnownTo(world, member, subject.peer) === VERIFIED;
-    compare('verified', isVerifiedAt(world, member, subject), isEarned && isAllowed);
+    compare('verified', world.operators.isVerifiedAt(member, subject), isEarned && isAllowed);
   }
 }

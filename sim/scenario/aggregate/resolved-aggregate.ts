@@ -6,9 +6,6 @@ export const MAX_PEOPLE = 2_000_000;
 /** The nodes that one cluster can buy. */
 export const MAX_PURCHASED_NODES = 10_000;
 
-/** Fractional weights are counted in thousandths of a vote, so that ties and thresholds stay exact. */
-export const WEIGHT_UNITS = 1_000;
-
 /** A proposal to leave the federation is resolved as a `peering` change with this name. */
 export const ALL_PEERS = '*';
 
