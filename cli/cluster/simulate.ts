@@ -55,10 +55,9 @@ export async function simulateProposal(
     ? (await new ClusterClient({ ...options, scope: 'cluster' }).read(log.ids)).log
     : null;
   for (const change of changes.flatMap((one) => expandEviction(log, one))) {
-    const result =
-      own !== null && changes.includes(change) && isOverridden(own, change)
-        ? "this cluster's own decision takes precedence"
-        : applyChange(proposed, change, { ids: log.ids, tariffs: log.tariffs, configured });
+    const isExempt = own !== null && changes.includes(change) && isOverridden(own, change);
+    const bound = [...otherMembersOf(log), ...(isExempt ? [] : [survey.cluster])];
+    const result = applyChange(proposed, change, { ids: log.ids, tariffs: log.tariffs, configured, bound });
     const text = escapeControls(describeChange(change, log));
     if (typeof result === 'string') {
       warnings.push(`Not modelled: ${text} (${result}).`);
@@ -96,11 +95,16 @@ export async function simulateProposal(
 }
 
 /** If a council evicts this cluster, the other members suspend their peerings with it. */
-function expandEviction({ isCouncil, genesis, archive }: DecisionLog, change: Change): Change[] {
-  if (!isCouncil || CHANGES[change.what] !== 'peering' || change.name !== genesis.cluster) return [change];
-  return archive!.chain.rules.seats.flatMap(({ place }) =>
-    place === change.name ? [] : [{ ...change, name: place }],
-  );
+function expandEviction(log: DecisionLog, change: Change): Change[] {
+  if (!log.isCouncil || CHANGES[change.what] !== 'peering' || change.name !== log.genesis.cluster)
+    return [change];
+  return otherMembersOf(log).map((name) => ({ ...change, name }));
+}
+
+/** The other clusters of a council, or none for a cluster's own log. */
+function otherMembersOf({ isCouncil, genesis, archive }: DecisionLog): string[] {
+  const seats = isCouncil ? archive!.chain.rules.seats : [];
+  return seats.map(({ place }) => place).filter((place) => place !== genesis.cluster);
 }
 
 function isOverridden({ archive, wallUs }: DecisionLog, change: Change): boolean {
@@ -120,7 +124,7 @@ function billingOf({ tariffs, records, wallUs }: LedgerReport): Pick<WhatIf, 'ta
   return { accounts: { count, prepaidTokens }, ...(tariff === null ? {} : { tariff }) };
 }
 
-function listAssumptions({ demands, members, tariff, accounts }: WhatIf): string[] {
+function listAssumptions({ cluster, demands, members, tariff, accounts, withdrawn }: WhatIf): string[] {
   const requests = counted(sumOf(demands.map(({ count }) => count)), 'request');
   const spanUs = Math.max(...demands.map(({ count, meanGapUs }) => count * meanGapUs));
   const silent = members.filter(({ source }) => source !== 'self').map(({ name }) => escapeControls(name));
@@ -129,6 +133,9 @@ function listAssumptions({ demands, members, tariff, accounts }: WhatIf): string
     tariff === undefined
       ? 'There are no bills, because the cluster has no tariff.'
       : `The monthly bill assumes this load day and night, shared equally by ${counted(accounts!.count, 'account')}, and leaves out storage. Demand does not respond to prices.`,
+    ...(withdrawn?.some((one) => one.cluster !== cluster)
+      ? ["The council's other members are assumed to withdraw the model, but each can override the decision."]
+      : []),
     ...(silent.length === 0 ? [] : [`No measurements came from ${silent.join(', ')}.`]),
   ];
 }

@@ -138,10 +138,10 @@ class ScenarioExport {
   }
 
   private nodesOf(cluster: string): PlacedNode[] {
-    const { removed = [], banned = [] } = this.survey;
+    const { removed = [], withdrawn = [] } = this.survey;
     const nodes = this.layout.nodesOf(cluster).filter(({ id }) => !removed.includes(id));
-    if (cluster !== this.survey.cluster) return nodes;
-    return nodes.map((node) => ({ ...node, models: node.models.filter((model) => !banned.includes(model)) }));
+    const lost = new Set(withdrawn.filter((one) => one.cluster === cluster).map(({ model }) => model));
+    return nodes.map((node) => ({ ...node, models: node.models.filter((model) => !lost.has(model)) }));
   }
 
   private node(node: PlacedNode): string[] {

@@ -175,6 +175,7 @@ describe('an exported scenario with a proposed change', function () {
     ids: { idOf: (peer: number) => SURVEY.members[peer]!.id },
     tariffs: new Map([['new', { tariff }]]),
     configured: { ...DEFAULT_PARAMETERS, retries: 1 },
+    bound: ['france'],
   } as unknown as ChangeContext;
   const apply = (...[what, fields]: Parameters<typeof changeOf>) =>
     applyChange(
@@ -193,6 +194,27 @@ describe('an exported scenario with a proposed change', function () {
     expect(answered(apply('peering', { name: 'germany' }))).to.deep.equal(['a/near']);
     expect(answered(apply('node', { subject: 0 }))).to.deep.equal(['a/near']);
     expect(answered(apply('model', { name: 'a/near@local' }))).to.deep.equal(['a/far']);
+  });
+
+  it("loses an imported model only if a council's decision binds its supplier", () => {
+    for (const change of [
+      changeOf('export', { name: 'a/far', value: 0 }),
+      changeOf('model', { name: 'a/far@local', value: 0 }),
+    ]) {
+      const binding = (...bound: string[]) => applyChange(SURVEY, change, { ...context, bound });
+      expect(answered(binding('france', 'germany') as WhatIf)).to.deep.equal(['a/near']);
+      expect(binding('germany')).to.deep.equal(binding('france', 'germany'));
+      expect(binding('france', 'spain')).to.be.a('string');
+    }
+    expect(apply('export', { name: 'a/near' })).to.contain('stops no import');
+  });
+
+  it("ignores a council's change that the cluster has overridden", () => {
+    for (const change of [
+      changeOf('parameter', { name: 'retries', value: 0 }),
+      changeOf('model', { name: 'a/near@local', value: 0 }),
+    ])
+      expect(applyChange(SURVEY, change, { ...context, bound: ['germany'] })).to.contain('takes precedence');
   });
 
   it('keeps serving the models of a cluster that approves them by vote', () => {
