@@ -103,10 +103,9 @@ async function selectModel({ client }: Session): Promise<HTMLSelectElement> {
   const models = (await client.read('/openai/v1/models'))['data'] as { id: string }[];
   if (models.length === 0) throw new Error('This service offers no model yet. Ask your operator.');
   const choice = select(models.map(({ id }) => [id, id]));
-  choice.selectedIndex = Math.max(
-    0,
-    models.findIndex(({ id }) => id === localStorage.getItem(LAST_MODEL)),
-  );
+  const last = models.find(({ id }) => id === localStorage.getItem(LAST_MODEL));
+  // The list does not say which models can chat, so the name is the only hint.
+  choice.value = (last ?? models.find(({ id }) => !/embed/i.test(id)) ?? models[0]!).id;
   choice.onchange = () => localStorage.setItem(LAST_MODEL, choice.value);
   return choice;
 }

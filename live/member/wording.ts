@@ -1,7 +1,7 @@
 /** Plain wording for errors, places, dates and counts. */
 import { GatewayRefused } from '../client/gateway-calls.ts';
 
-/** These replace a gateway's own explanation, which is written for people at a terminal. */
+/** Texts by error or reason code. They replace a gateway's own, which are written for people at a terminal. */
 const REFUSALS: Readonly<Record<string, string>> = {
   VOUCHER_USED:
     'This invitation has already been used. If you used it, sign in with your recovery file. Otherwise, ask for a new invitation.',
@@ -15,10 +15,17 @@ const REFUSALS: Readonly<Record<string, string>> = {
   OVERLOADED: 'The service is busy or full. Try again later.',
   DEADLINE_EXCEEDED: 'That took too long. Try again in a moment.',
   NO_POD_HOST: 'No computer that stores files is available. Try again later, or ask your operator.',
+  UNKNOWN_MODEL: 'This model is not available. Choose another model, or ask your operator.',
+  'no-node-in-regions':
+    'No computer in your region offers this model. Choose another model, or ask your operator.',
+  'pod-deleted': 'This file has been deleted.',
 };
 
 export function describeError(error: unknown): string {
-  if (error instanceof GatewayRefused) return REFUSALS[error.code] ?? `That did not work: ${error.message}.`;
+  if (error instanceof GatewayRefused)
+    return (
+      REFUSALS[error.reason?.code ?? ''] ?? REFUSALS[error.code] ?? `That did not work: ${error.message}.`
+    );
   if (error instanceof DOMException && error.name === 'QuotaExceededError')
     return "This browser's storage is full. To empty it, save your recovery file, sign out and sign in again.";
   return error instanceof Error ? error.message : String(error);

@@ -138,7 +138,10 @@ describe('the member page @browser', function () {
     hosts = new Hosts();
     model = await ScriptedServer.start();
     gateways.push((gate = await hosts.init('hall', 'gateway,index,compute')));
-    configure(gate, () => ({ upstreams: [{ model: MODEL, url: model.url }] }));
+    configure(gate, () => ({
+      models: { 'acme/embed': 'remote' },
+      upstreams: [{ model: MODEL, url: model.url }],
+    }));
     for (const name of ['library', 'school']) gateways.push(await hosts.init(name, 'gateway,pod-host'));
     for (const host of gateways.slice(1)) configure(host, () => ({ models: { [MODEL]: 'remote' } }));
     const { keys } = await hosts.form('village', gateways);
@@ -203,6 +206,8 @@ describe('the member page @browser', function () {
       response.write(events(delta({ content: MARKUP })));
       finish = () => void answer(' erode', ' their banks.')(response, received);
     };
+    expect(await ann.locator('option').first().textContent()).to.equal('acme/embed');
+    expect(await ann.getByLabel('Model').inputValue()).to.equal(MODEL);
     await say(ann, 'Why do rivers meander?');
     await see(ann, MARKUP);
     finish();
