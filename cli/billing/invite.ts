@@ -53,7 +53,7 @@ export function inviteMember(name: string | undefined, options: InviteOptions): 
     const signature = signHash(caller.identity, nameOf(ids, 'voucher', terms));
     console.log(formatInvitationLink(escapeControls(origin), { ...terms, signature }, ids));
     printError(
-      `This link opens one account at ${escapeControls(gateway.name)}, with ${counted(prepaidTokens, 'token')} a month. Anyone who has the link can use it until ${formatTime(terms.untilWallUs, wallUs)}, so send it privately.`,
+      `This link opens one account at ${escapeControls(gateway.name)}, with ${counted(prepaidTokens, 'prepaid token')} a month. Anyone who has the link can use it until ${formatTime(terms.untilWallUs, wallUs)}, so send it privately.`,
     );
     if (gateway.address === null) return;
     if (publicOrigin === undefined && origin !== gateway.address)

@@ -22,16 +22,21 @@ interface AuditOptions extends ClusterOptions {
   readonly withdraw?: true;
 }
 
+const NOT_ACCREDITED =
+  'this key is not an accredited auditor; the operators accredit a third party with watershed propose TITLE --auditor KEY_ID=on';
+
 export async function auditNode(word: string, options: AuditOptions): Promise<number> {
   const findings = options.withdraw ? null : readFindings(options);
-  const context = await openTrust(options);
+  const context = await openTrust(options).catch((error: unknown) => {
+    // A gateway tells an unknown key to open an account, which would not let it audit.
+    throw error instanceof CallFailed && error.code === 'NOT_ADMITTED'
+      ? new CallFailed(NOT_ACCREDITED)
+      : error;
+  });
   const { identity, log } = context;
   const view = await readTrust(context);
   const self = log.ids.peerOf(identity.id);
-  if (view.auditing === undefined || !view.auditors.includes(self))
-    throw new CallFailed(
-      'this key is not an accredited auditor; the operators accredit a third party with watershed propose TITLE --auditor KEY_ID=on',
-    );
+  if (view.auditing === undefined || !view.auditors.includes(self)) throw new CallFailed(NOT_ACCREDITED);
   const node = findNode(view.nodes, word);
   if (typeof node === 'string') throw new UsageError(node);
   const neutral = { node, level: EXPERIMENTAL, ceiling: VERIFIED, runBy: '' };

@@ -199,7 +199,8 @@ export async function readFrom(
     throw new CallFailed(`${address} answers only signed requests; name the folder of your key with --key`);
   const isDenied =
     [401, 403, 502].includes(response.status) || (!response.ok && memberIdIn(address) !== null);
-  if (isDenied && typeof detail === 'string') throw new CallFailed(detail);
+  if (isDenied && typeof detail === 'string')
+    throw Object.assign(new CallFailed(detail), { code: typeof code === 'string' ? code : null });
   return answer;
 }
 

@@ -177,7 +177,7 @@ export function readParameter(text: string): Change {
 }
 
 export function readSwitch(what: ChangeName, text: string): Change {
-  const [name, value] = splitAt(text, `e.g. --${what} NAME=off`);
+  const [name, value] = splitAt(text, 'so add =on or =off');
   const place = ['off', 'on'].indexOf(value);
   if (place < 0) throw new RangeError(`${text}: expected on or off`);
   return changeOf(what, { name, value: place });

@@ -203,8 +203,10 @@ describe('a council of three peered clusters', function () {
     const auditor = hosts.key('auditor');
     const report = join(hosts.root, 'report.txt');
     writeFileSync(report, 'No findings.');
-    await decide(spain, 'Accredit', '--auditor', `${readIdentity(auditor).id}=on`);
     const terms = ['--report', report, '--disclosure', report, '--uptime', '99.9%'];
+    const early = await cli('trust', 'audit', 'madrid', ...terms, ...as(spain, auditor));
+    expect(early.said).to.contain('not an accredited auditor');
+    await decide(spain, 'Accredit', '--auditor', `${readIdentity(auditor).id}=on`);
     await eventually(
       'the auditor',
       async () => !(await run(spain, 'trust', 'show')).includes('Auditors: none'),
