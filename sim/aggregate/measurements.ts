@@ -54,8 +54,11 @@ function measureFederation({ scenario, settings }: RunContext, { months }: RunRe
   const [sum, closing] = [sumsOver(months), sumsOver(months.slice(-scenario.clusters.length))];
   const costs = sum('spent') - sum('levy') - sum('toOthers');
   const covered = 'Cost recovery: revenue as a share of spending, without transfers between clusters';
-  const clustersThat = (status: MonthRecord['status']): number =>
-    new Set(months.filter((one) => one.status === status).map(({ cluster }) => cluster)).size;
+  const clustersThat = (status: MonthRecord['status'], name: string, meaning: string): Measurement => {
+    const { size } = new Set(months.filter((one) => one.status === status).map(({ cluster }) => cluster));
+    const { metric, value } = count(name, size, { meaning });
+    return { metric: { ...metric, range: [0, scenario.clusters.length] }, value };
+  };
   const all = [
     ratio('costs covered, %', '%', sum('revenue'), roundAmount(costs), covered, 'spending'),
     count('nodes bought', sum('nodesBought'), { meaning: 'Compute nodes that the clusters bought' }),
@@ -63,12 +66,10 @@ function measureFederation({ scenario, settings }: RunContext, { months }: RunRe
   if (settings.divestment !== undefined || settings.insolvency !== undefined)
     all.push(count('nodes sold', sum('nodesSold'), { meaning: 'Compute nodes that the clusters sold' }));
   if (settings.insolvency !== undefined)
-    all.push(
-      count('clusters insolvent', clustersThat('insolvent'), { meaning: 'Clusters that debt closed' }),
-    );
+    all.push(clustersThat('insolvent', 'clusters insolvent', 'Clusters that debt closed'));
   if (scenario.clusters.length > 1)
     all.push(
-      count('clusters that left', clustersThat('left'), { meaning: 'Clusters that left the federation' }),
+      clustersThat('left', 'clusters that left', 'Clusters that left the federation'),
       amount('levy fund', currency, closing('levyFund'), 'Unspent levy at the end of the run'),
       amount('unpaid between clusters', currency, closing('owed'), 'Debt to peers at the end of the run'),
     );

@@ -53,7 +53,15 @@ export function listMetrics(results: readonly VariantResults[]): Metric[] {
   for (const runs of results) for (const run of runs) if (run !== null) lists.add(run.metrics);
   const byName = new Map<string, Metric>();
   for (const list of lists)
-    for (const metric of list) if (!byName.has(metric.name)) byName.set(metric.name, metric);
+    for (const metric of list) {
+      // A count of clusters has a higher bound in a variant with more clusters.
+      const known = byName.get(metric.name);
+      if (
+        known === undefined ||
+        (metric.kind === 'count' && (metric.range[1] ?? Infinity) > (known.range[1] ?? Infinity))
+      )
+        byName.set(metric.name, metric);
+    }
   return [...byName.values()];
 }
 

@@ -19,6 +19,10 @@ interface Change {
   readonly size: number;
 }
 
+/** The metrics of aggregate mode that count exits and insolvencies, in total or for one cluster. */
+const DEPARTURES = /^clusters (that left|insolvent)$|: (left|insolvent), %$/;
+const MAX_OTHER_DEPARTURES = 3;
+
 export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
   const { metrics, comparisons, precision, variants } = study;
   const isNarrowed = comparisons.metrics.length < metrics.length;
@@ -31,14 +35,20 @@ export function findHeadline(study: StudyReport, nameOf: NameOf): Headline {
     // Counts, such as the number of requests, often only restate the input.
     .sort((a, b) => Number(a.kind === 'count') - Number(b.kind === 'count'));
   if (candidates.length === 0) return { metric: 0, text: 'The runs had nothing to measure.' };
-  const change = chooseChange(listChanges(study, candidates));
+  const changes = listChanges(study, candidates);
+  const departures = changes.filter(isClearDeparture);
+  const change = greatest(departures, countClusters) ?? chooseChange(changes);
+  const others = departures.filter((one) => one !== change && one.variant === change?.variant);
   const differs = ({ name }: Metric): boolean =>
     new Set(variants.flatMap(({ measures }) => measures[name]?.mean ?? [])).size > 1;
   const varies = ({ name }: Metric): boolean => variants[0].measures[name]?.isAlike === false;
   const metric = change?.metric ?? candidates.find(differs) ?? candidates.find(varies) ?? candidates[0];
   return {
     metric: metrics.findIndex((one) => one === metric),
-    text: change === undefined ? describeMeans(study, metric, nameOf) : describeChange(study, change, nameOf),
+    text:
+      change === undefined
+        ? describeMeans(study, metric, nameOf)
+        : describeChange(study, change, others, nameOf),
   };
 }
 
@@ -52,6 +62,18 @@ function listChanges({ variants }: StudyReport, metrics: readonly Metric[]): Cha
       const size = Math.abs(difference.mean) / (metric.unit === '%' ? 100 : Math.max(...means));
       return [{ metric, variant, base, difference, size }];
     }),
+  );
+}
+
+/** Returns the size of a change in exits or insolvencies, in clusters per run. */
+function countClusters({ metric, difference }: Change): number {
+  return Math.abs(difference.mean) / (metric.unit === '%' ? 100 : 1);
+}
+
+/** Significance is not required, because with five seeds even an event in every run cannot reach it. */
+function isClearDeparture(change: Change): boolean {
+  return (
+    DEPARTURES.test(change.metric.name) && (change.difference.isSignificant || countClusters(change) > 0.5)
   );
 }
 
@@ -69,18 +91,33 @@ function chooseChange(all: readonly Change[]): Change | undefined {
   );
 }
 
-function describeChange({ variants }: StudyReport, change: Change, nameOf: NameOf): string {
+function describeChange(
+  { variants }: StudyReport,
+  change: Change,
+  others: readonly Change[],
+  nameOf: NameOf,
+): string {
   const { metric, variant, base, difference } = change;
   const [before, after] = [base, variant].map(
     (i) => `${withUnit(variants[i].measures[metric.name]!.mean, metric)} with ${nameOf(i)}`,
   );
   const size = `${formatSigned(difference.mean)} ${metric.unit === '%' ? 'points' : metric.unit}`.trim();
-  const caveat = difference.isSignificant ? '' : ' This difference is not statistically significant.';
+  const also = others.slice(0, MAX_OTHER_DEPARTURES).map(({ metric: other }) => {
+    const [from, to] = [base, variant].map((i) => withUnit(variants[i].measures[other.name]!.mean, other));
+    return ` ${subjectOf(other)} goes from ${from} to ${to}.`;
+  });
   const isWarned = [base, variant].some((i) => (variants[i].warnings ?? []).length > 0);
   return (
     `${subjectOf(metric)} ${difference.mean > 0 ? 'rises' : 'falls'} from ${before} to ${after} ` +
-    `(${size}; ${describeInterval(difference)}).${caveat}${isWarned ? ' These runs have warnings.' : ''}`
+    `(${size}; ${describeInterval(difference)}).${describeDoubt(change)}${also.join('')}${isWarned ? ' These runs have warnings.' : ''}`
   );
+}
+
+function describeDoubt(change: Change): string {
+  if (change.difference.isSignificant) return '';
+  return change.difference.isAlike && isClearDeparture(change)
+    ? ' Every seed shows this, but statistical significance needs more seeds.'
+    : ' This difference is not statistically significant.';
 }
 
 function describeMeans({ variants }: StudyReport, metric: Metric, nameOf: NameOf): string {
