@@ -100,14 +100,15 @@ export class Cluster {
     return this.allows('peering', other.name, us) && other.allows('peering', this.name, us);
   }
 
-  /** Returns the limits on tariffs. The council's bounds apply to those that the cluster has not decided itself. */
+  /** Returns the limits on tariffs. The council's values and bounds apply to those that the cluster has not decided itself. */
   parametersAt(us: number, council: Effects | null): Parameters {
-    if (this.status !== 'member') council = null;
     const parameters = { ...this.context.scenario.parameters };
     for (const name of TARIFF_PARAMETERS) {
       const [least, most] = ['least', 'most'].map((end) => council?.valueAt(us, 'limit', `${name}.${end}`));
       parameters[name] =
-        this.effects.valueAt(us, 'parameter', name) ?? clamp(parameters[name], least ?? 0, most ?? Infinity);
+        this.effects.valueAt(us, 'parameter', name) ??
+        council?.valueAt(us, 'parameter', name) ??
+        clamp(parameters[name], least ?? 0, most ?? Infinity);
     }
     return parameters;
   }
@@ -160,7 +161,7 @@ export class Cluster {
   }
 
   /** Decides at the end of the month whether to sell or buy nodes, to close, or to leave the federation. */
-  act(): void {
+  act(isLastMember: boolean): void {
     if (this.status === 'insolvent') return;
     this.hardware.divest();
     this.hardware.invest();
@@ -172,7 +173,19 @@ export class Cluster {
         `${this.name}, insolvency`,
         '"answered" and "served" omit its people after it closes; see "subscribed at the end"',
       );
-    } else if (this.status === 'member' && this.wantsToLeave()) this.leave('left');
+    } else if (this.status === 'member' && this.treasury.paysLevy && this.wantsToLeave()) {
+      if (isLastMember) this.stayAlone();
+      else this.leave('left');
+    }
+  }
+
+  /** Ends the last member's levy, which would otherwise fill a fund that no cluster can receive. */
+  private stayAlone(): void {
+    this.treasury.endLevy();
+    this.context.warn(
+      `${this.name}, exit`,
+      'the last member cannot leave, so it only ends its levy and takes back its fund',
+    );
   }
 
   private isInsolvent(): boolean {

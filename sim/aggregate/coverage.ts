@@ -3,6 +3,11 @@
  * its default value, so a new key is reported as ignored until it is listed here.
  */
 import { CLUSTER_TRACKS, type Track } from '../../core/governance/documents/tracks.ts';
+import {
+  DEFAULT_IMPLEMENTATIONS,
+  DEFAULT_REVIEWERS,
+  findMinorityFault,
+} from '../../core/governance/rules/appointed-council.ts';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { trackFrom } from '../../formats/track-fields.ts';
 import { sumOf } from '../base/arithmetic.ts';
@@ -42,6 +47,7 @@ const FIELDS = {
   'economy.spending': 'atUs everyUs purpose micros sharePpm microsPerThousand payee',
   governance:
     'name scope council members fromUs tiresPpm tellers people rule delegateLimit hasSafeguards tracks proposals',
+  'governance.council': 'clusters',
   'governance.people': 'operators are also behaviour votesPpm whom pays weight stake',
   'governance.tracks': `name decides discussionUs ballotUs quorumPpm yesPpm passPpm passUnheardPpm timelockUs lastsUs
     probationUs`,
@@ -57,7 +63,7 @@ const DECISIONS = 'admit-operator remove-operator export peering node confirm st
 const KEYS: Readonly<Record<string, string>> = {
   ...{ lookUs: 'looks', replaceUs: 'replaces', signers: 'by', maxInFlight: 'inFlight' },
   ...{ publishedModels: 'publishes', attestor: 'attestors', publisher: 'publishers' },
-  ...{ auditor: 'auditors' },
+  ...{ auditor: 'auditors', join: 'seat' },
 };
 
 /** The queueing model has no network delay, which matters if a round trip exceeds this share of a deadline. */
@@ -123,6 +129,7 @@ export function listIgnoredInput(scenario: ResolvedScenario): string[] {
     ...checkFields('peerings.pays', paying),
     ...scenario.workloads.flatMap(checkWorkload),
     ...bodies.flatMap(checkGovernance),
+    ...checkAppointedCouncil(scenario),
     ...scenario.faults.flatMap(checkFault),
   ];
   if (nodes.some(({ wantedModels }) => wantedModels))
@@ -187,6 +194,30 @@ function checkGovernance(governance: ResolvedGovernance): string[] {
         ignored(`governance.proposals.${key}`, 'the effect of this decision, but counts the vote'),
       ),
   ];
+}
+
+function checkAppointedCouncil({ assemblies = [], clusters }: ResolvedScenario): string[] {
+  const assembly = assemblies.find(({ council }) => council !== undefined);
+  if (assembly?.council === undefined) return [];
+  const { council, tracks } = assembly;
+  const proposes = (
+    body: ResolvedGovernance | undefined,
+    test: (change: ResolvedChange) => boolean,
+  ): boolean => body?.proposals.some(({ changes }) => changes.some(test)) === true;
+  const dropsMajority = ({ name, value }: ResolvedChange): boolean =>
+    name.endsWith('.yesPpm') && findMinorityFault({ ...tracks[0], yesPpm: value! }) !== null;
+  const defaults = { reviewers: DEFAULT_REVIEWERS, implementations: DEFAULT_IMPLEMENTATIONS };
+  const warnings = checkFields('governance.council', [council], defaults);
+  if (proposes(assembly, dropsMajority))
+    warnings.push(ignored('council, tracks', 'the rule that "yes" must stay above 50 %'));
+  if (assemblies.some((body) => proposes(body, ({ what }) => what === 'stand' || what === 'recall')))
+    warnings.push('council, seats: elections and recalls do not change appointed seats');
+  for (const { name, governance } of clusters)
+    if (!council.clusters.includes(name))
+      warnings.push(`${name}, seat: it has none, so the council neither represents nor binds it`);
+    else if (proposes(governance, ({ what, operator }) => what === 'remove-operator' && operator === 1))
+      warnings.push(`${name}, seat: operator 1 keeps it even if the cluster removes that operator`);
+  return warnings;
 }
 
 function checkTrack(track: Track): string[] {

@@ -121,8 +121,10 @@ export class AggregateSimulation {
       else this.hasOverflowed = true;
     }
     this.transfer();
+    // Counted before any cluster acts, so that the order of the clusters does not decide which ones may leave.
+    const members = clusters.filter(({ status }) => status === 'member').length;
     const records = clusters.map((cluster) => {
-      cluster.act();
+      cluster.act(members === 1);
       const record = cluster.endMonth();
       for (const invariant of this.invariants) {
         const found = invariant.callFor(

@@ -31,7 +31,7 @@ export class Treasury {
   /** Levy that has been set aside and has not yet helped another cluster. */
   levyFundMicros = 0;
   /** A cluster that has left the federation pays no levy. */
-  private paysLevy = true;
+  paysLevy = true;
   month = emptyMonth();
   /** Each planned payment, with the revenue and the tokens since it was last made. */
   private readonly planned: { readonly spending: ResolvedSpending; paidMicros: number; tokens: number }[];

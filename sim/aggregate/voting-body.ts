@@ -132,7 +132,8 @@ export class VotingBody {
   }
 
   /** A cluster that has left still governs itself, but has no part in its region or the council. */
-  private includes({ status }: Cluster): boolean {
+  private includes({ name, status }: Cluster): boolean {
+    if (this.assembly.council?.clusters.includes(name) === false) return false;
     return this.cluster === null ? status === 'member' : status !== 'insolvent';
   }
 
@@ -141,7 +142,7 @@ export class VotingBody {
     const { context } = this;
     const clusters = [...new Set(this.homes)].filter((home) => this.includes(home));
     for (const submission of clusters.length === 0 ? [] : this.agenda.submit(context, clusters)) {
-      if (isExit(submission) && this.cluster?.status === 'left') continue;
+      if (isExit(submission) && this.cluster?.treasury.paysLevy === false) continue;
       const { atUs } = submission;
       const track = this.trackAt(submission.track, atUs);
       const recent = this.submittedUs.filter((us) => atUs < us + track.ballotUs).length;
@@ -201,6 +202,8 @@ export class VotingBody {
 
   private electorateAt(us: number): number[] {
     const everyone = this.assembly.members.map((_, i) => i + 1);
+    // An appointed council lists its seat holders first.
+    if (this.assembly.council !== undefined) return everyone.slice(0, this.assembly.council.clusters.length);
     if (this.assembly.scope.startsWith('council ')) {
       // A seat without an elected holder belongs to its founder.
       const holders = regionsOf(this.assembly.scope).flatMap(
@@ -307,7 +310,7 @@ export class VotingBody {
     const unusual = clusters.flatMap(({ name }, i) => (seats[i] === 1 ? [] : `${name} has ${seats[i]}`));
     context.warn(
       `${this.name}, seats`,
-      `clusters hold unequal numbers of seats (${unusual.join(', ')}), because each region has ${SEATS_OF_REGION}; weights and mandates apply per seat, so a cluster without one has no vote`,
+      `clusters hold unequal numbers of seats (${unusual.join(', ')}), because each region has ${SEATS_OF_REGION}; weights and mandates apply per seat, so a cluster without one has no vote; governance.council.seats gives each cluster one`,
     );
   }
 
@@ -382,7 +385,8 @@ export class VotingBody {
     const tariff = this.tariffOf(submission);
     if (tariff !== null) {
       const council = this.bodies.find(({ name, cluster }) => name === 'council' && cluster === null);
-      const parameters = this.cluster!.parametersAt(fromUs, council?.effects ?? null);
+      const limits = council?.includes(this.cluster!) ? council.effects : null;
+      const parameters = this.cluster!.parametersAt(fromUs, limits);
       const startUs = Math.max(tariff.fromUs, fromUs + parameters.tariffNoticeUs);
       const month = Math.max(this.context.month + 1, Math.round(startUs / this.context.settings.monthUs));
       const fault = this.cluster!.tariffs.adopt(tariff, month, parameters);

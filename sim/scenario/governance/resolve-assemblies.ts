@@ -108,12 +108,6 @@ function checkSeats(
     if (seats === undefined && value[key] !== undefined)
       problems.addOfKey(place.at(key), `"${key}" has no effect here`, 'a council with "seats"');
   if (seats === undefined) return true;
-  if (problems.isAggregate)
-    problems.addOfKey(
-      place.at('seats'),
-      'aggregate mode has only elected councils',
-      'no "seats", or "fidelity: message"',
-    );
   const unknown = seats.filter((name) => !clusters.has(name));
   for (const name of unknown)
     problems.addUnknown(place.at('seats', seats.indexOf(name)), 'cluster', name, clusters.keys());

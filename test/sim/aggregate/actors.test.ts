@@ -93,6 +93,20 @@ describe('clusters as actors', function () {
     expect(of('valley')[4].answered).to.equal(0);
   });
 
+  it('keeps the last member, but ends its levy', () => {
+    const valleyLeaves = (at: string) =>
+      pair(
+        townVotes('leave: true, every: 1mo'),
+        `clusters.valley.governance={ proposals: [{ at: ${at}, leave: true }] }`,
+      );
+    const { of, metric, votes, warnings } = valleyLeaves('1mo');
+    expect(metric('clusters that left')).to.equal(1);
+    expect(of('town')[11]).to.include({ status: 'member', levy: 0, levyFund: 0 });
+    expect(votes).to.have.length(2);
+    expect(warnings.join()).to.contain('the last member cannot leave');
+    expect(valleyLeaves('3mo').metric('clusters that left')).to.equal(2);
+  });
+
   it('warns of a price factor that looks like a rise', () => {
     const warnings = (prices: string) =>
       run(TOWN, 'duration=6mo', townVotes(`prices: ${prices}`)).warnings.join();
@@ -252,4 +266,62 @@ describe('representation in a council', function () {
     );
     expect(votes[0]).to.include({ outcome: 'passed', yes: 0.8, electorate: 1.6 });
   });
+});
+
+describe('an appointed council in aggregate mode', () => {
+  const council = (terms: string, ...set: string[]) =>
+    run(
+      example('appointed'),
+      'duration=2y',
+      `governance.council.proposals=[{ at: 6mo, limits: { most: { tariffRise: 5% } }, ${terms} }]`,
+      ...set,
+    );
+  const lyonVotes = (terms: string) => `clusters.lyon.governance={ proposals: [{ at: 1mo, ${terms} }] }`;
+  const TWO_SEATS = 'governance.council.seats=[brest, lyon]';
+
+  it('weighs one seat per cluster, and represents all their operators', () => {
+    const { votes, metric, warnings } = council('against: paris');
+    expect(votes[0]).to.include({ outcome: 'passed', yes: 4, no: 1, operators: 123, wantedBy: 42 });
+    expect(metric('captured, %')).to.equal(100);
+    expect(warnings).to.deep.equal([]);
+    expect(council('against: paris', 'governance.council.people.0.weight=4').votes[0]).to.include({
+      outcome: 'rejected',
+      yes: 4,
+      no: 4,
+    });
+  });
+
+  it('binds a holder to its mandate', () => {
+    const against = (mandate: string) =>
+      council('against: [paris, 5]', `aggregate.mandate=${mandate}`).votes[0].no;
+    expect(['free', 'cluster', 'region'].map(against)).to.deep.equal([2, 1, 5]);
+  });
+
+  it('omits clusters that have left or have no seat', () => {
+    expect(council('', lyonVotes('leave: true')).votes[1]).to.include({ electorate: 4, operators: 98 });
+    expect(council('', TWO_SEATS).votes[0]).to.include({ electorate: 2, operators: 28 });
+  });
+
+  it('limits the prices of seated clusters only', () => {
+    const raise = [
+      'economy={ fixed: 3EUR }',
+      'clusters.paris.governance={ proposals: [{ at: 14mo, prices: 110% }] }',
+    ];
+    expect(council('', ...raise).votes[1].note).to.contain('is not applied');
+    expect(council('parameters: { tariffRise: 12% }', ...raise).votes[1].note).to.contain('tariff starts');
+    expect(council('', ...raise, TWO_SEATS).votes[1].note).to.contain('tariff starts');
+  });
+
+  for (const [setting, warning] of [
+    [TWO_SEATS, 'paris, seat: it has none'],
+    ['governance.council.reviewers=2', 'governance.council.reviewers:'],
+    ['governance.council.implementations=3', 'governance.council.implementations:'],
+    ['governance.council.proposals.0.tracks={ policy: { yes: 10% } }', 'council, tracks:'],
+    ['governance.regions={ eu: { proposals: [{ at: 1mo, elect: [1, 2, 3] }] } }', 'elections and recalls'],
+    [lyonVotes('seat: 2'), 'governance.proposals.seat:'],
+    [lyonVotes('remove: 1'), 'operator 1 keeps it'],
+  ])
+    it(`warns of ${setting}`, () => {
+      expect(council('', setting).warnings.join()).to.contain(warning);
+    });
 });
