@@ -107,7 +107,11 @@ export class ExportLayout {
   private addPartner({ cluster, region, imports, bridges }: Partner): void {
     const [first] = bridges;
     if (first === undefined) return;
-    const answers = this.survey.demands.flatMap(({ gateway, model, servers }) =>
+    // Earlier answers may be for models that the partner no longer exports. Without a session, its exports are unknown.
+    const offered = this.survey.demands.filter(
+      ({ model }) => imports.includes(model) || !bridges.some(({ isUp }) => isUp),
+    );
+    const answers = offered.flatMap(({ gateway, model, servers }) =>
       servers.filter((server) => server.cluster === cluster).map((server) => ({ gateway, model, server })),
     );
     const unseen = imports.filter((model) => !answers.some((answer) => answer.model === model));

@@ -217,6 +217,12 @@ describe('an exported scenario with a proposed change', function () {
       expect(applyChange(SURVEY, change, { ...context, bound: ['germany'] })).to.contain('takes precedence');
   });
 
+  it('does not serve a model that the partner has stopped exporting', () => {
+    expect(answered({ ...SURVEY, partners: [{ ...SURVEY.partners[0]!, imports: [] }] })).to.deep.equal([
+      'a/near',
+    ]);
+  });
+
   it('keeps serving the models of a cluster that approves them by vote', () => {
     expect(answered({ ...SURVEY, parameters: { modelApproval: 1 } })).to.have.members(['a/near', 'a/far']);
   });
