@@ -1,5 +1,6 @@
 /** The Bill tab. The browser recomputes each bill from signed receipts (R2-8). */
 import type { Bill, BillLine } from '../../core/economy/billing/bill.ts';
+import { minorUnitOf } from '../../core/economy/billing/currencies.ts';
 import { monthOf, startOfMonth, type Billing } from '../../core/economy/billing/calendar.ts';
 import { useShape } from '../../core/economy/ledger/documents.ts';
 import { tokensOf } from '../../core/economy/ledger/records.ts';
@@ -69,7 +70,7 @@ async function loadAccount(session: Session): Promise<HTMLElement> {
     card(
       'Your balance',
       typeof balance === 'number' &&
-        row(balance < 0 ? 'You owe' : 'Your credit', formatAmount(Math.abs(balance), currencyOf(info))),
+        row(balance < 0 ? 'You owe' : 'Your credit', formatPayable(Math.abs(balance), currencyOf(info))),
       subscription !== null && row('Free answers left today', String(lifelinesLeft)),
       isInArrears === true && problem('A payment is overdue, so others go first when the service is busy.'),
       note('Your operator can tell you how to pay.'),
@@ -166,4 +167,9 @@ function describeCheck({ own, told, differences }: CheckedBill, currency: string
     ),
     list(differences.map(({ wallUs, what }) => `${formatDate(wallUs)}: ${DIFFERENCES[what]}`)),
   );
+}
+
+/** Less than the smallest coin cannot be paid, and is carried over. */
+function formatPayable(micros: number, currency: string): string {
+  return formatAmount(micros - (micros % minorUnitOf(currency)), currency);
 }
