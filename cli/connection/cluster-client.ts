@@ -73,6 +73,10 @@ export class ClusterClient {
       );
   }
 
+  get knowsMembers(): boolean {
+    return this.nodes.length > 0;
+  }
+
   /** Names of the clusters in the federation on this machine; empty if none runs here. */
   get clusters(): string[] {
     return this.gateways === null ? [...new Set(this.nodes.map(clusterOf))] : [];

@@ -75,6 +75,8 @@ export async function showDecisions(which: string | undefined, options: Decision
     );
   for (const line of rivals) printLine(`  ${line}`);
   if (proposals.length + log.steps.length === 0) printLine('Nothing has been proposed yet.');
+  if (!log.isCouncil && told['council'])
+    printLine("\nFor the council's votes and decisions, add --scope council.");
   return 0;
 }
 

@@ -6,13 +6,13 @@ import type { Chain } from '../../core/governance/log/chain.ts';
 import { spellingHint } from '../../live/client/change-text.ts';
 import type { ClusterClient } from '../connection/cluster-client.ts';
 
-/** Returns no warnings without a local federation, because a single node does not know all the names. */
+/** A single node does not know all the names. Models need the list of members, and clusters a local federation. */
 export async function findUnknownNames(
   changes: readonly Change[],
   at: ClusterClient,
   cluster: string,
 ): Promise<string[]> {
-  if (at.clusters.length === 0) return [];
+  if (!at.knowsMembers) return [];
   const namesOf = (sort: string): string[] =>
     changes.filter(({ what }) => CHANGES[what] === sort).map(({ name }) => name);
   const exported = namesOf('export');
@@ -21,7 +21,11 @@ export async function findUnknownNames(
   const others = at.clusters.filter((one) => one !== cluster);
   return [
     ...warningsFor(exported, models, `no reachable node of ${cluster} has the model`),
-    ...warningsFor(namesOf('peering'), others, 'no other cluster on this machine is named'),
+    ...warningsFor(
+      at.clusters.length === 0 ? [] : namesOf('peering'),
+      others,
+      'no other cluster on this machine is named',
+    ),
   ];
 }
 

@@ -91,11 +91,16 @@ describe('simulating a proposal on separate hosts', function () {
     const { differences } = study.variants[1];
     expect(differences['monthly bill, EUR'].mean).to.be.below(0);
 
-    await must('vote', 'Go alone', 'yes', ...operator);
+    await must('vote', 'Go alone', 'Yes', ...operator);
     await eventually('the decision', async () => !(await ask(FAR)));
     const change = (await load()) - before;
     expect(change).to.be.below(-25);
     expect(differences['answered, %'].mean).to.be.closeTo(change, 5);
+  });
+
+  it('warns of a misspelt model in a proposal', async () => {
+    const { said } = await must('propose', 'Typo', '--model-export', 'pilot/naer-v1=off', ...operator);
+    expect(said).to.contain('no reachable node of france has the model pilot/naer-v1');
   });
 
   it('writes no report for a proposal that it cannot model', async () => {
