@@ -15,7 +15,7 @@ import { SECOND_US } from '../../kernel/time.ts';
 import { kindOf } from '../../schema/kinds.ts';
 import { CONTROL, REQUESTS } from '../../schema/message-classes.ts';
 import { findSignedKeyFault, idOfGrant, keyId, signedKeyShape, type SignedKey } from './documents.ts';
-import { HOST_TYPES, majorityOf, otherHostsOf, updateHosts } from './hosts.ts';
+import { HOST_TYPES, isCutOff, majorityOf, otherHostsOf, updateHosts } from './hosts.ts';
 import { mayOwnKeys } from './key-status.ts';
 import {
   KEYS_PAGE,
@@ -124,6 +124,9 @@ function submit(step: KeysStep, key: SignedKey): KeySubmitted {
     findSignedKeyFault(node.pure, node.config.genesis, key) ??
     (known === undefined ? findNewKeyFault(step, key) : null);
   if (fault !== null) return { fault, stored: 0, needed: 0 };
+  // Another gateway has the key, but without a list of hosts this one would count itself as a majority.
+  if (step.state === null && key.revocation !== null && isCutOff(node))
+    return { fault: '', stored: 0, needed: 2 };
   const keys = keysOf(step);
   updateHosts(step, keys);
   mergeKey(step, id, { grant: key.grant, revocation: key.revocation, spent: [] });

@@ -7,6 +7,7 @@ import type { Node } from '../../feature/node.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { ALIVE, LEFT } from '../../membership/member.ts';
 import { membersOf, memberStateOf } from '../../membership/members.ts';
+import { knownContactsOf } from '../../membership/push-pull.ts';
 import { hasType } from '../../schema/manifest.ts';
 import { isRemoved } from '../../trust/genesis.ts';
 import { MAX_KEY_HOSTS, writeOwnRecord, type ApiKeys, type HostList, type KeysStep } from './state.ts';
@@ -15,6 +16,11 @@ export const HOST_TYPES = ['gateway', 'index', 'pod-host'] as const;
 
 export function isKeyHost({ config }: Node): boolean {
   return HOST_TYPES.some((type) => hasType(config.manifest, type));
+}
+
+/** Returns true if the node knows no other member, although it has contacts in its cluster. */
+export function isCutOff(node: Node): boolean {
+  return node.membership!.table.count === 1 && knownContactsOf(node).length > 0;
 }
 
 /** Returns the other hosts that count towards a majority. */
