@@ -76,16 +76,18 @@ export function onPushPullAlarm(node: Node, membership: Membership, now: Now, ou
   for (const peer of findExpiring(membership, now)) askMembers(node, membership, out, peer);
   const lost = sampleUnreachable(node, membership);
   if (lost !== null) askMembers(node, membership, out, lost);
-  for (const peer of findLeftSeeds(node, membership)) askMembers(node, membership, out, peer);
+  for (const peer of findLostSeeds(node, membership))
+    if (peer !== lost) askMembers(node, membership, out, peer);
 }
 
-/** Returns the seeds that have left, if no seed is live. Such a seed may have returned without knowing any member. */
-function findLeftSeeds({ config }: Node, { table }: Membership): Peer[] {
-  const rows = config.seeds
-    .map(({ peer }) => (peer === null ? -1 : table.find(peer)))
-    .filter((row) => row >= 0);
-  if (rows.some((row) => table.isLiveAt(row))) return [];
-  return rows.filter((row) => table.stateAt(row) === LEFT).map((row) => table.peerAt(row));
+/**
+ * Returns the seeds that are unknown or have left, if no seed is live. Such a seed may not know this node either, so
+ * nothing else would reunite them.
+ */
+function findLostSeeds({ config }: Node, { table }: Membership): Peer[] {
+  const seeds = config.seeds.flatMap(({ peer }) => (peer === null ? [] : [{ peer, row: table.find(peer) }]));
+  if (seeds.some(({ row }) => row >= 0 && table.isLiveAt(row))) return [];
+  return seeds.filter(({ row }) => row < 0 || table.stateAt(row) === LEFT).map(({ peer }) => peer);
 }
 
 /** Returns a few live members whose certificates are about to expire. Each would be the first to know of its renewal. */
