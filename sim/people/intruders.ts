@@ -13,7 +13,6 @@ import {
   EXPLICIT,
   type Lock,
   type ConsentReply,
-  MAX_CONSENT_US,
   EMPTY_CONSENT_LOG,
   WITHDRAW_ALL,
 } from '../../core/schema/consent-documents.ts';
@@ -193,9 +192,9 @@ const FORGERIES: readonly Forgery[] = [
   decidedWith(() => ({ said: DEFERRED })),
   decidedWith(() => ({ said: CHANGE_REQUESTED })),
   decidedWith(({ reader }) => ({ by: reader })),
-  // Consent that is older than any consent may be.
-  decidedWith(({ wallUs }) => ({ wallUs: wallUs - MAX_CONSENT_US - LONG_US })),
-  under(({ wallUs }) => ({ wallUs: wallUs - MAX_CONSENT_US - LONG_US })),
+  // Consent that is as old as a message can express, and has expired.
+  decidedWith(() => ({ wallUs: 0, untilWallUs: LONG_US })),
+  under(() => ({ wallUs: 0, untilWallUs: LONG_US })),
   under(({ reader }) => ({ owner: reader })),
   forOther(() => ({ plan: 'a model' })),
   forOther(() => ({ use: COMPUTE_USE })),

@@ -196,6 +196,9 @@ export class PeeringUpdatesCheck extends InternalCheck {
       hadAdversary(world, mayInterfere, ['record-forger', 'peering-forger', 'document-forger'])
     )
       return;
+    // After a pause, an honest sender's burst of updates can exhaust that budget too.
+    const spent = directory.checks.get(heard.from) ?? Math.max(0, ...directory.checks.values());
+    if (!wasVerified && spent >= machine.node.config.parameters.clusterChecks) return;
     // A bridge whose owner supplies its documents takes peerings from no other source.
     if (machine.node.config.hasSuppliedDocuments === true) return;
     const isTaken =
