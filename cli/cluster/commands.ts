@@ -158,7 +158,7 @@ export function addClusterCommands(program: CliCommand): CliCommand {
       'cluster sign --approve 3f9a-07c2-b1d4-66e0-9a5b --trust community',
       'cluster sign --approve renewal',
       'cluster sign --approve charter --ballot 3d',
-      'cluster sign --approve charter --scope council --name eu --seat spain',
+      'cluster sign --approve charter --scope council --name eu --seat bern',
       'cluster sign founding.json --key ./my-key',
     )
     .action(action('sign'));

@@ -9,8 +9,8 @@ const COLUMNS = 98;
 
 export function writeBills({ tariff, accounts }: WhatIf): string[] {
   if (tariff === undefined || accounts === undefined) return [];
-  // Scenarios accept only three letters, and ISO 4217 reserves XXX for amounts without a currency.
-  const currency = /^[A-Z]{3}$/.test(tariff.currency) ? tariff.currency : 'XXX';
+  // Scenarios accept only three letters, so a cluster's own currency name becomes OWN.
+  const currency = /^[A-Z]{3}$/.test(tariff.currency) ? tariff.currency : 'OWN';
   const tiers = tariff.blocks.length > 0 ? tariff.blocks : [{ upToTokens: NEVER_US, microsPerThousand: 0 }];
   const blocks = tiers.map(({ upToTokens, microsPerThousand }, i) => {
     const limit = i === tiers.length - 1 ? '' : `upTo: ${upToTokens}, `;
