@@ -108,7 +108,7 @@ describe('documentation examples', function () {
   before(() => {
     mkdirSync(join(folder, 'node_modules'));
     symlinkSync(ROOT, join(folder, 'node_modules/watershed'));
-    symlinkSync(join(ROOT, 'scenarios'), join(folder, 'scenarios'));
+    for (const name of ['scenarios', 'examples']) symlinkSync(join(ROOT, name), join(folder, name));
     for (const { text } of scenarios)
       writeFileSync(join(folder, `${/^scenario: (.*)/.exec(text)![1]}.yaml`), text);
     writeFileSync(join(folder, 'requests.csv'), ownData('csv'));

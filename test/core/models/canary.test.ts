@@ -56,8 +56,10 @@ describe('canary selection', () => {
     const want = { model: 'm', contextTokens: 9, prompt: { sizeBytes: 9 } } as RequestSpec;
     const [canaryUs, otherUs] = [FIRST, SECOND].map((name) => {
       const node = rig.node(name);
-      recordJob(node.compute!.times, want, { generatedTokens: 9, tookUs: SECOND_US, otherJobs: 0 });
-      return loadOf(node, { monoUs: node.compute!.changedUs, wallUs: rig.wallOffsetUs }).serviceUs;
+      // Nodes that have run no job share one state.
+      node.compute = { ...node.compute!, times: [] };
+      recordJob(node.compute.times, want, { generatedTokens: 9, tookUs: SECOND_US, otherJobs: 0 });
+      return loadOf(node, { monoUs: node.compute.changedUs, wallUs: rig.wallOffsetUs }).serviceUs;
     });
     expect(canaryUs).to.equal(0);
     expect(otherUs).to.be.closeTo(SECOND_US, 1_000);

@@ -86,7 +86,7 @@ describe('runs on many machines', function () {
   /** Starts a worker that is declared dead after half a second without renewing its lease. */
   function startWorker(): void {
     const options = JSON.stringify({ redis: server.url, jobs: 1, leaseMs: 500 });
-    const program = `import { work } from '${WORKER}'; process.exitCode = await work(${options})`;
+    const program = `import { runWorker } from '${WORKER}'; process.exitCode = await runWorker(${options})`;
     workers.push(spawn(process.execPath, ['--input-type=module', '-e', program], { stdio: 'ignore' }));
   }
 
