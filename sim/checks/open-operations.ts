@@ -8,7 +8,7 @@ import { readClock } from '../base/clocks.ts';
 import { isAlive } from '../invariants/support/node-conditions.ts';
 import type { Machine } from '../world/machine.ts';
 import { NamesOfNode } from '../base/names.ts';
-import { describePull, hasCompleteCopy, isMember, isWithinReach } from './unmet.ts';
+import { describePull, hasCompleteCopy, hasOriginalPeerings, isMember, isWithinReach } from './unmet.ts';
 import type { World } from '../world/world.ts';
 
 /** An unfinished operation on a node. Its description stays the same until the operation makes progress. */
@@ -109,11 +109,15 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
   if (models === null) return;
   const { pull, stocking, removal, signing, loads, waiting, passing } = models;
   // A non-member cannot pull models and backs off. A bridge that pulls for another cluster uses only sources in its
-  // own.
+  // own. Without its peerings, a cluster also depends on an honest copy of its own.
   const canPull = (id: string): boolean =>
     isMember(world, machine) &&
     world.machines.every((one) => (one !== machine && one.node.bridge === null) || seesAll(world, one)) &&
-    hasCompleteCopy(world, id, passing.get(id)?.isForOwn === false ? cluster : null) &&
+    hasCompleteCopy(
+      world,
+      id,
+      passing.get(id)?.isForOwn === false || !hasOriginalPeerings(world, cluster) ? cluster : null,
+    ) &&
     isWithinReach(world, cluster, id);
   const isInVain = pull !== null && !canPull(pull.id);
   if (pull !== null && !isInVain) {
