@@ -22,6 +22,7 @@ export const FUZZED_SCENARIOS = [
   'disk-trouble',
   'small-world',
   'seat-recalled',
+  'small-council',
   'protocol-change-waits',
   'neighbour-owes',
   'pods-paid',

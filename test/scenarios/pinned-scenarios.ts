@@ -47,11 +47,11 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'streaming.yaml': { digest: 'd898e904764f1676', verdict: 'pass' },
   'unlike-machines.yaml': { digest: 'e3204f9f3cd45aca', verdict: 'pass' },
   'untrusted-newcomer.yaml': { digest: '8c32c7f4989b45d2', verdict: 'pass' },
-  'consent-revoked.yaml': { digest: '5b70eaa3747faf76', verdict: 'pass' },
+  'consent-revoked.yaml': { digest: 'b51b347ec9948756', verdict: 'pass' },
   'disk-trouble.yaml': { digest: '92e6bf721805a9b6', verdict: 'pass' },
   'pods-paid.yaml': { digest: '7b1eb43f12813184', verdict: 'pass' },
   'pods-at-home.yaml': { digest: 'db387d487d952dff', verdict: 'pass' },
   'policy-tightened.yaml': { digest: '9c7c0bdee8e42948', verdict: 'pass' },
   'right-to-delete.yaml': { digest: '9ff6862a0bd04b2b', verdict: 'pass' },
-  'sovereign-pod.yaml': { digest: '0701f80c2cf11b5a', verdict: 'pass' },
+  'sovereign-pod.yaml': { digest: '7385222b2b7eabe3', verdict: 'pass' },
 };

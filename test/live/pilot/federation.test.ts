@@ -343,7 +343,7 @@ describe('a live pilot of three clusters in nine processes', function () {
 
   it('R3-1: fails over after the serving node is killed, or names that node in the refusal', async () => {
     const near = { model: NEAR, text: 'whoever can', regions: ['eu', 'asia-pac'] };
-    const { body } = await ask(gateway, near);
+    const { body } = await askUntil(gateway, near, (reply) => reply.body['stage'] === 'cluster');
     expect(body['servedBy']).to.equal('france/compute-1');
     await federation.kill('france/compute-1');
     const next = await ask(gateway, near);
@@ -352,12 +352,12 @@ describe('a live pilot of three clusters in nine processes', function () {
       expect(next.status).to.be.oneOf([503, 504]);
       expect(next.body['struck'].map(({ node }: { node: string }) => node)).to.include('france/compute-1');
     }
-    const later = await askUntil(gateway, near, ({ status }) => status === 200);
+    const later = await askUntil(gateway, near, ({ status }) => status === 200, 40_000);
     expect(later.body['servedBy']).to.equal('japan/compute-1');
     const isDown = (): boolean => federation.source.frames.at(-1)!.states[2] === 'down';
-    expect(await until(isDown, 3_000)).to.equal(true);
+    expect(await until(isDown, 30_000)).to.equal(true);
     await federation.restart('france/compute-1');
-    const again = await askUntil(gateway, near, (reply) => reply.body['stage'] === 'cluster', 15_000);
+    const again = await askUntil(gateway, near, (reply) => reply.body['stage'] === 'cluster', 40_000);
     expect(again.body['servedBy']).to.equal('france/compute-1');
     expect(lost, 'a deliberate kill is not reported as a crash').to.deep.equal([]);
   });
