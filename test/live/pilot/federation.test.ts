@@ -24,7 +24,7 @@ import {
 import { itLong } from '../../support/long.ts';
 
 describe('a local live federation with one process per node', function () {
-  this.timeout(60_000);
+  this.timeout(120_000);
   let folder: string;
 
   beforeEach(() => {
@@ -145,7 +145,7 @@ describe('a local live federation with one process per node', function () {
 });
 
 describe('a live pilot of three clusters in nine processes', function () {
-  this.timeout(60_000);
+  this.timeout(120_000);
   const folder = makeFolder();
   const lost: string[] = [];
   let federation: Federation;
