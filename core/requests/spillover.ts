@@ -59,8 +59,10 @@ export function chooseOrSpill(
     return null;
   }
   if (!mayLeave(search)) return best.candidate;
+  // An unmeasured node's service time is a guess. If a fast peer always beat it, the node would never be measured.
+  const isUnmeasured = eligible.every(({ candidate }) => candidate.load.serviceUs === 0);
   const remoteUs = remoteAnswerUs(history, ANY_CLUSTER, want.model, monoUs) || Infinity;
-  const leastDelayUs = delayUs(soonest, Math.min(idleUs, remoteUs));
+  const leastDelayUs = delayUs(soonest, isUnmeasured ? idleUs : Math.min(idleUs, remoteUs));
   // A refused offer delays the request, and estimates vary with the lengths that each node happened to see.
   const leastGainUs =
     leaveAfterUs === DEFAULT_PARAMETERS.leaveAfterUs ? LEAST_GAIN * soonest.completionUs : 0;
