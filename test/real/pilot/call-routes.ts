@@ -23,10 +23,14 @@ for (const target of check.targets) {
     await expectRefused({}, 401);
     for (const identity of [ephemeralIdentity(), operator, node])
       for (const caller of [{ signer: identity }, { tlsKey: identity }]) await expectRefused(caller, 403);
-    for (const rule of ROUTES.filter(({ allow }) => allow === 'public'))
-      expect((await call(nameOf(rule), {})).status, nameOf(rule)).to.be.within(
-        ...((rule.checks === undefined ? [200, 200] : [400, 499]) as [number, number]),
-      );
+    for (const rule of ROUTES.filter(({ allow }) => allow === 'public')) {
+      const { status, text } = await call(nameOf(rule), {});
+      if (rule.path.startsWith('/member')) {
+        expect(status).to.equal(404);
+        expect(text).to.match(/member page is off|not a gateway/);
+      } else if (rule.checks === undefined) expect(status, nameOf(rule)).to.equal(200);
+      else expect(status, nameOf(rule)).to.be.within(400, 499);
+    }
   } else {
     for (const caller of [{ signer: operator }, { tlsKey: node }])
       expect((await call('GET /v1/decisions', caller)).status).to.equal(200);
