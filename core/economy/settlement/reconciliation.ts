@@ -214,6 +214,8 @@ export function onStatement(
   if (isBehind) sendStatus(step, held, from);
   else if (reading !== null || name === refused) return;
   else if (number > count) {
+    if (number === count + 1 && signatures.length < 2 && !isBetweenSigners(step, held, statement, from))
+      return;
     const lastNumber = isSignedByBoth(step, statement, from) ? number : 0;
     read(step, held, from, { number: count + 1, lastNumber });
   } else if (name < lastName) read(step, held, from, { number: count });
@@ -234,7 +236,9 @@ function verifyStatement(
   const isNext = number === statements.length + 1;
   if (signatures.length < 2) {
     if (!isNext || previous !== lastName || !matchesItems(step, statement, pages)) return;
-    if (mayBeSigned(step, held, statement, pages, from)) sign(step, pages, statement);
+    // This is not a refusal, because the proper signer may offer the same statement.
+    if (!isBetweenSigners(step, held, statement, from)) return;
+    if (mayBeSigned(step, held, statement, pages)) sign(step, pages, statement);
     else held.refused = name;
     return;
   }
@@ -251,19 +255,27 @@ function verifyStatement(
   }
 }
 
-/** Returns true if this node is the `right` signer and has itself recorded every item of a valid offer. */
-function mayBeSigned(
+/** Returns true if an offer comes from the `left` signer, and this node is the `right` signer. */
+function isBetweenSigners(
   step: SettlementStep,
-  held: AccountState,
-  { wallUs, signatures }: Statement,
-  pages: StatementItem[][],
+  { account }: AccountState,
+  { signatures }: Statement,
   from: Peer,
 ): boolean {
-  const { node, now } = step;
-  const { account, statements } = held;
+  const { node } = step;
   const { own } = node.bridge!.agreements;
   const isOffered = signatures[0]?.bridge === from && signerOf(step, account, account.left) === from;
-  if (!isOffered || own !== account.right || signerOf(step, account, own) !== node.self) return false;
+  return isOffered && own === account.right && signerOf(step, account, own) === node.self;
+}
+
+/** Returns true if the offer's period is valid, and this side has recorded every item. */
+function mayBeSigned(
+  { now }: SettlementStep,
+  held: AccountState,
+  { wallUs }: Statement,
+  pages: StatementItem[][],
+): boolean {
+  const { statements } = held;
   if (wallUs <= (statements.at(-1)?.wallUs ?? 0) || wallUs > now.wallUs + WALL_SKEW_BOUND_US) return false;
   return pages.every((items) => items.every((item) => hasEntry(held, item, wallUs)));
 }
