@@ -54,12 +54,14 @@ export function onJoinCommand(node: Node, now: Now, out: Outbox, envelope: Envel
     return;
   }
   const affiliation = affiliationOf(node);
-  if (affiliation.joining !== null) {
-    const { origin, originBoot, n } = affiliation.joining.order;
+  const previous = affiliation.joining;
+  if (previous !== null) {
+    const { origin, originBoot, n } = previous.order;
     if (envelope.origin === origin && envelope.originBoot === originBoot && envelope.n === n) return;
-    endJoining(node, out, affiliation, affiliation.joining, OVERLOADED, because('join-restarted'));
+    endJoining(node, out, affiliation, previous, OVERLOADED, because('join-restarted'));
   }
   const contacts = contactsOf(node, order.seeds);
+  if (previous !== null && order.seeds.length === 0) resumeContacts(contacts, previous);
   const joining: Joining = {
     order: replyAddressOf(envelope),
     certificate: order.certificate,
@@ -108,6 +110,13 @@ function contactsOf(node: Node, named: readonly Seed[]): Seed[] {
     if (!isOwn && !isThere && contacts.length < MAX_SEEDS) contacts.push(seed);
   }
   return contacts;
+}
+
+/** Rotates the contacts to continue an interrupted join. Otherwise, repeated commands might never get past a silent contact. */
+function resumeContacts(contacts: Seed[], previous: Joining): void {
+  const next = previous.contacts[previous.pending === null ? previous.next : previous.next - 1];
+  const index = contacts.findIndex(({ peer, address }) => peer === next?.peer && address === next.address);
+  if (index > 0) contacts.push(...contacts.splice(0, index));
 }
 
 /** Tries the next contact, and gives up after `joinRounds` passes through the list. */
