@@ -5,6 +5,8 @@ import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
+import { ceilingKnownTo } from '../../trust/attested-trust.ts';
+import { COMMUNITY } from '../../support/constants.ts';
 import { DiskLosses, REPAIR_US } from '../../support/disk-losses.ts';
 import { losesSyncedWrites, Guarantee, OK } from '../../support/invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from '../support/replica-counts.ts';
@@ -34,7 +36,7 @@ export class WriteDurabilityCheck extends Guarantee {
   readonly watches = { handled: [POD_DELETE], sent: [STORE], ticks: true } as const;
   private readonly losses = new DiskLosses();
   private readonly kept = new Map<OwnedPod, Kept>();
-  /** The pod hosts that are cluster members. */
+  /** The pod hosts that are cluster members, and have not been demoted below the level that a replica needs. */
   private hosts: readonly Machine[] = [];
   private hostsSinceUs = 0;
   /** Pods already reported as under-replicated. */
@@ -102,11 +104,13 @@ export class WriteDurabilityCheck extends Guarantee {
   }
 
   /** Tracks changes in the set of hosts, after which replica counts need time to recover. */
-  private noteHosts({ machines, operators, nowUs, scenario }: World): void {
+  private noteHosts(world: World): void {
+    const { machines, operators, nowUs, scenario } = world;
     const hosts = machines.filter(
       (machine) =>
         machine.spec.podStorage !== null &&
         operators.isMember(machine) &&
+        ceilingKnownTo(world, machine, machine.peer) >= COMMUNITY &&
         (machine.node.affiliation?.leaving ?? null) === null,
     );
     const isSame = hosts.length === this.hosts.length && hosts.every((host, i) => host === this.hosts[i]);
