@@ -1,7 +1,13 @@
 /** `/v1/vouchers`: an operator reads what a voucher for this gateway must state, and an invited person redeems one. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Express, RequestHandler } from 'express';
-import { voucherShape, type Redemption } from '../../core/economy/ledger/documents.ts';
+import { tariffsOf } from '../../core/economy/ledger/accounts.ts';
+import {
+  tariffShape,
+  voucherShape,
+  type Voucher,
+  type Redemption,
+} from '../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../core/economy/ledger/names.ts';
 import { checkVoucher, REDEEM, REDEEMED, type Redeemed } from '../../core/economy/ledger/vouchers.ts';
 import { decodeDocument } from '../../core/kernel/document-codec.ts';
@@ -11,7 +17,8 @@ import { READY } from '../../core/node/node-state.ts';
 import { NOT_READY, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
 import { because, codeOf, type Reason } from '../../core/wording/reason.ts';
 import { LiveIds } from '../base/identity.ts';
-import { fromJson } from '../base/json-shape.ts';
+import { fromJson, toJson } from '../base/json-shape.ts';
+import type { VoucherTerms } from '../client/vouchers.ts';
 import { listLegacyMembers } from '../node/legacy-members.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { sendRequestError } from './authenticator.ts';
@@ -85,6 +92,7 @@ export function routeVouchers(
       const [{ node }, id] = [live.driver, scratch.idOf(subscriber)];
       const obstacle = checkVoucher(node, Date.now() * 1_000, voucher, known.peerOf(id));
       if (obstacle) return refuse(obstacle);
+      if (acceptance === '') return void response.json(termsOf(live, voucher));
       if (!scratch.verify(subscriber, nameOf(node.pure, 'voucher', voucher), acceptance))
         return refuse(because('voucher-unaccepted'));
       const fault = await submit(user, live.ids.peerOf(id), { voucher, acceptance });
@@ -98,6 +106,14 @@ export function routeVouchers(
       sendRequestError(live, response, null, error);
     }
   });
+}
+
+function termsOf({ driver, ids }: LiveNode, { prepaidTokens }: Voucher): VoucherTerms<unknown> {
+  const tariffs = tariffsOf(driver.node).map(({ tariff, fromWallUs }) => ({
+    tariff: toJson(tariffShape, tariff, (signer) => ids.idOf(signer)),
+    fromWallUs,
+  }));
+  return { prepaidTokens, wallUs: Date.now() * 1_000, tariffs };
 }
 
 /** Repeats the request until the account is on disk, the voucher is refused, or the time is up. */

@@ -4,6 +4,7 @@ import { OUTCOMES, type Proposal } from '../../core/governance/documents/documen
 import { describeChange } from '../client/change-text.ts';
 import { DecisionLog } from '../client/decision-log.ts';
 import { describeTariff } from '../client/tariff-text.ts';
+import type { VoucherTerms } from '../client/vouchers.ts';
 import { card, element, list, loaded, note, paragraph, problem, screen, stack } from './elements.ts';
 import type { Session } from './session.ts';
 import { counted, describeRegion, formatDate } from './wording.ts';
@@ -20,12 +21,12 @@ export function showCommunity({ client, ids }: Session): HTMLElement {
     const log = new DecisionLog(await client.read('/v1/decisions'), ids, 'decisions');
     const { cluster, region, operators } = log.authority;
     const about = `You are a member of ${cluster} in ${describeRegion(region)}, which is run by ${counted(operators.length, 'operator')}.`;
-    return stack(paragraph(about), ...listPrices(log), listDecisions(log));
+    return stack(paragraph(about), ...listPrices(log.adoptedTariffs, log.wallUs), listDecisions(log));
   };
   return screen('Community', loaded(load));
 }
 
-function listPrices({ adoptedTariffs: tariffs, wallUs }: DecisionLog): HTMLElement[] {
+export function listPrices(tariffs: VoucherTerms['tariffs'], wallUs: number): HTMLElement[] {
   if (tariffs.length === 0) return [card('Prices', paragraph('No prices are set, so the service is free.'))];
   const current = tariffs.findLastIndex(({ fromWallUs }) => fromWallUs <= wallUs);
   return tariffs

@@ -1,13 +1,15 @@
 /** The screens for joining, saving the recovery file and signing in. Each calls `proceed` when it is done. */
-import { openIdentity, readIdentity } from '../base/identity.ts';
+import { ephemeralIdentity, hasIdentity, openIdentity, readIdentity } from '../base/identity.ts';
 import { GatewayRefused } from '../client/gateway-calls.ts';
 import { formatRecoveryFile, readRecoveryFile, restoreAccount } from '../client/recovery-file.ts';
-import { redeemVoucher } from '../client/vouchers.ts';
+import { readVoucherTerms, redeemVoucher } from '../client/vouchers.ts';
+import { listPrices } from './community.ts';
 import {
   action,
   card,
   download,
   fileAction,
+  loaded,
   note,
   paragraph,
   screen,
@@ -15,6 +17,7 @@ import {
   type Child,
 } from './elements.ts';
 import { eraseFiles, FOLDER, Session, STAGE } from './session.ts';
+import { counted } from './wording.ts';
 
 /** More than the largest recovery file, so that a video chosen by mistake is not read whole. */
 const MAX_RECOVERY_BYTES = 8_000_000;
@@ -33,18 +36,23 @@ export function showInvitation(voucher: string, isSignedIn: boolean, proceed: ()
       action('Go to my account', proceed, 'primary'),
       action('Renew my account with this invitation', join),
     );
-  return screen(
-    'You are invited',
-    paragraph(
-      `Join the community AI service at ${location.hostname}. You can chat, store files, and see where your data goes and what it costs.`,
-    ),
-    paragraph('You need no password or email address. This browser creates a private key for you.'),
-    action('Create my account', join, 'primary'),
-    note(
-      'Membership may have a monthly fee; the person who invited you can tell you the prices. This link works once, so use it on your own device.',
-    ),
-    signInCard(proceed),
-  );
+  const load = async (): Promise<HTMLElement> => {
+    const identity = hasIdentity(FOLDER) ? readIdentity(FOLDER) : ephemeralIdentity();
+    const { tariffs, wallUs, prepaidTokens } = await readVoucherTerms(identity, location.origin, voucher);
+    return stack(
+      paragraph(
+        `You are invited to the community AI service at ${location.hostname}. You can chat, store files, and see where your data goes and what it costs.`,
+      ),
+      ...listPrices(tariffs, wallUs),
+      tariffs.length > 0 &&
+        prepaidTokens > 0 &&
+        paragraph(`Your monthly fee includes ${counted(prepaidTokens, 'token')}.`),
+      paragraph('You need no password or email address. This browser creates a private key for you.'),
+      action('Create my account', join, 'primary'),
+      note('This link works once, so use it on your own device.'),
+    );
+  };
+  return screen('Invitation', loaded(load), signInCard(proceed));
 }
 
 export function showSignIn(proceed: () => void): HTMLElement {

@@ -178,9 +178,10 @@ describe('the member page @browser', function () {
     expect((await get(gate, '..%2Findex.js')).status).to.equal(404);
   });
 
-  it('creates a key and an account only after a click', async () => {
+  it('shows the prices, and creates a key and an account only after a click', async () => {
     ann = await open((link = await invite('Ann')));
     await see(ann, 'You are invited');
+    await see(ann, '3.50 EUR a month');
     await checkScreen(ann, 'invitation');
     expect(await ann.evaluate('localStorage.length')).to.equal(0);
     recovery = await createAccount(ann);
@@ -193,8 +194,8 @@ describe('the member page @browser', function () {
       [link.slice(0, -9), 'not valid here'],
     ]) {
       const page = await open(url);
-      await press(page, 'Create my account');
       await see(page, text);
+      expect(await page.getByText('Create my account').count()).to.equal(0);
       await checkScreen(page, 'refused');
       await page.close();
     }

@@ -2,7 +2,7 @@
 import { expect } from 'chai';
 import { ephemeralIdentity } from '../../../live/base/identity.ts';
 import { GatewayCalls, type GatewayRefused } from '../../../live/client/gateway-calls.ts';
-import { redeemVoucher } from '../../../live/client/vouchers.ts';
+import { readVoucherTerms, redeemVoucher } from '../../../live/client/vouchers.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { makeFolder, pilotNode, pilotOf, removeFolder, until } from '../support/pilot.ts';
 import { runCommandLine } from '../support/terminal.ts';
@@ -43,6 +43,10 @@ describe('invitation links', function () {
     const other = federation.nodes[1]!.url;
     expect(await redeem(link, undefined, other)).to.equal('VOUCHER_INVALID');
     expect(await redeem(link.slice(0, -9))).to.equal('VOUCHER_INVALID');
+    // Reading the terms does not spend the voucher.
+    expect(await readVoucherTerms(ephemeralIdentity(), new URL(link).origin, link)).to.include({
+      prepaidTokens: 500,
+    });
     const keys = [1, 2, 3].map(() => ephemeralIdentity());
     const results = await Promise.all(keys.map((key) => redeem(link, key)));
     expect(results).to.have.members(['open', 'VOUCHER_USED', 'VOUCHER_USED']);
