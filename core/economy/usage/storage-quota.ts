@@ -21,7 +21,9 @@ export function findAccountFault(
   let [usedBytes, usedPods] = [bytes, pods];
   for (const { law, copy, wanted } of node.pods!.entries.values()) {
     // A deleted pod leaves a tombstone, which counts against `maxPods` too.
-    if (hasAccount(law.policy?.terms.owner ?? law.deletion!.owner)) continue;
+    const holder = law.policy?.terms.owner ?? law.deletion?.owner;
+    // After a disk fault, the owner is unknown until another host supplies the policy.
+    if (holder === undefined || hasAccount(holder)) continue;
     usedBytes += Math.max(bytesOf(copy), bytesOf(wanted));
     usedPods++;
   }
