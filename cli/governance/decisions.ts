@@ -71,7 +71,7 @@ export async function showDecisions(which: string | undefined, options: Decision
   const rivals = describeConflicts(log);
   if (rivals.length > 0)
     printLine(
-      '\nThese decisions conflict, because a validator signed both. To choose one: watershed settle ID',
+      `\nThese decisions conflict, because a validator signed both. To choose one: watershed settle ID${log.isCouncil ? ' --scope council' : ''}`,
     );
   for (const line of rivals) printLine(`  ${line}`);
   if (proposals.length + log.steps.length === 0) printLine('Nothing has been proposed yet.');

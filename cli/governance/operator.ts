@@ -195,9 +195,10 @@ function readCandidate(file: string, wanted = 'cluster'): Candidate {
 
 const CHOICES: Readonly<Record<string, number[]>> = { yes: [YES], no: [NO], abstain: [] };
 
-export function vote(word: string, choice: string, where: ClusterOptions): Promise<number> {
-  const chosen = Object.entries(CHOICES).find(([name]) => name === choice.toLowerCase())?.[1];
-  if (chosen === undefined) throw new UsageError(`${choice}: expected yes, no or abstain`);
+export function vote(word: string, typed: string, where: ClusterOptions): Promise<number> {
+  const choice = typed.toLowerCase();
+  const chosen = Object.entries(CHOICES).find(([name]) => name === choice)?.[1];
+  if (chosen === undefined) throw new UsageError(`${typed}: expected yes, no or abstain`);
   return withOperator(where, async ({ at, url, log, identity, operator }) => {
     const { chain } = operator;
     const [name, proposal] = findProposal(log, word);

@@ -80,7 +80,9 @@ describe('trust in a live cluster', function () {
   let height = 0;
   async function decide(title: string, changes: string): Promise<string> {
     const said = await type(`propose ${title} ${changes} --key 2 --track emergency`);
-    for (const key of [2, 3]) await type(`vote ${title} yes --key ${key}`);
+    const voted = await type(`vote ${title} Yes --key 2`);
+    expect(voted.includes('not audited'), 'the warning to a voter').to.equal(said.includes('not audited'));
+    await type(`vote ${title} yes --key 3`);
     height++;
     const isDecided = async () => (await runCommandLine(`decisions ${height} --dir ~`, folder)).code === 0;
     expect(await until(isDecided, 40_000)).to.equal(true);
