@@ -18,7 +18,6 @@ import { NOT_READY, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
 import { because, codeOf, type Reason } from '../../core/wording/reason.ts';
 import { LiveIds } from '../base/identity.ts';
 import { fromJson, toJson } from '../base/json-shape.ts';
-import type { VoucherTerms } from '../client/vouchers.ts';
 import { listLegacyMembers } from '../node/legacy-members.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { sendRequestError } from './authenticator.ts';
@@ -108,7 +107,7 @@ export function routeVouchers(
   });
 }
 
-function termsOf({ driver, ids }: LiveNode, { prepaidTokens }: Voucher): VoucherTerms<unknown> {
+function termsOf({ driver, ids }: LiveNode, { prepaidTokens }: Voucher): object {
   const tariffs = tariffsOf(driver.node).map(({ tariff, fromWallUs }) => ({
     tariff: toJson(tariffShape, tariff, (signer) => ids.idOf(signer)),
     fromWallUs,
