@@ -30,7 +30,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'model-rollout.yaml': { digest: 'f39b346dfb395e9e', verdict: 'pass' },
   'neighbour-owes.yaml': { digest: '6e9db751e5d4c2cf', verdict: 'pass' },
   'two-customers.yaml': { digest: '18484360fede4139', verdict: 'pass' },
-  'newcomers.yaml': { digest: 'b8ca94828f157bb4', verdict: 'pass' },
+  'newcomers.yaml': { digest: '253c747a883fac3c', verdict: 'pass' },
   'own-data.yaml': { digest: '032e1bb335e0ed18', verdict: 'pass' },
   'pilot-three-clusters.yaml': { digest: '9baac0dd698f6a93', verdict: 'pass' },
   'protocol-change-waits.yaml': { digest: '8921976761036ddd', verdict: 'pass' },
