@@ -61,6 +61,11 @@ export class Messenger {
     this.deliveries.push({ paper, dueUs, untilUs, aside, n: 0 });
   }
 
+  /** Returns true if the last read lacked a document, and it is not being submitted. */
+  isMissing(document: SignedDocument): boolean {
+    return !this.isIn(document) && this.deliveries.every(({ paper }) => paper.name !== document.name);
+  }
+
   /** The time at which `speak` should be called next. */
   get nextUs(): number {
     let nextUs = this.lookUs;

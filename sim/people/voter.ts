@@ -54,7 +54,6 @@ export class Voter {
   private downSinceUs = Infinity;
   private appointments = 0;
   private moves = 0;
-  private chosen = '';
   private delegations = 0;
   /** When each seat claim may be repeated, by seat name. */
   private readonly seatings = new Map<string, number>();
@@ -256,9 +255,9 @@ export class Voter {
   private choose(height: number, rivals: readonly string[]): void {
     const { identities, nowUs } = this.voters.world;
     const [entry] = [...rivals].sort((left, right) => (left < right ? -1 : 1));
-    if (entry === this.chosen) return;
-    this.chosen = entry;
     const terms = { chain: this.read.chain!.id, height, entry, operator: this.operator };
-    this.messenger.bring(signResolution(identities, terms), nowUs, Infinity);
+    const resolution = signResolution(identities, terms);
+    // A node may lose the resolution with its disk, before it has passed it on.
+    if (this.messenger.isMissing(resolution)) this.messenger.bring(resolution, nowUs, Infinity);
   }
 }
