@@ -60,7 +60,10 @@ function missingFromTwin(world: World, machine: Machine, twin: Machine): string[
     if (index.directory.has(culprit) && directory.has(own) && !evidence.has(own))
       lines.push(lacks('the evidence against', peer));
   }
-  for (const [speaker, { vouches }] of index.book?.speakers ?? []) {
+  const { wallUs } = world.stepper.clockOf(machine);
+  for (const [speaker, { attestations, vouches }] of index.book?.speakers ?? []) {
+    // An index node accepts no vouches from a node whose attestations have expired.
+    if (attestations.length > 0 && attestations.every(({ untilWallUs }) => untilWallUs <= wallUs)) continue;
     const peer = worldPeerOf(world, twin, speaker);
     const own = testimonyOf(world, machine, peer)?.vouches;
     if (own === undefined) continue;

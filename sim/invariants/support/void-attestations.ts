@@ -1,25 +1,47 @@
-/** With boards, operators attest. Removing them voids the attestations of the nodes that no other operator has attested. */
+/**
+ * With boards, operators attest. Removing them voids the attestations of the nodes that no other operator has attested.
+ * Attestations also expire if a fault delays their renewal.
+ */
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { lastFaultUs } from './node-conditions.ts';
+import { lastFaultUs, SECOND_US } from './node-conditions.ts';
 
 /** The fault-free time in which a renewed attestation replaces the old one in every directory and cache. */
 const SPREAD_US = 60_000_000;
 
 /** When each node last depended on operators whose removal is proposed in this run. */
 const dependedUs = new WeakMap<Machine, number>();
+/** When each node's attestations were last expiring during or soon after a fault. */
+const lapsedUs = new WeakMap<Machine, number>();
 
 /** The checker calls this on every tick. */
 export function sampleAttestations(world: World): void {
   if (world.boards === null) return;
-  for (const machine of world.machines)
+  for (const machine of world.machines) {
     if (dependsOnRemoved(world, machine)) dependedUs.set(machine, world.nowUs);
+    if (isLapsing(world, machine)) lapsedUs.set(machine, world.nowUs);
+  }
 }
 
-/** Returns true from a proposal that would void all of a node's attestations until their renewal has spread. */
+function isLapsing(world: World, machine: Machine): boolean {
+  const { attestations } = machine.node.config;
+  const nextTickUs = world.stepper.clockOf(machine).wallUs + SECOND_US;
+  if (attestations.length === 0 || attestations.some(({ untilWallUs }) => untilWallUs > nextTickUs))
+    return false;
+  const faultUs = lastFaultUs(world);
+  return faultUs > 0 && world.nowUs < faultUs + SPREAD_US;
+}
+
+/** Returns true from the expiry of a node's attestations, or a proposal that would void them, until their renewal has spread. */
 export function mayLackAttestations(world: World, machine: Machine): boolean {
-  if (world.boards === null || proposedRemovals(world, machine, world.nowUs).length === 0) return false;
-  const lastUs = dependsOnRemoved(world, machine) ? world.nowUs : dependedUs.get(machine);
+  if (world.boards === null) return false;
+  if (maySpread(world, lapsedUs.get(machine))) return true;
+  if (proposedRemovals(world, machine, world.nowUs).length === 0) return false;
+  return maySpread(world, dependsOnRemoved(world, machine) ? world.nowUs : dependedUs.get(machine));
+}
+
+/** Returns true if a renewal that was still missing at `lastUs` may not have reached every node. */
+function maySpread(world: World, lastUs: number | undefined): boolean {
   return lastUs !== undefined && world.nowUs < Math.max(lastUs, lastFaultUs(world)) + SPREAD_US;
 }
 
