@@ -24,7 +24,7 @@ const FAILED = 1;
 const INTERRUPTED = 130;
 
 export function backup(folder: string, file: string, options: BackupOptions): Promise<number> {
-  return reportErrors(async () => {
+  return reportErrors(async (abortOnSignals) => {
     readIdentity(folder);
     checkTarget(folder, file, options.force === true);
     const passphrase = await readPassphrase(options.passphraseFile, true);
@@ -67,7 +67,7 @@ export function backup(folder: string, file: string, options: BackupOptions): Pr
 }
 
 export function restoreBackup(file: string, folder: string, options: BackupOptions): Promise<number> {
-  return reportErrors(async () => {
+  return reportErrors(async (abortOnSignals) => {
     const found = file === STREAM ? null : statSync(file);
     if (found?.isDirectory() === true)
       throw new UsageError(`${file} is a folder; give the backup first, and then the folder to restore into`);
@@ -108,15 +108,15 @@ function checkTarget(folder: string, file: string, isForced: boolean): void {
   checkOutput(file, isForced);
 }
 
-function abortOnSignals(): AbortSignal {
+/** `act` calls `abortOnSignals` after the passphrase prompt, so that a signal still ends the process there. */
+async function reportErrors(act: (abortOnSignals: () => AbortSignal) => Promise<void>): Promise<number> {
   const controller = new AbortController();
-  for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => controller.abort());
-  return controller.signal;
-}
-
-async function reportErrors(act: () => Promise<void>): Promise<number> {
+  const abort = (): void => controller.abort();
   try {
-    await act();
+    await act(() => {
+      process.once('SIGINT', abort).once('SIGTERM', abort);
+      return controller.signal;
+    });
     return 0;
   } catch (error) {
     const { name, message, syscall } = error as NodeJS.ErrnoException;
@@ -135,5 +135,7 @@ async function reportErrors(act: () => Promise<void>): Promise<number> {
       isFull(error) ? 'the disk is full; free some space and retry' : (describeFileFault(error) ?? message),
     );
     return isMisuse ? USAGE : FAILED;
+  } finally {
+    process.off('SIGINT', abort).off('SIGTERM', abort);
   }
 }

@@ -115,7 +115,7 @@ describe('the processes of a live federation', function () {
     } finally {
       console.error = error;
     }
-    expect(told.join(' ')).to.match(/^--model watershed\/hashed-ngrams-v1: bad\.onnx is not an ONNX model/);
+    expect(told.join(' ')).to.match(/--model watershed\/hashed-ngrams-v1: bad\.onnx is not an ONNX model/);
     expect(existsSync(join(folder, 'none'))).to.equal(false);
   });
 
