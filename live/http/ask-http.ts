@@ -85,7 +85,6 @@ export function routeAsk(
         // A client with an idempotency key may reconnect for the answer, so a disconnect cancels only streams.
         ...(key === null || question.isStreamed ? { signal: disconnectSignal(response) } : {}),
         onPiece: (text) => {
-          if (!response.headersSent) response.writeHead(200, { 'Content-Type': NDJSON, ...STREAM_HEADERS });
           streamed += text;
           writeLine(response, { piece: text });
         },
@@ -126,7 +125,12 @@ export function routeAsk(
 }
 
 /** Sends the outcome as a JSON body or, after a stream has begun, as its last line. */
-function sendOutcome(live: LiveNode, response: Response, ending: RequestOutcome, streamed: string): void {
+export function sendOutcome(
+  live: LiveNode,
+  response: Response,
+  ending: RequestOutcome,
+  streamed: string,
+): void {
   const requestId = requestIdOf(live, ending);
   const totalMs = (ending.endedWallUs - ending.askedWallUs) / 1_000;
   const { answer, receipt } = ending;
@@ -153,14 +157,16 @@ function sendOutcome(live: LiveNode, response: Response, ending: RequestOutcome,
     requestId,
     ...(receipt === null ? {} : { receipt: receiptToJson(live, receipt) }),
   };
-  if (!response.headersSent) return void response.json(body);
+  // The answer may overtake some or all of its pieces.
   const rest = output.kind === 'text' ? output.text.slice(streamed.length) : '';
-  if (rest !== '') writeLine(response, { piece: rest });
+  if (rest !== '' && ending.question.isStreamed) writeLine(response, { piece: rest });
+  if (!response.headersSent) return void response.json(body);
   writeLine(response, body);
   response.end();
 }
 
 function writeLine(response: Response, value: object): void {
+  if (!response.headersSent) response.writeHead(200, { 'Content-Type': NDJSON, ...STREAM_HEADERS });
   response.write(`${JSON.stringify(value)}\n`);
 }
 

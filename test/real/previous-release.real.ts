@@ -63,8 +63,12 @@ function itServesUsers(release: Release, nodeCount: number, open: () => Promise<
   it('streams answers, and lists members and clusters', async () => {
     let text = '';
     const question = { model: 'test/chat', text: 'Hello', regions: [region], maxTokens: 8 };
-    const reply = await client.ask(question, (piece) => (text += piece));
-    expect(text).not.to.equal('');
+    // A gateway of 0.2.0 sends no piece if the answer overtakes them all.
+    const reply = await eventually('a streamed answer', async () => {
+      const answer = await client.ask(question, (piece) => (text += piece));
+      expect(text).not.to.equal('');
+      return answer;
+    });
     expect(reply).to.nested.include({ region, 'answer.text': text });
     expect((await must(`ask Where? --model ${EMBED} --region ${region}`)).out).to.match(/\[-?\d/);
     expect(await client.members()).to.have.length(nodeCount);
