@@ -101,7 +101,18 @@ function soonerOfTwo(estimates: readonly Estimate[], random: RandomState): numbe
   const first = drawBelow(random, estimates.length);
   const other = drawBelow(random, estimates.length - 1);
   const second = other < first ? other : other + 1;
+  if (isWorthMeasuring(estimates[first], estimates[second])) return first;
+  if (isWorthMeasuring(estimates[second], estimates[first])) return second;
   return estimates[second].completionUs < estimates[first].completionUs ? second : first;
+}
+
+/**
+ * Returns true if an unmeasured node beats a measured one apart from the round trip. Only requests update that estimate,
+ * so one slow exchange could otherwise keep all work from a node, and let a canary pass its version untested.
+ */
+function isWorthMeasuring(one: Estimate, rival: Estimate): boolean {
+  if (one.candidate.load.serviceUs > 0 || rival.candidate.load.serviceUs === 0) return false;
+  return one.waitUs + one.serviceUs < rival.waitUs + rival.serviceUs;
 }
 
 /** The first filter that a candidate fails, or REJECTED_NONE. */

@@ -111,7 +111,8 @@ function boundsOf({ peer, load, ageUs }: Candidate, { targets, inFlight }: Searc
   return {
     peer,
     leastWaitUs,
-    leastUs: leastWaitUs + load.serviceUs + rttUs,
+    // The round trip does not count against an unmeasured node.
+    leastUs: leastWaitUs + (load.serviceUs === 0 ? 0 : load.serviceUs + rttUs),
     mostUs: waitUs(most) + slowestUs + rttUs,
   };
 }

@@ -141,6 +141,18 @@ describe('compute node selection', () => {
     expect(struck).to.have.length(MAX_REJECTED);
   });
 
+  it('tries an idle, unmeasured node even if its last round trip was slow', () => {
+    const caller = asker({ targets: new Map([[1, { ...target, rttUs: 50_000 }]]) });
+    const random = createRandom([1, 2, 3, 4]);
+    const choose = (load: Partial<Load>): unknown =>
+      decide(want, 8e9, [candidate({}, load), candidate({ peer: 2 }, { serviceUs: 1_000 })], caller, random)
+        .chosen?.peer;
+    for (let draw = 0; draw < 8; draw++)
+      expect(
+        [{ serviceUs: 0 }, { serviceUs: 900 }, { serviceUs: 0, running: 2, queued: 2 }].map(choose),
+      ).to.deep.equal([1, 2, 2]);
+  });
+
   it('estimates completion from the report, its age, the caller’s own requests and the round trip', () => {
     const secondsAt = (one: Candidate, own = 0, known: Partial<Target> = {}): number => {
       const targets = new Map([[1, { ...target, ...known }]]);
