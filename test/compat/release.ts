@@ -97,7 +97,8 @@ export class Release {
 }
 
 export const CURRENT = new Release(VERSION, null);
-export const PREVIOUS = new Release('0.2.0', 'aedcc328');
+export const RELEASE_0_3 = new Release('0.3.0', 'b23ea472');
+export const RELEASE_0_2 = new Release('0.2.0', 'aedcc328');
 export const RELEASE_0_1 = new Release('0.1.0', '23499b29');
 
 function optionsOf({ cwd, env }: Shell): { cwd: string; env: NodeJS.ProcessEnv } {
@@ -118,13 +119,21 @@ function buildCommit(commit: string): string {
   mkdirSync(cache, { recursive: true });
   const draft = mkdtempSync(`${folder}-`);
   try {
-    const paths = ['core', 'sim', 'live', 'viz', 'cli', 'scenarios', 'package.json', 'tsconfig*.json'];
+    const paths = [':!test', ':!docs', ':!bench'];
     const input = execFileSync('git', ['archive', commit, ...paths], { cwd: ROOT, maxBuffer: Infinity });
     execFileSync('tar', ['-x', '-C', draft], { input });
     execFileSync(join(ROOT, 'node_modules/.bin/tsc'), ['-b', 'tsconfig.build.json', '--noCheck'], {
       cwd: draft,
       stdio: 'inherit',
     });
+    // Since 0.3.0, the command line runs from a bundle.
+    if (existsSync(join(draft, 'cli/bundle.ts'))) {
+      const script = "import { bundle } from './cli/bundle.ts'; await bundle('dist');";
+      execFileSync(process.execPath, ['--import', 'tsx/esm', '--input-type=module', '--eval', script], {
+        cwd: draft,
+        stdio: 'inherit',
+      });
+    }
     // Another test process may have finished first.
     if (!existsSync(folder)) renameSync(draft, folder);
   } finally {

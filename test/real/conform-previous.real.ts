@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { join } from 'node:path';
 import { freePort } from '../support/free-port.ts';
 import { approve, cli, Host, Hosts, must } from '../live/hosts.ts';
-import { PREVIOUS, type Daemon } from '../compat/release.ts';
+import { RELEASE_0_2, type Daemon } from '../compat/release.ts';
 
 describe('conform in a cluster with a 0.2.0 node', function () {
   this.timeout(300_000);
@@ -21,14 +21,14 @@ describe('conform in a cluster with a 0.2.0 node', function () {
     const paris = await hosts.init('paris', 'gateway,index,pod-host');
     const cluster = await hosts.form('france', [paris]);
     const ports = `--address 127.0.0.1:${await freePort()} --metrics 127.0.0.1:${await freePort()}`;
-    await PREVIOUS.must(
+    await RELEASE_0_2.must(
       `node init old --name old --region eu/fr --roles index,compute,pod-host ${ports}`,
       shell,
     );
-    await PREVIOUS.must(`node join old ${(await must('cluster', 'invite', paris.folder)).out}`, shell);
+    await RELEASE_0_2.must(`node join old ${(await must('cluster', 'invite', paris.folder)).out}`, shell);
     const old = Object.assign(new Host(), { name: 'old', folder: join(hosts.root, 'old') });
     await approve(cluster, old.fingerprint, '--trust', 'verified');
-    daemon = PREVIOUS.start('node start old', shell);
+    daemon = RELEASE_0_2.start('node start old', shell);
     await old.until(true);
   });
 

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { readGatewayUrls } from '../../live/pilot/federation-file.ts';
-import { CURRENT, PREVIOUS, type Release } from '../compat/release.ts';
+import { CURRENT, RELEASE_0_2, type Release } from '../compat/release.ts';
 import { eventually } from '../live/hosts.ts';
 import { askUntil, makeFolder, removeFolder, type Json } from '../live/support/pilot.ts';
 
@@ -26,7 +26,7 @@ vouches:
 `;
 const QUESTION = { model: 'test/far', text: 'Where?', regions: ['eu', 'asia-pac'], minTrust: 'verified' };
 
-describe(`a folder of watershed live ${PREVIOUS.version}`, function () {
+describe(`a folder of watershed live ${RELEASE_0_2.version}`, function () {
   this.timeout(300_000);
   let cwd: string;
   let first: object;
@@ -57,7 +57,7 @@ describe(`a folder of watershed live ${PREVIOUS.version}`, function () {
   before(async () => {
     cwd = makeFolder();
     writeFileSync(join(cwd, 'dated.yaml'), SCENARIO);
-    first = await visit(PREVIOUS, 'pod create notes --home eu/fr', 'pod write notes dated.yaml');
+    first = await visit(RELEASE_0_2, 'pod create notes --home eu/fr', 'pod write notes dated.yaml');
   });
   after(() => removeFolder(cwd));
 

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import { Pilot } from '../compat/pilot.ts';
-import { CURRENT, PREVIOUS } from '../compat/release.ts';
+import { CURRENT, RELEASE_0_2 } from '../compat/release.ts';
 import { eventually } from '../live/hosts.ts';
 
 const MODEL = 'watershed/hashed-ngrams-v1';
 
-describe(`a compute node of ${PREVIOUS.version}`, function () {
+describe(`a compute node of ${RELEASE_0_2.version}`, function () {
   this.timeout(300_000);
   let pilot: Pilot;
   before(() => void (pilot = new Pilot()));
@@ -18,7 +18,7 @@ describe(`a compute node of ${PREVIOUS.version}`, function () {
       `--region eu/fr --roles gateway,index --model ${MODEL}=remote`,
     );
     const worker = await pilot.init(
-      PREVIOUS,
+      RELEASE_0_2,
       'worker',
       `--region eu/fr --roles compute --model ${MODEL}=built-in`,
     );

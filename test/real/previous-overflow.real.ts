@@ -3,14 +3,14 @@ import { Envelope } from '../../core/kernel/envelope.ts';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { CROSS, RUN } from '../../core/schema/kinds.ts';
 import { downgrade } from '../../live/net/downgrade.ts';
-import { PREVIOUS } from '../compat/release.ts';
+import { RELEASE_0_2 } from '../compat/release.ts';
 import { FEDERATION, Rig } from '../support/rig.ts';
 
-describe(`the wire format of ${PREVIOUS.version}`, function () {
+describe(`the wire format of ${RELEASE_0_2.version}`, function () {
   this.timeout(300_000);
 
   it('carries an overflowing conversation to another cluster', async () => {
-    const previous = await PREVIOUS.codec();
+    const previous = await RELEASE_0_2.codec();
     const rig = new Rig(FEDERATION.map((spec) => ({ ...spec, slots: 1 }))).start();
     rig.isInferring = false;
     // Every forwarded request is decoded and encoded again by the previous release.

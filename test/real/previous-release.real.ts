@@ -7,7 +7,7 @@ import type { Client, GatewayRefused } from '../../live/index.ts';
 import { IN_THE_EU, Pilot, type PilotNode } from '../compat/pilot.ts';
 import {
   CURRENT,
-  PREVIOUS,
+  RELEASE_0_2,
   RELEASE_0_1,
   ROOT,
   type Daemon,
@@ -137,7 +137,7 @@ function itServesUsers(release: Release, nodeCount: number, open: () => Promise<
   });
 }
 
-describe(`release ${PREVIOUS.version}`, function () {
+describe(`release ${RELEASE_0_2.version}`, function () {
   this.timeout(300_000);
   let pilot: Pilot;
   const createPilot = (): void => {
@@ -171,24 +171,24 @@ describe(`release ${PREVIOUS.version}`, function () {
     before(async () => {
       createPilot();
       const options = `${ALL_ROLES} ${MODELS}`;
-      paris = await pilot.init(PREVIOUS, 'paris', `--region eu/fr ${options}`);
+      paris = await pilot.init(RELEASE_0_2, 'paris', `--region eu/fr ${options}`);
       berlin = await pilot.init(CURRENT, 'berlin', `--region eu/de ${options}`);
       await pilot.found(paris, 'europe');
       await pilot.admit(berlin, paris);
-      await pilot.openAccount(PREVIOUS, berlin);
+      await pilot.openAccount(RELEASE_0_2, berlin);
     });
     after(() => pilot.close());
 
     for (const [client, gateway, host] of [
-      [PREVIOUS, CURRENT, PREVIOUS],
-      [PREVIOUS, PREVIOUS, CURRENT],
-      [CURRENT, PREVIOUS, CURRENT],
+      [RELEASE_0_2, CURRENT, RELEASE_0_2],
+      [RELEASE_0_2, RELEASE_0_2, CURRENT],
+      [CURRENT, RELEASE_0_2, CURRENT],
     ])
       describe(`client ${client.version}, gateway ${gateway.version}, host ${host.version}`, () =>
         itServesUsers(client, 2, async () => {
-          const node = gateway === PREVIOUS ? paris : berlin;
+          const node = gateway === RELEASE_0_2 ? paris : berlin;
           trustCertificates(pilot.certificateOf(node), node.url);
-          const region = host === PREVIOUS ? 'eu/fr' : 'eu/de';
+          const region = host === RELEASE_0_2 ? 'eu/fr' : 'eu/de';
           return {
             shell: pilot.at(node),
             atCurrent: pilot.at(berlin),
@@ -219,9 +219,9 @@ describe(`release ${PREVIOUS.version}`, function () {
     });
 
     it("explains why it refuses a stranger's commands", async () => {
-      await PREVIOUS.must('cluster key stranger', pilot);
+      await RELEASE_0_2.must('cluster key stranger', pilot);
       for (const line of [`ask Where? --model ${EMBED} --owner stranger`, 'cluster invite --key stranger']) {
-        const { code, said } = await PREVIOUS.run(line, pilot.at(berlin));
+        const { code, said } = await RELEASE_0_2.run(line, pilot.at(berlin));
         expect(code, said).not.to.equal(0);
         expect(said).to.match(/account|operator/);
       }
@@ -248,21 +248,21 @@ describe(`release ${PREVIOUS.version}`, function () {
     it('joins a current cluster, and peers with it', async () => {
       const gpu = await pilot.init(CURRENT, 'gpu', '--region eu/nl --roles gateway,index,bridge');
       const spare = await pilot.init(
-        PREVIOUS,
+        RELEASE_0_2,
         'spare',
         '--region eu/nl --roles compute --model lab/chat=./tiny-chat',
       );
       await pilot.found(gpu, 'lab');
       await pilot.admit(spare, gpu);
-      const { out: invitation } = await PREVIOUS.must('cluster peer --invite', pilot.at(gpu));
-      const { said } = await PREVIOUS.must(
+      const { out: invitation } = await RELEASE_0_2.must('cluster peer --invite', pilot.at(gpu));
+      const { said } = await RELEASE_0_2.must(
         `cluster peer "${invitation.trim()}" --import lab/chat`,
         pilot.at(paris),
       );
       const sign = `cluster sign --approve ${/Signed (\S+)\./.exec(said)![1]}`;
       await eventually('the signature', () => CURRENT.must(sign, pilot.at(gpu)));
       for (const gateway of [paris, berlin]) {
-        const client = await pilot.connect(PREVIOUS, gateway);
+        const client = await pilot.connect(RELEASE_0_2, gateway);
         const ask = (text: string) => client.ask({ model: 'lab/chat', text, regions: ['eu'], maxTokens: 4 });
         expect(await eventually('an answer from lab', () => ask('Hello'))).to.include({ cluster: 'lab' });
         // One answer does not show that both bridges have received the offer.
@@ -273,9 +273,9 @@ describe(`release ${PREVIOUS.version}`, function () {
     it('adopts a charter, and applies decisions on both nodes', async () => {
       // The previous release signs a charter with the majority rule, and its node counts the votes.
       await CURRENT.must('charter charter.json --validator berlin', pilot.at(berlin));
-      await PREVIOUS.must('charter charter.json --sign', pilot.at(berlin));
-      await passVote(PREVIOUS, CURRENT, pilot.at(berlin), 4);
-      await passVote(CURRENT, PREVIOUS, pilot.at(paris), 5);
+      await RELEASE_0_2.must('charter charter.json --sign', pilot.at(berlin));
+      await passVote(RELEASE_0_2, CURRENT, pilot.at(berlin), 4);
+      await passVote(CURRENT, RELEASE_0_2, pilot.at(paris), 5);
     });
   });
 
@@ -292,18 +292,20 @@ describe(`release ${PREVIOUS.version}`, function () {
         pilot,
       );
       await live.waitFor('Ctrl-C');
-      const { out: id } = await PREVIOUS.must('pod key', shell);
-      await PREVIOUS.must('ledger tariff --fixed 3EUR --block 1EUR', shell);
-      await PREVIOUS.must(`ledger subscribe ${id}`, shell);
+      const { out: id } = await RELEASE_0_2.must('pod key', shell);
+      await RELEASE_0_2.must('ledger tariff --fixed 3EUR --block 1EUR', shell);
+      await RELEASE_0_2.must(`ledger subscribe ${id}`, shell);
     });
     after(async () => {
       await live?.stop();
       await pilot.close();
     });
 
-    itServesUsers(PREVIOUS, 2, async () => {
+    itServesUsers(RELEASE_0_2, 2, async () => {
       const url = /paris.*(http:\S+)/.exec(live.log)![1];
-      const client = await (await PREVIOUS.library()).connect({ gateway: url, key: join(pilot.cwd, 'user') });
+      const client = await (
+        await RELEASE_0_2.library()
+      ).connect({ gateway: url, key: join(pilot.cwd, 'user') });
       return { shell, atCurrent: shell, client, url, region: 'eu/de' };
     });
 
@@ -324,19 +326,19 @@ describe(`release ${PREVIOUS.version}`, function () {
     });
 
     it('publishes and pulls a model', async () => {
-      await PREVIOUS.must('model publish tiny-embed --name test/embed --regions eu', shell);
+      await RELEASE_0_2.must('model publish tiny-embed --name test/embed --regions eu', shell);
       await eventually('the pull', () =>
-        PREVIOUS.must('model pull test/embed --node europe/berlin-1', shell),
+        RELEASE_0_2.must('model pull test/embed --node europe/berlin-1', shell),
       );
       await eventually('an answer', () =>
-        PREVIOUS.must('ask Where? --model test/embed --region eu/de', shell),
+        RELEASE_0_2.must('ask Where? --model test/embed --region eu/de', shell),
       );
     });
 
     it('adopts a charter, and passes a vote', async () => {
-      await PREVIOUS.must('charter charter.json', shell);
-      await PREVIOUS.must('charter charter.json --sign', shell);
-      await passVote(PREVIOUS, PREVIOUS, shell, 4, ['europe/paris-1', 'europe/berlin-1']);
+      await RELEASE_0_2.must('charter charter.json', shell);
+      await RELEASE_0_2.must('charter charter.json --sign', shell);
+      await passVote(RELEASE_0_2, RELEASE_0_2, shell, 4, ['europe/paris-1', 'europe/berlin-1']);
     });
   });
 
@@ -347,13 +349,13 @@ describe(`release ${PREVIOUS.version}`, function () {
       createPilot();
       node = await pilot.init(CURRENT, 'paris', `--region eu/fr ${ALL_ROLES} ${MODELS}`);
       await pilot.found(node, 'europe');
-      await pilot.openAccount(PREVIOUS, node);
+      await pilot.openAccount(RELEASE_0_2, node);
       trustCertificates(pilot.certificateOf(node), node.url);
     });
     after(() => pilot.close());
 
-    itServesUsers(PREVIOUS, 1, async () => {
-      const [shell, client] = [pilot.at(node), await pilot.connect(PREVIOUS, node)];
+    itServesUsers(RELEASE_0_2, 1, async () => {
+      const [shell, client] = [pilot.at(node), await pilot.connect(RELEASE_0_2, node)];
       return { shell, atCurrent: shell, client, url: node.url, region: 'eu/fr' };
     });
   });

@@ -8,7 +8,7 @@ import { openIdentity } from '../../live/base/identity.ts';
 import { redeemVoucher } from '../../live/client/vouchers.ts';
 import type { Client } from '../../live/index.ts';
 import { IN_THE_EU, Pilot, type PilotNode } from '../compat/pilot.ts';
-import { CURRENT, PREVIOUS } from '../compat/release.ts';
+import { CURRENT, RELEASE_0_2 } from '../compat/release.ts';
 import { eventually } from '../live/hosts.ts';
 
 const MODEL = 'watershed/hashed-ngrams-v1';
@@ -70,7 +70,7 @@ class Load {
   }
 }
 
-describe(`a three-node pilot of ${PREVIOUS.version} under load`, function () {
+describe(`a three-node pilot of ${RELEASE_0_2.version} under load`, function () {
   this.timeout(600_000).bail(true);
   let pilot: Pilot;
   const nodes: PilotNode[] = [];
@@ -82,15 +82,15 @@ describe(`a three-node pilot of ${PREVIOUS.version} under load`, function () {
     pilot = new Pilot();
     for (const [name, region] of Object.entries(REGIONS)) {
       const options = `--region ${region} --roles gateway,index,compute,pod-host --pod-storage 100MB --model ${MODEL}=built-in`;
-      nodes.push(await pilot.init(PREVIOUS, name, options));
+      nodes.push(await pilot.init(RELEASE_0_2, name, options));
     }
     await pilot.found(nodes[0], 'europe');
     for (const node of nodes.slice(1)) await pilot.admit(node, nodes[0]);
-    await pilot.openAccount(PREVIOUS, nodes[0]);
+    await pilot.openAccount(RELEASE_0_2, nodes[0]);
     // Each client prefers a different gateway, so every node is in use when it stops.
     for (const i of nodes.keys()) {
       // A 0.2.0 client uses only the first gateway that it reached, so reconnect for each call.
-      const connect = () => pilot.connect(PREVIOUS, ...nodes.slice(i), ...nodes.slice(0, i));
+      const connect = () => pilot.connect(RELEASE_0_2, ...nodes.slice(i), ...nodes.slice(0, i));
       loads.push(new Load(connect, (i + 1) * 1_000_000));
     }
     const current = await pilot.connect(CURRENT, ...nodes);
@@ -140,8 +140,8 @@ describe(`a three-node pilot of ${PREVIOUS.version} under load`, function () {
     const { out: link } = await CURRENT.must('ledger invite Ann', pilot.at(nodes[2]));
     trustCertificates(readFileSync(join(pilot.cwd, 'berlin/users-cert.pem'), 'utf8'), nodes[2].url);
     await redeemVoucher(openIdentity(join(pilot.cwd, 'ann')), nodes[2].url, link);
-    await eventually('the bill', () => PREVIOUS.must('bill --owner ann', pilot.at(nodes[0])));
-    await PREVIOUS.must('ledger', pilot.at(nodes[0]));
+    await eventually('the bill', () => RELEASE_0_2.must('bill --owner ann', pilot.at(nodes[0])));
+    await RELEASE_0_2.must('ledger', pilot.at(nodes[0]));
   });
 
   it('has billed every answer exactly once, according to both gateways that store the account', async () => {
@@ -169,8 +169,8 @@ describe(`a three-node pilot of ${PREVIOUS.version} under load`, function () {
     // Gateways run anti-entropy on accounts once a minute.
     for (const node of keepers)
       await eventually(`the bills at ${node.name}`, () => checkBills(node), 240_000);
-    await PREVIOUS.must('receipts --fetch', pilot.at(keepers[0]));
-    expect((await PREVIOUS.must('bill', pilot.at(keepers[0]))).said).to.contain('bill matches');
+    await RELEASE_0_2.must('receipts --fetch', pilot.at(keepers[0]));
+    expect((await RELEASE_0_2.must('bill', pilot.at(keepers[0]))).said).to.contain('bill matches');
     const writes = loads.flatMap(({ written }) => [...written]).length;
     const failedWrites = loads.flatMap((load) => load.failedWrites).length;
     console.log(

@@ -8,11 +8,11 @@ import { HOUR_US } from '../../core/kernel/time.ts';
 import { hashBytes, LiveIds, readIdentity, signHash } from '../../live/base/identity.ts';
 import { RecordLog } from '../../live/devices/record-log.ts';
 import { Pilot, type PilotNode } from '../compat/pilot.ts';
-import { CURRENT, PREVIOUS } from '../compat/release.ts';
+import { CURRENT, RELEASE_0_2 } from '../compat/release.ts';
 import { ANN, useOf, writeOf } from '../core/economy/fixtures.ts';
 import { eventually } from '../live/hosts.ts';
 
-describe(`a gateway that shares an account with one of ${PREVIOUS.version}`, function () {
+describe(`a gateway that shares an account with one of ${RELEASE_0_2.version}`, function () {
   this.timeout(400_000);
   const nowUs = Date.now() * 1_000;
   let pilot: Pilot;
@@ -41,11 +41,11 @@ describe(`a gateway that shares an account with one of ${PREVIOUS.version}`, fun
   after(() => pilot.close());
 
   it('R2-10: sends the old usage records that the other lacks, and receives those that it lacks', async () => {
-    const paris = await pilot.init(PREVIOUS, 'paris', '--region eu/fr --roles gateway,index');
-    const lyon = await pilot.init(PREVIOUS, 'lyon', '--region eu/fr --roles gateway,index');
+    const paris = await pilot.init(RELEASE_0_2, 'paris', '--region eu/fr --roles gateway,index');
+    const lyon = await pilot.init(RELEASE_0_2, 'lyon', '--region eu/fr --roles gateway,index');
     await pilot.found(paris, 'europe');
     await pilot.admit(lyon, paris);
-    await pilot.openAccount(PREVIOUS, paris);
+    await pilot.openAccount(RELEASE_0_2, paris);
     for (const { daemon } of [paris, lyon]) await daemon!.stop();
     addUsage(paris, 1, 300);
     addUsage(lyon, 200, 450);
@@ -55,7 +55,7 @@ describe(`a gateway that shares an account with one of ${PREVIOUS.version}`, fun
     await sleep(65_000);
     // Each gateway is read by the other release's client.
     for (const [client, gateway] of [
-      [PREVIOUS, paris],
+      [RELEASE_0_2, paris],
       [CURRENT, lyon],
     ] as const)
       await eventually(
