@@ -94,7 +94,8 @@ const LAYERS = {
   ],
   sim: [
     ...['engine', 'base', 'invariants', 'extensions', 'devices', 'faults', 'malice', 'people', 'scenario'],
-    ...['world', 'checks', 'record', 'aggregate', 'explore', 'conform', 'tables', 'study', 'queue', '*'],
+    ...['world', 'checks', 'record', 'aggregate', 'generators', 'run', 'fuzz'],
+    ...['conform', 'tables', 'study', 'queue', '*'],
   ],
   live: [
     ...['base', 'models', 'inference', 'upstream', 'devices', 'net', 'node', 'http', 'folder', 'client'],
@@ -169,7 +170,9 @@ function forbidPackages(...patterns) {
 /** The parts of the simulator that read files, start threads or use the network. They run outside its event loop. */
 const SIM_IO = [
   'sim/record/files.ts',
-  ...['conform', 'explore', 'queue', 'scenario', 'study'].map((layer) => `sim/${layer}/**/*.ts`),
+  ...['conform', 'fuzz', 'generators', 'queue', 'run', 'scenario', 'study'].map(
+    (layer) => `sim/${layer}/**/*.ts`,
+  ),
 ];
 
 const HTTP_CLIENT = 'live/base/http-client.ts';

@@ -1,6 +1,6 @@
 import { simulateAggregate } from '../sim/aggregate/simulation.ts';
-import { loadScenarioText } from '../sim/explore/load.ts';
-import { simulate } from '../sim/explore/simulate.ts';
+import { loadScenarioText } from '../sim/run/load.ts';
+import { simulate } from '../sim/run/simulate.ts';
 import { OK } from '../core/schema/outcomes.ts';
 
 /** The mean service time of the model below under the Azure conversation demand, in seconds. */

@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { simulateAggregate } from '../sim/aggregate/simulation.ts';
-import { loadScenario } from '../sim/explore/load.ts';
+import { loadScenario } from '../sim/run/load.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { measuresOf, type Measures } from '../sim/study/metric.ts';
 import { compareRuns, runMesa, type TimedRun } from './aggregate-mesa.ts';

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { withChecks, type Checks } from '../sim/checks/suspensions.ts';
-import { loadScenario } from '../sim/explore/load.ts';
+import { loadScenario } from '../sim/run/load.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
 import { executeRun } from '../sim/study/stored-run.ts';
 import { wholeNumber } from './arguments.ts';

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
-import { loadScenarioText } from '../sim/explore/load.ts';
+import { loadScenarioText } from '../sim/run/load.ts';
 import { World } from '../sim/world/world.ts';
 import { wholeNumber } from './arguments.ts';
 import { pholdRate } from './heartbeats.ts';

@@ -1,9 +1,9 @@
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { runSeed } from '../sim/explore/fuzz.ts';
-import { drawStorm, underStorm } from '../sim/explore/generators/storm.ts';
+import { runSeed } from '../sim/fuzz/fuzz.ts';
+import { drawStorm, underStorm } from '../sim/generators/storm.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
-import { loadScenario } from '../sim/explore/load.ts';
+import { loadScenario } from '../sim/run/load.ts';
 import { World } from '../sim/world/world.ts';
 import type { BenchmarkResults } from './main.ts';
 import { rounded } from './cpu-time.ts';

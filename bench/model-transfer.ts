@@ -13,7 +13,7 @@ import { listModelsAt } from '../live/client/publisher.ts';
 import { FEATURE_COUNT, INPUT_NAME } from '../live/devices/embedding-model.ts';
 import { concat, encodeBytes, encodeInt, encodeString } from '../live/models/onnx-writer.ts';
 import { startFederation } from '../live/pilot/federation.ts';
-import { loadScenarioText } from '../sim/explore/load.ts';
+import { loadScenarioText } from '../sim/run/load.ts';
 import type { BenchmarkResults } from './main.ts';
 
 const MIB = 2 ** 20;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { Browser } from 'playwright-core';
-import { loadScenarioText } from '../sim/explore/load.ts';
+import { loadScenarioText } from '../sim/run/load.ts';
 import { startBrowser } from '../test/viz/support/browser.ts';
 import { recordRun } from '../test/viz/support/recorded-run.ts';
 import { buildPage } from '../viz/build.ts';

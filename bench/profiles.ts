@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { OK } from '../core/schema/outcomes.ts';
-import { loadScenarioText } from '../sim/explore/load.ts';
+import { loadScenarioText } from '../sim/run/load.ts';
 import { numberColumn } from '../sim/scenario/data/csv-numbers.ts';
 import { readCsv, requireColumn } from '../sim/scenario/data/csv.ts';
 import { readTimingTable } from '../sim/scenario/data/timing-table.ts';

@@ -3,10 +3,10 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { Digest } from '../core/kernel/digest.ts';
 import { SECOND_US } from '../core/kernel/time.ts';
-import { loadScenario } from '../sim/explore/load.ts';
+import { loadScenario } from '../sim/run/load.ts';
 import { defaultEconomy } from '../sim/scenario/economy/resolve-economy.ts';
 import type { ResolvedScenario } from '../sim/scenario/resolved.ts';
-import { simulate, Simulation } from '../sim/explore/simulate.ts';
+import { simulate, Simulation } from '../sim/run/simulate.ts';
 import { World } from '../sim/world/world.ts';
 import type { BenchmarkResults } from './main.ts';
 

@@ -1,7 +1,7 @@
 /** Compares routing with an ideal shared queue. All times are simulated, so the figures do not depend on the machine. */
 import { parseArgs } from 'node:util';
 import { OK } from '../core/schema/outcomes.ts';
-import { loadScenarioText } from '../sim/explore/load.ts';
+import { loadScenarioText } from '../sim/run/load.ts';
 import { World } from '../sim/world/world.ts';
 import { wholeNumber } from './arguments.ts';
 import type { BenchmarkResults } from './main.ts';

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { loadScenario } from '../sim/explore/load.ts';
-import { simulate } from '../sim/explore/simulate.ts';
+import { loadScenario } from '../sim/run/load.ts';
+import { simulate } from '../sim/run/simulate.ts';
 import { wholeNumber } from './arguments.ts';
 import { cpuSecondsOf, rounded } from './cpu-time.ts';
 import type { BenchmarkResults } from './main.ts';

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { build, type Plugin } from 'esbuild';
 
 /** These share their chunks, so an extension that imports the library gets the modules that its thread already runs. */
-const ENTRIES = ['cli/start', 'index', 'sim/study/worker', 'sim/explore/part-thread', 'viz/rerun-worker'];
+const ENTRIES = ['cli/start', 'index', 'sim/study/worker', 'sim/run/part-thread', 'viz/rerun-worker'];
 
 /**
  * Packages that consist of many files. The others are loaded from node_modules, including those that generate randomness,
@@ -96,8 +96,8 @@ function relocate(root: string): Plugin {
 async function bundleFuzzWorker(root: string): Promise<void> {
   await build({
     ...COMMON,
-    entryPoints: [join(root, 'sim/explore/pool-worker.js')],
-    outfile: join(root, 'sim/explore/pool-worker.bundle.js'),
+    entryPoints: [join(root, 'sim/fuzz/pool-worker.js')],
+    outfile: join(root, 'sim/fuzz/pool-worker.bundle.js'),
     packages: 'external',
   });
 }

@@ -1,7 +1,7 @@
 /** The worker thread of rerun.ts. It has only the extensions that the main thread loaded, and never reads one itself. */
 import { parentPort, workerData } from 'node:worker_threads';
-import { inheritExtensions } from '../sim/explore/extensions/evaluate.ts';
-import { retrace } from '../sim/explore/retrace.ts';
+import { inheritExtensions } from '../sim/run/extensions/evaluate.ts';
+import { retrace } from '../sim/run/retrace.ts';
 import { extensionsOf } from '../sim/extensions/registry.ts';
 import { readResolved } from '../sim/scenario/resolved-file.ts';
 import { SequenceCollector } from './data/sequence/collector.ts';

@@ -9,7 +9,7 @@ import { fetchHubModel } from '../../live/models/hub-model.ts';
 import { isHubSource } from '../../live/models/hub-settings.ts';
 import { openLocalModel } from '../../live/models/local-model.ts';
 import { startFederation, type Federation, type FederationOptions } from '../../live/pilot/federation.ts';
-import { loadScenarioText } from '../../sim/explore/load.ts';
+import { loadScenarioText } from '../../sim/run/load.ts';
 import { Endpoint } from './endpoint.ts';
 
 export interface Settings {

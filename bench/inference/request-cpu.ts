@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { startFederation } from '../../live/pilot/federation.ts';
-import type { loadScenarioText } from '../../sim/explore/load.ts';
+import type { loadScenarioText } from '../../sim/run/load.ts';
 import type { BenchmarkResults } from '../main.ts';
 import { MODEL, WARM_UP_REQUESTS, withCluster, type Settings } from './cluster.ts';
 import { CAN_MEASURE_CPU, type Endpoint } from './endpoint.ts';

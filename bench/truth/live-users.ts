@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Federation } from '../../live/pilot/federation.ts';
-import type { Simulation } from '../../sim/explore/simulate.ts';
+import type { Simulation } from '../../sim/run/simulate.ts';
 
 /** How a request ended, simulated or live. */
 export interface RequestOutcome {

@@ -4,7 +4,7 @@ import { ERROR_CODES, OK, STAGES } from '../../core/schema/outcomes.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { writeCosts } from '../../sim/scenario/places/write-computers.ts';
 import { writeBandwidth, writeDuration, writeShare } from '../../formats/write-quantities.ts';
-import { simulate, type Simulation } from '../../sim/explore/simulate.ts';
+import { simulate, type Simulation } from '../../sim/run/simulate.ts';
 import { quantile } from '../../core/kernel/quantile.ts';
 import type { JournalTimings } from './journals.ts';
 import type { RequestOutcome } from './live-users.ts';

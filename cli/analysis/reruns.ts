@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { AggregateSimulation } from '../../sim/aggregate/simulation.ts';
-import { Simulation } from '../../sim/explore/simulate.ts';
+import { Simulation } from '../../sim/run/simulate.ts';
 import { extensionsOf } from '../../sim/extensions/registry.ts';
 import { RunFolder } from '../../sim/record/files.ts';
 import { headerOf } from '../../sim/record/recorder.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
-import type { Pair } from '../../sim/explore/divergence.ts';
+import type { Pair } from '../../sim/run/divergence.ts';
 import { exportPair } from '../../viz/export.ts';
 import type { Comparison } from '../../viz/data/comparison.ts';
 import { RunPair } from '../../viz/pair/run-pair.ts';

@@ -1,7 +1,7 @@
 /** `watershed view` for a study or an aggregate run, which have tables instead of frames. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Pair } from '../../sim/explore/divergence.ts';
+import type { Pair } from '../../sim/run/divergence.ts';
 import { matchesWord } from '../../sim/study/analysis.ts';
 import { labelOf } from '../../sim/study/metric.ts';
 import type { StudyFile } from '../../sim/study/study-folder.ts';

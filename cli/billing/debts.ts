@@ -11,7 +11,7 @@ import { LiveIds, readIdentity, signHash, type Identity } from '../../live/base/
 import { readAmount, formatAmount } from '../../live/client/amount-text.ts';
 import { Caller, CallFailed } from '../../live/client/caller.ts';
 import { readSettlements, transfersOf } from '../../live/client/settlement-client.ts';
-import type { SettlementReport, StatementReport } from '../../live/http/settlements-http.ts';
+import type { SettlementReport, StatementReport } from '../../live/http/economy/settlements-http.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { checkLength, isSameDay, readBankLine, type BankLine, type BankOptions } from './bank-reference.ts';
 import { formatTime } from '../governance/format.ts';

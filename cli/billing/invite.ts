@@ -10,7 +10,7 @@ import { CallFailed, callSigned, fetchFrom, type Caller } from '../../live/clien
 import { MAX_TOKENS } from '../../live/client/tariff-text.ts';
 import { formatTime } from '../../live/client/times.ts';
 import { formatInvitationLink } from '../../live/client/vouchers.ts';
-import type { VoucherGateway } from '../../live/http/vouchers-http.ts';
+import type { VoucherGateway } from '../../live/http/economy/vouchers-http.ts';
 import { PREPAID_TOKENS } from '../../sim/scenario/economy/resolve-economy.ts';
 import type { ClusterOptions } from '../connection/cluster-client.ts';
 import { counted, escapeControls, printError } from '../terminal/lines.ts';

@@ -10,7 +10,7 @@ import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import { ApiKeyClient, type KeyLimits, type ListedKey } from '../../live/client/api-keys.ts';
 import { GatewayRefused } from '../../live/client/gateway-calls.ts';
 import { formatTime } from '../../live/client/times.ts';
-import { readPlacementTerms } from '../../live/http/ask-request.ts';
+import { readPlacementTerms } from '../../live/http/base/ask-request.ts';
 import { parseDuration } from '../../formats/units.ts';
 import { gatewaysAt, identityFor } from '../connection/owner.ts';
 import {

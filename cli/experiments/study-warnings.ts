@@ -1,7 +1,7 @@
 /** The lines below a study's tables, which say what could make its figures misleading. */
 import { monthOf, startOfMonth } from '../../core/economy/billing/calendar.ts';
 import { WALL_EPOCH_US } from '../../sim/base/clocks.ts';
-import { describeExpectations, listUnchecked } from '../../sim/explore/expectations.ts';
+import { describeExpectations, listUnchecked } from '../../sim/run/expectations.ts';
 import type { Analysis } from '../../sim/study/analysis.ts';
 import type { Precision } from '../../sim/study/precision.ts';
 import type { StudyOutcome } from '../../sim/study/report.ts';

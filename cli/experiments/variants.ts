@@ -2,7 +2,7 @@
 import { allowsOutsideData } from '../terminal/outside-data.ts';
 import { readFileSync } from 'node:fs';
 import { applyMode, type ModeOptions } from '../terminal/fast-mode.ts';
-import { loadScenario } from '../../sim/explore/load.ts';
+import { loadScenario } from '../../sim/run/load.ts';
 import { decodeCsv } from '../../sim/scenario/data/csv.ts';
 import { DataError } from '../../sim/scenario/data/data-error.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';

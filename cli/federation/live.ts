@@ -13,7 +13,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { findSinglePoints } from '../../sim/base/topology.ts';
 import { PortTaken, serveView, type ServedView } from '../../viz/server.ts';
 import { ViewError } from '../../viz/data/view.ts';
-import { listExpectations } from '../../sim/explore/expectations.ts';
+import { listExpectations } from '../../sim/run/expectations.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';
 import { loadForCli } from '../terminal/load-scenario.ts';
 import { printError, counted, printLine } from '../terminal/lines.ts';

@@ -1,5 +1,5 @@
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
-import { runInThreads } from '../../sim/explore/part-threads.ts';
+import { runInThreads } from '../../sim/run/part-threads.ts';
 import { divideClusters } from '../../sim/world/divide-clusters.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';

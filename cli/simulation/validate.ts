@@ -1,6 +1,6 @@
 import { allowsOutsideData } from '../terminal/outside-data.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { loadScenarioOrLibrary } from '../../sim/explore/load.ts';
+import { loadScenarioOrLibrary } from '../../sim/run/load.ts';
 import { formatDuration } from '../../formats/units.ts';
 import { listCalendarWarnings } from '../../sim/aggregate/calendar.ts';
 import { listIgnoredInput } from '../../sim/aggregate/coverage.ts';

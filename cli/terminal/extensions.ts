@@ -42,7 +42,7 @@ export function addExtensionOption(program: Command): void {
 }
 
 async function loadCliExtensions(paths: readonly string[]): Promise<void> {
-  const { loadExtensions } = await import('../../sim/explore/extensions/load.ts');
+  const { loadExtensions } = await import('../../sim/run/extensions/load.ts');
   named = { paths, ids: await loadExtensions(paths) };
 }
 

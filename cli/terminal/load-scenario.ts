@@ -1,7 +1,7 @@
 import { allowsOutsideData } from './outside-data.ts';
 import { USAGE } from './usage.ts';
 import { withChecks } from '../../sim/checks/suspensions.ts';
-import { loadScenario } from '../../sim/explore/load.ts';
+import { loadScenario } from '../../sim/run/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { Setting } from '../../sim/scenario/settings.ts';
 import { ScenarioError } from '../../sim/scenario/scenario-error.ts';

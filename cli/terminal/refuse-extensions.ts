@@ -1,4 +1,4 @@
-import { loadScenario } from '../../sim/explore/load.ts';
+import { loadScenario } from '../../sim/run/load.ts';
 import { ScenarioError } from '../../sim/scenario/scenario-error.ts';
 import { printError } from './lines.ts';
 

@@ -1,4 +1,4 @@
-import { describeExpectations, listExpectations, type Expectation } from '../../sim/explore/expectations.ts';
+import { describeExpectations, listExpectations, type Expectation } from '../../sim/run/expectations.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { printNote } from './lines.ts';
 

@@ -2,10 +2,10 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { DEFAULT_PARAMETERS, type ParameterName } from '../../core/schema/parameters.ts';
 import { writeDurably } from '../../live/base/durable-file.ts';
-import { drawStorm, underStorm } from '../../sim/explore/generators/storm.ts';
+import { drawStorm, underStorm } from '../../sim/generators/storm.ts';
 import { hashScenario } from '../../sim/scenario/hash.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import type { Baseline } from '../../sim/explore/baseline.ts';
+import type { Baseline } from '../../sim/fuzz/baseline.ts';
 
 /** A scenario's fuzzing baseline is stored next to it, in `usual/`. */
 export function baselinePath(file: string): string {

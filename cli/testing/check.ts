@@ -3,7 +3,7 @@ import { compareRuns } from '../../sim/record/compare.ts';
 import { checkAggregate } from '../aggregate/check.ts';
 import { loadToRun, USAGE } from '../terminal/load-scenario.ts';
 import { printLine } from '../terminal/lines.ts';
-import { compareObservers } from '../../sim/explore/compare-observers.ts';
+import { compareObservers } from '../../sim/run/compare-observers.ts';
 import { noteIgnoredExpectations } from '../terminal/unchecked.ts';
 
 /** `watershed check`: returns 0 if two runs are identical, and 5 if not. */

@@ -1,8 +1,8 @@
 import { BRANCHES } from '../../sim/checks/coverage.ts';
-import { describeExpectations, listUnchecked, type Expectation } from '../../sim/explore/expectations.ts';
-import { expectationsUnderFaults } from '../../sim/explore/generators/base/expectations.ts';
-import { DEVIATION_PREFIX, type Campaign, type Finding } from '../../sim/explore/fuzz.ts';
-import { swarmOf } from '../../sim/explore/generators/independent.ts';
+import { describeExpectations, listUnchecked, type Expectation } from '../../sim/run/expectations.ts';
+import { expectationsUnderFaults } from '../../sim/generators/base/expectations.ts';
+import { DEVIATION_PREFIX, type Campaign, type Finding } from '../../sim/fuzz/fuzz.ts';
+import { swarmOf } from '../../sim/generators/independent.ts';
 import { resolveAlias } from '../../sim/invariants/aliases.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { extensionFlags } from '../terminal/extensions.ts';

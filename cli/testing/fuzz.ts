@@ -1,8 +1,8 @@
 import { availableParallelism } from 'node:os';
-import { Campaign, type SeedResult } from '../../sim/explore/fuzz.ts';
+import { Campaign, type SeedResult } from '../../sim/fuzz/fuzz.ts';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
-import { runSeeds } from '../../sim/explore/pool.ts';
-import { MIN_BASELINE_RUNS, type Baseline } from '../../sim/explore/baseline.ts';
+import { runSeeds } from '../../sim/fuzz/pool.ts';
+import { MIN_BASELINE_RUNS, type Baseline } from '../../sim/fuzz/baseline.ts';
 import { fuzzOnWorkers } from '../../sim/queue/runs.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';

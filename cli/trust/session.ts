@@ -4,7 +4,7 @@ import { LiveIds, readIdentity, type Identity } from '../../live/base/identity.t
 import { CallFailed } from '../../live/client/caller.ts';
 import type { DecisionLog } from '../../live/client/decision-log.ts';
 import { readTrustReport, TrustView } from '../../live/client/trust-view.ts';
-import type { NodeTrustReport, TrustReport } from '../../live/http/trust-http.ts';
+import type { NodeTrustReport, TrustReport } from '../../live/http/cluster/trust-http.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
 import { findNode } from '../../live/base/node-names.ts';
 import { UsageError } from '../terminal/usage.ts';

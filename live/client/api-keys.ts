@@ -12,7 +12,7 @@ import type { KeyStatus } from '../../core/economy/api-keys/key-status.ts';
 import { createSecret, formatToken } from '../base/api-token.ts';
 import { LiveIds, signHash, type Identity } from '../base/identity.ts';
 import { fromJson, toJson } from '../base/json-shape.ts';
-import type { KeysResponse } from '../http/keys-http.ts';
+import type { KeysResponse } from '../http/access/keys-http.ts';
 import { GatewayCalls } from './gateway-calls.ts';
 
 const PATIENCE_MS = 10_000;

@@ -52,7 +52,7 @@ import type {
   ReplicaState,
   PodWriteResult,
 } from './pod-responses.ts';
-import { packParcel, readParcel } from '../http/pod-parcel.ts';
+import { packParcel, readParcel } from '../http/base/pod-parcel.ts';
 import { PodReplicas } from './pod-replicas.ts';
 import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 

@@ -1,6 +1,6 @@
 /** Reads the debts and payments between a cluster and its neighbours from its bridges (R2-9). */
 import type { Identity } from '../base/identity.ts';
-import type { SettlementReport } from '../http/settlements-http.ts';
+import type { SettlementReport } from '../http/economy/settlements-http.ts';
 import { CallFailed } from './caller.ts';
 import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 

@@ -17,7 +17,7 @@ import { applyAudits, currentAuditOf } from '../../core/trust/ruled-levels.ts';
 import { attestedLevelOf } from '../../core/trust/standing-log.ts';
 import type { Identity, LiveIds } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
-import type { NodeTrustReport, TrustReport } from '../http/trust-http.ts';
+import type { NodeTrustReport, TrustReport } from '../http/cluster/trust-http.ts';
 import { CallFailed } from './caller.ts';
 import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 

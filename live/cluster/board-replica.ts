@@ -29,7 +29,7 @@ import { type LiveBoard, LEAVE_MS, liveBoard, signerOf, wallUs } from './live-bo
 import { because, codeOf, type ReasonCode } from '../../core/wording/reason.ts';
 import { explainReceived } from '../../core/wording/released.ts';
 import { JOIN_RETRY_US, TICK_US } from '../../core/board/sync-plan.ts';
-import type { UserListener } from '../http/user-listener.ts';
+import type { UserListener } from '../http/access/user-listener.ts';
 import { submitCouncilCharter } from './drafts.ts';
 
 /** Interval for passing the documents to the core again, in case an index node missed their announcement. */

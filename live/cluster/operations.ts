@@ -4,7 +4,7 @@ import { certificateShape, MAX_OPERATORS } from '../../core/schema/admission-doc
 import { isRemoved } from '../../core/trust/genesis.ts';
 import { fieldsOf, fromJson } from '../base/json-shape.ts';
 import { documentsToJson, readDocuments } from '../folder/documents.ts';
-import { describeDecisions } from '../http/decisions-http.ts';
+import { describeDecisions } from '../http/cluster/decisions-http.ts';
 import { findUsable, formatInvitation, issue, parseInvitation } from './invitations.ts';
 import { currentRecordOf } from '../../core/board/relations.ts';
 import type { BoardReplica } from './board-replica.ts';

@@ -1,8 +1,8 @@
 /** Mounts the cluster operations on the node's HTTP listeners and on its admin socket. */
 import type { Express, Request, RequestHandler } from 'express';
 import { fieldsOf, JsonError } from '../base/json-shape.ts';
-import { sendError } from '../http/http-replies.ts';
-import { jsonReader } from '../http/json-body.ts';
+import { sendError } from '../http/base/http-replies.ts';
+import { jsonReader } from '../http/base/json-body.ts';
 import { peerIdOf } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import * as operations from './operations.ts';

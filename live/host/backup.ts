@@ -16,7 +16,7 @@ import { RecordLog } from '../devices/record-log.ts';
 import { checkStoredFormat, RECORDS_FILE, USAGE_FILE } from '../devices/stored-format.ts';
 import { withStablePages } from '../devices/usage-database.ts';
 import { BackupError, decrypt, encrypt, MAX_MESSAGE_BYTES } from './backup-format.ts';
-import { packReplayTable, REPLAY_FILE } from '../http/replay-guard.ts';
+import { packReplayTable, REPLAY_FILE } from '../http/access/replay-guard.ts';
 
 const CONTENTS = 'contents';
 /**

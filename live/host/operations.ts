@@ -10,10 +10,10 @@
 import type { Express, Request, Response } from 'express';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { isOperatorInOffice } from '../../core/trust/authority.ts';
-import type { Authenticator } from '../http/authenticator.ts';
-import type { RequestOutcome } from '../http/gateway-user.ts';
-import { sendError } from '../http/http-replies.ts';
-import { jsonReader } from '../http/json-body.ts';
+import type { Authenticator } from '../http/access/authenticator.ts';
+import type { RequestOutcome } from '../http/inference/gateway-user.ts';
+import { sendError } from '../http/base/http-replies.ts';
+import { jsonReader } from '../http/base/json-body.ts';
 import type { Metrics } from '../http/metrics.ts';
 import { peerIdOf } from '../net/peer-tls.ts';
 import type { LiveNode } from '../node/live-node.ts';

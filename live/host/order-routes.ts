@@ -9,7 +9,7 @@ import type { NodeConsole } from '../../core/node/console.ts';
 import { fieldsOf, fromJson, toJson } from '../base/json-shape.ts';
 import { describeManifest } from '../client/node-manifest.ts';
 import { clusterOf, type BoardReplica } from '../cluster/board-replica.ts';
-import { listModels } from '../http/models-http.ts';
+import { listModels } from '../http/models/models-http.ts';
 import { runtimeOf, type AdminHost } from './admin-host.ts';
 import { AdminError } from '../folder/admin-socket.ts';
 

@@ -3,8 +3,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { extname } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import type { Express } from 'express';
-import { sendError } from './http-replies.ts';
-import { userPortOf } from './user-listener.ts';
+import { sendError } from './base/http-replies.ts';
+import { userPortOf } from './access/user-listener.ts';
 
 const FOLDER = new URL(
   import.meta.url.endsWith('.ts') ? '../../dist/member/' : '../../member/',

@@ -7,9 +7,9 @@ import { OVERLOADED, UNKNOWN_OUTCOME } from '../../core/schema/outcomes.ts';
 import { PeerTableFull } from '../base/identity.ts';
 import { fromJson, JsonError, toJson } from '../base/json-shape.ts';
 import type { LiveNode } from '../node/live-node.ts';
-import { overloaded } from './agent-calls.ts';
-import type { GatewayUser } from './gateway-user.ts';
-import { sendError, sendRefused } from './http-replies.ts';
+import { overloaded } from './agents/agent-calls.ts';
+import type { GatewayUser } from './inference/gateway-user.ts';
+import { sendError, sendRefused } from './base/http-replies.ts';
 
 const WAIT_MS = 5_000;
 

@@ -4,14 +4,14 @@ import { MEMBER_STATES } from '../../core/membership/member.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { recordsOf } from '../../core/economy/ledger/accounts.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
-import { keyRefusalsOf } from './api-key-access.ts';
-import type { Bookkeeper, LedgerSummary } from './bookkeeper.ts';
-import type { GatewayUser } from './gateway-user.ts';
+import { keyRefusalsOf } from './access/api-key-access.ts';
+import type { Bookkeeper, LedgerSummary } from './economy/bookkeeper.ts';
+import type { GatewayUser } from './inference/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { countRejections, viewOf, type NodeView } from '../node/node-view.ts';
-import type { OpenRequests } from './open-requests.ts';
+import type { OpenRequests } from './base/open-requests.ts';
 import type { PodCounts } from '../node/pod-counts.ts';
-import type { PodRequests } from './pod-requests.ts';
+import type { PodRequests } from './pods/pod-requests.ts';
 
 /** A node's Prometheus metrics, collected at each scrape. They never identify a user or reveal a prompt. */
 export class Metrics {

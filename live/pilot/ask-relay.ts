@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream';
 import { Router, type Request, type Response } from 'express';
 import type { AskTargets } from '../../viz/data/ask-targets.ts';
 import { isDirectlyLocal } from '../../formats/host-check.ts';
-import { sendError } from '../http/http-replies.ts';
+import { sendError } from '../http/base/http-replies.ts';
 import type { Federation, RunningNode } from './federation.ts';
 import { openRequest } from '../base/http-client.ts';
 

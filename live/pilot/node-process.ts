@@ -8,7 +8,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Launch } from '../node/config.ts';
 import { NodeHost } from '../host/node-host.ts';
 import type { NodeRuntime } from '../host/runtime.ts';
-import type { RequestOutcome } from '../http/gateway-user.ts';
+import type { RequestOutcome } from '../http/inference/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { openLog } from '../base/log.ts';
 import { readinessOf } from '../node/readiness.ts';

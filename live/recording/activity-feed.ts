@@ -4,8 +4,8 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Noted } from '../../core/schema/kinds.ts';
 import { INVALID_REQUEST, STAGES } from '../../core/schema/outcomes.ts';
 import { hashBytes } from '../base/identity.ts';
-import type { RequestOutcome } from '../http/gateway-user.ts';
-import { requestIdOf } from '../http/http-replies.ts';
+import type { RequestOutcome } from '../http/inference/gateway-user.ts';
+import { requestIdOf } from '../http/base/http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { decisionHeightOf } from '../ops/decision-height.ts';
 import {
@@ -17,7 +17,7 @@ import {
 } from '../ops/neighbours.ts';
 import { NodeReports } from './node-reports.ts';
 import { standingOf, standingSchema } from './standing-report.ts';
-import { Bookkeeper } from '../http/bookkeeper.ts';
+import { Bookkeeper } from '../http/economy/bookkeeper.ts';
 import { reportMoney, type MoneyReport } from './money-report.ts';
 
 const STATUS_MS = 1_000;

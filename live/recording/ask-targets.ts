@@ -4,7 +4,7 @@
  */
 import { Router } from 'express';
 import type { AskTargets } from '../../viz/data/ask-targets.ts';
-import { sendError } from '../http/http-replies.ts';
+import { sendError } from '../http/base/http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { ActivityFeed } from './activity-feed.ts';
 import { nodeName } from '../ops/topology.ts';

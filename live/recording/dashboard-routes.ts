@@ -1,7 +1,7 @@
 /** The dashboard's routes: logins by an operator's signature, and the pages behind a session cookie. */
 import type { IncomingMessage } from 'node:http';
 import express, { type CookieOptions, type Express, type Request, type Response } from 'express';
-import { sendError } from '../http/http-replies.ts';
+import { sendError } from '../http/base/http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import type { ActivityFeed } from './activity-feed.ts';
 import type { Dashboard } from './dashboard.ts';

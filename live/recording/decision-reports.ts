@@ -3,7 +3,7 @@ import type { Archive } from '../../core/governance/log/archive.ts';
 import { ProposalHistories } from '../../sim/record/proposal-histories.ts';
 import type { Decisions } from '../../sim/record/decisions.ts';
 import { operatorLabel } from '../client/decision-log.ts';
-import { nameOf } from '../http/http-replies.ts';
+import { nameOf } from '../http/base/http-replies.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { archiveOf, decisionHeightOf } from '../ops/decision-height.ts';
 

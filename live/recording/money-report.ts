@@ -1,8 +1,8 @@
 /** One node's billing data, for the dashboard's Money view. Only the node's owner and its operators may read it. */
 import { z } from 'zod';
-import { describeLedger } from '../http/accounts-http.ts';
-import type { Bookkeeper } from '../http/bookkeeper.ts';
-import { describeSettlements, type SettlementReport } from '../http/settlements-http.ts';
+import { describeLedger } from '../http/economy/accounts-http.ts';
+import type { Bookkeeper } from '../http/economy/bookkeeper.ts';
+import { describeSettlements, type SettlementReport } from '../http/economy/settlements-http.ts';
 import type { LiveNode } from '../node/live-node.ts';
 
 export const moneyReportSchema = z.object({

@@ -1,7 +1,7 @@
 /** A gateway's latest requests, kept in memory for `cluster export`. Only aggregates leave this class. */
 import { z } from 'zod';
 import type { Answer } from '../../core/schema/kinds.ts';
-import type { InferenceRequest, RequestOutcome } from '../http/gateway-user.ts';
+import type { InferenceRequest, RequestOutcome } from '../http/inference/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { amountSchema as amount, idSchema, textSchema as text } from '../ops/neighbours.ts';
 import { fitServiceTime, quantileTable } from './statistics.ts';

@@ -5,7 +5,7 @@ import type { Track } from '../../core/governance/documents/tracks.ts';
 import { weighBallots, type WeightedBallot } from '../../core/governance/voting/delegation.ts';
 import { hasQuorum } from '../../core/governance/voting/tally.ts';
 import { keyOfName } from '../engine/seeds.ts';
-import type { Opinions } from '../people/opinions.ts';
+import type { Opinions } from '../people/governance/opinions.ts';
 import type { ResolvedProposal } from '../scenario/governance/resolved-governance.ts';
 import { sumOf, WEIGHT_UNITS } from '../base/arithmetic.ts';
 import type { Tally } from './definitions.ts';

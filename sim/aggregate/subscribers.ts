@@ -7,7 +7,7 @@ import type { Digest } from '../../core/kernel/digest.ts';
 import { drawKeyed, keyOfName } from '../engine/seeds.ts';
 import { expectNumber } from '../extensions/guard.ts';
 import { randomRoot } from '../extensions/random.ts';
-import { incomesOf } from '../people/incomes.ts';
+import { incomesOf } from '../people/economy/incomes.ts';
 import type { ResolvedEconomy } from '../scenario/economy/resolved-economy.ts';
 import { meanCapped, power, sumOf } from '../base/arithmetic.ts';
 import { MICROS, type RunContext } from './context.ts';

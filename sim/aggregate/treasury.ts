@@ -1,7 +1,7 @@
 import { addCost, NO_COST, roundUp, shareOf } from '../../core/economy/ledger/amounts.ts';
 import type { TariffTerms } from '../../core/economy/ledger/tariffs.ts';
 import type { Purpose } from '../../core/economy/ledger/documents.ts';
-import { sharePpmOf, defaultPurposes } from '../people/spending.ts';
+import { sharePpmOf, defaultPurposes } from '../people/economy/spending.ts';
 import type { ResolvedSpending } from '../scenario/economy/resolved-economy.ts';
 import type { RunContext } from './context.ts';
 

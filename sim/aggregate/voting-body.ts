@@ -5,7 +5,7 @@ import { changeTrack, type Track } from '../../core/governance/documents/tracks.
 import { NEVER_US } from '../../core/kernel/time.ts';
 import { createRoots, drawKeyed, keyOfName } from '../engine/seeds.ts';
 import { expectNumber } from '../extensions/guard.ts';
-import { Opinions } from '../people/opinions.ts';
+import { Opinions } from '../people/governance/opinions.ts';
 import type {
   ResolvedAssembly,
   ResolvedGovernance,

@@ -1,5 +1,5 @@
 import { OK } from '../../core/schema/outcomes.ts';
-import type { UserRequest } from '../people/users.ts';
+import type { UserRequest } from '../people/users/users.ts';
 import type { ResolvedObjective } from '../scenario/base/serving-schema.ts';
 
 /**

@@ -1,7 +1,7 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { NOISE_BOOT } from '../malice/malice.ts';
-import { Testers } from '../people/testers.ts';
+import { Testers } from '../people/operators/testers.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, OK } from '../../core/schema/outcomes.ts';
@@ -10,7 +10,7 @@ import { describeUncounted } from './proposals.ts';
 import { Coverage } from './coverage.ts';
 import { witnessesOfDecisions } from './decisions.ts';
 import { witnessesOfMoney } from './money.ts';
-import { witnessesOfConsent } from '../people/consent-intentions.ts';
+import { witnessesOfConsent } from '../people/consent/consent-intentions.ts';
 import { RecoveryWatch } from './recovery-watch.ts';
 import { selectInvariants, dispatchOf, type Dispatch, type ActiveInvariants } from './dispatch.ts';
 import { GoalWatch } from './goals.ts';

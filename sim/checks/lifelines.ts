@@ -3,8 +3,8 @@ import { findTariff } from '../../core/economy/ledger/tariffs.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { OK, OVERLOADED } from '../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
-import type { Treasurer } from '../people/treasurer.ts';
-import type { UserRequest } from '../people/users.ts';
+import type { Treasurer } from '../people/economy/treasurer.ts';
+import type { UserRequest } from '../people/users/users.ts';
 import type { World } from '../world/world.ts';
 
 /** A lifeline request must start computing within this time (R2-5). */

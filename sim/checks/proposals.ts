@@ -3,7 +3,7 @@ import { scheduleOf, trackOf } from '../../core/governance/log/chain.ts';
 import { EXTENDED, OUTCOMES } from '../../core/governance/documents/documents.ts';
 import { rulesAt } from '../../core/governance/rules/rules.ts';
 import { WALL_EPOCH_US } from '../base/clocks.ts';
-import type { Scope } from '../people/scopes.ts';
+import type { Scope } from '../people/governance/scopes.ts';
 import type { ResolvedProposal } from '../scenario/governance/resolved-governance.ts';
 import { formatDuration } from '../../formats/units.ts';
 import type { World } from '../world/world.ts';

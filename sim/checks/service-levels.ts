@@ -1,7 +1,7 @@
 import { phaseAt } from '../base/phases.ts';
 import type { ResolvedLevel } from '../scenario/expect/resolved-expectations.ts';
 import { formatDuration } from '../../formats/units.ts';
-import { isInScope, Outcomes } from '../people/request-totals.ts';
+import { isInScope, Outcomes } from '../people/users/request-totals.ts';
 import type { World } from '../world/world.ts';
 
 /** Returns the success rate of completed requests, in ppm. */

@@ -11,7 +11,7 @@ import {
 } from '../invariants/governance/decision-logs.ts';
 import { hadFullDisk, mayLoseData } from '../invariants/support/invariant.ts';
 import { reachableClusters } from './reachable-clusters.ts';
-import type { Scope } from '../people/scopes.ts';
+import type { Scope } from '../people/governance/scopes.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { flatMap } from '../invariants/support/lists.ts';

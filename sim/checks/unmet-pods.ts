@@ -13,7 +13,7 @@ import { allows, applicablePolicies } from '../invariants/pods/support/policies.
 import { mayBeExpired } from '../invariants/pods/support/retention-period.ts';
 import type { Machine } from '../world/machine.ts';
 import { isLive, isMember } from './unmet.ts';
-import type { OwnedPod } from '../people/owned-pod.ts';
+import type { OwnedPod } from '../people/pods/owned-pod.ts';
 import type { World } from '../world/world.ts';
 import { hasKey } from '../invariants/pods/support/stored-data.ts';
 import {

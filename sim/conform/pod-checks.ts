@@ -15,7 +15,7 @@ import { deletionHash, podIdOf, policyHash } from '../../core/schema/pod-documen
 import type { PodPolicy, PolicyTerms } from '../../core/schema/pod-terms.ts';
 import type { PodDeleted, PodFound, PodRead, PodWrite } from '../../core/schema/pod-records.ts';
 import { CONSENT_REQUIRED, NO_CAPABLE_NODE, NO_ELIGIBLE_NODE } from '../../core/schema/outcomes.ts';
-import { permit, signProposal } from '../people/signed-consent.ts';
+import { permit, signProposal } from '../people/consent/signed-consent.ts';
 import {
   failed,
   failedBy,

@@ -3,7 +3,7 @@ import { Distribution } from '../base/distribution.ts';
 import { seriesMean } from '../base/series.ts';
 import { sumCounters, type ServingCounters } from '../base/serving-counters.ts';
 import { isWithinObjective, timePerToken } from '../base/token-timings.ts';
-import type { UserRequest } from '../people/users.ts';
+import type { UserRequest } from '../people/users/users.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 

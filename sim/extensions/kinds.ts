@@ -1,6 +1,6 @@
 /**
  * Extensions add named definitions to the simulator. This file defines the module format. `registry.ts` finds the
- * definitions that a scenario names, `guard.ts` calls them, and `sim/explore/extensions/` loads modules.
+ * definitions that a scenario names, `guard.ts` calls them, and `sim/run/extensions/` loads modules.
  */
 import type { VoterBehaviour } from './voter-behaviour.ts';
 import type {

@@ -1,6 +1,6 @@
 import { READY } from '../../core/node/node-state.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
-import type { UserRequest } from '../people/users.ts';
+import type { UserRequest } from '../people/users/users.ts';
 import type { World } from '../world/world.ts';
 import { isWithinObjective, timePerToken } from '../base/token-timings.ts';
 

@@ -5,8 +5,8 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { World } from '../world/world.ts';
-import { Testers } from './testers.ts';
-import { Voters } from './voters.ts';
+import { Testers } from './operators/testers.ts';
+import { Voters } from './governance/voters.ts';
 
 /** A participant that schedules its own actions with `World.schedulePlan`. */
 export interface Actor {

@@ -1,4 +1,4 @@
-import type { SeedResult } from '../explore/fuzz.ts';
+import type { SeedResult } from '../fuzz/fuzz.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import { Batches, type Batch, type BatchResult, type RunExecutor } from '../study/batches.ts';
 import type { Seeds } from '../study/variant.ts';

@@ -1,7 +1,7 @@
 import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { Fact } from './frame.ts';
-import type { OwnedAgent } from '../people/owned-agent.ts';
+import type { OwnedAgent } from '../people/agents/owned-agent.ts';
 import type { World } from '../world/world.ts';
 import { explain, reasonField } from '../../core/wording/reason.ts';
 

@@ -1,6 +1,6 @@
 import { WALL_EPOCH_US } from '../base/clocks.ts';
 import { decisionsOf } from '../invariants/governance/decision-logs.ts';
-import type { Scope } from '../people/scopes.ts';
+import type { Scope } from '../people/governance/scopes.ts';
 import type { World } from '../world/world.ts';
 import { ProposalHistories } from './proposal-histories.ts';
 import type { Decisions } from './decisions.ts';

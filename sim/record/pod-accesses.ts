@@ -1,7 +1,7 @@
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { POD_FOUND, POD_READ } from '../../core/schema/kinds.ts';
 import type { PodRead } from '../../core/schema/pod-records.ts';
-import type { ConsentFlow } from '../people/consent-flow.ts';
+import type { ConsentFlow } from '../people/consent/consent-flow.ts';
 import type { Fact } from './frame.ts';
 import { nameRequest } from '../base/names.ts';
 import type { World } from '../world/world.ts';

@@ -4,7 +4,7 @@ import { POD_REQUESTS, POD_KEY, REFUSED, type Refused } from '../../core/schema/
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import type { PodStory, StoryStep } from './frame.ts';
 import { namePodRequest } from '../base/names.ts';
-import { endOf, type PodRequest } from '../people/owned-pod.ts';
+import { endOf, type PodRequest } from '../people/pods/owned-pod.ts';
 import type { World } from '../world/world.ts';
 import { explain, reasonField, codeField, type Reason } from '../../core/wording/reason.ts';
 

@@ -18,12 +18,12 @@ import {
 } from '../checks/money.ts';
 import type { Checker, InvariantCount, NamedViolation, Verdict } from '../checks/checker.ts';
 import { projectBill } from './projected-bill.ts';
-import type { DebtReport } from '../people/creditors.ts';
-import { endOf } from '../people/owned-pod.ts';
+import type { DebtReport } from '../people/economy/creditors.ts';
+import { endOf } from '../people/pods/owned-pod.ts';
 import type { Phase } from '../base/phases.ts';
 import { findSinglePoints } from '../base/topology.ts';
-import { Outcomes } from '../people/request-totals.ts';
-import type { Users } from '../people/users.ts';
+import { Outcomes } from '../people/users/request-totals.ts';
+import type { Users } from '../people/users/users.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { isServing, reportServing, type ServingReport } from './serving.ts';
 import type { World } from '../world/world.ts';

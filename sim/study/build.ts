@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { VERSION } from '../../core/node/version.ts';
 
 /** Entry points of the code that executes runs, locally or on remote workers. */
-const ROOTS = ['study/worker', 'explore/pool-worker', 'queue/serve'];
+const ROOTS = ['study/worker', 'fuzz/pool-worker', 'queue/serve'];
 
 /** Packages that generate randomness. A different version may produce different fault schedules. */
 const PACKAGES = ['seedrandom', 'fast-check'];

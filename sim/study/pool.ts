@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { openThreads } from '../explore/threads.ts';
+import { openThreads } from '../run/threads.ts';
 import { Batches, type BatchResult, type BatchTask, type RunExecutor } from './batches.ts';
 import { findEntryPoint } from '../base/entry-point.ts';
 

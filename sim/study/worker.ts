@@ -2,7 +2,7 @@ import type { World } from '../world/world.ts';
 import type { BatchResult, BatchTask } from './batches.ts';
 import { RowSpool } from './row-spool.ts';
 import { executeRun, type StoredRun } from './stored-run.ts';
-import { inheritExtensions, renewAsyncExtensions } from '../explore/extensions/evaluate.ts';
+import { inheritExtensions, renewAsyncExtensions } from '../run/extensions/evaluate.ts';
 
 await inheritExtensions();
 

@@ -1,6 +1,6 @@
 import { namePodRequest } from '../base/names.ts';
-import { podNamesOf } from '../people/pod-names.ts';
-import { endOf, type PodRequest } from '../people/owned-pod.ts';
+import { podNamesOf } from '../people/pods/pod-names.ts';
+import { endOf, type PodRequest } from '../people/pods/owned-pod.ts';
 import { nodeTimes } from './node-tables.ts';
 import type { RunRecord } from './record.ts';
 import { count, text, type Table } from './table.ts';

@@ -5,12 +5,12 @@ import type { TestimonyMessage } from '../../core/schema/standing-documents.ts';
 import { ERROR_CODES } from '../../core/schema/outcomes.ts';
 import { nameRequest } from '../base/names.ts';
 import { phaseAt, type Phase } from '../base/phases.ts';
-import type { UserRequest } from '../people/users.ts';
+import type { UserRequest } from '../people/users/users.ts';
 import type { Decisions } from '../record/decisions.ts';
 import type { Fact, Frame, RequestStory } from '../record/frame.ts';
 import type { Reel } from '../record/recorder.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { Simulation } from '../explore/simulate.ts';
+import { Simulation } from '../run/simulate.ts';
 import type { Summary } from '../record/summary.ts';
 import type { Fate, Watcher, World } from '../world/world.ts';
 

@@ -3,7 +3,7 @@ import { ERROR_CODES, STAGES } from '../../core/schema/outcomes.ts';
 import { TRUST_LEVELS } from '../../core/trust/attestation.ts';
 import type { RequestStory, StoryStep } from '../record/frame.ts';
 import { isWithinObjective, timePerToken } from '../base/token-timings.ts';
-import { timeToFirstToken, type UserRequest } from '../people/users.ts';
+import { timeToFirstToken, type UserRequest } from '../people/users/users.ts';
 import type { OutcomeCount, RunRecord } from './record.ts';
 import { count, flag, text, type Table } from './table.ts';
 

@@ -30,7 +30,7 @@ export function createMachines(
   const publishers = [...own, ...(scenario.publishers ?? [])].map((name) => addPeer(name));
   const auditors = new Map(auditorNames(scenario).map((name) => [name, addPeer(`auditor ${name}`)]));
   const cast = { nodes, attestors, operators, publishers, auditors };
-  // Operators submit the other vouches during the run (people/vouchers.ts).
+  // Operators submit the other vouches during the run (people/operators/vouchers.ts).
   const vouches = scenario.vouches?.filter(({ isSubmitted }) => !isSubmitted);
   const configured = vouches === undefined ? scenario : { ...scenario, vouches };
   const configs = configureNodes(configured, cast, identities, (signer, hash) =>

@@ -2,7 +2,7 @@
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { SimulatedEncryption } from '../base/sealed-contents.ts';
 import type { Adversary } from '../malice/adversary.ts';
-import type { ConsentFlows } from '../people/consent-flows.ts';
+import type { ConsentFlows } from '../people/consent/consent-flows.ts';
 import type { Actor } from '../people/population.ts';
 
 export abstract class DeprecatedWorldMembers {

@@ -10,7 +10,7 @@ import { testConformance } from '../../sim/conform/conform.ts';
 import { formatReport, type ConformanceReport } from '../../sim/conform/report.ts';
 import { attachTester } from '../../sim/conform/simulated.ts';
 import type { Machine } from '../../sim/world/machine.ts';
-import { loadScenarioText } from '../../sim/explore/load.ts';
+import { loadScenarioText } from '../../sim/run/load.ts';
 import type { World } from '../../sim/world/world.ts';
 import { suitesWithOutcome, ignoresForeignPodWrites, withholdsManifest, ADVERSARIES } from './adversaries.ts';
 

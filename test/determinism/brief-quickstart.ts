@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { loadScenario } from '../../sim/explore/load.ts';
+import { loadScenario } from '../../sim/run/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 
 const QUICKSTART = fileURLToPath(new URL('../../scenarios/quickstart.yaml', import.meta.url));

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RunFolder } from '../../sim/record/files.ts';
 import { headerOf } from '../../sim/record/recorder.ts';
-import { simulate } from '../../sim/explore/simulate.ts';
+import { simulate } from '../../sim/run/simulate.ts';
 import { summarize } from '../../sim/record/summary.ts';
 import { bundleDigestPrinter } from './digest-bundle.ts';
 import { digestsOf } from './digest-printer.ts';

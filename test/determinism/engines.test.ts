@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { loadScenario } from '../../sim/explore/load.ts';
+import { loadScenario } from '../../sim/run/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { startBrowser } from '../viz/support/browser.ts';
 import { bundleDigestPrinter } from './digest-bundle.ts';

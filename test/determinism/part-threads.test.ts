@@ -8,8 +8,8 @@ import { itLong } from '../support/long.ts';
 
 // Worker threads run the compiled code.
 const { runInThreads } = (await import(
-  new URL('../../dist/sim/explore/part-threads.js', import.meta.url).href
-)) as typeof import('../../sim/explore/part-threads.ts');
+  new URL('../../dist/sim/run/part-threads.js', import.meta.url).href
+)) as typeof import('../../sim/run/part-threads.ts');
 
 describe('a multi-threaded simulation', function () {
   this.timeout(60_000);

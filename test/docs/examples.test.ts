@@ -18,9 +18,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parse, stringify } from 'yaml';
 import { program } from '../../cli/main.ts';
-import { loadScenario, loadScenarioText } from '../../sim/explore/load.ts';
+import { loadScenario, loadScenarioText } from '../../sim/run/load.ts';
 import { parseChoice } from '../../sim/scenario/settings.ts';
-import { simulate } from '../../sim/explore/simulate.ts';
+import { simulate } from '../../sim/run/simulate.ts';
 import { itLong } from '../support/long.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

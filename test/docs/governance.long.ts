@@ -7,7 +7,7 @@ import { program } from '../../cli/main.ts';
 import { ephemeralIdentity } from '../../live/base/identity.ts';
 import { formatKey } from '../../live/base/key-text.ts';
 import { startFederation } from '../../live/pilot/federation.ts';
-import { loadScenarioText } from '../../sim/explore/load.ts';
+import { loadScenarioText } from '../../sim/run/load.ts';
 import { makeFolder, removeFolder, sleep } from '../live/support/pilot.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));

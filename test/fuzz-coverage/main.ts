@@ -9,8 +9,8 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { Command } from 'commander';
 import '../../cli/engine-flags.ts';
 import { parseSeeds } from '../../cli/experiments/seed-range.ts';
-import type * as Fuzz from '../../sim/explore/fuzz.ts';
-import type * as Load from '../../sim/explore/load.ts';
+import type * as Fuzz from '../../sim/fuzz/fuzz.ts';
+import type * as Load from '../../sim/run/load.ts';
 import type { CoveredBranch } from './branches.ts';
 
 interface Options {
@@ -76,8 +76,8 @@ function builtUrl(file: string): URL {
 
 /** Runs every seed in every scenario, and returns a line for each run that failed. */
 async function runCampaign(files: readonly string[]): Promise<string[]> {
-  const { runSeed } = (await import(builtUrl('sim/explore/fuzz.ts').href)) as typeof Fuzz;
-  const { loadScenarioOrLibrary } = (await import(builtUrl('sim/explore/load.ts').href)) as typeof Load;
+  const { runSeed } = (await import(builtUrl('sim/fuzz/fuzz.ts').href)) as typeof Fuzz;
+  const { loadScenarioOrLibrary } = (await import(builtUrl('sim/run/load.ts').href)) as typeof Load;
   const failed: string[] = [];
   for (const [i, file] of files.entries()) {
     const scenario = loadScenarioOrLibrary(file);

@@ -2,9 +2,9 @@ import { expect } from 'chai';
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { unseenBranches } from '../../sim/checks/coverage.ts';
-import { runSeed } from '../../sim/explore/fuzz.ts';
-import { loadScenario, loadScenarioOrLibrary } from '../../sim/explore/load.ts';
-import { simulate } from '../../sim/explore/simulate.ts';
+import { runSeed } from '../../sim/fuzz/fuzz.ts';
+import { loadScenario, loadScenarioOrLibrary } from '../../sim/run/load.ts';
+import { simulate } from '../../sim/run/simulate.ts';
 
 const FOLDER = fileURLToPath(new URL('../../scenarios/', import.meta.url));
 const HERE = fileURLToPath(new URL('./', import.meta.url));

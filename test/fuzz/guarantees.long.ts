@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { withChecks } from '../../sim/checks/suspensions.ts';
-import { BUILT_IN_INVARIANTS } from '../../sim/explore/evaluations.ts';
-import { Campaign, runSeed } from '../../sim/explore/fuzz.ts';
-import { loadScenario } from '../../sim/explore/load.ts';
+import { BUILT_IN_INVARIANTS } from '../../sim/run/evaluations.ts';
+import { Campaign, runSeed } from '../../sim/fuzz/fuzz.ts';
+import { loadScenario } from '../../sim/run/load.ts';
 
 /** Two cycles of the seed profiles. A campaign stops as soon as each of its guarantees has reached the required count. */
 const SEEDS = 40;

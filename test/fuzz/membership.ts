@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import { NOTE_DEAD, type Noted } from '../../core/schema/kinds.ts';
-import { stormsOver } from '../../sim/explore/generators/independent.ts';
-import { underStorm, type FaultKind, type Storm } from '../../sim/explore/generators/storm.ts';
+import { stormsOver } from '../../sim/generators/independent.ts';
+import { underStorm, type FaultKind, type Storm } from '../../sim/generators/storm.ts';
 import { FIND_UNMET } from '../../sim/checks/unmet.ts';
-import { Simulation } from '../../sim/explore/simulate.ts';
+import { Simulation } from '../../sim/run/simulate.ts';
 import type { ResolvedFault } from '../../sim/scenario/faults/resolved-faults.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { World } from '../../sim/world/world.ts';

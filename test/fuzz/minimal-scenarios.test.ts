@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { loadScenario } from '../../sim/explore/load.ts';
-import { simulate } from '../../sim/explore/simulate.ts';
+import { loadScenario } from '../../sim/run/load.ts';
+import { simulate } from '../../sim/run/simulate.ts';
 
 describe('minimal scenarios that once violated an invariant', () => {
   for (const name of ['level-zero', 'agent-host-demoted', 'pod-nodes-demoted'])

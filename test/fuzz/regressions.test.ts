@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { runUnder } from '../../sim/explore/fuzz.ts';
-import type { Storm } from '../../sim/explore/generators/storm.ts';
-import { loadScenario } from '../../sim/explore/load.ts';
+import { runUnder } from '../../sim/fuzz/fuzz.ts';
+import type { Storm } from '../../sim/generators/storm.ts';
+import { loadScenario } from '../../sim/run/load.ts';
 import { usersStopUs } from '../../sim/scenario/places/workload-context.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { simulate } from '../../sim/explore/simulate.ts';
+import { simulate } from '../../sim/run/simulate.ts';
 import { decisionsOf } from '../../sim/invariants/governance/decision-logs.ts';
 import { itLong } from '../support/long.ts';
 

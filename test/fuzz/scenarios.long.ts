@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { DRAWN_KINDS } from '../../sim/explore/generators/independent.ts';
+import { DRAWN_KINDS } from '../../sim/generators/independent.ts';
 import { INVARIANTS } from '../../sim/invariants/all.ts';
 import { MALICIOUS_ROLES } from '../../sim/scenario/malice/resolved-malice.ts';
 import { ScenarioFuzzReport, FUZZED_SCENARIOS, fuzzScenario } from './scenarios.ts';

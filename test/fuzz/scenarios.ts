@@ -1,14 +1,9 @@
 import { fileURLToPath } from 'node:url';
 import type { InvariantName } from '../../sim/invariants/all.ts';
-import {
-  drawStorm,
-  underStorm,
-  type FaultKind,
-  type MaliciousRole,
-} from '../../sim/explore/generators/storm.ts';
-import { loadScenario } from '../../sim/explore/load.ts';
+import { drawStorm, underStorm, type FaultKind, type MaliciousRole } from '../../sim/generators/storm.ts';
+import { loadScenario } from '../../sim/run/load.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { simulate } from '../../sim/explore/simulate.ts';
+import { simulate } from '../../sim/run/simulate.ts';
 
 /** Shipped scenarios that together exercise every invariant. */
 export const FUZZED_SCENARIOS = [

@@ -12,7 +12,7 @@ import { proposedHash } from '../../core/consent/consent-hashes.ts';
 import type { Plan } from '../../core/schema/agent-plan.ts';
 import { proposalHash } from '../../core/consent/agent-proposal.ts';
 import type { PodConsented } from '../../core/schema/pod-records.ts';
-import { signWithdrawal, signConsentReply } from '../../sim/people/signed-consent.ts';
+import { signWithdrawal, signConsentReply } from '../../sim/people/consent/signed-consent.ts';
 import { consentTo, planOf } from '../support/agent-plans.ts';
 import { podCluster, PodOwner, propose, signPolicy } from '../support/pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../support/rig.ts';

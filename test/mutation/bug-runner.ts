@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { build, type Plugin } from 'esbuild';
 import type { Piscina } from 'piscina';
-import { loadScenario } from '../../sim/explore/load.ts';
-import { openSeedPool, runOne } from '../../sim/explore/pool.ts';
+import { loadScenario } from '../../sim/run/load.ts';
+import { openSeedPool, runOne } from '../../sim/fuzz/pool.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { ROOT } from '../support/repository.ts';
 import type { Bug } from './bugs.ts';

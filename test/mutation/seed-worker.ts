@@ -1,7 +1,7 @@
 /** Runs a seed as the fuzzer's worker does, and also lists every failed check. A verdict lists only the first few. */
 import { findChecker } from '../../sim/checks/checker-first.ts';
-import { runSeed, type SeedResult } from '../../sim/explore/fuzz.ts';
-import type { SeedTask } from '../../sim/explore/pool.ts';
+import { runSeed, type SeedResult } from '../../sim/fuzz/fuzz.ts';
+import type { SeedTask } from '../../sim/fuzz/pool.ts';
 import type { World } from '../../sim/world/world.ts';
 
 export interface BugTask extends Omit<SeedTask, 'steps'> {

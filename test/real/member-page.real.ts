@@ -7,7 +7,7 @@ import { parse, stringify } from 'yaml';
 import { clientFetch } from '../../live/base/http-client.ts';
 import { readIdentity } from '../../live/base/identity.ts';
 import { startFederation } from '../../live/pilot/federation.ts';
-import { loadScenario } from '../../sim/explore/load.ts';
+import { loadScenario } from '../../sim/run/load.ts';
 import { readUpstreamsFile } from '../../live/upstream/config.ts';
 import { eventually, Hosts, must, type Host } from '../live/hosts.ts';
 import type { Json } from '../live/support/pilot.ts';

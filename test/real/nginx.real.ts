@@ -8,7 +8,7 @@ import { expect } from 'chai';
 import { pino } from 'pino';
 import { parse, stringify } from 'yaml';
 import { clientFetch, readReply, trustCertificates } from '../../live/base/http-client.ts';
-import { loadCertificate } from '../../live/http/user-certificate.ts';
+import { loadCertificate } from '../../live/http/access/user-certificate.ts';
 import { usersSchema } from '../../live/node/users-config.ts';
 import { cli, eventually, freePort, Hosts, must, type Host } from '../live/hosts.ts';
 import { writeModel } from '../live/support/model-cluster.ts';

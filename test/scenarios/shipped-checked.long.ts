@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { fileURLToPath } from 'node:url';
-import { loadScenario } from '../../sim/explore/load.ts';
-import { simulate } from '../../sim/explore/simulate.ts';
+import { loadScenario } from '../../sim/run/load.ts';
+import { simulate } from '../../sim/run/simulate.ts';
 import { PINNED } from './pinned-scenarios.ts';
 
 for (const file of Object.keys(PINNED))

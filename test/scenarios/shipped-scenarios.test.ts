@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { loadScenario } from '../../sim/explore/load.ts';
-import { simulate } from '../../sim/explore/simulate.ts';
+import { loadScenario } from '../../sim/run/load.ts';
+import { simulate } from '../../sim/run/simulate.ts';
 import { LARGE, LARGEST } from '../sim/support/large-scenarios.ts';
 import { PINNED } from './pinned-scenarios.ts';
 

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { peeringHash, revocationHash } from '../../core/peering/peering.ts';
 import * as kinds from '../../core/schema/kinds.ts';
 import { OK } from '../../core/schema/outcomes.ts';
-import { simulate } from '../../sim/explore/simulate.ts';
+import { simulate } from '../../sim/run/simulate.ts';
 import { peeringFor, recordFor, signByOperators } from '../support/agreements.ts';
 import { itProperty } from '../support/property.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US, type NodeSpec, countRefusals } from '../support/rig.ts';

@@ -10,7 +10,7 @@ import { admissionHash } from '../../core/trust/admission.ts';
 import { NO_ADDRESS, type Certificate } from '../../core/schema/admission-documents.ts';
 import { manifestFor, NodeDiscovery, type ClusterDiscovery } from '../../live/node/cluster-discovery.ts';
 import { consoleOf } from '../../sim/conform/node-console.ts';
-import { Simulation } from '../../sim/explore/simulate.ts';
+import { Simulation } from '../../sim/run/simulate.ts';
 import { tinyNode, tinyScenario } from '../sim/support/tiny-scenario.ts';
 import {
   certifyFor,

@@ -32,7 +32,12 @@ import {
   NO_CAPABLE_NODE,
   OVERLOADED,
 } from '../../core/schema/outcomes.ts';
-import { permit, signPattern, signWithdrawal, signConsentReply } from '../../sim/people/signed-consent.ts';
+import {
+  permit,
+  signPattern,
+  signWithdrawal,
+  signConsentReply,
+} from '../../sim/people/consent/signed-consent.ts';
 import {
   permissionWith,
   holdersOf,

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import * as kinds from '../../core/schema/kinds.ts';
-import { signPattern } from '../../sim/people/signed-consent.ts';
+import { signPattern } from '../../sim/people/consent/signed-consent.ts';
 import { signRuling, submit } from '../core/rulings/attestors.ts';
 import { permissionWith, patternOf, podCluster, PodOwner, propose, signPolicy } from '../support/pods.ts';
 import { Rig, SECOND_US } from '../support/rig.ts';

@@ -3,7 +3,7 @@ import type { EntryTerms } from '../../core/schema/model-documents.ts';
 import { idOfEntry } from '../../core/models/hashes.ts';
 import { consoleOf } from '../../sim/conform/node-console.ts';
 import { NodeModels, type ModelSync, type ModelVersion } from '../../live/node/model-sync.ts';
-import { simulate, Simulation } from '../../sim/explore/simulate.ts';
+import { simulate, Simulation } from '../../sim/run/simulate.ts';
 import type { Machine } from '../../sim/world/machine.ts';
 import type { World } from '../../sim/world/world.ts';
 import { MODEL } from '../conformance/model-sync.ts';

@@ -18,7 +18,7 @@ import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
 import { deletionHash, gatewayKeyConsentHash, policyHash, podIdOf } from '../../core/schema/pod-documents.ts';
 import type { PodDeletion, PodPolicy } from '../../core/schema/pod-terms.ts';
 import type { Vector } from '../../core/schema/pod-version.ts';
-import { permit, signProposal } from '../../sim/people/signed-consent.ts';
+import { permit, signProposal } from '../../sim/people/consent/signed-consent.ts';
 import type { TestPeers } from './test-peers.ts';
 import { envelopeOf, Rig, SECOND_US, type NodeSpec } from './rig.ts';
 import { WALL_START_US } from './genesis.ts';

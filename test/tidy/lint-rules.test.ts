@@ -85,7 +85,7 @@ describe('the linter refuses', function () {
     ['sim/study/study.ts', 'await import(`../../viz/${name}.ts`);'],
     ['sim/study/study.ts', `export type A = import('../../viz/data/money.ts').Money;`],
     ['sim/study/study.ts', `import '../../index.ts';`],
-    ['sim/extensions/built-ins.ts', `import '../people/users.ts';`],
+    ['sim/extensions/built-ins.ts', `import '../people/users/users.ts';`],
     ['formats/units.ts', `import '../sim/scenario/schema.ts';`],
     ...['client/a', 'folder/a', 'cluster/a', 'ops/a', 'host/a', 'unlisted/a'].map(
       (file): [string, string] => [

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { FULL_TRACES, withFastMode } from '../../sim/base/fast-mode.ts';
-import { simulate } from '../../sim/explore/simulate.ts';
+import { simulate } from '../../sim/run/simulate.ts';
 import { RunFolder } from '../../sim/record/files.ts';
 import type { RequestStory } from '../../sim/record/frame.ts';
 import { headerOf } from '../../sim/record/recorder.ts';

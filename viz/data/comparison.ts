@@ -1,5 +1,5 @@
 /** The data that the side-by-side page shows in addition to the two runs. */
-import type { FirstDifference, Pair } from '../../sim/explore/divergence.ts';
+import type { FirstDifference, Pair } from '../../sim/run/divergence.ts';
 import type { SettingDifference } from '../../sim/scenario/differences.ts';
 
 /** The result of the search for the first event at which two runs differ, or its progress from 0 to 1. */

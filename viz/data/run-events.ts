@@ -1,7 +1,7 @@
 import type { Decisions } from '../../sim/record/decisions.ts';
 import type { Fact, FrameHeader } from '../../sim/record/frame.ts';
 import type { NamedViolation } from '../../sim/checks/checker.ts';
-import type { DebtReport } from '../../sim/people/creditors.ts';
+import type { DebtReport } from '../../sim/people/economy/creditors.ts';
 import { formatMoney } from '../words/money.ts';
 import type { FailureGroup } from './failures.ts';
 import { Histories } from './histories.ts';

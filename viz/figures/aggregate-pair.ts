@@ -1,6 +1,6 @@
 /** The opening sentences and the charts of two aggregate runs. */
 import { greatest, sum } from 'd3-array';
-import type { Pair } from '../../sim/explore/divergence.ts';
+import type { Pair } from '../../sim/run/divergence.ts';
 import type { SettingDifference } from '../../sim/scenario/differences.ts';
 import { lineChart, type AggregateRun } from './aggregate-charts.ts';
 import { describeDepartures, type Sentence } from './aggregate-summary.ts';

@@ -1,6 +1,6 @@
 /** Finds the main difference between the results of two runs, and the chart and the view that show it. */
 import { greatest, sum } from 'd3-array';
-import type { Pair } from '../../sim/explore/divergence.ts';
+import type { Pair } from '../../sim/run/divergence.ts';
 import type { Summary } from '../../sim/record/summary.ts';
 import { formatNumber } from '../figures/chart.ts';
 

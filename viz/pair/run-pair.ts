@@ -1,11 +1,6 @@
 /** Compares two recorded runs. This module needs Node. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import {
-  differenceOf,
-  replayToDivergence,
-  type ComparedEvent,
-  type Pair,
-} from '../../sim/explore/divergence.ts';
+import { differenceOf, replayToDivergence, type ComparedEvent, type Pair } from '../../sim/run/divergence.ts';
 import { describeExtension, findLoaded } from '../../sim/extensions/registry.ts';
 import type { Frame } from '../../sim/record/frame.ts';
 import type { Summary } from '../../sim/record/summary.ts';

@@ -1,5 +1,5 @@
 import express from 'express';
-import type { Pair } from '../../sim/explore/divergence.ts';
+import type { Pair } from '../../sim/run/divergence.ts';
 import { serveView, type ServedView, type ViewOptions } from '../server.ts';
 import { RunPair } from './run-pair.ts';
 

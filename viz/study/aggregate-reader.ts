@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Pair } from '../../sim/explore/divergence.ts';
+import type { Pair } from '../../sim/run/divergence.ts';
 import { listDifferences } from '../../sim/scenario/differences.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { ResolvedFile } from '../../sim/scenario/resolved-file.ts';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
-import { loadScenario, type LoadOptions } from '../../sim/explore/load.ts';
+import { loadScenario, type LoadOptions } from '../../sim/run/load.ts';
 import { analyse, type AnalysisOptions } from '../../sim/study/analysis.ts';
 import { runOnThreads } from '../../sim/study/pool.ts';
 import { DEFAULT_MAX_SEEDS } from '../../sim/study/precision.ts';

@@ -1,6 +1,6 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { AGENT, REFUSED, STORE, type Refused, type Store } from '../../../core/schema/kinds.ts';
-import type { OwnedAgent } from '../../people/owned-agent.ts';
+import type { OwnedAgent } from '../../people/agents/owned-agent.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { keyOf, recordOn } from './plan-execution.ts';

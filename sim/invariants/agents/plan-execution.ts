@@ -3,7 +3,7 @@ import { INFER, RUN, STORE, type Infer, type Store } from '../../../core/schema/
 import type { AgentRecord, ProposedPlan } from '../../../core/schema/agent-plan.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { Machine } from '../../world/machine.ts';
-import type { OwnedAgent } from '../../people/owned-agent.ts';
+import type { OwnedAgent } from '../../people/agents/owned-agent.ts';
 import type { World } from '../../world/world.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
 import { Guarantee, labelOf, losesSyncedWrites } from '../support/invariant.ts';

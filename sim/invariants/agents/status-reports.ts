@@ -1,9 +1,9 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { AGENT_STATE, AGENT_STOP, AGENTS_FOUND, STEP_RESULT } from '../../../core/schema/kinds.ts';
 import type { AgentsFound, AgentState, StepResult, StopAgent } from '../../../core/schema/agent-plan.ts';
-import type { ConsentFlow } from '../../people/consent-flow.ts';
+import type { ConsentFlow } from '../../people/consent/consent-flow.ts';
 import type { Machine } from '../../world/machine.ts';
-import type { OwnedAgent } from '../../people/owned-agent.ts';
+import type { OwnedAgent } from '../../people/agents/owned-agent.ts';
 import type { World } from '../../world/world.ts';
 import { CLOCKS_APART_US, ownPeerOf } from '../support/node-conditions.ts';
 import { keyOf, recordOn } from './plan-execution.ts';

@@ -1,5 +1,5 @@
 import type { Entry } from '../../../core/governance/documents/documents.ts';
-import type { Effect } from '../../people/expected-settings.ts';
+import type { Effect } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { NEVER_US } from '../support/constants.ts';

@@ -3,7 +3,7 @@ import type { Appointment } from '../../../core/governance/documents/documents.t
 import type { Governance, Scopes } from '../../../core/governance/state.ts';
 import { kindOf } from '../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
-import type { Scope } from '../../people/scopes.ts';
+import type { Scope } from '../../people/governance/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';

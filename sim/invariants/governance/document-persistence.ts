@@ -3,7 +3,7 @@ import type { Governance, Scopes } from '../../../core/governance/state.ts';
 import type { DocumentBatch } from '../../../core/governance/gossip.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
-import type { Scope } from '../../people/scopes.ts';
+import type { Scope } from '../../people/governance/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { acceptsFrom, READY } from '../support/node-conditions.ts';

@@ -1,6 +1,6 @@
 import type { Settings } from '../../../core/settings/settings.ts';
 import type { ParameterName } from '../../../core/schema/parameters.ts';
-import type { Effect, DecidedEffects } from '../../people/expected-settings.ts';
+import type { Effect, DecidedEffects } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs } from '../support/node-conditions.ts';

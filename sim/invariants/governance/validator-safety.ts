@@ -9,7 +9,7 @@ import type { DocumentBatch } from '../../../core/governance/gossip.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import { SIGN, STORE, type Store } from '../../../core/schema/kinds.ts';
-import type { Scope } from '../../people/scopes.ts';
+import type { Scope } from '../../people/governance/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { hadNodeFault } from '../support/exemptions.ts';

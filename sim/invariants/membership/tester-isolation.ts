@@ -1,7 +1,7 @@
 import type { ApiKeys } from '../../../core/economy/api-keys/state.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
-import type { Testers } from '../../people/testers.ts';
+import type { Testers } from '../../people/operators/testers.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { Guarantee } from '../support/invariant.ts';

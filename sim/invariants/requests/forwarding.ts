@@ -13,7 +13,7 @@ import {
 } from '../../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
-import type { UserRequest } from '../../people/users.ts';
+import type { UserRequest } from '../../people/users/users.ts';
 import type { World } from '../../world/world.ts';
 import { OVERLOADED } from '../support/constants.ts';
 import { healthyForUs, LATE_US, parameterRangesOf } from '../support/node-conditions.ts';

@@ -1,7 +1,7 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Search } from '../../../core/requests/search-state.ts';
 import { FOUND, REFUSED, type Refused } from '../../../core/schema/kinds.ts';
-import type { UserRequest } from '../../people/users.ts';
+import type { UserRequest } from '../../people/users/users.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { OVERLOADED } from '../support/constants.ts';

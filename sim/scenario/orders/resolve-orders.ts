@@ -1,5 +1,5 @@
 import { findPolicyFault } from '../../../core/schema/location-policy.ts';
-import { podNamesOf } from '../../people/pod-names.ts';
+import { podNamesOf } from '../../people/pods/pod-names.ts';
 import type { ResolveContext } from '../faults/fault-context.ts';
 import { ORDER_KINDS, type WrittenOrder } from './order-schema.ts';
 import { readParameters } from '../base/parameters-schema.ts';

@@ -1,5 +1,5 @@
 import { PARAMETERS, type ParameterName, type Parameters } from '../../../core/schema/parameters.ts';
-import { podNamesOf } from '../../people/pod-names.ts';
+import { podNamesOf } from '../../people/pods/pod-names.ts';
 import type { OrderKind, ResolvedOrder } from './resolved-orders.ts';
 import type { ResolvedScenario } from '../resolved.ts';
 import { keyOfParameter } from '../base/parameters-schema.ts';

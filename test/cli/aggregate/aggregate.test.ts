@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { simulateAggregate } from '../../../sim/aggregate/simulation.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import { readCsv } from '../../../sim/scenario/data/csv.ts';
 import { TOWN } from '../../sim/aggregate/support.ts';
 import { itLong } from '../../support/long.ts';

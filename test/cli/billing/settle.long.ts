@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import { makeFolder, removeFolder, until } from '../../live/support/pilot.ts';
 
 const CLI = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import { readCsv } from '../../../sim/scenario/data/csv.ts';
 import { EXAMPLE, exampleFile } from '../../sim/scenario/data/fixture.ts';
 import { itLong } from '../../support/long.ts';

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { printSummary } from '../../../cli/simulation/report.ts';
 import { printFinalState, type FinalState } from '../../../cli/simulation/outcomes.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { summarize } from '../../../sim/record/summary.ts';
 import { briefQuickstart } from '../../determinism/brief-quickstart.ts';
 import { at, withFaults } from '../../sim/support/faulty-world.ts';

@@ -17,7 +17,12 @@ import { mergeLogs, pruneLog } from '../../../core/consent/consent-log.ts';
 import { patternHash, proposedHash } from '../../../core/consent/consent-hashes.ts';
 import { podIdOf } from '../../../core/schema/pod-documents.ts';
 import { decideUse, type PodUse, type UseCount } from '../../../core/consent/authorisation.ts';
-import { permit, signPattern, signWithdrawal, signConsentReply } from '../../../sim/people/signed-consent.ts';
+import {
+  permit,
+  signPattern,
+  signWithdrawal,
+  signConsentReply,
+} from '../../../sim/people/consent/signed-consent.ts';
 import { TestPeers } from '../../support/test-peers.ts';
 import { permissionWith, patternOf, propose } from '../../support/pods.ts';
 import { WALL_START_US as NOW } from '../../support/genesis.ts';

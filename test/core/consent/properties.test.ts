@@ -19,7 +19,12 @@ import { podIdOf } from '../../../core/schema/pod-documents.ts';
 import { decideUse } from '../../../core/consent/authorisation.ts';
 import { mergeReceipts, nextReceiptDot, acknowledgeReceipts } from '../../../core/pods/base/receipts.ts';
 import type { PodCopy, Receipt } from '../../../core/schema/pod-records.ts';
-import { permit, signPattern, signWithdrawal, signConsentReply } from '../../../sim/people/signed-consent.ts';
+import {
+  permit,
+  signPattern,
+  signWithdrawal,
+  signConsentReply,
+} from '../../../sim/people/consent/signed-consent.ts';
 import { TestPeers } from '../../support/test-peers.ts';
 import { permissionWith, patternOf, propose } from '../../support/pods.ts';
 import { WALL_START_US as NOW } from '../../support/genesis.ts';

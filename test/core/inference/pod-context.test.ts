@@ -22,7 +22,7 @@ import { proposalHash } from '../../../core/consent/agent-proposal.ts';
 import type { PodConsented, PodFound } from '../../../core/schema/pod-records.ts';
 import { CONSENT_REQUIRED, NO_ELIGIBLE_NODE, NOT_READY, OK } from '../../../core/schema/outcomes.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
-import { permit, signWithdrawal } from '../../../sim/people/signed-consent.ts';
+import { permit, signWithdrawal } from '../../../sim/people/consent/signed-consent.ts';
 import { consentTo, planOf } from '../../support/agent-plans.ts';
 import { podCluster, PodOwner, propose, signPolicy } from '../../support/pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../../support/rig.ts';

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import type { DeviceCaller } from '../../../core/base/device-calls.ts';
 import { findDeviceCallers } from '../../../core/node/device-answers.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import type { Watcher } from '../../../sim/world/world.ts';
 import { itLong } from '../../support/long.ts';
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { CROSS, type Refused } from '../../../core/schema/kinds.ts';
 import { ERROR_CODES, REJECTION_REASONS } from '../../../core/schema/outcomes.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import { envelopeOf, Rig } from '../../support/rig.ts';
 
 const describeRefusal = ({ code, struck }: Refused): string =>

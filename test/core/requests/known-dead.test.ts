@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { NETWORK } from '../../../core/kernel/peers.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { envelopeOf, FEDERATION, Rig, SECOND_US } from '../../support/rig.ts';
 import { tinyNode, tinyScenario } from '../../sim/support/tiny-scenario.ts';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { loadScenarioText } from '../../../sim/explore/load.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { loadScenarioText } from '../../../sim/run/load.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 
 const SCENARIO = `
 scenario: restart

@@ -8,7 +8,7 @@ import { Caller } from '../support/legacy-client.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { hashBytes, openIdentity, signHash, type LiveIds } from '../../../live/base/identity.ts';
 import { PodOwner, GatewayRefused } from '../../../live/client/pod-owner.ts';
-import { permit, signProposal, type UniversalSigner } from '../../../sim/people/signed-consent.ts';
+import { permit, signProposal, type UniversalSigner } from '../../../sim/people/consent/signed-consent.ts';
 import {
   expectReplays,
   makeFolder,

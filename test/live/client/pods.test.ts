@@ -11,7 +11,7 @@ import { startFederation, type Federation } from '../../../live/pilot/federation
 import { hashBytes, openIdentity } from '../../../live/base/identity.ts';
 import { GatewayCalls } from '../../../live/client/gateway-calls.ts';
 import { PodRecords } from '../../../live/client/pod-records.ts';
-import { packParcel } from '../../../live/http/pod-parcel.ts';
+import { packParcel } from '../../../live/http/base/pod-parcel.ts';
 import { PodOwner } from '../../../live/client/pod-owner.ts';
 import { authorize } from '../../../live/base/signed-request.ts';
 import {

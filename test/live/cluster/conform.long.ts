@@ -10,7 +10,7 @@ import { readIdentity } from '../../../live/base/identity.ts';
 import { openLiveWire } from '../../../live/conform/conform-wire.ts';
 import type { SignedReport } from '../../../live/conform/signed-report.ts';
 import { formatTesterInvitation, parseTesterInvitation } from '../../../live/conform/tester-invitation.ts';
-import { ROUTES } from '../../../live/http/route-policy.ts';
+import { ROUTES } from '../../../live/http/access/route-policy.ts';
 import { peerRequest } from '../../../live/net/peer-tls.ts';
 import { ADMISSION_CHECK } from '../../../sim/conform/discovery-suite.ts';
 import { codeOf } from '../../../sim/conform/test-client.ts';

@@ -10,7 +10,7 @@ import { RecordLog } from '../../../live/devices/record-log.ts';
 import { encrypt } from '../../../live/host/backup-format.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 import { runCommandLine } from '../support/terminal.ts';
-import { ReplayGuard } from '../../../live/http/replay-guard.ts';
+import { ReplayGuard } from '../../../live/http/access/replay-guard.ts';
 
 const PASSPHRASE = 'crème brûlée by the river';
 

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { prepareLiveModels, type LiveModelOptions } from '../../../cli/federation/live-models.ts';
 import type { Federation } from '../../../live/pilot/federation.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import { askUntil, makeFolder, removeFolder } from '../support/pilot.ts';
 import { runCommandLine } from '../support/terminal.ts';
 import { failureOf, graphBytes } from './graph-bytes.ts';

@@ -4,7 +4,7 @@ import type { Node } from '../../../core/node/node-state.ts';
 import { RUN } from '../../../core/schema/kinds.ts';
 import { Contents } from '../../../live/devices/contents.ts';
 import { encodeTask } from '../../../live/devices/payloads.ts';
-import { IdempotencyKeys } from '../../../live/http/idempotency-keys.ts';
+import { IdempotencyKeys } from '../../../live/http/base/idempotency-keys.ts';
 import { OpenPrompts } from '../../../live/node/open-prompts.ts';
 
 describe('the memory of a long request', () => {

@@ -8,7 +8,7 @@ import { makeFolder, pilotNode, pilotOf, removeFolder, type Json } from '../supp
 import { TRUST_LEVELS } from '../../../core/trust/attestation.ts';
 import { parseSettings } from '../../../live/folder/settings.ts';
 import { settingsTextOf } from '../../../live/pilot/node-settings.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 
 const PARIS = pilotNode('france/paris', 'eu/fr', ['gateway', 'bridge']);
 const KYOTO = pilotNode('japan/kyoto', 'asia-pac/japan', ['gateway', 'bridge']);

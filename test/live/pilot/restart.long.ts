@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { openIdentity } from '../../../live/base/identity.ts';
 import { PodOwner } from '../../../live/client/pod-owner.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import { expectReplays, makeFolder, metricsWhen, removeFolder } from '../support/pilot.ts';
 import { AT_HOME } from '../../support/pods.ts';
 import { readSettings } from '../../../live/folder/settings.ts';

@@ -7,7 +7,7 @@ import { putOnSolidServer } from '../../../live/portability/solid-upload.ts';
 import { linkTo, SolidError, type SolidLocation } from '../../../live/portability/solid-http.ts';
 import { readFromSolidServer } from '../../../live/portability/solid-server.ts';
 import { createTree, type Resource } from '../../../live/portability/tree.ts';
-import { permit, signProposal } from '../../../sim/people/signed-consent.ts';
+import { permit, signProposal } from '../../../sim/people/consent/signed-consent.ts';
 import { itLong } from '../../support/long.ts';
 import { Owners, POD_NUMBER, samplePod } from './sample-pods.ts';
 import { SmallSolidServer, type ServerQuirks } from './small-solid-server.ts';

@@ -6,8 +6,8 @@ import { fitServiceTime, quantileTable, sumOf } from '../../../live/recording/st
 import { median } from '../../../core/kernel/quantile.ts';
 import type { Survey } from '../../../live/recording/survey.ts';
 import type { Member } from '../../../live/ops/topology.ts';
-import { loadScenarioText } from '../../../sim/explore/load.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { loadScenarioText } from '../../../sim/run/load.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { changeOf } from '../../../live/client/change-text.ts';
 import { applyChange, type ChangeContext, type WhatIf } from '../../../live/recording/what-if.ts';

@@ -8,7 +8,7 @@ import type { Federation, RunningNode } from '../../../live/pilot/federation.ts'
 import { listJournals } from '../../../live/devices/journal-ring.ts';
 import { GatewayRefused } from '../../../live/client/gateway-calls.ts';
 import { replayJournal } from '../../../live/node/replay.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import { peeringOf } from '../../sim/support/tiny-scenario.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 

@@ -5,7 +5,7 @@ import { Agent, request, type RequestOptions } from 'node:https';
 import { expect } from 'chai';
 import { hashBytes, type Identity } from '../../../live/base/identity.ts';
 import { authorize } from '../../../live/base/signed-request.ts';
-import { ROUTES, type RouteRule } from '../../../live/http/route-policy.ts';
+import { ROUTES, type RouteRule } from '../../../live/http/access/route-policy.ts';
 import { PeerAgent } from '../../../live/net/peer-tls.ts';
 import type { Host } from '../hosts.ts';
 

@@ -4,7 +4,7 @@
  */
 import { expect } from 'chai';
 import { ephemeralIdentity, readIdentity } from '../../../live/base/identity.ts';
-import { ROUTES } from '../../../live/http/route-policy.ts';
+import { ROUTES } from '../../../live/http/access/route-policy.ts';
 import { nameOf, routeCalls, type Target } from '../../live/support/route-calls.ts';
 
 export interface RouteCheck {

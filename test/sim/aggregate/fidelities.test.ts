@@ -11,8 +11,8 @@ import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { simulateAggregate } from '../../../sim/aggregate/simulation.ts';
 import { billTotal } from '../../../sim/aggregate/subscribers.ts';
 import { reportDecisions, type DecisionReport } from '../../../sim/checks/decisions.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
-import { readAccount } from '../../../sim/people/billing.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
+import { readAccount } from '../../../sim/people/economy/billing.ts';
 import {
   ANN,
   blocksOf,

@@ -3,7 +3,7 @@ import { exp, log } from '../../../sim/base/arithmetic.ts';
 import { answeredShare } from '../../../sim/aggregate/queue.ts';
 import { AggregateSimulation } from '../../../sim/aggregate/simulation.ts';
 import { zoomIn } from '../../../sim/aggregate/zoom.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import type { ScenarioError } from '../../../sim/scenario/scenario-error.ts';
 import { formatProblems } from '../../../formats/problem-report.ts';
 import { load, town, TOWN } from './support.ts';

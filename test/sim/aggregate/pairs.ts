@@ -6,7 +6,7 @@ import { simulateAggregate } from '../../../sim/aggregate/simulation.ts';
 import { sumOf } from '../../../sim/base/arithmetic.ts';
 import { reportDecisions, type DecisionReport } from '../../../sim/checks/decisions.ts';
 import { reportMoney } from '../../../sim/checks/money.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { load } from './support.ts';
 
 /** About 134 s. It divides the wall-clock time at which a run starts, so both fidelities have the same months. */

@@ -1,5 +1,5 @@
 import { simulateAggregate } from '../../../sim/aggregate/simulation.ts';
-import { loadScenarioText } from '../../../sim/explore/load.ts';
+import { loadScenarioText } from '../../../sim/run/load.ts';
 import { parseChoice } from '../../../sim/scenario/settings.ts';
 
 export const TOWN = `

@@ -1,15 +1,15 @@
 import { expect } from 'chai';
-import { NONTERMINATION, type SeedResult } from '../../../sim/explore/fuzz.ts';
+import { NONTERMINATION, type SeedResult } from '../../../sim/fuzz/fuzz.ts';
 import { BudgetExceeded, eventBudgetOf } from '../../../sim/base/run-limits.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 import { itLong } from '../../support/long.ts';
 
 /** Imported from dist/, because worker threads run the built code. */
 const { runSeeds } = (await import(
-  new URL('../../../dist/sim/explore/pool.js', import.meta.url).href
-)) as typeof import('../../../sim/explore/pool.ts');
+  new URL('../../../dist/sim/fuzz/pool.js', import.meta.url).href
+)) as typeof import('../../../sim/fuzz/pool.ts');
 
 describe('a run in a campaign', function () {
   this.timeout(60_000);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { check } from '../../../core/kernel/check.ts';
-import { Simulation, simulate } from '../../../sim/explore/simulate.ts';
+import { Simulation, simulate } from '../../../sim/run/simulate.ts';
 import { INVARIANT_ALIASES } from '../../../sim/invariants/aliases.ts';
 import type { InvariantName } from '../../../sim/invariants/all.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';

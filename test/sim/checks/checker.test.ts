@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { OK } from '../../../core/schema/outcomes.ts';
-import { planRecoveryPhase } from '../../../sim/explore/generators/base/recovery-phase.ts';
+import { planRecoveryPhase } from '../../../sim/generators/base/recovery-phase.ts';
 import { EXIT_CODES, type Verdict } from '../../../sim/checks/checker.ts';
-import { runSeed } from '../../../sim/explore/fuzz.ts';
-import { underStorm } from '../../../sim/explore/generators/storm.ts';
+import { runSeed } from '../../../sim/fuzz/fuzz.ts';
+import { underStorm } from '../../../sim/generators/storm.ts';
 import type { ResolvedExpectations } from '../../../sim/scenario/expect/resolved-expectations.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
-import { Simulation, simulate } from '../../../sim/explore/simulate.ts';
+import { Simulation, simulate } from '../../../sim/run/simulate.ts';
 import { summarize } from '../../../sim/record/summary.ts';
 import { smallScenarioWith, load, problemLinesOf } from '../support/scenario-text.ts';
 import { tinyNode, tinyScenario } from '../support/tiny-scenario.ts';

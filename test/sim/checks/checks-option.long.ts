@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import { expectSameResults } from './checks-comparison.ts';
 import { PINNED } from '../../scenarios/pinned-scenarios.ts';
 

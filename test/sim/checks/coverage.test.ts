@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { BRANCHES, unseenBranches, UNREACHABLE } from '../../../sim/checks/coverage.ts';
-import { Campaign, runUnder } from '../../../sim/explore/fuzz.ts';
+import { Campaign, runUnder } from '../../../sim/fuzz/fuzz.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 
 describe('the coverage of a campaign', () => {

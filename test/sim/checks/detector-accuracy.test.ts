@@ -4,7 +4,7 @@ import { Envelope } from '../../../core/kernel/envelope.ts';
 import { NOTE_DEAD, NOTED } from '../../../core/schema/kinds.ts';
 import { DetectorAccuracy } from '../../../sim/checks/detector-accuracy.ts';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { summarize } from '../../../sim/record/summary.ts';
 import { World } from '../../../sim/world/world.ts';
 import { at, withFaults } from '../support/faulty-world.ts';

@@ -10,7 +10,7 @@ import {
   witnessesOfMoney,
   type MoneyReport,
 } from '../../../sim/checks/money.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { summarize } from '../../../sim/record/summary.ts';
 import { measure } from '../../../sim/study/measures.ts';
 import { load, TOWN } from '../support/scenario-text.ts';

@@ -1,6 +1,6 @@
 import { manifestFor, NodeDiscovery } from '../../../live/node/cluster-discovery.ts';
 import { consoleOf } from '../../../sim/conform/node-console.ts';
-import { Simulation } from '../../../sim/explore/simulate.ts';
+import { Simulation } from '../../../sim/run/simulate.ts';
 import { testClusterDiscovery, type DiscoveryStage } from '../../conformance/cluster-discovery.ts';
 import { tinyNode, tinyScenario } from '../support/tiny-scenario.ts';
 

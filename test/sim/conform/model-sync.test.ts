@@ -1,6 +1,6 @@
 import { consoleOf } from '../../../sim/conform/node-console.ts';
 import { NodeModels } from '../../../live/node/model-sync.ts';
-import { Simulation } from '../../../sim/explore/simulate.ts';
+import { Simulation } from '../../../sim/run/simulate.ts';
 import { MODEL, testModelSync, type ModelStage } from '../../conformance/model-sync.ts';
 import { modelScenario } from '../support/model-scenario.ts';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { OK } from '../../../core/schema/outcomes.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { World } from '../../../sim/world/world.ts';
 import { ask, scenarioOf } from '../support/profile-scenario.ts';
 

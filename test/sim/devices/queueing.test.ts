@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { EXPONENTIAL_P95_PPM, EXPONENTIAL_PPM } from '../../../sim/engine/exponential.ts';
 import type { QuantileTable, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { drawKeyed, valueAtQuantile } from '../../../sim/engine/seeds.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { tinyNode, tinyScenario } from '../support/tiny-scenario.ts';
 
 const MS = 1_000;

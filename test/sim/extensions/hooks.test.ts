@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'chai';
-import { compareObservers } from '../../../sim/explore/compare-observers.ts';
+import { compareObservers } from '../../../sim/run/compare-observers.ts';
 import {
   checkProperty,
   compareRuns,

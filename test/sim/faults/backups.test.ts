@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { READY } from '../../../core/node/node-state.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
-import { Simulation } from '../../../sim/explore/simulate.ts';
+import { Simulation } from '../../../sim/run/simulate.ts';
 import { World } from '../../../sim/world/world.ts';
 import { at, COMPUTE, runUntil, SECOND_US, withFaults } from '../support/faulty-world.ts';
 import { podScenario } from '../support/pod-scenario.ts';

@@ -22,7 +22,7 @@ import { OK } from '../../../core/schema/outcomes.ts';
 import { isDerived } from '../../../sim/devices/accelerator.ts';
 import { completeWrite, store } from '../../../sim/devices/disk.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { World } from '../../../sim/world/world.ts';
 import { envelopeOf, loadPageOf, Rig, countRefusals } from '../../support/rig.ts';
 import {

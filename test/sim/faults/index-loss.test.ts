@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { load } from '../support/scenario-text.ts';
 import { OK } from '../../../core/schema/outcomes.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { tinyNode, tinyScenario } from '../support/tiny-scenario.ts';
 
 const SECOND_US = 1_000_000;

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import type { ResolvedOrder } from '../../../sim/scenario/orders/resolved-orders.ts';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
-import { simulate, type Simulation } from '../../../sim/explore/simulate.ts';
+import { simulate, type Simulation } from '../../../sim/run/simulate.ts';
 import { SECOND_US } from '../support/faulty-world.ts';
 import { podScenario } from '../support/pod-scenario.ts';
 

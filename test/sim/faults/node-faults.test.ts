@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { READY, STORING } from '../../../core/node/node-state.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { World, type Watcher } from '../../../sim/world/world.ts';
 import {
   at,

@@ -3,7 +3,7 @@ import { Envelope } from '../../../core/kernel/envelope.ts';
 import { POD_READ, REFUSED } from '../../../core/schema/kinds.ts';
 import { because } from '../../../core/wording/reason.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { MajorityRuleCheck } from '../../../sim/invariants/governance/majority-rule.ts';
 import { UsagePrivacyCheck } from '../../../sim/invariants/pods/access/usage-privacy.ts';
 import { SlotSharesCheck } from '../../../sim/invariants/pods/replication/slot-shares.ts';

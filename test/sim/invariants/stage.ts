@@ -2,8 +2,8 @@ import { Envelope } from '../../../core/kernel/envelope.ts';
 import { ASK } from '../../../core/schema/kinds.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
-import type { UserRequest } from '../../../sim/people/users.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
+import type { UserRequest } from '../../../sim/people/users/users.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Pure } from '../../../core/kernel/peers.ts';
 import { NOTE_JOINED } from '../../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
-import { simulate, Simulation } from '../../../sim/explore/simulate.ts';
+import { simulate, Simulation } from '../../../sim/run/simulate.ts';
 import type { MaliciousRole } from '../../../sim/scenario/malice/resolved-malice.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import type { Machine } from '../../../sim/world/machine.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { loadScenario, loadScenarioText } from '../../../sim/explore/load.ts';
+import { loadScenario, loadScenarioText } from '../../../sim/run/load.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { World } from '../../../sim/world/world.ts';
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { decisionsOf } from '../../../sim/invariants/governance/decision-logs.ts';
 import { DECISIONS } from '../support/governance-scenario.ts';
 import { load } from '../support/scenario-text.ts';

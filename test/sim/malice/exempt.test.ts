@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { FOUND, RUN } from '../../../core/schema/kinds.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { PromptResidencyCheck } from '../../../sim/invariants/requests/prompt-residency.ts';
 import { RequestedTrustCheck } from '../../../sim/invariants/trust/requested-trust.ts';
 import type { MaliciousRole, ResolvedMalice } from '../../../sim/scenario/resolved.ts';

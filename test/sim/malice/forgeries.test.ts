@@ -4,7 +4,7 @@ import { GOVERNANCE_SUBMITTED, type GovernanceSubmitted } from '../../../core/go
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { integer, list, record, text } from '../../../core/kernel/shape.ts';
 import { createIntegerSampler } from '../../../sim/engine/seeds.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { decisionsOf, PASSED } from '../../../sim/invariants/governance/decision-logs.ts';
 import { alterSigned } from '../../../sim/malice/alterations.ts';
 import { DECISIONS } from '../support/governance-scenario.ts';

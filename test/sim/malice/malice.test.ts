@@ -13,7 +13,7 @@ import {
 } from '../../../core/schema/kinds.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
 import { ERROR_CODES, OK } from '../../../core/schema/outcomes.ts';
-import { loadScenarioText } from '../../../sim/explore/load.ts';
+import { loadScenarioText } from '../../../sim/run/load.ts';
 import type {
   MaliciousRole,
   ResolvedMalice,
@@ -21,7 +21,7 @@ import type {
   ResolvedScenario,
 } from '../../../sim/scenario/resolved.ts';
 import { MALICIOUS_ROLES } from '../../../sim/scenario/malice/resolved-malice.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { World } from '../../../sim/world/world.ts';
 import { tinyNode, tinyScenario } from '../support/tiny-scenario.ts';
 import { countRefusals } from '../../support/rig.ts';

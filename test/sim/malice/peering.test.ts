@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { ERROR_CODES, OK } from '../../../core/schema/outcomes.ts';
 import type { MaliciousRole } from '../../../sim/scenario/malice/resolved-malice.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { peeringOf, tinyNode, tinyScenario } from '../support/tiny-scenario.ts';

@@ -3,7 +3,7 @@ import { canRead, hasKey } from '../../../sim/invariants/pods/support/stored-dat
 import type { InvariantName } from '../../../sim/invariants/all.ts';
 import type { MaliciousRole } from '../../../sim/scenario/malice/resolved-malice.ts';
 import type { ResolvedPods } from '../../../sim/scenario/pods/resolved-pods.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { HOME, podScenario } from '../support/pod-scenario.ts';
 
 const OK = 0;

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { hasLeft } from '../../../core/membership/affiliation.ts';
 import { NOTE_LEFT, NOTE_SUSPECTED } from '../../../core/schema/kinds.ts';
-import { Simulation, simulate } from '../../../sim/explore/simulate.ts';
+import { Simulation, simulate } from '../../../sim/run/simulate.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { podScenario } from '../support/pod-scenario.ts';

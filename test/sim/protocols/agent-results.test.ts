@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { simulate } from '../../../sim/index.ts';
-import { loadScenarioText } from '../../../sim/explore/load.ts';
+import { loadScenarioText } from '../../../sim/run/load.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
 
 const FILE = fileURLToPath(new URL('../../../scenarios/own-data.yaml', import.meta.url));

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { CROSS } from '../../../core/schema/kinds.ts';
 import { OK, STAGE_FEDERATION } from '../../../core/schema/outcomes.ts';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { clustersInARow } from '../support/row-of-clusters.ts';
 import { peeringOf } from '../support/tiny-scenario.ts';

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { fileURLToPath } from 'node:url';
 import { healthOf, maxDistanceKm } from '../../../core/membership/health.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 
 const STORY = fileURLToPath(new URL('../../../scenarios/sovereign-pod.yaml', import.meta.url));
 const SECOND_US = 1_000_000;

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { tinyNode, tinyScenario } from '../support/tiny-scenario.ts';
 
 const base = tinyScenario();

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { PING } from '../../../core/schema/kinds.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { tinyNode, tinyScenario } from '../support/tiny-scenario.ts';
 
 describe('a member of a cluster with a dead node', () => {

@@ -4,8 +4,8 @@ import { ANSWER, NOTE_DEAD, NOTE_EXPIRED, NOTE_SUSPECTED, PING, RUN } from '../.
 import { MemberAdmissionCheck } from '../../../sim/invariants/membership/admission.ts';
 import { Lineage } from '../../../sim/checks/lineage.ts';
 import { FIND_UNMET } from '../../../sim/checks/unmet.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
-import { Simulation, simulate } from '../../../sim/explore/simulate.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
+import { Simulation, simulate } from '../../../sim/run/simulate.ts';
 import type { ResolvedFault } from '../../../sim/scenario/faults/resolved-faults.ts';
 import type { ResolvedNode, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import type { World } from '../../../sim/world/world.ts';

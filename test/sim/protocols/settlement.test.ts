@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Settlement } from '../../../core/economy/settlement/state.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import type { World } from '../../../sim/world/world.ts';
 import { pricedClusters } from '../support/priced-clusters.ts';
 

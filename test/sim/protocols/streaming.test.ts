@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { INVALID_REQUEST, OK } from '../../../core/schema/outcomes.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
-import { timeToFirstToken } from '../../../sim/people/users.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
+import { timeToFirstToken } from '../../../sim/people/users/users.ts';
 import { summarize } from '../../../sim/record/summary.ts';
 import type { ResolvedScenario, ResolvedStreaming } from '../../../sim/scenario/resolved.ts';
 import { measure } from '../../../sim/study/measures.ts';

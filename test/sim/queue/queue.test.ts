@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
-import type { SeedResult } from '../../../sim/explore/fuzz.ts';
+import type { SeedResult } from '../../../sim/fuzz/fuzz.ts';
 import type { QueueConnection } from '../../../sim/queue/submit.ts';
 import { parseRedisUrl } from '../../../sim/queue/redis.ts';
 import { analyse } from '../../../sim/study/analysis.ts';
@@ -22,7 +22,7 @@ import { itLong } from '../../support/long.ts';
 /** Imports from dist/, because workers accept only jobs from their own build. */
 const built = async <T>(path: string): Promise<T> =>
   (await import(new URL(`../../../dist/${path}`, import.meta.url).href)) as T;
-const { runSeeds } = await built<typeof import('../../../sim/explore/pool.ts')>('sim/explore/pool.js');
+const { runSeeds } = await built<typeof import('../../../sim/fuzz/pool.ts')>('sim/fuzz/pool.js');
 const { runOnThreads } = await built<typeof import('../../../sim/study/pool.ts')>('sim/study/pool.js');
 const { runOnWorkers, fuzzOnWorkers } =
   await built<typeof import('../../../sim/queue/runs.ts')>('sim/queue/runs.js');

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { beginChain } from '../../../core/governance/log/chain.ts';
 import { lotterySeedOf } from '../../../core/governance/councils/lottery.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { measure } from '../../../sim/study/measures.ts';
 import { World } from '../../../sim/world/world.ts';
 import { load } from '../support/scenario-text.ts';

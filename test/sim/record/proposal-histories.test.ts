@@ -3,9 +3,9 @@ import { documentOf, type Archive } from '../../../core/governance/log/archive.t
 import { nameOf } from '../../../core/governance/documents/hashes.ts';
 import { acceptDocument } from '../../../core/governance/log/intake.ts';
 import { WALL_EPOCH_US } from '../../../sim/base/clocks.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { decisionsOf } from '../../../sim/invariants/governance/decision-logs.ts';
-import { signResolution } from '../../../sim/people/signed-governance.ts';
+import { signResolution } from '../../../sim/people/governance/signed-governance.ts';
 import { ProposalHistories } from '../../../sim/record/proposal-histories.ts';
 import type { Decisions } from '../../../sim/record/decisions.ts';
 import type { Frame } from '../../../sim/record/frame.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { RunViews } from '../../../sim/extensions/run-view.ts';
 import type { Frame } from '../../../sim/record/frame.ts';
 import { headerOf } from '../../../sim/record/recorder.ts';

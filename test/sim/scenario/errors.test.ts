@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { parse } from 'yaml';
 import { NOTES } from '../../../core/schema/kinds.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import { FAULT_KINDS } from '../../../sim/scenario/faults/fault-schema.ts';
 import {
   DECISION_WITNESSES,

@@ -7,7 +7,7 @@ import { parse } from 'yaml';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { canonicalJson, hashScenario } from '../../../sim/scenario/hash.ts';
 import { jsonSchemaText, SCHEMA_FILES } from '../../../sim/scenario/json-schema.ts';
-import { loadScenario, loadScenarioOrLibrary } from '../../../sim/explore/load.ts';
+import { loadScenario, loadScenarioOrLibrary } from '../../../sim/run/load.ts';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
 import { smallScenarioWith, load, SMALL, problemsOf } from '../support/scenario-text.ts';
 

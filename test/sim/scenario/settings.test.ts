@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { loadScenarioText } from '../../../sim/explore/load.ts';
+import { loadScenarioText } from '../../../sim/run/load.ts';
 import { ScenarioError } from '../../../sim/scenario/scenario-error.ts';
 import { parseChoice } from '../../../sim/scenario/settings.ts';
 import { SMALL } from '../support/scenario-text.ts';

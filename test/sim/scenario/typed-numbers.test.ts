@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { loadScenarioText } from '../../../sim/explore/load.ts';
+import { loadScenarioText } from '../../../sim/run/load.ts';
 import { readCount } from '../../../formats/numbers.ts';
 import { ScenarioError } from '../../../sim/scenario/scenario-error.ts';
 import { parseChoice, type Setting } from '../../../sim/scenario/settings.ts';

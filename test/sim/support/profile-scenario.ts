@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { loadScenarioText } from '../../../sim/explore/load.ts';
+import { loadScenarioText } from '../../../sim/run/load.ts';
 
 /** One request at the given time, with 100 prompt tokens and 101 answer tokens. Alone, it takes 100 ms + 100 × 10 ms. */
 export const ask = (atMs: number, fields = {}) => ({

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { loadScenarioText } from '../../../sim/explore/load.ts';
+import { loadScenarioText } from '../../../sim/run/load.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { ScenarioError } from '../../../sim/scenario/scenario-error.ts';
 import type { Problem } from '../../../formats/problem-report.ts';

@@ -3,7 +3,7 @@ import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import { standingOf, type TrustEvidence } from '../../../core/trust/standing.ts';
 import type { Fact } from '../../../sim/record/frame.ts';
 import { hashScenario } from '../../../sim/scenario/hash.ts';
-import { loadScenario, loadScenarioText } from '../../../sim/explore/load.ts';
+import { loadScenario, loadScenarioText } from '../../../sim/run/load.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
 import { TABLES } from '../../../sim/tables/all.ts';
 import { RunRecord } from '../../../sim/tables/record.ts';

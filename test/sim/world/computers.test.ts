@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { Computer } from '../../../sim/world/computer.ts';
 import { PartitionedWorld } from '../../../sim/world/partition.ts';
 import type { ResolvedCosts, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
-import { simulate, type Simulation } from '../../../sim/explore/simulate.ts';
+import { simulate, type Simulation } from '../../../sim/run/simulate.ts';
 import { smallScenarioWith, load, SMALL, problemLinesOf } from '../support/scenario-text.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 

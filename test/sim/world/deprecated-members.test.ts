@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { Checker } from '../../../sim/checks/checker.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import { World } from '../../../sim/world/world.ts';
 
 describe('members that World and Checker had in 0.1.0', () => {

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { ERROR_CODES } from '../../../core/schema/outcomes.ts';
-import { loadScenarioText } from '../../../sim/explore/load.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { loadScenarioText } from '../../../sim/run/load.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import type { Json } from '../../live/support/pilot.ts';
 import { caseCount } from '../../support/long.ts';
 

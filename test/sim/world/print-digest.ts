@@ -1,4 +1,4 @@
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 
 console.log(simulate(tinyScenario()).world.digest());

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import type { Fact } from '../../../sim/record/frame.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import type { ResolvedFault, ResolvedScenario, StartKind } from '../../../sim/scenario/resolved.ts';
 import { SETTLING_US, World } from '../../../sim/world/world.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';

@@ -9,7 +9,7 @@ import { nameOfKind } from '../../../core/node/protocol.ts';
 import { compareRuns } from '../../../sim/record/compare.ts';
 import type { Reel } from '../../../sim/record/recorder.ts';
 import type { ResolvedFault, ResolvedScenario } from '../../../sim/scenario/resolved.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { summarize } from '../../../sim/record/summary.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
 import { World } from '../../../sim/world/world.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import type { RequestStory } from '../../../sim/record/frame.ts';
 import { headerOf } from '../../../sim/record/recorder.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import type { StatusView } from '../../../viz/data/status-view.ts';
 import { buildPage } from '../../../viz/build.ts';
 import { MemoryFrameSource } from '../../../viz/data/frame-source.ts';

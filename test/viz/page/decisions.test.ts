@@ -6,7 +6,7 @@ import type { Page } from 'playwright-core';
 import type { Decisions } from '../../../sim/record/decisions.ts';
 import type { Frame } from '../../../sim/record/frame.ts';
 import { headerOf } from '../../../sim/record/recorder.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import { buildPage } from '../../../viz/build.ts';
 import { MemoryFrameSource } from '../../../viz/data/frame-source.ts';
 import { serveView, type ServedView } from '../../../viz/server.ts';

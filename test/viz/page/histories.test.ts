@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { printFinalState, finalStateOf } from '../../../cli/simulation/outcomes.ts';
 import { headerOf } from '../../../sim/record/recorder.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import type { Summary } from '../../../sim/record/summary.ts';
 import { viewStatus, type StatusView, type PodRow } from '../../../viz/data/status-view.ts';
 import { Histories } from '../../../viz/data/histories.ts';

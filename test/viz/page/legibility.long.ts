@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import type { Summary } from '../../../sim/record/summary.ts';
 import { buildPage } from '../../../viz/build.ts';
 import { serveView, type ServedView } from '../../../viz/server.ts';

@@ -6,7 +6,7 @@ import type { Page } from 'playwright-core';
 import type { Frame } from '../../../sim/record/frame.ts';
 import { headerOf } from '../../../sim/record/recorder.ts';
 import type { Summary } from '../../../sim/record/summary.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import { buildPage } from '../../../viz/build.ts';
 import { MemoryFrameSource } from '../../../viz/data/frame-source.ts';
 import { roundPercent } from '../../../viz/words/shares.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import type { Frame, FrameHeader } from '../../../sim/record/frame.ts';
 import { headerOf } from '../../../sim/record/recorder.ts';
 import type { Summary } from '../../../sim/record/summary.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { VERSION } from '../../../core/node/version.ts';
-import { Simulation } from '../../../sim/explore/simulate.ts';
+import { Simulation } from '../../../sim/run/simulate.ts';
 import { RunFolder } from '../../../sim/record/files.ts';
 import { headerOf } from '../../../sim/record/recorder.ts';
 import { listDifferences } from '../../../sim/scenario/differences.ts';

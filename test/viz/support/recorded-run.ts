@@ -1,7 +1,7 @@
 import { RunFolder } from '../../../sim/record/files.ts';
 import { headerOf } from '../../../sim/record/recorder.ts';
 import type { ResolvedScenario } from '../../../sim/scenario/resolved.ts';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import { summarize, type Summary } from '../../../sim/record/summary.ts';
 
 /** Runs a scenario and writes its folder, as `watershed run` does. */

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { simulate } from '../../../sim/explore/simulate.ts';
+import { simulate } from '../../../sim/run/simulate.ts';
 import type { ResolvedFault } from '../../../sim/scenario/resolved.ts';
 import { Histories } from '../../../viz/data/histories.ts';
 import { HOME, podScenario } from '../../sim/support/pod-scenario.ts';

@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { whyRun } from '../../../cli/analysis/why.ts';
-import { loadScenario } from '../../../sim/explore/load.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import { ViewError } from '../../../viz/data/view.ts';
 import { explain, type Subject } from '../../../viz/why/why.ts';
 import { at } from '../../../viz/why/format.ts';

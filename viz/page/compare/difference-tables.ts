@@ -1,5 +1,5 @@
 /** The tables of settings and results that differ between two runs. */
-import type { Pair } from '../../../sim/explore/divergence.ts';
+import type { Pair } from '../../../sim/run/divergence.ts';
 import type { Summary } from '../../../sim/record/summary.ts';
 import type { SettingDifference } from '../../../sim/scenario/differences.ts';
 import type { Failures } from '../../data/failures.ts';

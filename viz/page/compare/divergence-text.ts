@@ -1,5 +1,5 @@
 /** Describes where two runs first differ. */
-import type { ComparedEvent, FirstDifference, Pair } from '../../../sim/explore/divergence.ts';
+import type { ComparedEvent, FirstDifference, Pair } from '../../../sim/run/divergence.ts';
 import type { Frame } from '../../../sim/record/frame.ts';
 import type { Fate } from '../../../sim/world/watcher.ts';
 import type { Divergence } from '../../data/comparison.ts';

@@ -11,7 +11,7 @@ import {
   type ScaleLinear,
   type Selection,
 } from 'd3';
-import type { Pair } from '../../../sim/explore/divergence.ts';
+import type { Pair } from '../../../sim/run/divergence.ts';
 import type { Frame } from '../../../sim/record/frame.ts';
 import { drawDownloads, originOf } from '../download/downloads.ts';
 import type { LegendEntry } from '../download/standalone-svg.ts';

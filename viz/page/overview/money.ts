@@ -1,4 +1,4 @@
-import type { DebtReport } from '../../../sim/people/creditors.ts';
+import type { DebtReport } from '../../../sim/people/economy/creditors.ts';
 import { findDebtRefusals, type FailureGroup } from '../../data/failures.ts';
 import { describeMonthLength, formatMoney } from '../../words/money.ts';
 import { labelOfCluster } from '../../words/sentences.ts';

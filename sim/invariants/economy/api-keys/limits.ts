@@ -3,7 +3,7 @@ import type { SignedKey } from '../../../../core/economy/api-keys/documents.ts';
 import type { ApiKeys, KeyRecord } from '../../../../core/economy/api-keys/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
-import type { OwnedKey } from '../../../people/key-owners.ts';
+import type { OwnedKey } from '../../../people/economy/key-owners.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { InternalCheck } from '../../support/invariant.ts';

@@ -1,5 +1,5 @@
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
-import type { OwnedKey } from '../../../people/key-owners.ts';
+import type { OwnedKey } from '../../../people/economy/key-owners.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hadNodeFault, hadAdversary } from '../../support/exemptions.ts';

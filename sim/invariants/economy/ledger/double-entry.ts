@@ -1,6 +1,6 @@
 import type { Books } from '../../../../core/economy/billing/bookkeeping.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
-import type { Treasurer } from '../../../people/treasurer.ts';
+import type { Treasurer } from '../../../people/economy/treasurer.ts';
 import type { World } from '../../../world/world.ts';
 import { chargesOf, microsOf } from '../support/charges.ts';
 import { Guarantee } from '../../support/invariant.ts';

@@ -1,8 +1,8 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { INFER, POD_FOUND, POD_READ, type Infer } from '../../../../core/schema/kinds.ts';
 import type { PodFound, PodRead } from '../../../../core/schema/pod-records.ts';
-import type { ConsentFlow } from '../../../people/consent-flow.ts';
-import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { ConsentFlow } from '../../../people/consent/consent-flow.ts';
+import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { refsIn } from '../../../base/contents.ts';

@@ -2,7 +2,7 @@ import { LEFT } from '../../support/node-conditions.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
 import type { PodRead } from '../../../../core/schema/pod-records.ts';
-import type { ConsentFlow, ConsentRound } from '../../../people/consent-flow.ts';
+import type { ConsentFlow, ConsentRound } from '../../../people/consent/consent-flow.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';

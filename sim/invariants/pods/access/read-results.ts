@@ -2,7 +2,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_CONSENTED, POD_FOUND } from '../../../../core/schema/kinds.ts';
 import type { PodConsented, PodFound, PodMetadata } from '../../../../core/schema/pod-records.ts';
 import type { Dot, Version } from '../../../../core/schema/pod-version.ts';
-import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode } from '../support/envelopes.ts';

@@ -3,7 +3,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodFound, PodOffer, PodRead, Receipt } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
-import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
 import { isAlive, ownPeerOf } from '../../support/node-conditions.ts';

@@ -3,7 +3,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_CONSENTED, POD_FOUND, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
 import type { Proposal } from '../../../../core/schema/consent-documents.ts';
 import type { PodConsented, PodFound, PodRead } from '../../../../core/schema/pod-records.ts';
-import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { nameOf } from '../support/policies.ts';

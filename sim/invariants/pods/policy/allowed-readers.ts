@@ -1,7 +1,7 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_READ, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
 import type { PodRead } from '../../../../core/schema/pod-records.ts';
-import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { keyOf } from '../support/envelopes.ts';
 import { Guarantee } from '../../support/invariant.ts';

@@ -1,6 +1,6 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
-import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
+import type { OwnedPod, OwnedPolicy } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { refsIn } from '../../../base/contents.ts';

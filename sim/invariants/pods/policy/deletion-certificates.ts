@@ -2,7 +2,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_DELETED, POD_FOUND } from '../../../../core/schema/kinds.ts';
 import type { PodDeleted, PodFound } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
-import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { findExemptRole } from '../../support/exemptions.ts';
 import { Guarantee, mayRegress } from '../../support/invariant.ts';

@@ -3,7 +3,7 @@ import { POD_FOUND } from '../../../../core/schema/kinds.ts';
 import type { PodPolicy } from '../../../../core/schema/pod-terms.ts';
 import type { PodFound } from '../../../../core/schema/pod-records.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
-import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode } from '../support/envelopes.ts';

@@ -29,7 +29,7 @@ import type {
 } from '../../../../core/schema/pod-records.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
-import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { isAlive, LEFT, ownPeerOf } from '../../support/node-conditions.ts';
 import { keyOf } from '../support/envelopes.ts';

@@ -1,7 +1,7 @@
 /** Decides which pod requests must succeed in a healthy cluster, from the true policies, consents and disks. */
 import { POD_CONSENT, POD_DELETE, POD_READ, POD_RULE, POD_WRITE } from '../../../../core/schema/kinds.ts';
 import type { PodConsent, PodRead } from '../../../../core/schema/pod-records.ts';
-import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
+import type { OwnedPod, OwnedPolicy } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';

@@ -4,7 +4,7 @@ import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodCopied, PodCopy } from '../../../../core/schema/pod-records.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
-import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { InternalCheck, mayRegress } from '../../support/invariant.ts';
 import {

@@ -1,6 +1,6 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_WRITE, POD_WRITTEN, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
-import type { PodRequest } from '../../../people/owned-pod.ts';
+import type { PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { keyOf } from '../support/envelopes.ts';
 import { Guarantee } from '../../support/invariant.ts';

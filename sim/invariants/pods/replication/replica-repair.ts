@@ -2,7 +2,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_COPY, POD_KEPT, POD_OFFER } from '../../../../core/schema/kinds.ts';
 import type { PodCopied, PodKept, PodOffer } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
-import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
+import type { OwnedPod, OwnedPolicy } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { trustOf } from '../../trust/attested-trust.ts';
 import { ALIVE, healthyForUs, ownPeerOf, READY } from '../../support/node-conditions.ts';

@@ -2,7 +2,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_DELETE, STORE, type Store } from '../../../../core/schema/kinds.ts';
 import type { PodDelete } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
-import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/owned-pod.ts';
+import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { ceilingKnownTo } from '../../trust/attested-trust.ts';

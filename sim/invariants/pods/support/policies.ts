@@ -1,4 +1,4 @@
-import type { OwnedPod, OwnedPolicy } from '../../../people/owned-pod.ts';
+import type { OwnedPod, OwnedPolicy } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { isCovered } from '../../support/invariant.ts';
 import { DEADLINE_EXCEEDED, UNKNOWN_OUTCOME } from '../../support/constants.ts';

@@ -3,7 +3,7 @@
  * hold plaintext, and `verified` to be the primary (R8.1-2).
  */
 import type { Machine } from '../../../world/machine.ts';
-import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/owned-pod.ts';
+import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { ceilingKnownTo, wasDemoted, hasFixedTrust, trustOf } from '../../trust/attested-trust.ts';
 import { acceptsFrom, ownPeerOf, parameterRangesOf } from '../../support/node-conditions.ts';

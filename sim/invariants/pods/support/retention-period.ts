@@ -1,7 +1,7 @@
 /** Retention periods of pods (R6.1-5), computed independently of the core. */
 import type { PodPolicy } from '../../../../core/schema/pod-terms.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
-import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { CLOCKS_APART_US } from '../../support/node-conditions.ts';

@@ -1,6 +1,6 @@
 /** Finds a pod's data on disks, using the simulator's own record of which key encrypts which blob. */
 import type { Machine } from '../../../world/machine.ts';
-import type { OwnedPod } from '../../../people/owned-pod.ts';
+import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 
 /** Returns true if the disk has the blob, in plaintext or encrypted. */

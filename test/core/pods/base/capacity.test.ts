@@ -3,7 +3,7 @@ import { DISPLACED } from '../../../../core/pods/base/capacity.ts';
 import { EMPTY_CONSENT_LOG } from '../../../../core/schema/consent-documents.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import { ERROR_CODES } from '../../../../core/schema/outcomes.ts';
-import { signWithdrawal } from '../../../../sim/people/signed-consent.ts';
+import { signWithdrawal } from '../../../../sim/people/consent/signed-consent.ts';
 import { contentOf, podCluster, PodOwner, propose, signPolicy } from '../../../support/pods.ts';
 import { Rig, SECOND_US } from '../../../support/rig.ts';
 import { inEnglish } from '../../../support/reasons.ts';

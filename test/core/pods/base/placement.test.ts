@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { LEFT, SUSPECT } from '../../../../core/membership/member.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodWritten } from '../../../../core/schema/pod-records.ts';
-import { permit } from '../../../../sim/people/signed-consent.ts';
+import { permit } from '../../../../sim/people/consent/signed-consent.ts';
 import { WALL_START_US } from '../../../support/genesis.ts';
 import { contentOf, holdersOf, podCluster, PodOwner, propose, signPolicy } from '../../../support/pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../../../support/rig.ts';

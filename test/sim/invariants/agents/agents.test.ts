@@ -20,7 +20,7 @@ import { AgentStatusReportsCheck } from '../../../../sim/invariants/agents/statu
 import { AgentStepResultsCheck } from '../../../../sim/invariants/agents/step-results.ts';
 import { AgentConsentCheck } from '../../../../sim/invariants/agents/consent.ts';
 import { AgentStopCheck } from '../../../../sim/invariants/agents/stop.ts';
-import type { OwnedAgent } from '../../../../sim/people/owned-agent.ts';
+import type { OwnedAgent } from '../../../../sim/people/agents/owned-agent.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, createStage, US_COMPUTE } from '../stage.ts';
 import { outOfSyncAgents } from '../../../../sim/checks/unmet-agents.ts';
 import { AgentAdmissionCheck } from '../../../../sim/invariants/agents/admission.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { apiKeysIn } from '../../../../core/economy/api-keys/key-status.ts';
 import type { ApiKeys } from '../../../../core/economy/api-keys/state.ts';
 import { unconvergedKeys } from '../../../../sim/checks/unmet-keys.ts';
-import { Simulation } from '../../../../sim/explore/simulate.ts';
+import { Simulation } from '../../../../sim/run/simulate.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
 
 const gateways = ['a', 'b', 'c'].map((name) =>

@@ -23,7 +23,7 @@ import { ASK, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
 import { ARREARS, LIFELINE, NO_ACCOUNT, PAID } from '../../../../core/schema/priority.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { missingLedgerEntries } from '../../../../sim/checks/unmet-money.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { LedgerVisibilityCheck } from '../../../../sim/invariants/economy/ledger/visibility.ts';
 import { LedgerReplicationCheck } from '../../../../sim/invariants/economy/ledger/replication.ts';

@@ -14,7 +14,7 @@ import { DebtNoticeCheck } from '../../../../sim/invariants/economy/settlement/d
 import { RemittancesCheck } from '../../../../sim/invariants/economy/settlement/remittances.ts';
 import { StatementAgreementCheck } from '../../../../sim/invariants/economy/settlement/statement-agreement.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { pricedClusters } from '../../support/priced-clusters.ts';
 import { said } from '../stage.ts';

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import { accountStatusOf } from '../../../../core/economy/usage/account-status.ts';
 import { archiveOf } from '../../../../sim/devices/archive.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import type { Machine } from '../../../../sim/world/machine.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { load } from '../../support/scenario-text.ts';

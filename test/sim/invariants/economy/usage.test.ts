@@ -6,14 +6,14 @@ import { ANSWER, ASK, INFER, REFUSED, RUN } from '../../../../core/schema/kinds.
 import { OK, OVERLOADED } from '../../../../core/schema/outcomes.ts';
 import { LIFELINE, PAID } from '../../../../core/schema/priority.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { BillAmountsCheck } from '../../../../sim/invariants/economy/usage/bills.ts';
 import { LedgerDoubleEntryCheck } from '../../../../sim/invariants/economy/ledger/double-entry.ts';
 import { PriorityOrderCheck } from '../../../../sim/invariants/economy/usage/priority-order.ts';
 import { AnswerMeteringCheck } from '../../../../sim/invariants/economy/usage/answer-metering.ts';
 import { UsageDurabilityCheck } from '../../../../sim/invariants/economy/usage/usage-durability.ts';
-import type { UserRequest } from '../../../../sim/people/users.ts';
+import type { UserRequest } from '../../../../sim/people/users/users.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { load, TOWN } from '../../support/scenario-text.ts';
 import { said } from '../stage.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Ledger } from '../../../../core/economy/ledger/state.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import { tinyScenario } from '../../support/tiny-scenario.ts';
 
 describe('voucher-single-use', () => {

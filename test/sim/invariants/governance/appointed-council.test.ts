@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import { AppointedCouncilCheck } from '../../../../sim/invariants/governance/appointed-council.ts';
 import { decisionsOf } from '../../../../sim/invariants/governance/decision-logs.ts';
 import { load } from '../../support/scenario-text.ts';
-import { runSeed } from '../../../../sim/explore/fuzz.ts';
+import { runSeed } from '../../../../sim/fuzz/fuzz.ts';
 
 const TEXT = readFileSync('scenarios/small-council.yaml', 'utf8');
 

@@ -20,7 +20,7 @@ import { decisionsOf } from '../../../../sim/invariants/governance/decision-logs
 import { ProtocolUpgradeCheck } from '../../../../sim/invariants/governance/protocol-upgrade.ts';
 import { DecisionAgreementCheck } from '../../../../sim/invariants/governance/agreement.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { DECISIONS, PROTOCOL } from '../../support/governance-scenario.ts';
 import { load } from '../../support/scenario-text.ts';

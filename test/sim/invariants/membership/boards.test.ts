@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { unmetByBoards } from '../../../../sim/checks/unmet-boards.ts';
-import { loadScenario, loadScenarioText } from '../../../../sim/explore/load.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { loadScenario, loadScenarioText } from '../../../../sim/run/load.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import { World } from '../../../../sim/world/world.ts';
 
 const FILE = fileURLToPath(new URL('../../../../scenarios/signed-boards.yaml', import.meta.url));

@@ -7,7 +7,7 @@ import { IncarnationsCheck } from '../../../../sim/invariants/membership/incarna
 import { FalseDeathCheck } from '../../../../sim/invariants/membership/false-death.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { FIND_UNMET } from '../../../../sim/checks/unmet.ts';
-import { Simulation } from '../../../../sim/explore/simulate.ts';
+import { Simulation } from '../../../../sim/run/simulate.ts';
 import { envelopeOf } from '../../../support/rig.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, createStage } from '../stage.ts';

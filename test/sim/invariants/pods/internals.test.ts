@@ -31,7 +31,7 @@ import { ReadResultsCheck } from '../../../../sim/invariants/pods/access/read-re
 import { RejectedWritesCheck } from '../../../../sim/invariants/pods/replication/rejected-writes.ts';
 import { RevocationDelayCheck } from '../../../../sim/invariants/pods/access/revocation-delay.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import { podScenario } from '../../support/pod-scenario.ts';
 
 const FRONT = 0;

@@ -21,7 +21,7 @@ import { GrantLimitsCheck } from '../../../../sim/invariants/pods/access/grant-l
 import { UsagePrivacyCheck } from '../../../../sim/invariants/pods/access/usage-privacy.ts';
 import { WALL_EPOCH_US } from '../../../../sim/base/clocks.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import { ALWAYS_CONSENTING, podScenario } from '../../support/pod-scenario.ts';
 
 const FRONT = 0;

@@ -12,7 +12,7 @@ import {
   STORE,
 } from '../../../../core/schema/kinds.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import { podScenario } from '../../support/pod-scenario.ts';
 import { DISK } from '../../../../core/kernel/peers.ts';
 import {

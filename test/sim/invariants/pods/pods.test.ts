@@ -26,9 +26,9 @@ import { PodEncryptionCheck } from '../../../../sim/invariants/pods/access/encry
 import { WriteDurabilityCheck } from '../../../../sim/invariants/pods/replication/write-durability.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { FIND_UNMET } from '../../../../sim/checks/unmet.ts';
-import type { PodRequest } from '../../../../sim/people/owned-pod.ts';
+import type { PodRequest } from '../../../../sim/people/pods/owned-pod.ts';
 import type { ResolvedPods } from '../../../../sim/scenario/pods/resolved-pods.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import { ALWAYS_CONSENTING, HOME, podScenario } from '../../support/pod-scenario.ts';
 
 const FRONT = 0;

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import type { PodHost } from '../../../../core/pods/base/state.ts';
-import { Simulation } from '../../../../sim/explore/simulate.ts';
+import { Simulation } from '../../../../sim/run/simulate.ts';
 import type { ResolvedFault } from '../../../../sim/scenario/faults/resolved-faults.ts';
-import { drawPodAbsences } from '../../../../sim/explore/generators/pods/long-absences.ts';
+import { drawPodAbsences } from '../../../../sim/generators/pods/long-absences.ts';
 import { HOME, podScenario } from '../../support/pod-scenario.ts';
 
 const SECOND_US = 1_000_000;

@@ -5,11 +5,11 @@ import { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ACCELERATOR } from '../../../../core/kernel/peers.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { unconfirmedWithdrawals } from '../../../../sim/checks/unmet-pods.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import { RevocationDelayCheck } from '../../../../sim/invariants/pods/access/revocation-delay.ts';
 import { RunningJobsCheck } from '../../../../sim/invariants/pods/access/running-jobs.ts';
 import { DAY_US } from '../../../../sim/invariants/support/constants.ts';
-import type { ConsentFlow } from '../../../../sim/people/consent-flow.ts';
+import type { ConsentFlow } from '../../../../sim/people/consent/consent-flow.ts';
 import type { World } from '../../../../sim/world/world.ts';
 
 const [HOST, WORKER] = [1, 6];

@@ -11,8 +11,8 @@ import { StreamOrderCheck } from '../../../../sim/invariants/requests/stream-ord
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, type Stage } from '../stage.ts';
 import { because } from '../../../../core/wording/reason.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
-import { loadScenario } from '../../../../sim/explore/load.ts';
-import { simulate, type Simulation } from '../../../../sim/explore/simulate.ts';
+import { loadScenario } from '../../../../sim/run/load.ts';
+import { simulate, type Simulation } from '../../../../sim/run/simulate.ts';
 import { StreamRelayCheck } from '../../../../sim/invariants/requests/stream-relay.ts';
 
 type Message = readonly [kind: number, body: unknown];

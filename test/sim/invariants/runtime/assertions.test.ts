@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Node } from '../../../../core/node/node-state.ts';
-import { Simulation } from '../../../../sim/explore/simulate.ts';
+import { Simulation } from '../../../../sim/run/simulate.ts';
 import { tinyScenario } from '../../support/tiny-scenario.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT } from '../stage.ts';
 

@@ -4,7 +4,7 @@ import * as kinds from '../../../../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../../../core/schema/parameters.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { missingTestimony } from '../../../../sim/checks/unmet-trust.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import { AdmissionProtocolCheck } from '../../../../sim/invariants/membership/admission-protocol.ts';
 import { BridgeSessionsCheck } from '../../../../sim/invariants/federation/bridge-sessions.ts';
 import { LEFT, updatesOf } from '../../../../sim/invariants/support/node-conditions.ts';

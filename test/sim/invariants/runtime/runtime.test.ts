@@ -6,7 +6,7 @@ import { PartitionsCheck } from '../../../../sim/invariants/runtime/partitions.t
 import { MessageConservationCheck } from '../../../../sim/invariants/runtime/message-conservation.ts';
 import { TableBoundsCheck } from '../../../../sim/invariants/runtime/table-bounds.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
-import { Simulation } from '../../../../sim/explore/simulate.ts';
+import { Simulation } from '../../../../sim/run/simulate.ts';
 import { tinyScenario } from '../../support/tiny-scenario.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, said, createStage, US_FRONT } from '../stage.ts';
 

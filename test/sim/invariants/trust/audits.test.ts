@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import { tinyScenario } from '../../support/tiny-scenario.ts';
 
 describe('audits-honoured', () => {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { RUN } from '../../../../core/schema/kinds.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { missingRulings } from '../../../../sim/checks/unmet-trust.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import { DemotionCheck, rulingsAt } from '../../../../sim/invariants/trust/demotions.ts';
 import { envelopeOf } from '../../../support/rig.ts';
 import { tinyScenario } from '../../support/tiny-scenario.ts';

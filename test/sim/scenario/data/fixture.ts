@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
-import { loadScenarioText } from '../../../../sim/explore/load.ts';
+import { loadScenarioText } from '../../../../sim/run/load.ts';
 
 export const EXAMPLE = fileURLToPath(new URL('../../../../examples/own-data/', import.meta.url));
 

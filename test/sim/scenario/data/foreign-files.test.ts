@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { reportProblems } from '../../../../cli/terminal/load-scenario.ts';
-import { loadScenarioText } from '../../../../sim/explore/load.ts';
+import { loadScenarioText } from '../../../../sim/run/load.ts';
 import { BASE, exampleFile, load, MODEL } from './fixture.ts';
 
 const GERMAN = 'Zeit;Eingabe;Ausgabe;Standort;Nutzer\n1;5;6;München;Özlem\n';

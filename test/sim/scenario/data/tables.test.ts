@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { loadScenarioText } from '../../../../sim/explore/load.ts';
-import { simulate } from '../../../../sim/explore/simulate.ts';
+import { loadScenarioText } from '../../../../sim/run/load.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import { load, MODEL } from './fixture.ts';
 
 const traced = (text: string, keys = {}, sections = {}) =>

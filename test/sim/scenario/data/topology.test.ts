@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { findWeakPoints, routeLatencies } from '../../../../sim/base/routes.ts';
-import { drawStorm, underStorm } from '../../../../sim/explore/generators/storm.ts';
-import { loadScenario, loadScenarioText } from '../../../../sim/explore/load.ts';
-import { writeUnderStorm } from '../../../../sim/explore/shrinking/write-storm.ts';
-import { simulate, Simulation } from '../../../../sim/explore/simulate.ts';
+import { drawStorm, underStorm } from '../../../../sim/generators/storm.ts';
+import { loadScenario, loadScenarioText } from '../../../../sim/run/load.ts';
+import { writeUnderStorm } from '../../../../sim/fuzz/shrinking/write-storm.ts';
+import { simulate, Simulation } from '../../../../sim/run/simulate.ts';
 import { readTopology } from '../../../../sim/scenario/data/read-topology.ts';
 import { formatScenarioYaml } from '../../../../sim/scenario/format-yaml.ts';
 import { readRawScenario } from '../../../../sim/scenario/raw-scenario.ts';

@@ -3,7 +3,7 @@ import { generateFederation } from '../../../../bench/routing/federations.ts';
 import { quantile } from '../../../../core/kernel/quantile.ts';
 import { ERROR_CODES, OK } from '../../../../core/schema/outcomes.ts';
 import { createIntegerSampler, createRoots } from '../../../../sim/engine/seeds.ts';
-import { loadScenarioText } from '../../../../sim/explore/load.ts';
+import { loadScenarioText } from '../../../../sim/run/load.ts';
 import type { ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
 import { World } from '../../../../sim/world/world.ts';
 

@@ -2,8 +2,8 @@
  * The playground's worker. It checks and simulates scenarios. The simulator compiles code with `new Function`, so the
  * page must never import it.
  */
-import { replayToDivergence } from '../../../../sim/explore/divergence.ts';
-import { Simulation } from '../../../../sim/explore/simulate.ts';
+import { replayToDivergence } from '../../../../sim/run/divergence.ts';
+import { Simulation } from '../../../../sim/run/simulate.ts';
 import { MemoryFiles } from '../../../../sim/record/memory-files.ts';
 import { listDifferences } from '../../../../sim/scenario/differences.ts';
 import { ScenarioError } from '../../../../sim/scenario/scenario-error.ts';

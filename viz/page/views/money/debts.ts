@@ -1,4 +1,4 @@
-import type { DebtReport } from '../../../../sim/people/creditors.ts';
+import type { DebtReport } from '../../../../sim/people/economy/creditors.ts';
 import { formatClock } from '../../../words/clock.ts';
 import { formatMoney } from '../../../words/money.ts';
 import { labelOfCluster } from '../../../words/sentences.ts';

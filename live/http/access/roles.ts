@@ -1,0 +1,47 @@
+/** The roles that a caller can have. The route policy (route-policy.ts) grants routes to roles. */
+import { recordsOf, subscriptionOf } from '../../../core/economy/ledger/accounts.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
+import type { Node } from '../../../core/node/node-state.ts';
+import { isAttestor, isAuditor, isOperatorInOffice, isPublisher } from '../../../core/trust/authority.ts';
+import { isRemoved } from '../../../core/trust/genesis.ts';
+
+/**
+ * - `user`: has an account that is in force.
+ * - `former`: had an account that has ended, and may still fetch bills and fetch or delete data.
+ * - `key`: presents a valid API key.
+ * - `operator`: is an operator in office.
+ * - `publisher`: may publish models.
+ * - `attestor`: may change trust levels.
+ * - `auditor`: may sign audits of nodes.
+ * - `admin`: this node's owner has listed the key under `admins` in node.yaml.
+ * - `member`, `bridge`: a node of this cluster, or a bridge of a peered cluster, on the peer port.
+ * - `tester`: a conformance tester that has joined this node, on the peer port.
+ */
+export type Role =
+  | 'user'
+  | 'former'
+  | 'key'
+  | 'operator'
+  | 'publisher'
+  | 'attestor'
+  | 'auditor'
+  | 'admin'
+  | 'member'
+  | 'bridge'
+  | 'tester';
+
+/** Returns the roles of a key that has signed a request, according to this node's ledger and decisions. */
+export function rolesOf(node: Node, peer: Peer): Role[] {
+  if (isRemoved(node.config.genesis, peer)) return [];
+  const wallUs = Date.now() * 1_000;
+  const roles: Role[] = [];
+  const subscriptions = recordsOf(node).subscriptions.get(peer) ?? [];
+  if (subscriptionOf(node, peer, wallUs) !== null) roles.push('user');
+  else if (subscriptions.some(({ fromWallUs }) => fromWallUs <= wallUs)) roles.push('former');
+  if (isOperatorInOffice(node.config, peer)) roles.push('operator');
+  if (isPublisher(node.config, peer)) roles.push('publisher');
+  if (isAttestor(node.config, peer)) roles.push('attestor');
+  if (isAuditor(node.config, peer)) roles.push('auditor');
+  if (node.config.orderedBy.includes(peer)) roles.push('admin');
+  return roles;
+}

@@ -1,0 +1,196 @@
+/**
+ * The user port: the listener for people and operators. It serves the node's routes behind the guard. Under
+ * `watershed live` it is anonymous, and also accepts the WebSockets of earlier clients.
+ */
+import {
+  createServer as createHttpServer,
+  type IncomingMessage,
+  type RequestListener,
+  type Server,
+} from 'node:http';
+import { createServer as createHttpsServer, Server as HttpsServer } from 'node:https';
+import { BlockList, isIPv6, type AddressInfo, type Socket } from 'node:net';
+import { hostname } from 'node:os';
+import type { Logger } from 'pino';
+import { isLoopback, type Site } from '../../../formats/host-check.ts';
+import type { LiveConfig } from '../../node/config.ts';
+import { closeIfIdle, type LiveNode } from '../../node/live-node.ts';
+import { usersSchema, type UsersConfig } from '../../node/users-config.ts';
+import { loadCertificate, type UserCertificate } from './user-certificate.ts';
+import { ClientSockets } from '../../net/client-sockets.ts';
+import { formatGatewayInvitation } from '../../base/gateway-invitation.ts';
+import { hashCertificate } from '../../base/http-client.ts';
+
+/** How often the certificate files are read again, so that a renewal needs no signal. */
+const RELOAD_MS = 60_000;
+const DAY_MS = 24 * 3_600_000;
+/** The log warns daily when the certificate expires within this many days. */
+const WARN_DAYS = 21;
+const MAX_CONNECTIONS = 4_096;
+const HANDSHAKE_MS = 10_000;
+
+const listeners = new WeakMap<IncomingMessage, UserListener>();
+
+/** Returns the user port if the request arrived on it. */
+export function userPortOf(request: IncomingMessage): UserListener | undefined {
+  return listeners.get(request);
+}
+
+/** Returns the regions that may process an inference request that names none. */
+export function defaultRegionsOf(live: LiveNode, request: IncomingMessage): readonly string[] {
+  return userPortOf(request)?.config.defaultRegions ?? [live.driver.node.config.manifest.region];
+}
+
+export class UserListener {
+  /** Null if the port serves plain HTTP. */
+  certificate: UserCertificate | null;
+  config: UsersConfig;
+  private readonly live: LiveNode;
+  private readonly log: Logger;
+  private readonly server: Server;
+  private readonly sockets = new Set<Socket>();
+  private readonly timer: NodeJS.Timeout;
+  private warnedMs = 0;
+
+  /** Rejects if the section is invalid, the certificate is unusable or the port is in use. */
+  static async open(live: LiveNode, section: unknown, log: Logger): Promise<UserListener> {
+    const config = usersSchema.parse(section);
+    const certificate = isPlain(config) ? null : loadCertificate(live.folder, config, log);
+    const listener = new UserListener(live, config, certificate, log);
+    await new Promise<void>((resolve, reject) => {
+      listener.server.on('error', ({ code, message }: NodeJS.ErrnoException) => {
+        const where = `${config.host}:${config.port}`;
+        if (listener.server.listening) return log.error({ reason: message }, 'the user port failed');
+        listener.close();
+        const remedy = listener.isAnonymous ? 'free that port' : 'change users.host or users.port';
+        reject(new Error(`cannot listen for users on ${where} (${code}); ${remedy}`));
+      });
+      listener.server.listen(config.port, config.host, resolve);
+    });
+    log.info({ url: listener.url, certificate: certificate?.file }, 'listening for users');
+    if (config.plainHttp === true && !isLoopback(config.host))
+      log.warn('users.plainHttp is set: prompts, pods and API keys cross the network unencrypted');
+    listener.warnOfExpiry();
+    return listener;
+  }
+
+  private constructor(live: LiveNode, config: UsersConfig, certificate: UserCertificate | null, log: Logger) {
+    this.live = live;
+    this.config = config;
+    this.certificate = certificate;
+    this.log = log;
+    const serve: RequestListener = (request, response) => {
+      listeners.set(request, this);
+      live.handler(request, response);
+    };
+    this.server =
+      certificate === null
+        ? createHttpServer(serve)
+        : createHttpsServer({ ...certificate.pem, handshakeTimeout: HANDSHAKE_MS }, serve);
+    if (this.isAnonymous) live.sockets = new ClientSockets(this.server, this.site, live.transport, live.ids);
+    this.server.on('timeout', closeIfIdle);
+    this.server.maxConnections = MAX_CONNECTIONS;
+    this.server.on('connection', (socket: Socket) => {
+      if (!this.accepts(socket.remoteAddress ?? '')) return void socket.destroy();
+      this.sockets.add(socket.once('close', () => this.sockets.delete(socket)));
+    });
+    this.timer = setInterval(() => {
+      try {
+        this.apply(this.config);
+      } catch (error) {
+        log.error({ reason: (error as Error).message }, 'the user port keeps its previous certificate');
+      }
+    }, RELOAD_MS).unref();
+  }
+
+  /** True if requests need no key. This is a property of the port, and never depends on the caller's address. */
+  get isAnonymous(): boolean {
+    return this.live.config.launch !== undefined;
+  }
+
+  get site(): Site {
+    if (this.isAnonymous) return { names: [hostname()] };
+    const { hostnames, origins = [], proxy } = this.config;
+    return {
+      names: [...hostnames, ...origins.map((origin) => new URL(origin).hostname)],
+      origins,
+      isProxied: proxy !== undefined,
+      setting: 'users.hostnames',
+    };
+  }
+
+  get port(): number {
+    return (this.server.address() as AddressInfo).port;
+  }
+
+  /** The address of the port itself, which differs from that of a proxy in front of it. */
+  get url(): string {
+    const { hostnames, host } = this.config;
+    const name = hostnames[0] ?? (host === '0.0.0.0' || host === '::' ? 'localhost' : host);
+    return `${this.certificate === null ? 'http' : 'https'}://${isIPv6(name) ? `[${name}]` : name}:${this.port}`;
+  }
+
+  /** The value for a client's --gateway. It pins only a generated certificate, because others are renewed too often. */
+  get invitation(): string {
+    const { certificateFile, proxy, origins, hostnames } = this.config;
+    if (proxy !== undefined)
+      return origins?.[0] ?? (hostnames.length === 0 ? this.url : `https://${new URL(this.url).hostname}`);
+    if (this.certificate === null || certificateFile !== undefined) return this.url;
+    return formatGatewayInvitation(this.url, hashCertificate(this.certificate.pem.cert));
+  }
+
+  /** Applies new host names, proxies and certificates, keeping connections open. If it throws, nothing has changed. */
+  reload({ users }: Pick<LiveConfig, 'users'>): void {
+    const config = users === undefined ? null : usersSchema.parse(users);
+    const { host, port } = this.config;
+    if (config?.host !== host || config.port !== port || isPlain(config) !== isPlain(this.config))
+      throw new Error('restart the node to close or move the user port, or to switch between HTTP and HTTPS');
+    this.apply(config);
+  }
+
+  close(): void {
+    clearInterval(this.timer);
+    this.server.close();
+    for (const socket of this.sockets) socket.destroy();
+  }
+
+  private apply(config: UsersConfig): void {
+    if (this.server instanceof HttpsServer) {
+      this.warnOfExpiry();
+      const certificate = loadCertificate(this.live.folder, config, this.log);
+      if (certificate.pem.cert !== this.certificate?.pem.cert) {
+        this.server.setSecureContext(certificate.pem);
+        this.log.info({ certificate: certificate.file }, 'loaded a new certificate for the user port');
+      }
+      this.certificate = certificate;
+    }
+    this.config = config;
+  }
+
+  private accepts(address: string): boolean {
+    const { proxy } = this.config;
+    if (proxy === undefined) return true;
+    const familyOf = (ip: string): 'ipv4' | 'ipv6' => (isIPv6(ip) ? 'ipv6' : 'ipv4');
+    const proxies = new BlockList();
+    for (const [ip = '', prefix] of proxy.map((subnet) => subnet.split('/')))
+      proxies.addSubnet(ip, Number(prefix ?? (isIPv6(ip) ? 128 : 32)), familyOf(ip));
+    return proxies.check(address, familyOf(address));
+  }
+
+  private warnOfExpiry(): void {
+    if (this.certificate === null || Date.now() < this.warnedMs + DAY_MS) return;
+    const { expiresMs, file } = this.certificate;
+    const days = Math.floor((expiresMs - Date.now()) / DAY_MS);
+    if (days >= WARN_DAYS) return;
+    this.warnedMs = Date.now();
+    const state = days < 0 ? 'has expired' : 'expires soon';
+    this.log.warn(
+      { days, file },
+      `the certificate of the user port ${state}; replace it, or delete a generated one`,
+    );
+  }
+}
+
+function isPlain({ certificateFile, proxy, plainHttp }: UsersConfig): boolean {
+  return certificateFile === undefined && (proxy !== undefined || plainHttp === true);
+}

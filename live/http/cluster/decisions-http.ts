@@ -1,0 +1,101 @@
+/** Serves a node's complete decision log, which clients can verify offline. */
+import type { Express } from 'express';
+import { recordsOf } from '../../../core/economy/ledger/accounts.ts';
+import { tariffShape } from '../../../core/economy/ledger/documents.ts';
+import type { Ledger } from '../../../core/economy/ledger/state.ts';
+import { documentsIn } from '../../../core/governance/log/archive.ts';
+import { CLUSTER } from '../../../core/governance/documents/documents.ts';
+import type { Scopes } from '../../../core/governance/state.ts';
+import { findDivergences, type Divergence } from '../../../core/governance/councils/guidance.ts';
+import type { Parameters } from '../../../core/schema/parameters.ts';
+import { genesisShape } from '../../../core/schema/admission-documents.ts';
+import { toJson } from '../../base/json-shape.ts';
+import type { LiveNode } from '../../node/live-node.ts';
+import { documentJson } from '../../../core/governance/log/exported-log.ts';
+import { findJoinedCouncil } from '../../../core/governance/councils/following.ts';
+
+/** The response, which is also the export format. Peers are ids, and documents omit their null fields. */
+interface DecisionsResponse {
+  readonly format: 1;
+  /** The responding node and its wall clock. */
+  readonly node: string;
+  readonly wallMs: number;
+  /** The cluster's genesis record. */
+  readonly genesis: unknown;
+  /** Node names by id. They are not signed. */
+  readonly names: Readonly<Record<string, string>>;
+  readonly documents: readonly unknown[];
+  /** All tariffs, since proposals name them only by hash. `fromWallUs` is null unless the tariff has been adopted. */
+  readonly tariffs: readonly { readonly tariff: unknown; readonly fromWallUs: number | null }[];
+}
+
+/** The node's own settings. */
+interface SettingsResponse {
+  readonly configured: Parameters;
+  readonly inForce: Parameters;
+  /** Settings on which the cluster overrides the council that it follows. */
+  readonly divergences: readonly Divergence[];
+}
+
+export function routeDecisions(app: Express, live: LiveNode): void {
+  app.get(
+    '/v1/decisions',
+    (_request, response) =>
+      void response.json({ ...describeDecisions(live), council: describeCouncil(live) }),
+  );
+}
+
+export function describeDecisions(live: LiveNode): DecisionsResponse & SettingsResponse {
+  const { ids, config, driver } = live;
+  const { node } = driver;
+  const { genesis, manifest } = node.given;
+  const idOf = (peer: number): string => ids.idOf(peer);
+  const governance = node.features['governance'] as Scopes | null;
+  const held = governance?.scopes.get(CLUSTER);
+  const documents = held === undefined ? [] : documentsIn(held.archive);
+  const own = config.roster.filter(({ cluster }) => cluster === manifest.cluster);
+  return {
+    format: 1,
+    node: config.name,
+    wallMs: Date.now(),
+    genesis: toJson(genesisShape, genesis, idOf),
+    names: Object.fromEntries([
+      ...own.map(({ id, name }) => [id, name] as const),
+      ...[...live.names].filter(([, name]) => name.startsWith(`${manifest.cluster}/`)),
+    ]),
+    documents: documents.map((document) => documentJson(document, ids)),
+    tariffs: listTariffs(live),
+    configured: node.given.parameters,
+    inForce: node.config.parameters,
+    divergences: governance === null ? [] : findDivergences(governance, genesis.region),
+  };
+}
+
+/** Returns the log of the cluster's council, or null if it has joined none. It has no documents until the charter arrives. */
+function describeCouncil({
+  ids,
+  names,
+  driver,
+}: LiveNode): Pick<DecisionsResponse, 'documents' | 'names'> | null {
+  const state = driver.node.features['governance'] as Scopes | null;
+  const joined = state && findJoinedCouncil(state);
+  if (!joined) return null;
+  const archive = state.scopes.get(joined.charter)?.archive;
+  if (archive === undefined) return { documents: [], names: {} };
+  const validators = new Set(archive.chain.rules.seats.map(({ teller }) => ids.idOf(teller)));
+  return {
+    documents: documentsIn(archive).map((document) => documentJson(document, ids)),
+    names: Object.fromEntries([...names].filter(([id]) => validators.has(id))),
+  };
+}
+
+function listTariffs({ ids, driver: { node } }: LiveNode): DecisionsResponse['tariffs'] {
+  const ledger = node.features['ledger'] as Ledger | null;
+  const adopted = new Map(recordsOf(node).tariffs.map(({ name, fromWallUs }) => [name, fromWallUs]));
+  return [...(ledger?.documents ?? [])]
+    .filter(([, { tariff }]) => tariff !== null)
+    .map(([name, { tariff }]) => ({
+      tariff: toJson(tariffShape, tariff, (peer) => ids.idOf(peer)),
+      fromWallUs: adopted.get(name) ?? null,
+    }));
+}

@@ -1,0 +1,124 @@
+/** `GET /v1/trust`: what a node knows about the trust levels in its cluster, for operators, attestors and auditors. */
+import type { Express } from 'express';
+import { trustAt } from '../../../core/directory/trust-reports.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
+import { hasMemberType, membersOf } from '../../../core/membership/members.ts';
+import { rulingShape } from '../../../core/rulings/ruling.ts';
+import type { Rulings } from '../../../core/rulings/state.ts';
+import { attestationShape, NODE_TYPES } from '../../../core/schema/manifest.ts';
+import { isAttestor, isAuditor, isPublisher } from '../../../core/trust/authority.ts';
+import { toJson } from '../../base/json-shape.ts';
+import { listLegacyMembers } from '../../node/legacy-members.ts';
+import type { LiveNode } from '../../node/live-node.ts';
+import type { Authenticator } from '../access/authenticator.ts';
+import { sendError } from '../base/http-replies.ts';
+import { isInForce } from '../../../core/trust/standing.ts';
+
+export interface NodeTrustReport {
+  readonly id: string;
+  readonly name: string;
+  /** The node's roles. Empty for a non-member that is listed only because it has a ruling. */
+  readonly types: readonly string[];
+  /** The signed rulings on the node, including those of former attestors. */
+  readonly rulings: readonly unknown[];
+  /** The node's directory entry. Null unless the responder is an index node that has one. */
+  readonly listed: {
+    readonly level: number;
+    readonly claimed: number;
+    /** The signed attestations that the node presents, whether or not they count. */
+    readonly attestations: readonly unknown[];
+    /** The ids of the nodes that vouch for it now. */
+    readonly vouchers: readonly string[];
+  } | null;
+}
+
+export interface TrustReport {
+  readonly format: 1;
+  readonly wallMs: number;
+  /** The ids of the keys that have each role now, including the operators in office. */
+  readonly attestors: readonly string[];
+  readonly publishers: readonly string[];
+  readonly nodes: readonly NodeTrustReport[];
+  /** Absent in version 0.2.0. */
+  readonly auditing?: {
+    readonly auditors: readonly string[];
+    /** Null unless the cluster requires audits. */
+    readonly requiredSinceWallUs: number | null;
+    readonly auditUs: number;
+    readonly auditPledgePpm: number;
+    /** The members that cannot read decisions about audits. */
+    readonly legacyMembers: readonly string[];
+  };
+}
+
+export function routeTrust(app: Express, live: LiveNode, authenticator: Authenticator): void {
+  app.get('/v1/trust', (request, response) => {
+    const visit = authenticator.admitPerson(request, response);
+    if (visit === null) return;
+    const { config } = live.driver.node;
+    if (isAttestor(config, visit.person) || isAuditor(config, visit.person))
+      response.json(describeTrust(live));
+    else
+      sendError(
+        response,
+        403,
+        'NOT_ADMITTED',
+        'this key is neither an operator in office nor an attestor or auditor',
+      );
+  });
+}
+
+function describeTrust(live: LiveNode): TrustReport {
+  const { node } = live.driver;
+  const { config } = node;
+  const { genesis, decided } = config;
+  const idsOf = (keys: readonly Peer[]): string[] => [...new Set(keys)].map((key) => live.ids.idOf(key));
+  const attestors = [...genesis.operators, ...config.attestors, ...(decided?.attestors.keys() ?? [])];
+  const publishers = [...genesis.operators, ...config.publishers, ...(decided?.publishers.keys() ?? [])];
+  const members = NODE_TYPES.flatMap((type) => membersOf(node, type));
+  const peers = new Set([node.self, ...members, ...(config.ruled?.keys() ?? [])]);
+  return {
+    format: 1,
+    wallMs: Date.now(),
+    attestors: idsOf(attestors.filter((key) => isAttestor(config, key))),
+    publishers: idsOf(publishers.filter((key) => isPublisher(config, key))),
+    nodes: [...peers].map((peer) => describeNode(live, peer)),
+    auditing: {
+      auditors: idsOf([...(decided?.auditors?.keys() ?? [])].filter((key) => isAuditor(config, key))),
+      requiredSinceWallUs: decided?.auditsSinceWallUs ?? null,
+      auditUs: config.parameters.auditUs,
+      auditPledgePpm: config.parameters.auditPledgePpm,
+      legacyMembers: listLegacyMembers(live),
+    },
+  };
+}
+
+function describeNode(live: LiveNode, peer: Peer): NodeTrustReport {
+  const { node } = live.driver;
+  const id = live.ids.idOf(peer);
+  const rulings = (node.features['rulings'] as Rulings | null)?.rulings.get(peer) ?? [];
+  return {
+    id,
+    name: live.names.get(id) ?? id.slice(0, 12),
+    types: NODE_TYPES.filter((type) => hasMemberType(node, peer, type)),
+    rulings: rulings.map((ruling) => toJson(rulingShape, ruling, (one) => live.ids.idOf(one))),
+    listed: describeListing(live, peer),
+  };
+}
+
+function describeListing({ driver, ids }: LiveNode, peer: Peer): NodeTrustReport['listed'] {
+  const { index } = driver.node;
+  const slot = index?.directory.slotOf(peer) ?? -1;
+  if (index === null || slot < 0) return null;
+  const now = driver.readClocks();
+  const { manifest, attestations } = index.directory.at(slot);
+  const vouches = [...(index.book?.speakers.values() ?? [])].flatMap((issued) => issued.vouches);
+  return {
+    level: trustAt(driver.node, index, now, slot),
+    claimed: manifest.claimedTrust,
+    attestations: attestations.map((one) => toJson(attestationShape, one, (key) => ids.idOf(key))),
+    vouchers: vouches
+      .filter((one) => one.subject === peer && isInForce(one, now.wallUs))
+      .map((one) => ids.idOf(one.voucher)),
+  };
+}

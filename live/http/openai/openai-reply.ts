@@ -1,0 +1,81 @@
+/** Writes an answer on an OpenAI route, as one JSON body or as server-sent events. */
+import type { Response } from 'express';
+import type { Answer } from '../../../core/schema/kinds.ts';
+import type { Output, TextDelta, TextDetails } from '../../inference/task.ts';
+import { STREAM_HEADERS } from '../inference/answers.ts';
+import { sendApiError, type ApiError } from '../base/openai-errors.ts';
+import type { ApiRequest } from './openai-requests.ts';
+
+export type TextOutput = Extract<Output, { kind: 'text' }>;
+export type TokenCounts = Pick<Answer, 'contextTokens' | 'generatedTokens'>;
+
+/** The format of one answer. Every method but `body` returns server-sent events. */
+export interface TextFormat {
+  body(output: TextOutput, counts: TokenCounts): object;
+  start(): string;
+  add(delta: Required<TextDelta>): string;
+  end(output: TextOutput, counts: TokenCounts): string;
+  /** Clients treat a stream that merely ends as complete, so a failure needs an event. */
+  fail(error: ApiError): string;
+}
+
+export class ApiReply {
+  /** The text that has been sent in events. */
+  streamed = '';
+  private reasoningSent = 0;
+  private logprobsSent = 0;
+  private readonly response: Response;
+  private readonly request: ApiRequest;
+  private readonly format: TextFormat;
+
+  constructor(response: Response, request: ApiRequest, format: TextFormat) {
+    this.response = response;
+    this.request = request;
+    this.format = format;
+  }
+
+  /** Sends the next part of a stream. Headers wait for the first part, so that earlier errors get their HTTP status. */
+  write(text: string, { reasoning = '', logprobs = [] }: TextDetails): void {
+    if (!this.response.headersSent) {
+      this.response.writeHead(200, { 'Content-Type': 'text/event-stream; charset=utf-8', ...STREAM_HEADERS });
+      this.response.write(this.format.start());
+    }
+    this.streamed += text;
+    this.reasoningSent += reasoning.length;
+    this.logprobsSent += logprobs.length;
+    this.response.write(this.format.add({ text, reasoning, logprobs }) || ': keep-alive\n\n');
+  }
+
+  finish(output: Output, counts: TokenCounts): void {
+    if (output.kind === 'embeddings') return this.sendEmbeddings(output.vectors, counts.contextTokens);
+    if (!this.request.isStreamed) return this.sendJson(this.format.body(output, counts));
+    const text = output.text.slice(this.streamed.length);
+    const reasoning = output.reasoning?.slice(this.reasoningSent) ?? '';
+    const logprobs = output.logprobs?.slice(this.logprobsSent) ?? [];
+    if (text.length + reasoning.length + logprobs.length > 0 || !this.response.headersSent)
+      this.write(text, { reasoning, logprobs });
+    this.response.end(this.format.end(output, counts));
+  }
+
+  fail(error: ApiError): void {
+    if (this.response.headersSent) this.response.end(this.format.fail(error));
+    else sendApiError(this.response, error);
+  }
+
+  private sendEmbeddings(vectors: readonly Float32Array[], tokens: number): void {
+    const data = vectors.map((vector, index) => ({
+      object: 'embedding',
+      index,
+      embedding: this.request.isBase64
+        ? Buffer.from(vector.buffer, vector.byteOffset, vector.byteLength).toString('base64')
+        : [...vector],
+    }));
+    const usage = { prompt_tokens: tokens, total_tokens: tokens };
+    this.sendJson({ object: 'list', data, model: this.request.model, usage });
+  }
+
+  /** Avoids `response.json`, which hashes the body for an ETag that no client can use. */
+  private sendJson(body: object): void {
+    this.response.setHeader('Content-Type', 'application/json; charset=utf-8').end(JSON.stringify(body));
+  }
+}

@@ -1,0 +1,214 @@
+/** A gateway's OpenAI-compatible API. Requests run as the authenticated caller, or else as the default user. */
+import { Router, type ErrorRequestHandler, type Request, type RequestHandler, type Response } from 'express';
+import type { Grant } from '../../../core/economy/api-keys/documents.ts';
+import { memoryOf } from '../../../core/models/registry.ts';
+import type { Answer } from '../../../core/schema/kinds.ts';
+import { CANCELLED, OK, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
+import { COMMUNITY } from '../../../core/trust/attestation.ts';
+import type { LiveNode } from '../../node/live-node.ts';
+import { disconnectSignal, maxDeadlineMsOf, readOutput } from '../inference/answers.ts';
+import type { KeyRequests } from '../access/api-key-access.ts';
+import { Denied, sendDenied } from '../access/denied.ts';
+import { askInParts } from './embedding-batches.ts';
+import type { Client, GatewayUser } from '../inference/gateway-user.ts';
+import { callerOf } from '../access/guard.ts';
+import { nameOf, requestIdOf } from '../base/http-replies.ts';
+import { describeBodyError, jsonReader } from '../base/json-body.ts';
+import type { Metrics } from '../metrics.ts';
+import { arrivalMsOf, type OpenRequests } from '../base/open-requests.ts';
+import { readPlacementTerms, type PlacementTerms } from '../base/ask-request.ts';
+import { ApiError, errorOfOutcome, sendApiError, unknownModel } from '../base/openai-errors.ts';
+import {
+  readChatRequest,
+  readCompletionRequest,
+  readEmbeddingRequest,
+  type ApiRequest,
+} from './openai-requests.ts';
+import { CompletionsFormat } from './completions-format.ts';
+import { ApiReply } from './openai-reply.ts';
+import { RecentItems, type CallerItems } from './recent-items.ts';
+import { ResponsesFormat } from './responses-format.ts';
+import { readResponsesRequest } from './responses-request.ts';
+import { defaultRegionsOf, userPortOf } from '../access/user-listener.ts';
+
+type Reader = (body: unknown, recent: CallerItems) => ApiRequest;
+
+export const OPENAI_PATH = '/openai';
+/** This is below the 4 MiB limit for a prompt. */
+const BODY_LIMIT = '3mb';
+const REGIONS_HEADER = 'Watershed-Regions';
+const TRUST_HEADER = 'Watershed-Min-Trust';
+const READERS: Readonly<Record<string, Reader>> = {
+  '/v1/responses': readResponsesRequest,
+  '/v1/chat/completions': readChatRequest,
+  '/v1/completions': readCompletionRequest,
+  '/v1/embeddings': readEmbeddingRequest,
+};
+
+export interface OpenAiOptions {
+  /** Null unless the node is a gateway. */
+  readonly user: GatewayUser | null;
+  readonly keys: KeyRequests | null;
+  readonly metrics: Metrics;
+  readonly open: OpenRequests;
+  readonly onFault: (error: unknown) => void;
+}
+
+export function openAiRouter(live: LiveNode, { user, keys, metrics, open, onFault }: OpenAiOptions): Router {
+  const router = Router();
+  router.use((_request, _response, next) => {
+    if (user === null)
+      throw new ApiError(404, 'not_found', 'This node is not a gateway. Use the address of a gateway.');
+    next();
+  });
+  const busy = new ApiError(429, 'overloaded', 'The gateway has too many open requests.', {
+    retryAfterMs: 1_000,
+  });
+  const guard = open.guard((response) => sendApiError(response, busy));
+  const readJson = jsonReader(BODY_LIMIT);
+  for (const [path, read] of Object.entries(READERS))
+    if (user !== null && keys !== null)
+      router.post(path, guard, readJson, serve(live, user, keys, metrics, read));
+  router.get(
+    '/v1/models',
+    (_request, response) => void response.json({ object: 'list', data: listModels(live) }),
+  );
+  // Some clients encode the slash in a model's name, and others do not.
+  router.get('/v1/models/*name', (request, response) => {
+    const name = request.params.name.join('/');
+    const model = listModels(live).find(({ id }) => id === name);
+    if (model === undefined) throw unknownModel(name);
+    response.json(model);
+  });
+  router.use(() => {
+    const routes = `GET /v1/models and POST ${Object.keys(READERS).join(', ')}`;
+    throw new ApiError(
+      404,
+      'not_found',
+      `This route does not exist. Under ${OPENAI_PATH}, the gateway serves ${routes}.`,
+    );
+  });
+  router.use(handleError(onFault));
+  return router;
+}
+
+function serve(
+  live: LiveNode,
+  user: GatewayUser,
+  keys: KeyRequests,
+  metrics: Metrics,
+  read: Reader,
+): RequestHandler {
+  const items = new RecentItems();
+  return async (request, response) => {
+    const caller = callerOf(request);
+    const recent = items.of(`${caller?.peer} ${caller?.key?.id}`);
+    const asked = read(request.body, recent);
+    const { model, maxTokens, isStreamed, cacheScope = '' } = asked;
+    const truncate = asked.task.kind === 'embed' && userPortOf(request)?.config.truncate?.includes(model);
+    const task = { ...asked.task, ...(truncate === true && { truncate }) };
+    const terms = readHeaders(request, defaultRegionsOf(live, request), caller?.key?.grant);
+    const format = asked.responses ? new ResponsesFormat(asked, recent) : new CompletionsFormat(asked);
+    const reply = new ApiReply(response, asked, format);
+    const question = {
+      model,
+      task,
+      maxTokens,
+      isStreamed,
+      cacheScope,
+      ...terms,
+      deadlineMs: maxDeadlineMsOf(live),
+    };
+    const client: Client = {
+      signal: disconnectSignal(response),
+      onPiece: (text, { source, provider }, details) => {
+        if (!response.headersSent && source)
+          setSource(live, response, { ...source, provider: provider ?? '' });
+        reply.write(text, details);
+      },
+    };
+    const { ending, output } = await askInParts(task, async (partTask, isLaterPart) => {
+      const part = { ...question, task: partTask };
+      const waiter = { ...client, isLaterPart, waitedMs: performance.now() - arrivalMsOf(response) };
+      const outcome = await (caller === undefined
+        ? user.ask(part, null, waiter)
+        : caller.key === undefined
+          ? user.askFor(caller.peer, part, null, waiter)
+          : keys.ask(caller.key, part, null, waiter));
+      metrics.observe((outcome.endedWallUs - outcome.askedWallUs) / 1_000_000);
+      return { ending: outcome, output: readOutput(live, outcome, reply.streamed) };
+    });
+    const hasStreamed = response.headersSent;
+    if (!hasStreamed) response.setHeader('x-request-id', headerValue(requestIdOf(live, ending)));
+    if (ending.answer === null || output === null)
+      return reply.fail(
+        errorOfOutcome(ending.code === OK ? { ...ending, code: UNKNOWN_OUTCOME } : ending, hasStreamed),
+      );
+    // OpenAI has no finish reason for a cancelled answer, which must not look complete.
+    if (output.kind === 'text' && output.finishReason === 'cancelled')
+      return reply.fail(errorOfOutcome({ ...ending, code: CANCELLED }, hasStreamed));
+    if (!hasStreamed) setSource(live, response, ending.answer);
+    reply.finish(output, ending.answer);
+  };
+}
+
+/** The default terms are those of the API key. Without a key, they are the gateway's default regions and `community` trust. */
+function readHeaders(request: Request, defaults: readonly string[], grant?: Grant): PlacementTerms {
+  const regions =
+    request
+      .get(REGIONS_HEADER)
+      ?.split(',')
+      .map((region) => region.trim()) ??
+    grant?.regions ??
+    defaults;
+  const trust = request.get(TRUST_HEADER) ?? grant?.minTrust ?? COMMUNITY;
+  const terms = readPlacementTerms(/^\d$/.test(String(trust)) ? Number(trust) : trust, regions);
+  if (typeof terms !== 'string') return terms;
+  const header = terms.startsWith('regions') ? REGIONS_HEADER : TRUST_HEADER;
+  throw new ApiError(400, 'invalid_value', terms.replace(/^\w+/, header), { param: header });
+}
+
+function setSource(
+  live: LiveNode,
+  response: Response,
+  source: Pick<Answer, 'servedBy' | 'cluster' | 'region' | 'provider'>,
+): void {
+  response.setHeader('Watershed-Cluster', headerValue(source.cluster));
+  response.setHeader('Watershed-Region', headerValue(source.region));
+  response.setHeader('Watershed-Provider', headerValue(source.provider));
+  response.setHeader('Watershed-Node', headerValue(nameOf(live, source.servedBy)));
+}
+
+/** Percent-encodes the characters that a header cannot carry. Other nodes choose these names. */
+function headerValue(text: string): string {
+  return text.replace(/[^\x20-\x7e]+/g, (part) => Buffer.from(part).toString('hex').replace(/../g, '%$&'));
+}
+
+/** The models of the gateway's configuration, and the published models that have a stable version. */
+function listModels({ driver: { node } }: LiveNode): { readonly id: string }[] {
+  const names = new Set([
+    ...node.config.models.map(({ name }) => name),
+    ...(node.models?.registry.channels.keys() ?? []),
+  ]);
+  return [...names]
+    .filter((name) => memoryOf(node, name) !== null)
+    .sort((left, right) => (left < right ? -1 : 1))
+    .map((id) => ({ id, object: 'model', created: 0, owned_by: id.split('/')[0] }));
+}
+
+function handleError(onFault: (error: unknown) => void): ErrorRequestHandler {
+  return (error: { status?: number; type?: string }, request, response, next) => {
+    if (error instanceof Denied) return sendDenied(request, response, error);
+    const status = error.status ?? 500;
+    if (status >= 500) onFault(error);
+    // Express then destroys the connection, so the client does not take a partial stream for a complete one.
+    if (response.headersSent) return next(error);
+    if (error instanceof ApiError) return sendApiError(response, error);
+    if (status >= 500) return sendApiError(response, new ApiError(500, 'internal', 'The gateway failed.'));
+    const code = status === 413 ? 'request_too_large' : 'invalid_json';
+    sendApiError(
+      response,
+      new ApiError(status, code, `Cannot read the request: ${describeBodyError(error, BODY_LIMIT)}.`),
+    );
+  };
+}

@@ -1,0 +1,109 @@
+/** Routes that list an owner's pods and replicas on a pod host, and the pod hosts of a cluster. */
+import type { Express, Response } from 'express';
+import type { Peer } from '../../../core/kernel/peers.ts';
+import { hasMemberType, memberStateOf } from '../../../core/membership/members.ts';
+import { ALIVE, LEFT } from '../../../core/membership/member.ts';
+import type { Of } from '../../../core/kernel/shape.ts';
+import { podPolicyShape } from '../../../core/schema/pod-terms.ts';
+import { nameOf, sendError } from '../base/http-replies.ts';
+import { relayPathOf } from '../../base/relay-path.ts';
+import { memberUrlOf } from '../cluster/members-http.ts';
+import type { LiveNode } from '../../node/live-node.ts';
+import { describeAbsence } from '../../node/pod-counts.ts';
+import { toJson } from '../../base/json-shape.ts';
+import type { Authenticator, SignedPodCall } from '../access/authenticator.ts';
+
+/** Returns true if this node is a pod host and the caller is the owner. Otherwise it sends an error response. */
+function requireOwner({ driver }: LiveNode, visit: SignedPodCall, response: Response): boolean {
+  if (driver.node.pods === null) sendError(response, 404, 'NOT_FOUND', 'this node is not a pod host');
+  else if (visit.person !== visit.owner)
+    sendError(response, 403, 'NOT_ADMITTED', 'only the owner may list pods and their replicas');
+  else return true;
+  return false;
+}
+
+const PODS_PER_PAGE = 256;
+
+/** `GET /v1/pods/OWNER`: lists all the owner's pods in the cluster. `?from=NUMBER` paginates, with cursor `next`. */
+export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authenticator): void {
+  app.get('/v1/pods/:owner', (request, response) => {
+    const visit = authenticator.admit(request, response);
+    if (visit === null || !requireOwner(live, visit, response)) return;
+    const from = request.query['from'] === undefined ? null : Number(request.query['from']);
+    if (from !== null && !(Number.isSafeInteger(from) && from >= 0)) {
+      sendError(response, 400, 'BAD_REQUEST', 'from: the number of a pod is expected');
+      return;
+    }
+    const { node } = live.driver;
+    const idOf = (peer: Peer): string => node.pure.idOf(peer);
+    const laws = [...node.pods!.entries.values()].map(({ law }) => law);
+    const all = laws.flatMap((law) => {
+      const { owner, number } = law.policy?.terms ?? law.deletion ?? { owner: -1, number: 0 };
+      return owner === visit.owner && number >= (from ?? 0) ? [{ ...law, number }] : [];
+    });
+    all.sort((left, right) => left.number - right.number);
+    const page = from === null ? all : all.slice(0, PODS_PER_PAGE);
+    response.json({
+      host: live.config.name,
+      ...(page.length < all.length ? { next: all[page.length]!.number } : {}),
+      pods: page.map(({ number, policy, deletion }) => ({
+        number,
+        policy: policy === null ? null : toJson(podPolicyShape, policy as Of<typeof podPolicyShape>, idOf),
+        deletion: deletion?.signature ?? null,
+      })),
+    });
+  });
+}
+
+/** `GET /v1/pods/OWNER/NUMBER/copy`: describes this host's replica, for the owner only. */
+export function routeInventory(app: Express, live: LiveNode, authenticator: Authenticator): void {
+  app.get('/v1/pods/:owner/:number/copy', (request, response) => {
+    const visit = authenticator.admit(request, response);
+    if (visit === null || !requireOwner(live, visit, response)) return;
+    const { node } = live.driver;
+    const entry = node.pods!.entries.get(visit.pod);
+    const versions = entry?.copy?.versions ?? [];
+    response.json({
+      pod: visit.pod,
+      host: live.config.name,
+      region: node.config.manifest.region,
+      isHeld: versions.length > 0,
+      versions: versions.map(({ content: { hash, sizeBytes, keyId } }) => ({
+        hash,
+        sizeBytes,
+        isSealed: keyId !== 0,
+      })),
+      policyVersion: entry?.law.policy?.terms.version ?? 0,
+      isDeleted: entry !== undefined && entry.law.deletion !== null,
+      ...(node.pods!.isQuarantined ? { isQuarantined: true } : {}),
+    });
+  });
+}
+
+/** `GET /v1/pod-hosts`: lists the cluster's pod hosts. A pod host adds its own state as `self`. */
+export function routePodHosts(app: Express, live: LiveNode): void {
+  app.get('/v1/pod-hosts', (request, response) => {
+    const { node } = live.driver;
+    const table = node.membership?.table;
+    const peers =
+      table === undefined ? [] : Array.from({ length: table.count }, (_, row) => table.peerAt(row));
+    if (!peers.includes(node.self)) peers.push(node.self);
+    const hosts = peers.filter((peer) =>
+      peer === node.self
+        ? node.pods !== null
+        : hasMemberType(node, peer, 'pod-host') && memberStateOf(node, peer) !== LEFT,
+    );
+    // The member page may contact only its own gateway, even under `watershed live`.
+    const isBrowser = request.get('Sec-Fetch-Site') === 'same-origin';
+    const self = describeAbsence(node, live.names);
+    response.json({
+      ...(self === null ? {} : { self }),
+      hosts: hosts.map((peer) => ({
+        id: node.pure.idOf(peer),
+        name: nameOf(live, peer),
+        url: isBrowser ? relayPathOf(node.pure.idOf(peer)) : memberUrlOf(live, peer),
+        isAlive: peer === node.self || memberStateOf(node, peer) === ALIVE,
+      })),
+    });
+  });
+}

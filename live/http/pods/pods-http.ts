@@ -1,0 +1,323 @@
+/** Pod routes, for owners and the readers they have authorised. Every request is signed. */
+import type { Express, Request, Response } from 'express';
+import type { Peer } from '../../../core/kernel/peers.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
+import type { Shape } from '../../../core/kernel/shape.ts';
+import {
+  consentLogShape,
+  permissionShape,
+  READING_USE,
+  type ConsentLog,
+} from '../../../core/schema/consent-documents.ts';
+import { consentShape, type Consent } from '../../../core/schema/authorisations.ts';
+import { allowsStorage, compilePolicy } from '../../../core/schema/location-policy.ts';
+import { podPolicyShape, type PodPolicy } from '../../../core/schema/pod-terms.ts';
+import * as records from '../../../core/schema/pod-records.ts';
+import { vectorShape, type Vector } from '../../../core/schema/pod-version.ts';
+import { NO_ELIGIBLE_NODE, OVERLOADED, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
+import { MAX_CONTENT_BYTES } from '../../devices/contents.ts';
+import { nameOf, sendError, sendRefused } from '../base/http-replies.ts';
+import { IdempotencyKeys, requestIdOfKey } from '../base/idempotency-keys.ts';
+import { fieldsOf, fromJson, JsonError, parseJson, toJson } from '../../base/json-shape.ts';
+import type { LiveNode } from '../../node/live-node.ts';
+import { packParcel, PARCEL_TYPE, readParcel, tooLarge } from '../base/pod-parcel.ts';
+import type { PodOutcome, PodRequests } from './pod-requests.ts';
+import {
+  BODY_MISMATCH,
+  readDocument,
+  Refusal,
+  sendRequestError,
+  SignatureError,
+  type Authenticator,
+  type SignedPodCall,
+} from '../access/authenticator.ts';
+
+const DOCUMENT_LIMIT = 64 * 1024;
+const POD = '/v1/pods/:owner/:number';
+
+export function routePods(
+  app: Express,
+  live: LiveNode,
+  authenticator: Authenticator,
+  visitors: PodRequests,
+): void {
+  const counter = new PodHandlers(live, authenticator, visitors);
+  app.get(POD, (request, response) => counter.describe(request, response));
+  app.get(`${POD}/contents`, (request, response) => counter.sendContents(request, response));
+  app.put(`${POD}/contents`, (request, response) => counter.write(request, response));
+  app.put(`${POD}/policy`, (request, response) => counter.rule(request, response));
+  app.put(`${POD}/deletion`, (request, response) => counter.remove(request, response));
+  app.put(`${POD}/consent`, (request, response) => counter.consent(request, response));
+  app.all(
+    [POD, ...['contents', 'policy', 'deletion', 'consent'].map((part) => `${POD}/${part}`)],
+    ({ path }, response) => {
+      const allowed = path.endsWith('/contents')
+        ? 'GET, PUT'
+        : /\/(policy|deletion|consent)$/.test(path)
+          ? 'PUT'
+          : 'GET';
+      sendError(
+        response.setHeader('Allow', allowed),
+        405,
+        'METHOD_NOT_ALLOWED',
+        `the allowed methods are ${allowed}`,
+      );
+    },
+  );
+}
+
+class PodHandlers {
+  private readonly live: LiveNode;
+  private readonly authenticator: Authenticator;
+  private readonly visitors: PodRequests;
+  private readonly keys: IdempotencyKeys;
+  /** The number of writes in progress for each content hash. */
+  private readonly brought = new Map<string, number>();
+
+  constructor(live: LiveNode, authenticator: Authenticator, visitors: PodRequests) {
+    this.live = live;
+    this.authenticator = authenticator;
+    this.visitors = visitors;
+    this.keys = new IdempotencyKeys(live.driver.node.config.parameters.rememberUs / 1_000);
+  }
+
+  async write(request: Request, response: Response): Promise<void> {
+    const visit = this.authenticator.admit(request, response);
+    if (visit === null) return;
+    let head: { policy: PodPolicy; context: Vector } | null = null;
+    try {
+      const announced = Number(request.headers['content-length'] ?? 0);
+      if (announced > MAX_CONTENT_BYTES + DOCUMENT_LIMIT) throw tooLarge(MAX_CONTENT_BYTES);
+      // Keep the connection open, so that a client that is refused mid-upload receives the reason.
+      const parts = request.iterator({ destroyOnReturn: false });
+      const { content, hash } = await readParcel(parts, MAX_CONTENT_BYTES, (json) => {
+        head = this.readWriteHead(json);
+      });
+      if (hash !== visit.bodyHash) throw new SignatureError(BODY_MISMATCH);
+      const opening = this.readConsent(request, 'Watershed-Opening', consentShape);
+      await this.take(visit, head!, content, opening, response);
+    } catch (error) {
+      request.resume();
+      sendRequestError(this.live, response, visit, error);
+    }
+  }
+
+  async describe(request: Request, response: Response): Promise<void> {
+    const visit = this.authenticator.admit(request, response);
+    if (visit === null) return;
+    const found = await this.read(visit, request, response);
+    if (found === null) return;
+    this.dropRelayed(found);
+    response.json(
+      this.documentOf(visit, records.podFoundBody, { ...found, copy: this.withPlainHashes(found) }),
+    );
+  }
+
+  /** Sends all versions as a parcel. Its header only counts the receipts, because clients limit the header's size. */
+  async sendContents(request: Request, response: Response): Promise<void> {
+    const visit = this.authenticator.admit(request, response);
+    if (visit === null) return;
+    const found = await this.read(visit, request, response);
+    if (found === null) return;
+    const contents = found.copy.versions.map(({ content }) => this.live.contents.get(content));
+    this.dropRelayed(found);
+    if (contents.some((bytes) => bytes === undefined)) {
+      const detail = 'the gateway no longer has the contents; retry the read';
+      const refused = { code: UNKNOWN_OUTCOME, retryAfterUs: 0, detail, struck: [] };
+      sendRefused(this.live, response, UNKNOWN_OUTCOME, refused, { pod: visit.pod });
+      return;
+    }
+    const copy = { ...this.withPlainHashes(found), recent: [], receipts: [], spent: [] };
+    const document = this.documentOf(visit, records.podFoundBody, { ...found, copy });
+    const head = { ...document, receipts: found.copy.receipts.length };
+    response.type(PARCEL_TYPE).send(packParcel(head, contents as Uint8Array[]));
+  }
+
+  async rule(request: Request, response: Response): Promise<void> {
+    const visit = this.authenticator.admit(request, response);
+    if (visit === null) return;
+    try {
+      const json = await readDocument(request, visit, DOCUMENT_LIMIT);
+      const policy = fromJson(podPolicyShape, json, this.live.ids.forStrangers, 'policy') as PodPolicy;
+      this.checkSamePod(visit, policy.terms.owner, policy.terms.number);
+      const said = await this.ask(visit, kinds.POD_RULE, { policy, ...timeOf(visit) });
+      this.send(response, visit, said, records.podRuledBody);
+    } catch (error) {
+      sendRequestError(this.live, response, visit, error);
+    }
+  }
+
+  /** Adds zero or more entries to a pod's consent log, and returns the part of the log that the caller may see. */
+  async consent(request: Request, response: Response): Promise<void> {
+    const visit = this.authenticator.admit(request, response);
+    if (visit === null) return;
+    try {
+      const { told, taken } = fieldsOf(await readDocument(request, visit, DOCUMENT_LIMIT), 'consent');
+      const ids = this.live.ids.forStrangers;
+      const { owner, number } = visit;
+      const body = {
+        owner,
+        number,
+        told: fromJson(consentLogShape, told, ids, 'consent.told') as ConsentLog,
+        taken: fromJson(vectorShape, taken, ids, 'consent.taken') as Vector,
+        ...timeOf(visit),
+      };
+      const said = await this.ask(visit, kinds.POD_CONSENT, body);
+      this.send(response, visit, said, records.podConsentedBody);
+    } catch (error) {
+      sendRequestError(this.live, response, visit, error);
+    }
+  }
+
+  /** Deletes a pod or reports the progress: 200 with a certificate, or 202 with the hosts that have not confirmed. */
+  async remove(request: Request, response: Response): Promise<void> {
+    const visit = this.authenticator.admit(request, response);
+    if (visit === null) return;
+    try {
+      const { signature } = fieldsOf(await readDocument(request, visit, DOCUMENT_LIMIT), 'deletion');
+      if (typeof signature !== 'string' || signature.length > 256)
+        throw new JsonError('deletion.signature: the signature of the owner is expected');
+      const { owner, number } = visit;
+      const body = { deletion: { owner, number, signature }, circle: [], ...timeOf(visit) };
+      const said = await this.ask(visit, kinds.POD_DELETE, body);
+      const isPending = said !== null && 'body' in said && !(said.body as records.PodDeleted).isCertified;
+      this.send(response, visit, said, records.podDeletedBody, isPending ? 202 : 200);
+    } catch (error) {
+      sendRequestError(this.live, response, visit, error);
+    }
+  }
+
+  /** Parses a write's header. Throws before any content is buffered if the policy forbids this region (R6.1-2). */
+  private readWriteHead(json: unknown): { policy: PodPolicy; context: Vector } {
+    const { policy, context } = fieldsOf(json, 'write');
+    const ids = this.live.ids.forStrangers;
+    const read = {
+      policy: fromJson(podPolicyShape, policy, ids, 'write.policy') as PodPolicy,
+      context: fromJson(vectorShape, context, ids, 'write.context') as Vector,
+    };
+    const { homeRegion, policy: places } = read.policy.terms;
+    const { region } = this.live.driver.node.config.manifest;
+    if (!allowsStorage(compilePolicy(homeRegion, places), region))
+      throw new Refusal(
+        NO_ELIGIBLE_NODE,
+        `this gateway is in ${region}, where the policy of the pod allows nothing`,
+      );
+    return read;
+  }
+
+  private async take(
+    visit: SignedPodCall,
+    { policy, context }: { policy: PodPolicy; context: Vector },
+    bytes: Uint8Array,
+    opening: Consent | null,
+    response: Response,
+  ): Promise<void> {
+    this.checkSamePod(visit, policy.terms.owner, policy.terms.number);
+    const { contents } = this.live;
+    const content = policy.terms.policy.encryptionRequired ? contents.putPrivate(bytes) : contents.put(bytes);
+    if (content === null) throw new Refusal(OVERLOADED, 'gateway content buffer is full; retry later');
+    this.brought.set(content.hash, (this.brought.get(content.hash) ?? 0) + 1);
+    try {
+      const body = { policy, content, context, opening, ...timeOf(visit) };
+      const said = await this.ask(visit, kinds.POD_WRITE, body);
+      this.send(response, visit, said, records.podWrittenBody);
+    } finally {
+      this.release(content.hash);
+    }
+  }
+
+  /** Drops an uploaded blob from memory once no write in progress uses it. */
+  private release(hash: string): void {
+    const left = this.brought.get(hash)! - 1;
+    if (left > 0) {
+      this.brought.set(hash, left);
+      return;
+    }
+    this.brought.delete(hash);
+    this.live.contents.forget(hash);
+  }
+
+  private async read(
+    visit: SignedPodCall,
+    request: Request,
+    response: Response,
+  ): Promise<records.PodFound | null> {
+    try {
+      const permission = this.readConsent(request, 'Watershed-Consent', permissionShape);
+      const opening = this.readConsent(request, 'Watershed-Opening', consentShape);
+      const { owner, number } = visit;
+      // The core fills in `region` and `agreement` for this gateway.
+      const plan = request.query['versions'] === 'all' ? records.ALL_VERSIONS : '';
+      const use = { permission, use: READING_USE, plan, opening, agreement: '' };
+      const body = { owner, number, ...use, region: '', ...timeOf(visit) };
+      const said = await this.ask(visit, kinds.POD_READ, body);
+      if (said !== null && 'body' in said) return said.body as records.PodFound;
+      this.send(response, visit, said, records.podFoundBody);
+    } catch (error) {
+      sendRequestError(this.live, response, visit, error);
+    }
+    return null;
+  }
+
+  /** Parses an owner-signed consent from a request header. */
+  private readConsent<T>(request: Request, name: string, shape: Shape<T>): T | null {
+    const header = request.get(name);
+    if (header === undefined) return null;
+    const json = parseJson(Buffer.from(header, 'base64url'), `${name}, in base64url,`);
+    return fromJson(shape, json, this.live.ids.forStrangers, 'consent');
+  }
+
+  private checkSamePod(visit: SignedPodCall, owner: Peer, number: number): void {
+    if (owner !== visit.owner || number !== visit.number)
+      throw new JsonError('the document names a different pod than the path');
+  }
+
+  private ask(visit: SignedPodCall, kind: number, body: unknown): Promise<PodOutcome> {
+    const { person, key, waitMs, bodyHash, pod } = visit;
+    const { boot, n } = requestIdOfKey(this.live.ids.idOf(person), key);
+    if (key !== null) {
+      const asked = { kind, pod, bodyHash };
+      const place = `${person} ${key}`;
+      if (this.keys.find(place, asked) === undefined) this.keys.remember(place, n, asked);
+    }
+    return this.visitors.ask({ person, boot, n, kind, body, waitMs });
+  }
+
+  private send(response: Response, visit: SignedPodCall, said: PodOutcome, shape: Shape, status = 200): void {
+    const more = { pod: visit.pod };
+    if (said === null) sendRefused(this.live, response, UNKNOWN_OUTCOME, null, more);
+    else if ('refused' in said) sendRefused(this.live, response, said.refused.code, said.refused, more);
+    else response.status(status).json(this.documentOf(visit, shape, said.body));
+  }
+
+  /** Converts a reply to JSON, and adds display names for the node ids in it. */
+  private documentOf({ pod }: SignedPodCall, shape: Shape, body: unknown): object {
+    const names: Record<string, string> = {};
+    const said = toJson(shape, body, (peer) => {
+      const id = this.live.ids.idOf(peer);
+      const name = nameOf(this.live, peer);
+      if (name !== id) names[id] = name;
+      return id;
+    });
+    return { pod, said, names };
+  }
+
+  /** Readers identify a version by the SHA-256 of its plaintext. */
+  private withPlainHashes({ copy }: records.PodFound): records.PodCopy {
+    const { contents } = this.live;
+    return {
+      ...copy,
+      versions: copy.versions.map((one) => ({ ...one, content: contents.reveal(one.content) })),
+    };
+  }
+
+  /** Frees the blobs that the gateway only relayed. */
+  private dropRelayed({ copy }: records.PodFound): void {
+    for (const { content } of copy.versions)
+      if (!this.brought.has(content.hash)) this.live.contents.forget(content.hash);
+  }
+}
+
+function timeOf({ waitMs }: SignedPodCall): { timeLeftUs: number; notAfterWallUs: number } {
+  return { timeLeftUs: waitMs * 1_000, notAfterWallUs: (Date.now() + waitMs) * 1_000 };
+}

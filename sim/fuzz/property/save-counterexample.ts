@@ -1,0 +1,72 @@
+/** Saves the run in which `checkProperty` found a failure. */
+import { readResolved } from '../../scenario/resolved-file.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { parseSource } from '../../../formats/source.ts';
+import { extensionsOf } from '../../extensions/registry.ts';
+import { underStorm, type Storm } from '../../generators/storm.ts';
+import { originOf, resolveWritten } from '../../run/load.ts';
+import { shrinkScenario } from '../shrinking/shrink-scenario.ts';
+import {
+  extensionInvariantOf,
+  jsonPathOf,
+  writeFound,
+  writeResolved,
+  type FoundScenario,
+} from '../shrinking/write-found.ts';
+import { writeUnderStorm } from '../shrinking/write-storm.ts';
+
+export interface Counterexample {
+  /** The scenario as the caller passed it, without the seed and the faults. */
+  readonly scenario: ResolvedScenario;
+  readonly seed: number;
+  readonly storm: Storm;
+  readonly reason: string;
+  /** Runs a scenario, and returns true if the property fails. */
+  readonly fails: (scenario: ResolvedScenario) => boolean;
+}
+
+/** Writes YAML if `out` ends in .yaml and the YAML fails too, and otherwise JSON. Returns lines for the error message. */
+export function saveCounterexample(example: Counterexample, out: string): string[] {
+  const { scenario, seed, storm } = example;
+  const flags = extensionsOf(scenario)
+    .map(({ name }) => ` --extension ${name}`)
+    .join('');
+  const runIt = (path: string): string => `run it: npx watershed run ${path}${flags}`;
+  const writeJson = (path: string): string => {
+    writeResolved(underStorm({ ...scenario, seed }, storm), path);
+    return runIt(path);
+  };
+  if (!/\.ya?ml$/i.test(out)) return [writeJson(out)];
+  const instead = (cause: string): string => `wrote JSON instead of ${out}, because ${cause}`;
+  const found = asYaml(example);
+  if (typeof found === 'string') return [instead(found), writeJson(jsonPathOf(out))];
+  const path = writeFound(found, out, flags);
+  return [...(path === out ? [] : [instead('the YAML would be too large')]), runIt(path)];
+}
+
+/** Returns the failing run in scenario syntax, or the reason why that is impossible. */
+function asYaml({ scenario, seed, storm, reason, fails }: Counterexample): FoundScenario | string {
+  const origin = originOf(scenario);
+  if (origin === undefined)
+    return 'the scenario was built or copied by a program, not returned by loadScenario';
+  const { text, path: file, options } = origin;
+  if (readResolved(text, file) !== null) return `${file} is a resolved scenario`;
+  if ((options.settings ?? []).length > 0) return 'the scenario was loaded with settings';
+  const load = { extensions: options.extensions ?? [] };
+  const written = writeUnderStorm(parseSource(file, text).source!.data, { ...scenario, seed }, storm);
+  const resolved = resolveWritten(written, file, load);
+  if (resolved === null || !fails(resolved)) return 'the YAML form does not reproduce the failure';
+  const whole = { written, scenario: resolved, reason: reason.split('\n')[0], file };
+  // A property examines the end of a run, so a shorter run could fail for another reason. An invariant has no such risk.
+  const invariant = extensionInvariantOf(scenario, reason);
+  if (invariant === undefined) return whole;
+  const smallest = shrinkScenario(written, file, { load, keepFederation: true });
+  if (smallest === null || extensionInvariantOf(scenario, smallest.failure.reasons[0]) !== invariant)
+    return whole;
+  return {
+    written: smallest.written,
+    scenario: smallest.scenario,
+    reason: smallest.failure.reasons[0],
+    file,
+  };
+}

@@ -1,0 +1,229 @@
+import { underStorm, type Storm } from '../../generators/storm.ts';
+import { parseDuration } from '../../../formats/units.ts';
+import { agentsStopUs } from '../../scenario/agents/resolve-agents.ts';
+import { podsStopUs } from '../../scenario/pods/resolve-pods.ts';
+import { usersStopUs } from '../../scenario/places/workload-context.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { writeFault, writeMalice, type FaultTargets } from '../../scenario/faults/write-faults.ts';
+import { writeOrder, writeParameters } from '../../scenario/orders/write-orders.ts';
+import {
+  writeAgentWorkload,
+  writeRequestWorkload,
+  writeOwners,
+  writePodWorkload,
+  writePodHost,
+} from '../../scenario/pods/write-pods.ts';
+import { withNodeFields, withGroupFields, writeComputer } from '../../scenario/places/write-computers.ts';
+import { writeCatalogue, writeModel } from './write-catalogue.ts';
+import { withEconomies } from '../../scenario/economy/write-economy.ts';
+import { withGovernance } from '../../scenario/governance/write-governance.ts';
+import { writeDuration, writeShare } from '../../../formats/write-quantities.ts';
+import { writePeering } from '../../scenario/places/write-peerings.ts';
+import { inlineData } from '../../scenario/inline-data.ts';
+import { writeVariant } from './write-variant.ts';
+import type { RawScenario } from '../../scenario/raw-scenario.ts';
+import { EXTRA_HOST, withExtraPods, type ExtraPods } from '../../generators/pods/extra-pods.ts';
+import { asDecimal } from '../../scenario/decimal-points.ts';
+
+type Entry = Readonly<Record<string, unknown>>;
+
+/**
+ * Writes a fault schedule into a scenario's YAML data, so that the result reproduces the run without the generators.
+ * @param scenario the resolved form of `plain`, with the seed of the fault schedule
+ */
+export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, storm: Storm): RawScenario {
+  const written = writeMorePods(inlineData(plain, scenario), storm.morePods);
+  const {
+    durationUs,
+    start,
+    calm,
+    expectations,
+    nodes,
+    peerings,
+    malice = [],
+    orders = [],
+  } = underStorm(scenario, storm);
+  const { faults, startsWithinUs, computers, costs, room, duplicatePpm } = storm;
+  const { askHabits, chatHabits, streaming, podHabits, agentHabits, economies } = storm;
+  const raw: Record<string, unknown> = {
+    ...written,
+    ...(storm.deciding === undefined ? {} : withGovernance(written, storm.deciding)),
+  };
+  delete raw['swarm'];
+  if (storm.hasBoards === true) raw['boards'] = true;
+  if (storm.variant !== undefined) Object.assign(raw, writeVariant(raw, storm.variant));
+  if (duplicatePpm !== undefined)
+    raw['network'] = { ...(written['network'] as Entry), duplicate: writeShare(duplicatePpm) };
+  if (storm.trade !== undefined) raw['peerings'] = peerings.map(writePeering);
+  if (askHabits !== undefined && 'users' in raw)
+    raw['users'] = (written['users'] as Entry[]).map((group) => ({
+      // The default end time depends on the deadline, so set the end explicitly before the deadline changes.
+      until: writeDuration(DEFAULT_END['users']!(group, scenario.durationUs)),
+      ...group,
+      ...writeRequestWorkload(askHabits),
+    }));
+  if (streaming !== undefined && 'users' in raw)
+    raw['users'] = (raw['users'] as Entry[]).map((group) => ({
+      ...group,
+      streamed: writeShare(streaming.streamedPpm),
+      cancelled: writeShare(streaming.cancelledPpm),
+      cancelWithin: writeDuration(streaming.cancelWithinUs),
+      invalid: writeShare(streaming.invalidPpm),
+    }));
+  if (chatHabits !== undefined && 'users' in raw)
+    raw['users'] = (raw['users'] as Entry[]).map((group) => ({
+      ...group,
+      maxTokens: chatHabits.maxTokens,
+      conversations: writeShare(chatHabits.conversationsPpm),
+    }));
+  if (storm.catalogue !== undefined) Object.assign(raw, writeCatalogue(raw, storm.catalogue, nodes));
+  if (storm.reviewedModel !== undefined)
+    raw['models'] = {
+      ...(raw['models'] as Entry),
+      [storm.reviewedModel.name]: writeModel(storm.reviewedModel),
+    };
+  if (storm.gateways !== undefined)
+    raw['clusters'] = withGroupFields(raw['clusters'], nodes, ({ types }) => ({ types }));
+  if (agentHabits !== undefined)
+    raw['agents'] = (written['agents'] as Entry[]).map((group) => ({
+      until: writeDuration(DEFAULT_END['agents']!(group, scenario.durationUs)),
+      ...group,
+      ...writeAgentWorkload(agentHabits),
+    }));
+  if (podHabits !== undefined)
+    raw['pods'] = (written['pods'] as Entry[]).map((group) => ({
+      ...group,
+      ...writePodWorkload(podHabits),
+    }));
+  if (economies !== undefined) {
+    Object.assign(raw, withEconomies(raw, economies));
+    delete raw['economy'];
+  }
+  const { never, suspends } = expectations;
+  const core = calm!.settled!.core.length === nodes.length ? 'all' : calm!.clusters;
+  const short = shorten(raw, durationUs);
+  return {
+    ...short,
+    seed: scenario.seed,
+    ...(start === undefined ? {} : { start }),
+    ...(startsWithinUs === undefined ? {} : { startsWithin: writeDuration(startsWithinUs) }),
+    ...(computers === undefined ? {} : { computers: computers.map(writeComputer) }),
+    ...(costs === undefined && room === undefined
+      ? {}
+      : { clusters: withNodeFields(short['clusters'], { costs, room }) }),
+    ...writeFaultSections({ ...withExtraPods(scenario, storm.morePods), faults, malice, orders }),
+    expect: { never, ...(suspends === undefined ? {} : { suspends }) },
+    calm: { at: writeDuration(calm!.fromUs!), core, within: writeDuration(calm!.withinUs) },
+    parameters: { ...(written['parameters'] as Entry), ...writeParameters(storm.parameters ?? {}) },
+  };
+}
+
+function writeMorePods(written: RawScenario, { owners, host }: ExtraPods = {}): RawScenario {
+  const more: Record<string, unknown> = { ...written };
+  if (owners !== undefined) more['pods'] = [...(written['pods'] as Entry[]), writeOwners(owners)];
+  if (host === undefined) return more;
+  const clusters = written['clusters'] as Readonly<Record<string, Entry>>;
+  const own = clusters[host.cluster];
+  const nodes = { ...(own['nodes'] as Entry), [EXTRA_HOST]: writePodHost(host) };
+  return { ...more, clusters: { ...clusters, [host.cluster]: { ...own, nodes } } };
+}
+
+/** Returns the `faults`, `malice` and `orders` sections. Nodes are listed singly unless `affected` supplies their groups. */
+export function writeFaultSections(
+  { faults, malice = [], orders = [], pods }: ResolvedScenario,
+  affected: FaultTargets = { nodes: [] },
+): RawScenario {
+  return {
+    faults: faults.flatMap((fault) => writeFault(fault, affected)),
+    malice: malice.map((one) => writeMalice(one)),
+    orders: orders.map((order) =>
+      writeOrder(order, { ...affected, ...(pods === undefined ? {} : { pods }) }),
+    ),
+  };
+}
+
+/** For each scenario section, the default time at which its simulated users stop. */
+const DEFAULT_END: Readonly<Record<string, (entry: Entry, durationUs: number) => number>> = {
+  users: ({ deadline }, durationUs) => usersStopUs(durationUs, usOf(deadline) ?? undefined),
+  traces: ({ deadline }, durationUs) => usersStopUs(durationUs, usOf(deadline) ?? undefined),
+  agents: ({ time }, durationUs) => agentsStopUs(durationUs, usOf(time) ?? undefined),
+  pods: (_, durationUs) => podsStopUs(durationUs),
+};
+
+/** Truncates a scenario at `untilUs`. Later events are removed, and earlier activity keeps its timing. */
+export function shorten(written: RawScenario, untilUs: number): RawScenario {
+  const beforeUs = usOf(written['duration']) ?? untilUs;
+  const shorter: Record<string, unknown> = { ...written, duration: writeDuration(untilUs) };
+  const isOver = (value: unknown): boolean => (usOf(value) ?? 0) >= untilUs;
+  for (const section of ['faults', 'malice', 'orders', 'rollouts', 'peerings']) {
+    const entries = written[section];
+    if (Array.isArray(entries))
+      shorter[section] = entries.filter((entry: Entry) => !isOver(entry['at']) && !isOver(entry['from']));
+  }
+  /** Removes the late proposals, tariffs and spending of a cluster. */
+  const withoutLate = (fields: Entry): Entry => ({
+    ...fields,
+    ...('governance' in fields
+      ? { governance: withProposals(fields['governance'], ({ at }) => !isOver(at)) }
+      : {}),
+    ...('economy' in fields ? { economy: withPlans(fields['economy'] as Entry, isOver) } : {}),
+  });
+  Object.assign(shorter, withoutLate(shorter));
+  shorter['clusters'] = Object.fromEntries(
+    Object.entries(written['clusters'] as Readonly<Record<string, Entry>>).map(([name, cluster]) => [
+      name,
+      withoutLate(cluster),
+    ]),
+  );
+  for (const [section, usualEnd] of Object.entries(DEFAULT_END)) {
+    const entries = written[section];
+    if (!Array.isArray(entries)) continue;
+    shorter[section] = entries.flatMap((entry: Entry) => {
+      const endUs = Math.min(usOf(entry['until']) ?? usualEnd(entry, beforeUs), untilUs);
+      return (usOf(entry['from']) ?? 10_000_000) >= endUs ? [] : [{ ...entry, until: writeDuration(endUs) }];
+    });
+  }
+  const calm = written['calm'] as Entry | undefined;
+  if (calm === undefined) return shorter;
+  const atUs = usOf(calm['at']);
+  const withinUs = Math.min(usOf(calm['within']) ?? 60_000_000, untilUs - (atUs ?? 0));
+  if (withinUs <= 0) delete shorter['calm'];
+  else if (atUs !== null) shorter['calm'] = { ...calm, within: writeDuration(withinUs) };
+  return shorter;
+}
+
+/** Filters the proposals of a governance section, including those of its regions and its council. */
+function withProposals(governance: unknown, isKept: (proposal: Entry) => boolean): unknown {
+  if (typeof governance !== 'object' || governance === null) return governance;
+  const within = (value: unknown): unknown =>
+    typeof value === 'object' && value !== null
+      ? Object.fromEntries(Object.entries(value).map(([name, one]) => [name, withProposals(one, isKept)]))
+      : value;
+  const { proposals, regions, council } = governance as Entry;
+  return {
+    ...governance,
+    ...(Array.isArray(proposals) ? { proposals: (proposals as Entry[]).filter(isKept) } : {}),
+    ...(regions === undefined ? {} : { regions: within(regions) }),
+    ...(council === undefined ? {} : { council: withProposals(council, isKept) }),
+  };
+}
+
+/** Removes the tariffs and spending that would start after the end of the run. */
+function withPlans(economy: Entry, isOver: (value: unknown) => boolean): Entry {
+  const { tariffs, spending } = economy;
+  return {
+    ...economy,
+    ...(tariffs === undefined
+      ? {}
+      : {
+          tariffs: Object.fromEntries(
+            Object.entries(tariffs as Entry).filter(([, tariff]) => !isOver((tariff as Entry)['from'])),
+          ),
+        }),
+    ...(Array.isArray(spending) ? { spending: spending.filter((one: Entry) => !isOver(one['at'])) } : {}),
+  };
+}
+
+function usOf(value: unknown): number | null {
+  return typeof value === 'string' ? parseDuration(asDecimal(value)) : null;
+}

@@ -1,0 +1,85 @@
+import { SECOND_US } from '../../core/kernel/time.ts';
+import type { ResolvedCluster, ResolvedScenario, ResolvedSwarm } from '../scenario/resolved.ts';
+import { randomStream } from './base/random-streams.ts';
+import { drawMoment, drawOne, drawUs, type Sampler } from './base/sampling.ts';
+import { withProposals } from './governance/authority.ts';
+import { mergePlots, type ClusterChange, type Plot } from './membership/variants.ts';
+import type { Storm } from './storm.ts';
+
+/** Every node verifies every admission, so boards would dominate the CPU time of larger scenarios. */
+const MAX_NODES = 64;
+const TERM_US = 3_600 * SECOND_US;
+
+/**
+ * Turns boards on in an eighth of the seeds. With boards, it adds frequent renewals, and in half of the clusters that
+ * vote, the removal of an operator. The rest of the fault schedule is unchanged.
+ */
+export function withBoards(
+  scenario: ResolvedScenario,
+  { fromUs, untilUs }: ResolvedSwarm,
+  storm: Storm,
+): Storm {
+  const { clusters, nodes, hasBoards, seed } = scenario;
+  const chance = { fromUs, untilUs, draw: randomStream(seed, 'boards') };
+  const fits = nodes.length <= MAX_NODES && clusters.every(({ detector = 'swim' }) => detector === 'swim');
+  if (hasBoards !== true && (!fits || chance.draw(7) > 0)) return storm;
+  const deciding = { ...storm.deciding };
+  let plot: Plot = storm;
+  for (const cluster of clusters) {
+    const { name, operators } = cluster;
+    plot = mergePlots(plot, { variant: { clusters: { [name]: drawRenewals(cluster, chance) } } });
+    if (!(name in deciding) || (operators?.count ?? 1) < 2 || chance.draw(1) === 0) continue;
+    const atUs = Math.max(deciding[name].fromUs + SECOND_US, drawMoment(chance));
+    const change = {
+      what: 'remove-operator',
+      name: '',
+      value: null,
+      operator: 1 + chance.draw(operators!.count - 1),
+    } as const;
+    const wantedBy = Array.from({ length: operators!.count }, (_, i) => i + 1);
+    deciding[name] = withProposals(
+      deciding[name],
+      [{ atUs, name: 'signer-removed', change, wantedBy }],
+      untilUs,
+    );
+    if (atUs < untilUs) plot = mergePlots(plot, drawMissedPeering(scenario, name, atUs, chance));
+  }
+  return {
+    ...storm,
+    ...(storm.deciding === undefined ? {} : { deciding }),
+    hasBoards: true,
+    variant: plot.variant!,
+    faults: plot.faults!.toSorted((left, right) => left.atUs - right.atUs),
+    orders: plot.orders!.toSorted((left, right) => left.atUs - right.atUs),
+  };
+}
+
+/** Unless the cluster has a term of its own, its operators renew every 15 to 60 s, long before anything expires. */
+function drawRenewals(
+  { operators = { count: 1, threshold: 1 } }: ResolvedCluster,
+  chance: Sampler,
+): ClusterChange {
+  return { operators: { termUs: TERM_US, renewBeforeUs: TERM_US - drawUs(chance, 15, 60), ...operators } };
+}
+
+/** Changes or ends a peering while one of its bridges is down, which may return only after the operators have changed. */
+function drawMissedPeering(
+  { peerings, nodes }: ResolvedScenario,
+  cluster: string,
+  atUs: number,
+  chance: Sampler,
+): Plot {
+  const free = peerings.filter(({ between, price }) => between.includes(cluster) && price === undefined);
+  if (free.length === 0) return {};
+  const { between, exports } = drawOne(chance, free);
+  const bridges = nodes.filter((one) => between.includes(one.cluster) && one.types.includes('bridge'));
+  if (bridges.length === 0) return {};
+  return {
+    orders: [
+      chance.draw(1) === 0
+        ? { kind: 'unpeer', atUs, between }
+        : { kind: 'peer', atUs, between, exports, untilUs: null, maxInFlight: null },
+    ],
+    faults: [{ kind: 'crash', atUs, untilUs: chance.untilUs, nodes: [drawOne(chance, bridges).name] }],
+  };
+}

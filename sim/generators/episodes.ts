@@ -1,0 +1,155 @@
+/** The steps of `drawStorm` that aim faults, orders and workload at one feature. */
+import type { Parameters } from '../../core/schema/parameters.ts';
+import { drawApiKeys } from './economy/api-keys.ts';
+import { drawVouchers } from './economy/vouchers.ts';
+import { withCloseVotes } from './governance/close-votes.ts';
+import { drawAbsence } from './membership/absences.ts';
+import { drawConsensusFaults } from './governance/consensus-faults.ts';
+import { drawAllGovernance } from './governance/governance.ts';
+import { drawAgendas, withAgenda } from './governance/agendas.ts';
+import { withAuthorityProposals } from './governance/authority.ts';
+import { drawFork } from './governance/forks.ts';
+import { drawLongPartition } from './membership/partitions.ts';
+import { drawHabits, type Habits } from './workload/habits.ts';
+import { drawRequiredRegions } from './pods/required-regions.ts';
+import { drawLinkCuts } from './faults/topology-faults.ts';
+import { drawIsolatedRestart } from './membership/isolated-restarts.ts';
+import { withHostRemovals } from './pods/host-removals.ts';
+import { drawHostFailures } from './pods/host-failures.ts';
+import { drawFullDisks } from './economy/billing.ts';
+import { drawSettlementFaults } from './economy/settlement-faults.ts';
+import { drawTrade } from './economy/trade.ts';
+import { drawGatewayReplacement } from './economy/replacements.ts';
+import type { ResolvedOrder, ResolvedScenario, ResolvedSwarm } from '../scenario/resolved.ts';
+import { drawPodAbsences } from './pods/long-absences.ts';
+import { drawTargetedPodFaults } from './pods/targeted-faults.ts';
+import { drawMaintenance } from './membership/maintenance.ts';
+import { drawMissedRenewal } from './membership/missed-renewals.ts';
+import { drawTesters } from './membership/testers.ts';
+import { drawDemotions, drawMissedRuling } from './membership/demotions.ts';
+import type { BoundedSchedule } from './base/bounds.ts';
+import { drawUntil, uses, type Profile } from './profiles.ts';
+import type { Storm } from './storm.ts';
+import { drawLongJobs, drawFewSlots } from './pods/long-operations.ts';
+
+/** The request load of a seed that concentrates on a feature that needs no requests. */
+const IDLE = { meanGapUs: 4_000_000, deadlineUs: 10_000_000 };
+
+/** The state that the steps of `drawStorm` share. */
+interface Draft {
+  readonly seed: number;
+  readonly profile: Profile;
+  readonly window: ResolvedSwarm;
+  readonly schedule: BoundedSchedule;
+}
+
+/** Returns the parameters that the added episodes need. */
+export function addPodEpisodes(
+  scenario: ResolvedScenario,
+  { seed, window, schedule }: Draft,
+): Partial<Parameters> {
+  const kept = [
+    drawRequiredRegions(scenario, window, seed),
+    drawTargetedPodFaults(scenario, seed),
+    drawPodAbsences(scenario, seed),
+    drawLongJobs(scenario, window, seed),
+    drawFewSlots(scenario, seed),
+  ].filter((episode) => schedule.add(episode));
+  schedule.add({ faults: drawHostFailures(scenario, window, seed) });
+  return Object.assign({}, ...kept.map(({ parameters }) => parameters)) as Partial<Parameters>;
+}
+
+export function addBillingEpisodes(
+  scenario: ResolvedScenario,
+  { seed, window, schedule }: Draft,
+): Partial<Storm> {
+  const { faults: disputes = [], orders = [], ...trade } = drawTrade(scenario, seed);
+  const { faults: settling, ...crowd } = drawSettlementFaults(scenario, window, seed);
+  schedule.add({ orders });
+  for (const faults of [settling, disputes, drawFullDisks(scenario, seed)]) schedule.add({ faults });
+  const keys = drawApiKeys(scenario, window, seed);
+  if (schedule.add({ orders: keys.orders })) schedule.add({ faults: keys.faults });
+  schedule.add(drawGatewayReplacement(scenario, window, seed));
+  const vouchers = drawVouchers(scenario, window, seed);
+  if (schedule.add({ orders: vouchers.orders })) schedule.add({ faults: vouchers.faults });
+  return { ...trade, ...crowd };
+}
+
+export function addMembershipEpisodes(
+  scenario: ResolvedScenario,
+  { seed, profile, window, schedule }: Draft,
+): void {
+  schedule.add(drawAbsence(scenario, window, seed));
+  schedule.add(drawMaintenance(scenario, window, seed));
+  schedule.add({ orders: drawTesters(scenario, window, seed) });
+  const demotions = drawDemotions(scenario, window, seed);
+  if (schedule.add({ orders: demotions }))
+    schedule.add({ faults: drawMissedRuling(scenario, demotions, seed) });
+  if (profile.isQuiet) return;
+  schedule.add({ faults: drawLongPartition(scenario, window, seed) });
+  schedule.add({ faults: drawLinkCuts(scenario, window, seed) });
+  schedule.add({ faults: drawIsolatedRestart(scenario, window, seed, schedule.faults) });
+  schedule.add(drawMissedRenewal(scenario, window, seed));
+}
+
+export function addGovernance(
+  scenario: ResolvedScenario,
+  { seed, profile, window, schedule }: Draft,
+  releases: readonly ResolvedOrder[],
+): Pick<Storm, 'deciding' | 'reviewedModel'> {
+  const isOn = uses(profile, 'governance');
+  const { deciding: proposed, ...reviewed } =
+    isOn || (scenario.assemblies ?? []).length > 0
+      ? {
+          ...drawUntil(
+            seed,
+            (one) => drawAllGovernance({ ...scenario, seed: one }, window.untilUs),
+            ({ deciding }) => profile.feature === null || deciding !== undefined,
+          ),
+          ...drawAgendas(scenario),
+        }
+      : withoutProposals(scenario);
+  const deciding = {
+    ...withAuthorityProposals(scenario, window, withHostRemovals(scenario, window, proposed ?? {}), releases),
+  };
+  if (isOn) Object.assign(deciding, withCloseVotes(scenario, window.untilUs, deciding));
+  if (isOn && !profile.isQuiet) {
+    const fork = drawFork(scenario, window);
+    if (fork !== null && schedule.add(fork)) Object.assign(deciding, fork.deciding);
+    schedule.add({ faults: drawConsensusFaults(scenario, deciding, window) });
+  }
+  return Object.keys(deciding).length === 0 ? {} : { deciding, ...reviewed };
+}
+
+/** Leaves the clusters that vote only the proposals that other features need. */
+function withoutProposals({ clusters, durationUs }: ResolvedScenario): Pick<Storm, 'deciding'> {
+  const entries = clusters.flatMap(({ name, governance }) =>
+    governance === undefined
+      ? []
+      : [[name, withAgenda(governance, governance.fromUs, [], durationUs)] as const],
+  );
+  return { deciding: Object.fromEntries(entries) };
+}
+
+/** Samples the behaviour of the people who use the features that are on. */
+export function drawProfileHabits(scenario: ResolvedScenario, { seed, profile }: Draft): Habits {
+  const { feature } = profile;
+  const { podHabits, agentHabits, ...asking } = drawUntil(
+    seed,
+    (one) => drawHabits(scenario, one),
+    (habits) =>
+      feature === 'pods'
+        ? 'podHabits' in habits
+        : feature !== 'requests' || 'streaming' in habits || 'askHabits' in habits,
+  );
+  const isBusy = scenario.workloads.some(({ meanGapUs }) => meanGapUs < IDLE.meanGapUs);
+  return {
+    ...(uses(profile, 'requests', 'billing', 'models', 'membership')
+      ? asking
+      : isBusy
+        ? { askHabits: IDLE }
+        : {}),
+    ...(uses(profile, 'pods') && podHabits !== undefined ? { podHabits } : {}),
+    ...(uses(profile, 'pods') && agentHabits !== undefined ? { agentHabits } : {}),
+  };
+}

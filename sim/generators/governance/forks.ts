@@ -1,0 +1,52 @@
+import { SECOND_US } from '../../../core/kernel/time.ts';
+import type { ResolvedFault } from '../../scenario/faults/resolved-faults.ts';
+import type { ResolvedScenario, ResolvedSwarm } from '../../scenario/resolved.ts';
+import { randomStream } from '../base/random-streams.ts';
+import { changeOf, withAgenda, type AgendaItem } from './agendas.ts';
+import { defaultGovernance, type GovernanceByScope } from './governance.ts';
+
+/** The time needed to create a fork and to detect it after the partition. */
+const NEEDED_US = 30 * SECOND_US;
+/** Larger clusters are not partitioned, because the lists of node names would be long and test nothing new. */
+const MAX_NODES = 40;
+
+/**
+ * In a quarter of the seeds, forks the decision log of a cluster with a single operator. Its only validator is restored
+ * from a backup during a network partition, and makes a second decision at the same height. When the partition heals,
+ * the nodes must detect the fork and follow the operator's resolution.
+ */
+export function drawFork(
+  { clusters, nodes, seed, durationUs }: ResolvedScenario,
+  { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
+): { readonly deciding: GovernanceByScope; readonly faults: readonly ResolvedFault[] } | null {
+  const draw = randomStream(seed, 'forks');
+  const namesIn = (name: string): string[] =>
+    nodes.filter(({ cluster }) => cluster === name).map((node) => node.name);
+  const eligible = clusters.filter(({ name, operators, governance, economy, detector }) => {
+    const { length } = namesIn(name);
+    return (
+      (operators ?? governance ?? economy ?? detector) === undefined && length >= 3 && length <= MAX_NODES
+    );
+  });
+  if (eligible.length === 0 || draw(3) > 0) return null;
+  const cluster = eligible[draw(eligible.length - 1)];
+  const usual = defaultGovernance(cluster, nodes);
+  if (usual === null) return null;
+  const backupUs = Math.max(fromUs, usual.fromUs + 3 * SECOND_US);
+  if (backupUs + NEEDED_US > untilUs) return null;
+  const firstS = Math.ceil((backupUs - usual.fromUs) / SECOND_US) + 1;
+  // Either branch may grow by a further decision before the partition heals.
+  const items = [0, ...(draw(1) === 0 ? [1] : []), 12, ...(draw(1) === 0 ? [13] : [])].map(
+    (afterS, i): AgendaItem => [firstS + afterS, 1, changeOf('parameter', 'retries', 4 - i)],
+  );
+  const { tellers } = usual;
+  const sides = { from: [...tellers], to: namesIn(cluster.name).filter((name) => name !== tellers[0]) };
+  const span = { atUs: backupUs + 8 * SECOND_US, untilUs: backupUs + (20 + draw(4)) * SECOND_US };
+  return {
+    deciding: { [cluster.name]: withAgenda(usual, usual.fromUs, items, durationUs) },
+    faults: [
+      { kind: 'restore', atUs: backupUs, untilUs: backupUs + 9 * SECOND_US, nodes: [...tellers] },
+      { kind: 'cut', ...span, ...sides, bothWays: true },
+    ],
+  };
+}

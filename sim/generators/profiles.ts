@@ -1,0 +1,96 @@
+import { createRoots, drawKeyed } from '../engine/seeds.ts';
+import type { ResolvedScenario } from '../scenario/resolved.ts';
+import { hasOnlyRequests } from './membership/plots.ts';
+
+/** The groups of generators that a seed can concentrate on. `pods` includes agents. */
+export type FuzzFeature = 'requests' | 'membership' | 'governance' | 'billing' | 'pods' | 'models';
+
+/**
+ * The character of a seed. If every seed used every generator, few operations would finish undisturbed, and the
+ * guarantees about such operations would rarely be evaluated.
+ */
+export interface Profile {
+  /** At most two faults, and no adversary, slow hardware or tight limit. */
+  readonly isQuiet: boolean;
+  readonly isLong: boolean;
+  /** If set, this feature is used intensively, and the generators of the other features are off. */
+  readonly feature: FuzzFeature | null;
+  readonly hasAdversaries: boolean;
+}
+
+/** Seeds take these profiles in turn, so that even a short campaign has all of them. */
+const CYCLE = [
+  ...['long', 'mixed', 'focused', 'quiet', 'focused', 'mixed', 'focused', 'mixed', 'quiet', 'focused'],
+  ...[
+    'long and quiet',
+    'mixed',
+    'focused',
+    'quiet',
+    'focused',
+    'mixed',
+    'focused',
+    'mixed',
+    'focused',
+    'mixed',
+  ],
+];
+
+/** Keys of the random streams. */
+const [PROFILE, RETRIES] = [303, 304];
+const MAX_TRIES = 24;
+
+export function profileOf(scenario: ResolvedScenario, seed: number): Profile {
+  const name = CYCLE[seed % CYCLE.length];
+  const [isQuiet, isLong] = [name.includes('quiet'), name.includes('long')];
+  if (name !== 'focused') return { isQuiet, isLong, feature: null, hasAdversaries: !isQuiet };
+  const draw = (key: number, count: number): number =>
+    drawKeyed(createRoots(seed).nemesis, PROFILE, key) % count;
+  const features = draw(0, 8) === 0 ? addableFeatures(scenario) : ownFeatures(scenario);
+  return { isQuiet, isLong, feature: features[draw(1, features.length)], hasAdversaries: draw(2, 4) === 0 };
+}
+
+function ownFeatures(scenario: ResolvedScenario): FuzzFeature[] {
+  const { clusters, peerings, pods, agents, models, workloads } = scenario;
+  const isPlain = hasOnlyRequests(scenario);
+  return presentAmong({
+    requests: workloads.some(({ streaming }) => isPlain || streaming !== undefined),
+    membership: isPlain,
+    governance: clusters.some(({ governance }) => governance !== undefined),
+    billing:
+      clusters.some(({ economy }) => economy !== undefined) ||
+      peerings.some(({ price }) => price !== undefined),
+    pods: (pods ?? agents) !== undefined,
+    models: models.some(({ moves }) => moves !== undefined),
+  });
+}
+
+/** Returns the features that the generators can add to the scenario. */
+function addableFeatures({ clusters, workloads }: ResolvedScenario): FuzzFeature[] {
+  return presentAmong({
+    requests: workloads.length > 0,
+    membership: true,
+    governance: clusters.some(({ operators }) => operators !== undefined),
+    billing: workloads.length > 0,
+  });
+}
+
+function presentAmong(features: Partial<Record<FuzzFeature, boolean>>): FuzzFeature[] {
+  return (Object.keys(features) as FuzzFeature[]).filter((name) => features[name]);
+}
+
+/** Returns true if the generators of any of these features are on. */
+export function uses({ feature }: Profile, ...features: FuzzFeature[]): boolean {
+  return feature === null || features.includes(feature);
+}
+
+/** Calls a generator with the seed, and then with derived seeds, until its result is accepted or the tries run out. */
+export function drawUntil<T>(
+  seed: number,
+  generate: (seed: number) => T,
+  accepts: (result: T) => boolean,
+): T {
+  let result = generate(seed);
+  for (let i = 0; i < MAX_TRIES && !accepts(result); i++)
+    result = generate(drawKeyed(createRoots(seed).nemesis, RETRIES, i));
+  return result;
+}

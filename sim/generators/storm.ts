@@ -1,0 +1,319 @@
+import { isTraced } from '../base/trace-rows.ts';
+import type { Parameters } from '../../core/schema/parameters.ts';
+import { planRecoveryPhase } from './base/recovery-phase.ts';
+import { expectationsUnderFaults } from './base/expectations.ts';
+import { drawRunSetup, type RunSetup } from './run-length.ts';
+import { withCatalogue, type Catalogue } from './models/catalogues.ts';
+import type { GovernanceByScope } from './governance/governance.ts';
+import { drawLimits } from './limits.ts';
+import type { Habits } from './workload/habits.ts';
+import { withForgers } from './adversaries/forgers.ts';
+import { drawHardware, type Hardware } from './hardware.ts';
+import { drawAccountKeepers, withGateways, type GatewayChanges } from './economy/account-keepers.ts';
+import { withAccomplices } from './adversaries/roles.ts';
+import { drawBilling, withBilling, type Economies } from './economy/billing.ts';
+import { drawPlannedFaults } from './faults/planned-faults.ts';
+import { drawPlots } from './membership/plots.ts';
+import { drawReleases } from './models/releases.ts';
+import { withTrade, type Trade } from './economy/trade.ts';
+import type { FaultKind, ResolvedFault } from '../scenario/faults/resolved-faults.ts';
+import {
+  UNDEFENDED_ROLES,
+  type MaliciousRole,
+  type ResolvedMalice,
+} from '../scenario/malice/resolved-malice.ts';
+import type { ResolvedCalm, ResolvedModel, ResolvedOrder, ResolvedScenario } from '../scenario/resolved.ts';
+import { withMembershipChanges, type MembershipChanges } from './membership/variants.ts';
+import { drawExtraPods, withExtraPods, type ExtraPods } from './pods/extra-pods.ts';
+import { BoundedSchedule, namedBounds, withoutSwarm } from './base/bounds.ts';
+import { drawUntil, profileOf, uses, type FuzzFeature } from './profiles.ts';
+import { withAudits } from './audits.ts';
+import { withBoards } from './boards.ts';
+import { drawIndependent, limitClockFaults, swarmOf } from './independent.ts';
+import {
+  addBillingEpisodes,
+  addGovernance,
+  addMembershipEpisodes,
+  addPodEpisodes,
+  drawProfileHabits,
+} from './episodes.ts';
+import { drawLongRequests } from './workload/long-requests.ts';
+import { drawStreamFaults } from './workload/stream-faults.ts';
+
+export type { FaultKind, MaliciousRole };
+
+/**
+ * A random fault schedule, with the workload and settings that go with it. It is plain data that a scenario file could
+ * also express.
+ *
+ * `drawStorm` builds one from a seed by calling the generators in the subfolders, each with its own random stream.
+ * `underStorm` applies it to a scenario. Property tests use `stormsOver`, which samples only faults and adversaries.
+ */
+export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<GatewayChanges, 'gateways'> {
+  /** Sorted by time. */
+  readonly faults: readonly ResolvedFault[];
+  readonly malice: readonly ResolvedMalice[];
+  /** All orders, both planned and random. If absent, the scenario's orders apply. */
+  readonly orders?: readonly ResolvedOrder[];
+  readonly trade?: Trade;
+  /** Runs the scenario with boards. */
+  readonly hasBoards?: true;
+  /** Faults and orders may refer to these pods and hosts. */
+  readonly morePods?: ExtraPods;
+  readonly parameters?: Partial<Parameters>;
+  /** This field and those below replace parts of the scenario. An absent field leaves its part unchanged. */
+  readonly deciding?: GovernanceByScope;
+  readonly economies?: Economies;
+  readonly variant?: MembershipChanges;
+  readonly catalogue?: Catalogue;
+  /** An additional model, to which proposals in `deciding` may refer. */
+  readonly reviewedModel?: ResolvedModel;
+}
+
+/** Maximum number of independent random faults in a quiet or focused seed. */
+const FEW_FAULTS = 2;
+/** The random orders that a seed omits when it concentrates on another feature. */
+const ORDERS_OF: readonly (readonly [FuzzFeature, readonly ResolvedOrder['kind'][]])[] = [
+  ['membership', ['leave', 'unpeer']],
+  ['pods', ['setPolicy', 'deletePods']],
+  ['models', ['release']],
+];
+
+/** Returns the fault schedule of a seed, including its start mode, workload and hardware. */
+export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
+  const [scenario, bounds] = [withoutSwarm(loaded), namedBounds(loaded)];
+  const profile = profileOf(scenario, seed);
+  const { feature, isQuiet } = profile;
+  const isWindowed = (bounds.fromUs ?? bounds.untilUs) !== undefined;
+  const mostFaults = Math.min(bounds.most ?? Infinity, isQuiet ? FEW_FAULTS : Infinity);
+  const mostAdversaries = isQuiet ? 0 : (bounds.malice ?? Infinity);
+  const schedule = new BoundedSchedule({ ...bounds, most: mostFaults });
+
+  const {
+    faults: wipes,
+    durationUs,
+    ...keepers
+  }: GatewayChanges = uses(profile, 'billing') ? drawAccountKeepers(scenario, seed) : { faults: [] };
+  const setup = {
+    ...drawRunSetup(scenario, seed, profile, isWindowed || scenario.calm !== undefined),
+    ...keepers,
+    ...(durationUs !== undefined && !isWindowed && schedule.add({ faults: wipes }) ? { durationUs } : {}),
+  };
+  const morePods = uses(profile, 'pods')
+    ? drawUntil(
+        seed,
+        (one) => drawExtraPods(scenario, setup, one),
+        ({ owners }) => feature === null || owners !== undefined,
+      )
+    : {};
+  const shortened = withGateways({ ...withExtraPods(scenario, morePods), ...setup }, keepers.gateways);
+  const window = isWindowed ? swarmOf(loaded) : { ...swarmOf(shortened), ...bounds };
+  const draft = { seed, profile, window, schedule };
+
+  const { catalogue, askHabits, ...releases }: ReturnType<typeof drawReleases> = uses(profile, 'models')
+    ? drawUntil(
+        seed,
+        (one) => drawReleases(shortened, window, one),
+        ({ orders }) => feature === null || orders.length > 0,
+      )
+    : { orders: [], faults: [] };
+  const stocked = withCatalogue(shortened, catalogue);
+  const money =
+    uses(profile, 'billing') || scenario.clusters.some(({ economy }) => economy !== undefined)
+      ? drawUntil(
+          seed,
+          (one) => drawBilling(stocked, one),
+          ({ parameters }) => feature !== 'billing' || parameters !== undefined,
+        )
+      : {};
+  const plotted = uses(profile, 'membership')
+    ? drawPlots(stocked, window, seed, money.economies !== undefined)
+    : {};
+  const plots = (plotted.malice?.length ?? 0) <= mostAdversaries && schedule.add(plotted) ? plotted : {};
+  const varied = withMembershipChanges(stocked, plots.variant);
+  const longRequests = profile.isLong ? drawLongRequests(varied, window, seed, schedule) : {};
+
+  const most = Math.min(
+    window.most,
+    mostFaults - schedule.faults.length,
+    feature === null ? Infinity : FEW_FAULTS,
+  );
+  const orders = Math.min(window.orders ?? 0, (bounds.orders ?? Infinity) - schedule.orders.length);
+  const omitted = ORDERS_OF.flatMap(([of, kinds]) => (uses(profile, of) ? [] : kinds));
+  const random = drawIndependent(varied, { ...window, most, orders }, seed, omitted);
+  schedule.add({ orders: random.orders });
+  for (const fault of random.faults) schedule.add({ faults: [fault] });
+  schedule.add({ orders: releases.orders });
+  if (!isQuiet) schedule.add({ faults: releases.faults });
+
+  const podParameters = uses(profile, 'pods') ? addPodEpisodes(varied, draft) : {};
+  const billed = { ...varied, parameters: { ...scenario.parameters, ...money.parameters } };
+  const trading = uses(profile, 'billing') ? addBillingEpisodes(billed, draft) : {};
+  const voters = { ...varied, seed, clusters: withBilling(varied.clusters, money.economies) };
+  const voting = addGovernance(voters, draft, releases.orders);
+  const planned = isQuiet ? { faults: [], malice: [] } : drawPlannedFaults(scenario, seed);
+  // A scenario file cannot express faults that start after the end of the run.
+  schedule.add({ faults: planned.faults.filter(({ atUs }) => atUs < setup.durationUs) });
+  if (uses(profile, 'membership')) addMembershipEpisodes(varied, draft);
+
+  const scripted = [plots.malice ?? [], planned.malice].find(({ length }) => length > 0);
+  const malice = profile.hasAdversaries
+    ? withForgers(
+        { ...voters, ...withVotingBodies(voters, voting.deciding ?? {}) },
+        window,
+        withAccomplices(varied, scripted ?? random.malice, seed),
+      )
+    : (scripted ?? []);
+  const isStrained = !isQuiet && uses(profile, 'requests');
+  const storm: Storm = {
+    faults: [],
+    orders: [],
+    malice: malice.slice(0, mostAdversaries),
+    ...(plots.variant === undefined ? {} : { variant: plots.variant }),
+    ...setup,
+    ...(isStrained ? drawHardware(scenario, seed) : {}),
+    ...(catalogue === undefined ? {} : { catalogue }),
+    ...(askHabits === undefined ? {} : { askHabits }),
+    ...trading,
+    morePods,
+    ...drawProfileHabits(withExtraPods(scenario, morePods), draft),
+    ...longRequests,
+    ...voting,
+    ...money,
+    parameters: {
+      ...random.parameters,
+      ...(isStrained ? drawLimits(seed) : {}),
+      ...morePods.limits,
+      ...plots.parameters,
+      ...releases.parameters,
+      ...podParameters,
+      ...trading.parameters,
+      ...money.parameters,
+    },
+  };
+  const hasStreams = scenario.workloads.some(({ streaming }) => streaming !== undefined);
+  if (isStrained && (hasStreams || (feature !== null && storm.streaming !== undefined)))
+    schedule.add({ faults: drawStreamFaults(varied, window, seed) });
+  const whole = uses(profile, 'membership', 'governance')
+    ? withAudits(voters, window, withBoards(voters, window, storm))
+    : storm;
+  schedule.add(whole);
+  return {
+    ...whole,
+    faults: byTime(limitClockFaults(schedule.faults)),
+    orders: byTime([...(varied.orders ?? []), ...schedule.orders]),
+  };
+}
+
+function byTime<T extends { readonly atUs: number }>(items: readonly T[]): T[] {
+  return items.toSorted((left, right) => left.atUs - right.atUs);
+}
+
+/** Adds the faults, adversaries and orders that the scenario's `swarm` section yields for its seed. */
+export function withSwarm(scenario: ResolvedScenario): ResolvedScenario {
+  const swarm = swarmOf(scenario);
+  const drawn = drawIndependent(scenario, swarm, scenario.seed);
+  const planned = scenario.malice ?? [];
+  const free = drawn.malice.filter(({ node }) => planned.every((other) => other.node !== node));
+  const malice = [...planned, ...free.map(withExemption)];
+  const faults = byTime([...scenario.faults, ...drawn.faults]);
+  const orders = byTime([...(scenario.orders ?? []), ...drawn.orders]);
+  const added = <T>(all: readonly T[] = [], scripted: readonly T[] = []): number[] =>
+    all.flatMap((item, i) => (scripted.includes(item) ? [] : [i]));
+  const generated = {
+    faults: added(faults, scenario.faults),
+    malice: added(malice, planned),
+    orders: added(orders, scenario.orders),
+  };
+  return {
+    ...scenario,
+    swarm: { ...swarm, generated },
+    faults,
+    ...(malice.length === 0 ? {} : { malice }),
+    ...(orders.length === 0 ? {} : { orders }),
+  };
+}
+
+/** The default recovery phase: a random core of nodes must recover within a minute, or by the end of the run. */
+const DEFAULT_RECOVERY: ResolvedCalm = { fromUs: null, withinUs: 60_000_000, clusters: null, settled: null };
+
+/** Applies a fault schedule and a recovery phase to a scenario, and drops the expectations that faults may break. */
+export function underStorm(
+  base: ResolvedScenario,
+  { variant, catalogue, gateways, morePods, reviewedModel, ...storm }: Storm,
+): ResolvedScenario {
+  const extended = withGateways(withExtraPods(withoutSwarm(base), morePods), gateways);
+  const scenario = withMembershipChanges(withCatalogue(extended, catalogue), variant);
+  const expectations = expectationsUnderFaults(scenario.expectations);
+  const parameters = { ...scenario.parameters, ...storm.parameters };
+  const { costs, room, duplicatePpm, askHabits, podHabits, agentHabits, economies, ...rest } = storm;
+  const { deciding, trade, streaming, chatHabits, ...others } = rest;
+  const asking = { ...askHabits, ...chatHabits, ...(streaming === undefined ? {} : { streaming }) };
+  const changesNodes = costs !== undefined || room !== undefined;
+  const nodes = changesNodes
+    ? scenario.nodes.map((node) =>
+        Object.assign(
+          {},
+          node,
+          costs === undefined ? {} : { costs },
+          room && { ...room, isQueueElastic: false },
+        ),
+      )
+    : scenario.nodes;
+  const clusters = withBilling(scenario.clusters, economies);
+  const applied = {
+    ...scenario,
+    clusters,
+    ...others,
+    nodes,
+    ...(reviewedModel === undefined ? {} : { models: [...scenario.models, reviewedModel] }),
+    ...(duplicatePpm === undefined ? {} : { network: { ...scenario.network, duplicatePpm } }),
+    ...(trade === undefined ? {} : { peerings: withTrade(scenario.peerings, trade) }),
+    workloads: scenario.workloads.map((group) => (isTraced(group) ? group : { ...group, ...asking })),
+    ...(deciding === undefined ? {} : withVotingBodies({ ...scenario, clusters }, deciding)),
+    ...(podHabits === undefined ? {} : { pods: scenario.pods!.map((group) => ({ ...group, ...podHabits })) }),
+    ...(agentHabits === undefined
+      ? {}
+      : { agents: scenario.agents!.map((group) => ({ ...group, ...agentHabits })) }),
+    parameters,
+    malice: storm.malice.map(withExemption),
+    expectations,
+  };
+  return planRecoveryPhase(
+    { ...applied, ...withoutLate(applied), calm: scenario.calm ?? DEFAULT_RECOVERY },
+    scenario.calm === undefined,
+  );
+}
+
+/** Stops all new activity at the end of a shortened run, because the run may continue while recovery completes. */
+function withoutLate(scenario: ResolvedScenario): Partial<ResolvedScenario> {
+  const { durationUs, workloads, pods, agents, orders, rollouts } = scenario;
+  const stop = <Group extends { readonly untilUs: number }>(group: Group): Group =>
+    group.untilUs > durationUs ? { ...group, untilUs: durationUs } : group;
+  return {
+    workloads: workloads.map(stop),
+    ...(pods === undefined ? {} : { pods: pods.map(stop) }),
+    ...(agents === undefined ? {} : { agents: agents.map(stop) }),
+    ...(orders === undefined ? {} : { orders: orders.filter(({ atUs }) => atUs < durationUs) }),
+    ...(rollouts === undefined ? {} : { rollouts: rollouts.filter(({ atUs }) => atUs < durationUs) }),
+  };
+}
+
+function withVotingBodies(
+  { clusters, assemblies }: ResolvedScenario,
+  deciding: GovernanceByScope,
+): Pick<ResolvedScenario, 'clusters' | 'assemblies'> {
+  return {
+    clusters: clusters.map((one) =>
+      one.name in deciding ? { ...one, governance: deciding[one.name] } : one,
+    ),
+    ...(assemblies === undefined
+      ? {}
+      : { assemblies: assemblies.map((one) => ({ ...one, ...deciding[one.name] })) }),
+  };
+}
+
+/** Marks a generated adversary as exempt if its role is known to break a guarantee. */
+function withExemption(adversary: ResolvedMalice): ResolvedMalice {
+  return UNDEFENDED_ROLES.includes(adversary.as) ? { ...adversary, isExempt: true } : adversary;
+}

@@ -1,0 +1,140 @@
+import { Digest } from '../../../core/kernel/digest.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
+import { EMPTY_CONSENT_LOG, type ConsentLog } from '../../../core/schema/consent-documents.ts';
+import { POD_CONSENT, POD_CONSENTED, REFUSED, type Refused } from '../../../core/schema/kinds.ts';
+import type { Dot } from '../../../core/schema/pod-version.ts';
+import { NOT_READY, OK } from '../../../core/schema/outcomes.ts';
+import { WALL_EPOCH_US } from '../../base/clocks.ts';
+import type { World } from '../../world/world.ts';
+import type { ConsentFlow } from './consent-flow.ts';
+import type { OwnedPod } from '../pods/owned-pod.ts';
+
+/** A distinct boot number separates consent requests from the same person's other requests. */
+export const CONSENT_FLOW_BOOT = 1;
+const RETRY_US = 3_000_000;
+const TIMEOUT_US = 10_000_000;
+
+export type ConsentAction =
+  | 'allow'
+  | 'propose'
+  | 'ask'
+  | 'look'
+  | 'answer'
+  | 'withdraw'
+  | 'veto'
+  | 'receipts'
+  | 'take';
+
+export interface PendingRequest {
+  readonly index: number;
+  readonly pod: OwnedPod;
+  /** Null for requests about receipts. */
+  readonly flow: ConsentFlow | null;
+  readonly act: ConsentAction;
+  readonly person: Peer;
+  readonly n: number;
+  readonly body: object;
+  readonly dueUs: number;
+  gateway: number;
+  attempt: number;
+  endedUs: number;
+}
+
+/** Sends consent messages to gateways, with retries and a timeout. */
+export class ConsentRequests {
+  private readonly world: World;
+  private readonly all: PendingRequest[] = [];
+  private readonly ofPerson = new Map<Peer, PendingRequest[]>();
+
+  constructor(world: World) {
+    this.world = world;
+  }
+
+  say(flow: ConsentFlow, act: ConsentAction, person: Peer, told: Partial<ConsentLog>): void {
+    this.open({ pod: flow.pod, flow, act, person }, told, []);
+  }
+
+  /** Fetches a pod's receipts, or acknowledges them up to `taken`. */
+  sayOfReceipts(pod: OwnedPod, act: 'receipts' | 'take', taken: readonly Dot[] = []): void {
+    this.open({ pod, flow: null, act, person: pod.owner }, {}, taken);
+  }
+
+  private open(
+    { pod, flow, act, person }: Pick<PendingRequest, 'pod' | 'flow' | 'act' | 'person'>,
+    told: Partial<ConsentLog>,
+    taken: readonly Dot[],
+  ): void {
+    const { nowUs } = this.world;
+    const { owner, number } = pod;
+    const own = this.ofPerson.get(person) ?? [];
+    this.ofPerson.set(person, own);
+    const time = { timeLeftUs: TIMEOUT_US, notAfterWallUs: WALL_EPOCH_US + nowUs + TIMEOUT_US };
+    const request: PendingRequest = {
+      index: this.all.length,
+      pod,
+      flow,
+      act,
+      person,
+      n: own.length + 1,
+      dueUs: nowUs + TIMEOUT_US,
+      body: { owner, number, told: { ...EMPTY_CONSENT_LOG, ...told }, taken, ...time },
+      gateway: 0,
+      attempt: 0,
+      endedUs: 0,
+    };
+    this.all.push(request);
+    own.push(request);
+    this.send(request);
+  }
+
+  /** Completes and returns the request that an envelope answers, or returns null. */
+  close({ kind, to, origin, n, body }: Envelope): PendingRequest | null {
+    const request = this.ofPerson.get(origin)?.[n - 1];
+    if (request === undefined || request.endedUs > 0 || to !== request.person) return null;
+    if (kind !== REFUSED && kind !== POD_CONSENTED) return null;
+    const code = kind === REFUSED ? (body as Refused).code : OK;
+    if (code === NOT_READY) {
+      // The gateway may stay unready for long, so fail over.
+      request.gateway++;
+      return null;
+    }
+    this.end(request, code);
+    return request;
+  }
+
+  /** Retries an unanswered request. Returns the request if it has timed out. */
+  lookAfter(index: number): PendingRequest | null {
+    const request = this.all[index];
+    if (request.endedUs > 0) return null;
+    if (this.world.nowUs < request.dueUs) {
+      // Fail over after the second unanswered attempt.
+      if (request.attempt > 1) request.gateway++;
+      this.send(request);
+      return null;
+    }
+    this.end(request, -1);
+    return request;
+  }
+
+  onConnectionRefused({ origin, n }: Envelope): void {
+    const request = this.ofPerson.get(origin)?.[n - 1];
+    if (request !== undefined) request.gateway++;
+  }
+
+  private send(request: PendingRequest): void {
+    const { world } = this;
+    const { person, body, pod } = request;
+    // Both parties use the gateways of the pod's cluster.
+    const cluster = world.podOwners.clusterOf(pod.owner);
+    world.client.say(person, cluster, request, POD_CONSENT, body, CONSENT_FLOW_BOOT);
+    world.schedulePlan(world.consentFlows, world.nowUs + RETRY_US, person, 2 * request.index + 1);
+  }
+
+  private end(request: PendingRequest, code: number): void {
+    request.endedUs = this.world.nowUs;
+    const mark = new Digest().word(this.world.keyOf(request.person)).integer(request.n).word(code);
+    mark.integer(this.world.nowUs);
+    this.world.users.digest.add(mark.high, mark.low);
+  }
+}

@@ -1,0 +1,143 @@
+import {
+  KEY_SPEND,
+  KEY_SUBMIT,
+  KEY_SUBMITTED,
+  type KeySubmitted,
+} from '../../../core/economy/api-keys/api-keys.ts';
+import { idOfGrant, revocationHash, type Grant } from '../../../core/economy/api-keys/documents.ts';
+import { keyStatusOf, type KeyStatus } from '../../../core/economy/api-keys/key-status.ts';
+import { savedShape } from '../../../core/economy/api-keys/state.ts';
+import { readDocument } from '../../../core/kernel/document-codec.ts';
+import { SECOND_US } from '../../../core/kernel/time.ts';
+import { genesisHash } from '../../../core/trust/genesis.ts';
+import { readClock, WALL_EPOCH_US } from '../../base/clocks.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+
+const DAY_US = 24 * 3_600 * 1_000_000;
+/** Number of attempts at one gateway before an owner tries the next gateway. */
+const TRIES_PER_GATEWAY = 4;
+const TOKENS_PER_USE = 100;
+/** A key is used once per second, at each gateway in turn, this many times. */
+const USES = 12;
+/** A cluster's keys take these limits in turn: none, a quota that the uses reach, and a short lifetime. */
+const LIMITS = [
+  { quotaTokens: null, lastsUs: DAY_US },
+  { quotaTokens: (USES / 2) * TOKENS_PER_USE, lastsUs: DAY_US },
+  { quotaTokens: null, lastsUs: 10_000_000 },
+];
+
+export interface OwnedKey {
+  readonly id: string;
+  readonly cluster: number;
+  readonly grant: Grant;
+  /** True once a gateway has confirmed or rejected the grant. */
+  isSettled: boolean;
+  isRevoking: boolean;
+  /** When a gateway confirmed that a majority has stored the revocation. */
+  revokedUs: number | null;
+  tries: number;
+  uses: number;
+  /** The time of the next submission or use. */
+  dueUs: number;
+}
+
+/** Simulates the owners of API keys. The owner is the cluster's first operator, who needs no account. */
+export class KeyOwners {
+  readonly keys: OwnedKey[] = [];
+  private readonly world: World;
+
+  constructor(world: World) {
+    this.world = world;
+  }
+
+  create(cluster: number): void {
+    const { identities, operators, nowUs } = this.world;
+    const [gateway] = this.gatewaysOf(cluster);
+    if (gateway === undefined) return;
+    const count = this.keys.filter((key) => key.cluster === cluster).length;
+    const issuedWallUs = WALL_EPOCH_US + nowUs;
+    const { quotaTokens, lastsUs } = LIMITS[count % LIMITS.length];
+    const terms = {
+      ...{
+        genesis: genesisHash(identities, operators.genesisOf(gateway)),
+        owner: operators.operatorOf(gateway),
+      },
+      ...{ secretHash: '', label: `key ${count + 1}`, regions: [gateway.spec.region], minTrust: 1 },
+      ...{ quotaTokens, requestsPerMinute: 60, issuedWallUs, untilWallUs: issuedWallUs + lastsUs },
+    };
+    const id = idOfGrant(identities, terms);
+    const grant = { ...terms, signature: identities.mint(terms.owner, id) };
+    const tries = count * TRIES_PER_GATEWAY;
+    this.keys.push({
+      id,
+      cluster,
+      grant,
+      isSettled: false,
+      isRevoking: false,
+      revokedUs: null,
+      tries,
+      uses: 0,
+      dueUs: nowUs,
+    });
+  }
+
+  revokeAll(cluster: number): void {
+    for (const key of this.keys) {
+      if (key.cluster !== cluster || key.isRevoking) continue;
+      // Submit the revocation to a different gateway than the grant.
+      Object.assign(key, {
+        isRevoking: true,
+        isSettled: false,
+        tries: key.tries + TRIES_PER_GATEWAY,
+        dueUs: 0,
+      });
+    }
+  }
+
+  /** Uses the keys, and submits each grant and revocation that has no final reply yet. Returns false once all is done. */
+  submit(cluster: number): boolean {
+    const { identities, operators, nowUs } = this.world;
+    const gateways = this.gatewaysOf(cluster);
+    const open = this.keys.filter((key) => key.cluster === cluster && (!key.isSettled || key.uses < USES));
+    for (const key of open.filter(({ dueUs }) => dueUs <= nowUs)) {
+      const { id, grant, isRevoking } = key;
+      key.dueUs = nowUs + SECOND_US;
+      if (key.uses < USES)
+        operators.order(
+          gateways[key.uses++ % gateways.length],
+          KEY_SPEND,
+          { id, tokens: TOKENS_PER_USE },
+          null,
+        );
+      if (key.isSettled) continue;
+      const gateway = gateways[Math.floor(key.tries++ / TRIES_PER_GATEWAY) % gateways.length];
+      const revocation = isRevoking ? identities.mint(grant.owner, revocationHash(identities, id)) : null;
+      operators.order(gateway, KEY_SUBMIT, { grant, revocation }, ({ kind, body }) => {
+        if (kind !== KEY_SUBMITTED || key.isRevoking !== isRevoking) return;
+        const { fault, stored, needed } = body as KeySubmitted;
+        key.isSettled ||= stored >= needed;
+        if (isRevoking && fault === '' && stored >= needed) key.revokedUs ??= this.world.nowUs;
+      });
+    }
+    return open.length > 0;
+  }
+
+  /** Makes the check that a live gateway makes for each request with this key. */
+  statusAt({ node, clock }: Machine, id: string): KeyStatus {
+    const now = { monoUs: 0, wallUs: 0 };
+    readClock(clock, this.world.nowUs, now);
+    return keyStatusOf(node, now, id);
+  }
+
+  isRevokedOnDisk({ platter, node }: Machine, id: string): boolean {
+    const stored = platter.records.get(`api-keys/${id}`)?.feature?.document;
+    return (
+      stored !== undefined && typeof readDocument(node.pure, savedShape, stored)?.key?.revocation === 'string'
+    );
+  }
+
+  private gatewaysOf(cluster: number): Machine[] {
+    return this.world.machines.filter((one) => one.cluster === cluster && one.spec.types.includes('gateway'));
+  }
+}

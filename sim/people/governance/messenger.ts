@@ -1,0 +1,141 @@
+import {
+  GOVERNANCE_QUERY,
+  GOVERNANCE_SUBMIT,
+  GOVERNANCE_PAGE,
+  GOVERNANCE_SUBMITTED,
+  type Page,
+  type GovernanceSubmitted,
+} from '../../../core/governance/governance.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { SECOND_US } from '../../../core/kernel/time.ts';
+import type { DecisionReader } from './decision-reader.ts';
+import type { SignedDocument } from './signed-governance.ts';
+import { codeOf } from '../../../core/wording/reason.ts';
+
+/** Timeout after which an operator tries another node. */
+const FAILOVER_US = 5 * SECOND_US;
+
+/** A document that an operator resubmits until the cluster has it. */
+export interface Delivery {
+  readonly paper: SignedDocument;
+  /** When to submit the document next, and when to give up. */
+  dueUs: number;
+  readonly untilUs: number;
+  /** Offset from the operator's current node. A key thief submits forgeries to a different node. */
+  readonly aside: number;
+  /** Request number of the last submission, or 0. */
+  n: number;
+}
+
+/** A message to a node. `place` is that node's offset from the operator's own. */
+export interface OutgoingMessage {
+  readonly kind: number;
+  readonly n: number;
+  readonly place: number;
+  readonly body: unknown;
+}
+
+/** An operator's governance client. It polls the decision log and submits documents, with retries and failover. */
+export class Messenger {
+  private readonly read: DecisionReader;
+  /** The log to read. Null means the cluster's own. */
+  private readonly chain: string | null;
+  private readonly everyUs: number;
+  private deliveries: Delivery[] = [];
+  private lookUs: number;
+  private n = 0;
+  private place = 0;
+  private askedN = 0;
+  private askedFrom = 0;
+  /** When the oldest unanswered request was sent, or null. */
+  private waitsSinceUs: number | null = null;
+
+  constructor(read: DecisionReader, chain: string | null, firstUs: number, everyUs: number) {
+    this.read = read;
+    this.chain = chain;
+    this.lookUs = firstUs;
+    this.everyUs = everyUs;
+  }
+
+  bring(paper: SignedDocument, dueUs: number, untilUs: number, aside = 0): void {
+    this.deliveries.push({ paper, dueUs, untilUs, aside, n: 0 });
+  }
+
+  /** Returns true if the last read lacked a document, and it is not being submitted. */
+  isMissing(document: SignedDocument): boolean {
+    return !this.isIn(document) && this.deliveries.every(({ paper }) => paper.name !== document.name);
+  }
+
+  /** The time at which `speak` should be called next. */
+  get nextUs(): number {
+    let nextUs = this.lookUs;
+    if (this.waitsSinceUs !== null) nextUs = Math.min(nextUs, this.waitsSinceUs + FAILOVER_US);
+    for (const { dueUs } of this.deliveries) nextUs = Math.min(nextUs, dueUs);
+    return nextUs;
+  }
+
+  speak(nowUs: number): OutgoingMessage[] {
+    if (this.waitsSinceUs !== null && nowUs >= this.waitsSinceUs + FAILOVER_US) this.turnToNext(nowUs);
+    this.deliveries = this.deliveries.filter(({ untilUs }) => nowUs < untilUs);
+    const said: OutgoingMessage[] = [];
+    for (const delivery of this.deliveries) {
+      if (nowUs < delivery.dueUs) continue;
+      delivery.n = ++this.n;
+      delivery.dueUs = nowUs + this.everyUs + FAILOVER_US;
+      const body = { documents: [delivery.paper.document] };
+      said.push({ kind: GOVERNANCE_SUBMIT, n: delivery.n, place: this.place + delivery.aside, body });
+    }
+    if (nowUs >= this.lookUs) {
+      this.lookUs = nowUs + this.everyUs;
+      said.push(this.askFrom(this.read.begin()));
+    }
+    if (said.length > 0) this.waitsSinceUs ??= nowUs;
+    return said;
+  }
+
+  private askFrom(from: number): OutgoingMessage {
+    this.askedFrom = from;
+    this.askedN = ++this.n;
+    return { kind: GOVERNANCE_QUERY, n: this.n, place: this.place, body: { from, chain: this.chain } };
+  }
+
+  /** Handles a reply. Returns the next page request, true if the log has been read to the end, or otherwise false. */
+  hear({ kind, n, body }: Envelope, nowUs: number): OutgoingMessage | boolean {
+    if (kind === GOVERNANCE_SUBMITTED) {
+      this.waitsSinceUs = null;
+      const [fault] = (body as GovernanceSubmitted).faults;
+      // The node may lack a document that this one depends on, so try another node.
+      const isRefused =
+        fault !== '' &&
+        codeOf(fault) !== 'already-recorded' &&
+        this.deliveries.some((delivery) => delivery.n === n);
+      if (isRefused) this.turnToNext(nowUs);
+      return false;
+    }
+    if (kind !== GOVERNANCE_PAGE || n !== this.askedN) return false;
+    this.waitsSinceUs = null;
+    const next = this.read.take(this.askedFrom, body as Page);
+    if (next !== null) return this.askFrom(next);
+    this.deliveries = this.deliveries.filter(({ paper }) => !this.isIn(paper));
+    return true;
+  }
+
+  /** Returns true if the cluster has a document or no longer needs it. */
+  private isIn({ name, document }: SignedDocument): boolean {
+    const { chain, open } = this.read;
+    if (open.names.has(name) || chain?.id === name) return true;
+    const { ballot, appointment } = document;
+    const about = ballot?.proposal ?? name;
+    if (appointment !== null)
+      return (chain?.appointed.get(appointment.operator)?.version ?? 0) >= appointment.version;
+    return this.read.isDecided(about);
+  }
+
+  /** Fails over to the next node, and resubmits the unconfirmed documents soon. */
+  turnToNext(nowUs: number): void {
+    this.place++;
+    this.waitsSinceUs = null;
+    for (const delivery of this.deliveries)
+      if (delivery.n > 0) delivery.dueUs = Math.min(delivery.dueUs, nowUs + SECOND_US);
+  }
+}

@@ -1,0 +1,263 @@
+import { findOtherSeat } from '../../../core/governance/log/appointments.ts';
+import { seatOf, scheduleOf, trackOf } from '../../../core/governance/log/chain.ts';
+import { isDeclaration } from '../../../core/governance/councils/rfcs.ts';
+import { SEATS_TRACK } from '../../../core/governance/documents/tracks.ts';
+import { EXTENDED, NO, YES, type Proposal } from '../../../core/governance/documents/documents.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
+import { SECOND_US } from '../../../core/kernel/time.ts';
+import { WALL_EPOCH_US } from '../../base/clocks.ts';
+import { drawKeyed, keyOfName } from '../../engine/seeds.ts';
+import type { ResolvedProposal } from '../../scenario/governance/resolved-governance.ts';
+import { DecisionReader } from './decision-reader.ts';
+import {
+  signAppointment,
+  signBallot,
+  signComment,
+  signDelegation,
+  signResolution,
+} from './signed-governance.ts';
+import { Messenger, type OutgoingMessage } from './messenger.ts';
+import type { Opinions } from './opinions.ts';
+import { findSeatChanges } from './council-seats.ts';
+import type { VotingBody, Voters } from './voters.ts';
+
+/** Salts for random sampling. */
+const FIRST_LOOK = 1;
+const MOMENT = 2;
+
+/** Normal voters vote within the first 80 % of the voting period. Late voters wait until 2 % or two seconds remain. */
+const IN_TIME = 0.8;
+const LAST = 0.02;
+const MIN_MARGIN_US = 2 * SECOND_US;
+
+/** Number of polling intervals after which a seat claim is repeated. */
+const PATIENCE = 4;
+
+/** Simulates one operator in one voting body. It reads the open proposals, decides, and submits signed documents. */
+export class Voter {
+  readonly cluster: number;
+  /** The operator's number in the body, from 1. */
+  readonly number: number;
+  /** `peer` sends the messages, and `operator` signs the documents. */
+  readonly peer: Peer;
+  readonly operator: Peer;
+  readonly read: DecisionReader;
+  readonly messenger: Messenger;
+  readonly deciding: VotingBody;
+  private readonly voters: Voters;
+  private readonly opinions: Opinions;
+  /** The proposals already considered, by hash. */
+  private readonly considered = new Map<string, { readonly atUs: number; readonly takesPart: boolean }>();
+  private wakeUs = Infinity;
+  /** The time at which the operator first saw its validator (teller) down. */
+  private downSinceUs = Infinity;
+  private appointments = 0;
+  private moves = 0;
+  private delegations = 0;
+  /** When each seat claim may be repeated, by seat name. */
+  private readonly seatings = new Map<string, number>();
+
+  constructor(
+    voters: Voters,
+    deciding: VotingBody,
+    who: Pick<Voter, 'cluster' | 'number' | 'peer' | 'operator'>,
+  ) {
+    this.voters = voters;
+    this.deciding = deciding;
+    this.cluster = who.cluster;
+    this.number = who.number;
+    this.peer = who.peer;
+    this.operator = who.operator;
+    const { opinions, scope } = deciding;
+    this.opinions = opinions;
+    const { fromUs, lookUs } = scope.governance;
+    const { operators } = voters.world.scenario.clusters[who.cluster];
+    this.read = new DecisionReader(voters.world.identities, operators?.threshold ?? 1);
+    const firstUs = fromUs + this.draw(lookUs, FIRST_LOOK, 0);
+    // The random first poll staggers the operators.
+    this.messenger = new Messenger(this.read, scope.charter?.name ?? null, firstUs, lookUs);
+  }
+
+  /** Samples a duration in [0, us), keyed by this voter. */
+  private draw(us: number, what: number, about: number): number {
+    const { world } = this.voters;
+    return Math.floor((drawKeyed(world.roots.users, world.keyOf(this.peer), what, about) * us) / 4294967296);
+  }
+
+  plan(): void {
+    const atUs = Math.max(this.messenger.nextUs, this.voters.world.nowUs);
+    if (atUs >= this.wakeUs) return;
+    this.wakeUs = atUs;
+    this.voters.plan(this, atUs);
+  }
+
+  act(): void {
+    const { nowUs } = this.voters.world;
+    // Ignore a wake-up that has been replaced by an earlier wake-up.
+    if (nowUs !== this.wakeUs) return;
+    this.wakeUs = Infinity;
+    this.say(this.messenger.speak(nowUs));
+  }
+
+  private say(all: readonly OutgoingMessage[]): void {
+    for (const said of all) this.voters.say(this, said);
+    this.plan();
+  }
+
+  receive(envelope: Envelope): void {
+    const answer = this.messenger.hear(envelope, this.voters.world.nowUs);
+    if (answer === true) this.think();
+    this.say(typeof answer === 'object' ? [answer] : []);
+  }
+
+  /** Reacts to the decision log after a complete read. */
+  private think(): void {
+    const { chain, open } = this.read;
+    if (chain === null) return;
+    this.maintainValidator();
+    if (open.fork !== null) this.choose(open.fork.height, open.fork.rivals);
+    this.takeSeats();
+    if (seatOf(chain, this.operator) === undefined) return;
+    this.delegate();
+    for (const [name, proposal] of open.proposals) this.consider(name, proposal);
+  }
+
+  /** Submits the region's elections and recalls to the council. */
+  private takeSeats(): void {
+    const { nowUs } = this.voters.world;
+    const [home] = this.voters.world.scenario.clusters[this.cluster].region.split('/');
+    const region = this.voters.elsewhere(this, `region ${home}`)?.read.chain ?? null;
+    if (this.deciding.scope.name !== 'council' || region === null) return;
+    for (const change of findSeatChanges(this.read.chain!, region, this.operator)) {
+      if (nowUs < (this.seatings.get(change.name) ?? 0)) continue;
+      const untilUs = nowUs + PATIENCE * this.deciding.scope.governance.lookUs;
+      this.seatings.set(change.name, untilUs);
+      this.voters.bringProposal(this, { track: SEATS_TRACK, name: change.name }, [change], untilUs);
+    }
+  }
+
+  private consider(name: string, proposal: Proposal): void {
+    const { nowUs } = this.voters.world;
+    const chain = this.read.chain!;
+    const track = trackOf(chain, proposal);
+    const known = this.considered.get(name);
+    const isExtended = chain.outcomes.get(name) === EXTENDED;
+    if (track === undefined || isDeclaration(chain, proposal)) return;
+    if (known !== undefined && (known.takesPart || !isExtended)) return;
+    const { opensWallUs, closesWallUs } = scheduleOf(chain, name, proposal, track);
+    const meant = this.voters.meantBy(this.deciding, proposal);
+    const lately = [...this.considered.values()].filter(({ atUs }) => nowUs < atUs + track.ballotUs).length;
+    // An extended voting period signals a last-minute swing, which overrides voter fatigue.
+    const takesPart = this.opinions.takesPart(this.number, meant, isExtended ? null : lately);
+    this.considered.set(name, { atUs: known?.atUs ?? nowUs, takesPart });
+    if (known === undefined && this.opinions.comments(this.number, meant)) this.comment(name);
+    if (!takesPart) return;
+    const opensUs = Math.max(nowUs, opensWallUs - WALL_EPOCH_US);
+    // Validators leave time to vote in an extended voting period, however late the extension is announced.
+    const leastUs = isExtended ? nowUs + Math.floor(track.extensionUs / 4) : 0;
+    this.vote(name, meant, opensUs, Math.max(leastUs, closesWallUs - WALL_EPOCH_US));
+  }
+
+  private comment(proposal: string): void {
+    const { world } = this.voters;
+    const wallUs = WALL_EPOCH_US + world.nowUs;
+    const terms = { proposal, operator: this.operator, wallUs, text: `says operator ${this.number}` };
+    const untilUs = world.nowUs + PATIENCE * this.deciding.scope.governance.lookUs;
+    this.messenger.bring(signComment(world.identities, terms), world.nowUs, untilUs);
+  }
+
+  private vote(name: string, meant: ResolvedProposal, opensUs: number, closesUs: number): void {
+    const { opinions, voters } = this;
+    const { identities } = voters.world;
+    const [choice, contrary] = this.choicesOn(meant);
+    const leftUs = Math.max(0, closesUs - opensUs);
+    let atUs = opensUs + this.draw(leftUs * IN_TIME, MOMENT, keyOfName(name));
+    if (opinions.hasHabit(this.number, 'late'))
+      atUs = Math.max(opensUs, closesUs - Math.max(MIN_MARGIN_US, Math.floor(leftUs * LAST)));
+    else if (opinions.hasHabit(this.number, 'rubber-stamping')) atUs = opensUs;
+    this.messenger.bring(signBallot(identities, name, this.operator, choice), atUs, closesUs);
+    // A thief with the stolen key submits the opposite ballot to another node.
+    if (opinions.hasHabit(this.number, 'captured'))
+      this.messenger.bring(signBallot(identities, name, this.operator, contrary), atUs, closesUs, 1);
+  }
+
+  /** Returns the operator's choice and its opposite. */
+  private choicesOn(meant: ResolvedProposal): [choice: number[], contrary: number[]] {
+    const candidates = meant.changes.flatMap(({ what, operator }) => (what === 'stand' ? operator! : []));
+    if (candidates.length > 0) {
+      const order = this.opinions.prefer(this.number, candidates);
+      return [order, order.toReversed()];
+    }
+    const vote = this.opinions.voteOf(this.number, meant);
+    if (vote === 'abstain') return [[], [YES]];
+    return vote === 'yes' ? [[YES], [NO]] : [[NO], [YES]];
+  }
+
+  /** Delegates the vote, either permanently or on and off every `everyUs`. */
+  private delegate(): void {
+    const { world } = this.voters;
+    const { are, whom, everyUs = Infinity } = this.opinions.peopleOf(this.number);
+    const turn = Math.floor((world.nowUs - this.deciding.scope.governance.fromUs) / everyUs);
+    if (are !== 'delegating' || turn < this.delegations) return;
+    this.delegations = turn + 1;
+    const to = turn % 2 === 0 ? this.voters.operatorOf(this.deciding, whom!) : null;
+    const terms = { chain: this.read.chain!.id, operator: this.operator, to, version: turn + 1 };
+    const untilUs = world.nowUs + everyUs;
+    this.messenger.bring(signDelegation(world.identities, terms), world.nowUs, untilUs);
+    // The thief leaves every other delegation intact, so that conflicting ballots also meet a valid delegation.
+    if (!this.opinions.hasHabit(this.number, 'captured') || (this.number + (turn >> 1)) % 2 === 1) return;
+    // The thief signs the opposite delegation with the same version, and takes it to another node.
+    const contrary = { ...terms, to: to === null ? this.voters.operatorOf(this.deciding, whom!) : null };
+    this.messenger.bring(signDelegation(world.identities, contrary), world.nowUs, untilUs, 1);
+  }
+
+  /** Appoints a new validator if the current one has long been down or serves another operator too, or on a periodic move. */
+  private maintainValidator(): void {
+    const { world } = this.voters;
+    const { nowUs, machines, identities } = world;
+    const { fromUs, replaceUs } = this.deciding.scope.governance;
+    const { movesUs = Infinity } = this.opinions.peopleOf(this.number);
+    const moves = Math.floor((nowUs - fromUs) / movesUs);
+    const isMoving = moves > this.moves;
+    this.moves = moves;
+    const chain = this.read.chain!;
+    const seats = chain.rules.seats;
+    const own = seats.find(({ operator }) => operator === this.operator);
+    const isShared = seats.some((seat) => seat !== own && seat.teller === own?.teller);
+    if (own === undefined || (machines[own.teller].isUp && !isShared && !isMoving)) {
+      this.downSinceUs = Infinity;
+      return;
+    }
+    this.downSinceUs = Math.min(this.downSinceUs, nowUs);
+    if (!isMoving && nowUs < this.downSinceUs + replaceUs) return;
+    const next = machines.find(
+      (machine) =>
+        machine.cluster === this.cluster &&
+        machine.isUp &&
+        world.operators.isMember(machine) &&
+        machine.peer !== own.teller &&
+        findOtherSeat(chain, this.operator, machine.peer) === undefined,
+    );
+    if (next === undefined) return;
+    this.downSinceUs = nowUs;
+    const terms = {
+      chain: chain.id,
+      operator: this.operator,
+      teller: next.peer,
+      boot: next.bootCount,
+      version: ++this.appointments,
+    };
+    this.messenger.bring(signAppointment(identities, terms), nowUs, Infinity);
+  }
+
+  /** Resolves a fork. All operators choose the entry with the smaller hash. */
+  private choose(height: number, rivals: readonly string[]): void {
+    const { identities, nowUs } = this.voters.world;
+    const [entry] = [...rivals].sort((left, right) => (left < right ? -1 : 1));
+    const terms = { chain: this.read.chain!.id, height, entry, operator: this.operator };
+    const resolution = signResolution(identities, terms);
+    // A node may lose the resolution with its disk, before it has passed it on.
+    if (this.messenger.isMissing(resolution)) this.messenger.bring(resolution, nowUs, Infinity);
+  }
+}

@@ -1,0 +1,239 @@
+import type { Agreement } from '../../../core/peering/agreements.ts';
+import { DRAIN, POD_OVERRIDE, FIND_CLUSTERS, PEERING } from '../../../core/schema/kinds.ts';
+import { MODEL_ORDERS } from '../../../core/schema/model-bodies.ts';
+import { SET } from '../../../core/settings/settings.ts';
+import { registrarOf } from '../../base/agreements.ts';
+import type { Machine } from '../../world/machine.ts';
+import { documentsOf, type SignedPeering } from '../../base/peerings.ts';
+import type { ResolvedRollout } from '../../scenario/resolved.ts';
+import type { ResolvedOrder } from '../../scenario/orders/resolved-orders.ts';
+import { KeyOwners } from '../economy/key-owners.ts';
+import type { Actor } from '../population.ts';
+import type { World } from '../../world/world.ts';
+import { TEST_US, testersOf } from './testers.ts';
+import { Invitees, REDEEMING_US } from '../economy/invitees.ts';
+import { demote, verify } from './rulings.ts';
+import { lacksDocuments, supplyDocuments } from './supplied-documents.ts';
+import { submitVouch } from './vouchers.ts';
+import type { ResolvedVouch } from '../../scenario/trust/resolved-vouches.ts';
+
+/** Retry delay if an owner still has an open request. */
+const BUSY_US = 1_000_000;
+/** Delay after which another operator submits the previous peering version, which is stale by then. */
+const STALE_US = 5_000_000;
+/** Interval at which operators check that their bridges have the peering, because a restart loses it. */
+const POLL_US = 10_000_000;
+
+/** An order, restricted to one cluster or one pod. */
+interface Task {
+  readonly order:
+    | ResolvedOrder
+    | { readonly kind: 'vouch'; readonly atUs: number; readonly vouch: ResolvedVouch };
+  readonly cluster: number;
+  readonly pod: number;
+}
+
+/** Executes the scenario's timed orders of operators, publishers and owners. */
+export class Orders implements Actor {
+  readonly counts = new Map<string, number>();
+  readonly keyOwners: KeyOwners;
+  private readonly world: World;
+  private readonly tasks: readonly Task[];
+  /** The holders of each task's vouchers. */
+  private readonly invitees: readonly Invitees[][];
+
+  constructor(world: World) {
+    this.world = world;
+    this.keyOwners = new KeyOwners(world);
+    const { orders = [], vouches = [] } = world.scenario;
+    const submitted = vouches
+      .filter(({ isSubmitted }) => isSubmitted)
+      .map((vouch): Task => {
+        const { cluster } = world.machines.find(({ spec }) => spec.name === vouch.by)!;
+        return { order: { kind: 'vouch', atUs: vouch.fromUs, vouch }, cluster, pod: -1 };
+      });
+    this.tasks = [...orders.flatMap((order) => this.tasksOf(order)), ...submitted];
+    this.invitees = this.tasks.map(({ order, cluster }, slot) =>
+      order.kind === 'inviteMember'
+        ? this.among(order.nodes, cluster).map((one) => new Invitees(world, one, `${slot}.${one.index}`))
+        : [],
+    );
+  }
+
+  start(): void {
+    this.tasks.forEach(({ order, cluster }, slot) => {
+      // A publisher's order (cluster −1) runs in every part of a partitioned world.
+      const isHere = cluster < 0 || this.world.owns({ cluster });
+      if (isHere) this.schedule(slot, order.atUs);
+    });
+  }
+
+  act(slot: number): void {
+    const { world } = this;
+    const { order, cluster, pod } = this.tasks[slot];
+    const { owners, podOwners, consentFlows, operators, rollouts } = world;
+    if (order.kind === 'vouch') return this.schedule(slot, submitVouch(world, order.vouch));
+    const isFirst = world.nowUs === order.atUs;
+    if (isFirst) this.counts.set(order.kind, (this.counts.get(order.kind) ?? 0) + 1);
+    switch (order.kind) {
+      case 'join':
+      case 'leave':
+        for (const machine of this.among(order.nodes, cluster))
+          if (order.kind === 'join') operators.join(machine);
+          else operators.leave(machine);
+        return;
+      case 'drain':
+        for (const machine of this.among(order.nodes, cluster)) operators.order(machine, DRAIN, {}, null);
+        return;
+      case 'supplyDocuments':
+        // A node with a board always has its documents.
+        if (world.boards !== null) return;
+        for (const machine of this.among(order.nodes, cluster))
+          if (isFirst || lacksDocuments(machine)) supplyDocuments(world, machine, registrarOf(world));
+        this.schedule(slot, world.nowUs + BUSY_US);
+        return;
+      case 'set': {
+        const wanted = Object.entries(order.parameters).map(([name, value]) => ({ name, value }));
+        for (const machine of this.among(order.nodes, cluster))
+          operators.order(machine, SET, { wanted }, null);
+        return;
+      }
+      case 'inviteTester':
+        for (const { index } of this.among(order.nodes, cluster)) testersOf(world).act(index);
+        if (world.nowUs < order.atUs + TEST_US) this.schedule(slot, world.nowUs + BUSY_US);
+        return;
+      case 'demote':
+        for (const machine of this.among(order.nodes, cluster)) demote(world, machine, order.level);
+        return;
+      case 'verify':
+        for (const machine of this.among(order.nodes, cluster)) verify(world, machine, order);
+        return;
+      case 'inviteMember':
+        for (const invitees of this.invitees[slot]) invitees.attempt();
+        if (world.nowUs < order.atUs + REDEEMING_US) this.schedule(slot, world.nowUs + BUSY_US);
+        return;
+      case 'peer':
+      case 'unpeer':
+        // With boards, the operators sign these orders on their visits (boards/signers.ts).
+        if (world.boards !== null) return;
+        this.updateBridges(order.between, cluster, world.nowUs === order.atUs + STALE_US);
+        this.schedule(slot, world.nowUs + (isFirst ? STALE_US : POLL_US));
+        return;
+      case 'pull':
+      case 'remove':
+      case 'check':
+      case 'update':
+        for (const { spec } of this.among(order.nodes, cluster))
+          rollouts.carryOut({
+            ...NOTHING,
+            model: order.model,
+            node: spec.name,
+            order: MODEL_ORDERS.indexOf(order.kind),
+          });
+        return;
+      case 'release':
+        rollouts.carryOut({ ...NOTHING, model: order.model, version: order.version });
+        return;
+      case 'recall':
+        rollouts.carryOut({
+          ...NOTHING,
+          model: order.model,
+          version: order.version,
+          withdrawUs: order.afterUs,
+        });
+        return;
+      case 'setPolicy':
+      case 'deletePods': {
+        const policy = order.kind === 'setPolicy' ? order.policy : null;
+        if (!podOwners.order(podOwners.pods[pod], policy)) this.schedule(slot, world.nowUs + BUSY_US);
+        return;
+      }
+      case 'withdrawConsents':
+        consentFlows.withdrawAll(podOwners.pods[pod]);
+        return;
+      case 'releasePods':
+        for (const machine of this.among(order.nodes, cluster))
+          operators.order(machine, POD_OVERRIDE, { release: true, confirmClock: true }, null);
+        return;
+      case 'takeReceipts':
+        consentFlows.takeReceipts(podOwners.pods[pod]);
+        return;
+      case 'stopAgents':
+      case 'revokeAgents':
+      case 'askAgents':
+        owners.order(cluster, order.kind);
+        return;
+      case 'createApiKey':
+      case 'revokeApiKeys':
+        if (isFirst && order.kind === 'createApiKey') this.keyOwners.create(cluster);
+        else if (isFirst) this.keyOwners.revokeAll(cluster);
+        if (this.keyOwners.submit(cluster)) this.schedule(slot, world.nowUs + BUSY_US);
+        return;
+      case 'listClusters':
+        for (const machine of world.machines)
+          if (machine.cluster === cluster && machine.spec.types.includes('gateway'))
+            operators.order(machine, FIND_CLUSTERS, { from: 0 }, null);
+    }
+  }
+
+  private schedule(slot: number, atUs: number): void {
+    const { world } = this;
+    const cluster = Math.max(0, this.tasks[slot].cluster);
+    const machine = world.machines.find((one) => one.cluster === cluster)!;
+    world.schedulePlan(this, atUs, world.operators.operatorOf(machine), slot);
+  }
+
+  private tasksOf(order: ResolvedOrder): Task[] {
+    const { machines, scenario, podOwners } = this.world;
+    const inClusters = (names: readonly string[]): Task[] =>
+      scenario.clusters.flatMap(({ name }, cluster) =>
+        names.includes(name) ? [{ order, cluster, pod: -1 }] : [],
+      );
+    if ('nodes' in order)
+      return inClusters(
+        machines.flatMap(({ spec }) => (order.nodes.includes(spec.name) ? [spec.cluster] : [])),
+      );
+    if ('between' in order) return inClusters(order.between);
+    if ('clusters' in order) return inClusters(order.clusters);
+    if (!('pods' in order)) return [{ order, cluster: -1, pod: -1 }];
+    return order.pods.map((name) => {
+      const pod = Number(name.slice(1)) - 1;
+      return { order, cluster: podOwners.clusterOf(podOwners.pods[pod].owner), pod };
+    });
+  }
+
+  private among(nodes: readonly string[], cluster: number): Machine[] {
+    return this.world.machines.filter((one) => one.cluster === cluster && nodes.includes(one.spec.name));
+  }
+
+  /** Sends the latest peering to the cluster's bridges that lack it. With `isStale`, sends every bridge the previous version. */
+  private updateBridges(between: readonly [string, string], cluster: number, isStale: boolean): void {
+    const { world } = this;
+    const { name } = world.scenario.clusters[cluster];
+    const other = between.find((one) => one !== name)!;
+    const signed = world.peerings.signed.filter(
+      (one) => one.signedUs <= world.nowUs && one.between.includes(name) && one.between.includes(other),
+    );
+    const last = signed.at(isStale ? -2 : -1);
+    if (last === undefined) return;
+    const documents = documentsOf(last, registrarOf(world), world.nowUs);
+    for (const machine of world.machines) {
+      const { bridge } = machine.node;
+      if (machine.cluster !== cluster || !machine.isUp || bridge === null) continue;
+      const isKnown = [...bridge.agreements.held.values()].some((held) =>
+        isHeld(held, last, documents.revocation !== null),
+      );
+      if (isStale || !isKnown) world.operators.order(machine, PEERING, documents, null);
+      if (!isKnown && machine.node.config.hasSuppliedDocuments === true)
+        supplyDocuments(world, machine, registrarOf(world));
+    }
+  }
+}
+
+const NOTHING: ResolvedRollout = { atUs: 0, model: '', version: 0, withdrawUs: null, node: '', order: null };
+
+function isHeld({ peering, revocation }: Agreement, last: SignedPeering, isRevoked: boolean): boolean {
+  const { left, right, version } = peering;
+  const isSame = last.between.includes(left.cluster) && last.between.includes(right.cluster);
+  return isSame && version >= last.version && (revocation !== null || !isRevoked);
+}

@@ -1,0 +1,133 @@
+import type { Peer } from '../../../core/kernel/peers.ts';
+import type { Ref } from '../../../core/kernel/shape.ts';
+import type { ConsentFlow } from '../consent/consent-flow.ts';
+import type { PodPolicy } from '../../../core/schema/pod-terms.ts';
+import type { Receipt } from '../../../core/schema/pod-records.ts';
+import type { Dot } from '../../../core/schema/pod-version.ts';
+import {
+  DEADLINE_EXCEEDED,
+  ERROR_CODES,
+  OK,
+  UNKNOWN_OUTCOME,
+  type ErrorCode,
+} from '../../../core/schema/outcomes.ts';
+
+export type PodAction = 'write' | 'read' | 'rule' | 'delete' | 'log';
+
+export interface PodRequest {
+  readonly index: number;
+  readonly pod: OwnedPod;
+  readonly act: PodAction;
+  /** The requester: the owner or another reader. */
+  readonly person: Peer;
+  readonly n: number;
+  readonly isConsented: boolean;
+  /** The consent flow that authorised the request, if any. */
+  readonly flow: ConsentFlow | null;
+  /** The owner's device, as an index into `contexts`. */
+  readonly device: number;
+  content: Ref | null;
+  policyVersion: number;
+  /** The policy version that this request helps to bring into force, or 0. */
+  toward: number;
+  kind: number;
+  body: unknown;
+  readonly askedUs: number;
+  readonly dueUs: number;
+  gateway: number;
+  /** The gateways tried so far. */
+  askedOf: Peer[];
+  attempt: number;
+  isFragile: boolean;
+  /** −1 while the request is open. */
+  code: number;
+  endedUs: number;
+}
+
+const DONE = {
+  write: 'written',
+  read: 'read',
+  rule: 'policy set',
+  delete: 'deletion asked for',
+  log: 'log taken over',
+} as const;
+
+export function endOf({ act, code, isFragile }: PodRequest): string {
+  return code === OK ? `${DONE[act]}${isFragile ? ', fragile' : ''}` : ERROR_CODES[code];
+}
+
+export interface OwnedPolicy {
+  readonly document: PodPolicy;
+  readonly askedUs: number;
+  /** When the owner learned that the policy is in force, or Infinity. */
+  inForceUs: number;
+}
+
+export interface OwnedPod {
+  readonly index: number;
+  /** Display name, e.g. `france/pod-3`. */
+  readonly name: string;
+  readonly group: number;
+  readonly owner: Peer;
+  readonly number: number;
+  readonly id: string;
+  /** Index 0 holds version 1. */
+  readonly policies: OwnedPolicy[];
+  readonly requests: PodRequest[];
+  /** The version vector of each of the owner's devices. */
+  readonly contexts: Dot[][];
+  /** The number of the latest blanket consent withdrawal, or 0. */
+  revokedTo: number;
+  /** The access receipts that the owner has fetched. `taken` has the last receipt from each host. */
+  readonly log: Receipt[];
+  taken: readonly Dot[];
+  /** When deletion was first requested, and when it was certified. Infinity until then. */
+  deletedUs: number;
+  certifiedUs: number;
+  open: PodRequest | null;
+}
+
+export function createPod(
+  who: Pick<OwnedPod, 'index' | 'name' | 'group' | 'owner' | 'number' | 'id'>,
+): OwnedPod {
+  return {
+    ...who,
+    policies: [],
+    requests: [],
+    contexts: [[], []],
+    revokedTo: 0,
+    log: [],
+    taken: [],
+    deletedUs: Infinity,
+    certifiedUs: Infinity,
+    open: null,
+  };
+}
+
+const REQUEST_DEFAULTS = {
+  content: null,
+  policyVersion: 0,
+  kind: 0,
+  body: null,
+  gateway: 0,
+  attempt: 0,
+  isFragile: false,
+  code: -1,
+  endedUs: 0,
+} as const;
+
+export function createPodRequest(
+  asked: Omit<PodRequest, keyof typeof REQUEST_DEFAULTS | 'askedOf'>,
+): PodRequest {
+  return Object.assign(asked, REQUEST_DEFAULTS, { askedOf: [] });
+}
+
+/** Returns the error code for a timeout. A read has no side effects, so its outcome is never unknown. */
+export function timeoutCodeOf({ act }: PodRequest): ErrorCode {
+  return act === 'read' ? DEADLINE_EXCEEDED : UNKNOWN_OUTCOME;
+}
+
+/** Returns a request's overall goal. Changing a policy can take several requests. */
+export function goalOf({ act, toward }: PodRequest): PodAction {
+  return toward > 0 ? 'rule' : act;
+}

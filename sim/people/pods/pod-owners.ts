@@ -1,0 +1,438 @@
+import { Digest, hexWord } from '../../../core/kernel/digest.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
+import { READING_USE } from '../../../core/schema/consent-documents.ts';
+import { podIdOf } from '../../../core/schema/pod-documents.ts';
+import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts';
+import { acknowledgeReceipts } from '../../../core/pods/base/receipts.ts';
+import type { PodDeleted, PodFound, PodWritten } from '../../../core/schema/pod-records.ts';
+import { vectorOf, type Dot } from '../../../core/schema/pod-version.ts';
+import {
+  CONSENT_REQUIRED,
+  NOT_READY,
+  OK,
+  UNKNOWN_OUTCOME,
+  type ErrorCode,
+} from '../../../core/schema/outcomes.ts';
+import { WALL_EPOCH_US } from '../../base/clocks.ts';
+import type { ConsentFlow } from '../consent/consent-flow.ts';
+import { CONSENT_FLOW_BOOT } from '../consent/consent-requests.ts';
+import { EXPONENTIAL_PPM } from '../../engine/exponential.ts';
+import {
+  goalOf,
+  timeoutCodeOf,
+  createPod,
+  createPodRequest,
+  type OwnedPod,
+  type PodAction,
+  type PodRequest,
+} from './owned-pod.ts';
+import {
+  ALWAYS_CONSENT,
+  bodyOf,
+  chooseAction,
+  CONSENT_US,
+  KIND_OF_ACTION,
+  signPolicy,
+  policyStepsOf,
+  nextPolicyStep,
+  POD_TIMEOUT_US,
+  withDecryptConsent,
+  firstGatewayOf,
+} from './pod-actions.ts';
+import { isWrittenAgain, hasConcurrentWrite, usesSecondDevice } from './pod-sampling.ts';
+import { namePod } from './pod-names.ts';
+import type { ResolvedConsent, ResolvedPods } from '../../scenario/pods/resolved-pods.ts';
+import { drawKeyed, keyOfName, valueAtQuantile } from '../../engine/seeds.ts';
+import type { Population } from '../population.ts';
+import type { World } from '../../world/world.ts';
+import { sendForgedChange } from './intruders.ts';
+
+/** The retry interval, the grace period after a deadline, and the delay before following up on an unfinished operation. */
+const RETRY_US = 3_000_000;
+const GRACE_US = 3_000_000;
+const FOLLOW_UP_US = 5_000_000;
+const NEXT_STEP_US = 100_000;
+/** An owner acknowledges the access receipts once this many have accumulated. */
+const MANY_USES = 64;
+
+/** Salts for an operation's random samples. */
+const GAP = 1;
+const WHICH = 2;
+const WHAT = 3;
+
+/**
+ * Simulates pod owners who write, read, change policies and delete, one operation per pod at a time. Arrivals depend
+ * only on the seed. Even schedule slots start a group's next operation, and odd ones poll a request.
+ */
+export class PodOwners implements Population {
+  readonly pods: OwnedPod[] = [];
+  readonly requests: PodRequest[] = [];
+  open = 0;
+  onEnded: ((request: PodRequest) => void) | null = null;
+  readonly firstPeer: Peer;
+  private readonly world: World;
+  private readonly groups: readonly Group[];
+  private readonly groupOf: number[] = [];
+  private readonly ofPerson: PodRequest[][] = [];
+  private readonly byId = new Map<string, OwnedPod>();
+
+  constructor(world: World) {
+    this.world = world;
+    this.firstPeer = world.identities.names.length;
+    this.groups = (world.scenario.pods ?? []).map((pods, i) => {
+      const owners = Array.from({ length: pods.people }, (_, k) => {
+        this.groupOf.push(i);
+        this.ofPerson.push([]);
+        return world.addPeer(`pod owner ${k} of ${pods.cluster}, pods ${i}`);
+      });
+      const cluster = world.scenario.clusters.findIndex(({ name }) => name === pods.cluster);
+      const region = world.regionOf(world.scenario.clusters[cluster].region);
+      const root = drawKeyed(world.roots.users, keyOfName(`pods of ${pods.cluster}`), i);
+      const group: Group = {
+        pods,
+        owners,
+        cluster,
+        region,
+        root,
+        first: this.pods.length,
+        acts: 0,
+      };
+      for (const owner of owners) for (let k = 0; k < pods.each; k++) this.addPod(i, owner, k + 1, pods);
+      return group;
+    });
+  }
+
+  start(): void {
+    this.groups.forEach((group, i) => {
+      if (this.world.owns(group)) this.scheduleNext(group, i, group.pods.fromUs);
+    });
+  }
+
+  regionOf(person: Peer): number {
+    return this.groups[this.groupOf[person - this.firstPeer]].region;
+  }
+
+  in(cluster: number): Peer[] {
+    return this.groups.flatMap((group) => (group.cluster === cluster ? group.owners : []));
+  }
+
+  clusterOf(person: Peer): number {
+    return this.groups[this.groupOf[person - this.firstPeer]].cluster;
+  }
+
+  requestOf({ origin, originBoot, n }: Pick<Envelope, 'origin' | 'originBoot' | 'n'>): PodRequest | null {
+    if (originBoot === CONSENT_FLOW_BOOT || origin < this.firstPeer) return null;
+    return this.ofPerson[origin - this.firstPeer]?.[n - 1] ?? null;
+  }
+
+  consentOf({ group }: OwnedPod): ResolvedConsent {
+    return this.groups[group].pods.consent ?? ALWAYS_CONSENT;
+  }
+
+  /** Returns the wall clock of the signing device. Owners alternate between two devices, one of which runs ahead. */
+  deviceWallUs({ group }: OwnedPod, signing: number): number {
+    const aheadUs = signing % 2 === 1 ? (this.groups[group].pods.clockAheadUs ?? 0) : 0;
+    return WALL_EPOCH_US + this.world.nowUs + aheadUs;
+  }
+
+  /** Returns the owner's delegate: another owner in the same group, but not the proposer. */
+  delegateOf({ owner, group }: OwnedPod, proposer: Peer): Peer {
+    const { owners } = this.groups[group];
+    const at = owners.indexOf(owner);
+    const others = [...owners.slice(at + 1), ...owners.slice(0, at)];
+    return others.findLast((one) => one !== proposer) ?? owner;
+  }
+
+  /** Returns true if the pod is in this cluster and has been written successfully. */
+  isFilled({ owner, requests }: OwnedPod, cluster: number): boolean {
+    return (
+      this.clusterOf(owner) === cluster && requests.some(({ act, code }) => act === 'write' && code === OK)
+    );
+  }
+
+  podOf(id: string): OwnedPod | undefined {
+    return this.byId.get(id);
+  }
+
+  findPod({ owner, number }: Pick<OwnedPod, 'owner' | 'number'>): OwnedPod | undefined {
+    return this.pods.find((pod) => pod.owner === owner && pod.number === number);
+  }
+
+  act(slot: number): void {
+    if ((slot & 1) === 0) this.begin(slot >> 1);
+    else this.look(this.requests[slot >> 1]);
+  }
+
+  receive(envelope: Envelope): void {
+    if (envelope.originBoot === CONSENT_FLOW_BOOT) {
+      this.world.consentFlows.receive(envelope);
+      return;
+    }
+    const request = this.requestOf(envelope);
+    if (request === null || request.endedUs > 0 || envelope.to !== request.person) return;
+    const { kind, body } = envelope;
+    const { pod } = request;
+    if (kind === kinds.REFUSED) this.refuse(request, (body as kinds.Refused).code);
+    else if (kind === kinds.POD_WRITTEN && request.act === 'write') {
+      const { vector, isFragile } = body as PodWritten;
+      request.isFragile = isFragile;
+      pod.contexts[request.device] = vector as Dot[];
+      this.end(request, OK);
+    } else if (kind === kinds.POD_FOUND && request.act === 'read') {
+      const { copy } = body as PodFound;
+      if (request.person === pod.owner)
+        pod.contexts[request.device] = vectorOf(this.world.identities, copy.versions);
+      this.end(request, OK);
+      if (copy.receipts.length >= MANY_USES) this.keepLog(pod, copy);
+    } else if (kind === kinds.POD_CONSENTED && request.act === 'log') {
+      this.end(request, OK);
+    } else if (kind === kinds.POD_RULED && request.act === 'rule') {
+      pod.policies[pod.policies.length - 1].inForceUs = this.world.nowUs;
+      this.end(request, OK);
+    } else if (kind === kinds.POD_DELETED && request.act === 'delete') {
+      if ((body as PodDeleted).isCertified) pod.certifiedUs = Math.min(pod.certifiedUs, this.world.nowUs);
+      this.end(request, OK);
+    }
+  }
+
+  /** Stores and acknowledges the receipts, before hosts reach their limit and refuse further accesses. */
+  private keepLog(pod: OwnedPod, { receipts, taken }: PodFound['copy']): void {
+    pod.log.push(...receipts);
+    pod.taken = acknowledgeReceipts(this.world.identities, taken, receipts);
+    this.ask(pod, 'log', pod.owner, true);
+  }
+
+  /** Handles a rejection. If a write was retried, an earlier attempt may have succeeded, so its outcome is unknown. */
+  private refuse(request: PodRequest, code: ErrorCode): void {
+    if (code === NOT_READY) {
+      // The gateway may stay unready for a long time, so the next retry uses another gateway.
+      request.gateway++;
+      return;
+    }
+    this.end(request, request.act === 'write' && request.attempt > 1 ? UNKNOWN_OUTCOME : code);
+  }
+
+  /** Makes the next retry use another gateway. */
+  onConnectionRefused(envelope: Envelope): void {
+    if (envelope.originBoot === CONSENT_FLOW_BOOT) this.world.consentFlows.onConnectionRefused(envelope);
+    const request = this.requestOf(envelope);
+    if (request !== null) request.gateway++;
+  }
+
+  private addPod(group: number, owner: Peer, number: number, pods: ResolvedPods): void {
+    const { cluster, policies, homeRegion, ageUs } = pods;
+    const index = this.pods.length;
+    const id = podIdOf(this.world.identities, owner, number);
+    const pod = createPod({ index, name: namePod(cluster, index), group, owner, number, id });
+    pod.policies.push({
+      document: signPolicy(this.world, pod, 1, homeRegion, policies[0], ageUs),
+      askedUs: 0,
+      inForceUs: 0,
+    });
+    this.pods.push(pod);
+    this.byId.set(pod.id, pod);
+  }
+
+  private begin(i: number): void {
+    const group = this.groups[i];
+    const { pods, first, owners } = group;
+    const n = group.acts++;
+    this.scheduleNext(group, i, this.world.nowUs);
+    const draw = (what: number): number => drawKeyed(group.root, n, what);
+    const pod = this.pods[first + Math.floor((draw(WHICH) * owners.length * pods.each) / 4294967296)];
+    // Only one operation per pod may be open.
+    if (pod.open !== null) return;
+    const act = chooseAction(pods, pod, (draw(WHAT) * 1_000_000) / 4294967296);
+    if (act === 'visit' || act === 'intrude') {
+      const visitor = owners[(owners.indexOf(pod.owner) + 1) % owners.length];
+      if (act === 'visit' && pods.consent !== undefined) this.visit(pod, visitor, pods.consent);
+      else this.ask(pod, 'read', visitor, act === 'visit');
+    } else this.ask(pod, act, pod.owner, true);
+  }
+
+  /** Reads the pod under an existing consent, or else requests consent. */
+  private visit(pod: OwnedPod, visitor: Peer, consent: ResolvedConsent): void {
+    const { consentFlows, nowUs } = this.world;
+    const last = consentFlows.all.findLast((one) => one.pod === pod && one.proposer === visitor);
+    if (last?.state === 'permitted') this.ask(pod, 'read', visitor, true, last);
+    else if (last?.state !== 'open') {
+      const untilWallUs = WALL_EPOCH_US + nowUs + CONSENT_US;
+      consentFlows.begin(pod, visitor, consent, { use: READING_USE, plan: '', untilWallUs });
+    }
+  }
+
+  /**
+   * Sets a policy, or deletes the pod if `policy` is null, through two gateways at once. Returns false if a request is
+   * still open.
+   */
+  order(pod: OwnedPod, policy: DataLocationPolicy | null): boolean {
+    if (pod.deletedUs < Infinity) return true;
+    if (pod.open !== null) return false;
+    if (policy !== null) this.addPolicy(pod, policy);
+    this.ask(pod, policy === null ? 'delete' : 'rule', pod.owner, true);
+    pod.open!.gateway++;
+    this.say(pod.open!);
+    return true;
+  }
+
+  private addPolicy(pod: OwnedPod, policy: DataLocationPolicy): void {
+    const { homeRegion, ageUs } = this.groups[pod.group].pods;
+    const document = signPolicy(this.world, pod, pod.policies.length + 1, homeRegion, policy, ageUs);
+    pod.policies.push({ document, askedUs: this.world.nowUs, inForceUs: Infinity });
+  }
+
+  /** Sends the next request towards `aim`. A policy change can take several requests. */
+  private ask(
+    pod: OwnedPod,
+    aim: PodAction,
+    person: Peer,
+    isConsented: boolean,
+    flow: ConsentFlow | null = null,
+  ): void {
+    const { nowUs } = this.world;
+    const group = this.groups[pod.group];
+    const own = this.ofPerson[person - this.firstPeer];
+    const personKey = this.world.keyOf(person);
+    if (aim === 'rule' && pod.policies[pod.policies.length - 1].inForceUs < Infinity) {
+      const { policies } = group.pods;
+      this.addPolicy(pod, policies[pod.policies.length % policies.length]);
+    }
+    const act = aim === 'rule' ? nextPolicyStep(pod) : aim;
+    const request = createPodRequest({
+      index: this.requests.length,
+      pod,
+      act,
+      person,
+      n: own.length + 1,
+      isConsented,
+      flow,
+      // Policy changes always use the first device.
+      device: aim !== 'rule' && usesSecondDevice(group, personKey, own.length) ? 1 : 0,
+      toward: aim === 'rule' ? pod.policies.length : 0,
+      askedUs: nowUs,
+      dueUs: nowUs + POD_TIMEOUT_US,
+    });
+    const known = pod.policies.filter(({ inForceUs }) => inForceUs <= nowUs);
+    request.gateway = firstGatewayOf(request);
+    const isUnderNext = aim === 'rule' && act !== 'read';
+    const { document } = isUnderNext ? pod.policies[pod.policies.length - 1] : known[known.length - 1];
+    request.policyVersion = document.terms.version;
+    if (act === 'write') {
+      const hash = `pod-${hexWord(keyOfName(pod.id))}-${hexWord(request.index)}`;
+      request.content = { hash, sizeBytes: group.pods.sizeBytes, keyId: 0 };
+    } else if (act === 'delete') pod.deletedUs = Math.min(pod.deletedUs, nowUs);
+    const { region } = this.world.scenario.clusters[group.cluster];
+    request.kind = KIND_OF_ACTION[act];
+    request.body = bodyOf(this.world, request, document, region);
+    this.requests.push(request);
+    pod.requests.push(request);
+    own.push(request);
+    pod.open = request;
+    this.open++;
+    this.say(request);
+    if (!isConsented) sendForgedChange(this.world, request);
+    this.scheduleLook(request, RETRY_US);
+    if (
+      act === 'read' &&
+      isConsented &&
+      person !== pod.owner &&
+      hasConcurrentWrite(group, personKey, request.n)
+    )
+      this.ask(pod, 'write', pod.owner, true);
+  }
+
+  private say(request: PodRequest): void {
+    const { world } = this;
+    const { person, kind, pod } = request;
+    const { cluster } = this.groups[pod.group];
+    const { peer } = world.client.gatewayOf(person, cluster, request.gateway);
+    const body = withDecryptConsent(world, request, peer);
+    if (!request.askedOf.includes(peer)) request.askedOf.push(peer);
+    world.client.say(person, cluster, request, kind, body);
+  }
+
+  /** Retries or times out an open request, or continues an unfinished deletion or policy change. */
+  private look(request: PodRequest): void {
+    const { nowUs } = this.world;
+    const { pod, person } = request;
+    if (request.endedUs === 0) {
+      if (nowUs >= request.dueUs + GRACE_US) this.end(request, timeoutCodeOf(request));
+      else if (nowUs < request.dueUs) {
+        // Fail over after the second unanswered attempt.
+        if (request.attempt > 1) request.gateway++;
+        this.say(request);
+      }
+      this.scheduleLook(request, RETRY_US);
+      return;
+    }
+    // Repeat a deletion until it is certified, and a policy change until it is in force. Only the latest step
+    // continues.
+    if ((policyStepsOf(pod, request.toward).at(-1) ?? request) !== request) return;
+    const aim = goalOf(request);
+    const isUnfinished =
+      aim === 'delete'
+        ? pod.certifiedUs === Infinity
+        : aim === 'rule' && pod.policies[pod.policies.length - 1].inForceUs === Infinity;
+    if (!isUnfinished) return;
+    if (pod.open === null) this.ask(pod, aim, person, true);
+    else if (goalOf(pod.open) !== aim) this.scheduleLook(request, FOLLOW_UP_US);
+  }
+
+  private end(request: PodRequest, code: ErrorCode): void {
+    const { pod, act, flow } = request;
+    // The consent was withdrawn, so the next visit requests it again.
+    if (flow !== null && code === CONSENT_REQUIRED) flow.state = 'refused';
+    request.code = code;
+    request.endedUs = this.world.nowUs;
+    // The owner may have started a write during another person's read.
+    if (pod.open === request) pod.open = null;
+    this.open--;
+    // Outcomes are summed into the digest, so their order does not matter.
+    const mark = new Digest().word(this.world.keyOf(request.person)).integer(request.n).word(code);
+    mark.integer(this.world.nowUs);
+    this.world.users.digest.add(mark.high, mark.low);
+    this.onEnded?.(request);
+    if (act === 'delete' || act === 'rule') this.scheduleLook(request, FOLLOW_UP_US);
+    else if (request.toward > 0) this.scheduleLook(request, code === OK ? NEXT_STEP_US : FOLLOW_UP_US);
+    else if (act === 'write' && code === OK) this.writeAgain(request);
+    else if (flow !== null && code === OK) this.readAgain(request, flow);
+  }
+
+  private writeAgain({ pod, person, n }: PodRequest): void {
+    const group = this.groups[pod.group];
+    if (this.world.nowUs < group.pods.untilUs && isWrittenAgain(group, this.world.keyOf(person), n))
+      this.ask(pod, 'write', person, true);
+  }
+
+  /** A visitor with a limited number of uses reads again at once, up to one read past the limit. */
+  private readAgain({ pod, person }: PodRequest, flow: ConsentFlow): void {
+    const { againPpm = 0, untilUs } = this.groups[pod.group].pods;
+    if (againPpm === 0 || this.world.nowUs >= untilUs || pod.open !== null) return;
+    const given = pod.requests.filter((one) => one.flow === flow && one.code === OK).length;
+    if (given <= flow.wanted.uses) this.ask(pod, 'read', person, true, flow);
+  }
+
+  private scheduleLook(request: PodRequest, afterUs: number): void {
+    this.world.schedulePlan(this, this.world.nowUs + afterUs, request.person, 2 * request.index + 1);
+  }
+
+  private scheduleNext(group: Group, i: number, afterUs: number): void {
+    const { meanGapUs, untilUs } = group.pods;
+    const gapPpm = valueAtQuantile(EXPONENTIAL_PPM, drawKeyed(group.root, group.acts, GAP));
+    const atUs = afterUs + Math.floor((gapPpm * meanGapUs) / 1_000_000);
+    if (atUs < untilUs) this.world.schedulePlan(this, atUs, group.owners[0], 2 * i);
+  }
+}
+
+interface Group {
+  readonly pods: ResolvedPods;
+  readonly owners: readonly Peer[];
+  readonly cluster: number;
+  readonly region: number;
+  readonly root: number;
+  /** Index of the group's first pod in `pods`. */
+  readonly first: number;
+  acts: number;
+}

@@ -1,0 +1,435 @@
+import { Digest } from '../../../core/kernel/digest.ts';
+import type { Peer } from '../../../core/kernel/peers.ts';
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
+import { COMPUTE_USE } from '../../../core/schema/consent-documents.ts';
+import {
+  CONSENT_REQUIRED,
+  ERROR_CODES,
+  OK,
+  UNKNOWN_OUTCOME,
+  type ErrorCode,
+} from '../../../core/schema/outcomes.ts';
+import type { RequestSpec } from '../../../core/schema/request-spec.ts';
+import { WALL_EPOCH_US } from '../../base/clocks.ts';
+import { LENGTH_MARK, outputTokensOf } from '../../devices/accelerator.ts';
+import type { ConsentFlow } from '../consent/consent-flow.ts';
+import { CONSENT_FLOW_BOOT } from '../consent/consent-requests.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { Population } from '../population.ts';
+import type { RequestId } from '../../base/names.ts';
+import { drawKeyed, keyOfName, valueAtQuantile } from '../../engine/seeds.ts';
+import type { World } from '../../world/world.ts';
+import { isTraced, TraceReader } from '../../base/trace-rows.ts';
+import type { CacheablePrompt } from '../../devices/prefix-cache.ts';
+import { Conversations } from './conversations.ts';
+import { Demand } from './demand.ts';
+import { RequestLog } from './request-log.ts';
+import {
+  CANCEL_AFTER,
+  CANCELLED,
+  GAP,
+  isDrawn,
+  POD,
+  sampleRequest,
+  WHO,
+  WORTH,
+  type Group,
+} from './request-sampling.ts';
+import { RequestTotals } from './request-totals.ts';
+import { explain, reasonField, type CodedReason } from '../../../core/wording/reason.ts';
+
+export interface UserRequest {
+  /** Index in `requests`, in sending order. */
+  readonly index: number;
+  readonly user: Peer;
+  /** The user's sequence number, from 1. Together with the user it identifies the request. */
+  readonly n: number;
+  readonly workload: number;
+  readonly cluster: number;
+  readonly want: RequestSpec;
+  /** The length of the answer if it runs to its end. Nodes do not know it. */
+  readonly outputTokens: number;
+  /** The prompt's conversation or prefix hashes, if it has any. */
+  readonly cacheable?: CacheablePrompt | undefined;
+  /** The prompt tokens that its latest job found in a prefix cache. */
+  cachedTokens?: number;
+  /** The consent flows for the pods that the request reads. */
+  readonly consentFlows: readonly ConsentFlow[];
+  /** If a retry policy repeated the request: the first attempt, and the number of earlier ones. Otherwise null and 0. */
+  readonly first: UserRequest | null;
+  readonly retries: number;
+  readonly askedUs: number;
+  /** The current gateway, as an offset from the user's default gateway. */
+  gateway: number;
+  attempt: number;
+  lastHeardUs: number;
+  /** True once a gateway has acknowledged the request. */
+  isHeld: boolean;
+  /** When the first piece of a stream arrived, or the whole answer if that came first. Null until then. */
+  firstTokenUs: number | null;
+  /** When the user will cancel the request, or null. */
+  readonly cancelAtUs: number | null;
+  isCancelled: boolean;
+  /** Number of times that the user sent the request or its cancellation. */
+  sends: number;
+  endedUs: number;
+  /** −1 while the request is open, then OK or an error code. */
+  code: number;
+  answer: kinds.Answer | null;
+  /** The refusal as its user sees it: `detail` is in English, and `reason` has the code. */
+  refused:
+    | (Omit<kinds.Refused, 'detail'> & { readonly detail: string; readonly reason?: CodedReason })
+    | null;
+}
+
+/** Returns the time to first token in µs, or null if the request was not streamed or no piece arrived. */
+export function timeToFirstToken({ askedUs, firstTokenUs }: UserRequest): number | null {
+  return firstTokenUs === null ? null : firstTokenUs - askedUs;
+}
+
+/** A user retries after this long without a message from the gateway. */
+const RETRY_US = 3_000_000;
+/** Time past the deadline after which a user gives up. */
+const GRACE_US = 5_000_000;
+
+/** Requested lifetime of a consent. */
+const CONSENT_US = 86_400_000_000;
+
+/**
+ * Generates the inference workload. It is open-loop: arrivals depend only on the seed. Even schedule slots are a
+ * workload's next arrival, and odd ones poll an open request.
+ */
+export class Users implements Population {
+  readonly log: RequestLog;
+  readonly totals: RequestTotals;
+  /** The open requests that are `cacheable`, by prompt hash. Simulated prompts have no text, so accelerators look here. */
+  readonly byPrompt = new Map<string, UserRequest>();
+  readonly digest = new Digest();
+  open = 0;
+  onEnded: ((request: UserRequest) => void) | null = null;
+  private readonly world: World;
+  private readonly workloads: readonly Group[];
+  /** Each user's workload index. */
+  private readonly groups: number[] = [];
+  readonly firstPeer: Peer;
+
+  constructor(world: World) {
+    this.world = world;
+    this.firstPeer = world.identities.names.length;
+    this.log = new RequestLog(this.firstPeer);
+    this.totals = new RequestTotals(world);
+    this.workloads = world.scenario.workloads.map((workload, i) => {
+      const users = Array.from({ length: workload.users }, (_, u) => {
+        this.groups.push(i);
+        this.log.addUser();
+        return world.addPeer(`user ${u} of ${workload.cluster}, workload ${i}`);
+      });
+      const cluster = world.scenario.clusters.findIndex(({ name }) => name === workload.cluster);
+      const region = world.regionOf(world.scenario.clusters[cluster].region);
+      const totalWeight = workload.asks.reduce((sum, { weight }) => sum + weight, 0);
+      const root = drawKeyed(world.roots.users, keyOfName(workload.cluster), i);
+      return {
+        workload,
+        users,
+        cluster,
+        region,
+        totalWeight,
+        root,
+        demand: new Demand(world, workload, root),
+        rows: new TraceReader(workload),
+        conversations: new Conversations(workload, i),
+        asked: 0,
+      };
+    });
+  }
+
+  /** Every request so far, in sending order. Throws if the run does not keep them. */
+  get requests(): UserRequest[] {
+    if (this.log.all === null)
+      throw new Error('this run does not keep its requests; simulate it without keepsRequests: false');
+    return this.log.all;
+  }
+
+  /** The number of requests so far. */
+  get sent(): number {
+    return this.log.released + this.log.recent.length;
+  }
+
+  openRequests(): UserRequest[] {
+    return this.log.recent.filter(({ code }) => code < 0);
+  }
+
+  start(): void {
+    this.workloads.forEach((group, i) => {
+      if (this.world.owns(group)) this.scheduleArrival(group, i, 0, group.workload.fromUs);
+    });
+  }
+
+  in(cluster: number): Peer[] {
+    return this.workloads.filter((group) => group.cluster === cluster).flatMap(({ users }) => users);
+  }
+
+  regionOf(user: Peer): number {
+    return this.workloads[this.groups[user - this.firstPeer]].region;
+  }
+
+  /** Returns the gateway that the scenario names for a person, if they are one of these users. */
+  gatewayNameOf(person: Peer): string | undefined {
+    const i = person - this.firstPeer;
+    return i < 0 || i >= this.groups.length ? undefined : this.workloads[this.groups[i]].workload.gateway;
+  }
+
+  clusterOf(user: Peer): number {
+    return this.workloads[this.groups[user - this.firstPeer]].cluster;
+  }
+
+  act(slot: number): void {
+    if ((slot & 1) === 0) this.ask(slot >> 1);
+    else this.look(this.log.at(slot >> 1), slot);
+  }
+
+  receive(envelope: Envelope): void {
+    if (envelope.originBoot === CONSENT_FLOW_BOOT) {
+      this.world.consentFlows.receive(envelope);
+      return;
+    }
+    const request = this.requestOf(envelope);
+    if (request === null || request.code >= 0) return;
+    request.lastHeardUs = this.world.nowUs;
+    const hasTokens =
+      envelope.kind === kinds.PIECE || (envelope.kind === kinds.ANSWER && request.want.isStreamed === true);
+    if (hasTokens) request.firstTokenUs ??= this.world.nowUs;
+    if (envelope.kind === kinds.WORKING || envelope.kind === kinds.PIECE) request.isHeld = true;
+    else if (envelope.kind === kinds.ANSWER) this.end(request, OK, envelope.body as kinds.Answer, null);
+    else if (envelope.kind === kinds.REFUSED) {
+      const refused = envelope.body as kinds.Refused;
+      this.end(request, refused.code, null, refused);
+    }
+  }
+
+  /** Fails over to the next gateway if that is safe. */
+  onConnectionRefused(envelope: Envelope): void {
+    if (envelope.originBoot === CONSENT_FLOW_BOOT) this.world.consentFlows.onConnectionRefused(envelope);
+    const request = this.requestOf(envelope);
+    if (request === null || request.code >= 0) return;
+    // A gateway that accepted the request may have served it before crashing, so the outcome is unknown.
+    const isLast = request.gateway + 1 >= this.world.client.countGateways(request.cluster);
+    if (request.isHeld || request.isCancelled || isLast) {
+      this.end(request, UNKNOWN_OUTCOME, null, null);
+      return;
+    }
+    request.gateway++;
+    this.send(request);
+  }
+
+  /** Returns true if an open request is late for its deadline, or its gateway has stopped sending keep-alives. */
+  isStalled({ askedUs, want, firstTokenUs, lastHeardUs }: UserRequest): boolean {
+    const { nowUs, scenario } = this.world;
+    const isLate = firstTokenUs === null && nowUs > askedUs + want.timeLeftUs + RETRY_US;
+    return isLate || nowUs - lastHeardUs > scenario.parameters.workingUs + this.retryUs;
+  }
+
+  private get retryUs(): number {
+    return Math.max(RETRY_US, this.world.pace.minTimeoutUs);
+  }
+
+  gatewayOf(request: UserRequest): Machine {
+    return this.world.client.gatewayOf(request.user, request.cluster, request.gateway);
+  }
+
+  private ask(i: number): void {
+    const group = this.workloads[i];
+    const n = group.asked++;
+    const draw = (what: number): number => drawKeyed(group.root, n, what);
+    const row = group.rows.at(n);
+    // All requests of a session come from one user.
+    const who = row?.session === undefined ? draw(WHO) : drawKeyed(group.root, row.session, WHO);
+    const user = group.users[row?.user ?? Math.floor((who * group.users.length) / 4294967296)];
+    const { want, podsAsked } = sampleRequest(this.world, group, user, n, draw);
+    if (!this.world.payers.asks(user, group.cluster, want, () => draw(WORTH))) {
+      this.scheduleArrival(group, i, n + 1, this.world.nowUs);
+      return;
+    }
+    const consentFlows = podsAsked > 0 ? this.permitted(user, want.model, podsAsked, draw) : [];
+    for (const { pod, permission } of consentFlows)
+      want.pods.push({ owner: pod.owner, number: pod.number, plan: want.model, permission });
+    const { cancelledPpm = 0, cancelWithinUs = 0 } = group.workload.streaming ?? {};
+    const cancelAtUs = isDrawn(draw, CANCELLED, cancelledPpm)
+      ? this.world.nowUs + Math.floor((draw(CANCEL_AFTER) * cancelWithinUs) / 4294967296)
+      : null;
+    const cacheable = group.conversations.describe(user, want, row);
+    this.begin({ user, workload: i, want, cacheable, consentFlows, cancelAtUs, first: null, retries: 0 });
+    this.scheduleArrival(group, i, n + 1, this.world.nowUs);
+  }
+
+  /** Sends a failed request again, with a new id and deadline. */
+  repeat(failed: UserRequest): void {
+    const { nowUs } = this.world;
+    const first = failed.first ?? failed;
+    const retries = failed.retries + 1;
+    const { prompt, timeLeftUs } = first.want;
+    // Invariants and accelerators identify a request by its prompt's hash, so each attempt has its own.
+    const hash = prompt.hash.replace(LENGTH_MARK, `-${retries}${LENGTH_MARK}`);
+    const want = {
+      ...first.want,
+      prompt: { ...prompt, hash },
+      notAfterWallUs: WALL_EPOCH_US + nowUs + timeLeftUs,
+    };
+    const cancelAtUs = first.cancelAtUs === null ? null : nowUs + first.cancelAtUs - first.askedUs;
+    this.begin({ ...first, want, cancelAtUs, first, retries });
+  }
+
+  private begin({
+    user,
+    workload,
+    want,
+    cacheable,
+    consentFlows,
+    cancelAtUs,
+    first,
+    retries,
+  }: Attempt): void {
+    const group = this.workloads[workload];
+    const request: UserRequest = {
+      index: this.sent,
+      user,
+      n: this.log.countOf(user) + 1,
+      workload,
+      cluster: group.cluster,
+      want,
+      outputTokens: outputTokensOf(want),
+      cacheable,
+      cachedTokens: 0,
+      consentFlows,
+      first,
+      retries,
+      askedUs: this.world.nowUs,
+      gateway: 0,
+      attempt: 0,
+      lastHeardUs: this.world.nowUs,
+      isHeld: false,
+      firstTokenUs: null,
+      cancelAtUs,
+      isCancelled: false,
+      sends: 0,
+      endedUs: 0,
+      code: -1,
+      answer: null,
+      refused: null,
+    };
+    this.log.add(request);
+    if (request.cacheable !== undefined) this.byPrompt.set(want.prompt.hash, request);
+    this.open++;
+    this.world.autoscaler.count(group.cluster, 'sent');
+    this.world.announce('request.asked', group.workload.cluster);
+    this.send(request);
+    this.scheduleLook(request);
+    if (cancelAtUs !== null) this.world.schedulePlan(this, cancelAtUs, user, 2 * request.index + 1);
+  }
+
+  /** Samples non-empty pods and returns the consent flows of those that the user may read. Requests consent for the others. */
+  private permitted(user: Peer, model: string, count: number, draw: (what: number) => number): ConsentFlow[] {
+    const { podOwners, consentFlows, nowUs } = this.world;
+    const left = podOwners.pods.filter((pod) => podOwners.isFilled(pod, this.clusterOf(user)));
+    const found: ConsentFlow[] = [];
+    for (let i = 0; i < count && left.length > 0; i++) {
+      const [pod] = left.splice(Math.floor((draw(POD + i) * left.length) / 4294967296), 1);
+      const last = consentFlows.all.findLast(
+        (one) => one.pod === pod && one.proposer === user && one.wanted.plan === model,
+      );
+      if (last?.state === 'permitted') found.push(last);
+      else if (last?.state !== 'open')
+        consentFlows.begin(pod, user, podOwners.consentOf(pod), {
+          use: COMPUTE_USE,
+          plan: model,
+          untilWallUs: WALL_EPOCH_US + nowUs + CONSENT_US,
+        });
+    }
+    return found;
+  }
+
+  private send(request: UserRequest): void {
+    const { user, cluster, want, askedUs } = request;
+    const timeLeftUs = Math.max(0, askedUs + want.timeLeftUs - this.world.nowUs);
+    request.sends++;
+    // A gateway treats a new attempt number as a new call, which could neither resume nor cancel the original call.
+    if (want.isStreamed === true || request.cancelAtUs !== null) request.attempt = 0;
+    if (request.isCancelled) this.world.client.say(user, cluster, request, kinds.CANCEL, {});
+    else this.world.client.say(user, cluster, request, kinds.ASK, { ...want, timeLeftUs });
+  }
+
+  /** Polls an open request: cancels it, times it out, or retries it at the same gateway with the same id. */
+  private look(request: UserRequest | null, slot: number): void {
+    if (request === null || request.code >= 0) return;
+    const { nowUs } = this.world;
+    if (!request.isCancelled && nowUs >= (request.cancelAtUs ?? Infinity)) {
+      request.isCancelled = true;
+      this.send(request);
+      return;
+    }
+    // Once a stream has started, it has only an idle timeout and is not retried.
+    const isStreaming = request.firstTokenUs !== null;
+    const dueUs = isStreaming ? request.lastHeardUs : request.askedUs + request.want.timeLeftUs;
+    if (nowUs >= dueUs + Math.max(GRACE_US, this.world.pace.minTimeoutUs)) {
+      this.end(request, UNKNOWN_OUTCOME, null, null);
+      return;
+    }
+    if (!isStreaming && nowUs - request.lastHeardUs >= this.retryUs) this.send(request);
+    this.world.schedulePlan(this, nowUs + this.retryUs, request.user, slot);
+  }
+
+  private end(
+    request: UserRequest,
+    code: ErrorCode,
+    answer: kinds.Answer | null,
+    refused: kinds.Refused | null,
+  ): void {
+    request.code = code;
+    request.endedUs = this.world.nowUs;
+    request.answer = answer;
+    request.refused = refused && {
+      ...refused,
+      detail: explain(refused.detail),
+      ...reasonField(refused.detail),
+    };
+    if (code === OK) this.world.payers.note(request);
+    else if (!request.isCancelled) this.world.autoscaler.count(request.cluster, 'failed');
+    this.open--;
+    this.totals.add(request);
+    this.world.serving.onRequestEnded(request);
+    this.byPrompt.delete(request.want.prompt.hash);
+    // The consent was withdrawn, so a later request asks for it again.
+    if (code === CONSENT_REQUIRED) for (const flow of request.consentFlows) flow.state = 'refused';
+    // Outcomes are summed into the digest, so their order does not matter.
+    const mark = new Digest().word(this.world.keyOf(request.user)).integer(request.n);
+    mark.word(code).integer(this.world.nowUs);
+    this.digest.add(mark.high, mark.low);
+    this.onEnded?.(request);
+    this.world.retries.onEnded(request);
+    this.world.announce('request.outcome', ERROR_CODES[code]);
+  }
+
+  private scheduleLook(request: UserRequest): void {
+    this.world.schedulePlan(this, this.world.nowUs + this.retryUs, request.user, 2 * request.index + 1);
+  }
+
+  private scheduleArrival(group: Group, i: number, n: number, afterUs: number): void {
+    const { workload } = group;
+    const gapPpm = valueAtQuantile(workload.gapQuantiles, drawKeyed(group.root, n, GAP));
+    const atUs = isTraced(workload)
+      ? (group.rows.at(n)?.atUs ?? Infinity)
+      : afterUs + group.demand.gapUs(n, afterUs, Math.floor((gapPpm * workload.meanGapUs) / 1_000_000));
+    if (atUs < workload.untilUs) this.world.schedulePlan(this, atUs, group.users[0], 2 * i);
+  }
+
+  requestOf({ origin, originBoot, n }: RequestId): UserRequest | null {
+    if (originBoot === CONSENT_FLOW_BOOT || origin < this.firstPeer) return null;
+    return this.log.find(origin, n);
+  }
+}
+
+type Attempt = Pick<
+  UserRequest,
+  'user' | 'workload' | 'want' | 'cacheable' | 'consentFlows' | 'cancelAtUs' | 'first' | 'retries'
+>;

@@ -1,0 +1,59 @@
+import { expect } from 'chai';
+import express, { type Response } from 'express';
+import { once } from 'node:events';
+import type { Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { arrivalMsOf, OpenRequests } from '../../../../live/http/base/open-requests.ts';
+import { until } from '../../support/pilot.ts';
+
+/** Blocks the event loop. */
+function block(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+}
+
+describe('open requests', () => {
+  const open = new OpenRequests();
+  const held: Response[] = [];
+  let server: Server;
+  let url: string;
+
+  before(async () => {
+    const app = express();
+    app.use(open.guard((response) => response.status(503).end()));
+    app.use((_request, response) => void held.push(response));
+    server = app.listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  });
+
+  after(() => {
+    open.close();
+    server.close();
+  });
+
+  const release = (): void => held.splice(0).forEach((response) => response.end());
+
+  it('cause new requests to be refused while many are pending and the node is slow, until they finish', async () => {
+    const many = Array.from({ length: 32 }, () => fetch(url));
+    expect(await until(() => held.length === 32, 5_000)).to.equal(true);
+    block(700);
+    expect((await fetch(url)).status).to.equal(503);
+    expect(open.refused).to.equal(1);
+    release();
+    for (const { status } of await Promise.all(many)) expect(status).to.equal(200);
+    const next = fetch(url);
+    expect(await until(() => held.length === 1, 5_000)).to.equal(true);
+    release();
+    expect((await next).status).to.equal(200);
+  });
+
+  it('count time during which the event loop was blocked as waiting time', async () => {
+    const asked = fetch(url);
+    await new Promise((resolve) => setImmediate(resolve));
+    block(400);
+    expect(await until(() => held.length === 1, 5_000)).to.equal(true);
+    expect(performance.now() - arrivalMsOf(held[0]!)).to.be.within(300, 3_000);
+    release();
+    await asked;
+  });
+});

@@ -1,0 +1,153 @@
+import { expect } from 'chai';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { planRecoveryPhase } from '../../../../sim/generators/base/recovery-phase.ts';
+import { findFailure } from '../../../../sim/fuzz/first-failure.ts';
+import { shrinkScenario } from '../../../../sim/fuzz/shrinking/shrink-scenario.ts';
+import { writeUnderStorm } from '../../../../sim/fuzz/shrinking/write-storm.ts';
+import { drawStorm, underStorm } from '../../../../sim/generators/storm.ts';
+import { formatScenarioYaml, rebaseIncludes } from '../../../../sim/scenario/format-yaml.ts';
+import { canonicalJson } from '../../../../sim/scenario/hash.ts';
+import { loadScenario, loadScenarioText, resolveWritten } from '../../../../sim/run/load.ts';
+import type { ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
+import { readRawScenario, type RawScenario } from '../../../../sim/scenario/raw-scenario.ts';
+import { parseSource } from '../../../../formats/source.ts';
+import { FILE, SMALL } from '../../support/scenario-text.ts';
+import { caseCount } from '../../../support/long.ts';
+
+const SEEDS = Array.from({ length: caseCount(25) }, (_, i) => i + 1);
+
+/** Normalises the parts of a scenario that affect a run. Workloads are clipped to its duration. */
+function essence(scenario: ResolvedScenario): object {
+  const { durationUs, start, parameters, nodes, faults, malice = [], orders = [], expectations } = scenario;
+  const { startsWithinUs, computers, peerings } = scenario;
+  const people = [...scenario.workloads, ...(scenario.agents ?? []), ...(scenario.pods ?? [])];
+  // A fault with several pairs of sides is written as one fault per pair.
+  const harm = faults.flatMap((fault): object[] => {
+    if (!('from' in fault)) return [fault];
+    const { more = [], ...first } = fault;
+    return [first, ...more.map((sides) => ({ ...first, ...sides }))];
+  });
+  return {
+    ...{ durationUs, start, parameters, nodes, malice, suspends: expectations.suspends },
+    ...{ startsWithinUs, computers, vouches: scenario.vouches, audits: scenario.audits },
+    clusters: scenario.clusters.map(({ operators, auditors, detector }) => ({
+      operators,
+      auditors,
+      detector,
+    })),
+    models: scenario.models,
+    asks: scenario.workloads.map(({ asks }) => asks),
+    trade: peerings.flatMap(({ fromUs, price, pays }) => (fromUs < durationUs ? [{ price, pays }] : [])),
+    harm: harm.map((fault) => inOrder(fault)).sort(),
+    orders: orders.map((order) => inOrder(order)),
+    people: people.map(({ untilUs }) => Math.min(untilUs, durationUs)),
+    agents: (scenario.agents ?? []).map(({ untilUs: _, ...group }) => group),
+    pods: (scenario.pods ?? []).map(({ untilUs: _, ...group }) => ({
+      ...{ secondDevicePpm: 0, againPpm: 0, meanwhilePpm: 0 },
+      ...group,
+    })),
+    governance: [
+      ...scenario.clusters.map(({ governance }) => governance),
+      ...(scenario.assemblies ?? []),
+    ].map((governance) => ({
+      ...governance,
+      proposals: governance?.proposals.filter(({ atUs }) => atUs < durationUs),
+    })),
+    economies: scenario.clusters.map(({ economy }) => ({
+      ...economy,
+      tariffs: economy?.tariffs.filter(({ fromUs }) => fromUs < durationUs),
+      spending: economy?.spending.filter(({ atUs }) => atUs < durationUs),
+    })),
+    settled: { ...scenario.calm!.settled, core: scenario.calm!.settled!.core.toSorted() },
+  };
+}
+
+/** Serialises a value with its name lists sorted, because their order has no effect. */
+function inOrder(value: object): string {
+  return canonicalJson(
+    Object.fromEntries(
+      Object.entries(value).map(([name, field]: [string, unknown]) =>
+        ['from', 'to', 'clusters', 'nodes', 'pods'].includes(name)
+          ? [name, (field as string[]).toSorted()]
+          : [name, field],
+      ),
+    ),
+  );
+}
+
+describe('a scenario with a random fault schedule', () => {
+  for (const name of [
+    'pilot-three-clusters',
+    'small-world',
+    'pods-at-home',
+    'few-machines',
+    'agents-at-work',
+    'protocol-change-waits',
+    'seat-recalled',
+    'small-council',
+    'dear-tariff',
+    'levy-carries',
+    'pods-paid',
+    'newcomers',
+    'captured-vouchers',
+    'model-rollout',
+    'gpu-batching',
+  ])
+    it(`is equivalent after being written and reloaded: ${name}`, () => {
+      const file = `scenarios/${name}.yaml`;
+      const scenario = loadScenario(file);
+      const written = readRawScenario(file)!;
+      for (const seed of SEEDS) {
+        const seeded = { ...scenario, seed };
+        const storm = drawStorm(scenario, seed);
+        const story = resolveWritten(writeUnderStorm(written, seeded, storm), file);
+        expect(story, `seed ${seed} can be read`).not.to.equal(null);
+        expect(essence(planRecoveryPhase(story!)), `seed ${seed}`).to.deep.equal(
+          essence(underStorm(seeded, storm)),
+        );
+      }
+    }).timeout(30_000);
+});
+
+describe('shrinking a scenario', () => {
+  const story = parseSource(FILE, SMALL).source!.data;
+  const failing: RawScenario = {
+    ...story,
+    faults: [
+      ...(story['faults'] as object[]),
+      { at: '30s', for: '40s', crash: 'france/helper' },
+      { at: '20s', for: '5s', slowNode: { nodes: 'us-east', to: '50%' } },
+    ],
+    expect: { never: ['noted-suspected'] },
+  };
+
+  it('keeps only the parts that the failure needs, and writes short YAML', () => {
+    const smallest = shrinkScenario(failing, FILE)!;
+    const { scenario, written, failure } = smallest;
+    expect(failure.failure).to.equal(findFailure(resolveWritten(failing, FILE)!)!.failure);
+    expect(scenario.clusters).to.have.length(1);
+    expect(scenario.nodes).to.have.length(2);
+    expect(scenario.workloads).to.deep.equal([]);
+    expect(scenario.faults.map(({ kind }) => kind)).to.deep.equal(['crash']);
+    expect(scenario.durationUs).to.be.lessThan(60_000_000);
+    const text = formatScenarioYaml(written, 'npx watershed run x.yaml');
+    expect(text).to.match(/^# npx watershed run x.yaml\n\nscenario: small\n/);
+    expect(text).to.match(/^ {2}- \{ at: \d+s, crash: \S+ \}$/m);
+    expect(text.split('\n').length).to.be.lessThan(25);
+    expect(loadScenarioText(text, FILE)).to.deep.equal(scenario);
+  }).timeout(60_000);
+
+  it('rebases local include paths to the output file, and leaves shipped includes unchanged', () => {
+    const written = { include: ['small-world.yaml', 'regions.yaml'] };
+    const from = fileURLToPath(new URL('../../../../scenarios/story.yaml', import.meta.url));
+    expect(rebaseIncludes(written, from, join(dirname(from), 'runs/found.yaml'))).to.deep.equal({
+      include: ['../small-world.yaml', '../regions.yaml'],
+    });
+    expect(rebaseIncludes(written, '/nowhere/story.yaml', '/nowhere/runs/found.yaml')).to.deep.equal(written);
+  });
+
+  it('returns null for a scenario that does not fail', () => {
+    expect(shrinkScenario(story, FILE)).to.equal(null);
+  });
+});
