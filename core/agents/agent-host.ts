@@ -10,9 +10,9 @@ import type { Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import { recordOf } from '../schema/disk-records.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { reply } from '../base/send.ts';
 import {
   CONSENT_REQUIRED,
@@ -62,64 +62,66 @@ import { codeOf, type Reason } from '../wording/reason.ts';
 const RETRY_US = 1_000_000;
 
 /** Accepts or rejects a new agent. The host replies and starts the agent only once its checkpoint is on disk. */
-export function onAgent(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
+export function onAgent(step: Step, envelope: Envelope): void {
+  const { node, now } = step;
   const plan = envelope.body as Plan;
   const { agents } = hostOf(node);
   const { origin, originBoot, n, from: asker, attempt } = envelope;
   const known = agents.get(origin, originBoot, n);
   if (known !== undefined) {
-    replyWhenStored(node, out, known, asker, attempt);
+    replyWhenStored(step, known, asker, attempt);
     return;
   }
   const fault = findAdmissionFault(node, now, plan, origin);
   if (fault !== null) {
-    refuse(node, out, envelope, fault);
+    refuse(step, envelope, fault);
     return;
   }
   const upstream = findPlanUpstreamFault(node.config, plan.plan);
   if (upstream !== null) {
-    refuse(node, out, envelope, { code: NO_ELIGIBLE_NODE, detail: upstream, reason: REJECTED_UPSTREAM });
+    refuse(step, envelope, { code: NO_ELIGIBLE_NODE, detail: upstream, reason: REJECTED_UPSTREAM });
     return;
   }
   const agent = createAgent(agents.takeKey(), envelope, plan, now);
   agent.waiting.push({ asker, attempt });
   agents.add(agent, now.monoUs + agent.leftUs);
-  save(node, agent, now, out);
+  save(step, agent);
 }
 
-export function onAgentQuery(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
-  if (envelope.kind === kinds.AGENT_STOP) onStop(node, now, out, envelope);
-  else if (envelope.kind === kinds.AGENTS) onList(node, now, out, envelope);
-  else onStep(node, now, out, envelope);
+export function onAgentQuery(step: Step, envelope: Envelope): void {
+  if (envelope.kind === kinds.AGENT_STOP) onStop(step, envelope);
+  else if (envelope.kind === kinds.AGENTS) onList(step, envelope);
+  else onStep(step, envelope);
 }
 
 /** Stops an agent or revokes its consent at the owner's request. A running step is aborted. */
-function onStop(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
-  const agent = findAgent(node, envelope);
+function onStop(step: Step, envelope: Envelope): void {
+  const agent = findAgent(step.node, envelope);
   if (agent === undefined) {
-    onList(node, now, out, envelope);
+    onList(step, envelope);
     return;
   }
   const { isRevoked } = envelope.body as StopAgent;
-  if (agent.state === AGENT_BEGUN) end(node, agent, now, out, isRevoked ? AGENT_REVOKED : AGENT_STOPPED, OK);
-  replyWhenStored(node, out, agent, envelope.from, envelope.attempt);
+  if (agent.state === AGENT_BEGUN) end(step, agent, isRevoked ? AGENT_REVOKED : AGENT_STOPPED, OK);
+  replyWhenStored(step, agent, envelope.from, envelope.attempt);
 }
 
 /** Lists the caller's agents. This is also the reply when a requested agent or result does not exist. */
-function onList(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
+function onList(step: Step, envelope: Envelope): void {
+  const { node, now } = step;
   const isTold = ({ origin, isOnDisk }: Agent): boolean => isOnDisk && origin === envelope.origin;
   const own = node.agents?.agents.entries().filter(isTold) ?? [];
   const agents = own.slice(0, MAX_LISTED_AGENTS).map((agent) => stateOf(node, agent, now));
-  reply(node, out, envelope, kinds.AGENTS_FOUND, { by: node.self, asked: [], agents });
+  reply(step, envelope, kinds.AGENTS_FOUND, { by: node.self, asked: [], agents });
 }
 
 /** Resends the result of a step to an owner that missed it. */
-function onStep(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
-  const { step } = envelope.body as AskStep;
-  const agent = findAgent(node, envelope);
+function onStep(step: Step, envelope: Envelope): void {
+  const { step: stepIndex } = envelope.body as AskStep;
+  const agent = findAgent(step.node, envelope);
   // A result that is not on disk yet could be computed again after a crash, and differ.
-  if (agent === undefined || step >= agent.released) onList(node, now, out, envelope);
-  else reply(node, out, envelope, kinds.STEP_RESULT, resultOf(node, agent, step));
+  if (agent === undefined || stepIndex >= agent.released) onList(step, envelope);
+  else reply(step, envelope, kinds.STEP_RESULT, resultOf(step.node, agent, stepIndex));
 }
 
 /** Returns false for a RUN that belongs to an agent step that has since been abandoned. */
@@ -136,7 +138,8 @@ export function termsOfStep(node: Node, envelope: Envelope): StepTerms | null {
 }
 
 /** Handles the node's reply to its own RUN of an agent step. Returns false if the reply is not for an agent. */
-export function onStepAnswered(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
+export function onStepAnswered(step: Step, envelope: Envelope): boolean {
+  const { node, now } = step;
   const agent = findAgent(node, envelope);
   if (agent === undefined || envelope.attempt < FIRST_ATTEMPT) return false;
   // Ignore replies to an abandoned attempt.
@@ -152,41 +155,43 @@ export function onStepAnswered(node: Node, now: Now, out: Outbox, envelope: Enve
     agent.results.push({ answer, generatedTokens });
     agent.spentTokens += contextTokens + generatedTokens;
     agent.tries = 0;
-    if (agent.results.length === agent.plan.plan.steps.length) end(node, agent, now, out, AGENT_DONE, OK);
-    else save(node, agent, now, out);
+    if (agent.results.length === agent.plan.plan.steps.length) end(step, agent, AGENT_DONE, OK);
+    else save(step, agent);
   } else if (envelope.kind === kinds.REFUSED) {
     const { code, detail } = envelope.body as kinds.Refused;
     const isHopeless = !isRetryable(code) || agent.tries > node.config.parameters.retries;
     // A pod's owner withdrew consent. The agent ends as if its own owner had revoked it.
-    if (code === CONSENT_REQUIRED) end(node, agent, now, out, AGENT_REVOKED, code, detail);
-    else if (codeOf(detail) === 'over-budget') end(node, agent, now, out, AGENT_EXHAUSTED, OK);
-    else if (isHopeless) end(node, agent, now, out, AGENT_FAILED, code, detail);
+    if (code === CONSENT_REQUIRED) end(step, agent, AGENT_REVOKED, code, detail);
+    else if (codeOf(detail) === 'over-budget') end(step, agent, AGENT_EXHAUSTED, OK);
+    else if (isHopeless) end(step, agent, AGENT_FAILED, code, detail);
     else setDue(node, agent, now.monoUs + RETRY_US);
   }
   return true;
 }
 
 /** Handles a finished checkpoint write. The agent may have been removed in the meantime. */
-export function onAgentStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
+export function onAgentStored(step: Step, n: number, condition: number): void {
+  const { node, now } = step;
   const agent = node.agents?.agents.entries().find(({ storing }) => storing === n);
   if (agent === undefined) return;
   agent.storing = 0;
-  if (condition !== DISK_FINE) onCheckpointFailed(node, agent, now, out, condition);
-  else if (agent.isChanged) save(node, agent, now, out);
+  if (condition !== DISK_FINE) onCheckpointFailed(step, agent, condition);
+  else if (agent.isChanged) save(step, agent);
   else {
     agent.isOnDisk = true;
-    publishCheckpoint(node, agent, now, out);
-    if (agent.state === AGENT_BEGUN) startNextStep(node, agent, now, out);
+    publishCheckpoint(step, agent);
+    if (agent.state === AGENT_BEGUN) startNextStep(step, agent);
     else setDue(node, agent, forgetAtUs(node, agent, now));
   }
 }
 
-export function onAgentsAlarm(node: Node, now: Now, out: Outbox): void {
+export function onAgentsAlarm(step: Step): void {
+  const { node, now } = step;
   if (node.agents === null) return;
   const { agents } = node.agents;
   for (let agent = agents.firstDue(now.monoUs); agent !== undefined; agent = agents.firstDue(now.monoUs)) {
     agents.deadlines.set(agent.key, NEVER_US);
-    if (agent.isChanged) save(node, agent, now, out);
+    if (agent.isChanged) save(step, agent);
     else if (agent.state === AGENT_BEGUN) {
       if (agent.attempt !== 0 && node.compute !== null) {
         // After a process pause, the timeout can fire although the step is still in this node's own queue.
@@ -195,11 +200,11 @@ export function onAgentsAlarm(node: Node, now: Now, out: Outbox): void {
           setDue(node, agent, now.monoUs + node.config.parameters.silenceUs);
           continue;
         }
-        discardStep(node, agent, out);
+        discardStep(step, agent);
       }
       agent.attempt = 0;
-      startNextStep(node, agent, now, out);
-    } else forget(node, agent, out);
+      startNextStep(step, agent);
+    } else forget(step, agent);
   }
 }
 
@@ -213,33 +218,35 @@ export function restoreAgent(node: Node, kept: AgentRecord): void {
   agents.add(agentOfRecord(agents.takeKey(), kept), NEVER_US);
 }
 
-export function resumeAgents(node: Node, now: Now, out: Outbox): void {
+export function resumeAgents(step: Step): void {
+  const { node, now } = step;
   for (const agent of node.agents?.agents.entries() ?? []) {
     agent.sinceUs = now.monoUs;
     // Report finished steps again, because their usage records may have been lost in the crash.
-    for (let step = 0; step < agent.released; step++) reportStepDone(node, agent, now, out, step);
-    publishCheckpoint(node, agent, now, out);
-    if (agent.state === AGENT_BEGUN) startNextStep(node, agent, now, out);
+    for (let stepIndex = 0; stepIndex < agent.released; stepIndex++) reportStepDone(step, agent, stepIndex);
+    publishCheckpoint(step, agent);
+    if (agent.state === AGENT_BEGUN) startNextStep(step, agent);
     else setDue(node, agent, forgetAtUs(node, agent, now));
   }
 }
 
 /** Starts the next step, or ends the agent if consent, upstream policy or budget no longer allows it. */
-function startNextStep(node: Node, agent: Agent, now: Now, out: Outbox): void {
+function startNextStep(step: Step, agent: Agent): void {
+  const { node, now, out } = step;
   if (agent.storing !== 0 || agent.attempt !== 0) return;
   const { plan } = agent.plan;
-  const step = agent.results.length;
-  const { model, prompt, contextTokens, maxTokens } = plan.steps[step];
+  const stepIndex = agent.results.length;
+  const { model, prompt, contextTokens, maxTokens } = plan.steps[stepIndex];
   const leftUs = timeLeftOf(agent, now);
   const shut = findPlanFault(node.pure, now, agent.plan, agent.origin);
   if (shut !== null) {
-    end(node, agent, now, out, AGENT_REVOKED, CONSENT_REQUIRED, shut);
+    end(step, agent, AGENT_REVOKED, CONSENT_REQUIRED, shut);
     return;
   }
   // The node may have been restarted with different upstream servers since it accepted the agent.
   const upstream = findPlanUpstreamFault(node.config, plan);
   if (upstream !== null) {
-    end(node, agent, now, out, AGENT_FAILED, NO_ELIGIBLE_NODE, upstream);
+    end(step, agent, AGENT_FAILED, NO_ELIGIBLE_NODE, upstream);
     return;
   }
   const isExhausted =
@@ -247,18 +254,18 @@ function startNextStep(node: Node, agent: Agent, now: Now, out: Outbox): void {
     now.wallUs >= plan.untilWallUs ||
     agent.spentTokens + contextTokens + maxTokens > plan.budgetTokens;
   if (isExhausted) {
-    end(node, agent, now, out, AGENT_EXHAUSTED, OK);
+    end(step, agent, AGENT_EXHAUSTED, OK);
     return;
   }
   const timeLeftUs = Math.min(leftUs, MAX_DEADLINE_US);
   const spec: RequestSpec = {
     model,
-    prompt: prompt ?? agent.results[step - 1].answer,
+    prompt: prompt ?? agent.results[stepIndex - 1].answer,
     contextTokens,
     maxTokens,
     minTrust: plan.minTrust,
     allowedRegions: plan.allowedRegions,
-    pods: podsOfStep(node.pure, agent.plan, step),
+    pods: podsOfStep(node.pure, agent.plan, stepIndex),
     timeLeftUs,
     notAfterWallUs: now.wallUs + timeLeftUs,
   };
@@ -268,51 +275,43 @@ function startNextStep(node: Node, agent: Agent, now: Now, out: Outbox): void {
   out.send(kinds.RUN, node.self, node.self, agent.origin, agent.originBoot, agent.n, agent.attempt, spec);
 }
 
-function end(
-  node: Node,
-  agent: Agent,
-  now: Now,
-  out: Outbox,
-  state: number,
-  code: ErrorCode,
-  detail: Reason = '',
-): void {
+function end(step: Step, agent: Agent, state: number, code: ErrorCode, detail: Reason = ''): void {
   // A queued step would otherwise still receive data that the agent may no longer read.
-  if (agent.attempt !== 0) discardStep(node, agent, out);
+  if (agent.attempt !== 0) discardStep(step, agent);
   // `timeLeftOf` stops counting once an agent has ended, so call it before changing the state.
-  agent.leftUs = timeLeftOf(agent, now);
+  agent.leftUs = timeLeftOf(agent, step.now);
   agent.detail = detail;
   agent.state = state;
   agent.code = code;
   agent.attempt = 0;
-  save(node, agent, now, out);
+  save(step, agent);
 }
 
 /** Removes the agent's current step from the queue, or stops it at the accelerator. */
-function discardStep(node: Node, agent: Agent, out: Outbox): void {
-  const jobs = node.compute?.jobs ?? [];
+function discardStep(step: Step, agent: Agent): void {
+  const jobs = step.node.compute?.jobs ?? [];
   const job = findJob(jobs, agent, agent.attempt);
-  if (job !== undefined) discardJob(node, jobs, out, job);
+  if (job !== undefined) discardJob(step, jobs, job);
 }
 
 /** Writes a checkpoint. If a write is already in progress, another one follows it. */
-function save(node: Node, agent: Agent, now: Now, out: Outbox): void {
-  agent.leftUs = timeLeftOf(agent, now);
-  agent.sinceUs = now.monoUs;
+function save(step: Step, agent: Agent): void {
+  agent.leftUs = timeLeftOf(agent, step.now);
+  agent.sinceUs = step.now.monoUs;
   agent.isChanged = agent.storing !== 0;
   if (agent.isChanged) return;
-  agent.storing = write(node, agent, recordOfAgent(agent), out);
-  setDue(node, agent, NEVER_US);
+  agent.storing = write(step, agent, recordOfAgent(agent));
+  setDue(step.node, agent, NEVER_US);
 }
 
-function write(node: Node, agent: Agent, kept: AgentRecord | null, out: Outbox): number {
-  const key = agentKey(node.pure, agent.origin, agent.originBoot, agent.n);
+function write(step: Step, agent: Agent, kept: AgentRecord | null): number {
+  const key = agentKey(step.node.pure, agent.origin, agent.originBoot, agent.n);
   const entry = { key, record: kept === null ? null : recordOf({ agent: kept }) };
-  return store(node, out, 'agents', [entry]);
+  return store(step, 'agents', [entry]);
 }
 
 /** Handles a failed checkpoint write: a new agent is rejected, and a running agent retries the write. */
-function onCheckpointFailed(node: Node, agent: Agent, now: Now, out: Outbox, condition: number): void {
+function onCheckpointFailed({ node, now, out }: Step, agent: Agent, condition: number): void {
   if (agent.isOnDisk) {
     agent.isChanged = true;
     setDue(node, agent, now.monoUs + RETRY_US);
@@ -325,12 +324,13 @@ function onCheckpointFailed(node: Node, agent: Agent, now: Now, out: Outbox, con
 }
 
 /** Sends stored results to the owner and the agent's state to waiting callers. Call only after a checkpoint. */
-function publishCheckpoint(node: Node, agent: Agent, now: Now, out: Outbox): void {
+function publishCheckpoint(step: Step, agent: Agent): void {
+  const { node, now, out } = step;
   const { origin, originBoot, n, desk } = agent;
   for (; agent.released < agent.results.length; agent.released++) {
     const body = resultOf(node, agent, agent.released);
     out.send(kinds.STEP_RESULT, node.self, desk, origin, originBoot, n, 0, body);
-    reportStepDone(node, agent, now, out, agent.released);
+    reportStepDone(step, agent, agent.released);
   }
   const state = stateOf(node, agent, now);
   for (const { asker, attempt } of agent.waiting)
@@ -341,23 +341,23 @@ function publishCheckpoint(node: Node, agent: Agent, now: Now, out: Outbox): voi
     out.send(kinds.AGENT_STATE, node.self, desk, origin, originBoot, n, 0, state);
 }
 
-function reportStepDone(node: Node, agent: Agent, now: Now, out: Outbox, step: number): void {
+function reportStepDone(step: Step, agent: Agent, stepIndex: number): void {
   const { origin: owner, originBoot: ownerBoot, n, plan, results } = agent;
-  const contextTokens = promptTokensOf(agent, step);
-  const { generatedTokens } = results[step];
+  const contextTokens = promptTokensOf(agent, stepIndex);
+  const { generatedTokens } = results[stepIndex];
   const { beginByWallUs } = plan;
-  node.hooks.onStepDone(node, now, out, {
+  step.node.hooks.onStepDone(step, {
     owner,
     ownerBoot,
     n,
-    step,
+    step: stepIndex,
     contextTokens,
     generatedTokens,
     beginByWallUs,
   });
 }
 
-function replyWhenStored(node: Node, out: Outbox, agent: Agent, asker: Peer, attempt: number): void {
+function replyWhenStored({ node, out }: Step, agent: Agent, asker: Peer, attempt: number): void {
   if (agent.storing !== 0 || agent.isChanged) {
     if (agent.waiting.length === 4) agent.waiting.shift();
     agent.waiting.push({ asker, attempt });
@@ -374,9 +374,9 @@ function forgetAtUs(node: Node, { plan }: Agent, now: Now): number {
   return now.monoUs + Math.max(node.config.parameters.rememberUs, mayBeAskedUs);
 }
 
-function forget(node: Node, agent: Agent, out: Outbox): void {
-  write(node, agent, null, out);
-  node.agents!.agents.delete(agent);
+function forget(step: Step, agent: Agent): void {
+  write(step, agent, null);
+  step.node.agents!.agents.delete(agent);
 }
 
 /** Sets the agent's timer. For a running agent, it fires no later than the end of the time budget. */
@@ -386,9 +386,11 @@ function setDue(node: Node, agent: Agent, dueUs: number): void {
   node.agents!.agents.deadlines.set(agent.key, isResting ? NEVER_US : Math.min(dueUs, endsUs));
 }
 
-function refuse(node: Node, out: Outbox, envelope: Envelope, { code, detail, reason }: PlanFault): void {
+function refuse(step: Step, envelope: Envelope, { code, detail, reason }: PlanFault): void {
   const struck =
-    reason === undefined ? [] : [{ peer: node.self, cluster: node.config.manifest.cluster, reason }];
+    reason === undefined
+      ? []
+      : [{ peer: step.node.self, cluster: step.node.config.manifest.cluster, reason }];
   const retryAfterUs = isRetryable(code) ? RETRY_US : 0;
-  reply(node, out, envelope, kinds.REFUSED, { code, retryAfterUs, detail, struck });
+  reply(step, envelope, kinds.REFUSED, { code, retryAfterUs, detail, struck });
 }

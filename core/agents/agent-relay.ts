@@ -1,8 +1,8 @@
 import type { Peer } from '../kernel/peers.ts';
 import { hasMemberType, liveMembersOf } from '../membership/members.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { AGENTS, AGENTS_FOUND, REFUSED, type Refused } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Step } from './node.ts';
 import { reply } from '../base/send.ts';
 import { NO_ELIGIBLE_NODE } from '../schema/outcomes.ts';
 import { MAX_QUERIED_HOSTS } from '../schema/agent-plan.ts';
@@ -10,37 +10,37 @@ import { because } from '../wording/reason.ts';
 
 /** Relays messages between owners and agent hosts (R4-6). The relay is stateless, so owners can switch gateways. */
 
-export function relayFromOwner(node: Node, out: Outbox, envelope: Envelope): void {
-  if (envelope.kind === AGENTS) askAll(node, out, envelope);
-  else askHost(node, out, envelope);
+export function relayFromOwner(step: Step, envelope: Envelope): void {
+  if (envelope.kind === AGENTS) askAll(step, envelope);
+  else askHost(step, envelope);
 }
 
-function askHost(node: Node, out: Outbox, envelope: Envelope): void {
+function askHost(step: Step, envelope: Envelope): void {
   const { host } = envelope.body as { readonly host: Peer };
-  if (hasMemberType(node, host, 'compute')) {
-    forward(node, out, envelope, host);
+  if (hasMemberType(step.node, host, 'compute')) {
+    forward(step, envelope, host);
     return;
   }
   const detail = because('unknown-agent-host');
   const body: Refused = { code: NO_ELIGIBLE_NODE, retryAfterUs: 0, detail, struck: [] };
-  reply(node, out, envelope, REFUSED, body);
+  reply(step, envelope, REFUSED, body);
 }
 
 /** Each compute node replies separately. The gateway's own reply lists the nodes that it queried. */
-function askAll(node: Node, out: Outbox, envelope: Envelope): void {
-  const asked = liveMembersOf(node, 'compute').slice(0, MAX_QUERIED_HOSTS);
-  for (const host of asked) forward(node, out, envelope, host);
-  reply(node, out, envelope, AGENTS_FOUND, { by: node.self, asked, agents: [] });
+function askAll(step: Step, envelope: Envelope): void {
+  const asked = liveMembersOf(step.node, 'compute').slice(0, MAX_QUERIED_HOSTS);
+  for (const host of asked) forward(step, envelope, host);
+  reply(step, envelope, AGENTS_FOUND, { by: step.node.self, asked, agents: [] });
 }
 
 /** Forwards a host's message to the agent's owner. Returns false if the sender is not a compute node. */
-export function relayToOwner(node: Node, out: Outbox, envelope: Envelope): boolean {
-  if (!hasMemberType(node, envelope.from, 'compute')) return false;
-  forward(node, out, envelope, envelope.origin);
+export function relayToOwner(step: Step, envelope: Envelope): boolean {
+  if (!hasMemberType(step.node, envelope.from, 'compute')) return false;
+  forward(step, envelope, envelope.origin);
   return true;
 }
 
-function forward(node: Node, out: Outbox, envelope: Envelope, to: Peer): void {
+function forward({ node, out }: Step, envelope: Envelope, to: Peer): void {
   const { kind, origin, originBoot, n, attempt, body } = envelope;
   out.send(kind, node.self, to, origin, originBoot, n, attempt, body);
 }

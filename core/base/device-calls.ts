@@ -1,9 +1,9 @@
 import { check } from '../kernel/check.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { DISK, KEYS } from '../kernel/peers.ts';
 import type { DiskWrite } from '../schema/disk-records.ts';
 import { SIGN, STORE } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { send } from './send.ts';
 
 /** A subsystem that calls the disk or the KEYS device. The device's reply is routed back to that subsystem. */
@@ -18,13 +18,13 @@ export type DeviceCaller =
   | 'pods';
 
 /** Asks the disk to apply the writes atomically. Returns the sequence number of the call. */
-export function store(node: Node, out: Outbox, asker: DeviceCaller, writes: readonly DiskWrite[]): number {
-  return recordDeviceCaller(node, asker, send(node, out, STORE, DISK, { writes }));
+export function store(step: Step, asker: DeviceCaller, writes: readonly DiskWrite[]): number {
+  return recordDeviceCaller(step.node, asker, send(step, STORE, DISK, { writes }));
 }
 
 /** Asks the KEYS device to sign a hash with the node's key. Returns the sequence number of the call. */
-export function sign(node: Node, out: Outbox, asker: DeviceCaller, hash: string): number {
-  return recordDeviceCaller(node, asker, send(node, out, SIGN, KEYS, { hash }));
+export function sign(step: Step, asker: DeviceCaller, hash: string): number {
+  return recordDeviceCaller(step.node, asker, send(step, SIGN, KEYS, { hash }));
 }
 
 function recordDeviceCaller(node: Node, asker: DeviceCaller, n: number): number {

@@ -3,6 +3,7 @@ import type { RandomState } from '../kernel/rng.ts';
 import type { NodeConfig } from '../schema/config.ts';
 import type { Presence } from './presence.ts';
 import type { DeviceCaller } from './device-calls.ts';
+import type { StepContext } from '../kernel/step.ts';
 
 /**
  * The node state that every layer may read. This folder also has the primitives for sending messages, calling devices
@@ -30,3 +31,5 @@ export interface Node {
   /** Maps each pending device call to the subsystem that made it; null if none is pending. Derived state. */
   askers: Map<number, DeviceCaller> | null;
 }
+
+export type Step = StepContext<Node>;

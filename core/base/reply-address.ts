@@ -1,5 +1,5 @@
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
-import type { Node } from './node.ts';
+import type { Envelope } from '../kernel/envelope.ts';
+import type { Step } from './node.ts';
 import { integer, peer, record, type Of } from '../kernel/shape.ts';
 
 /** The recipient and request id of a deferred reply. */
@@ -18,8 +18,7 @@ export function replyAddressOf({ from, origin, originBoot, n, attempt }: Envelop
 }
 
 export function replyTo(
-  node: Node,
-  out: Outbox,
+  { node, out }: Step,
   { to, origin, originBoot, n, attempt }: ReplyAddress,
   kind: number,
   body: unknown,

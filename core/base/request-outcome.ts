@@ -1,6 +1,6 @@
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { AGENT_STATE, ANSWER, REFUSED, type Answer, type Refused } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Step } from './node.ts';
 import { reply } from './send.ts';
 import type { AgentState } from '../schema/agent-plan.ts';
 import { isRetryable, type ErrorCode } from '../schema/outcomes.ts';
@@ -12,8 +12,8 @@ export type Outcome =
   | { readonly answer: null; readonly refused: Refused; readonly agent: null }
   | { readonly answer: null; readonly refused: null; readonly agent: AgentState };
 
-export function replyOutcome(node: Node, out: Outbox, envelope: Envelope, outcome: Outcome): void {
-  reply(node, out, envelope, kindOfOutcome(outcome), bodyOf(outcome));
+export function replyOutcome(step: Step, envelope: Envelope, outcome: Outcome): void {
+  reply(step, envelope, kindOfOutcome(outcome), bodyOf(outcome));
 }
 
 export function kindOfOutcome({ answer, agent }: Outcome): number {

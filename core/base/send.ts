@@ -1,28 +1,32 @@
 import { OBSERVER, type Peer } from '../kernel/peers.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Step } from './node.ts';
 import type { Reason } from '../wording/reason.ts';
 
 export type ReplyTarget = Pick<Envelope, 'from' | 'origin' | 'originBoot' | 'n' | 'attempt'>;
 
 /** Replies to the sender of `envelope`, with the same request id and attempt. */
-export function reply(node: Node, out: Outbox, envelope: ReplyTarget, kind: number, body: unknown): void {
+export function reply({ node, out }: Step, envelope: ReplyTarget, kind: number, body: unknown): void {
   const { from, origin, originBoot, n, attempt } = envelope;
   out.send(kind, node.self, from, origin, originBoot, n, attempt, body);
 }
 
 /** Sends a message under a new request id. Returns its sequence number, which any reply will carry. */
-export function send(node: Node, out: Outbox, kind: number, to: Peer, body: unknown): number {
+export function send({ node, out }: Step, kind: number, to: Peer, body: unknown): number {
   const n = node.nextN++;
   out.send(kind, node.self, to, node.self, node.bootCount, n, 0, body);
   return n;
 }
 
 /** Reports an event about a peer to the observer. `envelope` is the cause, or null if a timer caused the event. */
-export function note(node: Node, out: Outbox, envelope: Envelope | null, what: number, about: Peer): void {
+export function note(step: Step, envelope: Envelope | null, what: number, about: Peer): void {
   const body: kinds.Noted = { note: what, model: '', chosen: about, stage: 0, code: 0, struck: [], why: '' };
-  sendNote(node, out, envelope ?? { origin: node.self, originBoot: node.bootCount, n: 0, attempt: 0 }, body);
+  sendNote(
+    step,
+    envelope ?? { origin: step.node.self, originBoot: step.node.bootCount, n: 0, attempt: 0 },
+    body,
+  );
 }
 
 interface RequestId {
@@ -33,8 +37,7 @@ interface RequestId {
 }
 
 export function noteRequest(
-  node: Node,
-  out: Outbox,
+  step: Step,
   request: RequestId,
   what: number,
   model: string,
@@ -52,27 +55,26 @@ export function noteRequest(
     struck: rejected as kinds.RejectedCandidate[],
     why: '',
   };
-  sendNote(node, out, request, body);
+  sendNote(step, request, body);
 }
 
 /** Reports that `about` is the only node of its type, and so a single point of failure (R3-1). */
-export function noteSinglePoint(node: Node, out: Outbox, about: Peer, why: Reason): void {
-  noteDecision(node, out, kinds.NOTE_ALONE, '', about, why);
+export function noteSinglePoint(step: Step, about: Peer, why: Reason): void {
+  noteDecision(step, kinds.NOTE_ALONE, '', about, why);
 }
 
-export function noteDiscovered(node: Node, out: Outbox, teller: Peer, cluster: string): void {
-  noteDecision(node, out, kinds.NOTE_DISCOVERED, cluster, teller, '');
+export function noteDiscovered(step: Step, teller: Peer, cluster: string): void {
+  noteDecision(step, kinds.NOTE_DISCOVERED, cluster, teller, '');
 }
 
 /** Reports a node's current trust level and the reason for it (R8.1-3). */
-export function noteLevel(node: Node, out: Outbox, about: Peer, level: number, why: Reason): void {
-  noteDecision(node, out, kinds.NOTE_LEVEL, '', about, why, [], level);
+export function noteLevel(step: Step, about: Peer, level: number, why: Reason): void {
+  noteDecision(step, kinds.NOTE_LEVEL, '', about, why, [], level);
 }
 
 /** Reports a decision about a pod, model or member, with its reason, the peer involved and the rejected alternatives. */
 export function noteDecision(
-  node: Node,
-  out: Outbox,
+  step: Step,
   what: number,
   subject: string,
   about: Peer,
@@ -80,8 +82,8 @@ export function noteDecision(
   others: readonly kinds.RejectedCandidate[] = [],
   code = 0,
 ): void {
-  const id = { origin: node.self, originBoot: node.bootCount, n: 0, attempt: 0 };
-  sendNote(node, out, id, {
+  const id = { origin: step.node.self, originBoot: step.node.bootCount, n: 0, attempt: 0 };
+  sendNote(step, id, {
     note: what,
     model: subject.slice(0, 128),
     chosen: about,
@@ -92,7 +94,7 @@ export function noteDecision(
   });
 }
 
-function sendNote(node: Node, out: Outbox, request: RequestId, body: kinds.Noted): void {
+function sendNote({ node, out }: Step, request: RequestId, body: kinds.Noted): void {
   const { origin, originBoot, n, attempt } = request;
   out.send(kinds.NOTED, node.self, OBSERVER, origin, originBoot, n, attempt, body);
 }

@@ -1,9 +1,9 @@
 import type { Peer } from '../kernel/peers.ts';
 import { drawBelow, sampleSlice } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { DIRECTORY } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import type { IndexNode } from './index-node.ts';
 import { CHECKSUM_RANGES, rangeOfRank, ranksOfRange, type Directory } from './directory.ts';
 import { compareVersions } from '../schema/manifest.ts';
@@ -27,7 +27,8 @@ export function startExchange(node: Node, index: IndexNode, now: Now): void {
   index.nextExchangeUs = otherIndexNodes(node).length === 0 ? NEVER_US : now.monoUs + 1;
 }
 
-export function onExchangeAlarm(node: Node, index: IndexNode, now: Now, out: Outbox): void {
+export function onExchangeAlarm(step: Step, index: IndexNode): void {
+  const { node, now } = step;
   if (now.monoUs < index.nextExchangeUs) return;
   const { exchangeUs, exchangeFanout } = node.config.parameters;
   // Add jitter, so that index nodes that start together do not stay synchronised.
@@ -38,26 +39,20 @@ export function onExchangeAlarm(node: Node, index: IndexNode, now: Now, out: Out
     sums.push(index.directory.sumHighOf(part), index.directory.sumLowOf(part));
   const body: DirectoryPart = { sums, fromRank: 0, untilRank: 0, held: [], wanted: [] };
   for (const peer of sampleSlice(node.random, otherIndexNodes(node), exchangeFanout)) {
-    sendPart(node, out, peer, body);
-    sendTestimonyChecksum(node, index.book, out, peer, 1);
+    sendPart(step, peer, body);
+    sendTestimonyChecksum(step, index.book, peer, 1);
   }
 }
 
-export function onDirectory(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
+export function onDirectory(step: Step, index: IndexNode, envelope: Envelope): void {
   const body = envelope.body as DirectoryPart;
-  if (body.sums.length > 0) answerChecksums(node, index, out, envelope.from, body.sums);
-  if (body.untilRank > 0) compareHeld(node, index, now, out, envelope.from, body);
-  if (body.wanted.length > 0) sendWanted(node, index, now, out, envelope.from, body.wanted);
+  if (body.sums.length > 0) answerChecksums(step, index, envelope.from, body.sums);
+  if (body.untilRank > 0) compareHeld(step, index, envelope.from, body);
+  if (body.wanted.length > 0) sendWanted(step, index, envelope.from, body.wanted);
 }
 
 /** Lists this node's entries in each range whose checksum differs. */
-function answerChecksums(
-  node: Node,
-  { directory }: IndexNode,
-  out: Outbox,
-  to: Peer,
-  sums: readonly number[],
-): void {
+function answerChecksums(step: Step, { directory }: IndexNode, to: Peer, sums: readonly number[]): void {
   if (sums.length !== 2 * CHECKSUM_RANGES) return;
   const isSame = (part: number): boolean =>
     sums[2 * part] === directory.sumHighOf(part) && sums[2 * part + 1] === directory.sumLowOf(part);
@@ -65,19 +60,19 @@ function answerChecksums(
     (part) => !isSame(part),
   );
   if (differing.length === 0) return;
-  const slotsOf = slotsByPart(node, directory);
-  const first = drawBelow(node.random, differing.length);
+  const slotsOf = slotsByPart(step.node, directory);
+  const first = drawBelow(step.node.random, differing.length);
   let chunks = 0;
   for (let i = 0; i < differing.length; i++) {
     const part = differing[(first + i) % differing.length];
     const held = slotsOf[part].map((slot) => heldAt(directory, slot));
     const { fromRank, untilRank } = ranksOfRange(part);
-    const rankAt = (place: number): number => node.pure.rank(held[place].peer);
+    const rankAt = (place: number): number => step.node.pure.rank(held[place].peer);
     let start = 0;
     do {
       if (chunks++ >= MAX_CHUNKS) return;
       const end = Math.min(start + MAX_HELD, held.length);
-      sendPart(node, out, to, {
+      sendPart(step, to, {
         sums: [],
         fromRank: start === 0 ? fromRank : rankAt(start),
         untilRank: end === held.length ? untilRank : rankAt(end),
@@ -91,13 +86,12 @@ function answerChecksums(
 
 /** Sends the entries that are newer here, and requests those that are newer on the other node. */
 function compareHeld(
-  node: Node,
+  step: Step,
   index: IndexNode,
-  now: Now,
-  out: Outbox,
   to: Peer,
   { fromRank, untilRank, held }: DirectoryPart,
 ): void {
+  const { node, now } = step;
   const { directory } = index;
   const wanted: Peer[] = [];
   const given: Peer[] = [];
@@ -108,7 +102,7 @@ function compareHeld(
     const slot = directory.slotOf(peer);
     const isQuarantinedHere = index.evidence.has(peer);
     if (isQuarantinedHere && !theirs.isQuarantined)
-      sendEvidence(node, out, to, index.evidence.get(peer)!, node.config.parameters.maxHops);
+      sendEvidence(step, to, index.evidence.get(peer)!, node.config.parameters.maxHops);
     const order = slot < 0 ? -1 : orderOf(directory, slot, theirs);
     const isProofWanted = theirs.isQuarantined && !isQuarantinedHere;
     if (order < 0 || order === DIFFERENT || isProofWanted) wanted.push(peer);
@@ -119,12 +113,11 @@ function compareHeld(
     if (!named.has(peer)) given.push(peer);
   }
   sendRows(
-    node,
-    out,
+    step,
     to,
     given.flatMap((peer) => rowOf(node, index, now, peer, 0) ?? []),
   );
-  if (wanted.length > 0) sendPart(node, out, to, { sums: [], fromRank: 0, untilRank: 0, held: [], wanted });
+  if (wanted.length > 0) sendPart(step, to, { sums: [], fromRank: 0, untilRank: 0, held: [], wanted });
 }
 
 /** The versions are equal but the announcements differ, so each side needs the other's entry. */
@@ -138,23 +131,15 @@ function orderOf(directory: Directory, slot: number, theirs: Held): number {
   return isSame ? 0 : DIFFERENT;
 }
 
-function sendWanted(
-  node: Node,
-  index: IndexNode,
-  now: Now,
-  out: Outbox,
-  to: Peer,
-  wanted: readonly Peer[],
-): void {
+function sendWanted(step: Step, index: IndexNode, to: Peer, wanted: readonly Peer[]): void {
   for (const peer of wanted) {
     const evidence = index.evidence.get(peer);
-    if (evidence !== undefined) sendEvidence(node, out, to, evidence, node.config.parameters.maxHops);
+    if (evidence !== undefined) sendEvidence(step, to, evidence, step.node.config.parameters.maxHops);
   }
   sendRows(
-    node,
-    out,
+    step,
     to,
-    wanted.flatMap((peer) => rowOf(node, index, now, peer, 0) ?? []),
+    wanted.flatMap((peer) => rowOf(step.node, index, step.now, peer, 0) ?? []),
   );
 }
 
@@ -189,6 +174,6 @@ function sortByRank(node: Node, directory: Directory, slots: number[]): number[]
   return slots.sort((left, right) => rankAt(left) - rankAt(right));
 }
 
-function sendPart(node: Node, out: Outbox, to: Peer, body: DirectoryPart): void {
-  send(node, out, DIRECTORY, to, body);
+function sendPart(step: Step, to: Peer, body: DirectoryPart): void {
+  send(step, DIRECTORY, to, body);
 }

@@ -1,23 +1,23 @@
-import type { Outbox } from '../kernel/envelope.ts';
 import type { Now } from '../kernel/time.ts';
 import { isLoadCurrent, loadOf } from '../inference/load.ts';
 import { versionOf } from '../membership/announcing.ts';
 import { indexNodesOf } from '../membership/members.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { BEAT, beatBody, type Beat } from '../schema/kinds.ts';
 import { sendDueTestimony } from './trust-reports.ts';
 import { testNodesOf } from '../membership/testers.ts';
 import { check } from '../kernel/check.ts';
 import { assertLoad } from '../inference/assertions.ts';
 
-export function onHeartbeatAlarm(node: Node, now: Now, out: Outbox): void {
+export function onHeartbeatAlarm(step: Step): void {
+  const { node, now } = step;
   if (now.monoUs < node.presence.nextBeatUs) return;
-  beat(node, now, out);
-  sendDueTestimony(node, now, out);
+  beat(step);
+  sendDueTestimony(step);
   node.presence.nextBeatUs = now.monoUs + node.config.parameters.heartbeatUs;
 }
 
-function beat(node: Node, now: Now, out: Outbox): void {
+function beat({ node, now, out }: Step): void {
   const { presence } = node;
   let { said } = presence;
   if (said === null || !isBeatCurrent(node, said, now)) {

@@ -10,7 +10,7 @@ import { createPersistence, persistenceShape, saveIndexState } from './persisten
 import { evidenceShape } from '../schema/registry-bodies.ts';
 import { dropMember, isGone, mergeAnnouncement, onForwardAlarm, queueForwarding } from './registry.ts';
 import { onStandingSweep, trustAt } from './trust-reports.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { memoryOf } from '../models/registry.ts';
 import {
   FOUND,
@@ -24,7 +24,7 @@ import {
   type Candidate,
   type Find,
 } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { flag, integer, optional, own, peer, record, shared, table, type Of } from '../kernel/shape.ts';
 import { noteSinglePoint, reply } from '../base/send.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
@@ -89,10 +89,11 @@ export function nextIndexAlarm({ nextSweepUs, nextExchangeUs, nextPassUs }: Inde
 }
 
 /** Handles an announcement. A node announces itself to a few index nodes, which forward it to the rest (R5.2-3). */
-export function onManifest(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
+export function onManifest(step: Step, index: IndexNode, envelope: Envelope): void {
+  const { node, now } = step;
   const announced = envelope.body as Announcement;
   const { id } = announced.manifest;
-  const learnt = mergeAnnouncement(node, index, out, announced, now.monoUs);
+  const learnt = mergeAnnouncement(step, index, announced, now.monoUs);
   if (learnt === 'refused') return;
   if (learnt === 'new') queueForwarding(node, index, now, id, node.config.parameters.maxHops);
   const slot = index.directory.slotOf(id);
@@ -103,9 +104,10 @@ export function onManifest(node: Node, index: IndexNode, now: Now, out: Outbox, 
   index.directory.hear(node.pure, slot, null, now.monoUs);
 }
 
-export function onBeat(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
+export function onBeat(step: Step, index: IndexNode, envelope: Envelope): void {
+  const { node, now } = step;
   const { version, load } = envelope.body as Beat;
-  onSignOfLife(node, out, envelope.from);
+  onSignOfLife(step, envelope.from);
   const { directory } = index;
   const slot = directory.slotOf(envelope.from);
   const isUnattested = slot >= 0 && directory.isUnattestedAt(slot);
@@ -115,12 +117,13 @@ export function onBeat(node: Node, index: IndexNode, now: Now, out: Outbox, enve
     return;
   }
   const order = slot < 0 ? 1 : compareVersions(version, directory.at(slot).version);
-  if (order > 0 || isUnattested) reply(node, out, envelope, MANIFEST_WANTED, {});
+  if (order > 0 || isUnattested) reply(step, envelope, MANIFEST_WANTED, {});
   if (order === 0) directory.hear(node.pure, slot, load, now.monoUs);
 }
 
 /** Answers a lookup immediately, even if the result is empty (R3-3). During warm-up the answer is NOT_READY. */
-export function onFind(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
+export function onFind(step: Step, index: IndexNode, envelope: Envelope): void {
+  const { node, now } = step;
   const find = envelope.body as Find;
   const { directory } = index;
   const bringing = forwardingOperation(find.minTrust);
@@ -128,11 +131,11 @@ export function onFind(node: Node, index: IndexNode, now: Now, out: Outbox, enve
     findLookupRefusal(node, index, now, envelope.from, bringing) ?? findWarmUpRefusal(node, index, now, find);
   if (refusal !== null) {
     const retryAfterUs = refusal.code === NOT_READY ? Math.max(1, index.warmAtUs - now.monoUs) : 0;
-    reply(node, out, envelope, REFUSED, { ...refusal, retryAfterUs, struck: [] });
+    reply(step, envelope, REFUSED, { ...refusal, retryAfterUs, struck: [] });
     return;
   }
   const isModelKnown = directory.offeringOf(find.model).size + directory.fittingOf(find.model).size > 0;
-  reply(node, out, envelope, FOUND, {
+  reply(step, envelope, FOUND, {
     candidates: isModelKnown ? chooseCandidates(node, index, now, find) : [],
     bridges: find.withBridges ? chooseBridges(node, index, now, bringing) : [],
     isModelKnown,
@@ -178,14 +181,15 @@ function findWarmUpRefusal(
 }
 
 /** Tells a bridge which models this cluster offers, so that it can advertise them to other clusters. */
-export function onFindOffers(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
-  if (now.monoUs < index.warmAtUs) return;
-  reply(node, out, envelope, OFFERED, { models: index.directory.modelsOffered().slice(0, MAX_MODELS) });
+export function onFindOffers(step: Step, index: IndexNode, envelope: Envelope): void {
+  if (step.now.monoUs < index.warmAtUs) return;
+  reply(step, envelope, OFFERED, { models: index.directory.modelsOffered().slice(0, MAX_MODELS) });
 }
 
-export function onIndexAlarm(node: Node, index: IndexNode, now: Now, out: Outbox): void {
-  onForwardAlarm(node, index, now, out);
-  onExchangeAlarm(node, index, now, out);
+export function onIndexAlarm(step: Step, index: IndexNode): void {
+  const { node, now } = step;
+  onForwardAlarm(step, index);
+  onExchangeAlarm(step, index);
   if (now.monoUs < index.nextSweepUs) return;
   index.nextSweepUs = now.monoUs + node.config.parameters.sweepUs;
   const { directory } = index;
@@ -193,17 +197,17 @@ export function onIndexAlarm(node: Node, index: IndexNode, now: Now, out: Outbox
   for (const slot of directory.slots())
     if (isGone(node, now.monoUs - directory.heardAt(slot))) silent.push(directory.peerAt(slot));
   silent.sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
-  for (const one of silent) dropMember(node, index, one, out);
-  onStandingSweep(node, index, now, out);
-  saveIndexState(node, index, now, out);
-  if (!index.isSurveyed && now.monoUs >= index.warmAtUs + SURVEY_AFTER_US) surveyTypes(node, index, out);
+  for (const one of silent) dropMember(step, index, one);
+  onStandingSweep(step, index);
+  saveIndexState(step, index);
+  if (!index.isSurveyed && now.monoUs >= index.warmAtUs + SURVEY_AFTER_US) surveyTypes(step, index);
 }
 
 /** The delay after warm-up by which all nodes that started with this index node have sent a heartbeat. */
 const SURVEY_AFTER_US = 5_000_000;
 
 /** Reports each node type of which the cluster has exactly one node (R3-1). */
-function surveyTypes(node: Node, index: IndexNode, out: Outbox): void {
+function surveyTypes(step: Step, index: IndexNode): void {
   index.isSurveyed = true;
   const { directory } = index;
   for (const type of NODE_TYPES) {
@@ -214,7 +218,7 @@ function surveyTypes(node: Node, index: IndexNode, out: Outbox): void {
       count++;
       only = directory.peerAt(slot);
     }
-    if (count === 1) noteSinglePoint(node, out, only!, because('only-of-type', type));
+    if (count === 1) noteSinglePoint(step, only!, because('only-of-type', type));
   }
 }
 

@@ -3,8 +3,7 @@ import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import { MAX_DISK_WRITES, recordOf, type DiskRecord, type DiskWrite } from '../schema/disk-records.ts';
-import type { Outbox } from '../kernel/envelope.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { flag, integer, list, peer, record, type Of } from '../kernel/shape.ts';
 import type { IndexNode } from './index-node.ts';
 import { createStandingLog, type StandingLog } from '../trust/standing-log.ts';
@@ -48,24 +47,24 @@ export function evidenceChanged(index: IndexNode, culprit: Peer): void {
 }
 
 /** Saves pending changes, with at most one STORE in flight. A failed write is retried at the next sweep. */
-export function saveIndexState(node: Node, index: IndexNode, now: Now, out: Outbox): void {
+export function saveIndexState(step: Step, index: IndexNode): void {
   const { keepsakes, book } = index;
-  saveEvidence(node, index, out);
-  const isDue = book !== null && book.conduct.size > 0 && now.monoUs >= keepsakes.nextConductUs;
-  if (isDue && keepsakes.storing === 0) save(node, keepsakes, out, conductWrites(node, book, now), true);
+  saveEvidence(step, index);
+  const isDue = book !== null && book.conduct.size > 0 && step.now.monoUs >= keepsakes.nextConductUs;
+  if (isDue && keepsakes.storing === 0) save(step, keepsakes, conductWrites(step.node, book, step.now), true);
 }
 
-export function saveEvidence(node: Node, index: IndexNode, out: Outbox): void {
+export function saveEvidence(step: Step, index: IndexNode): void {
   const { keepsakes } = index;
   if (keepsakes.storing !== 0 || keepsakes.unsaved.length === 0) return;
   keepsakes.flying = keepsakes.unsaved.slice(0, MAX_DISK_WRITES);
   keepsakes.unsaved = keepsakes.unsaved.slice(MAX_DISK_WRITES);
-  const idOf = (one: Peer): string => node.pure.idOf(one);
+  const idOf = (one: Peer): string => step.node.pure.idOf(one);
   const writes = keepsakes.flying.map((culprit): DiskWrite => {
     const evidence = index.evidence.get(culprit) ?? null;
     return { key: evidenceKey(idOf, culprit), record: evidence === null ? null : recordOf({ evidence }) };
   });
-  save(node, keepsakes, out, writes, false);
+  save(step, keepsakes, writes, false);
 }
 
 /** Returns the writes for all uptime pages as one batch, which also deletes unused pages. */
@@ -80,17 +79,17 @@ function conductWrites(node: Node, { conduct }: StandingLog, now: Now): DiskWrit
 }
 
 function save(
-  node: Node,
+  step: Step,
   keepsakes: IndexPersistence,
-  out: Outbox,
   writes: readonly DiskWrite[],
   isOfConduct: boolean,
 ): void {
-  keepsakes.storing = store(node, out, 'directory', writes);
+  keepsakes.storing = store(step, 'directory', writes);
   keepsakes.isOfConduct = isOfConduct;
 }
 
-export function onIndexStateStored(node: Node, now: Now, out: Outbox, _n: number, condition: number): void {
+export function onIndexStateStored(step: Step, _n: number, condition: number): void {
+  const { node, now } = step;
   const { keepsakes } = node.index!;
   keepsakes.storing = 0;
   if (condition !== DISK_FINE) {
@@ -99,5 +98,5 @@ export function onIndexStateStored(node: Node, now: Now, out: Outbox, _n: number
   } else if (keepsakes.isOfConduct)
     keepsakes.nextConductUs = now.monoUs + node.config.parameters.conductSaveUs;
   keepsakes.flying = [];
-  if (condition === DISK_FINE) saveEvidence(node, node.index!, out);
+  if (condition === DISK_FINE) saveEvidence(step, node.index!);
 }

@@ -1,9 +1,9 @@
 import type { Peer } from '../kernel/peers.ts';
 import { sampleSlice } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { EVIDENCE, NOTE_JOINED, NOTE_QUARANTINED, NOTE_REMOVED, ROWS } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import {
   countRefusal,
   REFUSAL_FORGED,
@@ -48,12 +48,12 @@ export type MergeResult = 'new' | 'old' | 'refused';
  * with the lower hash is kept. `heardUs` is the time of last contact to record for a new entry.
  */
 export function mergeAnnouncement(
-  node: Node,
+  step: Step,
   index: IndexNode,
-  out: Outbox,
   announced: Announcement,
   heardUs: number,
 ): MergeResult {
+  const { node } = step;
   const { directory } = index;
   const { manifest, version, attestations } = announced;
   const slot = directory.slotOf(manifest.id);
@@ -89,7 +89,7 @@ export function mergeAnnouncement(
   const isEquivocation = known !== null && order === 0 && !isSameBody;
   if (isEquivocation) {
     const [first, second] = hash < knownHash ? [announced, known] : [known, announced];
-    addEvidence(node, index, out, { first, second }, node.config.parameters.maxHops);
+    addEvidence(step, index, { first, second }, node.config.parameters.maxHops);
     if (first === known) {
       directory.quarantine(node.pure, slot);
       return 'new';
@@ -97,7 +97,7 @@ export function mergeAnnouncement(
   }
   const place = directory.put(node.pure, announced, hash, valid, heardUs);
   if (isEquivocation || index.evidence.has(manifest.id)) directory.quarantine(node.pure, place);
-  if (known === null) note(node, out, null, NOTE_JOINED, manifest.id);
+  if (known === null) note(step, null, NOTE_JOINED, manifest.id);
   return 'new';
 }
 
@@ -131,23 +131,23 @@ function compareFingerprints(
 }
 
 /** Removes a node from the directory, but keeps any evidence against it. */
-export function dropMember(node: Node, index: IndexNode, peer: Peer, out: Outbox): void {
+export function dropMember(step: Step, index: IndexNode, peer: Peer): void {
   const slot = index.directory.slotOf(peer);
   if (slot < 0) return;
-  index.directory.drop(node.pure, slot);
+  index.directory.drop(step.node.pure, slot);
   index.pending.delete(peer);
-  note(node, out, null, NOTE_REMOVED, peer);
+  note(step, null, NOTE_REMOVED, peer);
 }
 
 /** Verifies evidence from another index node before accepting it, so that no node can be framed (R4-3). */
-export function onEvidence(node: Node, index: IndexNode, out: Outbox, envelope: Envelope): void {
+export function onEvidence(step: Step, index: IndexNode, envelope: Envelope): void {
   const { evidence, hopsLeft } = envelope.body as EvidenceFound;
   if (index.evidence.has(evidence.first.manifest.id)) return;
-  if (!isProof(node, evidence)) {
-    countRefusal(node, REFUSAL_FORGED);
+  if (!isProof(step.node, evidence)) {
+    countRefusal(step.node, REFUSAL_FORGED);
     return;
   }
-  addEvidence(node, index, out, evidence, Math.min(hopsLeft, node.config.parameters.maxHops));
+  addEvidence(step, index, evidence, Math.min(hopsLeft, step.node.config.parameters.maxHops));
 }
 
 /** Returns true if the evidence has two different manifests with the same version, validly signed by one key. */
@@ -162,18 +162,19 @@ function isProof(node: Node, { first, second }: Evidence): boolean {
   );
 }
 
-function addEvidence(node: Node, index: IndexNode, out: Outbox, evidence: Evidence, hopsLeft: number): void {
+function addEvidence(step: Step, index: IndexNode, evidence: Evidence, hopsLeft: number): void {
+  const { node } = step;
   const { id } = evidence.first.manifest;
   const slot = index.directory.slotOf(id);
   if (slot >= 0) index.directory.quarantine(node.pure, slot);
   if (index.evidence.has(id) || !makeRoom(node, index, slot >= 0)) return;
   index.evidence.set(id, evidence);
   evidenceChanged(index, id);
-  saveEvidence(node, index, out);
-  note(node, out, null, NOTE_QUARANTINED, id);
+  saveEvidence(step, index);
+  note(step, null, NOTE_QUARANTINED, id);
   if (hopsLeft === 0) return;
   for (const peer of sampleSlice(node.random, otherIndexNodes(node), node.config.parameters.passFanout))
-    sendEvidence(node, out, peer, evidence, hopsLeft - 1);
+    sendEvidence(step, peer, evidence, hopsLeft - 1);
 }
 
 /** Returns true if there is room for more evidence. Evidence against a member may evict evidence against a non-member. */
@@ -189,9 +190,9 @@ function makeRoom(node: Node, index: IndexNode, isMember: boolean): boolean {
   return true;
 }
 
-export function sendEvidence(node: Node, out: Outbox, to: Peer, evidence: Evidence, hopsLeft: number): void {
+export function sendEvidence(step: Step, to: Peer, evidence: Evidence, hopsLeft: number): void {
   const body: EvidenceFound = { evidence, hopsLeft };
-  send(node, out, EVIDENCE, to, body);
+  send(step, EVIDENCE, to, body);
 }
 
 /** Queues an announcement for other index nodes (R5.2-3). Batching limits a flooding node to one update per round. */
@@ -201,7 +202,8 @@ export function queueForwarding(node: Node, index: IndexNode, now: Now, peer: Pe
   if (index.nextPassUs === NEVER_US) index.nextPassUs = now.monoUs + node.config.parameters.passUs;
 }
 
-export function onForwardAlarm(node: Node, index: IndexNode, now: Now, out: Outbox): void {
+export function onForwardAlarm(step: Step, index: IndexNode): void {
+  const { node, now } = step;
   if (now.monoUs < index.nextPassUs) return;
   index.nextPassUs = NEVER_US;
   const others = otherIndexNodes(node);
@@ -209,7 +211,7 @@ export function onForwardAlarm(node: Node, index: IndexNode, now: Now, out: Outb
   const rows = peers.flatMap((peer) => rowOf(node, index, now, peer, index.pending.get(peer)! - 1) ?? []);
   index.pending.clear();
   for (const to of sampleSlice(node.random, others, node.config.parameters.passFanout))
-    sendRows(node, out, to, rows);
+    sendRows(step, to, rows);
 }
 
 /** Returns a node's entry for sending to another index node, or null if the entry is missing or has timed out. */
@@ -222,21 +224,22 @@ export function rowOf(node: Node, index: IndexNode, now: Now, peer: Peer, hopsLe
   return { announced: directory.at(slot), load: directory.loadAt(slot), ageUs, hopsLeft };
 }
 
-export function sendRows(node: Node, out: Outbox, to: Peer, rows: readonly Row[]): void {
+export function sendRows(step: Step, to: Peer, rows: readonly Row[]): void {
   for (let i = 0; i < rows.length; i += MAX_ROWS) {
     const body = { rows: rows.slice(i, i + MAX_ROWS) };
-    send(node, out, ROWS, to, body);
+    send(step, ROWS, to, body);
   }
 }
 
 /** Merges entries from another index node. A relayed entry supplies a manifest and load, but is no proof of liveness. */
-export function onRows(node: Node, index: IndexNode, now: Now, out: Outbox, envelope: Envelope): void {
+export function onRows(step: Step, index: IndexNode, envelope: Envelope): void {
+  const { node, now } = step;
   const { directory } = index;
   const { rows } = envelope.body as Rows;
   for (const { announced, load, ageUs, hopsLeft } of rows) {
     const { id } = announced.manifest;
     if (!directory.has(id) && isGone(node, ageUs)) continue;
-    const learnt = mergeAnnouncement(node, index, out, announced, now.monoUs - ageUs);
+    const learnt = mergeAnnouncement(step, index, announced, now.monoUs - ageUs);
     // A rejected row does not invalidate the others.
     if (learnt === 'refused') continue;
     const slot = directory.slotOf(id);

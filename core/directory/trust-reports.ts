@@ -2,9 +2,9 @@ import type { Peer } from '../kernel/peers.ts';
 import { Digest } from '../kernel/digest.ts';
 import { drawBelow, sampleSlice } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { LEVEL, TESTIMONY, TESTIMONY_SUM } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_FORGED, REFUSAL_MISPLACED } from '../base/refusals.ts';
 import { foldValue } from '../kernel/snapshot.ts';
 import { noteLevel, send } from '../base/send.ts';
@@ -58,13 +58,14 @@ function ownTestimony(node: Node, now: Now): Testimony | null {
   return { speaker: node.self, attestations, vouches: said, audits: audits as Testimony['audits'] };
 }
 
-export function sendOwnTestimony(node: Node, now: Now, out: Outbox, index: Peer): void {
-  const testimony = ownTestimony(node, now);
-  if (testimony !== null) sendTestimony(node, out, index, testimony, node.config.parameters.maxHops);
+export function sendOwnTestimony(step: Step, index: Peer): void {
+  const testimony = ownTestimony(step.node, step.now);
+  if (testimony !== null) sendTestimony(step, index, testimony, step.node.config.parameters.maxHops);
 }
 
 /** Sends this node's vouches and audits when one takes effect, and every `exchangeUs` since they are unacknowledged. */
-export function sendDueTestimony(node: Node, now: Now, out: Outbox): void {
+export function sendDueTestimony(step: Step): void {
+  const { node, now } = step;
   const { vouches, audits } = node.config;
   if (vouches.length === 0 && audits.length === 0) return;
   let due = 0;
@@ -74,15 +75,16 @@ export function sendDueTestimony(node: Node, now: Now, out: Outbox): void {
   const isAgain = node.presence.beats % Math.ceil(exchangeUs / heartbeatUs) === 0;
   if (due === node.presence.vouched && !isAgain) return;
   node.presence.vouched = due;
-  for (const index of announcementTargets(node, indexNodesOf(node))) sendOwnTestimony(node, now, out, index);
+  for (const index of announcementTargets(node, indexNodesOf(node))) sendOwnTestimony(step, index);
 }
 
-function sendTestimony(node: Node, out: Outbox, to: Peer, testimony: Testimony, hopsLeft: number): void {
-  send(node, out, TESTIMONY, to, { testimony, hopsLeft });
+function sendTestimony(step: Step, to: Peer, testimony: Testimony, hopsLeft: number): void {
+  send(step, TESTIMONY, to, { testimony, hopsLeft });
 }
 
 /** Handles a trust message. Returns false if the roles of the sender or receiver do not allow it. */
-export function onTrustMessage(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
+export function onTrustMessage(step: Step, envelope: Envelope): boolean {
+  const { node, now } = step;
   const { index } = node;
   const isOfIndexNode = isIndexNode(node, envelope.from);
   if (envelope.kind === LEVEL) {
@@ -90,20 +92,14 @@ export function onTrustMessage(node: Node, now: Now, out: Outbox, envelope: Enve
     return isOfIndexNode;
   }
   if (index === null) return false;
-  if (envelope.kind === TESTIMONY) onTestimony(node, index, now, out, envelope, isOfIndexNode);
-  else if (isOfIndexNode) onTestimonySum(node, index, out, envelope);
+  if (envelope.kind === TESTIMONY) onTestimony(step, index, envelope, isOfIndexNode);
+  else if (isOfIndexNode) onTestimonySum(step, index, envelope);
   return envelope.kind === TESTIMONY || isOfIndexNode;
 }
 
 /** Merges testimony from its author or from another index node, verifying each document separately. */
-function onTestimony(
-  node: Node,
-  index: IndexNode,
-  now: Now,
-  out: Outbox,
-  envelope: Envelope,
-  isOfIndexNode: boolean,
-): void {
+function onTestimony(step: Step, index: IndexNode, envelope: Envelope, isOfIndexNode: boolean): void {
+  const { node, now } = step;
   const { testimony, hopsLeft } = envelope.body as TestimonyMessage;
   if (envelope.from !== testimony.speaker && !isOfIndexNode) {
     countRefusal(node, REFUSAL_MISPLACED);
@@ -120,7 +116,7 @@ function onTestimony(
   if (!mergeTestimony(node.pure, index.book, checked, maxSpeakers)) return;
   const hops = Math.min(hopsLeft, maxHops) - 1;
   if (hops > 0) index.book.pending.set(checked.speaker, hops);
-  recomputeLevels(node, index, index.book, now, out);
+  recomputeLevels(step, index, index.book);
 }
 
 /** Returns the valid documents of a testimony. Vouches count only if attestations entitle the author to vouch. */
@@ -153,38 +149,40 @@ function filterValidTestimony(
 }
 
 /** Updates the observed uptime of vouched-for nodes, forwards new testimony and recomputes trust levels. */
-export function onStandingSweep(node: Node, index: IndexNode, now: Now, out: Outbox): void {
+export function onStandingSweep(step: Step, index: IndexNode): void {
   const { book } = index;
   if (book === null) return;
-  const tookUs = now.monoUs - book.countedUs;
-  book.countedUs = now.monoUs;
-  const { risePeerUs, riseCommunityUs } = node.config.parameters;
+  const tookUs = step.now.monoUs - book.countedUs;
+  book.countedUs = step.now.monoUs;
+  const { risePeerUs, riseCommunityUs } = step.node.config.parameters;
   const mostUs = 2 * Math.max(risePeerUs, riseCommunityUs);
   for (const subject of vouchedIn(book)) observe(book, subject, tookUs, index.directory.has(subject), mostUs);
-  forwardTestimonies(node, book, out);
-  recomputeLevels(node, index, book, now, out);
+  forwardTestimonies(step, book);
+  recomputeLevels(step, index, book);
 }
 
-function forwardTestimonies(node: Node, book: StandingLog, out: Outbox): void {
+function forwardTestimonies(step: Step, book: StandingLog): void {
+  const { node } = step;
   if (book.pending.size === 0) return;
   const speakers = [...book.pending.keys()].sort(
     (left, right) => node.pure.rank(left) - node.pure.rank(right),
   );
   for (const to of sampleSlice(node.random, otherIndexNodes(node), node.config.parameters.passFanout))
-    for (const speaker of speakers) push(node, book, out, to, speaker, book.pending.get(speaker)!);
+    for (const speaker of speakers) push(step, book, to, speaker, book.pending.get(speaker)!);
   book.pending.clear();
 }
 
-function push(node: Node, book: StandingLog, out: Outbox, to: Peer, speaker: Peer, hopsLeft: number): void {
+function push(step: Step, book: StandingLog, to: Peer, speaker: Peer, hopsLeft: number): void {
   const { attestations, vouches, audits } = book.speakers.get(speaker)!;
-  sendTestimony(node, out, to, { speaker, attestations, vouches, audits }, hopsLeft);
+  sendTestimony(step, to, { speaker, attestations, vouches, audits }, hopsLeft);
 }
 
 /** A sentinel expiry time: the node was not in the directory when its level was last computed. */
 const UNLISTED = 0;
 
 /** Recomputes each node's earned trust level, and notifies the node if that differs from its attested level. */
-function recomputeLevels(node: Node, index: IndexNode, book: StandingLog, now: Now, out: Outbox): void {
+function recomputeLevels(step: Step, index: IndexNode, book: StandingLog): void {
+  const { node, now } = step;
   const { directory } = index;
   const { parameters } = node.config;
   const isGuilty = (peer: Peer): boolean => index.evidence.has(peer);
@@ -223,11 +221,11 @@ function recomputeLevels(node: Node, index: IndexNode, book: StandingLog, now: N
     const isNew = before === undefined || before.untilWallUs === UNLISTED;
     book.earned.set(subject, { level: found.level, untilWallUs: found.untilWallUs });
     const isChanged = isNew || before.level !== found.level;
-    if (isChanged) noteLevel(node, out, subject, found.level, because('trust-grounds', ...found.why));
+    if (isChanged) noteLevel(step, subject, found.level, because('trust-grounds', ...found.why));
     const isOther = found.level !== attestedLevelOf(attested, now.wallUs).level;
     if ((isChanged && !isNew) || (isOther && (isChanged || isTelling))) {
       const holdsUs = Math.max(0, Math.min(parameters.levelUs, found.untilWallUs - now.wallUs));
-      send(node, out, LEVEL, manifest.id, {
+      send(step, LEVEL, manifest.id, {
         level: found.level,
         holdsUs,
       });
@@ -256,27 +254,21 @@ function onLevel(node: Node, now: Now, envelope: Envelope): void {
 }
 
 /** Sends a checksum of all testimony to another index node, as part of anti-entropy (R3-2). */
-export function sendTestimonyChecksum(
-  node: Node,
-  book: StandingLog | null,
-  out: Outbox,
-  to: Peer,
-  asks: 0 | 1,
-): void {
+export function sendTestimonyChecksum(step: Step, book: StandingLog | null, to: Peer, asks: 0 | 1): void {
   if (book === null && asks === 1) return;
-  const body: TestimonySum = { sum: sumOf(node, book), asks };
-  send(node, out, TESTIMONY_SUM, to, body);
+  const body: TestimonySum = { sum: sumOf(step.node, book), asks };
+  send(step, TESTIMONY_SUM, to, body);
 }
 
-function onTestimonySum(node: Node, { book }: IndexNode, out: Outbox, envelope: Envelope): void {
+function onTestimonySum(step: Step, { book }: IndexNode, envelope: Envelope): void {
   const { sum, asks } = envelope.body as TestimonySum;
-  if (sum === sumOf(node, book)) return;
-  if (asks === 1) sendTestimonyChecksum(node, book, out, envelope.from, 0);
+  if (sum === sumOf(step.node, book)) return;
+  if (asks === 1) sendTestimonyChecksum(step, book, envelope.from, 0);
   if (book === null) return;
-  const speakers = speakersOf(node, book);
-  const first = speakers.length > MAX_PUSHED ? drawBelow(node.random, speakers.length) : 0;
+  const speakers = speakersOf(step.node, book);
+  const first = speakers.length > MAX_PUSHED ? drawBelow(step.node.random, speakers.length) : 0;
   for (let i = 0; i < Math.min(MAX_PUSHED, speakers.length); i++)
-    push(node, book, out, envelope.from, speakers[(first + i) % speakers.length], 1);
+    push(step, book, envelope.from, speakers[(first + i) % speakers.length], 1);
 }
 
 function speakersOf(node: Node, { speakers }: StandingLog): Peer[] {

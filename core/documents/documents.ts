@@ -86,21 +86,21 @@ export const documents: Feature<State, Of<typeof savedShape>> = {
 };
 
 function onDocuments(step: Step<State>, body: SuppliedDocuments): void {
-  const { node, now, out } = step;
+  const { node, now } = step;
   const { certificate, overrides } = body;
   const saved = { admitted: body.admitted, departed: body.departed };
   step.state = { ...saved, overrides };
   step.keep('admitted', saved);
   if (isAdmitted(node.pure, node.config.genesis, certificate, node.self, now)) {
-    renewOwn(node, now, out, certificate!);
+    renewOwn(step, certificate!);
     // If every admission has expired, no member is left to sponsor the others.
-    if (!isStarted(node) && !hasLeft(node) && isOwnAdmitted(node, now)) startDetector(node, now, out);
+    if (!isStarted(node) && !hasLeft(node) && isOwnAdmitted(node, now)) startDetector(step);
   }
-  expelBackdated(node, now, out);
+  expelBackdated(step);
   node.presence.valid = validMask(node, node.config.manifest, node.config.attestations);
   for (const index of liveMembersOf(node, 'index')) {
-    announceTo(node, out, index);
-    sendOwnTestimony(node, now, out, index);
+    announceTo(step, index);
+    sendOwnTestimony(step, index);
   }
-  if (node.bridge !== null) replaceAgreements(node, node.bridge, now, out, body.partners);
+  if (node.bridge !== null) replaceAgreements(step, node.bridge, body.partners);
 }

@@ -179,7 +179,7 @@ function acceptDocument(step: LedgerStep, document: LedgerDocument): Reason | nu
 
 function put(step: LedgerStep, name: string, document: LedgerDocument, isNews: boolean): void {
   putDocument(step, name, document, isNews);
-  if (document.tariff !== null) startCounting(new Step(storage, step.node, step.now, step.out));
+  if (document.tariff !== null) startCounting(new Step(storage, step));
 }
 
 function isFull({ state, node }: LedgerStep): boolean {
@@ -219,8 +219,7 @@ function confirm(step: LedgerStep, n: number, isKept: boolean): void {
     if (!isKept) one.faults = one.faults.map((fault, i) => (isIt[i] ? REFUSED_BY_DISK : fault));
   }
   const isDone = ({ names }: Ledger['waiting'][number]): boolean => names.every((one) => one === '');
-  for (const { to, faults } of state.waiting.filter(isDone))
-    replyTo(step.node, step.out, to, LEDGER_SUBMITTED, { faults });
+  for (const { to, faults } of state.waiting.filter(isDone)) replyTo(step, to, LEDGER_SUBMITTED, { faults });
   state.waiting = state.waiting.filter((one) => !isDone(one));
 }
 

@@ -1,9 +1,8 @@
 import { store } from '../base/device-calls.ts';
-import type { Outbox } from '../kernel/envelope.ts';
 import { flag, integer, optional, record, type Of } from '../kernel/shape.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { diskKey, featureDocument, featureName, recordOf } from '../schema/disk-records.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 
 const RETRY_US = 5_000_000;
 
@@ -18,13 +17,8 @@ export const writeShape = record({
 });
 type Write = Readonly<Of<typeof writeShape>>;
 
-export function write(
-  node: Node,
-  out: Outbox,
-  feature: string,
-  key: string,
-  document: string | null,
-): number {
+export function write(step: Step, feature: string, key: string, document: string | null): number {
+  const { node } = step;
   const features = node.hooks.ownFeatures(node);
   features.writes ??= new Map();
   features.writesByKey ??= new Map();
@@ -32,15 +26,15 @@ export function write(
   const before = writesByKey!.get(key);
   // This write supersedes a failed one for the same key.
   if (before !== undefined && writes!.get(before)!.hasFailed) writes!.delete(before);
-  return ask(node, out, { n: node.nextN, feature, key, document, hasFailed: false });
+  return ask(step, { n: node.nextN, feature, key, document, hasFailed: false });
 }
 
-function ask(node: Node, out: Outbox, asked: Write): number {
+function ask(step: Step, asked: Write): number {
   const { feature, key, document } = asked;
   const record = document === null ? null : recordOf({ feature: { feature, document } });
-  const n = store(node, out, 'features', [{ key, record }]);
-  node.features.writes!.set(n, asked);
-  node.features.writesByKey!.set(key, n);
+  const n = store(step, 'features', [{ key, record }]);
+  step.node.features.writes!.set(n, asked);
+  step.node.features.writesByKey!.set(key, n);
   return n;
 }
 
@@ -67,13 +61,14 @@ export function nextWriteUs({ features }: Node): number {
   return features.writeAgainUs ?? NEVER_US;
 }
 
-export function retryWrites(node: Node, now: Now, out: Outbox): void {
+export function retryWrites(step: Step): void {
+  const { node, now } = step;
   if (now.monoUs < nextWriteUs(node)) return;
   const features = node.hooks.ownFeatures(node);
   features.writeAgainUs = features.nextUs = null;
   const refused = [...(node.features.writes ?? [])].filter(([, { hasFailed }]) => hasFailed);
   for (const [asked, one] of refused.sort(([left], [right]) => left - right)) {
     node.features.writes!.delete(asked);
-    ask(node, out, { ...one, hasFailed: false });
+    ask(step, { ...one, hasFailed: false });
   }
 }

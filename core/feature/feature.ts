@@ -4,6 +4,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { writeDocument } from '../kernel/document-codec.ts';
 import type { Shape } from '../kernel/shape.ts';
+import type { StepContext } from '../kernel/step.ts';
 import type { Now } from '../kernel/time.ts';
 import { sampleMembers } from '../membership/members.ts';
 import { samplePeeredBridges } from '../peering/sessions.ts';
@@ -88,15 +89,15 @@ export interface Feature<State = unknown, Saved = unknown> {
   findExportFault?(step: Step<State>, cluster: string, priority: Priority | null): Reason | null;
 }
 
-/** The context of one hook call: the feature's state and the actions available to it. */
-export class Step<State> {
+/** The step context of a feature. It adds the feature's state, and the actions available to it. */
+export class Step<State> implements StepContext<Node> {
   readonly node: Node;
   /** Use `wallUs` for times that outlive a restart. `monoUs` never jumps, but resets at each boot. */
   readonly now: Now;
   readonly out: Outbox;
   private readonly feature: Feature<State>;
 
-  constructor(feature: Feature<State>, node: Node, now: Now, out: Outbox) {
+  constructor(feature: Feature<State>, { node, now, out }: StepContext<Node>) {
     forgetNextWake(node);
     this.feature = feature;
     this.node = node;
@@ -116,11 +117,11 @@ export class Step<State> {
 
   /** Sends a message and returns its request number. */
   get send(): (kind: number, to: Peer, body: unknown) => number {
-    return (kind, to, body) => send(this.node, this.out, kind, to, body);
+    return (kind, to, body) => send(this, kind, to, body);
   }
 
   get reply(): (envelope: ReplyTarget, kind: number, body: unknown) => void {
-    return (envelope, kind, body) => reply(this.node, this.out, envelope, kind, body);
+    return (envelope, kind, body) => reply(this, envelope, kind, body);
   }
 
   /** Returns up to `count` other live members of the cluster, chosen at random. */
@@ -136,22 +137,22 @@ export class Step<State> {
   /** Stores a record under one of the feature's keys; null deletes it. Returns the write id for `onKept`. */
   get keep(): (key: string, saved: unknown) => number {
     return (key, saved) => {
-      const { node, out, feature } = this;
+      const { node, feature } = this;
       const document = saved === null ? null : writeDocument(node.pure, feature.disk!, saved);
-      return write(node, out, feature.name, `${feature.name}/${key}`, document);
+      return write(this, feature.name, `${feature.name}/${key}`, document);
     };
   }
 
   /** Sends a held answer. Returns false if the request has already failed, e.g. at its deadline. */
   get release(): (request: Pick<AnsweredRequest, 'origin' | 'originBoot' | 'n'>) => boolean {
-    return (request) => releaseAnswer(this.node, this.now, this.out, request);
+    return (request) => releaseAnswer(this, request);
   }
 
   /** Signs a hash with the node's key, using the KEYS device. Returns the id for `onSigned`. */
   get sign(): (hash: string) => number {
     return (hash) => {
       const { node, feature } = this;
-      const n = sign(node, this.out, 'features', hash);
+      const n = sign(this, 'features', hash);
       (node.hooks.ownFeatures(node).asked ??= new Map()).set(n, feature.name);
       return n;
     };

@@ -5,6 +5,7 @@ import type { NodeConfig } from '../schema/config.ts';
 import { diskKey, featureName } from '../schema/disk-records.ts';
 import type { Archive } from './archive.ts';
 import { writeShape } from './feature-writes.ts';
+import type { StepContext } from '../kernel/step.ts';
 
 /** State shared by all features: pending signatures and writes, the latest write per key, and the retry time. */
 export const SHARED_FIELDS = {
@@ -34,6 +35,8 @@ export interface Node extends directory.Node {
   readonly archive: Archive;
   readonly hooks: FeatureHooks;
 }
+
+export type Step = StepContext<Node>;
 
 export interface FeatureHooks extends AgentHooks {
   configInForce(node: Pick<Node, 'given' | 'features'>): NodeConfig;

@@ -326,7 +326,7 @@ function runDueWorkFor(step: GovernanceStep, state: Governance): void {
       gossipDocuments(step, state);
     }
     revalidateAttestations(step.node);
-    expelRemoved(step.node, now, step.out);
+    expelRemoved(step);
   }
   if (state.inForce.untilWallUs < NEVER_US)
     state.nextLookUs = Math.min(state.nextLookUs, now.monoUs + state.inForce.untilWallUs - now.wallUs);

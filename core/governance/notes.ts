@@ -14,15 +14,15 @@ import { findJoinedCouncil } from './councils/following.ts';
 const LATE_US = 10_000_000;
 
 /** Reports to the observer the entries added since `height`, or a fork. */
-export function noteEntries({ node, out }: GovernanceStep, { archive }: Governance, height: number): void {
+export function noteEntries(step: GovernanceStep, { archive }: Governance, height: number): void {
   const { chain, decisions } = archive;
-  if (chain.height < height) noteDecision(node, out, NOTE_CONTESTED, `decision ${height}`, node.self, '');
+  if (chain.height < height) noteDecision(step, NOTE_CONTESTED, `decision ${height}`, step.node.self, '');
   for (const { entry } of decisions.slice(height)) {
     const { proposal, count } = entry;
     if (proposal === null || count === null) continue;
     const { yes, no, abstained, electorate, outcome } = count;
     const why = because('vote-count', entry.height, yes, no, abstained, electorate);
-    noteDecision(node, out, NOTE_DECIDED, proposal.title, proposal.author, why, [], outcome);
+    noteDecision(step, NOTE_DECIDED, proposal.title, proposal.author, why, [], outcome);
   }
 }
 
@@ -67,10 +67,10 @@ export function noteDivergences(
     )!;
     return because('value-by', formatValue(one, one.value!), nameDecision(state, one));
   };
-  const { node, out } = step;
+  const { node } = step;
   for (const { own, council } of now.filter((one) => !isKnown(one))) {
     const why = because('council-overridden', sayBy(own), sayBy(council));
-    noteDecision(node, out, NOTE_DIVERGED, subjectOf(own), node.self, why);
+    noteDecision(step, NOTE_DIVERGED, subjectOf(own), node.self, why);
   }
 }
 
@@ -85,7 +85,7 @@ function noteSetting(
   before: DecidedSetting | undefined,
   why: Reason,
 ): void {
-  const { node, out } = step;
+  const { node } = step;
   const what = CHANGES[now.what];
   // A confirmation is not a setting of its own.
   if (what === 'confirm') return;
@@ -93,7 +93,7 @@ function noteSetting(
   const values = isNumber(now)
     ? because('instead-of', formatValue(now, is), formatValue(now, was))
     : formatValue(now, is);
-  noteDecision(node, out, NOTE_SETTING, subjectOf(now), node.self, because('setting-changed', values, why));
+  noteDecision(step, NOTE_SETTING, subjectOf(now), node.self, because('setting-changed', values, why));
 }
 
 function subjectOf({ what, name }: DecidedSetting): string {

@@ -1,9 +1,9 @@
 import { ACCELERATOR } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { drainReasonOf } from '../membership/affiliation.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { ANSWER, INFER, REFUSED, WORKING, type Answer, type Infer, type Inferred } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { optional, integer, list, record, type Of } from '../kernel/shape.ts';
 import { reply } from '../base/send.ts';
@@ -115,50 +115,38 @@ function ownCompute(node: Node, compute: Compute): Compute {
   return compute === NO_WORK ? (node.compute = createCompute()) : compute;
 }
 
-/** Handles a RUN. `step` is null unless the request is a step of an agent. */
-export function onRun(
-  node: Node,
-  compute: Compute,
-  now: Now,
-  out: Outbox,
-  envelope: Envelope,
-  step: StepTerms | null,
-): void {
+/** Handles a RUN. `agentTerms` is null unless the request is a step of an agent. */
+export function onRun(step: Step, compute: Compute, envelope: Envelope, agentTerms: StepTerms | null): void {
+  const { node, now } = step;
   const want = envelope.body as Run;
   if (compute.jobs.some((job) => isSameJob(job, envelope))) {
-    reply(node, out, envelope, WORKING, { by: node.self, ahead: 0 });
+    reply(step, envelope, WORKING, { by: node.self, ahead: 0 });
     return;
   }
   const known = findCachedOutcome(compute.answered, now, envelope);
   // Only the original caller gets the cached answer. Others get a new run, which is safe: inference has no side
   // effects.
   if (known !== undefined && known.askers.includes(envelope.from)) {
-    reply(node, out, envelope, ANSWER, known.answer);
+    reply(step, envelope, ANSWER, known.answer);
     return;
   }
   const fault =
     findReason(node, compute, now, want) ??
     findConsentReason(node, now, envelope, want) ??
-    (step === null && wouldMissDeadline(node, compute, want) ? TOO_SLOW : null);
-  if (fault !== null) refuse(node, compute, out, envelope, fault);
-  else accept(node, ownCompute(node, compute), now, out, envelope, step);
+    (agentTerms === null && wouldMissDeadline(node, compute, want) ? TOO_SLOW : null);
+  if (fault !== null) refuse(step, compute, envelope, fault);
+  else accept(step, ownCompute(node, compute), envelope, agentTerms);
 }
 
-function accept(
-  node: Node,
-  compute: Compute,
-  now: Now,
-  out: Outbox,
-  envelope: Envelope,
-  step: StepTerms | null,
-): void {
+function accept(step: Step, compute: Compute, envelope: Envelope, agentTerms: StepTerms | null): void {
+  const { node, now } = step;
   const want = envelope.body as Run;
   const { priority = null } = want;
   const place = findDisplaced(node, compute, now, want);
   // The rate limiter has already counted the evicted job, so the new job is not counted again.
   const hasTurn = place >= 0 && isLimitedHere(node, now, compute.jobs[place].want);
   if (isLimitedHere(node, now, want) && !hasTurn) compute.evenUs = nextArrivalUs(node, compute, now);
-  if (place >= 0) displace(node, compute, out, place);
+  if (place >= 0) displace(step, compute, place);
   const ahead = queuePositionFor(compute.jobs, priority);
   compute.jobs.splice(ahead, 0, {
     number: compute.nextJob++,
@@ -176,15 +164,15 @@ function accept(
     busyUsAtStart: 0,
     fetches: createFetches(want),
     priority,
-    budgetTokens: step?.budgetTokens ?? null,
-    resultKey: step?.resultKey ?? null,
+    budgetTokens: agentTerms?.budgetTokens ?? null,
+    resultKey: agentTerms?.resultKey ?? null,
     pieces: null,
     stop: null,
   });
-  reply(node, out, envelope, WORKING, { by: node.self, ahead });
+  reply(step, envelope, WORKING, { by: node.self, ahead });
   if (compute.nextWorkingUs === NEVER_US)
     compute.nextWorkingUs = now.monoUs + node.config.parameters.workingUs;
-  startJobs(node, compute, now, out);
+  startJobs(step, compute);
 }
 
 /** Returns the index of the queued job to evict when the queue is full or the rate limit is reached, or −1 (R2-5). */
@@ -197,16 +185,17 @@ function findDisplaced(node: Node, compute: Compute, now: Now, want: Run): numbe
 }
 
 /** Evicts a queued job with OVERLOADED, so that its caller retries elsewhere or later. */
-function displace(node: Node, compute: Compute, out: Outbox, place: number): void {
+function displace(step: Step, compute: Compute, place: number): void {
   const [job] = compute.jobs.splice(place, 1);
-  const afterUs = Math.max(MIN_JOB_RETRY_US, roomAfterUs(node, compute));
-  sendRefusal(node, out, job, OVERLOADED, afterUs, because('queue-outranked'));
+  const afterUs = Math.max(MIN_JOB_RETRY_US, roomAfterUs(step.node, compute));
+  sendRefusal(step, job, OVERLOADED, afterUs, because('queue-outranked'));
 }
 
 /** A model that has read no token of a prompt after this long is considered hung. */
 const HUNG_US = 10_000_000;
 
-export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, envelope: Envelope): void {
+export function onInferred(step: Step, compute: Compute, envelope: Envelope): void {
+  const { node, now, out } = step;
   const at = compute.jobs.findIndex((job) => job.isStarted && job.number === envelope.n);
   if (envelope.originBoot !== node.bootCount || at < 0) {
     countRefusal(node, REFUSAL_LATE);
@@ -231,13 +220,13 @@ export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, 
       generatedTokens,
     );
   if (job.stop === STOP_AND_DISCARD) {
-    startJobs(node, compute, now, out);
+    startJobs(step, compute);
     return;
   }
   if (inferred.answer === null) {
     const { code, detail } = reasonOfFailure(inferred);
     const afterUs = code === OVERLOADED ? Math.max(MIN_JOB_RETRY_US, roomAfterUs(node, compute)) : 0;
-    sendRefusal(node, out, job, code, afterUs, detail);
+    sendRefusal(step, job, code, afterUs, detail);
   } else {
     const answer: Answer = {
       answer: inferred.answer,
@@ -261,7 +250,7 @@ export function onInferred(node: Node, compute: Compute, now: Now, out: Outbox, 
         agent: null,
       });
   }
-  startJobs(node, compute, now, out);
+  startJobs(step, compute);
 }
 
 function reasonOfFailure({ failure, error }: Inferred): JobFault {
@@ -272,10 +261,11 @@ function reasonOfFailure({ failure, error }: Inferred): JobFault {
   return { code, detail: because('accelerator-error', error) };
 }
 
-export function onComputeAlarm(node: Node, compute: Compute, now: Now, out: Outbox): void {
-  onConsentAlarm(node, now, out);
+export function onComputeAlarm(step: Step, compute: Compute): void {
+  const { node, now, out } = step;
+  onConsentAlarm(step);
   // Recheck the queue, because a model may have finished loading or a deadline may have passed.
-  if (node.models !== null || now.monoUs >= compute.nextWorkingUs) startJobs(node, compute, now, out);
+  if (node.models !== null || now.monoUs >= compute.nextWorkingUs) startJobs(step, compute);
   if (now.monoUs < compute.nextWorkingUs) return;
   if (compute.jobs.length === 0) {
     compute.nextWorkingUs = NEVER_US;
@@ -347,25 +337,19 @@ function findConsentReason(
 }
 
 /** Handles the result of a pod read by this node's own pod client. Returns false if no job is waiting for it. */
-export function onPodReadResult(
-  node: Node,
-  compute: Compute,
-  now: Now,
-  out: Outbox,
-  envelope: Envelope,
-): boolean {
-  const given = applyPodReply(node, compute.jobs, envelope);
+export function onPodReadResult(step: Step, compute: Compute, envelope: Envelope): boolean {
+  const given = applyPodReply(step.node, compute.jobs, envelope);
   if (given === null) return false;
   const { job, refused } = given;
   if (refused !== null) {
     compute.jobs.splice(compute.jobs.indexOf(job), 1);
     // The pod read timed out before the job's deadline, so the caller should try another compute node.
-    const isEarly = refused.code === DEADLINE_EXCEEDED && now.monoUs < job.deadlineUs;
+    const isEarly = refused.code === DEADLINE_EXCEEDED && step.now.monoUs < job.deadlineUs;
     // NOT_ADMITTED here refers to this node and not to the caller, so report NOT_READY instead.
     const code = isEarly || refused.code === NOT_ADMITTED ? NOT_READY : refused.code;
-    sendRefusal(node, out, job, code, refused.retryAfterUs, refused.detail);
+    sendRefusal(step, job, code, refused.retryAfterUs, refused.detail);
   }
-  startJobs(node, compute, now, out);
+  startJobs(step, compute);
   return true;
 }
 
@@ -383,37 +367,38 @@ function nextArrivalUs(node: Node, { evenUs }: Compute, now: Now): number {
   return Math.max(evenUs, now.monoUs) + node.config.parameters.publicEveryUs;
 }
 
-function startJobs(node: Node, compute: Compute, now: Now, out: Outbox): void {
+function startJobs(step: Step, compute: Compute): void {
+  const { node, now, out } = step;
   for (let i = 0; i < compute.jobs.length;) {
     const job = compute.jobs[i];
     if (job.isStarted) {
       i++;
     } else if (now.monoUs >= job.deadlineUs) {
       compute.jobs.splice(i, 1);
-      sendRefusal(node, out, job, DEADLINE_EXCEEDED, 0, because('deadline-in-queue'));
+      sendRefusal(step, job, DEADLINE_EXCEEDED, 0, because('deadline-in-queue'));
     } else if (compute.running >= node.config.slots) {
       i++;
     } else if (shouldYieldSlot(compute, job, now)) {
       compute.jobs.splice(i, 1);
       const struck = [{ peer: node.self, cluster: node.config.manifest.cluster, reason: TOO_SLOW.reason }];
-      sendRefusal(node, out, job, OVERLOADED, MIN_JOB_RETRY_US, TOO_SLOW.detail, struck);
+      sendRefusal(step, job, OVERLOADED, MIN_JOB_RETRY_US, TOO_SLOW.detail, struck);
     } else if (ownTrust(node, now) < minTrustOf(job.want.minTrust, job.want.pods.length > 0)) {
       compute.jobs.splice(i, 1);
-      sendRefusal(node, out, job, TRUST_TOO_LOW, 0, because('trust-fell'));
+      sendRefusal(step, job, TRUST_TOO_LOW, 0, because('trust-fell'));
     } else {
       const version = findVersion(node, job.want.model, now);
       if (version === null) {
         compute.jobs.splice(i, 1);
-        sendRefusal(node, out, job, NO_CAPABLE_NODE, 0, because('model-unloaded'));
+        sendRefusal(step, job, NO_CAPABLE_NODE, 0, because('model-unloaded'));
         continue;
       }
-      if (!isReadyToRun(node, now, out, version)) {
+      if (!isReadyToRun(step, version)) {
         // Skip the job while its model loads, unless the model has just fallen back to an earlier version: then recheck
         // the job.
         if (findVersion(node, job.want.model, now) === version) i++;
         continue;
       }
-      if (!hasPods(node, now, out, job)) {
+      if (!hasPods(step, job)) {
         i++;
         continue;
       }
@@ -444,17 +429,16 @@ function startJobs(node: Node, compute: Compute, now: Now, out: Outbox): void {
 }
 
 function refuse(
-  node: Node,
+  step: Step,
   compute: Compute,
-  out: Outbox,
   envelope: Envelope,
   { code, detail, afterUs, reason }: JobFault,
 ): void {
-  const soonestUs = afterUs ?? roomAfterUs(node, compute);
+  const soonestUs = afterUs ?? roomAfterUs(step.node, compute);
   const retryAfterUs = isRetryable(code) ? Math.max(MIN_JOB_RETRY_US, soonestUs) : 0;
-  const { cluster } = node.config.manifest;
-  const struck = reason === undefined ? [] : [{ peer: node.self, cluster, reason }];
-  reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck });
+  const { cluster } = step.node.config.manifest;
+  const struck = reason === undefined ? [] : [{ peer: step.node.self, cluster, reason }];
+  reply(step, envelope, REFUSED, { code, retryAfterUs, detail, struck });
 }
 
 /** Returns the expected time until a running job ends. */

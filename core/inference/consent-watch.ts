@@ -1,4 +1,4 @@
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { hasMemberType, liveMembersOf } from '../membership/members.ts';
 import { isStep } from '../schema/agent-plan.ts';
@@ -7,7 +7,7 @@ import { POD_CHECK } from '../schema/kinds.ts';
 import { isRetryable, NOT_READY, type ErrorCode } from '../schema/outcomes.ts';
 import type { PodCheck, PodChecked } from '../schema/pod-records.ts';
 import { MIN_JOB_RETRY_US, sendRefusal, STOP_AND_DISCARD, type Job } from './jobs.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { discardJob } from './stopping.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
@@ -31,14 +31,15 @@ function confirmedUntilUs({ config: { parameters } }: Node, now: Now): number {
   return now.monoUs + Math.max(parameters.podLeaseUs, parameters.silenceUs);
 }
 
-export function onConsentAlarm(node: Node, now: Now, out: Outbox): void {
+export function onConsentAlarm(step: Step): void {
+  const { node, now } = step;
   const compute = node.compute!;
   if (now.monoUs < (compute.nextCheckUs ?? NEVER_US)) return;
   const watched = compute.jobs.filter(isWatched);
   compute.nextCheckUs = watched.length === 0 ? null : now.monoUs + CHECK_EVERY_US;
   for (const job of watched) {
-    if (job.fetches.every(({ freshUntilUs }) => now.monoUs < freshUntilUs)) askHosts(node, now, out, job);
-    else endJob(node, out, job, NOT_READY, because('consent-unconfirmed'));
+    if (job.fetches.every(({ freshUntilUs }) => now.monoUs < freshUntilUs)) askHosts(step, job);
+    else endJob(step, job, NOT_READY, because('consent-unconfirmed'));
   }
 }
 
@@ -46,7 +47,7 @@ function isWatched({ isStarted, fetches, stop }: Job): boolean {
   return isStarted && fetches.length > 0 && stop !== STOP_AND_DISCARD;
 }
 
-function askHosts(node: Node, now: Now, out: Outbox, job: Job): void {
+function askHosts({ node, now, out }: Step, job: Job): void {
   const hosts = liveMembersOf(node, 'pod-host');
   const first = Math.floor(now.monoUs / CHECK_EVERY_US) * HOSTS_ASKED;
   const use = isStep(node, job.asker, job.attempt) ? AGENT_USE : COMPUTE_USE;
@@ -62,7 +63,8 @@ function askHosts(node: Node, now: Now, out: Outbox, job: Job): void {
 }
 
 /** Handles a pod host's reply to a consent check. Returns false if the sender is not a pod host. */
-export function onConsentChecked(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
+export function onConsentChecked(step: Step, envelope: Envelope): boolean {
+  const { node, now } = step;
   const { from, origin, originBoot, n, attempt, body } = envelope;
   if (node.compute === null || !hasMemberType(node, from, 'pod-host')) return false;
   const job = node.compute.jobs.find((one) => one.number === n && isWatched(one));
@@ -71,11 +73,11 @@ export function onConsentChecked(node: Node, now: Now, out: Outbox, envelope: En
     return true;
   const { refusal } = body as PodChecked;
   if (refusal === null) fetch.freshUntilUs = confirmedUntilUs(node, now);
-  else endJob(node, out, job, refusal.code, refusal.detail);
+  else endJob(step, job, refusal.code, refusal.detail);
   return true;
 }
 
-function endJob(node: Node, out: Outbox, job: Job, code: ErrorCode, detail: Reason): void {
-  discardJob(node, node.compute!.jobs, out, job);
-  sendRefusal(node, out, job, code, isRetryable(code) ? MIN_JOB_RETRY_US : 0, detail);
+function endJob(step: Step, job: Job, code: ErrorCode, detail: Reason): void {
+  discardJob(step, step.node.compute!.jobs, job);
+  sendRefusal(step, job, code, isRetryable(code) ? MIN_JOB_RETRY_US : 0, detail);
 }

@@ -1,9 +1,9 @@
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { Digest } from '../kernel/digest.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { MAX_KEPT_PIECES, PIECE, type Piece, type Resend } from '../schema/kinds.ts';
 import { isSameJob, STOP_AND_DISCARD, type Job } from './jobs.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { regionOfModel } from './upstreams.ts';
 
 /** Streaming on a compute node (R5.3-5): forwards the accelerator's output pieces, and buffers the latest for RESEND. */
@@ -13,7 +13,8 @@ export function runIdOf(node: Node, job: Job): number {
   return new Digest().text(node.pure.idOf(node.self)).integer(node.bootCount).integer(job.number).low >>> 0;
 }
 
-export function onJobPiece(node: Node, jobs: readonly Job[], out: Outbox, envelope: Envelope): void {
+export function onJobPiece(step: Step, jobs: readonly Job[], envelope: Envelope): void {
+  const { node } = step;
   const job = jobs.find(({ isStarted, number }) => isStarted && number === envelope.n);
   const isWanted = job?.want.isStreamed === true && job.stop !== STOP_AND_DISCARD;
   if (!isWanted || envelope.originBoot !== node.bootCount) {
@@ -35,20 +36,20 @@ export function onJobPiece(node: Node, jobs: readonly Job[], out: Outbox, envelo
     run: job.pieces.at(-1)?.run ?? runIdOf(node, job),
   };
   if (job.pieces.push(piece) > MAX_KEPT_PIECES) job.pieces.shift();
-  sendPiece(node, out, job, piece);
+  sendPiece(step, job, piece);
 }
 
 /** Handles a RESEND. Returns false if its sender has no such job here. */
-export function onResendPieces(node: Node, jobs: readonly Job[], out: Outbox, envelope: Envelope): boolean {
+export function onResendPieces(step: Step, jobs: readonly Job[], envelope: Envelope): boolean {
   const job = jobs.find((one) => isSameJob(one, envelope));
   if (job === undefined) return false;
   const pieces = job.pieces ?? [];
   const first = pieces.findIndex(({ index }) => index === (envelope.body as Resend).index);
   // Without the missing piece, the later ones are of no use to the gateway.
-  if (first >= 0) for (const piece of pieces.slice(first)) sendPiece(node, out, job, piece);
+  if (first >= 0) for (const piece of pieces.slice(first)) sendPiece(step, job, piece);
   return true;
 }
 
-function sendPiece(node: Node, out: Outbox, job: Job, piece: Piece): void {
+function sendPiece({ node, out }: Step, job: Job, piece: Piece): void {
   out.send(PIECE, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, piece);
 }

@@ -1,11 +1,11 @@
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { optional, flag, integer, list, peer, record, shared, text, upTo, type Of } from '../kernel/shape.ts';
 import { orderOf, priorityShape, type Priority } from '../schema/priority.ts';
 import { requestSpecShape } from '../schema/request-spec.ts';
 import { MAX_KEPT_PIECES, pieceBody, REFUSED, type RejectedCandidate } from '../schema/kinds.ts';
 import { agreementKey } from '../schema/key-kinds.ts';
 import type { ErrorCode } from '../schema/outcomes.ts';
-import type { Node } from './node.ts';
+import type { Step } from './node.ts';
 import { fetchesShape } from './pod-context.ts';
 import type { Reason } from '../wording/reason.ts';
 
@@ -88,8 +88,7 @@ export function findJob(
 export const MIN_JOB_RETRY_US = 100_000;
 
 export function sendRefusal(
-  node: Node,
-  out: Outbox,
+  { node, out }: Step,
   job: Job,
   code: ErrorCode,
   retryAfterUs: number,

@@ -1,8 +1,7 @@
 import type { Peer } from '../kernel/peers.ts';
-import type { Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { POD_FOUND, POD_READ, type Refused } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { flag, integer, list, record, ref, type Of } from '../kernel/shape.ts';
 import { AGENT_USE, COMPUTE_USE } from '../schema/consent-documents.ts';
 import { MAX_PODS_OF_REQUEST, type RequestSpec } from '../schema/request-spec.ts';
@@ -48,23 +47,22 @@ interface Job {
 }
 
 /** Returns true if all of the job's pods are present and fresh. Otherwise it requests the missing or stale ones. */
-export function hasPods(node: Node, now: Now, out: Outbox, job: Job): boolean {
+export function hasPods(step: Step, job: Job): boolean {
   let hasAll = true;
   for (const [i, fetch] of job.fetches.entries()) {
-    if (fetch.isHere && now.monoUs < fetch.freshUntilUs) continue;
+    if (fetch.isHere && step.now.monoUs < fetch.freshUntilUs) continue;
     hasAll = false;
-    if (fetch.n === 0 || fetch.isHere) askForPod(node, now, out, job, i);
+    if (fetch.n === 0 || fetch.isHere) askForPod(step, job, i);
   }
   return hasAll;
 }
 
 function askForPod(
-  node: Node,
-  now: Now,
-  out: Outbox,
+  step: Step,
   { asker, attempt, want, deadlineUs, fetches, resultKey }: Job,
   i: number,
 ): void {
+  const { node, now } = step;
   const { owner, number, plan, permission } = want.pods[i];
   const timeLeftUs = Math.max(1, Math.min(POD_READ_TIMEOUT_US, deadlineUs - now.monoUs));
   const body: PodRead = {
@@ -82,7 +80,7 @@ function askForPod(
     isResultEncrypted: resultKey === null ? null : true,
   };
   // The local pod client finds a host that stores the pod.
-  const n = send(node, out, POD_READ, node.self, body);
+  const n = send(step, POD_READ, node.self, body);
   fetches[i] = { n, askedUs: now.monoUs, isHere: false, freshUntilUs: 0, contents: [] };
 }
 

@@ -1,4 +1,4 @@
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { ACCELERATOR } from '../kernel/peers.ts';
 import { CANCEL, type Cancel } from '../schema/kinds.ts';
 import { CANCELLED, NOT_READY } from '../schema/outcomes.ts';
@@ -10,35 +10,35 @@ import {
   STOP_AND_DISCARD,
   type Job,
 } from './jobs.ts';
-import type { Node } from './node.ts';
+import type { Step } from './node.ts';
 import { because } from '../wording/reason.ts';
 
 /** Ending jobs early on a compute node (R5.3-6). A running job keeps its slot until the accelerator has answered. */
 
 /** Handles a CANCEL. Returns false if its sender has no such job here. */
-export function onCancelJob(node: Node, jobs: Job[], out: Outbox, envelope: Envelope): boolean {
+export function onCancelJob(step: Step, jobs: Job[], envelope: Envelope): boolean {
   const job = jobs.find((one) => isSameJob(one, envelope));
   if (job === undefined) return false;
   if ((envelope.body as Cancel).isAbandoned === true) {
-    discardJob(node, jobs, out, job);
+    discardJob(step, jobs, job);
     // Reply, because this CANCEL may be a delayed one and the caller may be waiting again under the same attempt
     // number.
-    sendRefusal(node, out, job, NOT_READY, MIN_JOB_RETRY_US, because('job-abandoned'));
-  } else if (job.isStarted) interrupt(node, out, job, STOP_AND_ANSWER);
+    sendRefusal(step, job, NOT_READY, MIN_JOB_RETRY_US, because('job-abandoned'));
+  } else if (job.isStarted) interrupt(step, job, STOP_AND_ANSWER);
   else {
-    discardJob(node, jobs, out, job);
-    sendRefusal(node, out, job, CANCELLED, 0, because('cancelled-in-queue'));
+    discardJob(step, jobs, job);
+    sendRefusal(step, job, CANCELLED, 0, because('cancelled-in-queue'));
   }
   return true;
 }
 
 /** Removes a waiting job, or stops a running one and discards its output. */
-export function discardJob(node: Node, jobs: Job[], out: Outbox, job: Job): void {
-  if (job.isStarted) interrupt(node, out, job, STOP_AND_DISCARD);
+export function discardJob(step: Step, jobs: Job[], job: Job): void {
+  if (job.isStarted) interrupt(step, job, STOP_AND_DISCARD);
   else jobs.splice(jobs.indexOf(job), 1);
 }
 
-function interrupt(node: Node, out: Outbox, job: Job, stop: number): void {
+function interrupt({ node, out }: Step, job: Job, stop: number): void {
   if (job.stop === null)
     out.send(CANCEL, node.self, ACCELERATOR, node.self, node.bootCount, job.number, 0, {});
   job.stop = stop;

@@ -7,9 +7,9 @@
  */
 import type { Claim, Holding } from '../base/holding.ts';
 import { reply, send } from '../base/send.ts';
-import type { Node } from '../directory/node.ts';
+import type { Node, Step } from '../directory/node.ts';
 import { Digest } from '../kernel/digest.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { sampleSlice } from '../kernel/rng.ts';
 import { compareTexts } from '../kernel/texts.ts';
@@ -50,7 +50,8 @@ export function listHeirless(node: Node, now: Now): Reason[] {
 }
 
 /** Updates the list of remaining state. If a round is due, it also asks other members for confirmations. */
-export function reviewHandover(node: Node, now: Now, out: Outbox, leaving: Leaving): void {
+export function reviewHandover(step: Step, leaving: Leaving): void {
+  const { node, now } = step;
   const isRound = now.monoUs >= leaving.nextAskUs;
   const remaining: Leaving['remaining'] = [];
   let count = 0;
@@ -70,7 +71,7 @@ export function reviewHandover(node: Node, now: Now, out: Outbox, leaving: Leavi
       isLiveState(memberStateOf(node, peer) ?? LEFT),
     );
     for (const to of sampleSlice(node.random, live, FANOUT))
-      send(node, out, CLAIMS, to, { items, isLeaving: true } satisfies Claims);
+      send(step, CLAIMS, to, { items, isLeaving: true } satisfies Claims);
   }
   if (isRound) leaving.nextAskUs = now.monoUs + ROUND_US;
   if (count < leaving.leastCount) noteHandoverProgress(node, now);
@@ -79,24 +80,25 @@ export function reviewHandover(node: Node, now: Now, out: Outbox, leaving: Leavi
 }
 
 /** Tells a leaving member which of its items this node has on disk. */
-export function onClaims(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
+export function onClaims(step: Step, envelope: Envelope): void {
+  const { node, now } = step;
   const asked = (envelope.body as Claims).items;
   const isLeaving = isDeparting(node);
   const holdings = isLeaving || asked.length === 0 ? [] : node.hooks.listHoldings(node, now);
   const own = holdings.flatMap(({ claims = [], stored = claims }) => stored.map(itemOf));
   const versions = new Map(own.map(({ key, version }) => [key, version]));
   const items = asked.filter(({ key, version }) => (versions.get(key) ?? -1) >= version);
-  reply(node, out, envelope, CLAIMS_HELD, { items, isLeaving } satisfies Claims);
+  reply(step, envelope, CLAIMS_HELD, { items, isLeaving } satisfies Claims);
 }
 
-export function onClaimsHeld(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
+export function onClaimsHeld(step: Step, envelope: Envelope): void {
   const { from, originBoot, n } = envelope;
-  const leaving = node.affiliation?.leaving;
-  if (leaving?.stage !== DRAINING || originBoot !== node.bootCount || n < leaving.firstN) return;
+  const leaving = step.node.affiliation?.leaving;
+  if (leaving?.stage !== DRAINING || originBoot !== step.node.bootCount || n < leaving.firstN) return;
   const { items, isLeaving } = envelope.body as Claims;
   const others = leaving.leavers.filter((peer) => peer !== from);
   leaving.leavers = isLeaving ? [from, ...others].slice(0, MAX_CLAIMS) : others;
   const news = items.filter(({ key, version }) => (leaving.confirmed.get(key) ?? -1) < version);
   for (const { key, version } of news) leaving.confirmed.set(key, version);
-  if (news.length > 0) reviewHandover(node, now, out, leaving);
+  if (news.length > 0) reviewHandover(step, leaving);
 }

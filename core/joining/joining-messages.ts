@@ -8,10 +8,9 @@
  */
 import type { Join } from '../membership/affiliation-bodies.ts';
 import { NETWORK } from '../kernel/peers.ts';
-import type { Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
-import type { Node } from '../directory/node.ts';
+import type { Step } from '../directory/node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { retryAffiliationStore, type Affiliation } from '../membership/affiliation.ts';
 import { onClaims, onClaimsHeld } from './handover.ts';
@@ -20,41 +19,41 @@ import { onDrainCommand, onLeaveCommand } from './leaving.ts';
 import { onApplicantDialled, onApplication, onApprove, onSponsorAlarm } from './sponsor.ts';
 
 /** Dispatches join and leave messages. Returns false if the envelope does not apply to this node. */
-export function onAffiliation(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
+export function onAffiliation(step: Step, envelope: Envelope): boolean {
   switch (envelope.kind) {
     case kinds.JOIN: {
       const { application } = envelope.body as Join;
-      if (application === null) onJoinCommand(node, now, out, envelope);
-      else onApplication(node, now, out, envelope, application);
+      if (application === null) onJoinCommand(step, envelope);
+      else onApplication(step, envelope, application);
       return true;
     }
     case kinds.LEAVE:
-      onLeaveCommand(node, now, out, envelope);
+      onLeaveCommand(step, envelope);
       return true;
     case kinds.DRAIN:
-      onDrainCommand(node, now, envelope);
+      onDrainCommand(step.node, step.now, envelope);
       return true;
     case kinds.CLAIMS:
-      onClaims(node, now, out, envelope);
+      onClaims(step, envelope);
       return true;
     case kinds.CLAIMS_HELD:
-      onClaimsHeld(node, now, out, envelope);
+      onClaimsHeld(step, envelope);
       return true;
     case kinds.APPROVE:
-      onApprove(node, now, out, envelope);
+      onApprove(step, envelope);
       return true;
     case kinds.DIALLED:
       if (envelope.from !== NETWORK) return false;
-      if (!onSeedDialled(node, now, out, envelope) && !onApplicantDialled(node, now, out, envelope))
-        countRefusal(node, REFUSAL_LATE);
+      if (!onSeedDialled(step, envelope) && !onApplicantDialled(step, envelope))
+        countRefusal(step.node, REFUSAL_LATE);
       return true;
     default:
-      return onSponsorAnswer(node, now, out, envelope);
+      return onSponsorAnswer(step, envelope);
   }
 }
 
-export function onAffiliationAlarm(node: Node, now: Now, out: Outbox, affiliation: Affiliation): void {
-  onJoiningAlarm(node, now, out, affiliation);
-  onSponsorAlarm(affiliation, now);
-  retryAffiliationStore(node, now, out, affiliation);
+export function onAffiliationAlarm(step: Step, affiliation: Affiliation): void {
+  onJoiningAlarm(step, affiliation);
+  onSponsorAlarm(affiliation, step.now);
+  retryAffiliationStore(step, affiliation);
 }

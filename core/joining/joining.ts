@@ -1,10 +1,9 @@
 import type { Join, Joined, Pending } from '../membership/affiliation-bodies.ts';
 import { NETWORK, NOBODY } from '../kernel/peers.ts';
-import type { Now } from '../kernel/time.ts';
 import { MAX_KNOWN_MEMBERS } from '../schema/disk-records.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { DIAL, JOIN, JOINED, PENDING, REFUSED, ROUTE, type Dialled, type Refused } from '../schema/kinds.ts';
-import type { Node } from '../directory/node.ts';
+import type { Node, Step } from '../directory/node.ts';
 import { countRefusal, REFUSAL_LATE, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { reply, send } from '../base/send.ts';
 import { CLUSTER_UNREACHABLE, isRetryable, NOT_ADMITTED, OVERLOADED } from '../schema/outcomes.ts';
@@ -33,24 +32,25 @@ import { because, type Reason } from '../wording/reason.ts';
 const MAX_UNANSWERED_POLLS = 3;
 
 /** Handles the operator's join command (R5.1-2). For a member it is a no-op, except that a later certificate renews it. */
-export function onJoinCommand(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
+export function onJoinCommand(step: Step, envelope: Envelope): void {
+  const { node, now } = step;
   if (!mayCommand(node, envelope.from)) {
     countRefusal(node, REFUSAL_UNADMITTED);
     const detail = because('join-operator-only');
-    reply(node, out, envelope, REFUSED, refusalOf(NOT_ADMITTED, detail));
+    reply(step, envelope, REFUSED, refusalOf(NOT_ADMITTED, detail));
     return;
   }
   const order = envelope.body as Join;
   if (order.certificate !== null && isCertificateExpired(order.certificate, now)) {
     countRefusal(node, REFUSAL_LATE);
-    reply(node, out, envelope, REFUSED, refusalOf(NOT_ADMITTED, because('certificate-expired')));
+    reply(step, envelope, REFUSED, refusalOf(NOT_ADMITTED, because('certificate-expired')));
     return;
   }
   const held = order.certificate ?? certificateOf(node);
   const isAdmitted = admit(node.pure, node.config.genesis, held, node.self, now) === null;
-  if (held !== null && isAdmitted && isStarted(node) && staysMember(node, now, out)) {
-    renewOwn(node, now, out, held);
-    answerJoined(node, out, replyAddressOf(envelope));
+  if (held !== null && isAdmitted && isStarted(node) && staysMember(step)) {
+    renewOwn(step, held);
+    answerJoined(step, replyAddressOf(envelope));
     return;
   }
   const affiliation = affiliationOf(node);
@@ -58,7 +58,7 @@ export function onJoinCommand(node: Node, now: Now, out: Outbox, envelope: Envel
   if (previous !== null) {
     const { origin, originBoot, n } = previous.order;
     if (envelope.origin === origin && envelope.originBoot === originBoot && envelope.n === n) return;
-    endJoining(node, out, affiliation, previous, OVERLOADED, because('join-restarted'));
+    endJoining(step, affiliation, previous, OVERLOADED, because('join-restarted'));
   }
   const contacts = contactsOf(node, order.seeds);
   if (previous !== null && order.seeds.length === 0) resumeContacts(contacts, previous);
@@ -76,27 +76,27 @@ export function onJoinCommand(node: Node, now: Now, out: Outbox, envelope: Envel
   };
   affiliation.joining = joining;
   // The first node of a cluster has no seeds, so it joins on its own certificate.
-  if (contacts.length === 0 && held !== null && isAdmitted)
-    completeJoin(node, now, out, affiliation, joining, held);
-  else tryNext(node, now, out, affiliation, joining);
+  if (contacts.length === 0 && held !== null && isAdmitted) completeJoin(step, affiliation, joining, held);
+  else tryNext(step, affiliation, joining);
 }
 
 /** Cancels a departure that is still draining. Returns false if it was already announced, so the node must rejoin. */
-function staysMember(node: Node, now: Now, out: Outbox): boolean {
+function staysMember(step: Step): boolean {
+  const { node, now } = step;
   const { affiliation } = node;
   if (affiliation === null || affiliation.leaving === null) return true;
   if (affiliation.leaving.stage !== DRAINING) return false;
-  stopLeaving(node, out, affiliation);
+  stopLeaving(step, affiliation);
   movePods(node, now);
   // Send a heartbeat immediately, to report that the node accepts work again.
   node.presence.nextBeatUs = now.monoUs;
   return true;
 }
 
-function stopLeaving(node: Node, out: Outbox, affiliation: Affiliation): void {
+function stopLeaving(step: Step, affiliation: Affiliation): void {
   const order = affiliation.leaving?.order ?? null;
   affiliation.leaving = null;
-  if (order !== null) replyTo(node, out, order, REFUSED, refusalOf(OVERLOADED, because('join-restarted')));
+  if (order !== null) replyTo(step, order, REFUSED, refusalOf(OVERLOADED, because('join-restarted')));
 }
 
 /** Returns the distinct contacts to try: the command's seeds, the configured seeds, then the last known members. */
@@ -120,8 +120,8 @@ function resumeContacts(contacts: Seed[], previous: Joining): void {
 }
 
 /** Tries the next contact, and gives up after `joinRounds` passes through the list. */
-function tryNext(node: Node, now: Now, out: Outbox, affiliation: Affiliation, joining: Joining): void {
-  const { parameters } = node.config;
+function tryNext(step: Step, affiliation: Affiliation, joining: Joining): void {
+  const { parameters } = step.node.config;
   joining.asked = NOBODY;
   joining.n = 0;
   joining.pending = null;
@@ -130,52 +130,54 @@ function tryNext(node: Node, now: Now, out: Outbox, affiliation: Affiliation, jo
     joining.next = 0;
     joining.rounds++;
     if (joining.rounds >= parameters.joinRounds || joining.contacts.length === 0)
-      endJoining(node, out, affiliation, joining, CLUSTER_UNREACHABLE, because('no-sponsor'));
-    else joining.dueUs = now.monoUs + parameters.joinWaitUs;
+      endJoining(step, affiliation, joining, CLUSTER_UNREACHABLE, because('no-sponsor'));
+    else joining.dueUs = step.now.monoUs + parameters.joinWaitUs;
     return;
   }
   const { peer, address } = joining.contacts[joining.next++];
-  joining.dueUs = now.monoUs + parameters.joinWaitUs;
+  joining.dueUs = step.now.monoUs + parameters.joinWaitUs;
   if (peer === null) {
-    joining.n = send(node, out, DIAL, NETWORK, { peer, address });
+    joining.n = send(step, DIAL, NETWORK, { peer, address });
     return;
   }
-  if (address !== '') send(node, out, ROUTE, NETWORK, { peer, address });
+  if (address !== '') send(step, ROUTE, NETWORK, { peer, address });
   joining.asked = peer;
-  apply(node, now, out, joining);
+  apply(step, joining);
 }
 
-function apply(node: Node, now: Now, out: Outbox, joining: Joining): void {
+function apply(step: Step, joining: Joining): void {
+  const { node, now } = step;
   joining.dueUs = now.monoUs + node.config.parameters.joinWaitUs;
   const held = joining.certificate ?? certificateOf(node);
   // Omit an expired certificate, so that the operators are asked to admit the node again.
   const certificate = held === null || isCertificateExpired(held, now) ? null : held;
   const body: Join = { application: ownApplication(node), certificate, seeds: [] };
-  joining.n = send(node, out, JOIN, joining.asked, body);
+  joining.n = send(step, JOIN, joining.asked, body);
 }
 
 /** Handles the result of dialling a seed. Returns false if the node is not waiting for it. */
-export function onSeedDialled(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
-  const { affiliation } = node;
+export function onSeedDialled(step: Step, envelope: Envelope): boolean {
+  const { affiliation } = step.node;
   const joining = affiliation?.joining ?? null;
   if (
     affiliation === null ||
     joining === null ||
     joining.asked !== NOBODY ||
-    !isAwaited(node, joining, envelope)
+    !isAwaited(step.node, joining, envelope)
   )
     return false;
   const { peer, isReached } = envelope.body as Dialled;
-  if (!isReached || peer === null || peer === node.self) tryNext(node, now, out, affiliation, joining);
+  if (!isReached || peer === null || peer === step.node.self) tryNext(step, affiliation, joining);
   else {
     joining.asked = peer;
-    apply(node, now, out, joining);
+    apply(step, joining);
   }
   return true;
 }
 
 /** Handles a sponsor's reply. Returns false if the node is not waiting for it. */
-export function onSponsorAnswer(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
+export function onSponsorAnswer(step: Step, envelope: Envelope): boolean {
+  const { node, now } = step;
   const { affiliation } = node;
   const joining = affiliation?.joining ?? null;
   if (
@@ -188,11 +190,11 @@ export function onSponsorAnswer(node: Node, now: Now, out: Outbox, envelope: Env
   if (envelope.kind === JOINED) {
     const { certificate } = envelope.body as Joined;
     if (admit(node.pure, node.config.genesis, certificate, node.self, now) === null)
-      completeJoin(node, now, out, affiliation, joining, certificate);
+      completeJoin(step, affiliation, joining, certificate);
     else {
       // The certificate is invalid here. Either the operators have changed, or the sponsor is faulty.
-      node.hooks.onUnknownOperators(node, now, out, joining.asked);
-      if (joining.pending === null) tryNext(node, now, out, affiliation, joining);
+      node.hooks.onUnknownOperators(step, joining.asked);
+      if (joining.pending === null) tryNext(step, affiliation, joining);
       else joining.dueUs = now.monoUs + node.config.parameters.joinWaitUs;
     }
   } else if (envelope.kind === PENDING) {
@@ -201,26 +203,24 @@ export function onSponsorAnswer(node: Node, now: Now, out: Outbox, envelope: Env
     joining.silent = 0;
     joining.dueUs = now.monoUs + node.config.parameters.pollTicketUs;
     // A sponsor issues a new ticket after a restart or a change of operators. Only the new ticket can be signed.
-    if (joining.pending.ticket !== before?.ticket)
-      replyTo(node, out, joining.order, PENDING, joining.pending);
+    if (joining.pending.ticket !== before?.ticket) replyTo(step, joining.order, PENDING, joining.pending);
   } else if (envelope.kind !== REFUSED) {
     return false;
   } else {
     const { code, detail } = envelope.body as Refused;
-    if (isRetryable(code)) tryNext(node, now, out, affiliation, joining);
-    else endJoining(node, out, affiliation, joining, code, detail);
+    if (isRetryable(code)) tryNext(step, affiliation, joining);
+    else endJoining(step, affiliation, joining, code, detail);
   }
   return true;
 }
 
-export function onJoiningAlarm(node: Node, now: Now, out: Outbox, affiliation: Affiliation): void {
+export function onJoiningAlarm(step: Step, affiliation: Affiliation): void {
   const { joining } = affiliation;
-  if (joining === null || now.monoUs < joining.dueUs) return;
-  if (joining.pending === null || joining.silent >= MAX_UNANSWERED_POLLS)
-    tryNext(node, now, out, affiliation, joining);
+  if (joining === null || step.now.monoUs < joining.dueUs) return;
+  if (joining.pending === null || joining.silent >= MAX_UNANSWERED_POLLS) tryNext(step, affiliation, joining);
   else {
     joining.silent++;
-    apply(node, now, out, joining);
+    apply(step, joining);
   }
 }
 
@@ -230,38 +230,36 @@ function isAwaited(node: Node, { n }: Joining, envelope: Envelope): boolean {
 
 /** Completes the join: stores the certificate and starts heartbeats and failure detection. */
 function completeJoin(
-  node: Node,
-  now: Now,
-  out: Outbox,
+  step: Step,
   affiliation: Affiliation,
   joining: Joining,
   certificate: Certificate,
 ): void {
+  const { node, now } = step;
   const sponsor = joining.asked;
   affiliation.certificate = certificate;
   affiliation.joining = null;
-  stopLeaving(node, out, affiliation);
+  stopLeaving(step, affiliation);
   const others = node.known.filter(({ peer }) => peer !== sponsor);
   if (sponsor !== NOBODY)
     node.known = [{ peer: sponsor, address: '' }, ...others].slice(0, MAX_KNOWN_MEMBERS);
-  storeAffiliation(node, out, affiliation);
+  storeAffiliation(step, affiliation);
   startHeartbeats(node, now);
   stopDetector(node);
-  startDetector(node, now, out);
-  answerJoined(node, out, joining.order);
+  startDetector(step);
+  answerJoined(step, joining.order);
 }
 
 /** Abandons the join and refuses the operator's command with the reason. */
 export function endJoining(
-  node: Node,
-  out: Outbox,
+  step: Step,
   affiliation: Affiliation,
   joining: Joining,
   code: number,
   detail: Reason,
 ): void {
   affiliation.joining = null;
-  replyTo(node, out, joining.order, REFUSED, refusalOf(code, detail));
+  replyTo(step, joining.order, REFUSED, refusalOf(code, detail));
 }
 
 function refusalOf(code: number, detail: Reason): Refused {

@@ -1,7 +1,7 @@
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { LEFT, REFUSED } from '../schema/kinds.ts';
-import type { Node } from '../directory/node.ts';
+import type { Node, Step } from '../directory/node.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { reply } from '../base/send.ts';
 import { NOT_ADMITTED, OVERLOADED } from '../schema/outcomes.ts';
@@ -35,16 +35,17 @@ const ASK_US = 2_000_000;
  * The node stops accepting work, finishes open requests and hands over its state, each within a time limit. It then
  * gossips the LEFT state, which overrides all other member states, so it is never suspected.
  */
-export function onLeaveCommand(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
+export function onLeaveCommand(step: Step, envelope: Envelope): void {
+  const { node, now } = step;
   if (!mayCommand(node, envelope.from)) {
     countRefusal(node, REFUSAL_UNADMITTED);
     const detail = because('leave-operator-only');
-    reply(node, out, envelope, REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail, struck: [] });
+    reply(step, envelope, REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail, struck: [] });
     return;
   }
   const affiliation = affiliationOf(node);
   const { joining, leaving } = affiliation;
-  if (joining !== null) endJoining(node, out, affiliation, joining, OVERLOADED, because('told-to-leave'));
+  if (joining !== null) endJoining(step, affiliation, joining, OVERLOADED, because('told-to-leave'));
   const { drainUs, podMoveUs, leaveUs } = node.config.parameters;
   const isHeld = (envelope.body as Leave).isHeld === true;
   if (leaving !== null && leaving.stage !== GONE) {
@@ -57,8 +58,8 @@ export function onLeaveCommand(node: Node, now: Now, out: Outbox, envelope: Enve
   }
   if (leaving !== null || !isStarted(node)) {
     const remaining = leaving?.remaining.map(({ what }) => what) ?? listHeirless(node, now);
-    if (leaving === null && certificateOf(node) !== null) recordDeparture(node, out, affiliation);
-    reply(node, out, envelope, LEFT, leftOf([], 0, remaining));
+    if (leaving === null && certificateOf(node) !== null) recordDeparture(step, affiliation);
+    reply(step, envelope, LEFT, leftOf([], 0, remaining));
     return;
   }
   affiliation.leaving = {
@@ -68,7 +69,7 @@ export function onLeaveCommand(node: Node, now: Now, out: Outbox, envelope: Enve
     podsUntilUs: isHeld ? NEVER_US : now.monoUs + Math.max(drainUs, podMoveUs),
   };
   movePods(node, now);
-  node.hooks.onLeaving(node, now, out);
+  node.hooks.onLeaving(step);
   affiliation.candidacies = [];
   // Send a heartbeat immediately, to report that the node is draining.
   node.presence.nextBeatUs = now.monoUs;
@@ -86,7 +87,8 @@ export function onDrainCommand(node: Node, now: Now, { from }: Envelope): void {
 }
 
 /** Advances the departure if possible. It runs after every step of a leaving node. */
-export function progressLeaving(node: Node, now: Now, out: Outbox): void {
+export function progressLeaving(step: Step): void {
+  const { node, now } = step;
   const { affiliation } = node;
   const leaving = affiliation?.leaving ?? null;
   if (affiliation === null || leaving === null) return;
@@ -96,17 +98,17 @@ export function progressLeaving(node: Node, now: Now, out: Outbox): void {
     leaving.untilUs = leaving.podsUntilUs;
   }
   if (leaving.stage === DRAINING && (now.monoUs >= leaving.nextAskUs || mayAnnounce(node, now, leaving)))
-    reviewHandover(node, now, out, leaving);
+    reviewHandover(step, leaving);
   const isOver = now.monoUs >= leaving.untilUs;
   if (leaving.stage === DRAINING && mayAnnounce(node, now, leaving)) {
-    const staying = noteUnmovedPods(node, out);
+    const staying = noteUnmovedPods(step);
     leaving.staying = staying.slice(0, MAX_UNMOVED_PODS);
     leaving.stayingCount = staying.length;
     leaving.stage = SPREADING;
     leaving.untilUs = now.monoUs + node.config.parameters.leaveUs;
     announceDeparture(node, now);
   } else if (leaving.stage === SPREADING && (isOver || isDepartureSpread(node))) {
-    finish(node, out, affiliation, leaving);
+    finish(step, affiliation, leaving);
   }
 }
 
@@ -127,22 +129,22 @@ export function isDrained({ gateway, compute, bridge, podClient }: Node): boolea
 }
 
 /** Persists the departure, so that a node whose admission expired does not rejoin when its clock is corrected. */
-function recordDeparture(node: Node, out: Outbox, affiliation: Affiliation): void {
+function recordDeparture(step: Step, affiliation: Affiliation): void {
   affiliation.leaving = alreadyLeft();
-  storeAffiliation(node, out, affiliation);
+  storeAffiliation(step, affiliation);
 }
 
-function finish(node: Node, out: Outbox, affiliation: Affiliation, leaving: Leaving): void {
+function finish(step: Step, affiliation: Affiliation, leaving: Leaving): void {
   const { order } = leaving;
   leaving.stage = GONE;
   leaving.untilUs = NEVER_US;
   leaving.order = null;
-  stopDetector(node);
-  node.presence.nextBeatUs = NEVER_US;
-  storeAffiliation(node, out, affiliation);
+  stopDetector(step.node);
+  step.node.presence.nextBeatUs = NEVER_US;
+  storeAffiliation(step, affiliation);
   const { staying, stayingCount } = leaving;
   const remaining = leaving.remaining.map(({ what }) => what);
-  if (order !== null) replyTo(node, out, order, LEFT, leftOf(staying, stayingCount, remaining));
+  if (order !== null) replyTo(step, order, LEFT, leftOf(staying, stayingCount, remaining));
 }
 
 function leftOf(staying: string[], stayingCount: number, remaining: Reason[]): Left {

@@ -1,9 +1,9 @@
 import type { Application, Approve, Join, Joined, Pending } from '../membership/affiliation-bodies.ts';
 import { NETWORK, type Peer } from '../kernel/peers.ts';
 import { SECOND_US, type Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { DIAL, JOINED, PENDING, REFUSED, type Dialled, type Refused } from '../schema/kinds.ts';
-import type { Node } from '../directory/node.ts';
+import type { Node, Step } from '../directory/node.ts';
 import {
   countRefusal,
   REFUSAL_FORGED,
@@ -32,27 +32,22 @@ import { findTesterFault, isForTester } from '../trust/tester-certificate.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
 /** Handles an application: verifies the applicant's identity, then dials it back before admitting it (R5.1-2). */
-export function onApplication(
-  node: Node,
-  now: Now,
-  out: Outbox,
-  envelope: Envelope,
-  application: Application,
-): void {
+export function onApplication(step: Step, envelope: Envelope, application: Application): void {
+  const { node, now } = step;
   const { certificate } = envelope.body as Join;
   if (!isOwnAdmitted(node, now) || isDeparting(node)) {
-    refuse(node, out, envelope, NOT_READY, REFUSAL_OUTSIDE, because('sponsor-not-member'));
+    refuse(step, envelope, NOT_READY, REFUSAL_OUTSIDE, because('sponsor-not-member'));
     return;
   }
   const fault = findApplicationFault(node, now, envelope.from, application, certificate);
   if (fault !== null) {
-    refuse(node, out, envelope, NOT_ADMITTED, fault.reason, fault.detail);
+    refuse(step, envelope, NOT_ADMITTED, fault.reason, fault.detail);
     return;
   }
   const open = candidacyOf(node.affiliation, envelope.from);
   const isFull = (node.affiliation?.candidacies.length ?? 0) >= node.config.parameters.maxTickets;
   if (open === undefined && isFull) {
-    refuse(node, out, envelope, OVERLOADED, REFUSAL_FULL, because('application-limit'));
+    refuse(step, envelope, OVERLOADED, REFUSAL_FULL, because('application-limit'));
     return;
   }
   const affiliation = affiliationOf(node);
@@ -60,12 +55,12 @@ export function onApplication(
   if (open !== undefined && certificate === null && open.address === address) {
     // This is a repeated application, so reply to the latest request.
     open.owed = replyAddressOf(envelope);
-    if (open.dialN === 0) report(node, now, out, affiliation, open);
+    if (open.dialN === 0) report(step, affiliation, open);
     return;
   }
   if (open !== undefined) close(affiliation, open);
   // An outbound-only applicant cannot be dialled back. Replies travel on the connection that it opened.
-  const dialN = address === NO_ADDRESS ? 0 : send(node, out, DIAL, NETWORK, { peer: envelope.from, address });
+  const dialN = address === NO_ADDRESS ? 0 : send(step, DIAL, NETWORK, { peer: envelope.from, address });
   const candidacy: Candidacy = {
     owed: replyAddressOf(envelope),
     address,
@@ -77,34 +72,36 @@ export function onApplication(
     untilUs: now.monoUs + node.config.parameters.joinWaitUs,
   };
   affiliation.candidacies.push(candidacy);
-  if (address === NO_ADDRESS) report(node, now, out, affiliation, candidacy);
+  if (address === NO_ADDRESS) report(step, affiliation, candidacy);
 }
 
 /** Handles the result of dialling an applicant back. Returns false if no application is waiting for it. */
-export function onApplicantDialled(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
-  const { affiliation } = node;
+export function onApplicantDialled(step: Step, envelope: Envelope): boolean {
+  const { affiliation } = step.node;
   const candidacy = affiliation?.candidacies.find(({ dialN }) => dialN === envelope.n);
-  if (affiliation === null || candidacy === undefined || envelope.originBoot !== node.bootCount) return false;
+  if (affiliation === null || candidacy === undefined || envelope.originBoot !== step.node.bootCount)
+    return false;
   const { isReached, detail } = envelope.body as Dialled;
   candidacy.dialN = 0;
-  if (isReached) report(node, now, out, affiliation, candidacy);
+  if (isReached) report(step, affiliation, candidacy);
   else {
     close(affiliation, candidacy);
-    countRefusal(node, REFUSAL_UNREACHED);
+    countRefusal(step.node, REFUSAL_UNREACHED);
     const why = because('address-unreachable', detail);
-    replyTo(node, out, candidacy.owed, REFUSED, refusalOf(NOT_ADMITTED, why));
+    replyTo(step, candidacy.owed, REFUSED, refusalOf(NOT_ADMITTED, why));
   }
   return true;
 }
 
 /** Handles an operator's signature for a pending ticket. */
-export function onApprove(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
+export function onApprove(step: Step, envelope: Envelope): void {
+  const { node } = step;
   const { ticket, signature } = envelope.body as Approve;
   const { pure, config } = node;
   const { from } = envelope;
   if (!config.genesis.operators.includes(from)) {
     const detail = because('admit-operator-only');
-    refuse(node, out, envelope, NOT_ADMITTED, REFUSAL_UNADMITTED, detail);
+    refuse(step, envelope, NOT_ADMITTED, REFUSAL_UNADMITTED, detail);
     return;
   }
   const { affiliation } = node;
@@ -114,21 +111,21 @@ export function onApprove(node: Node, now: Now, out: Outbox, envelope: Envelope)
   );
   if (affiliation === null || candidacy === undefined) {
     const detail = because('unknown-ticket');
-    refuse(node, out, envelope, NOT_ADMITTED, REFUSAL_LATE, detail);
+    refuse(step, envelope, NOT_ADMITTED, REFUSAL_LATE, detail);
     return;
   }
   if (!pure.verify(from, ticket, signature)) {
     const detail = because('ticket-signature');
-    refuse(node, out, envelope, NOT_ADMITTED, REFUSAL_FORGED, detail);
+    refuse(step, envelope, NOT_ADMITTED, REFUSAL_FORGED, detail);
     return;
   }
   if (!candidacy.signatures.some(({ operator }) => operator === from))
     candidacy.signatures.push({ operator: from, signature });
   const granted = grantedOf(node, candidacy);
-  if (granted === null) reply(node, out, envelope, PENDING, pendingOf(node, candidacy));
+  if (granted === null) reply(step, envelope, PENDING, pendingOf(node, candidacy));
   else {
-    reply(node, out, envelope, JOINED, { certificate: granted } satisfies Joined);
-    report(node, now, out, affiliation, candidacy);
+    reply(step, envelope, JOINED, { certificate: granted } satisfies Joined);
+    report(step, affiliation, candidacy);
   }
 }
 
@@ -169,7 +166,8 @@ function findApplicationFault(
 }
 
 /** Sends JOINED or PENDING to an applicant after a successful dial-back. */
-function report(node: Node, now: Now, out: Outbox, affiliation: Affiliation, candidacy: Candidacy): void {
+function report(step: Step, affiliation: Affiliation, candidacy: Candidacy): void {
+  const { node, now } = step;
   const { parameters } = node.config;
   const certificate = candidacy.certificate ?? grantedOf(node, candidacy);
   const sinceWallUs = presentSinceWallUs(node.config.genesis);
@@ -178,7 +176,7 @@ function report(node: Node, now: Now, out: Outbox, affiliation: Affiliation, can
     Object.assign(candidacy, { terms: null, signatures: [] });
   if (certificate !== null) {
     if (isForTester(certificate)) addTester(node, certificate);
-    replyTo(node, out, candidacy.owed, JOINED, { certificate } satisfies Joined);
+    replyTo(step, candidacy.owed, JOINED, { certificate } satisfies Joined);
     // A certificate is sent again to an applicant that has missed it, until the application expires.
     if (candidacy.terms === null) close(affiliation, candidacy);
     return;
@@ -196,7 +194,7 @@ function report(node: Node, now: Now, out: Outbox, affiliation: Affiliation, can
     candidacy.ticket = admissionHash(node.pure, terms);
     candidacy.untilUs = now.monoUs + parameters.ticketUs;
   }
-  replyTo(node, out, candidacy.owed, PENDING, pendingOf(node, candidacy));
+  replyTo(step, candidacy.owed, PENDING, pendingOf(node, candidacy));
 }
 
 function pendingOf(node: Node, { ticket, terms, signatures }: Candidacy): Pending {
@@ -229,14 +227,7 @@ function refusalOf(code: number, detail: Reason): Refused {
   return { code, retryAfterUs, detail, struck: [] };
 }
 
-function refuse(
-  node: Node,
-  out: Outbox,
-  envelope: Envelope,
-  code: number,
-  reason: number,
-  detail: Reason,
-): void {
-  countRefusal(node, reason);
-  reply(node, out, envelope, REFUSED, refusalOf(code, detail));
+function refuse(step: Step, envelope: Envelope, code: number, reason: number, detail: Reason): void {
+  countRefusal(step.node, reason);
+  reply(step, envelope, REFUSED, refusalOf(code, detail));
 }

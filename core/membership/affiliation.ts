@@ -12,9 +12,8 @@ import type { Peer } from '../kernel/peers.ts';
 import { NEVER_US, SECOND_US, type Now } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import { AFFILIATION_KEY, recordOf, type AffiliationRecord } from '../schema/disk-records.ts';
-import type { Outbox } from '../kernel/envelope.ts';
 import { JOINED, NOTE_UNSTORED } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { note } from '../base/send.ts';
 import { podId } from '../schema/pod-terms.ts';
 import {
@@ -172,10 +171,10 @@ export function isCertificateExpired({ untilWallUs }: Certificate, now: Now): bo
   return now.wallUs >= untilWallUs;
 }
 
-export function adoptCertificate(node: Node, out: Outbox, certificate: Certificate): void {
-  const affiliation = affiliationOf(node);
+export function adoptCertificate(step: Step, certificate: Certificate): void {
+  const affiliation = affiliationOf(step.node);
   affiliation.certificate = certificate;
-  storeAffiliation(node, out, affiliation);
+  storeAffiliation(step, affiliation);
 }
 
 /** Returns true if the node is leaving or has left, and so accepts no new work. */
@@ -202,44 +201,42 @@ export function mayCommand(node: Node, from: Peer): boolean {
 const DISK_RETRY_US = SECOND_US;
 
 /** Writes the certificate and the departure flag to disk, so that both survive a restart. */
-export function storeAffiliation(node: Node, out: Outbox, kept: Affiliation): void {
+export function storeAffiliation(step: Step, kept: Affiliation): void {
   const { certificate } = kept;
   kept.storeAtUs = NEVER_US;
-  const affiliation: AffiliationRecord = { certificate, hasLeft: hasLeft(node) };
-  kept.storing = store(node, out, 'affiliation', [
-    { key: AFFILIATION_KEY, record: recordOf({ affiliation }) },
-  ]);
+  const affiliation: AffiliationRecord = { certificate, hasLeft: hasLeft(step.node) };
+  kept.storing = store(step, 'affiliation', [{ key: AFFILIATION_KEY, record: recordOf({ affiliation }) }]);
 }
 
 /** Handles the disk's reply. If the write failed, the record stays in memory and is retried later. */
-export function onAffiliationStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
-  const { affiliation } = node;
+export function onAffiliationStored(step: Step, n: number, condition: number): void {
+  const { affiliation } = step.node;
   // Ignore the reply if a newer write has superseded it.
   if (affiliation === null || affiliation.storing !== n) return;
   affiliation.storing = 0;
   if (condition === DISK_FINE) {
-    for (const replyAddress of affiliation.unanswered.splice(0)) sendJoined(node, out, replyAddress);
+    for (const replyAddress of affiliation.unanswered.splice(0)) sendJoined(step, replyAddress);
     return;
   }
-  note(node, out, null, NOTE_UNSTORED, node.self);
-  affiliation.storeAtUs = now.monoUs + DISK_RETRY_US;
+  note(step, null, NOTE_UNSTORED, step.node.self);
+  affiliation.storeAtUs = step.now.monoUs + DISK_RETRY_US;
 }
 
 /** Replies JOINED once the certificate is on disk. The caller will not retry, so a restart must not undo the join. */
-export function answerJoined(node: Node, out: Outbox, replyAddress: ReplyAddress): void {
-  const { affiliation } = node;
+export function answerJoined(step: Step, replyAddress: ReplyAddress): void {
+  const { affiliation } = step.node;
   const isStored = affiliation === null || (affiliation.storing === 0 && affiliation.storeAtUs === NEVER_US);
-  if (isStored) sendJoined(node, out, replyAddress);
+  if (isStored) sendJoined(step, replyAddress);
   else affiliation.unanswered = [...affiliation.unanswered, replyAddress].slice(-MAX_UNANSWERED);
 }
 
-function sendJoined(node: Node, out: Outbox, replyAddress: ReplyAddress): void {
-  const certificate = certificateOf(node);
-  if (certificate !== null) replyTo(node, out, replyAddress, JOINED, { certificate } satisfies Joined);
+function sendJoined(step: Step, replyAddress: ReplyAddress): void {
+  const certificate = certificateOf(step.node);
+  if (certificate !== null) replyTo(step, replyAddress, JOINED, { certificate } satisfies Joined);
 }
 
-export function retryAffiliationStore(node: Node, now: Now, out: Outbox, affiliation: Affiliation): void {
-  if (now.monoUs >= affiliation.storeAtUs) storeAffiliation(node, out, affiliation);
+export function retryAffiliationStore(step: Step, affiliation: Affiliation): void {
+  if (step.now.monoUs >= affiliation.storeAtUs) storeAffiliation(step, affiliation);
 }
 
 export function restoreAffiliation(node: Node, { certificate, hasLeft: isGone }: AffiliationRecord): void {

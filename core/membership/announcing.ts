@@ -1,8 +1,7 @@
-import type { Outbox } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { drawBelow } from '../kernel/rng.ts';
 import type { Now } from '../kernel/time.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { send } from '../base/send.ts';
 import { MANIFEST, type Announcement } from '../schema/kinds.ts';
 import { manifestVersionShape, type ManifestVersion } from '../schema/manifest.ts';
@@ -17,15 +16,15 @@ export function startHeartbeats(node: Node, now: Now): void {
   node.presence.nextBeatUs = now.monoUs + 1 + drawBelow(node.random, Math.min(periodUs, 1 << 20));
 }
 
-export function announceTo(node: Node, out: Outbox, index: Peer): void {
-  const { manifest, attestations } = node.config;
+export function announceTo(step: Step, index: Peer): void {
+  const { manifest, attestations } = step.node.config;
   const body: Announcement = {
     manifest,
-    version: versionOf(node),
-    signature: node.signature,
+    version: versionOf(step.node),
+    signature: step.node.signature,
     attestations: attestations as Announcement['attestations'],
   };
-  send(node, out, MANIFEST, index, body);
+  send(step, MANIFEST, index, body);
 }
 
 export function ownApplication(node: Node): Application {

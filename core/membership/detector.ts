@@ -1,8 +1,8 @@
 import { NETWORK, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { note, send } from '../base/send.ts';
 import { certificateOf, hasLeft, isCertificateExpired } from './affiliation.ts';
 import {
@@ -25,11 +25,12 @@ import { onFindMembers, onMembers } from './push-pull.ts';
  * With `swim`, members probe each other and every member knows all others. With `heartbeat`, meant for very large
  * clusters, a node knows only its configured index nodes, which detect missing heartbeats.
  */
-export function startDetector(node: Node, now: Now, out: Outbox): void {
+export function startDetector(step: Step): void {
+  const { node, now } = step;
   // A node that is not yet admitted, or has left, runs no detector.
   if (certificateOf(node) === null || hasLeft(node)) return;
-  if (mayStart(node, now)) begin(node, now, out);
-  else note(node, out, null, kinds.NOTE_EXPIRED, node.self);
+  if (mayStart(node, now)) begin(step);
+  else note(step, null, kinds.NOTE_EXPIRED, node.self);
 }
 
 /** Returns true if the node's certificate is valid now. The heartbeat detector does not check this. */
@@ -37,49 +38,50 @@ function mayStart(node: Node, now: Now): boolean {
   return node.config.detector === 'heartbeat' || isOwnAdmitted(node, now);
 }
 
-function begin(node: Node, now: Now, out: Outbox): void {
-  if (node.config.detector === 'heartbeat') {
-    for (const index of announcementTargets(node, node.config.indexNodes)) announceTo(node, out, index);
+function begin(step: Step): void {
+  if (step.node.config.detector === 'heartbeat') {
+    for (const index of announcementTargets(step.node, step.node.config.indexNodes)) announceTo(step, index);
   } else {
-    routeKnown(node, out);
-    startMembership(node, now, out);
+    routeKnown(step);
+    startMembership(step);
   }
 }
 
 /** Dispatches a SWIM message. Returns false if it does not apply to this node. */
-export function onDetection(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
-  const { membership } = node;
+export function onDetection(step: Step, envelope: Envelope): boolean {
+  const { membership } = step.node;
   if (membership === null) return false;
   switch (envelope.kind) {
     case kinds.PING:
-      onPing(node, membership, now, out, envelope);
+      onPing(step, membership, envelope);
       return true;
     case kinds.ACK:
-      onAck(node, membership, now, out, envelope);
+      onAck(step, membership, envelope);
       return true;
     case kinds.PING_REQ:
-      onPingReq(node, membership, now, out, envelope);
+      onPingReq(step, membership, envelope);
       return true;
     case kinds.NACK:
-      onNack(node, membership, envelope);
+      onNack(step.node, membership, envelope);
       return true;
     case kinds.GOSSIP:
-      onGossip(node, membership, now, out, envelope);
+      onGossip(step, membership, envelope);
       return true;
     case kinds.FIND_MEMBERS:
-      onFindMembers(node, membership, now, out, envelope);
+      onFindMembers(step, membership, envelope);
       return true;
     case kinds.MEMBERS:
-      onMembers(node, membership, now, out, envelope);
+      onMembers(step, membership, envelope);
       return true;
     default:
       return false;
   }
 }
 
-export function onDetectorAlarm(node: Node, now: Now, out: Outbox): void {
-  if (node.membership !== null) onMembershipAlarm(node, node.membership, now, out);
-  else if (shouldResume(node, now)) begin(node, now, out);
+export function onDetectorAlarm(step: Step): void {
+  const { node, now } = step;
+  if (node.membership !== null) onMembershipAlarm(step, node.membership);
+  else if (shouldResume(node, now)) begin(step);
 }
 
 /** Returns true if the node can resume without a join command because its certificate is valid again, e.g. after a clock fix. */
@@ -110,14 +112,14 @@ export function stopDetector(node: Node): void {
 }
 
 /** Gives the driver the addresses of seeds and remembered members. The driver finds other addresses in the member table. */
-function routeKnown(node: Node, out: Outbox): void {
-  for (const { peer, address } of [...node.config.seeds, ...node.known]) {
+function routeKnown(step: Step): void {
+  for (const { peer, address } of [...step.node.config.seeds, ...step.node.known]) {
     if (peer === null || address === '') continue;
-    send(node, out, kinds.ROUTE, NETWORK, { peer, address });
+    send(step, kinds.ROUTE, NETWORK, { peer, address });
   }
 }
 
 /** Handles a sign of life from outside SWIM. If the peer is suspected or dead here, it is notified so that it can refute. */
-export function onSignOfLife(node: Node, out: Outbox, peer: Peer): void {
-  if (node.membership !== null) notifySuspect(node, node.membership, out, peer);
+export function onSignOfLife(step: Step, peer: Peer): void {
+  if (step.node.membership !== null) notifySuspect(step, step.node.membership, peer);
 }

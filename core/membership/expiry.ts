@@ -1,7 +1,6 @@
 import type { Now } from '../kernel/time.ts';
-import type { Outbox } from '../kernel/envelope.ts';
 import { NOTE_EXPIRED } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { note } from '../base/send.ts';
 import { admit, isAdmitted } from '../trust/admission.ts';
@@ -14,52 +13,46 @@ import type { Membership } from './membership-state.ts';
 import { expireTesters } from './testers.ts';
 
 /** Removes members whose certificates have expired, including this node (R5.1-2). It runs before any other work. */
-export function expireMembers(node: Node, now: Now, out: Outbox): void {
+export function expireMembers(step: Step): void {
+  const { node, now } = step;
   const { membership } = node;
   if (membership?.testers) expireTesters(node, now);
   if (membership === null || now.wallUs < membership.table.nextExpiryWallUs) return;
   const { table } = membership;
-  expelWhere(node, membership, now, out, (row) => table.untilWallUsAt(row) <= now.wallUs);
+  expelWhere(step, membership, (row) => table.untilWallUsAt(row) <= now.wallUs);
 }
 
 /** Removes the members that the operators have voted to expel. */
-export function expelRemoved(node: Node, now: Now, out: Outbox): void {
-  const { membership, config } = node;
+export function expelRemoved(step: Step): void {
+  const { membership, config } = step.node;
   if (membership === null) return;
   const { table } = membership;
-  expelWhere(node, membership, now, out, (row) => isRemoved(config.genesis, table.peerAt(row)));
+  expelWhere(step, membership, (row) => isRemoved(config.genesis, table.peerAt(row)));
 }
 
 /** Removes members whose certificates may be backdated: signed by former operators, but not recorded while in office. */
-export function expelBackdated(node: Node, now: Now, out: Outbox): void {
-  const { membership, config } = node;
+export function expelBackdated(step: Step): void {
+  const { membership, config } = step.node;
   if (membership === null) return;
-  expelWhere(node, membership, now, out, (row) => {
+  expelWhere(step, membership, (row) => {
     const { certificate } = membership.table.saidAt(row);
     return row > 0 && certificate !== null && isBackdated(config.genesis, certificate);
   });
 }
 
-function expelWhere(
-  node: Node,
-  membership: Membership,
-  now: Now,
-  out: Outbox,
-  isOut: (row: number) => boolean,
-): void {
+function expelWhere(step: Step, membership: Membership, isOut: (row: number) => boolean): void {
   // Row 0 is this node.
   if (isOut(0)) {
-    node.membership = null;
-    note(node, out, null, NOTE_EXPIRED, node.self);
+    step.node.membership = null;
+    note(step, null, NOTE_EXPIRED, step.node.self);
     return;
   }
   // Iterate backwards, because removal moves the last row into the gap.
-  for (let row = membership.table.count - 1; row > 0; row--)
-    if (isOut(row)) expel(node, membership, now, out, row);
+  for (let row = membership.table.count - 1; row > 0; row--) if (isOut(row)) expel(step, membership, row);
 }
 
 /** Removes all state about a member, and notifies the other subsystems that it has left. */
-function expel(node: Node, membership: Membership, now: Now, out: Outbox, row: number): void {
+function expel(step: Step, membership: Membership, row: number): void {
   const { table, departed } = membership;
   const peer = table.peerAt(row);
   const types = table.typesAt(row);
@@ -67,23 +60,18 @@ function expel(node: Node, membership: Membership, now: Now, out: Outbox, row: n
   endSuspicion(membership, peer);
   const place = departed.findIndex((one) => one.peer === peer);
   if (place >= 0) departed.splice(place, 1);
-  forget(node, membership, peer);
+  forget(step.node, membership, peer);
   // After expelling a member, the node counts as having a full member table, so it treats unknown peers as non-members.
   membership.isTold = true;
-  note(node, out, null, NOTE_EXPIRED, peer);
+  note(step, null, NOTE_EXPIRED, peer);
   // The node is alone again, so it soon contacts the members that it used to know.
-  if (table.liveCount < 2) membership.nextSyncUs = now.monoUs + node.config.parameters.joinUs;
-  if (isLiveState(before)) notifyMemberChange(node, membership, peer, types, before, LEFT, now, out);
+  if (table.liveCount < 2) membership.nextSyncUs = step.now.monoUs + step.node.config.parameters.joinUs;
+  if (isLiveState(before)) notifyMemberChange(step, membership, peer, types, before, LEFT);
 }
 
 /** Merges a renewed certificate. The later expiry wins, regardless of the sender and of the member's state. */
-export function mergeRenewal(
-  node: Node,
-  membership: Membership,
-  now: Now,
-  out: Outbox,
-  { peer, certificate }: Member,
-): void {
+export function mergeRenewal(step: Step, membership: Membership, { peer, certificate }: Member): void {
+  const { node, now } = step;
   const { table } = membership;
   const row = table.find(peer);
   if (row < 0 || certificate === null || certificate.untilWallUs <= table.untilWallUsAt(row)) return;
@@ -92,14 +80,15 @@ export function mergeRenewal(
     return;
   }
   // Other members may remember a renewal that this node's disk has lost.
-  if (row === 0) adoptCertificate(node, out, certificate);
+  if (row === 0) adoptCertificate(step, certificate);
   takeRenewal(node, membership, now, row, certificate);
 }
 
 /** Adopts a valid renewal from the operator, and gossips it so that members learn of it before the old one expires. */
-export function renewOwn(node: Node, now: Now, out: Outbox, certificate: Certificate): void {
+export function renewOwn(step: Step, certificate: Certificate): void {
+  const { node, now } = step;
   if (certificate.untilWallUs <= (certificateOf(node)?.untilWallUs ?? 0)) return;
-  adoptCertificate(node, out, certificate);
+  adoptCertificate(step, certificate);
   if (node.membership !== null) takeRenewal(node, node.membership, now, 0, certificate);
 }
 

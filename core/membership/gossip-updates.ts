@@ -1,10 +1,10 @@
 import type { Peer } from '../kernel/peers.ts';
-import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import { NEVER_US } from '../kernel/time.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { GOSSIP } from '../schema/kinds.ts';
 import { sampleMembers } from './members.ts';
 import { MAX_GOSSIP_UPDATES, type GossipUpdates } from './member-messages.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_STRANGER } from '../base/refusals.ts';
 import { retransmitLimit } from './gossip.ts';
 import { roughSizeBytes, type Member } from './member.ts';
@@ -61,14 +61,7 @@ export function takeUpdates(
 }
 
 /** Merges the updates in a message. From a non-member, it accepts only ALIVE updates and updates about this node. */
-export function mergeUpdates(
-  node: Node,
-  membership: Membership,
-  now: Now,
-  out: Outbox,
-  from: Peer,
-  updates: GossipUpdates,
-): void {
+export function mergeUpdates(step: Step, membership: Membership, from: Peer, updates: GossipUpdates): void {
   const { items } = updates;
   if (items.length === 0) return;
   const { table } = membership;
@@ -78,22 +71,16 @@ export function mergeUpdates(
   const isMember = row >= 0 && table.isLiveAt(row);
   for (; i < items.length; i = table.skipHeard(items, i + 1)) {
     const told = items[i];
-    if (isMember || told.peer === node.self || told.state === 0)
-      mergeUpdate(node, membership, now, out, told, from);
-    else countRefusal(node, REFUSAL_STRANGER);
+    if (isMember || told.peer === step.node.self || told.state === 0)
+      mergeUpdate(step, membership, told, from);
+    else countRefusal(step.node, REFUSAL_STRANGER);
   }
 }
 
-export function onGossip(
-  node: Node,
-  membership: Membership,
-  now: Now,
-  out: Outbox,
-  envelope: Envelope,
-): void {
+export function onGossip(step: Step, membership: Membership, envelope: Envelope): void {
   const row = membership.table.find(envelope.from);
-  if (row >= 0) membership.table.see(row, now.monoUs, envelope.originBoot);
-  mergeUpdates(node, membership, now, out, envelope.from, envelope.body as GossipUpdates);
+  if (row >= 0) membership.table.see(row, step.now.monoUs, envelope.originBoot);
+  mergeUpdates(step, membership, envelope.from, envelope.body as GossipUpdates);
 }
 
 export function nextGossipUs(membership: Membership): number {
@@ -101,13 +88,14 @@ export function nextGossipUs(membership: Membership): number {
 }
 
 /** Sends queued updates to a few random members. */
-export function onGossipAlarm(node: Node, membership: Membership, now: Now, out: Outbox): void {
+export function onGossipAlarm(step: Step, membership: Membership): void {
+  const { node, now } = step;
   if (now.monoUs < membership.nextGossipUs) return;
   const { gossipNodes, gossipUs } = node.config.parameters;
   for (const to of sampleMembers(node, gossipNodes)) {
     if (membership.queue.size === 0) break;
     const body = takeUpdates(node, membership, MAX_GOSSIP_UPDATES);
-    send(node, out, GOSSIP, to, body);
+    send(step, GOSSIP, to, body);
   }
   const { table } = membership;
   // A leaving node does not count itself as live, but must still notify the others.

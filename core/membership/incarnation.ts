@@ -1,9 +1,7 @@
 import { store } from '../base/device-calls.ts';
-import type { Now } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import { MAX_KNOWN_MEMBERS, MEMBERSHIP_KEY, recordOf, type DiskRecord } from '../schema/disk-records.ts';
-import type { Outbox } from '../kernel/envelope.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import type { Seed } from '../schema/admission-documents.ts';
 import { changeScore } from './health.ts';
 import { ALIVE, LEFT, memberShape, type Member } from './member.ts';
@@ -29,13 +27,8 @@ export function membershipRecordOf(node: Node): DiskRecord {
 }
 
 /** Handles an update about this node, and refutes a wrong one with a higher incarnation. */
-export function onUpdateAboutSelf(
-  node: Node,
-  membership: Membership,
-  now: Now,
-  out: Outbox,
-  told: Member,
-): void {
+export function onUpdateAboutSelf(step: Step, membership: Membership, told: Member): void {
+  const { node, now } = step;
   const known = membership.table.incarnationAt(0);
   // Skip `MAX_INCARNATION_JUMP`: the node must be able to outbid a forged update about itself, however high.
   if (membership.isLeaving || told.incarnation > MAX_INCARNATION) return;
@@ -46,29 +39,30 @@ export function onUpdateAboutSelf(
     return;
   }
   // A restored backup can repeat an incarnation that the node has used at another address.
-  if (told.address !== membership.table.addressAt(0))
-    return raise(node, membership, now, out, told.incarnation + 1);
+  if (told.address !== membership.table.addressAt(0)) return raise(step, membership, told.incarnation + 1);
   if (told.state === ALIVE && told.incarnation === known) return;
-  raise(node, membership, now, out, told.incarnation + 1);
+  raise(step, membership, told.incarnation + 1);
 }
 
 /** Raises the incarnation: immediately if it is within the reserved range, and otherwise after a disk write. */
-function raise(node: Node, membership: Membership, now: Now, out: Outbox, incarnation: number): void {
+function raise(step: Step, membership: Membership, incarnation: number): void {
+  const { node } = step;
   const { healthMax } = node.config.parameters;
   if (incarnation < node.incarnation + INCARNATIONS) {
     const { table } = membership;
     const said = node.pure.once(memberShape, { ...table.saidAt(0), incarnation });
     table.revive(0, node.pure.rank(node.self), said);
     membership.score = changeScore(membership.score, 1, healthMax);
-    spreadRefutation(node, membership, now, out);
+    spreadRefutation(step, membership);
   } else if (membership.storing === 0) {
     node.incarnation = incarnation;
-    save(node, membership, out);
+    save(step, membership);
   }
 }
 
 /** Handles the disk's reply. The node may have left and rejoined in the meantime. */
-export function onMembershipStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
+export function onMembershipStored(step: Step, n: number, condition: number): void {
+  const { node } = step;
   const { membership } = node;
   if (membership === null || membership.storing !== n) return;
   membership.storing = 0;
@@ -77,11 +71,12 @@ export function onMembershipStored(node: Node, now: Now, out: Outbox, n: number,
   // After a failed write, the next update that needs refuting triggers a retry.
   if (condition !== DISK_FINE) {
     if (isToRaise) node.incarnation = Math.max(0, known - INCARNATIONS + 1);
-  } else if (isToRaise) raise(node, membership, now, out, node.incarnation);
+  } else if (isToRaise) raise(step, membership, node.incarnation);
 }
 
 /** Stores a few live members on disk, in case no seed is reachable at the next boot (R5.1-1). */
-export function rememberMembers(node: Node, membership: Membership, out: Outbox): void {
+export function rememberMembers(step: Step, membership: Membership): void {
+  const { node } = step;
   const { table } = membership;
   const known: Seed[] = [];
   for (let row = 1; row < table.count && known.length < MAX_KNOWN_MEMBERS; row++) {
@@ -93,10 +88,10 @@ export function rememberMembers(node: Node, membership: Membership, out: Outbox)
   // An isolated node keeps its old list, because it needs those contacts to rejoin.
   if (isSame || known.length === 0 || membership.storing !== 0) return;
   node.known = known;
-  save(node, membership, out);
+  save(step, membership);
 }
 
-function save(node: Node, membership: Membership, out: Outbox): void {
-  const writes = [{ key: MEMBERSHIP_KEY, record: membershipRecordOf(node) }];
-  membership.storing = store(node, out, 'membership', writes);
+function save(step: Step, membership: Membership): void {
+  const writes = [{ key: MEMBERSHIP_KEY, record: membershipRecordOf(step.node) }];
+  membership.storing = store(step, 'membership', writes);
 }

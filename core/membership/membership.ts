@@ -6,8 +6,7 @@
  * whatever gossip missed. `expiry.ts` enforces certificates. Other layers query membership through `members.ts`.
  */
 import type { Now } from '../kernel/time.ts';
-import type { Outbox } from '../kernel/envelope.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { certificateOf } from './affiliation.ts';
 import { joinCluster, onPushPullAlarm } from './push-pull.ts';
 import { ALIVE, LEFT, typesOf } from './member.ts';
@@ -20,7 +19,8 @@ import { spread, forgetOldest, notifyMemberChange } from './updates.ts';
 import { declareDead } from './transitions.ts';
 
 /** Starts with only this node in the table, and asks seeds and remembered members for the rest. */
-export function startMembership(node: Node, now: Now, out: Outbox): void {
+export function startMembership(step: Step): void {
+  const { node, now } = step;
   const table = new MemberTable();
   const { manifest, address } = node.config;
   const certificate = certificateOf(node);
@@ -31,24 +31,25 @@ export function startMembership(node: Node, now: Now, out: Outbox): void {
   const membership = createMembership(table, now.monoUs);
   node.membership = membership;
   startProbing(node, membership, now);
-  notifyMemberChange(node, membership, node.self, types, null, ALIVE, now, out);
-  joinCluster(node, membership, now, out);
+  notifyMemberChange(step, membership, node.self, types, null, ALIVE);
+  joinCluster(step, membership);
 }
 
-export function onMembershipAlarm(node: Node, membership: Membership, now: Now, out: Outbox): void {
-  onProbeAlarm(node, membership, now, out);
+export function onMembershipAlarm(step: Step, membership: Membership): void {
+  const { node, now } = step;
+  onProbeAlarm(step, membership);
   for (let i = 0; i < membership.suspicions.length;) {
     const suspicion = membership.suspicions[i];
     if (actsAtUs(node, suspicion) > now.monoUs) i++;
-    else if (suspicion.isWarned) declareDead(node, membership, now, out, i);
-    else warn(node, membership, now, out, suspicion);
+    else if (suspicion.isWarned) declareDead(step, membership, i);
+    else warn(step, membership, suspicion);
   }
   const { forgetUs } = node.config.parameters;
   while (membership.departed.length > 0 && membership.departed[0].atUs + forgetUs <= now.monoUs) {
     forgetOldest(node, membership);
   }
-  onGossipAlarm(node, membership, now, out);
-  onPushPullAlarm(node, membership, now, out);
+  onGossipAlarm(step, membership);
+  onPushPullAlarm(step, membership);
 }
 
 export function nextMembershipUs(node: Node, membership: Membership): number {
@@ -68,10 +69,10 @@ function actsAtUs(node: Node, { dueUs, isWarned }: Suspicion): number {
  * Warns a suspect once more and waits one probe timeout before declaring it dead. If this node was partitioned when the
  * suspicion began, its gossip or the suspect's refutation may have been lost.
  */
-function warn(node: Node, membership: Membership, now: Now, out: Outbox, suspicion: Suspicion): void {
+function warn(step: Step, membership: Membership, suspicion: Suspicion): void {
   suspicion.isWarned = true;
-  suspicion.dueUs = Math.max(suspicion.dueUs, now.monoUs + node.config.parameters.probeTimeoutUs);
-  notifySuspect(node, membership, out, suspicion.peer);
+  suspicion.dueUs = Math.max(suspicion.dueUs, step.now.monoUs + step.node.config.parameters.probeTimeoutUs);
+  notifySuspect(step, membership, suspicion.peer);
 }
 
 /** Gossips that this node is leaving. LEFT overrides the other states, so the node is not suspected afterwards. */

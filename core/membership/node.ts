@@ -1,11 +1,11 @@
 import type { Holding } from '../base/holding.ts';
 import type * as base from '../base/node.ts';
-import type { Outbox } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
 import type { Seed } from '../schema/admission-documents.ts';
 import type { Affiliation } from './affiliation.ts';
 import type { Membership } from './membership-state.ts';
+import type { StepContext } from '../kernel/step.ts';
 
 export interface Node extends base.Node {
   incarnation: number;
@@ -15,23 +15,17 @@ export interface Node extends base.Node {
   readonly hooks: MembershipHooks;
 }
 
+export type Step = StepContext<Node>;
+
 /** Callbacks through which higher layers react to membership events. */
 export interface MembershipHooks {
   /** Called when a member's state changes. `before` is null for a new member. */
-  onMemberChanged(
-    node: Node,
-    peer: Peer,
-    types: number,
-    before: number | null,
-    state: number,
-    now: Now,
-    out: Outbox,
-  ): void;
+  onMemberChanged(step: Step, peer: Peer, types: number, before: number | null, state: number): void;
   /** Called when a certificate from `sponsor` is signed by operators that this node does not know. */
-  onUnknownOperators(node: Node, now: Now, out: Outbox, sponsor: Peer): void;
+  onUnknownOperators(step: Step, sponsor: Peer): void;
   /** Called when another member reports a dead or departed member that this node never knew. */
   onAbsent(node: Node, peer: Peer, types: number): void;
   /** Called when this node starts to hand over its state. */
-  onLeaving(node: Node, now: Now, out: Outbox): void;
+  onLeaving(step: Step): void;
   listHoldings(node: Node, now: Now): Holding[];
 }

@@ -1,10 +1,10 @@
 import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { drawBelow } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { ACK, NACK, PING, PING_REQ } from '../schema/kinds.ts';
 import { type GossipUpdates, type PingReq } from './member-messages.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import {
   countRefusal,
   REFUSAL_FORGED,
@@ -37,21 +37,22 @@ export function nextProbingUs({ probe, nextProbeUs, relays }: Membership): numbe
   return nextUs;
 }
 
-export function onProbeAlarm(node: Node, membership: Membership, now: Now, out: Outbox): void {
-  if (membership.relays.length > 0) onRelaysAlarm(node, membership, now, out);
-  if (now.monoUs >= membership.nextProbeUs) {
-    endProbe(node, membership, now, out);
-    beginProbe(node, membership, now, out);
-  } else if (now.monoUs >= membership.probe.timeoutUs) requestIndirectProbes(node, membership, out);
+export function onProbeAlarm(step: Step, membership: Membership): void {
+  if (membership.relays.length > 0) onRelaysAlarm(step, membership);
+  if (step.now.monoUs >= membership.nextProbeUs) {
+    endProbe(step, membership);
+    beginProbe(step, membership);
+  } else if (step.now.monoUs >= membership.probe.timeoutUs) requestIndirectProbes(step, membership);
 }
 
 /** Probes the next member of the round. Dead members are skipped, but suspects are probed. */
-function beginProbe(node: Node, membership: Membership, now: Now, out: Outbox): void {
+function beginProbe(step: Step, membership: Membership): void {
+  const { node, now } = step;
   const { probe, table, score } = membership;
   const { probeUs, probeTimeoutUs, buddy } = node.config.parameters;
   membership.nextProbeUs = now.monoUs + probeIntervalUs(probeUs, score);
   // A tester is probed outside the round, so that its silence affects neither members nor this node's health score.
-  for (const tester of testNodesOf(node)) send(node, out, PING, tester, { items: [] });
+  for (const tester of testNodesOf(node)) send(step, PING, tester, { items: [] });
   const row = nextOfRound(node, membership);
   if (row < 0) return;
   probe.peer = table.peerAt(row);
@@ -63,7 +64,7 @@ function beginProbe(node: Node, membership: Membership, now: Now, out: Outbox): 
   // Lifeguard's buddy system: tell a suspect that it is suspected, so that it can refute immediately.
   const isToBeTold = buddy > 0 && table.stateAt(row) !== ALIVE;
   const body = takeUpdates(node, membership, MAX_PIGGYBACK, isToBeTold ? row : -1);
-  probe.n = send(node, out, PING, probe.peer, body);
+  probe.n = send(step, PING, probe.peer, body);
 }
 
 function nextOfRound(node: Node, { probe, table, isLeaving }: Membership): number {
@@ -80,7 +81,7 @@ function nextOfRound(node: Node, { probe, table, isLeaving }: Membership): numbe
 }
 
 /** Asks other members to probe a target that has not answered in time. */
-function requestIndirectProbes(node: Node, membership: Membership, out: Outbox): void {
+function requestIndirectProbes({ node, out }: Step, membership: Membership): void {
   const { probe } = membership;
   const { indirectProbes, nacks } = node.config.parameters;
   probe.timeoutUs = NEVER_US;
@@ -91,7 +92,7 @@ function requestIndirectProbes(node: Node, membership: Membership, out: Outbox):
   if (nacks > 0) probe.nacksExpected = others.length;
 }
 
-function endProbe(node: Node, membership: Membership, now: Now, out: Outbox): void {
+function endProbe(step: Step, membership: Membership): void {
   const { probe, table } = membership;
   const target = probe.peer;
   probe.peer = NOBODY;
@@ -99,30 +100,30 @@ function endProbe(node: Node, membership: Membership, now: Now, out: Outbox): vo
   const row = target === NOBODY ? -1 : table.find(target);
   if (row < 0 || probe.isAcked) return;
   const change = scoreOfFailure(probe.nacksExpected, probe.nacks);
-  membership.score = changeScore(membership.score, change, node.config.parameters.healthMax);
+  membership.score = changeScore(membership.score, change, step.node.config.parameters.healthMax);
   table.noteProbe(row, PROBED_NO_REPLY);
-  accuse(node, membership, now, out, row, table.incarnationAt(row), node.self);
+  accuse(step, membership, row, table.incarnationAt(row), step.node.self);
   // Notify the suspect now, not at its next probe, so that it refutes early if the fault was on this node's side.
-  notifySuspect(node, membership, out, target);
+  notifySuspect(step, membership, target);
 }
 
 /** Tells a member that it is considered suspect or dead, because only the member itself can refute that. */
-export function notifySuspect(node: Node, membership: Membership, out: Outbox, peer: Peer): void {
+export function notifySuspect(step: Step, membership: Membership, peer: Peer): void {
   const { table } = membership;
   const row = table.find(peer);
-  if (row < 0 || node.config.parameters.buddy === 0 || !isSuspectOrDead(table, row)) return;
-  const body = takeUpdates(node, membership, MAX_PIGGYBACK, row);
-  send(node, out, PING, peer, body);
+  if (row < 0 || step.node.config.parameters.buddy === 0 || !isSuspectOrDead(table, row)) return;
+  const body = takeUpdates(step.node, membership, MAX_PIGGYBACK, row);
+  send(step, PING, peer, body);
 }
 
-export function onPing(node: Node, membership: Membership, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPing(step: Step, membership: Membership, envelope: Envelope): void {
   const { table } = membership;
   const { from, origin } = envelope;
   const row = table.find(from);
-  if (row >= 0) table.see(row, now.monoUs, origin === from ? envelope.originBoot : 0);
-  mergeUpdates(node, membership, now, out, from, envelope.body as GossipUpdates);
+  if (row >= 0) table.see(row, step.now.monoUs, origin === from ? envelope.originBoot : 0);
+  mergeUpdates(step, membership, from, envelope.body as GossipUpdates);
   const isToBeTold = row >= 0 && isSuspectOrDead(table, row);
-  reply(node, out, envelope, ACK, takeUpdates(node, membership, MAX_PIGGYBACK, isToBeTold ? row : -1, true));
+  reply(step, envelope, ACK, takeUpdates(step.node, membership, MAX_PIGGYBACK, isToBeTold ? row : -1, true));
 }
 
 export function isSuspectOrDead(table: MemberTable, row: number): boolean {
@@ -130,7 +131,8 @@ export function isSuspectOrDead(table: MemberTable, row: number): boolean {
   return state !== ALIVE && state !== LEFT;
 }
 
-export function onAck(node: Node, membership: Membership, now: Now, out: Outbox, envelope: Envelope): void {
+export function onAck(step: Step, membership: Membership, envelope: Envelope): void {
+  const { node, now } = step;
   const { probe, table } = membership;
   const { from, origin, originBoot, n } = envelope;
   const row = table.find(from);
@@ -139,8 +141,8 @@ export function onAck(node: Node, membership: Membership, now: Now, out: Outbox,
     return;
   }
   table.see(row, now.monoUs, 0);
-  mergeUpdates(node, membership, now, out, from, envelope.body as GossipUpdates);
-  if (origin !== node.self) forwardAck(node, membership, out, envelope);
+  mergeUpdates(step, membership, from, envelope.body as GossipUpdates);
+  if (origin !== node.self) forwardAck(step, membership, envelope);
   else if (probe.peer !== NOBODY && probe.n === n && originBoot === node.bootCount)
     noteAnswer(node, membership, now, from);
 }
@@ -162,13 +164,7 @@ function noteAnswer(node: Node, membership: Membership, now: Now, from: Peer): v
   membership.score = changeScore(membership.score, -1, healthMax);
 }
 
-export function onPingReq(
-  node: Node,
-  membership: Membership,
-  now: Now,
-  out: Outbox,
-  envelope: Envelope,
-): void {
+export function onPingReq({ node, now, out }: Step, membership: Membership, envelope: Envelope): void {
   const { relays } = membership;
   const { target } = envelope.body as PingReq;
   const { from, originBoot, n } = envelope;
@@ -192,7 +188,7 @@ export function onNack(node: Node, { probe }: Membership, envelope: Envelope): v
 }
 
 /** Forwards the ACK of an indirect probe to the member that requested the probe. */
-function forwardAck(node: Node, { relays }: Membership, out: Outbox, envelope: Envelope): void {
+function forwardAck({ node, out }: Step, { relays }: Membership, envelope: Envelope): void {
   const { from, origin, originBoot, n } = envelope;
   const place = relays.findIndex(
     (one) => one.n === n && one.target === from && one.origin === origin && one.originBoot === originBoot,
@@ -202,7 +198,7 @@ function forwardAck(node: Node, { relays }: Membership, out: Outbox, envelope: E
   out.send(ACK, node.self, origin, origin, originBoot, n, 1, { items: [] });
 }
 
-function onRelaysAlarm(node: Node, membership: Membership, now: Now, out: Outbox): void {
+function onRelaysAlarm({ node, now, out }: Step, membership: Membership): void {
   let kept = 0;
   const { relays } = membership;
   for (const relay of relays) {

@@ -2,10 +2,10 @@ import type { Peer } from '../kernel/peers.ts';
 import { drawBelow } from '../kernel/rng.ts';
 import { log2Ceiling } from '../kernel/logarithm.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { FIND_MEMBERS, MEMBERS } from '../schema/kinds.ts';
 import { MAX_ROWS, type FindMembers, type Members } from './member-messages.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_FORGED, REFUSAL_MISPLACED, REFUSAL_STRANGER } from '../base/refusals.ts';
 import { rememberMembers } from './incarnation.ts';
 import { ALIVE, DEAD, LEFT, type Member } from './member.ts';
@@ -31,7 +31,8 @@ const JOIN_ASKS = 3;
 const MAX_DOUBLINGS = 3;
 
 /** Asks a few seeds or remembered members for their member tables, with exponential backoff. */
-export function joinCluster(node: Node, membership: Membership, now: Now, out: Outbox): void {
+export function joinCluster(step: Step, membership: Membership): void {
+  const { node, now } = step;
   const known = knownContactsOf(node);
   const { joinUs } = node.config.parameters;
   if (known.length === 0) {
@@ -41,7 +42,7 @@ export function joinCluster(node: Node, membership: Membership, now: Now, out: O
   const first =
     membership.joinTries === 0 ? drawBelow(node.random, known.length) : membership.joinTries * JOIN_ASKS;
   for (let i = 0; i < Math.min(JOIN_ASKS, known.length); i++) {
-    askMembers(node, membership, out, known[(first + i) % known.length]);
+    askMembers(step, membership, known[(first + i) % known.length]);
   }
   membership.nextSyncUs = now.monoUs + joinUs * 2 ** Math.min(membership.joinTries, MAX_DOUBLINGS);
   membership.joinTries++;
@@ -55,10 +56,11 @@ export function knownContactsOf(node: Node): Peer[] {
   return peers;
 }
 
-export function onPushPullAlarm(node: Node, membership: Membership, now: Now, out: Outbox): void {
+export function onPushPullAlarm(step: Step, membership: Membership): void {
+  const { node, now } = step;
   if (now.monoUs < membership.nextSyncUs) return;
   if (membership.table.liveCount < 2) {
-    joinCluster(node, membership, now, out);
+    joinCluster(step, membership);
     return;
   }
   membership.joinTries = 0;
@@ -71,13 +73,12 @@ export function onPushPullAlarm(node: Node, membership: Membership, now: Now, ou
   const lastCallUs = table.nextExpiryWallUs - RENEWAL_CHECK_US - now.wallUs;
   membership.nextSyncUs = now.monoUs + (lastCallUs > 0 ? Math.min(restUs, lastCallUs) : restUs);
   if (membership.isLeaving) return;
-  rememberMembers(node, membership, out);
-  for (const peer of sampleMembers(node, 1)) askMembers(node, membership, out, peer);
-  for (const peer of findExpiring(membership, now)) askMembers(node, membership, out, peer);
+  rememberMembers(step, membership);
+  for (const peer of sampleMembers(node, 1)) askMembers(step, membership, peer);
+  for (const peer of findExpiring(membership, now)) askMembers(step, membership, peer);
   const lost = sampleUnreachable(node, membership);
-  if (lost !== null) askMembers(node, membership, out, lost);
-  for (const peer of findLostSeeds(node, membership))
-    if (peer !== lost) askMembers(node, membership, out, peer);
+  if (lost !== null) askMembers(step, membership, lost);
+  for (const peer of findLostSeeds(node, membership)) if (peer !== lost) askMembers(step, membership, peer);
 }
 
 /**
@@ -108,37 +109,26 @@ function sampleUnreachable(node: Node, { table, departed }: Membership): Peer | 
 }
 
 /** Asks an unknown sender for its member table (rate-limited), in case this node missed the sender's join. */
-export function queryUnknownSender(
-  node: Node,
-  membership: Membership,
-  now: Now,
-  out: Outbox,
-  from: Peer,
-): void {
-  if (now.monoUs < membership.nextStrangerUs || membership.isLeaving) return;
-  membership.nextStrangerUs = now.monoUs + node.config.parameters.joinUs;
-  askMembers(node, membership, out, from);
+export function queryUnknownSender(step: Step, membership: Membership, from: Peer): void {
+  if (step.now.monoUs < membership.nextStrangerUs || membership.isLeaving) return;
+  membership.nextStrangerUs = step.now.monoUs + step.node.config.parameters.joinUs;
+  askMembers(step, membership, from);
 }
 
-function askMembers(node: Node, membership: Membership, out: Outbox, to: Peer): void {
+function askMembers(step: Step, membership: Membership, to: Peer): void {
   const { table } = membership;
   const body: FindMembers = {
-    cluster: node.config.manifest.cluster,
+    cluster: step.node.config.manifest.cluster,
     own: ownMember(membership),
     liveHigh: table.liveHigh,
     liveLow: table.liveLow,
   };
-  send(node, out, FIND_MEMBERS, to, body);
+  send(step, FIND_MEMBERS, to, body);
 }
 
 /** Handles a table sync request. There is no reply if the checksums match. */
-export function onFindMembers(
-  node: Node,
-  membership: Membership,
-  now: Now,
-  out: Outbox,
-  envelope: Envelope,
-): void {
+export function onFindMembers(step: Step, membership: Membership, envelope: Envelope): void {
+  const { node, now } = step;
   const { cluster, own, liveHigh, liveLow } = envelope.body as FindMembers;
   const { table } = membership;
   const isOfCluster = cluster === node.config.manifest.cluster;
@@ -146,7 +136,7 @@ export function onFindMembers(
     countRefusal(node, isOfCluster ? REFUSAL_FORGED : REFUSAL_MISPLACED);
     return;
   }
-  mergeUpdate(node, membership, now, out, own, envelope.from);
+  mergeUpdate(step, membership, own, envelope.from);
   const row = table.find(own.peer);
   if (row >= 0) table.see(row, now.monoUs, envelope.originBoot);
   // A sender that was not admitted gets no information.
@@ -156,50 +146,38 @@ export function onFindMembers(
   if (isSame && !isSuspectOrDead(table, row)) return;
   // During a mass start with a full gossip queue, do not request the table back, since most replies would be identical.
   const wantsBack = membership.queue.restUs === 0 || hasRoom(node, membership);
-  sendTable(node, membership, out, envelope.from, wantsBack);
+  sendTable(step, membership, envelope.from, wantsBack);
 }
 
-export function onMembers(
-  node: Node,
-  membership: Membership,
-  now: Now,
-  out: Outbox,
-  envelope: Envelope,
-): void {
+export function onMembers(step: Step, membership: Membership, envelope: Envelope): void {
+  const { node } = step;
   const { rows, isLast, wantsBack, liveHigh, liveLow } = envelope.body as Members;
   const { table } = membership;
   const { from } = envelope;
   if (table.find(from) < 0 && !knownContactsOf(node).includes(from)) {
     // Accept rows from an unknown sender only after verifying its own certificate.
     const own = rows.find(({ peer, state }) => peer === from && state === ALIVE);
-    if (own !== undefined) mergeUpdate(node, membership, now, out, own, from);
+    if (own !== undefined) mergeUpdate(step, membership, own, from);
     if (table.find(from) < 0) {
       countRefusal(node, REFUSAL_STRANGER);
       return;
     }
   }
   const wasAlone = table.liveCount < 2;
-  mergeTable(node, membership, now, out, rows, from);
+  mergeTable(step, membership, rows, from);
   // A new member only needs to gossip about itself, because the others already know the rest.
   if (wasAlone) membership.queue.keepOnly(node.self);
   const isSame = table.liveHigh === liveHigh && table.liveLow === liveLow;
   if (isLast) {
     membership.isTold = true;
-    rememberMembers(node, membership, out);
+    rememberMembers(step, membership);
     // The sender was not admitted here. Operators that this node does not know may have readmitted all members.
-    if (table.find(from) < 0) node.hooks.onUnknownOperators(node, now, out, from);
+    if (table.find(from) < 0) node.hooks.onUnknownOperators(step, from);
   }
-  if (isLast && wantsBack && !isSame) sendTable(node, membership, out, from, false);
+  if (isLast && wantsBack && !isSame) sendTable(step, membership, from, false);
 }
 
-function mergeTable(
-  node: Node,
-  membership: Membership,
-  now: Now,
-  out: Outbox,
-  rows: readonly Member[],
-  from: Peer,
-): void {
+function mergeTable(step: Step, membership: Membership, rows: readonly Member[], from: Peer): void {
   const { table } = membership;
   if (rows.length > table.count) table.reserve(rows.length + (rows.length >> 3));
   let isAnyAccused = false;
@@ -207,24 +185,18 @@ function mergeTable(
   for (const told of rows) {
     // Fast path: a table that was copied from the sender has the same rows in the same order.
     if (next < table.count && table.saidAt(next) === told) next++;
-    else if (told.state === ALIVE) next = mergeUpdate(node, membership, now, out, told, from) + 1;
+    else if (told.state === ALIVE) next = mergeUpdate(step, membership, told, from) + 1;
     else isAnyAccused = true;
   }
   // Merge suspicions last, when the accusers are already in the table.
   if (!isAnyAccused) return;
   for (const told of rows)
-    if (told.state !== ALIVE && mergeUpdate(node, membership, now, out, told, from) < 0)
-      node.hooks.onAbsent(node, told.peer, told.types);
+    if (told.state !== ALIVE && mergeUpdate(step, membership, told, from) < 0)
+      step.node.hooks.onAbsent(step.node, told.peer, told.types);
 }
 
 /** Sends the whole table. Dead and departed members are included, so that they can refute a wrong state. */
-export function sendTable(
-  node: Node,
-  membership: Membership,
-  out: Outbox,
-  to: Peer,
-  wantsBack: boolean,
-): void {
+export function sendTable({ node, out }: Step, membership: Membership, to: Peer, wantsBack: boolean): void {
   const { table } = membership;
   const n = node.nextN++;
   for (let first = 0, chunk = 0; first < table.count; first += MAX_ROWS, chunk++) {

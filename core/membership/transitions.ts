@@ -1,8 +1,7 @@
 import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Outbox } from '../kernel/envelope.ts';
 import { NOTE_DEAD, NOTE_LEFT, NOTE_SUSPECTED, type RejectedCandidate } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_FULL, REFUSAL_MALFORMED, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { note, noteDecision } from '../base/send.ts';
 import { isAdmitted } from '../trust/admission.ts';
@@ -23,59 +22,46 @@ import {
 import { because } from '../wording/reason.ts';
 
 /** Merges one update that `speaker` sent. Returns the row of its subject, or −1 if the subject is not a member. */
-export function mergeUpdate(
-  node: Node,
-  membership: Membership,
-  now: Now,
-  out: Outbox,
-  told: Member,
-  speaker: Peer,
-): number {
+export function mergeUpdate(step: Step, membership: Membership, told: Member, speaker: Peer): number {
   const { table } = membership;
   const heard = table.findHeard(told);
   if (heard >= 0) return heard;
-  if (told.peer === node.self) {
-    onUpdateAboutSelf(node, membership, now, out, told);
-    mergeRenewal(node, membership, now, out, told);
+  if (told.peer === step.node.self) {
+    onUpdateAboutSelf(step, membership, told);
+    mergeRenewal(step, membership, told);
     return 0;
   }
   let row = table.find(told.peer);
   if (row < 0) {
     // Ignore the death or departure of an unknown member.
     if (!isLiveState(told.state)) return -1;
-    row = addMember(node, membership, now, out, told);
+    row = addMember(step, membership, told);
     if (row < 0) return -1;
   }
   // A member's own updates may jump by any amount, because it may have refuted forgeries that this node never saw.
   const isTooHigh = told.incarnation > table.incarnationAt(row) + MAX_INCARNATION_JUMP;
-  if (isTooHigh && told.peer !== speaker) countRefusal(node, REFUSAL_MALFORMED);
-  else mergeState(node, membership, now, out, row, told);
-  mergeRenewal(node, membership, now, out, told);
+  if (isTooHigh && told.peer !== speaker) countRefusal(step.node, REFUSAL_MALFORMED);
+  else mergeState(step, membership, row, told);
+  mergeRenewal(step, membership, told);
   return row;
 }
 
-function mergeState(
-  node: Node,
-  membership: Membership,
-  now: Now,
-  out: Outbox,
-  row: number,
-  told: Member,
-): void {
+function mergeState(step: Step, membership: Membership, row: number, told: Member): void {
   const { table } = membership;
   const incarnation = table.incarnationAt(row);
   const isAccused = told.state === SUSPECT || told.state === DEAD;
   // A member that has left cannot refute a suspicion, so gossip its departure again on its behalf.
   if (isAccused && table.stateAt(row) === LEFT && told.incarnation <= incarnation)
-    spread(node, membership, now, told.peer, told.peer, membership.queue.drop(told.peer));
-  else if (isAccused) accuse(node, membership, now, out, row, told.incarnation, told.from ?? NOBODY);
+    spread(step.node, membership, step.now, told.peer, told.peer, membership.queue.drop(told.peer));
+  else if (isAccused) accuse(step, membership, row, told.incarnation, told.from ?? NOBODY);
   else if (!isNewer(told.incarnation, told.state, incarnation, table.stateAt(row))) return;
-  else if (told.state === ALIVE) revive(node, membership, now, out, row, told);
-  else depart(node, membership, now, out, row, told.incarnation, LEFT);
+  else if (told.state === ALIVE) revive(step, membership, row, told);
+  else depart(step, membership, row, told.incarnation, LEFT);
 }
 
 /** Adds an unknown member as alive. Returns its row, or −1 if it is not admitted or the table is full. */
-function addMember(node: Node, membership: Membership, now: Now, out: Outbox, told: Member): number {
+function addMember(step: Step, membership: Membership, told: Member): number {
+  const { node, now } = step;
   const { table, departed } = membership;
   const { peer, types, certificate } = told;
   const isFull = table.count >= node.config.parameters.maxMembers;
@@ -93,7 +79,7 @@ function addMember(node: Node, membership: Membership, now: Now, out: Outbox, to
   const row = table.add(node.pure.rank(peer), isAlive ? told : { ...told, state: ALIVE, from: null });
   spreadNewcomer(node, membership, now, peer);
   resumeTimers(node, membership, now);
-  notifyMemberChange(node, membership, peer, types, null, ALIVE, now, out);
+  notifyMemberChange(step, membership, peer, types, null, ALIVE);
   return row;
 }
 
@@ -107,14 +93,13 @@ function resumeTimers(node: Node, membership: Membership, now: Now): void {
 
 /** Marks a member as suspect, or confirms the suspicion, on a report by `from`. A report of death counts only as suspicion. */
 export function accuse(
-  node: Node,
+  step: Step,
   membership: Membership,
-  now: Now,
-  out: Outbox,
   row: number,
   incarnation: number,
   from: Peer,
 ): void {
+  const { node, now } = step;
   const { table } = membership;
   const known = table.incarnationAt(row);
   const state = table.stateAt(row);
@@ -131,18 +116,10 @@ export function accuse(
   table.setState(row, node.pure.rank(peer), incarnation, SUSPECT);
   beginSuspicion(node, membership, now, peer, accuser);
   const isOwn = from === node.self;
-  noteDecision(
-    node,
-    out,
-    NOTE_SUSPECTED,
-    '',
-    peer,
-    isOwn ? because('probes-timed-out') : '',
-    namesOf(accuser),
-  );
+  noteDecision(step, NOTE_SUSPECTED, '', peer, isOwn ? because('probes-timed-out') : '', namesOf(accuser));
   const isNew = membership.queue.drop(peer);
   spread(node, membership, now, peer, accuser === NOBODY ? node.self : accuser, isNew);
-  notifyMemberChange(node, membership, peer, table.typesAt(row), state, SUSPECT, now, out);
+  notifyMemberChange(step, membership, peer, table.typesAt(row), state, SUSPECT);
 }
 
 /** Only a live member other than the suspect counts as an accuser. */
@@ -188,23 +165,16 @@ function namesOf(...accusers: readonly Peer[]): RejectedCandidate[] {
   return accusers.filter((peer) => peer !== NOBODY).map((peer) => ({ peer, cluster: '', reason: 0 }));
 }
 
-export function declareDead(node: Node, membership: Membership, now: Now, out: Outbox, i: number): void {
+export function declareDead(step: Step, membership: Membership, i: number): void {
   const { peer, accusers, startUs } = membership.suspicions[i];
   const row = membership.table.find(peer);
-  const why = because('suspicion-unrefuted', Math.round((now.monoUs - startUs) / 1_000));
-  noteDecision(node, out, NOTE_DEAD, '', peer, why, namesOf(...accusers));
-  depart(node, membership, now, out, row, membership.table.incarnationAt(row), DEAD);
+  const why = because('suspicion-unrefuted', Math.round((step.now.monoUs - startUs) / 1_000));
+  noteDecision(step, NOTE_DEAD, '', peer, why, namesOf(...accusers));
+  depart(step, membership, row, membership.table.incarnationAt(row), DEAD);
 }
 
-function depart(
-  node: Node,
-  membership: Membership,
-  now: Now,
-  out: Outbox,
-  row: number,
-  incarnation: number,
-  state: number,
-): void {
+function depart(step: Step, membership: Membership, row: number, incarnation: number, state: number): void {
+  const { node, now } = step;
   const { table } = membership;
   const peer = table.peerAt(row);
   const before = table.stateAt(row);
@@ -216,16 +186,17 @@ function depart(
     if (state === DEAD)
       beginOutage(membership.outages, peer, seenUs === 0 ? now.monoUs : seenUs, table.bootAt(row));
   }
-  if (state === LEFT) note(node, out, null, NOTE_LEFT, peer);
+  if (state === LEFT) note(step, null, NOTE_LEFT, peer);
   // The node is alone again, so it soon contacts the members that it used to know.
   if (table.liveCount < 2) membership.nextSyncUs = now.monoUs + node.config.parameters.joinUs;
   membership.queue.drop(peer);
   spread(node, membership, now, peer, state === DEAD ? node.self : peer);
-  notifyMemberChange(node, membership, peer, table.typesAt(row), before, state, now, out);
+  notifyMemberChange(step, membership, peer, table.typesAt(row), before, state);
 }
 
 /** Applies an ALIVE update with a higher incarnation. */
-function revive(node: Node, membership: Membership, now: Now, out: Outbox, row: number, told: Member): void {
+function revive(step: Step, membership: Membership, row: number, told: Member): void {
+  const { node, now } = step;
   const { peer, types } = told;
   const { table } = membership;
   const hasOtherRoles = table.typesAt(row) !== types;
@@ -237,10 +208,9 @@ function revive(node: Node, membership: Membership, now: Now, out: Outbox, row: 
   const isNew = membership.queue.drop(peer);
   // Include the certificate of a returning member, because nodes that joined during its absence do not know it.
   spread(node, membership, now, peer, peer, isNew || !isLiveState(before));
-  if (before !== ALIVE) notifyMemberChange(node, membership, peer, types, before, ALIVE, now, out);
+  if (before !== ALIVE) notifyMemberChange(step, membership, peer, types, before, ALIVE);
   // The member restarted with different roles before it was declared dead, so report it as new.
-  if (hasOtherRoles && isLiveState(before))
-    notifyMemberChange(node, membership, peer, types, null, ALIVE, now, out);
+  if (hasOtherRoles && isLiveState(before)) notifyMemberChange(step, membership, peer, types, null, ALIVE);
 }
 
 function comeBack(node: Node, membership: Membership, now: Now, peer: Peer): void {

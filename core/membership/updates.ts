@@ -1,8 +1,7 @@
 import type { Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Outbox } from '../kernel/envelope.ts';
 import { NOTE_REFUTED } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { note } from '../base/send.ts';
 import { ALIVE, bitOfType, DEAD, isLiveState, SUSPECT, type Member } from './member.ts';
 import { MemberTable } from './member-table.ts';
@@ -85,17 +84,15 @@ export function forget(node: Node, membership: Membership, peer: Peer): void {
 }
 
 export function notifyMemberChange(
-  node: Node,
+  step: Step,
   membership: Membership,
   peer: Peer,
   types: number,
   before: number | null,
   state: number,
-  now: Now,
-  out: Outbox,
 ): void {
-  listIndexNodes(node, membership, peer, (types & bitOfType('index')) !== 0 && isLiveState(state));
-  node.hooks.onMemberChanged(node, peer, types, before, state, now, out);
+  listIndexNodes(step.node, membership, peer, (types & bitOfType('index')) !== 0 && isLiveState(state));
+  step.node.hooks.onMemberChanged(step, peer, types, before, state);
 }
 
 function listIndexNodes(node: Node, membership: Membership, peer: Peer, isLive: boolean): void {
@@ -107,8 +104,9 @@ function listIndexNodes(node: Node, membership: Membership, peer: Peer, isLive: 
   indexNodes.sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
 }
 
-export function spreadRefutation(node: Node, membership: Membership, now: Now, out: Outbox): void {
+export function spreadRefutation(step: Step, membership: Membership): void {
+  const { node, now } = step;
   const isNew = membership.queue.drop(node.self);
   spread(node, membership, now, node.self, node.self, isNew);
-  note(node, out, null, NOTE_REFUTED, node.self);
+  note(step, null, NOTE_REFUTED, node.self);
 }

@@ -3,8 +3,7 @@
  * host the version. Nodes are polled, because the list of nodes that store a model does not show which nodes run it.
  */
 import { reply, send } from '../base/send.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
-import type { Now } from '../kernel/time.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { liveMembersOf } from '../membership/members.ts';
 import { CANARY, FIND_CANARY } from '../schema/kinds.ts';
 import type { Canary, FindCanary } from '../schema/model-bodies.ts';
@@ -12,7 +11,7 @@ import { isAllowedHere } from './local-copies.ts';
 import { wouldFit } from './loading.ts';
 import { entryOf, MAX_POLLED, type ActiveVersion, type ModelHost } from './model-state.ts';
 import { lacksDiskSpace } from './next-pull.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 
 /** The time to wait for poll replies. */
 
@@ -21,14 +20,8 @@ const POLL_US = 2_000_000;
 const POLL_AGAIN_US = 30_000_000;
 
 /** Returns true if this node should try the version now: it is the first candidate, or the earlier ones timed out. */
-export function isCanaryTurn(
-  node: Node,
-  now: Now,
-  out: Outbox,
-  model: string,
-  current: ActiveVersion,
-  target: string,
-): boolean {
+export function isCanaryTurn(step: Step, model: string, current: ActiveVersion, target: string): boolean {
+  const { node, now } = step;
   const isNew = current.pollFor !== target;
   if (!isNew && now.monoUs < current.pollUntilUs) return false;
   if (!isNew && (!current.isOvertaken || now.monoUs >= current.waitUntilUs)) return true;
@@ -42,15 +35,15 @@ export function isCanaryTurn(
     if (isNew) current.waitUntilUs = current.pollUntilUs + node.config.parameters.canaryWaitUs;
     if (isNew) current.ahead = [];
     const body: FindCanary = { model, id: target };
-    for (const to of others.slice(0, MAX_POLLED)) send(node, out, FIND_CANARY, to, body);
+    for (const to of others.slice(0, MAX_POLLED)) send(step, FIND_CANARY, to, body);
   }
   return false;
 }
 
-export function onFindCanary(node: Node, host: ModelHost, out: Outbox, envelope: Envelope): void {
+export function onFindCanary(step: Step, host: ModelHost, envelope: Envelope): void {
   const { model, id } = envelope.body as FindCanary;
-  const body: Canary = { model, id, isWilling: isWilling(node, host, model, id) };
-  reply(node, out, envelope, CANARY, body);
+  const body: Canary = { model, id, isWilling: isWilling(step.node, host, model, id) };
+  reply(step, envelope, CANARY, body);
 }
 
 /** Returns true if this node is a canary candidate. If it does not know the version yet, it says yes and is polled again. */

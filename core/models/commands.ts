@@ -3,9 +3,9 @@ import type { Now } from '../kernel/time.ts';
 import { mayCommand } from '../membership/affiliation.ts';
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { liveMembersOf } from '../membership/members.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { FIND_HOLDERS, MODEL_STATE, REFUSED } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { reply, send } from '../base/send.ts';
 import { coversRegion } from '../schema/regions.ts';
@@ -39,42 +39,41 @@ const RETRY_US = 1_000_000;
 /** The time limit for other holders to confirm their copies during a removal. */
 const REMOVAL_US = 3_000_000;
 
-export function onModelCommand(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
-  if (!mayCommand(node, envelope.from)) {
-    refuse(node, out, envelope, NOT_ADMITTED, because('models-operator-only'));
+export function onModelCommand(step: Step, host: ModelHost, envelope: Envelope): void {
+  if (!mayCommand(step.node, envelope.from)) {
+    refuse(step, envelope, NOT_ADMITTED, because('models-operator-only'));
     return;
   }
   const { order, model } = envelope.body as ModelOrder;
-  if (order === ORDER_CHECK) reply(node, out, envelope, MODEL_STATE, stateOf(host, model));
-  else if (order === ORDER_REMOVE) remove(node, host, now, out, envelope, model);
-  else installOrUpdate(node, host, now, out, envelope, model, order === ORDER_UPDATE);
+  if (order === ORDER_CHECK) reply(step, envelope, MODEL_STATE, stateOf(host, model));
+  else if (order === ORDER_REMOVE) remove(step, host, envelope, model);
+  else installOrUpdate(step, host, envelope, model, order === ORDER_UPDATE);
 }
 
 function installOrUpdate(
-  node: Node,
+  step: Step,
   host: ModelHost,
-  now: Now,
-  out: Outbox,
   envelope: Envelope,
   model: string,
   isUpdate: boolean,
 ): void {
+  const { node, now } = step;
   const fault = findFault(node, host, model, now);
   if (fault !== null) {
-    noteRefused(node, out, model, envelope.from, fault.detail);
-    refuse(node, out, envelope, fault.code, fault.detail);
+    noteRefused(step, model, envelope.from, fault.detail);
+    refuse(step, envelope, fault.code, fault.detail);
     return;
   }
   // The later command wins, so cancel a pending removal of the same model.
   if (host.removal?.name === model) {
     const detail = because('model-redeployed', model);
-    replyTo(node, out, host.removal.owed, REFUSED, refusal(NO_ELIGIBLE_NODE, detail));
+    replyTo(step, host.removal.owed, REFUSED, refusal(NO_ELIGIBLE_NODE, detail));
     host.removal = null;
   }
   let current = host.currents.get(model);
   if (current === undefined) host.currents.set(model, (current = createActiveVersion()));
   current.isWanted = true;
-  storeActiveVersion(node, out, model, current);
+  storeActiveVersion(step, model, current);
   if (isUpdate) {
     // An update command makes this node try the new version without waiting for a canary.
     current.pollFor = stableVersionOf(host, model)!;
@@ -85,7 +84,7 @@ function installOrUpdate(
   host.nextLookUs = now.monoUs;
   if (host.waiting.length === MAX_WAITING) {
     const { owed } = host.waiting.shift()!;
-    replyTo(node, out, owed, REFUSED, refusal(OVERLOADED, because('model-command-limit')));
+    replyTo(step, owed, REFUSED, refusal(OVERLOADED, because('model-command-limit')));
   }
   host.waiting.push({
     owed: replyAddressOf(envelope),
@@ -125,20 +124,21 @@ function hasNoUsableVersion(node: Node, host: ModelHost, model: string, now: Now
 }
 
 /** Replies to the pending commands that have completed or failed. */
-export function answerCommands(node: Node, host: ModelHost, now: Now, out: Outbox): void {
+export function answerCommands(step: Step, host: ModelHost): void {
+  const { node, now } = step;
   for (const waiting of host.waiting.slice()) {
     const { owed, order, name } = waiting;
     const current = host.currents.get(name);
     const id = stableVersionOf(host, name);
     if (current === undefined || !current.isWanted)
-      replyTo(node, out, owed, REFUSED, refusal(NO_ELIGIBLE_NODE, because('model-removed', name)));
-    else if (isDone(host, current, order, id)) replyTo(node, out, owed, MODEL_STATE, stateOf(host, name));
+      replyTo(step, owed, REFUSED, refusal(NO_ELIGIBLE_NODE, because('model-removed', name)));
+    else if (isDone(host, current, order, id)) replyTo(step, owed, MODEL_STATE, stateOf(host, name));
     else if (order === ORDER_UPDATE && id !== null && !isUsable(node, host, id, now))
-      replyTo(node, out, owed, REFUSED, refusal(NO_CAPABLE_NODE, because('model-rolled-back', name)));
+      replyTo(step, owed, REFUSED, refusal(NO_CAPABLE_NODE, because('model-rolled-back', name)));
     else if (hasNoUsableVersion(node, host, name, now))
-      replyTo(node, out, owed, REFUSED, refusal(NO_ELIGIBLE_NODE, because('model-withdrawn', name)));
+      replyTo(step, owed, REFUSED, refusal(NO_ELIGIBLE_NODE, because('model-withdrawn', name)));
     else if (lacksDiskSpace(node, host, targetOf(node, host, name, current, now) ?? current.id))
-      replyTo(node, out, owed, REFUSED, refusal(NO_CAPABLE_NODE, because('model-disk-space', name)));
+      replyTo(step, owed, REFUSED, refusal(NO_CAPABLE_NODE, because('model-disk-space', name)));
     else continue;
     host.waiting.splice(host.waiting.indexOf(waiting), 1);
   }
@@ -173,62 +173,62 @@ function stateOf(host: ModelHost, model: string): ModelState {
  * Removes a model, unless this is the last copy in a region that is guaranteed one (R7.2-1). Holders that confirm a
  * copy promise to keep it for longer than the removal takes.
  */
-function remove(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope, model: string): void {
+function remove(step: Step, host: ModelHost, envelope: Envelope, model: string): void {
+  const { node, now } = step;
   const current = host.currents.get(model);
   // A node that runs no version may still store a copy to satisfy its region's guarantee.
   const id = current === undefined ? '' : current.id || current.previous;
   const entry = entryOf(host, id);
   if (current === undefined || entry === null) {
-    if (current !== undefined) drop(node, host, out, model, current);
-    reply(node, out, envelope, MODEL_STATE, stateOf(host, model));
+    if (current !== undefined) drop(step, host, model, current);
+    reply(step, envelope, MODEL_STATE, stateOf(host, model));
     return;
   }
   if (host.removal !== null) {
-    refuse(node, out, envelope, OVERLOADED, because('removal-in-progress'));
+    refuse(step, envelope, OVERLOADED, because('removal-in-progress'));
     return;
   }
   if ((host.kept.get(id) ?? 0) > now.monoUs) {
-    refuse(node, out, envelope, OVERLOADED, because('copy-relied-on'));
+    refuse(step, envelope, OVERLOADED, because('copy-relied-on'));
     return;
   }
   const { region } = node.config.manifest;
   const open = entry.keptIn.filter((promised) => coversRegion(promised, region));
   if (open.length === 0) {
-    drop(node, host, out, model, current);
-    reply(node, out, envelope, MODEL_STATE, stateOf(host, model));
+    drop(step, host, model, current);
+    reply(step, envelope, MODEL_STATE, stateOf(host, model));
     return;
   }
   host.removal = { owed: replyAddressOf(envelope), name: model, id, open, untilUs: now.monoUs + REMOVAL_US };
   const body: FindHolders = { id, isToKeep: true, isToPass: false };
-  for (const to of liveMembersOf(node, 'compute'))
-    if (to !== node.self) send(node, out, FIND_HOLDERS, to, body);
+  for (const to of liveMembersOf(node, 'compute')) if (to !== node.self) send(step, FIND_HOLDERS, to, body);
 }
 
 /** Handles a holder's promise to keep its copy, and completes the removal once all guaranteed regions are covered. */
-export function onKeepPromise(node: Node, host: ModelHost, out: Outbox, envelope: Envelope): void {
+export function onKeepPromise(step: Step, host: ModelHost, envelope: Envelope): void {
   const { removal } = host;
   const { id, keeps, region } = envelope.body as Holder;
   // A reply to an earlier boot belongs to an earlier removal.
-  if (removal === null || !keeps || removal.id !== id || envelope.originBoot !== node.bootCount) return;
+  if (removal === null || !keeps || removal.id !== id || envelope.originBoot !== step.node.bootCount) return;
   removal.open = removal.open.filter((promised) => !coversRegion(promised, region));
   if (removal.open.length > 0) return;
   const { name, owed } = removal;
   const current = host.currents.get(name);
-  if (current !== undefined) drop(node, host, out, name, current);
+  if (current !== undefined) drop(step, host, name, current);
   host.removal = null;
-  replyTo(node, out, owed, MODEL_STATE, stateOf(host, name));
+  replyTo(step, owed, MODEL_STATE, stateOf(host, name));
 }
 
-export function onRemovalAlarm(node: Node, host: ModelHost, now: Now, out: Outbox): void {
+export function onRemovalAlarm(step: Step, host: ModelHost): void {
   const { removal } = host;
-  if (removal === null || now.monoUs < removal.untilUs) return;
+  if (removal === null || step.now.monoUs < removal.untilUs) return;
   host.removal = null;
   const detail = because('last-copy', removal.open.join(', '), removal.name);
-  noteRefused(node, out, removal.name, node.self, because('model-not-removed', detail));
-  replyTo(node, out, removal.owed, REFUSED, refusal(NO_ELIGIBLE_NODE, detail));
+  noteRefused(step, removal.name, step.node.self, because('model-not-removed', detail));
+  replyTo(step, removal.owed, REFUSED, refusal(NO_ELIGIBLE_NODE, detail));
 }
 
-function drop(node: Node, host: ModelHost, out: Outbox, model: string, current: ActiveVersion): void {
+function drop(step: Step, host: ModelHost, model: string, current: ActiveVersion): void {
   const { id, previous } = current;
   current.isWanted = false;
   current.isTrial = false;
@@ -236,14 +236,14 @@ function drop(node: Node, host: ModelHost, out: Outbox, model: string, current: 
   current.previous = '';
   // A later installation must hold a new canary poll.
   current.pollFor = '';
-  storeActiveVersion(node, out, model, current);
+  storeActiveVersion(step, model, current);
   if (host.pull !== null && entryOf(host, host.pull.id)?.name === model)
-    deleteLocalCopy(node, host, out, host.pull.id);
+    deleteLocalCopy(step, host, host.pull.id);
   for (const one of [id, previous]) {
     if (one === '') continue;
-    noteCopyDeleted(node, host, out, model, one, because('removed-by-operator'));
-    deleteLocalCopy(node, host, out, one);
-    unload(node, host, out, one);
+    noteCopyDeleted(step, host, model, one, because('removed-by-operator'));
+    deleteLocalCopy(step, host, one);
+    unload(step, host, one);
   }
 }
 
@@ -251,7 +251,7 @@ function refusal(code: ErrorCode, detail: Reason) {
   return { code, retryAfterUs: isRetryable(code) ? RETRY_US : 0, detail, struck: [] };
 }
 
-function refuse(node: Node, out: Outbox, envelope: Envelope, code: ErrorCode, detail: Reason): void {
-  if (code === NOT_ADMITTED) countRefusal(node, REFUSAL_UNADMITTED);
-  reply(node, out, envelope, REFUSED, refusal(code, detail));
+function refuse(step: Step, envelope: Envelope, code: ErrorCode, detail: Reason): void {
+  if (code === NOT_ADMITTED) countRefusal(step.node, REFUSAL_UNADMITTED);
+  reply(step, envelope, REFUSED, refusal(code, detail));
 }

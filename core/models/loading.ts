@@ -1,8 +1,8 @@
 import { ACCELERATOR } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { LOAD_MODEL, UNLOAD_MODEL } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { chunksOf, hasCompleteCopy } from './local-copies.ts';
 import type { LoadModel, ModelLoaded } from '../schema/model-bodies.ts';
@@ -30,14 +30,8 @@ export function isInLoadBackoff({ setbacks }: ModelHost, id: string, now: Now): 
 const NONE: readonly string[] = [];
 
 /** Starts loading a version if needed. To make room, evicts the least recently used idle versions not in `spared`. */
-export function ensureLoaded(
-  node: Node,
-  host: ModelHost,
-  now: Now,
-  out: Outbox,
-  id: string,
-  spared = NONE,
-): void {
+export function ensureLoaded(step: Step, host: ModelHost, id: string, spared = NONE): void {
+  const { node, now } = step;
   const entry = entryOf(host, id);
   const known = host.loads.find((load) => load.id === id);
   if (known !== undefined && known.state !== LEAVING) known.lastUsedUs = now.monoUs;
@@ -45,35 +39,29 @@ export function ensureLoaded(
     return;
   const plan = planLoad(reservationsOf(node, host, spared), mostBytes(node), entry.requiredMemoryBytes);
   if (plan === null) return;
-  for (const other of plan.unload) unload(node, host, out, other);
+  for (const other of plan.unload) unload(step, host, other);
   if (!plan.isRoom) return;
   const { name, requiredMemoryBytes: memoryBytes } = entry;
   host.loads.push({ id, memoryBytes, state: LOADING, lastUsedUs: now.monoUs });
   check?.('memory-reserved', leavesReserve(node, host), 'loaded models exceed the available memory');
   const body: LoadModel = { id, model: name, memoryBytes, chunks: chunksOf(host, id) };
-  send(node, out, LOAD_MODEL, ACCELERATOR, body);
+  send(step, LOAD_MODEL, ACCELERATOR, body);
 }
 
 /**
  * Loads a version before any request needs it. Only a version on trial may evict another model, and never one that is
  * on trial or needed by a job. Otherwise models that do not fit together would evict each other forever.
  */
-export function preload(
-  node: Node,
-  host: ModelHost,
-  now: Now,
-  out: Outbox,
-  { id, isTrial }: ActiveVersion,
-): void {
+export function preload(step: Step, host: ModelHost, { id, isTrial }: ActiveVersion): void {
   const isTried = (other: ActiveVersion): boolean => other.isTrial && !isLoaded(host, other.id);
   // Do not take the free memory, because it may have been freed for a version on trial.
   if (!isTrial && [...host.currents.values()].some(isTried)) return;
   const isAskedFor = (name: string): boolean =>
-    node.compute?.jobs.some(({ want }) => want.model === name) === true;
+    step.node.compute?.jobs.some(({ want }) => want.model === name) === true;
   const spared = [...host.currents].flatMap(([name, other]) =>
     !isTrial || other.isTrial || isAskedFor(name) ? other.id : [],
   );
-  ensureLoaded(node, host, now, out, id, spared);
+  ensureLoaded(step, host, id, spared);
 }
 
 /** Returns true if this much memory would be available after evicting all unpinned models. */
@@ -81,16 +69,16 @@ export function wouldFit(node: Node, neededBytes: number): boolean {
   return neededBytes + pinnedBytes(node) <= mostBytes(node);
 }
 
-export function unload(node: Node, host: ModelHost, out: Outbox, id: string): void {
+export function unload(step: Step, host: ModelHost, id: string): void {
   const load = host.loads.find((one) => one.id === id);
   if (load === undefined || load.state !== LOADED) return;
   check?.(
     'memory-reserved',
-    !hasRunningJob(node, id) || host.currents.get(entryOf(host, id)!.name)?.isWanted === false,
+    !hasRunningJob(step.node, id) || host.currents.get(entryOf(host, id)!.name)?.isWanted === false,
     'a model in use is unloaded, although no operator has removed it',
   );
   load.state = LEAVING;
-  send(node, out, UNLOAD_MODEL, ACCELERATOR, { id });
+  send(step, UNLOAD_MODEL, ACCELERATOR, { id });
 }
 
 /** Handles the accelerator's reply to a load. Returns the error, or '' if there is none. */

@@ -1,5 +1,4 @@
-import type { Outbox } from '../kernel/envelope.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import type { Ref } from '../kernel/shape.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { chunkBytesAt, countOnPage, MAX_PAGE, type ModelEntry } from '../schema/model-documents.ts';
@@ -55,20 +54,13 @@ export function hasAllChunks(held: LocalCopy): boolean {
 }
 
 /** Writes a page and its received chunks to disk. Returns the sequence number of the STORE. */
-export function storePage(
-  node: Node,
-  out: Outbox,
-  entry: ModelEntry,
-  id: string,
-  held: LocalCopy,
-  page: number,
-): number {
+export function storePage(step: Step, entry: ModelEntry, id: string, held: LocalCopy, page: number): number {
   const { hashes, have } = held.pages[page]!;
   const chunks = hashes.hashes.flatMap((hash, place) =>
     have[place] ? [refOfChunk(entry, page, place, hash)] : [],
   );
   const record: HeldRecord = { id, page, hashes, chunks };
-  return storeModels(node, out, [{ key: heldKey(id, page), record: modelRecordOf({ held: record }) }]);
+  return storeModels(step, [{ key: heldKey(id, page), record: modelRecordOf({ held: record }) }]);
 }
 
 /** Restores a page from disk. `checkRestored` validates it later, once the entries are known. */
@@ -99,7 +91,7 @@ export function checkRestored(node: Node, host: ModelHost): void {
   }
 }
 
-export function deleteLocalCopy(node: Node, host: ModelHost, out: Outbox, id: string): void {
+export function deleteLocalCopy(step: Step, host: ModelHost, id: string): void {
   const held = host.held.get(id);
   if (held === undefined) return;
   const records = held.pages.map((_, page): { key: string; record: ModelRecord | null } => ({
@@ -109,7 +101,7 @@ export function deleteLocalCopy(node: Node, host: ModelHost, out: Outbox, id: st
   host.held.delete(id);
   // A node that is both bridge and compute node may be downloading this version to relay it. Restart that download.
   if (host.pull?.id === id) host.pull = null;
-  storeModels(node, out, records);
+  storeModels(step, records);
 }
 
 /** Returns the disk space reserved for models. A partial copy counts at its full size. */

@@ -1,9 +1,9 @@
 import { ACCELERATOR, NETWORK } from '../kernel/peers.ts';
 import { drawBelow } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { onCanary, onFindCanary } from './canary.ts';
 import { idOfEntry } from './hashes.ts';
 import { checkRestored, deleteLocalCopy, hasCompleteCopy, restoreLocalCopy } from './local-copies.ts';
@@ -64,7 +64,8 @@ export function restoreModel(node: Node, record: ModelRecord): void {
   }
 }
 
-export function startModels(node: Node, now: Now, out: Outbox): void {
+export function startModels(step: Step): void {
+  const { node, now } = step;
   if (!keepsRegistry(node)) {
     node.models = null;
     return;
@@ -76,7 +77,7 @@ export function startModels(node: Node, now: Now, out: Outbox): void {
     if (host.currents.has(name)) continue;
     const current = createActiveVersion();
     host.currents.set(name, current);
-    storeActiveVersion(node, out, name, current);
+    storeActiveVersion(step, name, current);
   }
   for (const current of host.currents.values()) {
     // If a crash or disk corruption damaged the current version, fall back to the previous one and fetch it again.
@@ -86,62 +87,63 @@ export function startModels(node: Node, now: Now, out: Outbox): void {
       current.isTrial = false;
     }
   }
-  for (const name of keysInOrder(host.currents)) noteStarted(node, host, out, name);
+  for (const name of keysInOrder(host.currents)) noteStarted(step, host, name);
   host.nextLookUs = now.monoUs;
   host.nextRoundUs = now.monoUs + 1 + drawBelow(node.random, 1 << 20);
 }
 
 /** Dispatches a model message. Returns false if it does not apply to this node. */
-export function onModels(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
+export function onModels(step: Step, envelope: Envelope): boolean {
+  const { node, now } = step;
   const host = node.models;
   if (host === null) return false;
   switch (envelope.kind) {
     case kinds.MODEL_ROUND:
-      onModelRound(node, host, out, envelope);
+      onModelRound(step, host, envelope);
       return true;
     case kinds.MODEL_NEWS:
-      onModelNews(node, host, now, out, envelope);
+      onModelNews(step, host, envelope);
       return true;
     case kinds.FIND_HOLDERS:
-      onFindHolders(node, host, now, out, envelope);
+      onFindHolders(step, host, envelope);
       return true;
     case kinds.HOLDER:
-      onKeepPromise(node, host, out, envelope);
-      onHolder(node, host, now, out, envelope);
+      onKeepPromise(step, host, envelope);
+      onHolder(step, host, envelope);
       return true;
     case kinds.FIND_CANARY:
-      onFindCanary(node, host, out, envelope);
+      onFindCanary(step, host, envelope);
       return true;
     case kinds.CANARY:
       onCanary(node, host, envelope);
       return true;
     case kinds.PAGE_WANTED:
-      onPageWanted(node, host, now, out, envelope);
+      onPageWanted(step, host, envelope);
       return true;
     case kinds.CHUNK_WANTED:
-      onChunkWanted(node, host, now, out, envelope);
+      onChunkWanted(step, host, envelope);
       return true;
     case kinds.MODEL_PAGE:
-      onModelPage(node, host, now, out, envelope);
+      onModelPage(step, host, envelope);
       return true;
     case kinds.CHUNK:
-      onChunk(node, host, now, out, envelope);
+      onChunk(step, host, envelope);
       return true;
     case kinds.MODEL_STOCK:
-      onModelUpload(node, host, now, out, envelope);
+      onModelUpload(step, host, envelope);
       return true;
     case kinds.CONTENT_FALSE:
       if (envelope.from !== NETWORK) return false;
-      onCorruptChunk(node, host, now, out, envelope);
+      onCorruptChunk(step, host, envelope);
       return true;
     case kinds.MODEL:
-      onModelCommand(node, host, now, out, envelope);
+      onModelCommand(step, host, envelope);
       return true;
     case kinds.MODEL_LOADED:
     case kinds.MODEL_UNLOADED:
       // Accept these replies only from the local accelerator, in the current boot.
       if (envelope.from !== ACCELERATOR || envelope.originBoot !== node.bootCount) return false;
-      if (envelope.kind === kinds.MODEL_LOADED) onLoadEnded(node, host, now, out, envelope);
+      if (envelope.kind === kinds.MODEL_LOADED) onLoadEnded(step, host, envelope);
       else onModelUnloaded(node, host, envelope);
       host.nextLookUs = Math.min(host.nextLookUs, now.monoUs);
       return true;
@@ -151,37 +153,37 @@ export function onModels(node: Node, now: Now, out: Outbox, envelope: Envelope):
 }
 
 /** Handles a load result. A version on trial that fails to load gets a bad verdict; an unreadable one is fetched again. */
-function onLoadEnded(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
-  if (onModelLoaded(node, host, now, envelope) === '') return;
+function onLoadEnded(step: Step, host: ModelHost, envelope: Envelope): void {
+  if (onModelLoaded(step.node, host, step.now, envelope) === '') return;
   const { id, isUnread } = envelope.body as ModelLoaded;
   for (const [name, current] of host.currents) {
     if (current.id !== id) continue;
-    if (isUnread) onActiveVersionLost(node, host, out, name, current);
+    if (isUnread) onActiveVersionLost(step, host, name, current);
     else if (current.isTrial && host.signing === null)
-      endTrial(node, host, now, out, name, current, false, because('load-failed'));
+      endTrial(step, host, name, current, false, because('load-failed'));
   }
-  if (isUnread) deleteLocalCopy(node, host, out, id);
+  if (isUnread) deleteLocalCopy(step, host, id);
 }
 
 /** Handles the disk's reply. Only pulls and uploads wait for their writes. */
-export function onModelStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
-  const host = node.models!;
-  if (!onPullStored(node, host, now, out, n, condition)) onUploadStored(node, host, now, out, n, condition);
+export function onModelStored(step: Step, n: number, condition: number): void {
+  const host = step.node.models!;
+  if (!onPullStored(step, host, n, condition)) onUploadStored(step, host, n, condition);
 }
 
 /** Handles the signature for a verdict. Returns false if no verdict is waiting for it. */
-export function onModelSigned(node: Node, now: Now, out: Outbox, n: number, signature: string): boolean {
-  return onVerdictSigned(node, node.models!, now, out, n, signature);
+export function onModelSigned(step: Step, n: number, signature: string): boolean {
+  return onVerdictSigned(step, step.node.models!, n, signature);
 }
 
-export function onModelsAlarm(node: Node, now: Now, out: Outbox): void {
-  const host = node.models;
+export function onModelsAlarm(step: Step): void {
+  const host = step.node.models;
   if (host === null) return;
-  onRoundAlarm(node, host, now, out);
-  onRemovalAlarm(node, host, now, out);
-  onPullAlarm(node, host, now, out);
-  onRolloutAlarm(node, host, now, out);
-  answerCommands(node, host, now, out);
+  onRoundAlarm(step, host);
+  onRemovalAlarm(step, host);
+  onPullAlarm(step, host);
+  onRolloutAlarm(step, host);
+  answerCommands(step, host);
 }
 
 export function nextModelsUs(node: Node): number {
@@ -204,10 +206,10 @@ function approvedVersionFor(node: Node, host: ModelHost, model: string, now: Now
 }
 
 /** Returns true if the version is loaded. Otherwise it starts loading the version as soon as there is room. */
-export function isReadyToRun(node: Node, now: Now, out: Outbox, id: string): boolean {
+export function isReadyToRun(step: Step, id: string): boolean {
   if (id === '') return true;
-  const host = node.models!;
-  ensureLoaded(node, host, now, out, id);
+  const host = step.node.models!;
+  ensureLoaded(step, host, id);
   return isLoaded(host, id);
 }
 

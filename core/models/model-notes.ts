@@ -1,7 +1,6 @@
 import type { Peer } from '../kernel/peers.ts';
-import type { Outbox } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Step } from './node.ts';
 import { noteDecision } from '../base/send.ts';
 import { entryOf, type ActiveVersion, type ModelHost, type ModelTally, type Pull } from './model-state.ts';
 import { because, type Reason } from '../wording/reason.ts';
@@ -17,9 +16,8 @@ export function nameVersion(host: ModelHost, id: string): Reason {
 
 /** Reports a switch to another version. Call it before changing `current`. */
 export function noteVersionSwitch(
-  node: Node,
+  step: Step,
   host: ModelHost,
-  out: Outbox,
   name: string,
   id: string,
   isTrial: boolean,
@@ -31,17 +29,17 @@ export function noteVersionSwitch(
   if (isTrial) reason = because('canary', nameVersion(host, before));
   else if (pointer?.id !== id) reason = because('previous-release');
   else if (verdict?.isGood === true) reason = because('canary-passed');
-  const judge = verdict?.isGood === true ? verdict.judge : node.self;
+  const judge = verdict?.isGood === true ? verdict.judge : step.node.self;
   const version = nameVersion(host, id);
   const why =
     before === ''
       ? because('about-version', version, reason)
       : because('version-switched', version, nameVersion(host, before), reason);
-  noteDecision(node, out, kinds.NOTE_MODEL_RUNS, name, judge, why);
+  noteDecision(step, kinds.NOTE_MODEL_RUNS, name, judge, why);
 }
 
 /** Reports the version that was restored from disk at startup. */
-export function noteStarted(node: Node, host: ModelHost, out: Outbox, name: string): void {
+export function noteStarted(step: Step, host: ModelHost, name: string): void {
   const { id, isTrial } = host.currents.get(name)!;
   if (id === '') return;
   const why = because(
@@ -49,39 +47,36 @@ export function noteStarted(node: Node, host: ModelHost, out: Outbox, name: stri
     nameVersion(host, id),
     because(isTrial ? 'found-on-disk-in-trial' : 'found-on-disk'),
   );
-  noteDecision(node, out, kinds.NOTE_MODEL_RUNS, name, node.self, why);
+  noteDecision(step, kinds.NOTE_MODEL_RUNS, name, step.node.self, why);
 }
 
 /** Reports a rollback. Call it before changing `current`. */
 export function noteRollback(
-  node: Node,
+  step: Step,
   host: ModelHost,
-  out: Outbox,
   name: string,
   { id, previous }: ActiveVersion,
   to: string,
   why: Reason,
 ): void {
-  const { judge } = host.registry.verdicts.get(id) ?? { judge: node.self };
+  const { judge } = host.registry.verdicts.get(id) ?? { judge: step.node.self };
   const landing = to === '' ? because('no-earlier-version') : nameVersion(host, previous);
   const rollback = because('rolled-back', nameVersion(host, id), landing, why);
-  noteDecision(node, out, kinds.NOTE_MODEL_BACK, name, judge, rollback);
+  noteDecision(step, kinds.NOTE_MODEL_BACK, name, judge, rollback);
 }
 
 export function noteTrialPassed(
-  node: Node,
+  step: Step,
   host: ModelHost,
-  out: Outbox,
   name: string,
   id: string,
   figures: Reason,
 ): void {
   noteDecision(
-    node,
-    out,
+    step,
     kinds.NOTE_MODEL_PROVEN,
     name,
-    node.self,
+    step.node.self,
     because('about-version', nameVersion(host, id), figures),
   );
 }
@@ -96,34 +91,26 @@ export function compareTallies(tried: ModelTally, before: ModelTally): Reason {
   return before.jobs === 0 ? speak(tried) : because('trial-comparison', speak(tried), speak(before));
 }
 
-export function notePulled(node: Node, host: ModelHost, out: Outbox, { id, holders }: Pull): void {
+export function notePulled(step: Step, host: ModelHost, { id, holders }: Pull): void {
   const { liars } = host;
   const from = holders.filter(({ given }) => given > 0).map(({ peer }) => ({ peer, cluster: '', reason: 0 }));
   const version = nameVersion(host, id);
   const why = liars.length === 0 ? version : because('sources-skipped', version, liars.length);
   const { name } = entryOf(host, id)!;
-  noteDecision(node, out, kinds.NOTE_MODEL_PULLED, name, node.self, why, from);
+  noteDecision(step, kinds.NOTE_MODEL_PULLED, name, step.node.self, why, from);
 }
 
-export function noteCopyDeleted(
-  node: Node,
-  host: ModelHost,
-  out: Outbox,
-  name: string,
-  id: string,
-  why: Reason,
-): void {
+export function noteCopyDeleted(step: Step, host: ModelHost, name: string, id: string, why: Reason): void {
   if (host.held.has(id))
     noteDecision(
-      node,
-      out,
+      step,
       kinds.NOTE_MODEL_GONE,
       name,
-      node.self,
+      step.node.self,
       because('about-version', nameVersion(host, id), why),
     );
 }
 
-export function noteRefused(node: Node, out: Outbox, name: string, by: Peer, why: Reason): void {
-  noteDecision(node, out, kinds.NOTE_MODEL_REFUSED, name, by, why);
+export function noteRefused(step: Step, name: string, by: Peer, why: Reason): void {
+  noteDecision(step, kinds.NOTE_MODEL_REFUSED, name, by, why);
 }

@@ -1,13 +1,11 @@
 import { store } from '../base/device-calls.ts';
 import { MAX_DISK_WRITES, recordOf, type DiskWrite } from '../schema/disk-records.ts';
-import type { Outbox } from '../kernel/envelope.ts';
-import type { Node } from './node.ts';
+import type { Step } from './node.ts';
 import type { ModelRecord } from '../schema/model-record.ts';
 
 /** Writes or deletes model records, in several STOREs if needed. Returns the sequence number of the last one. */
 export function storeModels(
-  node: Node,
-  out: Outbox,
+  step: Step,
   records: readonly { readonly key: string; readonly record: ModelRecord | null }[],
 ): number {
   let n = 0;
@@ -15,7 +13,7 @@ export function storeModels(
     const writes: DiskWrite[] = records
       .slice(from, from + MAX_DISK_WRITES)
       .map(({ key, record }) => ({ key, record: record === null ? null : recordOf({ model: record }) }));
-    n = store(node, out, 'models', writes);
+    n = store(step, 'models', writes);
   }
   return n;
 }

@@ -1,6 +1,4 @@
-import type { Now } from '../kernel/time.ts';
-import type { Outbox } from '../kernel/envelope.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { deleteLocalCopy, heldBytes } from './local-copies.ts';
 import { entryOf, keysInOrder, type LocalCopy, type ModelHost, type Pull } from './model-state.ts';
 import { startPull, stopPull } from './pull.ts';
@@ -9,25 +7,18 @@ import { startPull, stopPull } from './pull.ts';
  * Chooses which one of the `due` versions to download. A download that finds no source gives way to the next, and one
  * whose version is no longer due is abandoned. `withinUs` is the time until the next call.
  */
-export function choosePull(
-  node: Node,
-  host: ModelHost,
-  now: Now,
-  out: Outbox,
-  due: readonly string[],
-  withinUs: number,
-): void {
+export function choosePull(step: Step, host: ModelHost, due: readonly string[], withinUs: number): void {
   const { pull } = host;
   const at = pull === null ? -1 : due.indexOf(pull.id);
-  const isStuck = pull !== null && due.length > 1 && isPullStalled(pull, now.monoUs + withinUs);
+  const isStuck = pull !== null && due.length > 1 && isPullStalled(pull, step.now.monoUs + withinUs);
   if (at >= 0 && !isStuck) return;
   stopPull(host);
   // Carry the backoff over, so that rotating between unavailable versions does not increase the query rate.
   const tries = pull !== null && at >= 0 ? pull.tries : 0;
   for (let i = 1; i <= due.length; i++) {
     const id = due[(at + i) % due.length];
-    if (!makeRoom(node, host, out, id, due)) continue;
-    startPull(host, now, id, entryOf(host, id)!, tries);
+    if (!makeRoom(step, host, id, due)) continue;
+    startPull(host, step.now, id, entryOf(host, id)!, tries);
     return;
   }
 }
@@ -49,12 +40,12 @@ export function lacksDiskSpace(node: Node, host: ModelHost, id: string): boolean
 }
 
 /** Deletes obsolete versions until this one fits on the disk. Returns false if it still does not fit. */
-function makeRoom(node: Node, host: ModelHost, out: Outbox, id: string, due: readonly string[]): boolean {
+function makeRoom(step: Step, host: ModelHost, id: string, due: readonly string[]): boolean {
   const neededBytes = host.held.has(id) ? 0 : entryOf(host, id)!.sizeBytes;
-  const isRoom = (): boolean => heldBytes(host) + neededBytes <= node.config.modelDiskBytes;
+  const isRoom = (): boolean => heldBytes(host) + neededBytes <= step.node.config.modelDiskBytes;
   for (const other of keysInOrder(host.held)) {
     if (isRoom()) return true;
-    if (!due.includes(other) && isObsolete(host, other)) deleteLocalCopy(node, host, out, other);
+    if (!due.includes(other) && isObsolete(host, other)) deleteLocalCopy(step, host, other);
   }
   return isRoom();
 }

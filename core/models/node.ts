@@ -1,5 +1,6 @@
 import type * as pods from '../pods/node.ts';
 import type { ModelHost } from './model-state.ts';
+import type { StepContext } from '../kernel/step.ts';
 
 export interface Node extends pods.Node {
   models: ModelHost | null;
@@ -12,3 +13,5 @@ export interface Node extends pods.Node {
     }[];
   } | null;
 }
+
+export type Step = StepContext<Node>;

@@ -1,4 +1,3 @@
-import type { Now } from '../kernel/time.ts';
 import { Digest } from '../kernel/digest.ts';
 import { sampleSlice } from '../kernel/rng.ts';
 import type { Peer } from '../kernel/peers.ts';
@@ -6,9 +5,9 @@ import { hasType } from '../schema/manifest.ts';
 import { hasMemberType, liveMembersOf } from '../membership/members.ts';
 import { doesExport, sideOf } from '../peering/peering.ts';
 import { isSessionLive, sessionWith } from '../peering/sessions.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { MODEL_NEWS, MODEL_ROUND } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_FULL } from '../base/refusals.ts';
 import {
   STABLE,
@@ -106,24 +105,26 @@ function put<V>(node: Node, into: Map<string, V>, key: string, value: V): boolea
   return true;
 }
 
-export function onModelNews(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onModelNews(step: Step, host: ModelHost, envelope: Envelope): void {
+  const { node, now } = step;
   const news = envelope.body as ModelNews;
   const { registry } = host;
-  const told = mergeModelDocuments(node, host, out, news);
+  const told = mergeModelDocuments(step, host, news);
   if (countNews(told) > 0) {
-    sendDocuments(node, out, sampleKeepers(node, node.config.parameters.gossipNodes), told, false);
-    sendToPeeredCluster(node, out, told, now);
+    sendDocuments(step, sampleKeepers(node, node.config.parameters.gossipNodes), told, false);
+    sendToPeeredCluster(step, told);
     host.nextLookUs = now.monoUs;
   }
   if (!news.asks) return;
   // The full catalog includes unexported models and verdicts, which must not reach a foreign bridge (R5.2-4).
   if (node.bridge !== null && sessionWith(node.bridge.sessions, envelope.from) !== null) return;
   const others = without(allOf(registry), news);
-  if (countNews(others) > 0) sendDocuments(node, out, [envelope.from], others, false);
+  if (countNews(others) > 0) sendDocuments(step, [envelope.from], others, false);
 }
 
 /** Merges documents and stores the new ones on disk. Returns the new ones. */
-export function mergeModelDocuments(node: Node, host: ModelHost, out: Outbox, news: ModelNews): ModelNews {
+export function mergeModelDocuments(step: Step, host: ModelHost, news: ModelNews): ModelNews {
+  const { node } = step;
   const { registry } = host;
   const kept: { key: string; record: ModelRecord }[] = [];
   const keep = (key: string, sort: Partial<ModelRecord>): void =>
@@ -148,11 +149,12 @@ export function mergeModelDocuments(node: Node, host: ModelHost, out: Outbox, ne
     if (isNew) keep(verdictKey(verdict.id), { verdict });
     return isNew;
   });
-  storeModels(node, out, kept);
+  storeModels(step, kept);
   return { entries, channels, withdrawals, verdicts, asks: false };
 }
 
-export function onRoundAlarm(node: Node, host: ModelHost, now: Now, out: Outbox): void {
+export function onRoundAlarm(step: Step, host: ModelHost): void {
+  const { node, now } = step;
   if (now.monoUs < host.nextRoundUs) return;
   host.nextRoundUs = now.monoUs + node.config.parameters.modelRoundUs;
   host.handed = host.handed >> 1;
@@ -164,28 +166,28 @@ export function onRoundAlarm(node: Node, host: ModelHost, now: Now, out: Outbox)
         size === 0 || registryChecksum({ ...host.registry, [name]: new Map() }) !== body.sum,
         'the checksum omits part of the catalog',
       );
-  for (const to of sampleKeepers(node, 1)) send(node, out, MODEL_ROUND, to, body);
-  if (node.bridge !== null) sendToPeeredCluster(node, out, allOf(host.registry), now);
+  for (const to of sampleKeepers(node, 1)) send(step, MODEL_ROUND, to, body);
+  if (node.bridge !== null) sendToPeeredCluster(step, allOf(host.registry));
 }
 
-export function onModelRound(node: Node, host: ModelHost, out: Outbox, envelope: Envelope): void {
+export function onModelRound(step: Step, host: ModelHost, envelope: Envelope): void {
   if ((envelope.body as ModelRound).sum === registryChecksum(host.registry)) return;
-  sendDocuments(node, out, [envelope.from], allOf(host.registry), true);
+  sendDocuments(step, [envelope.from], allOf(host.registry), true);
 }
 
-export function spreadVerdict(node: Node, out: Outbox, verdict: Verdict): void {
+export function spreadVerdict(step: Step, verdict: Verdict): void {
   const news = { entries: [], channels: [], withdrawals: [], verdicts: [verdict], asks: false };
-  sendDocuments(node, out, sampleKeepers(node, node.config.parameters.gossipNodes), news, false);
+  sendDocuments(step, sampleKeepers(step.node, step.node.config.parameters.gossipNodes), news, false);
 }
 
-function sendDocuments(node: Node, out: Outbox, to: readonly Peer[], news: ModelNews, asks: boolean): void {
+function sendDocuments(step: Step, to: readonly Peer[], news: ModelNews, asks: boolean): void {
   const body: ModelNews = { ...news, asks };
   check?.(
     'models-told',
-    to.every((peer) => mayReceive(node, peer, news)),
+    to.every((peer) => mayReceive(step.node, peer, news)),
     'another cluster is sent verdicts or unexported models',
   );
-  for (const one of to) send(node, out, MODEL_NEWS, one, body);
+  for (const one of to) send(step, MODEL_NEWS, one, body);
 }
 
 function mayReceive({ bridge }: Node, peer: Peer, { entries, channels, verdicts }: ModelNews): boolean {
@@ -197,7 +199,8 @@ function mayReceive({ bridge }: Node, peer: Peer, { entries, channels, verdicts 
 }
 
 /** Sends the documents of exported models to one peered bridge. Verdicts never leave the cluster. */
-function sendToPeeredCluster(node: Node, out: Outbox, news: ModelNews, now: Now): void {
+function sendToPeeredCluster(step: Step, news: ModelNews): void {
+  const { node, now } = step;
   const { bridge } = node;
   if (bridge === null) return;
   const heard = bridge.sessions.sessions.filter((session) => isSessionLive(node, session, now));
@@ -207,7 +210,7 @@ function sendToPeeredCluster(node: Node, out: Outbox, news: ModelNews, now: Now)
     const entries = news.entries.filter(({ name }) => doesExport(side, name));
     const channels = news.channels.filter(({ name }) => doesExport(side, name));
     const told = { entries, channels, withdrawals: news.withdrawals, verdicts: [], asks: false };
-    if (countNews(told) > 0) sendDocuments(node, out, [session.peer], told, false);
+    if (countNews(told) > 0) sendDocuments(step, [session.peer], told, false);
   }
 }
 

@@ -4,9 +4,8 @@ import { agreementWith } from '../peering/agreements.ts';
 import { doesExport, otherSideOf, sideOf } from '../peering/peering.ts';
 import { isSessionLive, sessionWith, type SessionState } from '../peering/sessions.ts';
 import { hasMemberType } from '../membership/members.ts';
-import type { Outbox } from '../kernel/envelope.ts';
 import { HOLDER } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { ownTrust } from '../trust/attestation.ts';
 import { isPermitted } from '../trust/permissions.ts';
@@ -74,7 +73,8 @@ export function extendRelay(node: Node, host: ModelHost, now: Now, id: string): 
 }
 
 /** Notifies the waiting nodes that the copy is complete, so that they need not poll again. */
-export function notifyWaiters(node: Node, host: ModelHost, now: Now, out: Outbox, id: string): void {
+export function notifyWaiters(step: Step, host: ModelHost, id: string): void {
+  const { node, now } = step;
   const passing = host.passing.get(id);
   if (passing === undefined) return;
   const { region } = node.config.manifest;
@@ -83,7 +83,7 @@ export function notifyWaiters(node: Node, host: ModelHost, now: Now, out: Outbox
   const isKnown = (peer: Peer): boolean =>
     node.membership === null || node.membership.table.find(peer) >= 0 || sessionOver(node, peer) !== null;
   for (const to of passing.askers)
-    if (isKnown(to) && maySendCopy(node, host, now, to, id)) send(node, out, HOLDER, to, body);
+    if (isKnown(to) && maySendCopy(node, host, now, to, id)) send(step, HOLDER, to, body);
   passing.askers = [];
 }
 
@@ -95,13 +95,13 @@ export function resumeRelays(node: Node, host: ModelHost, now: Now): void {
 }
 
 /** Drops expired relays, and returns the sorted versions that still need fetching. */
-export function dueRelays(node: Node, host: ModelHost, now: Now, out: Outbox): string[] {
+export function dueRelays(step: Step, host: ModelHost): string[] {
   return keysInOrder(host.passing).filter((id) => {
-    if (now.monoUs < host.passing.get(id)!.untilUs) return !hasCompleteCopy(host, id);
+    if (step.now.monoUs < host.passing.get(id)!.untilUs) return !hasCompleteCopy(host, id);
     host.passing.delete(id);
     if (host.pull?.id === id) stopPull(host);
     const isRun = [...host.currents.values()].some((current) => current.id === id || current.previous === id);
-    if (!isRun) deleteLocalCopy(node, host, out, id);
+    if (!isRun) deleteLocalCopy(step, host, id);
     return false;
   });
 }

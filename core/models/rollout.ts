@@ -1,7 +1,6 @@
 import { sign } from '../base/device-calls.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Outbox } from '../kernel/envelope.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import type { Channel } from '../schema/model-documents.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { isCanaryTurn } from './canary.ts';
@@ -69,52 +68,52 @@ export function createActiveVersion(): ActiveVersion {
   };
 }
 
-export function onRolloutAlarm(node: Node, host: ModelHost, now: Now, out: Outbox): void {
+export function onRolloutAlarm(step: Step, host: ModelHost): void {
+  const { node, now } = step;
   if (now.monoUs < host.nextLookUs) return;
   const due = new Set<string>();
   for (const name of keysInOrder(host.currents))
-    for (const id of advanceRollout(node, host, now, out, name, host.currents.get(name)!)) due.add(id);
-  for (const id of dueRelays(node, host, now, out)) if (mayStoreCopy(node, host, id, now)) due.add(id);
-  choosePull(node, host, now, out, [...due], ROLLOUT_CHECK_US);
+    for (const id of advanceRollout(step, host, name, host.currents.get(name)!)) due.add(id);
+  for (const id of dueRelays(step, host)) if (mayStoreCopy(node, host, id, now)) due.add(id);
+  choosePull(step, host, [...due], ROLLOUT_CHECK_US);
   const isIdle = host.currents.size === 0 && host.passing.size === 0;
   host.nextLookUs = isIdle ? NEVER_US : now.monoUs + ROLLOUT_CHECK_US;
-  sweepLoads(node, host, out);
+  sweepLoads(step, host);
   assertNoUnusedLoads(node, host);
   for (const [id, untilUs] of [...host.kept]) if (now.monoUs >= untilUs) host.kept.delete(id);
 }
 
 /** Advances the rollout of one model. Returns the versions to fetch, in order of preference. */
 function advanceRollout(
-  node: Node,
+  step: Step,
   host: ModelHost,
-  now: Now,
-  out: Outbox,
   name: string,
   current: ActiveVersion,
 ): readonly string[] {
+  const { node, now } = step;
   if (current.id !== '' && isWithdrawn(host, current.id, now))
-    rollBack(node, host, now, out, name, current, because('version-withdrawn'));
+    rollBack(step, host, name, current, because('version-withdrawn'));
   else if (current.id !== '' && isBad(host, current.id))
-    rollBack(node, host, now, out, name, current, because('canary-failed'));
+    rollBack(step, host, name, current, because('canary-failed'));
   if (!current.isWanted) return NONE;
   if (current.isTrial) {
-    evaluateTrial(node, host, now, out, name, current);
+    evaluateTrial(step, host, name, current);
     return NONE;
   }
   const pointer = host.registry.channels.get(name);
-  noteUnfit(node, host, out, name, current);
+  noteUnfit(step, host, name, current);
   const target = targetOf(node, host, name, current, now);
   // Reset the canary poll. Otherwise all nodes would try the polled version at once if the publisher released it again.
   if (current.id !== '' && target !== current.pollFor) current.pollFor = '';
   if (pointer === undefined || target === null || target === current.id) {
-    settle(node, host, now, out, current);
+    settle(step, host, current);
     return NONE;
   }
   // No trial is needed for a first installation, a return to the previous version, or a proven version.
   const isFree = current.id === '' || target === current.previous || isProven(host, pointer, target);
-  if (!isFree && !isCanaryTurn(node, now, out, name, current, target)) return NONE;
+  if (!isFree && !isCanaryTurn(step, name, current, target)) return NONE;
   if (hasCompleteCopy(host, target)) {
-    switchTo(node, host, now, out, name, target, !isFree);
+    switchTo(step, host, name, target, !isFree);
     return NONE;
   }
   const { id } = pointer;
@@ -122,19 +121,20 @@ function advanceRollout(
   // If nothing runs here and no holder of the previous version can be found, use the new one.
   if (!hasCompleteCopy(host, id)) return [target, id];
   if (host.pull?.id !== target || !isPullStalled(host.pull, now.monoUs + ROLLOUT_CHECK_US)) return [target];
-  switchTo(node, host, now, out, name, id, false);
+  switchTo(step, host, name, id, false);
   return NONE;
 }
 
 const NONE: readonly string[] = [];
 
 /** Reports once that the stable version is too large for this node. */
-function noteUnfit(node: Node, host: ModelHost, out: Outbox, name: string, current: ActiveVersion): void {
+function noteUnfit(step: Step, host: ModelHost, name: string, current: ActiveVersion): void {
   const id = stableVersionOf(host, name);
-  if (id === null || id === current.unfit || wouldFit(node, entryOf(host, id)!.requiredMemoryBytes)) return;
+  if (id === null || id === current.unfit || wouldFit(step.node, entryOf(host, id)!.requiredMemoryBytes))
+    return;
   current.unfit = id;
   const why = because('version-exceeds-memory', nameVersion(host, id));
-  noteRefused(node, out, name, node.self, why);
+  noteRefused(step, name, step.node.self, why);
 }
 
 /** Returns the version that this node should run: the channel's current one, else its previous one, else null. */
@@ -200,46 +200,31 @@ function isProven({ registry }: ModelHost, { id: pointed, previous }: Channel, i
 }
 
 /** Switches to another version, and keeps the current one for rollback. */
-function switchTo(
-  node: Node,
-  host: ModelHost,
-  now: Now,
-  out: Outbox,
-  name: string,
-  id: string,
-  isTrial: boolean,
-): void {
+function switchTo(step: Step, host: ModelHost, name: string, id: string, isTrial: boolean): void {
   const current = host.currents.get(name)!;
-  noteVersionSwitch(node, host, out, name, id, isTrial);
-  if (current.previous !== '' && current.previous !== id) deleteLocalCopy(node, host, out, current.previous);
+  noteVersionSwitch(step, host, name, id, isTrial);
+  if (current.previous !== '' && current.previous !== id) deleteLocalCopy(step, host, current.previous);
   current.previous = current.id;
   current.id = id;
   current.isTrial = isTrial;
   current.sinceUs = 0;
   host.tallies.set(id, createTally());
-  storeActiveVersion(node, out, name, current);
-  ensureLoaded(node, host, now, out, id);
+  storeActiveVersion(step, name, current);
+  ensureLoaded(step, host, id);
 }
 
-export function storeActiveVersion(node: Node, out: Outbox, name: string, current: ActiveVersion): void {
+export function storeActiveVersion(step: Step, name: string, current: ActiveVersion): void {
   const { id, previous, isTrial, isWanted } = current;
   const record = modelRecordOf({ current: { name, id, previous, isTrial, isWanted } });
-  storeModels(node, out, [{ key: currentKey(name), record }]);
+  storeModels(step, [{ key: currentKey(name), record }]);
 }
 
 /** Rolls back to the previous version if it is still usable, and deletes the abandoned one. */
-function rollBack(
-  node: Node,
-  host: ModelHost,
-  now: Now,
-  out: Outbox,
-  name: string,
-  current: ActiveVersion,
-  why: Reason,
-): void {
+function rollBack(step: Step, host: ModelHost, name: string, current: ActiveVersion, why: Reason): void {
+  const { node, now } = step;
   const { id, previous } = current;
   const isLeft = previous !== '' && hasCompleteCopy(host, previous) && isUsable(node, host, previous, now);
-  noteRollback(node, host, out, name, current, isLeft ? previous : '', why);
+  noteRollback(step, host, name, current, isLeft ? previous : '', why);
   current.id = isLeft ? previous : '';
   // The last canary poll is outdated now. A pending update command for another version stays in effect.
   if (current.pollFor === id || current.waitUntilUs > 0) current.pollFor = '';
@@ -247,9 +232,9 @@ function rollBack(
   const isKept = !isLeft && !isWithdrawn(host, id, now) && isPromisedHere(node, host, id);
   current.previous = isKept ? id : '';
   current.isTrial = false;
-  storeActiveVersion(node, out, name, current);
-  if (!isKept) deleteLocalCopy(node, host, out, id);
-  if (current.id !== '') ensureLoaded(node, host, now, out, current.id);
+  storeActiveVersion(step, name, current);
+  if (!isKept) deleteLocalCopy(step, host, id);
+  if (current.id !== '') ensureLoaded(step, host, current.id);
 }
 
 function isPromisedHere({ config }: Node, host: ModelHost, id: string): boolean {
@@ -257,62 +242,50 @@ function isPromisedHere({ config }: Node, host: ModelHost, id: string): boolean 
 }
 
 /** Handles an unreadable current version by running the previous version until the current one is downloaded again. */
-export function onActiveVersionLost(
-  node: Node,
-  host: ModelHost,
-  out: Outbox,
-  name: string,
-  current: ActiveVersion,
-): void {
+export function onActiveVersionLost(step: Step, host: ModelHost, name: string, current: ActiveVersion): void {
   const left = hasCompleteCopy(host, current.previous) ? current.previous : '';
-  noteRollback(node, host, out, name, current, left, because('chunks-unreadable'));
+  noteRollback(step, host, name, current, left, because('chunks-unreadable'));
   current.id = left;
   current.pollFor = '';
   current.previous = '';
   current.isTrial = false;
-  storeActiveVersion(node, out, name, current);
+  storeActiveVersion(step, name, current);
 }
 
 /** In the steady state, loads the current version and then deletes the previous one. */
-function settle(node: Node, host: ModelHost, now: Now, out: Outbox, current: ActiveVersion): void {
+function settle(step: Step, host: ModelHost, current: ActiveVersion): void {
   if (current.id === '') return;
-  if (host.loads.every(({ id }) => id !== current.id)) preload(node, host, now, out, current);
-  if (current.previous === '' || !isLoaded(host, current.id) || hasRunningJob(node, current.previous)) return;
+  if (host.loads.every(({ id }) => id !== current.id)) preload(step, host, current);
+  if (current.previous === '' || !isLoaded(host, current.id) || hasRunningJob(step.node, current.previous))
+    return;
   const name = entryOf(host, current.id)?.name ?? '';
   noteCopyDeleted(
-    node,
+    step,
     host,
-    out,
     name,
     current.previous,
     because('version-replaced', nameVersion(host, current.id)),
   );
-  deleteLocalCopy(node, host, out, current.previous);
+  deleteLocalCopy(step, host, current.previous);
   host.tallies.delete(current.previous);
   current.previous = '';
 }
 
-function sweepLoads(node: Node, host: ModelHost, out: Outbox): void {
+function sweepLoads(step: Step, host: ModelHost): void {
   const running = new Set<string>();
   for (const { id, previous } of host.currents.values()) if (id !== '') running.add(id).add(previous);
   for (const of of [host.tallies, host.setbacks])
     for (const id of [...of.keys()]) if (!running.has(id)) of.delete(id);
   for (const { id } of host.loads.slice())
-    if (!running.has(id) && !hasRunningJob(node, id)) unload(node, host, out, id);
+    if (!running.has(id) && !hasRunningJob(step.node, id)) unload(step, host, id);
 }
 
 /** The canary's health check (R7.2-1). After enough jobs or time, it compares failure rate and speed with the old version. */
-function evaluateTrial(
-  node: Node,
-  host: ModelHost,
-  now: Now,
-  out: Outbox,
-  name: string,
-  current: ActiveVersion,
-): void {
+function evaluateTrial(step: Step, host: ModelHost, name: string, current: ActiveVersion): void {
+  const { node, now } = step;
   if (host.signing !== null) return;
   if (!isLoaded(host, current.id)) {
-    preload(node, host, now, out, current);
+    preload(step, host, current);
     return;
   }
   if (current.sinceUs === 0) current.sinceUs = now.monoUs;
@@ -322,7 +295,7 @@ function evaluateTrial(
   const isDue = tried.jobs >= trialJobs || now.monoUs - current.sinceUs >= trialUs;
   const isWorse = isWorseThan(node, tried, before);
   if (!isDue && !(isWorse && tried.failures >= trialFailures)) return;
-  endTrial(node, host, now, out, name, current, !isWorse, compareTallies(tried, before));
+  endTrial(step, host, name, current, !isWorse, compareTallies(tried, before));
 }
 
 const NO_JOBS: ModelTally = createTally();
@@ -348,42 +321,33 @@ function ratioOf(tokens: number, before: number): number {
 
 /** Ends a trial. This node acts on the verdict immediately, and gossips it once it is signed. */
 export function endTrial(
-  node: Node,
+  step: Step,
   host: ModelHost,
-  now: Now,
-  out: Outbox,
   name: string,
   current: ActiveVersion,
   isGood: boolean,
   figures: Reason,
 ): void {
-  const terms = { id: current.id, judge: node.self, isGood };
-  const hash = verdictHash(node.pure, terms);
-  host.signing = { n: sign(node, out, 'models', hash), terms };
+  const terms = { id: current.id, judge: step.node.self, isGood };
+  const hash = verdictHash(step.node.pure, terms);
+  host.signing = { n: sign(step, 'models', hash), terms };
   current.isTrial = false;
   if (isGood) {
-    noteTrialPassed(node, host, out, name, current.id, figures);
-    storeActiveVersion(node, out, name, current);
-  } else rollBack(node, host, now, out, name, current, because('canary-failed-here', figures));
+    noteTrialPassed(step, host, name, current.id, figures);
+    storeActiveVersion(step, name, current);
+  } else rollBack(step, host, name, current, because('canary-failed-here', figures));
 }
 
 /** Stores and gossips a signed verdict. Returns false if no verdict is waiting for this signature. */
-export function onVerdictSigned(
-  node: Node,
-  host: ModelHost,
-  now: Now,
-  out: Outbox,
-  n: number,
-  signature: string,
-): boolean {
+export function onVerdictSigned(step: Step, host: ModelHost, n: number, signature: string): boolean {
   const { signing } = host;
   if (signing === null || signing.n !== n) return false;
   host.signing = null;
   const verdict = { ...signing.terms, signature };
-  if (!mergeVerdict(node, host.registry, verdict)) return true;
-  storeModels(node, out, [{ key: verdictKey(verdict.id), record: modelRecordOf({ verdict }) }]);
-  spreadVerdict(node, out, verdict);
-  host.nextLookUs = now.monoUs;
+  if (!mergeVerdict(step.node, host.registry, verdict)) return true;
+  storeModels(step, [{ key: verdictKey(verdict.id), record: modelRecordOf({ verdict }) }]);
+  spreadVerdict(step, verdict);
+  host.nextLookUs = step.now.monoUs;
   return true;
 }
 

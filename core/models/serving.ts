@@ -1,7 +1,7 @@
 import type { Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { CHUNK, HOLDER, MODEL_PAGE } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { reply } from '../base/send.ts';
 import type { ChunkReply, ChunkWanted, FindHolders, Holder, PageReply } from '../schema/model-bodies.ts';
 import { entryOf, type ModelHost } from './model-state.ts';
@@ -12,7 +12,8 @@ import { ownTrust } from '../trust/attestation.ts';
 import { isPermitted } from '../trust/permissions.ts';
 
 /** Tells the caller whether this node can serve a version, and promises to keep the copy for a while if asked to. */
-export function onFindHolders(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onFindHolders(step: Step, host: ModelHost, envelope: Envelope): void {
+  const { node, now } = step;
   const { id, isToKeep, isToPass } = envelope.body as FindHolders;
   if (isToPass) requestRelay(node, host, now, envelope.from, id);
   const has = maySeed(node, host, now, envelope.from, id);
@@ -21,35 +22,36 @@ export function onFindHolders(node: Node, host: ModelHost, now: Now, out: Outbox
   if (keeps) host.kept.set(id, now.monoUs + node.config.parameters.keepCopyUs);
   const { region } = node.config.manifest;
   const body: Holder = { id, region, isWhole: has, keeps, busy: host.handed };
-  reply(node, out, envelope, HOLDER, body);
+  reply(step, envelope, HOLDER, body);
 }
 
-export function onPageWanted(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPageWanted(step: Step, host: ModelHost, envelope: Envelope): void {
   const { id, page } = envelope.body as { id: string; page: number };
-  const has = maySeed(node, host, now, envelope.from, id);
+  const has = maySeed(step.node, host, step.now, envelope.from, id);
   const held = has ? (host.held.get(id)!.pages[page] ?? null) : null;
   if (held === null) {
-    denyHolding(node, host, out, envelope, id);
+    denyHolding(step, host, envelope, id);
     return;
   }
   const body: PageReply = { id, page, hashes: held.hashes };
-  reply(node, out, envelope, MODEL_PAGE, body);
+  reply(step, envelope, MODEL_PAGE, body);
 }
 
-export function onChunkWanted(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onChunkWanted(step: Step, host: ModelHost, envelope: Envelope): void {
+  const { node, now } = step;
   const { id, page, place } = envelope.body as ChunkWanted;
   const entry = entryOf(host, id);
   const has = maySeed(node, host, now, envelope.from, id);
   const hash = has ? host.held.get(id)!.pages[page]?.hashes.hashes[place] : undefined;
   const chunk = entry === null || hash === undefined ? null : refOfChunk(entry, page, place, hash);
   if (chunk === null) {
-    denyHolding(node, host, out, envelope, id);
+    denyHolding(step, host, envelope, id);
     return;
   }
   host.handed++;
   extendRelay(node, host, now, id);
   const body: ChunkReply = { id, page, place, chunk };
-  reply(node, out, envelope, CHUNK, body);
+  reply(step, envelope, CHUNK, body);
 }
 
 /** Returns true if this node has a complete copy, is trusted to serve it (R8.1-2), and may send it to `to`. */
@@ -58,8 +60,8 @@ function maySeed(node: Node, host: ModelHost, now: Now, to: Peer, id: string): b
   return hasCompleteCopy(host, id) && isPermitted(ownTrust(node, now), 'seed-model');
 }
 
-function denyHolding(node: Node, host: ModelHost, out: Outbox, envelope: Envelope, id: string): void {
-  const { region } = node.config.manifest;
+function denyHolding(step: Step, host: ModelHost, envelope: Envelope, id: string): void {
+  const { region } = step.node.config.manifest;
   const body: Holder = { id, region, isWhole: false, keeps: false, busy: host.handed };
-  reply(node, out, envelope, HOLDER, body);
+  reply(step, envelope, HOLDER, body);
 }

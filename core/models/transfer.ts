@@ -1,11 +1,11 @@
 import type { Peer } from '../kernel/peers.ts';
 import { sampleSlice } from '../kernel/rng.ts';
-import { NEVER_US, type Now } from '../kernel/time.ts';
+import { NEVER_US } from '../kernel/time.ts';
 import { liveMembersOf } from '../membership/members.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { CHUNK_WANTED, FIND_HOLDERS, NOTE_LIED, PAGE_WANTED } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { note, send } from '../base/send.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
@@ -26,15 +26,15 @@ export function nextPullUs({ pull }: ModelHost): number {
 }
 
 /** Drops the holders that have timed out, until the next search, and continues the pull. */
-export function onPullAlarm(node: Node, host: ModelHost, now: Now, out: Outbox): void {
+export function onPullAlarm(step: Step, host: ModelHost): void {
   const { pull } = host;
   if (pull === null) return;
-  const late = pull.wanted.filter(({ dueUs }) => now.monoUs >= dueUs);
+  const late = pull.wanted.filter(({ dueUs }) => step.now.monoUs >= dueUs);
   if (late.length > 0) {
     pull.wanted = pull.wanted.filter((one) => !late.includes(one));
     for (const { holder } of late) dropHolder(pull, holder);
   }
-  if (late.length > 0 || now.monoUs >= pull.nextAskUs) proceed(node, host, pull, now, out);
+  if (late.length > 0 || step.now.monoUs >= pull.nextAskUs) proceed(step, host, pull);
   if (check === null) return;
   const isRetried = pull.holders.some(({ peer }) => late.some(({ holder }) => holder === peer));
   check('pulls-proceed', !isRetried, 'a download keeps a holder that has timed out');
@@ -49,7 +49,7 @@ export function onPullAlarm(node: Node, host: ModelHost, now: Now, out: Outbox):
     check('pulls-proceed', page?.count === page?.have.filter(Boolean).length, 'chunks are miscounted');
 }
 
-export function onHolder(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onHolder(step: Step, host: ModelHost, envelope: Envelope): void {
   const { pull } = host;
   const { id, region, isWhole, busy } = envelope.body as Holder;
   const { from } = envelope;
@@ -62,7 +62,7 @@ export function onHolder(node: Node, host: ModelHost, now: Now, out: Outbox, env
     entry !== null &&
     isRegionAllowed(entry.regions, region) &&
     !host.liars.includes(from) &&
-    canHold(node, host, now, from, id) &&
+    canHold(step.node, host, step.now, from, id) &&
     !pull.holders.some(({ peer }) => peer === from) &&
     pull.holders.length < MAX_HOLDERS
   ) {
@@ -73,25 +73,25 @@ export function onHolder(node: Node, host: ModelHost, now: Now, out: Outbox, env
     isWhole || pull.holders.every(({ peer }) => peer !== from),
     'a download keeps a holder that lacks the version',
   );
-  proceed(node, host, pull, now, out);
+  proceed(step, host, pull);
 }
 
-export function onModelPage(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onModelPage(step: Step, host: ModelHost, envelope: Envelope): void {
   const { id, page, hashes } = envelope.body as PageReply;
-  const found = takeWanted(node, host, envelope, id, page, MAX_PAGE);
+  const found = takeWanted(step.node, host, envelope, id, page, MAX_PAGE);
   if (found === null) return;
   const { pull, wanted, entry } = found;
   const held = host.held.get(id)!;
-  if (takePage(node, held, entry, page, hashes.hashes)) {
-    wanted.storing = storePage(node, out, entry, id, held, page);
+  if (takePage(step.node, held, entry, page, hashes.hashes)) {
+    wanted.storing = storePage(step, entry, id, held, page);
     wanted.dueUs = NEVER_US;
-  } else rejectHolder(node, host, pull, wanted, out);
-  proceed(node, host, pull, now, out);
+  } else rejectHolder(step, host, pull, wanted);
+  proceed(step, host, pull);
 }
 
-export function onChunk(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onChunk(step: Step, host: ModelHost, envelope: Envelope): void {
   const { id, page, place, chunk } = envelope.body as ChunkReply;
-  const found = takeWanted(node, host, envelope, id, page, place);
+  const found = takeWanted(step.node, host, envelope, id, page, place);
   if (found === null) return;
   const { pull, wanted, entry } = found;
   const held = host.held.get(id)!;
@@ -99,29 +99,29 @@ export function onChunk(node: Node, host: ModelHost, now: Now, out: Outbox, enve
   const due = refOfChunk(entry, page, place, list.hashes.hashes[place]);
   // The driver has verified the bytes against the chunk's own hash. Check that it is the chunk that was requested.
   if (chunk.hash !== due.hash || chunk.sizeBytes !== due.sizeBytes || chunk.keyId !== 0) {
-    rejectHolder(node, host, pull, wanted, out);
+    rejectHolder(step, host, pull, wanted);
   } else {
     list.have[place] = true;
     list.count++;
-    wanted.storing = storePage(node, out, entry, id, held, page);
+    wanted.storing = storePage(step, entry, id, held, page);
     wanted.dueUs = NEVER_US;
   }
-  proceed(node, host, pull, now, out);
+  proceed(step, host, pull);
 }
 
 /** The driver dropped a chunk whose bytes did not match its own hash: blame the holder that sent it. */
-export function onCorruptChunk(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onCorruptChunk(step: Step, host: ModelHost, envelope: Envelope): void {
   const { pull } = host;
   const { peer } = envelope.body as CorruptContent;
   const wanted = pull?.wanted.find(
     ({ holder, n, storing }) => holder === peer && n === envelope.n && storing === 0,
   );
-  if (pull === null || wanted === undefined || envelope.originBoot !== node.bootCount) {
-    countRefusal(node, REFUSAL_LATE);
+  if (pull === null || wanted === undefined || envelope.originBoot !== step.node.bootCount) {
+    countRefusal(step.node, REFUSAL_LATE);
     return;
   }
-  rejectHolder(node, host, pull, wanted, out);
-  proceed(node, host, pull, now, out);
+  rejectHolder(step, host, pull, wanted);
+  proceed(step, host, pull);
 }
 
 /** Returns the outstanding request that this reply matches, or null. */
@@ -152,14 +152,7 @@ function takeWanted(
 }
 
 /** Handles the disk's reply for a pulled item. Returns false if the STORE does not belong to the pull. */
-export function onPullStored(
-  node: Node,
-  host: ModelHost,
-  now: Now,
-  out: Outbox,
-  n: number,
-  condition: number,
-): boolean {
+export function onPullStored(step: Step, host: ModelHost, n: number, condition: number): boolean {
   const { pull } = host;
   const wanted = pull?.wanted.find(({ storing }) => storing === n);
   if (pull === null || wanted === undefined) return false;
@@ -168,7 +161,7 @@ export function onPullStored(
   const held = host.held.get(pull.id)!;
   if (condition !== DISK_FINE) {
     forget(host, pull, wanted);
-    pull.restUntilUs = pull.nextAskUs = now.monoUs + backOffUs(node, pull);
+    pull.restUntilUs = pull.nextAskUs = step.now.monoUs + backOffUs(step.node, pull);
     pull.tries++;
     pull.holders = [];
     check?.(
@@ -180,19 +173,19 @@ export function onPullStored(
   }
   if (pull.wanted.every(({ storing }) => storing === 0) && hasAllChunks(held)) {
     held.isWhole = true;
-    notePulled(node, host, out, pull);
-    notifyWaiters(node, host, now, out, pull.id);
+    notePulled(step, host, pull);
+    notifyWaiters(step, host, pull.id);
     stopPull(host);
-    host.nextLookUs = now.monoUs;
+    host.nextLookUs = step.now.monoUs;
     return true;
   }
-  proceed(node, host, pull, now, out);
+  proceed(step, host, pull);
   return true;
 }
 
 /** Requests missing items up to the concurrency limit, and searches for holders if none is known. */
-function proceed(node: Node, host: ModelHost, pull: Pull, now: Now, out: Outbox): void {
-  const { parameters } = node.config;
+function proceed(step: Step, host: ModelHost, pull: Pull): void {
+  const { parameters } = step.node.config;
   pull.nextAskUs = NEVER_US;
   while (pull.wanted.length < parameters.pullInFlight) {
     const missing = findMissing(host, pull);
@@ -200,7 +193,7 @@ function proceed(node: Node, host: ModelHost, pull: Pull, now: Now, out: Outbox)
     const holder = chooseHolder(pull);
     if (holder === null) {
       if (pull.wanted.length > 0) return;
-      if (now.monoUs >= pull.restUntilUs) lookForHolders(node, host, pull, now, out);
+      if (step.now.monoUs >= pull.restUntilUs) lookForHolders(step, host, pull);
       pull.nextAskUs = pull.restUntilUs;
       return;
     }
@@ -208,9 +201,9 @@ function proceed(node: Node, host: ModelHost, pull: Pull, now: Now, out: Outbox)
     const { page, place } = missing;
     const n =
       place === MAX_PAGE
-        ? send(node, out, PAGE_WANTED, holder, { id, page })
-        : send(node, out, CHUNK_WANTED, holder, { id, page, place });
-    pull.wanted.push({ holder, n, page, place, dueUs: now.monoUs + parameters.chunkUs, storing: 0 });
+        ? send(step, PAGE_WANTED, holder, { id, page })
+        : send(step, CHUNK_WANTED, holder, { id, page, place });
+    pull.wanted.push({ holder, n, page, place, dueUs: step.now.monoUs + parameters.chunkUs, storing: 0 });
     check?.('pulls-proceed', pull.wanted.length <= parameters.pullInFlight, 'too many chunks are in flight');
   }
 }
@@ -247,7 +240,8 @@ function chooseHolder(pull: Pull): Peer | null {
 }
 
 /** Searches for a complete copy with backoff: first on compute nodes, then also through local and peered bridges. */
-function lookForHolders(node: Node, host: ModelHost, pull: Pull, now: Now, out: Outbox): void {
+function lookForHolders(step: Step, host: ModelHost, pull: Pull): void {
+  const { node, now } = step;
   pull.restUntilUs = now.monoUs + backOffUs(node, pull);
   const isAskingBridges = pull.tries > 0;
   const isBridge = node.bridge !== null;
@@ -263,7 +257,7 @@ function lookForHolders(node: Node, host: ModelHost, pull: Pull, now: Now, out: 
     : [];
   const ask = (peers: readonly Peer[], isToPass: boolean): void => {
     const body: FindHolders = { id: pull.id, isToKeep: false, isToPass };
-    for (const to of peers) if (isAskable(node, host, to)) send(node, out, FIND_HOLDERS, to, body);
+    for (const to of peers) if (isAskable(node, host, to)) send(step, FIND_HOLDERS, to, body);
   };
   ask([...others, ...beyond], true);
   ask(findTestSources(node, host, pull.id), false);
@@ -291,12 +285,12 @@ function backOffUs(node: Node, { tries }: Pull): number {
 }
 
 /** Reports a holder that served corrupt data, and stops using it (R7.2-1). */
-function rejectHolder(node: Node, host: ModelHost, pull: Pull, wanted: Wanted, out: Outbox): void {
+function rejectHolder(step: Step, host: ModelHost, pull: Pull, wanted: Wanted): void {
   pull.wanted.splice(pull.wanted.indexOf(wanted), 1);
   dropHolder(pull, wanted.holder);
   if (host.liars.length === MAX_HOLDERS) host.liars.shift();
   host.liars.push(wanted.holder);
-  note(node, out, null, NOTE_LIED, wanted.holder);
+  note(step, null, NOTE_LIED, wanted.holder);
 }
 
 function dropHolder(pull: Pull, peer: Peer): void {

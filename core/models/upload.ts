@@ -1,11 +1,10 @@
 /** A publisher uploads a version to its first holder in pages of chunks (R7.1-1). Each is acknowledged once on disk. */
-import type { Now } from '../kernel/time.ts';
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { HOLDER, REFUSED } from '../schema/kinds.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { reply } from '../base/send.ts';
 import {
   isRetryable,
@@ -35,16 +34,17 @@ import { because, type Reason } from '../wording/reason.ts';
 
 const RETRY_US = 1_000_000;
 
-export function onModelUpload(node: Node, host: ModelHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onModelUpload(step: Step, host: ModelHost, envelope: Envelope): void {
+  const { node, now } = step;
   const body = envelope.body as PageUpload;
   const { entry, page } = body;
   const id = idOfEntry(node.pure, entry);
   const refuse = (code: ErrorCode, detail: Reason): void => {
     if (code === NOT_ADMITTED) countRefusal(node, REFUSAL_UNADMITTED);
-    reply(node, out, envelope, REFUSED, { ...refusal(code), detail });
+    reply(step, envelope, REFUSED, { ...refusal(code), detail });
   };
   if (envelope.from !== entry.publisher) return refuse(NOT_ADMITTED, because('publisher-only'));
-  mergeModelDocuments(node, host, out, {
+  mergeModelDocuments(step, host, {
     entries: [entry],
     channels: [],
     withdrawals: [],
@@ -62,26 +62,19 @@ export function onModelUpload(node: Node, host: ModelHost, now: Now, out: Outbox
   const held = openLocalCopy(host, id, entry);
   const known = held.pages[page];
   if (known !== null && known.count === known.have.length && !isUploading(host, id, page)) {
-    reply(node, out, envelope, HOLDER, holderOf(node, host, id));
+    reply(step, envelope, HOLDER, holderOf(node, host, id));
     return;
   }
   if (known === null) takePage(node, held, entry, page, body.hashes.hashes);
   const list = held.pages[page]!;
   list.have = list.have.map(() => true);
   list.count = list.have.length;
-  const n = storePage(node, out, entry, id, held, page);
+  const n = storePage(step, entry, id, held, page);
   host.stocking.push({ owed: replyAddressOf(envelope), id, page, n });
   host.nextLookUs = Math.min(host.nextLookUs, now.monoUs);
 }
 
-export function onUploadStored(
-  node: Node,
-  host: ModelHost,
-  now: Now,
-  out: Outbox,
-  n: number,
-  condition: number,
-): void {
+export function onUploadStored(step: Step, host: ModelHost, n: number, condition: number): void {
   const stocked = host.stocking.find((one) => one.n === n);
   if (stocked === undefined) return;
   host.stocking.splice(host.stocking.indexOf(stocked), 1);
@@ -89,16 +82,16 @@ export function onUploadStored(
   const held = host.held.get(id);
   if (held !== undefined && condition !== DISK_FINE) held.pages[page] = null;
   if (held === undefined || condition !== DISK_FINE) {
-    replyTo(node, out, owed, REFUSED, { ...refusal(OVERLOADED), detail: because('disk-write-failed') });
+    replyTo(step, owed, REFUSED, { ...refusal(OVERLOADED), detail: because('disk-write-failed') });
     return;
   }
   if (hasAllChunks(held) && !host.stocking.some((one) => one.id === id)) {
     held.isWhole = true;
     // The upload has made a concurrent pull unnecessary.
     if (host.pull?.id === id) stopPull(host);
-    host.nextLookUs = now.monoUs;
+    host.nextLookUs = step.now.monoUs;
   }
-  replyTo(node, out, owed, HOLDER, holderOf(node, host, id));
+  replyTo(step, owed, HOLDER, holderOf(step.node, host, id));
 }
 
 function isUploading({ stocking }: ModelHost, id: string, page: number): boolean {

@@ -1,8 +1,7 @@
 import { onAgentStored } from '../agents/agent-host.ts';
 import { takeDeviceCaller, type DeviceCaller } from '../base/device-calls.ts';
 import { onIndexStateStored } from '../directory/persistence.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
-import type { Now } from '../kernel/time.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { onAffiliationStored } from '../membership/affiliation.ts';
 import { onMembershipStored } from '../membership/incarnation.ts';
 import { onModelSigned, onModelStored } from '../models/model-host.ts';
@@ -10,11 +9,11 @@ import { onPodSigned, onPodStored } from '../pods/host.ts';
 import { onWitnessStored } from '../pods/client/witness.ts';
 import type { Signed, Stored } from '../schema/kinds.ts';
 import { onFeatureSigned, onFeatureStored } from './feature-steps.ts';
-import type { Node } from './node-state.ts';
+import type { Node, Step } from './node-state.ts';
 
 /** Replies from the disk and KEYS devices are routed to the subsystem that made the call. */
 
-type OnStored = (node: Node, now: Now, out: Outbox, n: number, condition: number) => void;
+type OnStored = (step: Step, n: number, condition: number) => void;
 const ON_STORED: Readonly<Record<DeviceCaller, OnStored>> = {
   affiliation: onAffiliationStored,
   agents: onAgentStored,
@@ -26,23 +25,23 @@ const ON_STORED: Readonly<Record<DeviceCaller, OnStored>> = {
   pods: onPodStored,
 };
 
-type OnSigned = (node: Node, now: Now, out: Outbox, n: number, signature: string) => boolean;
+type OnSigned = (step: Step, n: number, signature: string) => boolean;
 const ON_SIGNED: Readonly<Partial<Record<DeviceCaller, OnSigned>>> = {
   features: onFeatureSigned,
   models: onModelSigned,
   pods: onPodSigned,
 };
 
-export function onStored(node: Node, now: Now, out: Outbox, envelope: Envelope): void {
-  const asker = takeDeviceCaller(node, envelope);
-  if (asker !== null) ON_STORED[asker](node, now, out, envelope.n, (envelope.body as Stored).condition);
+export function onStored(step: Step, envelope: Envelope): void {
+  const asker = takeDeviceCaller(step.node, envelope);
+  if (asker !== null) ON_STORED[asker](step, envelope.n, (envelope.body as Stored).condition);
 }
 
 /** Routes a signature. Returns false if no subsystem is waiting for it. */
-export function onSigned(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
-  const asker = takeDeviceCaller(node, envelope);
+export function onSigned(step: Step, envelope: Envelope): boolean {
+  const asker = takeDeviceCaller(step.node, envelope);
   if (asker === null) return false;
-  return ON_SIGNED[asker]!(node, now, out, envelope.n, (envelope.body as Signed).signature);
+  return ON_SIGNED[asker]!(step, envelope.n, (envelope.body as Signed).signature);
 }
 
 /** Rebuilds the map of pending device calls for a node that was restored from a file. */

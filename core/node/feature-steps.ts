@@ -1,9 +1,9 @@
-import { NEVER_US, type Now } from '../kernel/time.ts';
+import { NEVER_US } from '../kernel/time.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import type { DiskRecord } from '../schema/disk-records.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
-import { Step, type Feature } from '../feature/feature.ts';
+import type { Envelope } from '../kernel/envelope.ts';
+import { Step as FeatureStep, type Feature } from '../feature/feature.ts';
 import { endWrite, nextWriteUs, retryWrites } from '../feature/feature-writes.ts';
 import { readDocument } from '../kernel/document-codec.ts';
 import { NO_FEATURES, ownFeatures } from './feature-states.ts';
@@ -12,7 +12,7 @@ import type { Answer } from '../schema/request-bodies.ts';
 import type { StepDone } from '../agents/node.ts';
 import type { AnsweredRequest, CrossClusterAnswer, Ranking } from '../requests/node.ts';
 import type { Priority } from '../schema/priority.ts';
-import type { Node } from './node-state.ts';
+import type { Node, Step } from './node-state.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { mayCommand } from '../membership/affiliation.ts';
 import type { Reason } from '../wording/reason.ts';
@@ -38,31 +38,26 @@ export function forgetFeatures(node: Node): void {
   node.features = NO_FEATURES;
 }
 
-export function restoreFeature(
-  node: Node,
-  now: Now,
-  out: Outbox,
-  key: string,
-  { feature: saved }: DiskRecord,
-): void {
+export function restoreFeature(step: Step, key: string, { feature: saved }: DiskRecord): void {
   const feature = FEATURES.find(({ name }) => name === saved?.feature);
   if (feature?.disk === undefined) return;
   // Skip a record that another release wrote in a different format.
-  const value = readDocument(node.pure, feature.disk, saved!.document);
+  const value = readDocument(step.node.pure, feature.disk, saved!.document);
   if (value !== null)
-    feature.onRestored?.(new Step(feature, node, now, out), key.slice(feature.name.length + 1), value);
+    feature.onRestored?.(new FeatureStep(feature, step), key.slice(feature.name.length + 1), value);
 }
 
-export function startFeatures(node: Node, now: Now, out: Outbox): void {
-  for (const feature of FEATURES) feature.onReady?.(new Step(feature, node, now, out));
+export function startFeatures(step: Step): void {
+  for (const feature of FEATURES) feature.onReady?.(new FeatureStep(feature, step));
 }
 
-export function wakeFeatures(node: Node, now: Now, out: Outbox): void {
+export function wakeFeatures(step: Step): void {
+  const { node, now } = step;
   // Fast path: in a large federation, most nodes wake every second with no feature work due.
   if (now.monoUs < nextFeaturesUs(node)) return;
-  retryWrites(node, now, out);
+  retryWrites(step);
   for (const feature of WAKING)
-    if (now.monoUs >= nextFeatureUs(feature, node)) feature.onWake?.(new Step(feature, node, now, out));
+    if (now.monoUs >= nextFeatureUs(feature, node)) feature.onWake?.(new FeatureStep(feature, step));
 }
 
 /** Returns the earliest feature timer. The result is cached, because every step needs it. */
@@ -81,90 +76,76 @@ function nextFeatureUs({ name, nextWakeUs }: Feature, { features }: Node): numbe
 }
 
 /** Dispatches an envelope to a feature. Returns false if no feature handles its kind. */
-export function receiveForFeature(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
+export function receiveForFeature(step: Step, envelope: Envelope): boolean {
   const handler = HANDLERS.get(envelope.kind);
   if (handler === undefined) return false;
   const { feature, message } = handler;
   if (message.on === undefined) return false;
-  if (message.saidBy === 'operators' && !mayCommand(node, envelope.from))
-    countRefusal(node, REFUSAL_UNADMITTED);
-  else message.on(new Step(feature, node, now, out), envelope.body, envelope);
+  if (message.saidBy === 'operators' && !mayCommand(step.node, envelope.from))
+    countRefusal(step.node, REFUSAL_UNADMITTED);
+  else message.on(new FeatureStep(feature, step), envelope.body, envelope);
   return true;
 }
 
-export function onFeatureStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
+export function onFeatureStored(step: Step, n: number, condition: number): void {
   const isKept = condition === DISK_FINE;
-  const write = endWrite(node, now, n, isKept);
+  const write = endWrite(step.node, step.now, n, isKept);
   if (write === null) return;
   const feature = FEATURES.find(({ name }) => name === write.feature)!;
-  feature.onKept?.(new Step(feature, node, now, out), write.n, isKept);
+  feature.onKept?.(new FeatureStep(feature, step), write.n, isKept);
 }
 
-export function onFeatureSigned(node: Node, now: Now, out: Outbox, n: number, signature: string): boolean {
-  const features = ownFeatures(node);
+export function onFeatureSigned(step: Step, n: number, signature: string): boolean {
+  const features = ownFeatures(step.node);
   const name = features.asked!.get(n);
   features.asked!.delete(n);
   if (features.asked!.size === 0) features.asked = null;
   const feature = FEATURES.find((one) => one.name === name)!;
-  feature.onSigned?.(new Step(feature, node, now, out), n, signature);
+  feature.onSigned?.(new FeatureStep(feature, step), n, signature);
   return true;
 }
 
-export function onUnknownOperators(node: Node, now: Now, out: Outbox, sponsor: Peer): void {
-  for (const feature of FEATURES) feature.onUnknownOperators?.(new Step(feature, node, now, out), sponsor);
+export function onUnknownOperators(step: Step, sponsor: Peer): void {
+  for (const feature of FEATURES) feature.onUnknownOperators?.(new FeatureStep(feature, step), sponsor);
 }
 
-export function onLeaving(node: Node, now: Now, out: Outbox): void {
-  for (const feature of FEATURES) feature.onLeaving?.(new Step(feature, node, now, out));
+export function onLeaving(step: Step): void {
+  for (const feature of FEATURES) feature.onLeaving?.(new FeatureStep(feature, step));
 }
 
-export function rank(node: Node, now: Now, out: Outbox, request: AnsweredRequest): Ranking | null {
+export function rank(step: Step, request: AnsweredRequest): Ranking | null {
   for (const feature of RANKING) {
-    const ranked = feature.rank?.(new Step(feature, node, now, out), request) ?? null;
+    const ranked = feature.rank?.(new FeatureStep(feature, step), request) ?? null;
     if (ranked !== null) return ranked;
   }
   return null;
 }
 
-export function holdsAnswer(
-  node: Node,
-  now: Now,
-  out: Outbox,
-  request: AnsweredRequest,
-  answer: Answer,
-): boolean {
-  return HOLDING.some((feature) => feature.holdsAnswer?.(new Step(feature, node, now, out), request, answer));
+export function holdsAnswer(step: Step, request: AnsweredRequest, answer: Answer): boolean {
+  return HOLDING.some((feature) => feature.holdsAnswer?.(new FeatureStep(feature, step), request, answer));
 }
 
-export function onAnswer(node: Node, now: Now, out: Outbox, request: AnsweredRequest, answer: Answer): void {
-  for (const feature of ANSWERED) feature.onAnswer?.(new Step(feature, node, now, out), request, answer);
+export function onAnswer(step: Step, request: AnsweredRequest, answer: Answer): void {
+  for (const feature of ANSWERED) feature.onAnswer?.(new FeatureStep(feature, step), request, answer);
 }
 
-export function onStepDone(node: Node, now: Now, out: Outbox, done: StepDone): void {
-  for (const feature of FEATURES) feature.onStepDone?.(new Step(feature, node, now, out), done);
+export function onStepDone(step: Step, done: StepDone): void {
+  for (const feature of FEATURES) feature.onStepDone?.(new FeatureStep(feature, step), done);
 }
 
 export function onCrossed(
-  node: Node,
-  now: Now,
-  out: Outbox,
+  step: Step,
   request: AnsweredRequest,
   answer: Answer,
   crossed: CrossClusterAnswer,
 ): void {
   for (const feature of FEATURES)
-    feature.onCrossed?.(new Step(feature, node, now, out), request, answer, crossed);
+    feature.onCrossed?.(new FeatureStep(feature, step), request, answer, crossed);
 }
 
-export function findExportFault(
-  node: Node,
-  now: Now,
-  out: Outbox,
-  cluster: string,
-  priority: Priority | null,
-): Reason | null {
+export function findExportFault(step: Step, cluster: string, priority: Priority | null): Reason | null {
   for (const feature of FEATURES) {
-    const fault = feature.findExportFault?.(new Step(feature, node, now, out), cluster, priority) ?? null;
+    const fault = feature.findExportFault?.(new FeatureStep(feature, step), cluster, priority) ?? null;
     if (fault !== null) return fault;
   }
   return null;

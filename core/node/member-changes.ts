@@ -1,7 +1,6 @@
 import type { Peer } from '../kernel/peers.ts';
-import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Outbox } from '../kernel/envelope.ts';
-import type { Node } from './node-state.ts';
+import { NEVER_US } from '../kernel/time.ts';
+import type { Node, Step } from './node-state.ts';
 import { startExchange } from '../directory/anti-entropy.ts';
 import { bitOfType, isLiveState } from '../membership/member.ts';
 import { announceTo } from '../membership/announcing.ts';
@@ -12,19 +11,17 @@ import { indexNodesOf } from '../membership/members.ts';
 
 /** Handles a member's state change: announces this node to new index nodes, records pod hosts, updates the directory. */
 export function onMemberChanged(
-  node: Node,
+  step: Step,
   peer: Peer,
   types: number,
   /** Null for a new member. */
   before: number | null,
   state: number,
-  now: Now,
-  out: Outbox,
 ): void {
   const isNew = before === null || !isLiveState(before);
-  if (isNew && isLiveState(state) && (types & bitOfType('index')) !== 0) meetIndexNode(node, now, out, peer);
-  if (isLiveState(state) && (types & bitOfType('pod-host')) !== 0) witnessPodHost(node, peer, out);
-  if (node.index !== null && !isLiveState(state)) dropMember(node, node.index, peer, out);
+  if (isNew && isLiveState(state) && (types & bitOfType('index')) !== 0) meetIndexNode(step, peer);
+  if (isLiveState(state) && (types & bitOfType('pod-host')) !== 0) witnessPodHost(step, peer);
+  if (step.node.index !== null && !isLiveState(state)) dropMember(step, step.node.index, peer);
 }
 
 export function onAbsent(node: Node, peer: Peer, types: number): void {
@@ -32,9 +29,10 @@ export function onAbsent(node: Node, peer: Peer, types: number): void {
 }
 
 /** Announces this node to the first few index nodes (R5.2-3). The others ask for its manifest when they get a heartbeat. */
-function meetIndexNode(node: Node, now: Now, out: Outbox, peer: Peer): void {
+function meetIndexNode(step: Step, peer: Peer): void {
+  const { node, now } = step;
   const others = indexNodesOf(node).filter((one) => one !== node.self).length;
-  if (peer === node.self || others <= node.config.parameters.announceTo) announceTo(node, out, peer);
+  if (peer === node.self || others <= node.config.parameters.announceTo) announceTo(step, peer);
   // Start anti-entropy as soon as there is a second index node.
   if (node.index !== null && peer !== node.self && node.index.nextExchangeUs === NEVER_US)
     startExchange(node, node.index, now);

@@ -25,6 +25,7 @@ import { cloneValue, diffValues, foldValue, type Rank } from '../kernel/snapshot
 import { MAX_KNOWN_MEMBERS } from '../schema/disk-records.ts';
 import { integer, list, optional, record, text, upTo, word, type Of } from '../kernel/shape.ts';
 import { NO_REFUSALS, REFUSALS } from '../base/refusals.ts';
+import type { StepContext } from '../kernel/step.ts';
 
 /** The startup phases: down, loading from disk, storing the new version numbers, signing the manifest, ready. */
 export const DOWN = 0;
@@ -82,6 +83,8 @@ export interface Node extends Of<typeof nodeStateShape> {
   readonly hooks: FeatureHooks;
   askers: Map<number, DeviceCaller> | null;
 }
+
+export type Step = StepContext<Node>;
 
 /** An immutable empty list, shared by all nodes that remember no members. */
 export const NO_KNOWN_MEMBERS: Node['known'] = [];

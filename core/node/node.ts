@@ -49,7 +49,7 @@ import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { forgetFeatures, nextFeaturesUs, receiveForFeature, wakeFeatures } from './feature-steps.ts';
 import * as kinds from '../schema/kinds.ts';
 import { onSigned, onStored } from './device-answers.ts';
-import { LOADING, READY, type Node } from './node-state.ts';
+import { LOADING, READY, type Node, type Step } from './node-state.ts';
 import { countRefusal, NO_REFUSALS, REFUSAL_IMPOSTOR, REFUSAL_LATE } from '../base/refusals.ts';
 import { onJobPiece } from '../inference/job-pieces.ts';
 import { abandonSender } from '../requests/cancellation.ts';
@@ -67,7 +67,7 @@ export interface Boot {
 }
 
 /** Starts a node and discards its in-memory state. The node contacts no peer until it has read its disk. */
-export function boot(node: Node, _now: Now, { bootCount, seedWords }: Boot, out: Outbox): void {
+export function boot(node: Node, now: Now, { bootCount, seedWords }: Boot, out: Outbox): void {
   const { manifest } = node.config;
   node.phase = LOADING;
   node.bootCount = bootCount;
@@ -88,111 +88,113 @@ export function boot(node: Node, _now: Now, { bootCount, seedWords }: Boot, out:
   node.podClient = null;
   node.models = null;
   forgetFeatures(node);
-  load(node, out, '');
+  load({ node, now, out }, '');
   setAlarm(node);
 }
 
 export function receive(node: Node, now: Now, envelope: Envelope, out: Outbox): void {
+  const step = { node, now, out };
   // Reject device messages that come from a network peer.
   if (envelope.from >= 0 && envelope.kind >= kinds.STORE) countRefusal(node, REFUSAL_IMPOSTOR);
-  else if (node.phase !== READY) receiveWhileStarting(node, now, envelope, out);
+  else if (node.phase !== READY) receiveWhileStarting(step, envelope);
   else {
-    expireMembers(node, now, out);
-    if (!rejectsSender(node, now, out, envelope) && !receiveByRole(node, now, envelope, out))
+    expireMembers(step);
+    if (!rejectsSender(step, envelope) && !receiveByRole(step, envelope))
       countRefusal(node, refusalOfKind(envelope.kind));
   }
-  if (isDeparting(node)) progressLeaving(node, now, out);
+  if (isDeparting(node)) progressLeaving(step);
   setAlarm(node);
 }
 
 /** Runs all timers that are due. Waking early is harmless. */
 export function wake(node: Node, now: Now, out: Outbox): void {
+  const step = { node, now, out };
   if (node.phase === READY) {
-    expireMembers(node, now, out);
+    expireMembers(step);
     const { beats } = node.presence;
-    onHeartbeatAlarm(node, now, out);
-    onDetectorAlarm(node, now, out);
-    if (node.affiliation !== null) onAffiliationAlarm(node, now, out, node.affiliation);
-    if (node.gateway !== null) gateways.onGatewayAlarm(node, node.gateway, now, out);
-    if (node.index !== null) indexes.onIndexAlarm(node, node.index, now, out);
-    if (node.compute !== null) computes.onComputeAlarm(node, node.compute, now, out);
-    if (node.bridge !== null) bridges.onBridgeAlarm(node, node.bridge, now, out);
-    agents.onAgentsAlarm(node, now, out);
-    models.onModelsAlarm(node, now, out);
-    if (isDeparting(node)) progressLeaving(node, now, out);
+    onHeartbeatAlarm(step);
+    onDetectorAlarm(step);
+    if (node.affiliation !== null) onAffiliationAlarm(step, node.affiliation);
+    if (node.gateway !== null) gateways.onGatewayAlarm(step, node.gateway);
+    if (node.index !== null) indexes.onIndexAlarm(step, node.index);
+    if (node.compute !== null) computes.onComputeAlarm(step, node.compute);
+    if (node.bridge !== null) bridges.onBridgeAlarm(step, node.bridge);
+    agents.onAgentsAlarm(step);
+    models.onModelsAlarm(step);
+    if (isDeparting(node)) progressLeaving(step);
     if (check !== null && node.presence.beats > beats) assertCounters(node, now);
-    wakePods(node, now, out);
-    wakeFeatures(node, now, out);
-  } else if (now.monoUs >= node.retryAtUs) retryDiskOperation(node, out);
+    wakePods(step);
+    wakeFeatures(step);
+  } else if (now.monoUs >= node.retryAtUs) retryDiskOperation(step);
   setAlarm(node);
 }
 
 /** Dispatches an envelope by kind. Returns false if it does not apply to this node. */
-function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): boolean {
+function receiveByRole(step: Step, envelope: Envelope): boolean {
+  const { node, now } = step;
   const { gateway, index, compute, bridge } = node;
   switch (envelope.kind) {
     case kinds.ASK:
       if (gateway === null) return false;
-      gateways.onAsk(node, gateway, now, out, envelope);
+      gateways.onAsk(step, gateway, envelope);
       return true;
     case kinds.RUN:
       if (compute === null) return false;
       if (envelope.from === node.self && !agents.isStepWanted(node, envelope))
         countRefusal(node, REFUSAL_LATE);
-      else computes.onRun(node, compute, now, out, envelope, agents.termsOfStep(node, envelope));
+      else computes.onRun(step, compute, envelope, agents.termsOfStep(node, envelope));
       return true;
     case kinds.CANCEL:
-      receiveCancel(node, now, out, envelope);
+      receiveCancel(step, envelope);
       return true;
     case kinds.RESEND:
-      receiveResend(node, out, envelope);
+      receiveResend(step, envelope);
       return true;
     case kinds.PIECE:
-      if (envelope.from >= 0) receivePiece(node, now, envelope, out);
-      else if (compute !== null && envelope.from === ACCELERATOR)
-        onJobPiece(node, compute.jobs, out, envelope);
+      if (envelope.from >= 0) receivePiece(step, envelope);
+      else if (compute !== null && envelope.from === ACCELERATOR) onJobPiece(step, compute.jobs, envelope);
       else return false;
       return true;
     case kinds.CROSS:
       if (bridge === null) return false;
-      bridges.onCross(node, bridge, now, out, envelope);
+      bridges.onCross(step, bridge, envelope);
       return true;
     case kinds.FIND:
       if (index === null) return false;
-      indexes.onFind(node, index, now, out, envelope);
+      indexes.onFind(step, index, envelope);
       return true;
     case kinds.FIND_OFFERS:
       if (index === null) return false;
-      indexes.onFindOffers(node, index, now, out, envelope);
+      indexes.onFindOffers(step, index, envelope);
       return true;
     case kinds.MANIFEST:
       if (index === null) return false;
-      indexes.onManifest(node, index, now, out, envelope);
+      indexes.onManifest(step, index, envelope);
       return true;
     case kinds.BEAT:
       if (index === null) return false;
-      indexes.onBeat(node, index, now, out, envelope);
+      indexes.onBeat(step, index, envelope);
       return true;
     case kinds.DIRECTORY:
     case kinds.ROWS:
     case kinds.EVIDENCE:
       if (index === null || !isIndexNode(node, envelope.from)) return false;
-      if (envelope.kind === kinds.DIRECTORY) onDirectory(node, index, now, out, envelope);
-      else if (envelope.kind === kinds.ROWS) onRows(node, index, now, out, envelope);
-      else onEvidence(node, index, out, envelope);
+      if (envelope.kind === kinds.DIRECTORY) onDirectory(step, index, envelope);
+      else if (envelope.kind === kinds.ROWS) onRows(step, index, envelope);
+      else onEvidence(step, index, envelope);
       return true;
     case kinds.MANIFEST_WANTED:
       if (!isIndexNode(node, envelope.from)) return false;
-      announceTo(node, out, envelope.from);
-      sendOwnTestimony(node, now, out, envelope.from);
+      announceTo(step, envelope.from);
+      sendOwnTestimony(step, envelope.from);
       return true;
     case kinds.TESTIMONY:
     case kinds.TESTIMONY_SUM:
     case kinds.LEVEL:
-      return onTrustMessage(node, now, out, envelope);
+      return onTrustMessage(step, envelope);
     case kinds.SESSION:
       if (bridge === null) return false;
-      onSession(node, bridge, now, out, envelope);
+      onSession(step, bridge, envelope);
       return true;
     case kinds.EXPORTS:
       if (bridge === null) return false;
@@ -200,55 +202,54 @@ function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): b
       return true;
     case kinds.CLUSTER_NEWS:
       if (bridge === null) return false;
-      onClusterNews(node, bridge, now, out, envelope);
+      onClusterNews(step, bridge, envelope);
       return true;
     case kinds.PEERING:
       if (bridge === null) return false;
-      onPeering(node, bridge, now, out, envelope);
+      onPeering(step, bridge, envelope);
       return true;
     case kinds.FIND_CLUSTERS:
-      if (bridge !== null) onFindClusters(node, bridge, now, out, envelope);
-      else if (gateway !== null) gateways.onFindClusters(node, out, envelope);
+      if (bridge !== null) onFindClusters(step, bridge, envelope);
+      else if (gateway !== null) gateways.onFindClusters(step, envelope);
       else return false;
       return true;
     case kinds.CLUSTERS:
-      return gateways.onClusters(node, out, envelope);
+      return gateways.onClusters(step, envelope);
     case kinds.OFFERED:
       if (bridge === null || !isIndexNode(node, envelope.from)) return false;
-      bridges.onOffered(node, bridge, out, envelope);
+      bridges.onOffered(step, bridge, envelope);
       return true;
     case kinds.AGENT:
       // The owner sends this message to a gateway, and the gateway forwards it to a host.
-      if (gateway !== null && envelope.from === envelope.origin)
-        gateways.onAskAgent(node, gateway, now, out, envelope);
-      else if (compute !== null) agents.onAgent(node, now, out, envelope);
+      if (gateway !== null && envelope.from === envelope.origin) gateways.onAskAgent(step, gateway, envelope);
+      else if (compute !== null) agents.onAgent(step, envelope);
       else return false;
       return true;
     case kinds.AGENT_STOP:
     case kinds.AGENTS:
     case kinds.STEP:
-      if (gateway !== null && envelope.from === envelope.origin) relay.relayFromOwner(node, out, envelope);
-      else if (compute !== null) agents.onAgentQuery(node, now, out, envelope);
+      if (gateway !== null && envelope.from === envelope.origin) relay.relayFromOwner(step, envelope);
+      else if (compute !== null) agents.onAgentQuery(step, envelope);
       else return false;
       return true;
     case kinds.STEP_RESULT:
     case kinds.AGENTS_FOUND:
-      return gateway !== null && relay.relayToOwner(node, out, envelope);
+      return gateway !== null && relay.relayToOwner(step, envelope);
     case kinds.STORED:
       if (envelope.from !== DISK) return false;
-      onStored(node, now, out, envelope);
+      onStored(step, envelope);
       return true;
     case kinds.INFERRED:
       if (compute === null || envelope.from !== ACCELERATOR) return false;
-      computes.onInferred(node, compute, now, out, envelope);
+      computes.onInferred(step, compute, envelope);
       return true;
     case kinds.FOUND:
     case kinds.WORKING:
     case kinds.ANSWER:
     case kinds.REFUSED:
     case kinds.AGENT_STATE:
-      if (envelope.origin === node.self && onAffiliation(node, now, out, envelope)) return true;
-      receiveAnswer(node, now, envelope, out);
+      if (envelope.origin === node.self && onAffiliation(step, envelope)) return true;
+      receiveAnswer(step, envelope);
       return true;
     case kinds.JOIN:
     case kinds.LEAVE:
@@ -258,9 +259,9 @@ function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): b
     case kinds.APPROVE:
     case kinds.JOINED:
     case kinds.PENDING:
-      return onAffiliation(node, now, out, envelope);
+      return onAffiliation(step, envelope);
     case kinds.DIALLED:
-      if (envelope.from !== NETWORK || envelope.n > 0) return onAffiliation(node, now, out, envelope);
+      if (envelope.from !== NETWORK || envelope.n > 0) return onAffiliation(step, envelope);
       onConnectionRefused(node, now, (envelope.body as kinds.Dialled).peer);
       return true;
     case kinds.PING:
@@ -270,15 +271,14 @@ function receiveByRole(node: Node, now: Now, envelope: Envelope, out: Outbox): b
     case kinds.GOSSIP:
     case kinds.FIND_MEMBERS:
     case kinds.MEMBERS:
-      return onDetection(node, now, out, envelope);
+      return onDetection(step, envelope);
     case kinds.SIGNED:
-      return envelope.from === KEYS && onSigned(node, now, out, envelope);
+      return envelope.from === KEYS && onSigned(step, envelope);
     default:
-      if (receiveForFeature(node, now, out, envelope)) return true;
-      if (kinds.isKeysKind(envelope.kind))
-        return envelope.from === KEYS && receiveKeys(node, now, out, envelope);
-      if (kinds.isModelKind(envelope.kind)) return models.onModels(node, now, out, envelope);
-      return kinds.isPodKind(envelope.kind) && receivePods(node, now, out, envelope);
+      if (receiveForFeature(step, envelope)) return true;
+      if (kinds.isKeysKind(envelope.kind)) return envelope.from === KEYS && receiveKeys(step, envelope);
+      if (kinds.isModelKind(envelope.kind)) return models.onModels(step, envelope);
+      return kinds.isPodKind(envelope.kind) && receivePods(step, envelope);
   }
 }
 
@@ -292,30 +292,31 @@ function onConnectionRefused({ gateway, bridge, podClient }: Node, now: Now, pee
 }
 
 /** Routes a reply to the operation that awaits it. If there is none, the reply is counted as late. */
-function receiveAnswer(node: Node, now: Now, envelope: Envelope, out: Outbox): void {
-  if (envelope.from === node.self && agents.onStepAnswered(node, now, out, envelope)) return;
-  if (receivePodRefusal(node, now, out, envelope)) return;
-  if (node.compute !== null && computes.onPodReadResult(node, node.compute, now, out, envelope)) return;
-  if (receiveForSearch(node, now, envelope, out)) return;
-  if (envelope.kind === kinds.WORKING) abandonSender(node, out, envelope);
+function receiveAnswer(step: Step, envelope: Envelope): void {
+  const { node } = step;
+  if (envelope.from === node.self && agents.onStepAnswered(step, envelope)) return;
+  if (receivePodRefusal(step, envelope)) return;
+  if (node.compute !== null && computes.onPodReadResult(step, node.compute, envelope)) return;
+  if (receiveForSearch(step, envelope)) return;
+  if (envelope.kind === kinds.WORKING) abandonSender(step, envelope);
   const isOfAgent = envelope.kind === kinds.AGENT_STATE && node.gateway !== null;
-  if (!isOfAgent || !relay.relayToOwner(node, out, envelope)) countRefusal(node, REFUSAL_LATE);
+  if (!isOfAgent || !relay.relayToOwner(step, envelope)) countRefusal(node, REFUSAL_LATE);
 }
 
-function receivePiece(node: Node, now: Now, envelope: Envelope, out: Outbox): void {
-  if (receiveForSearch(node, now, envelope, out)) return;
-  abandonSender(node, out, envelope);
-  countRefusal(node, REFUSAL_LATE);
+function receivePiece(step: Step, envelope: Envelope): void {
+  if (receiveForSearch(step, envelope)) return;
+  abandonSender(step, envelope);
+  countRefusal(step.node, REFUSAL_LATE);
 }
 
 /** Returns false if no search is waiting for this envelope. */
-function receiveForSearch(node: Node, now: Now, envelope: Envelope, out: Outbox): boolean {
-  const { gateway, bridge } = node;
+function receiveForSearch(step: Step, envelope: Envelope): boolean {
+  const { gateway, bridge } = step.node;
   if (gateway !== null) {
     const search = findWaitingSearch(gateway.searcher, envelope);
     if (search !== null) {
-      const outcome = outcomeOf(node, gateway.searcher, search, now, envelope, out);
-      gateways.endSearch(node, gateway, now, out, search, outcome);
+      const outcome = outcomeOf(step, gateway.searcher, search, envelope);
+      gateways.endSearch(step, gateway, search, outcome);
       return true;
     }
   }
@@ -323,36 +324,29 @@ function receiveForSearch(node: Node, now: Now, envelope: Envelope, out: Outbox)
     for (const searcher of [bridge.outward, bridge.inward]) {
       const search = findWaitingSearch(searcher, envelope);
       if (search === null) continue;
-      const outcome = outcomeOf(node, searcher, search, now, envelope, out);
-      bridges.endCrossing(node, bridge, now, searcher, search, out, outcome, envelope.from);
+      const outcome = outcomeOf(step, searcher, search, envelope);
+      bridges.endCrossing(step, bridge, searcher, search, outcome, envelope.from);
       return true;
     }
   }
   return false;
 }
 
-function outcomeOf(
-  node: Node,
-  searcher: Searcher,
-  search: Search,
-  now: Now,
-  envelope: Envelope,
-  out: Outbox,
-) {
+function outcomeOf(step: Step, searcher: Searcher, search: Search, envelope: Envelope) {
   switch (envelope.kind) {
     case kinds.FOUND:
-      return onFound(node, searcher, search, now, out, envelope);
+      return onFound(step, searcher, search, envelope);
     case kinds.WORKING:
-      onWorking(node, searcher, search, now, out);
+      onWorking(step, searcher, search);
       return null;
     case kinds.PIECE:
-      return onPiece(node, searcher, search, now, out, envelope);
+      return onPiece(step, searcher, search, envelope);
     case kinds.ANSWER:
-      return onAnswer(node, searcher, search, now, envelope);
+      return onAnswer(step.node, searcher, search, step.now, envelope);
     case kinds.AGENT_STATE:
       return onAgentStarted(searcher, search, envelope);
     default:
-      return onRefused(node, searcher, search, now, out, envelope);
+      return onRefused(step, searcher, search, envelope);
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import {
   REFUSED,
   TYPES,
@@ -18,7 +18,7 @@ import {
   type Cross,
 } from '../schema/kinds.ts';
 import { KINDS } from './protocol.ts';
-import type { Node } from './node-state.ts';
+import type { Node, Step } from './node-state.ts';
 import { countRefusal, REFUSAL_OUTSIDE, REFUSAL_STRANGER } from '../base/refusals.ts';
 import { reply } from '../base/send.ts';
 import { NOT_ADMITTED, NOT_READY, TRUST_TOO_LOW } from '../schema/outcomes.ts';
@@ -45,33 +45,34 @@ const AGAIN_US = 500_000;
  * or NOT_READY if a retry could succeed. The heartbeat detector has no member list, so it rejects nothing.
  * Also returns true for a tester's message that needs no further handling.
  */
-export function rejectsSender(node: Node, now: Now, out: Outbox, envelope: Envelope): boolean {
+export function rejectsSender(step: Step, envelope: Envelope): boolean {
+  const { node } = step;
   const { kind, from } = envelope;
   const tester = findTester(node, from);
-  if (tester !== undefined) return interceptsTester(node, tester, now, out, envelope);
+  if (tester !== undefined) return interceptsTester(step, tester, envelope);
   if (kind === PING && node.membership !== null && node.membership.table.find(from) < 0)
-    queryUnknownSender(node, node.membership, now, out, from);
-  if (node.config.ruled !== undefined && rejectsDemoted(node, out, envelope)) return true;
+    queryUnknownSender(step, node.membership, from);
+  if (node.config.ruled !== undefined && rejectsDemoted(step, envelope)) return true;
   if (KINDS[kind]?.isForMembers !== true || from === node.self || node.config.detector !== 'swim')
     return false;
   if (node.membership === null) {
     if (isUnderWay(node, envelope)) return false;
-    rejectEnvelope(node, now, out, envelope, REFUSAL_OUTSIDE);
+    rejectEnvelope(step, envelope, REFUSAL_OUTSIDE);
     return true;
   }
   if (isFromMember(node, envelope)) return false;
-  rejectEnvelope(node, now, out, envelope, REFUSAL_STRANGER);
-  if (node.membership.table.find(from) < 0) queryUnknownSender(node, node.membership, now, out, from);
+  rejectEnvelope(step, envelope, REFUSAL_STRANGER);
+  if (node.membership.table.find(from) < 0) queryUnknownSender(step, node.membership, from);
   return true;
 }
 
 /** Rejects a demoted member's requests for personal data, because a member can name any user as the origin (R8.1-5). */
-function rejectsDemoted(node: Node, out: Outbox, envelope: Envelope): boolean {
+function rejectsDemoted(step: Step, envelope: Envelope): boolean {
   const { kind, from } = envelope;
-  if (isPermitted(trustCeilingOf(node.config, from), 'process-personal') || !PERSONAL.includes(kind))
+  if (isPermitted(trustCeilingOf(step.node.config, from), 'process-personal') || !PERSONAL.includes(kind))
     return false;
   const detail = because('forwarder-demoted');
-  reply(node, out, envelope, REFUSED, { code: TRUST_TOO_LOW, retryAfterUs: 0, detail, struck: [] });
+  reply(step, envelope, REFUSED, { code: TRUST_TOO_LOW, retryAfterUs: 0, detail, struck: [] });
   return true;
 }
 
@@ -107,7 +108,8 @@ function mayLackMembers(node: Node, now: Now): boolean {
   return isNew || knownContactsOf(node).some((peer) => table.find(peer) < 0);
 }
 
-function rejectEnvelope(node: Node, now: Now, out: Outbox, envelope: Envelope, why: number): void {
+function rejectEnvelope(step: Step, envelope: Envelope, why: number): void {
+  const { node, now } = step;
   countRefusal(node, why);
   const { kind } = envelope;
   if (typeOfKind(kind) !== REQUEST && !ASKING.includes(kind)) return;
@@ -122,5 +124,5 @@ function rejectEnvelope(node: Node, now: Now, out: Outbox, envelope: Envelope, w
   const unknown = isNew ? because('members-unknown') : because('members-only');
   const detail = isStranger ? unknown : outside;
   const retryAfterUs = isElsewhere ? AGAIN_US : 0;
-  reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck: [] });
+  reply(step, envelope, REFUSED, { code, retryAfterUs, detail, struck: [] });
 }

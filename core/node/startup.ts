@@ -1,5 +1,5 @@
 import { DISK, KEYS } from '../kernel/peers.ts';
-import { NEVER_US, type Now } from '../kernel/time.ts';
+import { NEVER_US } from '../kernel/time.ts';
 import { hasLeft, restoreAffiliation } from '../membership/affiliation.ts';
 import { startDetector } from '../membership/detector.ts';
 import { INCARNATIONS, membershipRecordOf } from '../membership/incarnation.ts';
@@ -22,10 +22,10 @@ import {
   recordOf,
   type DiskRecord,
 } from '../schema/disk-records.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { forgetFeatures, restoreFeature, startFeatures } from './feature-steps.ts';
 import * as kinds from '../schema/kinds.ts';
-import { LOADING, NO_KNOWN_MEMBERS, READY, SIGNING, STORING, type Node } from './node-state.ts';
+import { LOADING, NO_KNOWN_MEMBERS, READY, SIGNING, STORING, type Node, type Step } from './node-state.ts';
 import { countRefusal, REFUSAL_LATE, REFUSAL_STARTING } from '../base/refusals.ts';
 import { note, reply, send } from '../base/send.ts';
 import { because } from '../wording/reason.ts';
@@ -33,12 +33,13 @@ import { because } from '../wording/reason.ts';
 /** Node startup: load the disk, store the new version numbers, sign the manifest, then become ready. */
 
 /** Handles an envelope during startup. Device replies advance the startup, requests get NOT_READY, and the rest is dropped. */
-export function receiveWhileStarting(node: Node, now: Now, envelope: Envelope, out: Outbox): void {
+export function receiveWhileStarting(step: Step, envelope: Envelope): void {
+  const { node, now } = step;
   if (envelope.from >= 0) {
     const isRequest = kinds.typeOfKind(envelope.kind) === kinds.typeOfKind(kinds.ASK);
     if (isRequest || envelope.kind === kinds.FIND) {
       const retryAfterUs = isRetryable(NOT_READY) ? 1_000_000 : 0;
-      reply(node, out, envelope, kinds.REFUSED, {
+      reply(step, envelope, kinds.REFUSED, {
         code: NOT_READY,
         retryAfterUs,
         detail: because('starting'),
@@ -53,53 +54,49 @@ export function receiveWhileStarting(node: Node, now: Now, envelope: Envelope, o
     return;
   }
   if (node.phase === LOADING && envelope.kind === kinds.LOADED) {
-    onLoaded(node, now, out, envelope.body as kinds.Loaded);
+    onLoaded(step, envelope.body as kinds.Loaded);
   } else if (node.phase === STORING && envelope.kind === kinds.STORED) {
     // Sign a manifest only once its version number is stored, or a crash could reuse the number for another one (R4-3).
     if ((envelope.body as kinds.Stored).condition !== DISK_FINE) {
-      retryLater(node, now, out);
+      retryLater(step);
       return;
     }
     node.phase = SIGNING;
     const version = { epoch: node.epoch, version: node.manifestVersion };
-    send(node, out, kinds.SIGN, KEYS, { hash: hashManifest(node, node.config.manifest, version) });
+    send(step, kinds.SIGN, KEYS, { hash: hashManifest(node, node.config.manifest, version) });
   } else if (node.phase === SIGNING && envelope.kind === kinds.SIGNED) {
     node.signature = (envelope.body as kinds.Signed).signature;
     node.phase = READY;
     if (!hasLeft(node)) startHeartbeats(node, now);
-    startDetector(node, now, out);
+    startDetector(step);
     if (node.index !== null) indexes.startIndexNode(node, node.index, now);
-    if (node.bridge !== null) bridges.startBridge(node, node.bridge, now, out);
-    agents.resumeAgents(node, now, out);
-    if (node.pods !== null) podHosts.startPods(node, node.pods, now, out);
-    models.startModels(node, now, out);
-    startFeatures(node, now, out);
-    note(node, out, null, kinds.NOTE_READY, node.self);
+    if (node.bridge !== null) bridges.startBridge(step, node.bridge);
+    agents.resumeAgents(step);
+    if (node.pods !== null) podHosts.startPods(step, node.pods);
+    models.startModels(step);
+    startFeatures(step);
+    note(step, null, kinds.NOTE_READY, node.self);
   } else countRefusal(node, REFUSAL_LATE);
 }
 
 /** Requests the page of disk records after a key; '' starts from the beginning. */
-export function load(node: Node, out: Outbox, after: string): void {
-  if (after === '') forget(node);
-  send(node, out, kinds.LOAD, DISK, { after });
+export function load(step: Step, after: string): void {
+  if (after === '') forget(step.node);
+  send(step, kinds.LOAD, DISK, { after });
 }
 
 /** Restores a page of records. If the disk fails partway, loading restarts from the beginning. */
-function onLoaded(
-  node: Node,
-  now: Now,
-  out: Outbox,
-  { entries, corrupt, next, condition }: kinds.Loaded,
-): void {
+function onLoaded(step: Step, { entries, corrupt, next, condition }: kinds.Loaded): void {
+  const { node, now } = step;
   if (condition !== DISK_FINE) {
-    retryLater(node, now, out);
+    retryLater(step);
     return;
   }
   if (node.pods !== null) podHosts.noteCorrupt(node.pods, corrupt);
-  if (corrupt.length > 0) note(node, out, null, kinds.NOTE_CORRUPT, node.self);
-  for (const { key, record } of entries) restore(node, now, out, key, record);
+  if (corrupt.length > 0) note(step, null, kinds.NOTE_CORRUPT, node.self);
+  for (const { key, record } of entries) restore(step, key, record);
   if (next !== '') {
-    load(node, out, next);
+    load(step, next);
     return;
   }
   // A node with an empty disk takes its epoch from the wall clock, so that it exceeds any epoch used before a wipe.
@@ -107,7 +104,7 @@ function onLoaded(
   node.manifestVersion++;
   node.incarnation += INCARNATIONS;
   node.phase = STORING;
-  storeNode(node, out);
+  storeNode(step);
 }
 
 /** Discards the state restored by an earlier, incomplete load. */
@@ -124,13 +121,14 @@ function forget(node: Node): void {
   node.affiliation = null;
 }
 
-function restore(node: Node, now: Now, out: Outbox, key: string, record: DiskRecord): void {
+function restore(step: Step, key: string, record: DiskRecord): void {
+  const { node, now } = step;
   if (node.index !== null) restoreIndexNode(node, node.index, now, record);
   if (record.model !== null) models.restoreModel(node, record.model);
   if (record.agent !== null && node.compute !== null) agents.restoreAgent(node, record.agent);
   if (node.pods !== null) podHosts.restorePods(node, node.pods, key, record);
   restoreWitness(node, record);
-  if (record.feature !== null) restoreFeature(node, now, out, key, record);
+  if (record.feature !== null) restoreFeature(step, key, record);
   if (key === NODE_KEY && record.node !== null) {
     node.epoch = record.node.epoch;
     node.manifestVersion = record.node.manifestVersion;
@@ -143,25 +141,25 @@ function restore(node: Node, now: Now, out: Outbox, key: string, record: DiskRec
 }
 
 /** Stores the counters that must survive a crash. */
-function storeNode(node: Node, out: Outbox): void {
-  const { epoch, manifestVersion } = node;
-  send(node, out, kinds.STORE, DISK, {
+function storeNode(step: Step): void {
+  const { epoch, manifestVersion } = step.node;
+  send(step, kinds.STORE, DISK, {
     writes: [
       { key: NODE_KEY, record: recordOf({ node: { epoch, manifestVersion } }) },
-      { key: MEMBERSHIP_KEY, record: membershipRecordOf(node) },
+      { key: MEMBERSHIP_KEY, record: membershipRecordOf(step.node) },
     ],
   });
 }
 
 const DISK_RETRY_US = 1_000_000;
 
-function retryLater(node: Node, now: Now, out: Outbox): void {
-  node.retryAtUs = now.monoUs + DISK_RETRY_US;
-  note(node, out, null, kinds.NOTE_UNSTORED, node.self);
+function retryLater(step: Step): void {
+  step.node.retryAtUs = step.now.monoUs + DISK_RETRY_US;
+  note(step, null, kinds.NOTE_UNSTORED, step.node.self);
 }
 
-export function retryDiskOperation(node: Node, out: Outbox): void {
-  node.retryAtUs = NEVER_US;
-  if (node.phase === LOADING) load(node, out, '');
-  else storeNode(node, out);
+export function retryDiskOperation(step: Step): void {
+  step.node.retryAtUs = NEVER_US;
+  if (step.node.phase === LOADING) load(step, '');
+  else storeNode(step);
 }

@@ -5,7 +5,6 @@ import { createIndexNode, onBeat, onFind } from '../directory/index-node.ts';
 import { mergeAnnouncement } from '../directory/registry.ts';
 import { copyEnvelope, Envelope, Outbox } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
-import type { Now } from '../kernel/time.ts';
 import { announceTo } from '../membership/announcing.ts';
 import type { GossipUpdates } from '../membership/member-messages.ts';
 import { LEFT } from '../membership/member.ts';
@@ -18,45 +17,38 @@ import { NOT_ADMITTED } from '../schema/outcomes.ts';
 import type { PodDelete, PodRead, PodWrite } from '../schema/pod-records.ts';
 import type { Run } from '../schema/request-spec.ts';
 import { testUserOf } from '../trust/tester-certificate.ts';
-import type { Node } from './node-state.ts';
+import type { Step } from './node-state.ts';
 import { because } from '../wording/reason.ts';
 
 const REQUEST = kinds.TYPES.indexOf('REQUEST');
 
 /** Handles or refuses a tester's message. Returns false if the node's ordinary handler should receive it. */
-export function interceptsTester(
-  node: Node,
-  tester: Tester,
-  now: Now,
-  out: Outbox,
-  envelope: Envelope,
-): boolean {
+export function interceptsTester(step: Step, tester: Tester, envelope: Envelope): boolean {
   const { certificate } = tester;
-  if (envelope.from === certificate.subject && handleMembership(node, tester, now, out, envelope))
-    return true;
+  if (envelope.from === certificate.subject && handleMembership(step, tester, envelope)) return true;
   if (isAllowedReply(envelope) || isAllowedRequest(envelope, testUserOf(certificate))) return false;
-  countRefusal(node, REFUSAL_UNADMITTED);
+  countRefusal(step.node, REFUSAL_UNADMITTED);
   const detail = because('tester-forbidden');
   if (kinds.typeOfKind(envelope.kind) === REQUEST)
-    reply(node, out, envelope, kinds.REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail, struck: [] });
+    reply(step, envelope, kinds.REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail, struck: [] });
   return true;
 }
 
 /** Handles the messages whose ordinary handlers would change the member table or the directory. */
-function handleMembership(node: Node, tester: Tester, now: Now, out: Outbox, envelope: Envelope): boolean {
+function handleMembership(step: Step, tester: Tester, envelope: Envelope): boolean {
   const { kind, from, body } = envelope;
   switch (kind) {
     case kinds.ACK:
       return true;
     case kinds.GOSSIP:
       if ((body as GossipUpdates).items.some(({ peer, state }) => peer === from && state === LEFT))
-        dropTesters(node, (one) => one === tester);
+        dropTesters(step.node, (one) => one === tester);
       return true;
     case kinds.FIND_MEMBERS:
-      sendTable(node, node.membership!, out, from, false);
+      sendTable(step, step.node.membership!, from, false);
       return true;
     case kinds.MANIFEST_WANTED:
-      announceTo(node, out, from);
+      announceTo(step, from);
       return true;
     case kinds.MANIFEST:
       tester.announced = body as kinds.Announcement;
@@ -65,22 +57,22 @@ function handleMembership(node: Node, tester: Tester, now: Now, out: Outbox, env
       tester.beat = body as kinds.Beat;
       return true;
     case kinds.FIND:
-      return answerLookup(node, tester, now, out, envelope);
+      return answerLookup(step, tester, envelope);
     default:
       return false;
   }
 }
 
 /** Runs the index node's handlers on a temporary directory, so that no real lookup can return the tester. */
-function answerLookup(node: Node, tester: Tester, now: Now, out: Outbox, envelope: Envelope): boolean {
-  if (node.index === null) return false;
+function answerLookup(step: Step, tester: Tester, envelope: Envelope): boolean {
+  if (step.node.index === null) return false;
   const { announced, beat } = tester;
   const index = createIndexNode();
-  const discarded = new Outbox();
-  if (announced !== null) mergeAnnouncement(node, index, discarded, announced, now.monoUs);
+  const muted = { ...step, out: new Outbox() };
+  if (announced !== null) mergeAnnouncement(muted, index, announced, step.now.monoUs);
   const heartbeat = Object.assign(copyEnvelope(envelope, new Envelope()), { body: beat });
-  if (beat !== null) onBeat(node, index, now, discarded, heartbeat);
-  onFind(node, index, now, out, envelope);
+  if (beat !== null) onBeat(muted, index, heartbeat);
+  onFind(step, index, envelope);
   return true;
 }
 

@@ -7,8 +7,7 @@
  */
 import { compareTexts } from '../kernel/texts.ts';
 import type { Peer } from '../kernel/peers.ts';
-import type { Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import {
   CLUSTERS,
   MAX_CLUSTERS_LISTED,
@@ -17,7 +16,7 @@ import {
   type ListedCluster,
   type PeeringNews,
 } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_MISPLACED } from '../base/refusals.ts';
 import { noteSinglePoint, reply } from '../base/send.ts';
 import { agreementWith, verifyAgreement, startAgreements, mergePeering } from './agreements.ts';
@@ -48,25 +47,21 @@ import {
 } from './sessions.ts';
 import { because } from '../wording/reason.ts';
 
-export function startBorder(node: Node, border: Border, now: Now, out: Outbox): void {
+export function startBorder(step: Step, border: Border): void {
+  const { node, now } = step;
   const { agreements, directory, sessions } = border;
   startAgreements(node, agreements);
   startClusterDirectory(node, directory, agreements.own, now);
   startSessions(node, sessions, now);
-  for (const { peer, address } of node.config.seedBridges) sendRoute(node, out, peer, address);
-  sendClusterRecords(node, directory, now, out, receiversOf(node, border), [agreements.own], true);
+  for (const { peer, address } of node.config.seedBridges) sendRoute(step, peer, address);
+  sendClusterRecords(step, directory, receiversOf(node, border), [agreements.own], true);
   const { bridges = [], genesis } = node.config.record ?? {};
-  if (bridges.length === 1) noteSinglePoint(node, out, node.self, because('only-bridge', genesis!.cluster));
+  if (bridges.length === 1) noteSinglePoint(step, node.self, because('only-bridge', genesis!.cluster));
 }
 
 /** Replaces the bridge's peerings and the records of their clusters with those that its owner has verified. */
-export function replaceAgreements(
-  node: Node,
-  border: Border,
-  now: Now,
-  out: Outbox,
-  partners: readonly ClusterRecord[],
-): void {
+export function replaceAgreements(step: Step, border: Border, partners: readonly ClusterRecord[]): void {
+  const { node, now } = step;
   const { agreements, directory } = border;
   startClusterDirectory(node, directory, agreements.own, now);
   agreements.held.clear();
@@ -79,46 +74,40 @@ export function replaceAgreements(
     const { peering, revocation } = agreed;
     agreements.held.set(key, { peering, revocation, hash: peeringHash(node.pure, peering), isProven: true });
     directory.entries.set(key, { record, source: node.self, hops: 1, heardUs: now.monoUs, ageUs: 0 });
-    for (const { peer, address } of record.bridges) sendRoute(node, out, peer, address);
+    for (const { peer, address } of record.bridges) sendRoute(step, peer, address);
   }
-  alignSessions(node, border, now, out);
-  broadcastExports(node, border, out);
+  alignSessions(step, border);
+  broadcastExports(step, border);
 }
 
-export function onBorderAlarm(node: Node, border: Border, now: Now, out: Outbox): void {
+export function onBorderAlarm(step: Step, border: Border): void {
+  const { node, now } = step;
   if (now.monoUs >= border.sessions.nextBeatUs) {
-    requestMissingRecords(node, border, now, out);
-    onSessionsAlarm(node, border, now, out);
+    requestMissingRecords(step, border);
+    onSessionsAlarm(step, border);
   }
   const { directory } = border;
   const isIdle = now.monoUs < directory.nextNewsUs && now.monoUs < directory.nextRoundUs;
-  if (!isIdle)
-    onDirectoryAlarm(node, directory, mergeContextOf(node, border), now, out, receiversOf(node, border));
+  if (!isIdle) onDirectoryAlarm(step, directory, mergeContextOf(node, border), receiversOf(node, border));
 }
 
 /** Merges cluster records from another bridge, and replies with the known records if it asked for them. */
-export function onClusterNews(node: Node, border: Border, now: Now, out: Outbox, envelope: Envelope): void {
+export function onClusterNews(step: Step, border: Border, envelope: Envelope): void {
+  const { node, now } = step;
   const { directory, agreements } = border;
   const { records, asks } = envelope.body as ClusterNews;
   const hearing = mergeContextOf(node, border);
-  const learnt = mergeClusterRecords(node, directory, hearing, now, out, envelope.from, records);
+  const learnt = mergeClusterRecords(step, directory, hearing, envelope.from, records);
   const peered = learnt.filter((key) => agreements.held.has(key));
   for (const key of peered) verifyAgreement(node, agreements, key, recordOf(directory, key)!.genesis);
-  if (peered.length > 0) alignSessions(node, border, now, out);
+  if (peered.length > 0) alignSessions(step, border);
   if (!asks || !takeSignatureBudget(node, directory, hearing, now, envelope.from)) return;
-  sendClusterRecords(
-    node,
-    directory,
-    now,
-    out,
-    [envelope.from],
-    keysOfRound(directory, agreements.own),
-    false,
-  );
+  sendClusterRecords(step, directory, [envelope.from], keysOfRound(directory, agreements.own), false);
 }
 
 /** Merges a received peering. Only its signatures matter, not its sender. */
-export function onPeering(node: Node, border: Border, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPeering(step: Step, border: Border, envelope: Envelope): void {
+  const { node, now } = step;
   const { agreements, directory } = border;
   if (node.config.hasSuppliedDocuments === true) return;
   const body = envelope.body as PeeringNews;
@@ -132,9 +121,9 @@ export function onPeering(node: Node, border: Border, now: Now, out: Outbox, env
     // Notify the local bridges and the existing sessions. Other bridges get the peering when their session opens.
     const told = [...(recordOf(directory, agreements.own)?.bridges ?? []), ...sessionsOf(border, key!)];
     for (const { peer } of told)
-      if (peer !== node.self && peer !== envelope.from) sendPeering(node, out, peer, agreement);
-    alignSessions(node, border, now, out);
-    broadcastExports(node, border, out);
+      if (peer !== node.self && peer !== envelope.from) sendPeering(step, peer, agreement);
+    alignSessions(step, border);
+    broadcastExports(step, border);
   }
 }
 
@@ -143,7 +132,7 @@ function sessionsOf({ sessions }: Border, key: string): SessionState[] {
 }
 
 /** Replies with one page of the known clusters, starting with the bridge's own. */
-export function onFindClusters(node: Node, border: Border, now: Now, out: Outbox, envelope: Envelope): void {
+export function onFindClusters(step: Step, border: Border, envelope: Envelope): void {
   const { directory, agreements } = border;
   const { from } = envelope.body as FindClusters;
   const entries = byKey(directory);
@@ -164,13 +153,13 @@ export function onFindClusters(node: Node, border: Border, now: Now, out: Outbox
       bridges: bridges.length,
       exports,
       version,
-      ageUs: isOwn ? 0 : ageOf(heard, now),
+      ageUs: isOwn ? 0 : ageOf(heard, step.now),
       source: heard.source,
-      isPeered: agreementWith(node, agreements, key, now) !== null,
+      isPeered: agreementWith(step.node, agreements, key, step.now) !== null,
       isOwn,
     };
   });
-  reply(node, out, envelope, CLUSTERS, { clusters, total: entries.length });
+  reply(step, envelope, CLUSTERS, { clusters, total: entries.length });
 }
 
 /** Returns the gossip targets for cluster records: the other local bridges, the peered bridges and the seed bridges. */
@@ -194,8 +183,8 @@ function mergeContextOf(node: Node, border: Border): MergeContext {
 }
 
 /** While the record of a peered cluster is missing, asks all gossip targets for it at each session heartbeat. */
-function requestMissingRecords(node: Node, border: Border, now: Now, out: Outbox): void {
+function requestMissingRecords(step: Step, border: Border): void {
   const { agreements, directory } = border;
   if ([...agreements.held.keys()].every((key) => directory.entries.has(key))) return;
-  sendClusterRecords(node, directory, now, out, receiversOf(node, border), [agreements.own], true);
+  sendClusterRecords(step, directory, receiversOf(step.node, border), [agreements.own], true);
 }

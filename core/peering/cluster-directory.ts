@@ -1,8 +1,7 @@
 import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, SECOND_US, type Now } from '../kernel/time.ts';
-import type { Outbox } from '../kernel/envelope.ts';
 import { CLUSTER_NEWS, MAX_NEWS, type ClusterNews, type NewsItem } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_FORGED, REFUSAL_FULL } from '../base/refusals.ts';
 import { integer, list, peer, record, shared, table, text, type Of } from '../kernel/shape.ts';
 import { noteDiscovered, send } from '../base/send.ts';
@@ -71,14 +70,13 @@ export interface MergeContext {
 
 /** Merges cluster records. Returns the keys of those that are new or have a new version. */
 export function mergeClusterRecords(
-  node: Node,
+  step: Step,
   directory: ClusterDirectory,
   hearing: MergeContext,
-  now: Now,
-  out: Outbox,
   sender: Peer,
   records: readonly NewsItem[],
 ): string[] {
+  const { node, now } = step;
   const learnt: string[] = [];
   for (const item of records) {
     const key = genesisHash(node.pure, item.record.genesis);
@@ -87,7 +85,7 @@ export function mergeClusterRecords(
     const order = known === undefined ? 1 : compareVersions(item.record.version, known.record.version);
     if (order < 0 || item.ageUs >= node.config.parameters.clusterForgetUs) continue;
     if (order === 0) refresh(node, directory, hearing, known!, key, item, now, sender);
-    else if (take(node, directory, hearing, key, item, now, out, sender)) learnt.push(key);
+    else if (take(step, directory, hearing, key, item, sender)) learnt.push(key);
   }
   if (directory.news.length > 0 && directory.nextNewsUs === NEVER_US)
     directory.nextNewsUs = now.monoUs + node.config.parameters.clusterNewsUs;
@@ -122,15 +120,14 @@ function refresh(
 }
 
 function take(
-  node: Node,
+  step: Step,
   directory: ClusterDirectory,
   hearing: MergeContext,
   key: string,
   item: NewsItem,
-  now: Now,
-  out: Outbox,
   sender: Peer,
 ): boolean {
+  const { node, now } = step;
   if (!takeSignatureBudget(node, directory, hearing, now, sender)) return false;
   if (findRecordFault(node.pure, item.record) !== null) {
     countRefusal(node, REFUSAL_FORGED);
@@ -141,7 +138,7 @@ function take(
     countRefusal(node, REFUSAL_FULL);
     return false;
   }
-  if (!directory.entries.has(key)) noteDiscovered(node, out, sender, item.record.genesis.cluster);
+  if (!directory.entries.has(key)) noteDiscovered(step, sender, item.record.genesis.cluster);
   // A bridge counts as the origin of its own cluster's record, regardless of who sent the latest version.
   const isOwn = key === hearing.own;
   const hops = isOwn ? 0 : item.hops;
@@ -205,30 +202,27 @@ function makeRoom(
 
 /** Forwards new records, and periodically resends all records for the bridges that missed them. */
 export function onDirectoryAlarm(
-  node: Node,
+  step: Step,
   directory: ClusterDirectory,
   hearing: MergeContext,
-  now: Now,
-  out: Outbox,
   receivers: readonly Peer[],
 ): void {
+  const { node, now } = step;
   const { clusterNewsUs, clusterRoundUs } = node.config.parameters;
   if (now.monoUs >= directory.nextNewsUs) {
-    sendClusterRecords(node, directory, now, out, receivers, directory.news.splice(0, MAX_ROUND), false);
+    sendClusterRecords(step, directory, receivers, directory.news.splice(0, MAX_ROUND), false);
     directory.nextNewsUs = directory.news.length > 0 ? now.monoUs + clusterNewsUs : NEVER_US;
   }
   if (now.monoUs < directory.nextRoundUs) return;
   directory.nextRoundUs = now.monoUs + clusterRoundUs;
   forgetOld(node, directory, hearing, now);
-  sendClusterRecords(node, directory, now, out, receivers, keysOfRound(directory, hearing.own), false);
+  sendClusterRecords(step, directory, receivers, keysOfRound(directory, hearing.own), false);
 }
 
 /** Sends cluster records to bridges. With `asks`, the receivers reply with the records that they know. */
 export function sendClusterRecords(
-  node: Node,
+  step: Step,
   directory: ClusterDirectory,
-  now: Now,
-  out: Outbox,
   receivers: readonly Peer[],
   keys: readonly string[],
   asks: boolean,
@@ -236,16 +230,16 @@ export function sendClusterRecords(
   const records: NewsItem[] = [];
   for (const key of keys) {
     const heard = directory.entries.get(key);
-    if (heard === undefined || heard.hops >= node.config.parameters.clusterHops) continue;
+    if (heard === undefined || heard.hops >= step.node.config.parameters.clusterHops) continue;
     records.push({
       record: heard.record as NewsItem['record'],
       hops: heard.hops + 1,
-      ageUs: heard.source === node.self ? 0 : ageOf(heard, now),
+      ageUs: heard.source === step.node.self ? 0 : ageOf(heard, step.now),
     });
   }
   for (let i = 0; i < records.length; i += MAX_NEWS) {
     const body: ClusterNews = { records: records.slice(i, i + MAX_NEWS), asks: asks && i === 0 };
-    for (const to of receivers) send(node, out, CLUSTER_NEWS, to, body);
+    for (const to of receivers) send(step, CLUSTER_NEWS, to, body);
   }
 }
 

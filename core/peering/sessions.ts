@@ -1,7 +1,7 @@
 import { NETWORK, type Peer } from '../kernel/peers.ts';
 import { drawBelow } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import {
   EXPORTS,
   NOTE_SESSION_DOWN,
@@ -14,7 +14,7 @@ import {
   type Route,
   type Session,
 } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_UNPEERED } from '../base/refusals.ts';
 import { flag, integer, list, peer, record, shared, text, type Of } from '../kernel/shape.ts';
 import { note, noteSinglePoint, send } from '../base/send.ts';
@@ -78,16 +78,16 @@ export function startSessions(node: Node, sessions: Sessions, now: Now): void {
 }
 
 /** Opens a session with every bridge of each peered cluster, and closes the sessions that no longer apply. */
-export function alignSessions(node: Node, border: Border, now: Now, out: Outbox): void {
+export function alignSessions(step: Step, border: Border): void {
   const { sessions } = border;
   const before = sessions.sessions;
   const wanted: SessionState[] = [];
   const opened: SessionState[] = [];
   for (const key of peeredKeys(border.agreements)) {
-    const agreement = agreementWith(node, border.agreements, key, now);
+    const agreement = agreementWith(step.node, border.agreements, key, step.now);
     const record = agreement === null ? null : recordOf(border.directory, key);
     for (const { peer, region } of record?.bridges ?? []) {
-      if (peer === node.self || wanted.length >= MAX_SESSIONS) continue;
+      if (peer === step.node.self || wanted.length >= MAX_SESSIONS) continue;
       const kept = before.find((session) => session.peer === peer && session.genesis === key);
       const session = kept ?? createSession(peer, record!.genesis.cluster, key, region);
       session.region = region;
@@ -95,17 +95,17 @@ export function alignSessions(node: Node, border: Border, now: Now, out: Outbox)
       if (kept === undefined) opened.push(session);
     }
     if (record?.bridges.length === 1 && opened.at(-1)?.genesis === key)
-      noteSinglePoint(node, out, record.bridges[0].peer, because('only-bridge', record.genesis.cluster));
+      noteSinglePoint(step, record.bridges[0].peer, because('only-bridge', record.genesis.cluster));
   }
   sessions.sessions = wanted;
   for (const session of before) {
-    if (!wanted.includes(session) && session.isUp) note(node, out, null, NOTE_SESSION_DOWN, session.peer);
+    if (!wanted.includes(session) && session.isUp) note(step, null, NOTE_SESSION_DOWN, session.peer);
   }
   for (const session of opened) {
-    route(node, out, session.peer, recordOf(border.directory, session.genesis)!);
+    route(step, session.peer, recordOf(border.directory, session.genesis)!);
     const agreement = border.agreements.held.get(session.genesis)!;
-    sendPeering(node, out, session.peer, agreement);
-    beat(node, border, session, now, out);
+    sendPeering(step, session.peer, agreement);
+    beat(step, border, session);
   }
 }
 
@@ -114,28 +114,23 @@ function createSession(peer: Peer, cluster: string, genesis: string, region: str
   return { peer, cluster, genesis, region, ...unheard };
 }
 
-export function onSessionsAlarm(node: Node, border: Border, now: Now, out: Outbox): void {
+export function onSessionsAlarm(step: Step, border: Border): void {
+  const { node, now } = step;
   const { sessions } = border;
   if (now.monoUs < sessions.nextBeatUs) return;
   sessions.nextBeatUs = now.monoUs + node.config.parameters.sessionUs;
   // Peerings start and end by the wall clock, which may jump, so recheck them at every heartbeat.
-  alignSessions(node, border, now, out);
+  alignSessions(step, border);
   sessions.beats++;
   for (const session of sessions.sessions) {
-    beat(node, border, session, now, out);
+    beat(step, border, session);
     if (!session.isUp || isSessionLive(node, session, now)) continue;
     session.isUp = false;
-    note(node, out, null, NOTE_SESSION_DOWN, session.peer);
+    note(step, null, NOTE_SESSION_DOWN, session.peer);
   }
 }
 
-function beat(
-  node: Node,
-  { sessions, agreements }: Border,
-  session: SessionState,
-  now: Now,
-  out: Outbox,
-): void {
+function beat({ node, now, out }: Step, { sessions, agreements }: Border, session: SessionState): void {
   const body: Session = {
     exportsVersion: sessions.ownVersion,
     heardVersion: session.exportsVersion,
@@ -148,59 +143,59 @@ function beat(
   out.send(SESSION, node.self, session.peer, node.self, node.bootCount, sessions.beats, 0, body);
 }
 
-export function onSession(node: Node, border: Border, now: Now, out: Outbox, envelope: Envelope): void {
+export function onSession(step: Step, border: Border, envelope: Envelope): void {
   const body = envelope.body as Session;
   // A record may falsely list another cluster's bridge, so also match the cluster that the bridge itself names.
   const session = border.sessions.sessions.find(
     ({ peer, genesis }) => peer === envelope.from && genesis === body.genesis,
   );
   if (session === undefined) {
-    sendRevocation(node, border, out, envelope.from);
-    countRefusal(node, REFUSAL_UNPEERED);
+    sendRevocation(step, border, envelope.from);
+    countRefusal(step.node, REFUSAL_UNPEERED);
     return;
   }
-  session.lastHeardUs = now.monoUs;
+  session.lastHeardUs = step.now.monoUs;
   session.echoUs = body.sentUs;
   if (!session.isUp) {
     session.isUp = true;
-    note(node, out, envelope, NOTE_SESSION_UP, session.peer);
+    note(step, envelope, NOTE_SESSION_UP, session.peer);
   }
   // The monotonic clock restarts at each boot, so an echo from an earlier boot can give a negative time.
-  const rttUs = now.monoUs - body.echoUs - body.heldUs;
+  const rttUs = step.now.monoUs - body.echoUs - body.heldUs;
   if (body.echoUs > 0 && rttUs > 0) {
     session.rttUs = session.rttUs === 0 ? rttUs : session.rttUs + Math.round((rttUs - session.rttUs) / 8);
   }
   const agreement = border.agreements.held.get(session.genesis)!;
-  if (body.peeringVersion < agreement.peering.version) sendPeering(node, out, session.peer, agreement);
-  if (body.heardVersion !== border.sessions.ownVersion) sendExports(node, border, out, session);
+  if (body.peeringVersion < agreement.peering.version) sendPeering(step, session.peer, agreement);
+  if (body.heardVersion !== border.sessions.ownVersion) sendExports(step, border, session);
 }
 
 /** Sends the revocation to a bridge that still uses a revoked peering. */
-function sendRevocation(node: Node, { agreements, directory }: Border, out: Outbox, from: Peer): void {
+function sendRevocation(step: Step, { agreements, directory }: Border, from: Peer): void {
   for (const key of peeredKeys(agreements)) {
     const agreement = agreements.held.get(key)!;
     if (agreement.revocation === null) continue;
     const isOf = recordOf(directory, key)?.bridges.some(({ peer }) => peer === from) === true;
-    if (isOf) sendPeering(node, out, from, agreement);
+    if (isOf) sendPeering(step, from, agreement);
   }
 }
 
 /** Gives the driver a bridge's address from its signed cluster record. */
-function route(node: Node, out: Outbox, to: Peer, { bridges }: ClusterRecord): void {
-  sendRoute(node, out, to, bridges.find(({ peer }) => peer === to)!.address);
+function route(step: Step, to: Peer, { bridges }: ClusterRecord): void {
+  sendRoute(step, to, bridges.find(({ peer }) => peer === to)!.address);
 }
 
 /** Gives the driver a peer's address. If the address is empty, the driver must find it by other means. */
-export function sendRoute(node: Node, out: Outbox, to: Peer, address: string): void {
+export function sendRoute(step: Step, to: Peer, address: string): void {
   if (address === '') return;
   const body: Route = { peer: to, address };
-  send(node, out, ROUTE, NETWORK, body);
+  send(step, ROUTE, NETWORK, body);
 }
 
 /** Sends a peering together with its revocation, if any. */
-export function sendPeering(node: Node, out: Outbox, to: Peer, { peering, revocation }: Agreement): void {
+export function sendPeering(step: Step, to: Peer, { peering, revocation }: Agreement): void {
   const body = { peering, revocation } as PeeringNews;
-  send(node, out, PEERING, to, body);
+  send(step, PEERING, to, body);
 }
 
 export function onExports(node: Node, { sessions, agreements }: Border, envelope: Envelope): void {
@@ -221,29 +216,29 @@ export function sessionWith({ sessions }: Sessions, peer: Peer): SessionState | 
 }
 
 /** Updates the models that this cluster offers, and notifies the peered bridges if they changed. */
-export function setOffers(node: Node, border: Border, out: Outbox, offered: readonly string[]): void {
+export function setOffers(step: Step, border: Border, offered: readonly string[]): void {
   const { sessions } = border;
   const isSame =
     offered.length === sessions.ownModels.length &&
     offered.every((model, i) => model === sessions.ownModels[i]);
   if (isSame) return;
   sessions.ownModels = offered as string[];
-  broadcastExports(node, border, out);
+  broadcastExports(step, border);
 }
 
-export function broadcastExports(node: Node, border: Border, out: Outbox): void {
+export function broadcastExports(step: Step, border: Border): void {
   border.sessions.ownVersion++;
-  for (const session of border.sessions.sessions) sendExports(node, border, out, session);
+  for (const session of border.sessions.sessions) sendExports(step, border, session);
 }
 
-function sendExports(node: Node, border: Border, out: Outbox, session: SessionState): void {
+function sendExports(step: Step, border: Border, session: SessionState): void {
   const { ownVersion, ownModels } = border.sessions;
   const side = ownSideOf(border, session);
   const body: Exports = {
     version: ownVersion,
     models: ownModels.filter((model) => doesExport(side, model)),
   };
-  send(node, out, EXPORTS, session.peer, body);
+  send(step, EXPORTS, session.peer, body);
 }
 
 function ownSideOf({ agreements }: Border, session: SessionState) {

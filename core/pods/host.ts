@@ -1,12 +1,12 @@
 import { store } from '../base/device-calls.ts';
 import { DISK } from '../kernel/peers.ts';
-import { NEVER_US, type Now } from '../kernel/time.ts';
+import { NEVER_US } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import { MAX_DISK_WRITES, recordOf, type DiskRecord, type DiskWrite } from '../schema/disk-records.ts';
 import { memberStateOf } from '../membership/members.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { NOT_READY, OVERLOADED } from '../schema/outcomes.ts';
 import { onPodOverride, QUARANTINED, reconcile, recordIntervalUs, watchClock } from './metadata/absence.ts';
 import { onPodCopy, onPodKept, onPodOffer, pushEntry } from './replication/replication.ts';
@@ -141,82 +141,84 @@ export function noteCorrupt(pods: PodHost, keys: readonly string[]): void {
   }
 }
 
-export function startPods(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+export function startPods(step: Step, pods: PodHost): void {
+  const { node, now } = step;
   const { podRepairUs, podLeaseUs } = node.config.parameters;
-  watchClock(node, pods, now, out);
+  watchClock(step, pods);
   for (const entry of pods.entries.values()) {
     // A restarted host does not know what data it served before, so assume that every pod is in use for one lease
     // period.
     entry.inUseUntilUs = now.monoUs + podLeaseUs;
   }
-  startKeys(node, out);
-  eraseCorrupt(node, pods, now, out);
+  startKeys(step);
+  eraseCorrupt(step, pods);
   scheduleReady(node, pods, now);
-  storeKnownHosts(node, pods, now, out);
+  storeKnownHosts(step, pods);
   pods.nextRenewUs = now.monoUs;
   pods.nextRepairUs = now.monoUs + podRepairUs;
   pods.nextPushUs = now.monoUs;
 }
 
 /** Erases unreadable records, and restarts this host's counters for those pods in a new epoch. */
-function eraseCorrupt(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+function eraseCorrupt(step: Step, pods: PodHost): void {
   const writes = pods.rotten.flatMap((pod) => {
     const entry = entryOf(pods, pod);
-    resetCounters(node, entry, now);
+    resetCounters(step.node, entry, step.now);
     return entry.copy === null
       ? [{ key: podKey(pod), record: null }, countersWriteOf(entry)]
       : [countersWriteOf(entry)];
   });
   for (let i = 0; i < writes.length; i += MAX_DISK_WRITES) {
     const some = { writes: writes.slice(i, i + MAX_DISK_WRITES) };
-    send(node, out, kinds.STORE, DISK, some);
+    send(step, kinds.STORE, DISK, some);
   }
   pods.rotten = [];
 }
 
 /** Dispatches a message to the pod host. Returns false if its kind or sender is not acceptable. */
-export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): boolean {
-  watchOwnRemoval(node, pods, now, out);
+export function onPods(step: Step, pods: PodHost, envelope: Envelope): boolean {
+  const { node, now } = step;
+  watchOwnRemoval(step, pods);
   if (envelope.kind === kinds.POD_OVERRIDE) {
-    onPodOverride(node, pods, now, out, envelope);
+    onPodOverride(step, pods, envelope);
     return true;
   }
   if (envelope.kind !== kinds.LEASE && isRequest(envelope.kind)) {
     // Quarantine allows deletions and policy changes: they reveal no data, and an owner may need them at any time.
     const isMetadata = envelope.kind === kinds.POD_DELETE || envelope.kind === kinds.POD_RULE;
-    if (pods.isQuarantined && !isMetadata) refuse(node, out, envelope, QUARANTINED);
-    else if (now.monoUs >= pods.readyUs) onRequest(node, pods, now, out, envelope);
-    else refuse(node, out, envelope, fault(NOT_READY, because('pod-host-starting')));
+    if (pods.isQuarantined && !isMetadata) refuse(step, envelope, QUARANTINED);
+    else if (now.monoUs >= pods.readyUs) onRequest(step, pods, envelope);
+    else refuse(step, envelope, fault(NOT_READY, because('pod-host-starting')));
     return true;
   }
   if (envelope.kind === kinds.LEASE) {
     if (memberStateOf(node, envelope.from) === null) return false;
     // Refuse a metadata request from an unknown host, so that it retries. An empty reply would look complete.
     if ((envelope.body as Lease).wantsLaws && !isPeerHost(node, envelope.from)) return false;
-    onLease(node, pods, now, out, envelope);
+    onLease(step, pods, envelope);
     return true;
   }
   if (!isPeerHost(node, envelope.from)) return false;
   switch (envelope.kind) {
     case kinds.LEASED:
-      onLeased(node, pods, now, out, envelope);
+      onLeased(step, pods, envelope);
       return true;
     case kinds.POD_COPY:
-      onPodCopy(node, pods, now, out, envelope);
+      onPodCopy(step, pods, envelope);
       return true;
     case kinds.POD_OFFER:
-      onPodOffer(node, pods, now, out, envelope);
+      onPodOffer(step, pods, envelope);
       return true;
     case kinds.POD_KEPT: {
-      const entry = onPodKept(node, pods, now, out, envelope);
-      if (entry !== null) onReplicaAck(node, pods, entry, now, out);
+      const entry = onPodKept(step, pods, envelope);
+      if (entry !== null) onReplicaAck(step, pods, entry);
       return true;
     }
     case kinds.POD_KEY_COPY:
-      onPodKeyCopy(node, pods, now, out, envelope);
+      onPodKeyCopy(step, pods, envelope);
       return true;
     case kinds.POD_LAW:
-      onPodMetadata(node, pods, now, out, envelope);
+      onPodMetadata(step, pods, envelope);
       return true;
     case kinds.POD_LAW_KEPT: {
       const { pod, circle } = envelope.body as PodMetadataAck;
@@ -224,7 +226,7 @@ export function onPods(node: Node, pods: PodHost, now: Now, out: Outbox, envelop
       if (entry === undefined) return true;
       retireUnknownHosts(node, pods, circle);
       addKnownHosts(node, pods, circle);
-      onConfirmation(node, pods, entry, envelope, now, out);
+      onConfirmation(step, pods, entry, envelope);
       return true;
     }
     default:
@@ -236,9 +238,9 @@ function isRequest(kind: number): boolean {
   return kinds.POD_REQUESTS.includes(kind) || kind === kinds.POD_KEY;
 }
 
-function onRequest(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+function onRequest(step: Step, pods: PodHost, envelope: Envelope): void {
   if (envelope.kind === kinds.POD_KEY) {
-    onPodKey(node, pods, now, out, envelope);
+    onPodKey(step, pods, envelope);
     return;
   }
   const operation = pods.works.get(envelope.origin, envelope.originBoot, envelope.n);
@@ -253,38 +255,38 @@ function onRequest(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: E
     }
     return;
   }
-  const slot = findSlot(node, pods.works, (one) => classOfOperation(pods, one), envelope);
+  const slot = findSlot(step.node, pods.works, (one) => classOfOperation(pods, one), envelope);
   if (slot === null) {
-    refuse(node, out, envelope, fault(OVERLOADED, because('host-request-limit')));
+    refuse(step, envelope, fault(OVERLOADED, because('host-request-limit')));
     return;
   }
   const { size } = pods.works;
-  if (envelope.kind === kinds.POD_WRITE) onPodWrite(node, pods, now, out, envelope);
-  else if (envelope.kind === kinds.POD_READ) onPodRead(node, pods, now, out, envelope);
-  else if (envelope.kind === kinds.POD_DELETE) onPodDelete(node, pods, now, out, envelope);
-  else if (envelope.kind === kinds.POD_RULE) onPodPolicy(node, pods, now, out, envelope);
-  else onPodConsent(node, pods, now, out, envelope);
+  if (envelope.kind === kinds.POD_WRITE) onPodWrite(step, pods, envelope);
+  else if (envelope.kind === kinds.POD_READ) onPodRead(step, pods, envelope);
+  else if (envelope.kind === kinds.POD_DELETE) onPodDelete(step, pods, envelope);
+  else if (envelope.kind === kinds.POD_RULE) onPodPolicy(step, pods, envelope);
+  else onPodConsent(step, pods, envelope);
   // A request that was refused or answered at once needs no slot.
-  if (slot.displaced !== null && pods.works.size > size) displaceOperation(node, pods, slot.displaced, out);
+  if (slot.displaced !== null && pods.works.size > size) displaceOperation(step, pods, slot.displaced);
 }
 
 /** Handles metadata from another host, and confirms it only once it is on disk. */
-function onPodMetadata(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+function onPodMetadata(step: Step, pods: PodHost, envelope: Envelope): void {
   const { law, seq } = envelope.body as PodMetadataUpdate;
-  const entry = learnMetadata(node, pods, now, out, law);
+  const entry = learnMetadata(step, pods, law);
   if (entry === null) return;
   const isStored = entry.storing === 0 && entry.storedLawSeq === entry.lawSeq;
   const isDone =
     isStored && entry.wanted === entry.copy && (entry.law.deletion === null || isClean(pods, entry));
   const task = replyTask(ACK_METADATA, envelope.from, envelope.originBoot, envelope.n, seq);
-  if (isDone) runTask(node, pods, entry, task, DISK_FINE, now, out);
-  else if (queueTask(entry, task) && entry.destroying === 0) save(node, entry, out);
+  if (isDone) runTask(step, pods, entry, task, DISK_FINE);
+  else if (queueTask(entry, task) && entry.destroying === 0) save(step, entry);
 }
 
-export function onPodStored(node: Node, now: Now, out: Outbox, n: number, condition: number): void {
-  const pods = node.pods!;
+export function onPodStored(step: Step, n: number, condition: number): void {
+  const pods = step.node.pods!;
   const isFine = condition === DISK_FINE;
-  watchClock(node, pods, now, out);
+  watchClock(step, pods);
   if (n === pods.circleStoring) {
     pods.circleStoring = 0;
     pods.isCircleStored = isFine && pods.circleFlying === pods.circle.length;
@@ -292,60 +294,51 @@ export function onPodStored(node: Node, now: Now, out: Outbox, n: number, condit
   }
   const entry = pods.entries.get(pods.index.takeStored(n) ?? '');
   if (entry === undefined) return;
-  for (const task of onEntryStored(node, pods, entry, now, out, isFine))
-    runTask(node, pods, entry, task, condition, now, out);
-  if (isFine && entry.law.deletion !== null) finishDeletions(node, pods, entry, now, out);
+  for (const task of onEntryStored(step, pods, entry, isFine)) runTask(step, pods, entry, task, condition);
+  if (isFine && entry.law.deletion !== null) finishDeletions(step, pods, entry);
 }
 
 /** Continues the local and remote deletions that were waiting for this host to erase the pod. */
-function finishDeletions(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
+function finishDeletions(step: Step, pods: PodHost, entry: PodEntry): void {
   if (entry.storing === 0 && isClean(pods, entry))
-    for (const task of entry.queued.splice(0)) runTask(node, pods, entry, task, DISK_FINE, now, out);
+    for (const task of entry.queued.splice(0)) runTask(step, pods, entry, task, DISK_FINE);
   for (const operation of pods.works.entries())
     if (operation.pod === entry.pod && operation.what === DELETING)
-      finishMetadata(node, pods, operation, entry, now, out);
+      finishMetadata(step, pods, operation, entry);
 }
 
-export function onPodKeys(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPodKeys(step: Step, pods: PodHost, envelope: Envelope): void {
   switch (envelope.kind) {
     case kinds.AGREED:
       pods.agreement = (envelope.body as kinds.Agreed).agreement;
       return;
     case kinds.KEYS_LISTED:
-      onKeysListed(node, pods, out, envelope.body as kinds.KeysListed);
+      onKeysListed(step, pods, envelope.body as kinds.KeysListed);
       return;
     case kinds.KEYED: {
-      const entry = onKeyStored(node, pods, out, envelope);
-      if (entry !== null) pushEntry(node, pods, entry, now, out);
+      const entry = onKeyStored(step, pods, envelope);
+      if (entry !== null) pushEntry(step, pods, entry);
       return;
     }
     case kinds.WRAPPED:
-      onWrapped(node, pods, now, out, envelope);
+      onWrapped(step, pods, envelope);
       return;
     case kinds.KEYS_DESTROYED:
-      onKeysDestroyed(node, pods, now, out, envelope);
+      onKeysDestroyed(step, pods, envelope);
   }
 }
 
 /** Handles a signed deletion certificate. Returns false if no operation is waiting for it. */
-export function onPodSigned(node: Node, _now: Now, out: Outbox, n: number, signature: string): boolean {
-  return onCertificateSigned(node, node.pods!, out, n, signature);
+export function onPodSigned(step: Step, n: number, signature: string): boolean {
+  return onCertificateSigned(step, step.node.pods!, n, signature);
 }
 
-function runTask(
-  node: Node,
-  pods: PodHost,
-  entry: PodEntry,
-  task: Task,
-  condition: number,
-  now: Now,
-  out: Outbox,
-): void {
+function runTask(step: Step, pods: PodHost, entry: PodEntry, task: Task, condition: number): void {
   if (task.what === CONTINUE_OPERATION) {
     const operation = pods.works.entries().find(({ key }) => key === task.key);
     if (operation === undefined) return;
-    if (condition === DISK_FINE) proceedOperation(node, pods, operation, now, out);
-    else refuseOperation(node, pods, operation, out, diskFault(condition));
+    if (condition === DISK_FINE) proceedOperation(step, pods, operation);
+    else refuseOperation(step, pods, operation, diskFault(condition));
     return;
   }
   // After a failed write, send nothing. The other host will retry.
@@ -354,22 +347,23 @@ function runTask(
     if (entry.copy === null || entry.law.deletion !== null) return;
     const { pod, keys } = entry;
     const body = { pod, revision: task.revision, keeping: KEPT, keys: [...keys], law: null };
-    sendTaskReply(node, out, task, kinds.POD_KEPT, body);
+    sendTaskReply(step, task, kinds.POD_KEPT, body);
   } else if (entry.storedLawSeq < entry.lawSeq) {
     // A confirmation covers all metadata known here, so newer metadata must be on disk first.
-    if (queueTask(entry, task)) save(node, entry, out);
+    if (queueTask(entry, task)) save(step, entry);
   } else if (entry.law.deletion !== null && !isClean(pods, entry)) {
     // Confirm a deletion only after the keys and the replica are gone.
     queueTask(entry, task);
-  } else sendTaskReply(node, out, task, kinds.POD_LAW_KEPT, confirmationOf(pods, entry, task.revision, now));
+  } else sendTaskReply(step, task, kinds.POD_LAW_KEPT, confirmationOf(pods, entry, task.revision, step.now));
 }
 
-function sendTaskReply(node: Node, out: Outbox, { to, boot, n }: Task, kind: number, body: unknown): void {
+function sendTaskReply({ node, out }: Step, { to, boot, n }: Task, kind: number, body: unknown): void {
   out.send(kind, node.self, to, to, boot, n, 0, body);
 }
 
 /** Stores the list of known pod hosts. A host must be on this list before it is sent a replica. */
-function storeKnownHosts(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+function storeKnownHosts(step: Step, pods: PodHost): void {
+  const { node, now } = step;
   if (pods.circleStoring !== 0) return;
   pods.circleFlying = pods.circle.length;
   pods.seenWallUs = now.wallUs;
@@ -387,18 +381,18 @@ function storeKnownHosts(node: Node, pods: PodHost, now: Now, out: Outbox): void
     const record = isOpen ? recordOf({ podAbsence: { isQuarantined, unconfirmedUs } }) : null;
     writes.push({ key: ABSENCE_KEY, record });
   }
-  pods.circleStoring = store(node, out, 'pods', writes);
+  pods.circleStoring = store(step, 'pods', writes);
 }
 
-export function onPodHostAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
-  watchClock(node, pods, now, out);
-  watchOwnRemoval(node, pods, now, out);
-  onRenewAlarm(node, pods, now, out);
-  reconcile(node, pods, now, out);
-  const isTimeOld = now.wallUs - pods.seenWallUs > recordIntervalUs(node);
-  if (!pods.isCircleStored || isTimeOld) storeKnownHosts(node, pods, now, out);
-  onOperationsAlarm(node, pods, now, out);
-  onRepairAlarm(node, pods, now, out);
+export function onPodHostAlarm(step: Step, pods: PodHost): void {
+  watchClock(step, pods);
+  watchOwnRemoval(step, pods);
+  onRenewAlarm(step, pods);
+  reconcile(step, pods);
+  const isTimeOld = step.now.wallUs - pods.seenWallUs > recordIntervalUs(step.node);
+  if (!pods.isCircleStored || isTimeOld) storeKnownHosts(step, pods);
+  onOperationsAlarm(step, pods);
+  onRepairAlarm(step, pods);
 }
 
 export function nextPodHostUs({ nextRenewUs, nextRepairUs, nextPushUs, works }: PodHost): number {

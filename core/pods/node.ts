@@ -5,12 +5,15 @@ import type { MembershipHooks } from '../membership/node.ts';
 import type { PodClient } from './client/state.ts';
 import type { PodHost } from './base/state.ts';
 import type { Reason } from '../wording/reason.ts';
+import type { StepContext } from '../kernel/step.ts';
 
 export interface Node extends peering.Node {
   readonly pods: PodHost | null;
   podClient: PodClient | null;
   readonly hooks: PodHooks;
 }
+
+export type Step = StepContext<Node>;
 
 export interface PodHooks extends MembershipHooks {
   /** Explains why an owner may not add this many bytes and pods on this host, or returns null. */

@@ -13,9 +13,9 @@ import {
   setOffers,
   type SessionState,
 } from '../peering/sessions.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { ANSWER, FIND_OFFERS, type Cross, type Offered } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_REPLAYED, REFUSAL_UNPEERED } from '../base/refusals.ts';
 import { reply, send } from '../base/send.ts';
 import { integer, record, type Of } from '../kernel/shape.ts';
@@ -82,12 +82,13 @@ export function createBridge(): Bridge {
   };
 }
 
-export function startBridge(node: Node, bridge: Bridge, now: Now, out: Outbox): void {
-  startBorder(node, bridge, now, out);
-  bridge.nextOffersUs = now.monoUs + 1;
+export function startBridge(step: Step, bridge: Bridge): void {
+  startBorder(step, bridge);
+  bridge.nextOffersUs = step.now.monoUs + 1;
 }
 
-export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envelope: Envelope): void {
+export function onCross(step: Step, bridge: Bridge, envelope: Envelope): void {
+  const { node, now } = step;
   const cross = envelope.body as Cross;
   const { want, path, priority = null } = cross;
   const isFromOutside = path.length > 0 || sessionWith(bridge.sessions, envelope.from) !== null;
@@ -96,12 +97,12 @@ export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envel
     (isFromOutside ? findBorderFault(node, bridge, now, envelope.from, want, path) : null) ??
     findTrustFault(node, now, want);
   if (refused !== null) {
-    replyOutcome(node, out, envelope, refused);
+    replyOutcome(step, envelope, refused);
     return;
   }
   const known = findCachedOutcome(bridge.answered, now, envelope);
   if (known !== undefined) {
-    answerAgain(node, out, envelope, known);
+    answerAgain(step, envelope, known);
     return;
   }
   const { origin, originBoot, n, from } = envelope;
@@ -109,29 +110,29 @@ export function onCross(node: Node, bridge: Bridge, now: Now, out: Outbox, envel
   const isNew = !(isFromOutside ? bridge.inward : bridge.outward).searches.holds(origin, originBoot, n);
   const draining = drainReasonOf(node);
   if (isNew && draining !== null) {
-    replyOutcome(node, out, envelope, refusal(NOT_READY, draining, []));
+    replyOutcome(step, envelope, refusal(NOT_READY, draining, []));
     return;
   }
   if (isNew && isFromOutside && isAtLimit(bridge, sessionWith(bridge.sessions, from)!, priority)) {
     const detail = because('peering-limit');
-    replyOutcome(node, out, envelope, refusalFor(node, REJECTED_PEERING_LIMIT, detail));
+    replyOutcome(step, envelope, refusalFor(node, REJECTED_PEERING_LIMIT, detail));
     return;
   }
   if (isNew && isFromOutside) {
     const cluster = sessionWith(bridge.sessions, from)!.genesis;
-    const fault = node.hooks.findExportFault(node, now, out, cluster, priority);
+    const fault = node.hooks.findExportFault(step, cluster, priority);
     if (fault !== null) {
-      replyOutcome(node, out, envelope, refusalFor(node, REJECTED_DEBT, fault));
+      replyOutcome(step, envelope, refusalFor(node, REJECTED_DEBT, fault));
       return;
     }
   }
   const searcher = isFromOutside ? bridge.inward : bridge.outward;
   const scope = isFromOutside ? SCOPE_INWARD : SCOPE_OUTWARD;
-  const outcome = openSearch(node, searcher, now, out, envelope, scope, want, path, null, cross, priority);
+  const outcome = openSearch(step, searcher, envelope, scope, want, path, null, cross, priority);
   if (outcome === null) return;
   const search = searcher.searches.get(envelope.origin, envelope.originBoot, envelope.n);
-  if (search !== undefined) endCrossing(node, bridge, now, searcher, search, out, outcome);
-  else replyOutcome(node, out, envelope, outcome);
+  if (search !== undefined) endCrossing(step, bridge, searcher, search, outcome);
+  else replyOutcome(step, envelope, outcome);
 }
 
 /** Returns a refusal that lists this bridge with a rejection reason, which is more specific than the error code. */
@@ -198,31 +199,29 @@ function isAtLimit(
 
 /** Completes a cross-cluster request, unless `outcome` is null. `by` is the peer that answered. */
 export function endCrossing(
-  node: Node,
+  step: Step,
   bridge: Bridge,
-  now: Now,
   searcher: Searcher,
   search: Search,
-  out: Outbox,
   outcome: Outcome | null,
   by: Peer = NOBODY,
 ): void {
   if (outcome === null) return;
-  closeSearch(node, searcher, search, out, outcome);
+  closeSearch(step, searcher, search, outcome);
   // Refusals are not cached, so that the request can be retried.
   if (outcome.answer === null) return;
-  cacheOutcome(bridge.answered, now, node.config.parameters, search, search.asker, outcome);
+  cacheOutcome(bridge.answered, step.now, step.node.config.parameters, search, search.asker, outcome);
   const isServed = searcher === bridge.inward;
   const cluster = findClusterOf(bridge, isServed ? search.asker : by);
-  if (cluster !== null) node.hooks.onCrossed(node, now, out, search, outcome.answer, { cluster, isServed });
+  if (cluster !== null) step.node.hooks.onCrossed(step, search, outcome.answer, { cluster, isServed });
 }
 
 /** Resends a cached answer, but only to the original caller or another bridge of the same cluster. */
-function answerAgain(node: Node, out: Outbox, envelope: Envelope, { askers, answer }: CachedOutcome): void {
+function answerAgain(step: Step, envelope: Envelope, { askers, answer }: CachedOutcome): void {
   const { from } = envelope;
-  if (askers.some((asker) => asker === from || isOfOneCluster(node, asker, from)))
-    reply(node, out, envelope, ANSWER, answer);
-  else replyOutcome(node, out, envelope, refusalFor(node, REJECTED_CROSSED, because('duplicate-route')));
+  if (askers.some((asker) => asker === from || isOfOneCluster(step.node, asker, from)))
+    reply(step, envelope, ANSWER, answer);
+  else replyOutcome(step, envelope, refusalFor(step.node, REJECTED_CROSSED, because('duplicate-route')));
 }
 
 /** Returns the genesis hash of a peered bridge's cluster, even if the peering and its session have just ended. */
@@ -234,25 +233,26 @@ function findClusterOf({ sessions, agreements, directory }: Bridge, peer: Peer):
   return peeredKeys(agreements).find(isOf) ?? null;
 }
 
-export function onOffered(node: Node, bridge: Bridge, out: Outbox, envelope: Envelope): void {
+export function onOffered(step: Step, bridge: Bridge, envelope: Envelope): void {
   const { models } = envelope.body as Offered;
-  const withheld = node.config.decided?.withheldModels ?? [];
+  const withheld = step.node.config.decided?.withheldModels ?? [];
   const offered = models.filter((model) => !withheld.includes(model));
-  setOffers(node, bridge, out, offered);
+  setOffers(step, bridge, offered);
 }
 
-export function onBridgeAlarm(node: Node, bridge: Bridge, now: Now, out: Outbox): void {
+export function onBridgeAlarm(step: Step, bridge: Bridge): void {
+  const { node, now } = step;
   for (const searcher of [bridge.outward, bridge.inward]) {
     const { searches } = searcher;
     for (let due = searches.firstDue(now.monoUs); due !== undefined; due = searches.firstDue(now.monoUs)) {
-      endCrossing(node, bridge, now, searcher, due, out, onSearchDue(node, searcher, due, now, out));
+      endCrossing(step, bridge, searcher, due, onSearchDue(step, searcher, due));
     }
-    onSearcherAlarm(node, searcher, now, out);
+    onSearcherAlarm(step, searcher);
   }
-  onBorderAlarm(node, bridge, now, out);
+  onBorderAlarm(step, bridge);
   if (now.monoUs < bridge.nextOffersUs) return;
   bridge.nextOffersUs = now.monoUs + node.config.parameters.offersUs;
   for (const index of indexNodesOf(node)) {
-    send(node, out, FIND_OFFERS, index, {});
+    send(step, FIND_OFFERS, index, {});
   }
 }

@@ -1,10 +1,10 @@
 import { refusal, type Outcome } from '../base/request-outcome.ts';
 import { reply } from '../base/send.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { NOBODY } from '../kernel/peers.ts';
 import { CANCEL, type Cancel } from '../schema/kinds.ts';
 import { CANCELLED, NOT_READY } from '../schema/outcomes.ts';
-import type { Node } from './node.ts';
+import type { Step } from './node.ts';
 import { sendToAwaitedPeer, type Search, type Searcher } from './search-state.ts';
 import { because } from '../wording/reason.ts';
 
@@ -28,16 +28,16 @@ export function findSearchOfSender({ searches }: Searcher, envelope: Envelope): 
 }
 
 /** Cancels a search. Returns its outcome if no other node is working on it. */
-export function cancelSearch(node: Node, search: Search, out: Outbox): Outcome | null {
+export function cancelSearch(step: Step, search: Search): Outcome | null {
   if (search.held !== null) return null;
   search.isCancelled = true;
   if (search.asked === NOBODY || search.isFinding) return cancelled(search.struck);
-  repeatCancel(node, search, out);
+  repeatCancel(step, search);
   return null;
 }
 
-export function repeatCancel(node: Node, search: Search, out: Outbox): void {
-  if (search.isCancelled === true) sendToAwaitedPeer(node, out, search, CANCEL, {});
+export function repeatCancel(step: Step, search: Search): void {
+  if (search.isCancelled === true) sendToAwaitedPeer(step, search, CANCEL, {});
 }
 
 export function cancelled(struck: Search['struck']): Outcome {
@@ -50,12 +50,12 @@ export function abandoned({ struck }: Search): Outcome {
 }
 
 /** Tells the peer that a search is waiting for, if there is one, to discard the work. */
-export function abandonAttempt(node: Node, search: Search, out: Outbox): void {
+export function abandonAttempt(step: Step, search: Search): void {
   if (search.asked === NOBODY || search.isFinding || search.plan !== null) return;
-  sendToAwaitedPeer(node, out, search, CANCEL, ABANDONED);
+  sendToAwaitedPeer(step, search, CANCEL, ABANDONED);
 }
 
 /** Tells the sender of a WORKING or PIECE to discard its work, when no search awaits it, e.g. after a retry elsewhere. */
-export function abandonSender(node: Node, out: Outbox, envelope: Envelope): void {
-  reply(node, out, envelope, CANCEL, ABANDONED);
+export function abandonSender(step: Step, envelope: Envelope): void {
+  reply(step, envelope, CANCEL, ABANDONED);
 }

@@ -1,8 +1,8 @@
 import type { Now } from '../kernel/time.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import { memoryOf } from '../models/registry.ts';
 import { CLUSTERS, FIND_CLUSTERS, NOTE_OUTCOME } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_FORGED } from '../base/refusals.ts';
 import { optional, record, type Of } from '../kernel/shape.ts';
 import { noteRequest, reply } from '../base/send.ts';
@@ -66,74 +66,52 @@ export function createGateway(): Gateway {
   return { searcher: createSearcher(), remembered: createDuplicateCache(), full: null };
 }
 
-export function onAsk(node: Node, gateway: Gateway, now: Now, out: Outbox, envelope: Envelope): void {
+export function onAsk(step: Step, gateway: Gateway, envelope: Envelope): void {
   const spec = envelope.body as RequestSpec;
   const { pods } = spec;
   const minTrust = minTrustOf(spec.minTrust, pods.length > 0);
-  acceptRequest(
-    node,
-    gateway,
-    now,
-    out,
-    envelope,
-    SCOPE_ALL,
-    pods.length > 0 ? { ...spec, minTrust } : spec,
-    null,
-  );
+  acceptRequest(step, gateway, envelope, SCOPE_ALL, pods.length > 0 ? { ...spec, minTrust } : spec, null);
 }
 
 /** Handles an owner's request to start an agent. One host of this cluster starts it, at most once (R4-6). */
-export function onAskAgent(node: Node, gateway: Gateway, now: Now, out: Outbox, envelope: Envelope): void {
+export function onAskAgent(step: Step, gateway: Gateway, envelope: Envelope): void {
   const plan = envelope.body as Plan;
-  acceptRequest(node, gateway, now, out, envelope, SCOPE_AGENT, specOfPlan(plan, now), plan);
+  acceptRequest(step, gateway, envelope, SCOPE_AGENT, specOfPlan(plan, step.now), plan);
 }
 
 function acceptRequest(
-  node: Node,
+  step: Step,
   gateway: Gateway,
-  now: Now,
-  out: Outbox,
   envelope: Envelope,
   scope: number,
   spec: RequestSpec,
   plan: Plan | null,
 ): void {
+  const { node, now } = step;
   const known = findCachedOutcome(gateway.remembered, now, envelope);
   if (envelope.from === envelope.origin && reusesStreamKey(gateway, envelope, known)) {
-    replyOutcome(node, out, envelope, refusal(INVALID_REQUEST, KEY_IN_USE, []));
+    replyOutcome(step, envelope, refusal(INVALID_REQUEST, KEY_IN_USE, []));
     return;
   }
   if (known !== undefined && envelope.from === envelope.origin) {
     // Answer a duplicate from the cache, so that the request does not run twice (R5.3-2).
-    replyOutcome(node, out, envelope, known as Outcome);
+    replyOutcome(step, envelope, known as Outcome);
     return;
   }
   const { origin, originBoot, n } = envelope;
   const fault = findFault(node, gateway, now, envelope, spec, plan);
   // A duplicate of an open request is not assigned a priority again.
   const isNew = fault === null && !gateway.searcher.searches.holds(origin, originBoot, n);
-  const ranked = isNew ? node.hooks.rank(node, now, out, { origin, originBoot, n, want: spec }) : null;
+  const ranked = isNew ? node.hooks.rank(step, { origin, originBoot, n, want: spec }) : null;
   const priority = ranked?.priority ?? null;
   const outcome = fault ?? ranked?.refused ?? findShedRefusal(gateway.full, now, spec, priority);
-  if (outcome !== null) answerImmediately(node, gateway, now, out, envelope, spec, outcome);
+  if (outcome !== null) answerImmediately(step, gateway, envelope, spec, outcome);
   else {
-    const early = openSearch(
-      node,
-      gateway.searcher,
-      now,
-      out,
-      envelope,
-      scope,
-      spec,
-      [],
-      plan,
-      null,
-      priority,
-    );
+    const early = openSearch(step, gateway.searcher, envelope, scope, spec, [], plan, null, priority);
     const search = gateway.searcher.searches.get(origin, originBoot, n);
     if (early === null) return;
-    if (search !== undefined) endSearch(node, gateway, now, out, search, early);
-    else answerImmediately(node, gateway, now, out, envelope, spec, early);
+    if (search !== undefined) endSearch(step, gateway, search, early);
+    else answerImmediately(step, gateway, envelope, spec, early);
   }
 }
 
@@ -151,48 +129,41 @@ function streamAttemptOf(search: Search): number | null {
 }
 
 /** A user cancels a request of their own (R5.3-6). */
-export function onUserCancel(node: Node, gateway: Gateway, now: Now, out: Outbox, envelope: Envelope): void {
+export function onUserCancel(step: Step, gateway: Gateway, envelope: Envelope): void {
   const { searcher, remembered } = gateway;
   const search = findSearchOfSender(searcher, envelope);
   if (search !== null) {
-    endSearch(node, gateway, now, out, search, cancelSearch(node, search, out));
+    endSearch(step, gateway, search, cancelSearch(step, search));
     return;
   }
   const isOpen = searcher.searches.holds(envelope.origin, envelope.originBoot, envelope.n);
-  if (isOpen || findCachedOutcome(remembered, now, envelope) !== undefined) return;
+  if (isOpen || findCachedOutcome(remembered, step.now, envelope) !== undefined) return;
   // Cache the outcome in case the CANCEL overtook its ASK. Send no reply: the request may already have been answered.
-  keep(node, gateway, now, envelope, null, cancelled([]));
+  keep(step.node, gateway, step.now, envelope, null, cancelled([]));
 }
 
 /** Completes a search, unless `outcome` is null. A feature may hold the answer back. */
-export function endSearch(
-  node: Node,
-  gateway: Gateway,
-  now: Now,
-  out: Outbox,
-  search: Search,
-  outcome: Outcome | null,
-): void {
+export function endSearch(step: Step, gateway: Gateway, search: Search, outcome: Outcome | null): void {
   if (outcome === null) return;
-  if (outcome.answer !== null && node.hooks.holdsAnswer(node, now, out, search, outcome.answer)) {
+  if (outcome.answer !== null && step.node.hooks.holdsAnswer(step, search, outcome.answer)) {
     search.held = outcome.answer;
     gateway.searcher.searches.deadlines.set(search.key, search.deadlineUs);
-  } else finish(node, gateway, now, out, search, outcome);
+  } else finish(step, gateway, search, outcome);
 }
 
 /** Releases an answer that a feature has held back. Returns false if the request's deadline has already passed. */
 export function releaseAnswer(
-  node: Node,
-  now: Now,
-  out: Outbox,
+  step: Step,
   { origin, originBoot, n }: Pick<RequestId, 'origin' | 'originBoot' | 'n'>,
 ): boolean {
-  const { gateway } = node;
+  const { gateway } = step.node;
   const search = gateway?.searcher.searches.get(origin, originBoot, n);
   if (gateway === null || search === undefined || search.held === null) return false;
-  const isInTime = !isPastDeadline(search, now);
+  const isInTime = !isPastDeadline(search, step.now);
   finish(
-    ...([node, gateway, now, out, search] as const),
+    step,
+    gateway,
+    search,
     isInTime ? { answer: search.held, refused: null, agent: null } : heldTooLong(search),
   );
   return isInTime;
@@ -202,39 +173,44 @@ function heldTooLong({ struck }: Search): Outcome {
   return refusal(DEADLINE_EXCEEDED, because('answer-held-back'), struck);
 }
 
-function finish(node: Node, gateway: Gateway, now: Now, out: Outbox, search: Search, outcome: Outcome): void {
+function finish(step: Step, gateway: Gateway, search: Search, outcome: Outcome): void {
+  const { node, now } = step;
   if (outcome.refused?.code === OVERLOADED) gateway.full = recordOverload(gateway.full, now, search);
-  closeSearch(node, gateway.searcher, search, out, outcome);
+  closeSearch(step, gateway.searcher, search, outcome);
   keep(node, gateway, now, search, search.want, outcome, streamAttemptOf(search));
-  if (outcome.answer !== null) node.hooks.onAnswer(node, now, out, search, outcome.answer);
-  noteOutcome(node, out, search, search.want, outcome);
+  if (outcome.answer !== null) node.hooks.onAnswer(step, search, outcome.answer);
+  noteOutcome(step, search, search.want, outcome);
 }
 
-export function onGatewayAlarm(node: Node, gateway: Gateway, now: Now, out: Outbox): void {
+export function onGatewayAlarm(step: Step, gateway: Gateway): void {
   const { searches } = gateway.searcher;
-  for (let due = searches.firstDue(now.monoUs); due !== undefined; due = searches.firstDue(now.monoUs)) {
-    if (due.held !== null) finish(node, gateway, now, out, due, heldTooLong(due));
-    else endSearch(node, gateway, now, out, due, onSearchDue(node, gateway.searcher, due, now, out));
+  for (
+    let due = searches.firstDue(step.now.monoUs);
+    due !== undefined;
+    due = searches.firstDue(step.now.monoUs)
+  ) {
+    if (due.held !== null) finish(step, gateway, due, heldTooLong(due));
+    else endSearch(step, gateway, due, onSearchDue(step, gateway.searcher, due));
   }
-  onSearcherAlarm(node, gateway.searcher, now, out);
+  onSearcherAlarm(step, gateway.searcher);
 }
 
 /** Forwards a cluster listing request to a local bridge, because gateways do not track other clusters (R5.1-5). */
-export function onFindClusters(node: Node, out: Outbox, envelope: Envelope): void {
+export function onFindClusters(step: Step, envelope: Envelope): void {
   const { from, origin, originBoot, n, attempt } = envelope;
-  const bridges = node.config.record?.bridges ?? [];
+  const bridges = step.node.config.record?.bridges ?? [];
   if (bridges.length === 0 || from !== origin) {
     // Reply with an empty list, so that the caller does not time out.
-    reply(node, out, envelope, CLUSTERS, { clusters: [], total: 0 });
+    reply(step, envelope, CLUSTERS, { clusters: [], total: 0 });
     return;
   }
   // A retry goes to the next bridge.
   const bridge = bridges[(n + attempt) % bridges.length];
-  out.send(FIND_CLUSTERS, node.self, bridge.peer, origin, originBoot, n, attempt, envelope.body);
+  step.out.send(FIND_CLUSTERS, step.node.self, bridge.peer, origin, originBoot, n, attempt, envelope.body);
 }
 
 /** Forwards a bridge's cluster listing to the user. Returns false if the message is not such a reply. */
-export function onClusters(node: Node, out: Outbox, envelope: Envelope): boolean {
+export function onClusters({ node, out }: Step, envelope: Envelope): boolean {
   const { from, origin, originBoot, n, attempt } = envelope;
   const isOfBridge = node.config.record?.bridges.some(({ peer }) => peer === from) === true;
   if (node.gateway === null || !isOfBridge || origin === node.self) return false;
@@ -246,17 +222,15 @@ type RequestId = Pick<Envelope, 'origin' | 'originBoot' | 'n' | 'attempt'>;
 
 /** Answers a request that ended before a search was opened. */
 function answerImmediately(
-  node: Node,
+  step: Step,
   gateway: Gateway,
-  now: Now,
-  out: Outbox,
   envelope: Envelope,
   spec: RequestSpec,
   outcome: Outcome,
 ): void {
-  replyOutcome(node, out, envelope, outcome);
-  if (envelope.from === envelope.origin) keep(node, gateway, now, envelope, spec, outcome);
-  noteOutcome(node, out, envelope, spec, outcome);
+  replyOutcome(step, envelope, outcome);
+  if (envelope.from === envelope.origin) keep(step.node, gateway, step.now, envelope, spec, outcome);
+  noteOutcome(step, envelope, spec, outcome);
 }
 
 function findFault(
@@ -304,14 +278,14 @@ function keep(
   cacheOutcome(gateway.remembered, now, parameters, request, request.origin, outcome, streamAttempt, extraUs);
 }
 
-function noteOutcome(node: Node, out: Outbox, request: RequestId, spec: RequestSpec, outcome: Outcome): void {
+function noteOutcome(step: Step, request: RequestId, spec: RequestSpec, outcome: Outcome): void {
   if (outcome.answer !== null) {
     const { servedBy, stage } = outcome.answer;
-    noteRequest(node, out, request, NOTE_OUTCOME, spec.model, servedBy, stage, OK, []);
+    noteRequest(step, request, NOTE_OUTCOME, spec.model, servedBy, stage, OK, []);
   } else if (outcome.agent !== null) {
-    noteRequest(node, out, request, NOTE_OUTCOME, spec.model, outcome.agent.host, STAGE_CLUSTER, OK, []);
+    noteRequest(step, request, NOTE_OUTCOME, spec.model, outcome.agent.host, STAGE_CLUSTER, OK, []);
   } else {
     const { code, struck } = outcome.refused;
-    noteRequest(node, out, request, NOTE_OUTCOME, spec.model, node.self, 0, code, struck);
+    noteRequest(step, request, NOTE_OUTCOME, spec.model, step.node.self, 0, code, struck);
   }
 }

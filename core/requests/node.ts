@@ -1,7 +1,5 @@
 import type * as inference from '../inference/node.ts';
-import type { Outbox } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
-import type { Now } from '../kernel/time.ts';
 import type { PodHooks } from '../pods/node.ts';
 import type { Outcome } from '../base/request-outcome.ts';
 import type { Priority } from '../schema/priority.ts';
@@ -11,6 +9,7 @@ import type { Bridge } from './bridge.ts';
 import type { Gateway } from './gateway.ts';
 import type { Stream } from './search-state.ts';
 import type { Reason } from '../wording/reason.ts';
+import type { StepContext } from '../kernel/step.ts';
 
 export interface Node extends inference.Node {
   readonly gateway: Gateway | null;
@@ -18,32 +17,21 @@ export interface Node extends inference.Node {
   readonly hooks: RequestHooks;
 }
 
+export type Step = StepContext<Node>;
+
 export interface RequestHooks extends PodHooks {
   /** Returns the priority of a user's request, and any refusal. Null means the default priority. */
-  rank(node: Node, now: Now, out: Outbox, request: AnsweredRequest): Ranking | null;
+  rank(step: Step, request: AnsweredRequest): Ranking | null;
   /** Called when a gateway has an answer. Returning true holds the answer back until `releaseAnswer`. */
-  holdsAnswer(node: Node, now: Now, out: Outbox, request: AnsweredRequest, answer: Answer): boolean;
+  holdsAnswer(step: Step, request: AnsweredRequest, answer: Answer): boolean;
   /** Called when a gateway sends an answer to the user. */
-  onAnswer(node: Node, now: Now, out: Outbox, request: AnsweredRequest, answer: Answer): void;
+  onAnswer(step: Step, request: AnsweredRequest, answer: Answer): void;
   /** Called when a bridge relays an answer across the border, in either direction. */
-  onCrossed(
-    node: Node,
-    now: Now,
-    out: Outbox,
-    request: AnsweredRequest,
-    answer: Answer,
-    crossed: CrossClusterAnswer,
-  ): void;
+  onCrossed(step: Step, request: AnsweredRequest, answer: Answer, crossed: CrossClusterAnswer): void;
   /** Returns true if the peered cluster with this genesis hash has demoted `bridge`, one of that cluster's own bridges. */
   isReportedDemoted(node: Node, cluster: string, bridge: Peer): boolean;
   /** Explains why a peered cluster is not served because of its debt, or returns null. Bridges report it as REJECTED_DEBT. */
-  findExportFault(
-    node: Node,
-    now: Now,
-    out: Outbox,
-    cluster: string,
-    priority: Priority | null,
-  ): Reason | null;
+  findExportFault(step: Step, cluster: string, priority: Priority | null): Reason | null;
 }
 
 export interface CrossClusterAnswer {

@@ -1,8 +1,8 @@
+import type { Step } from '../base/node.ts';
 import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { name } from '../schema/manifest.ts';
 import * as kinds from '../schema/kinds.ts';
-import type { Outbox } from '../kernel/envelope.ts';
 import { RequestTable } from '../kernel/request-table.ts';
 import {
   flag,
@@ -140,13 +140,7 @@ export function hasStreamed({ stream }: { readonly stream?: Stream | null }): bo
 }
 
 /** Sends a message about the request to the peer that the search is waiting for. */
-export function sendToAwaitedPeer(
-  node: { readonly self: Peer },
-  out: Outbox,
-  search: Search,
-  kind: number,
-  body: unknown,
-): void {
+export function sendToAwaitedPeer({ node, out }: Step, search: Search, kind: number, body: unknown): void {
   out.send(kind, node.self, search.asked, search.origin, search.originBoot, search.n, search.attempt, body);
 }
 

@@ -1,9 +1,9 @@
 import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { sessionWith } from '../peering/sessions.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Envelope } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_REPLAYED } from '../base/refusals.ts';
 import { note, noteRequest, reply } from '../base/send.ts';
 import type { AgentState, Plan } from '../schema/agent-plan.ts';
@@ -65,10 +65,8 @@ import { assertBreaker, assertFailure } from './assertions.ts';
 
 /** Opens a search. Returns its outcome if it ends immediately, or null while it continues. */
 export function openSearch(
-  node: Node,
+  step: Step,
   searcher: Searcher,
-  now: Now,
-  out: Outbox,
   envelope: Envelope,
   scope: number,
   want: RequestSpec,
@@ -77,6 +75,7 @@ export function openSearch(
   offer: Pick<kinds.Cross, 'waitUs' | 'withinUs'> | null = null,
   priority: Priority | null = null,
 ): Outcome | null {
+  const { node, now } = step;
   const { searches } = searcher;
   if (searches.holds(envelope.origin, envelope.originBoot, envelope.n)) {
     const open = searches.get(envelope.origin, envelope.originBoot, envelope.n)!;
@@ -85,7 +84,7 @@ export function openSearch(
       open.asker = envelope.from;
       open.askerAttempt = envelope.attempt;
     }
-    if (open.asker === envelope.from) reply(node, out, envelope, kinds.WORKING, { by: node.self, ahead: 0 });
+    if (open.asker === envelope.from) reply(step, envelope, kinds.WORKING, { by: node.self, ahead: 0 });
     else countRefusal(node, REFUSAL_REPLAYED);
     return null;
   }
@@ -132,10 +131,10 @@ export function openSearch(
   searches.add(search, search.deadlineUs);
   if (searcher.nextWorkingUs === NEVER_US)
     searcher.nextWorkingUs = now.monoUs + node.config.parameters.workingUs;
-  reply(node, out, envelope, kinds.WORKING, { by: node.self, ahead: 0 });
+  reply(step, envelope, kinds.WORKING, { by: node.self, ahead: 0 });
   if (scope === SCOPE_ALL)
-    noteRequest(node, out, search, kinds.NOTE_OPENED, want.model, envelope.from, search.stage, 0, []);
-  return advance(node, searcher, search, now, out);
+    noteRequest(step, search, kinds.NOTE_OPENED, want.model, envelope.from, search.stage, 0, []);
+  return advance(step, searcher, search);
 }
 
 /** Returns the search that is waiting for exactly this peer and attempt, or null. */
@@ -146,47 +145,33 @@ export function findWaitingSearch(searcher: Searcher, envelope: Envelope): Searc
   return search;
 }
 
-export function onFound(
-  node: Node,
-  searcher: Searcher,
-  search: Search,
-  now: Now,
-  out: Outbox,
-  envelope: Envelope,
-): Outcome | null {
+export function onFound(step: Step, searcher: Searcher, search: Search, envelope: Envelope): Outcome | null {
   if (!search.isFinding) return null;
   const found = envelope.body as kinds.Found;
   releasePeer(searcher, search);
-  cacheLookup(node, searcher.recall, now, envelope.from, search.want, found);
+  cacheLookup(step.node, searcher.recall, step.now, envelope.from, search.want, found);
   search.candidates = found.candidates;
-  search.foundUs = now.monoUs;
+  search.foundUs = step.now.monoUs;
   search.bridges = found.bridges;
-  return advance(node, searcher, search, now, out);
+  return advance(step, searcher, search);
 }
 
-export function onWorking(node: Node, searcher: Searcher, search: Search, now: Now, out: Outbox): void {
+export function onWorking(step: Step, searcher: Searcher, search: Search): void {
   if (search.isFinding) return;
-  repeatCancel(node, search, out);
-  if (search.askedUs > 0) noteRoundTrip(searcher.targets, search.asked, now.monoUs - search.askedUs);
+  repeatCancel(step, search);
+  if (search.askedUs > 0) noteRoundTrip(searcher.targets, search.asked, step.now.monoUs - search.askedUs);
   search.askedUs = 0;
-  prolongWait(searcher, search, now, node.config.parameters.silenceUs);
+  prolongWait(searcher, search, step.now, step.node.config.parameters.silenceUs);
 }
 
-export function onPiece(
-  node: Node,
-  searcher: Searcher,
-  search: Search,
-  now: Now,
-  out: Outbox,
-  envelope: Envelope,
-): Outcome | null {
+export function onPiece(step: Step, searcher: Searcher, search: Search, envelope: Envelope): Outcome | null {
   if (search.isFinding || search.want.isStreamed !== true) return null;
-  if (isPastDeadline(search, now)) return tooLate(search, now, because('first-piece-late'));
-  const outcome = takePiece(node, search, now, out, envelope.body as kinds.Piece);
+  if (isPastDeadline(search, step.now)) return tooLate(search, step.now, because('first-piece-late'));
+  const outcome = takePiece(step, search, envelope.body as kinds.Piece);
   if (outcome !== null) return outcome;
   // A piece counts as a keep-alive, but not as a round-trip sample.
   search.askedUs = 0;
-  onWorking(node, searcher, search, now, out);
+  onWorking(step, searcher, search);
   return null;
 }
 
@@ -258,20 +243,19 @@ export function onAgentStarted(searcher: Searcher, search: Search, envelope: Env
 }
 
 export function onRefused(
-  node: Node,
+  step: Step,
   searcher: Searcher,
   search: Search,
-  now: Now,
-  out: Outbox,
   envelope: Envelope,
 ): Outcome | null {
+  const { node, now } = step;
   const { code, struck, detail, retryAfterUs } = envelope.body as kinds.Refused;
   const isFinding = search.isFinding;
-  if (!isFinding) noteRefusal(node, searcher, search, now, out, code);
+  if (!isFinding) noteRefusal(step, searcher, search, code);
   releasePeer(searcher, search);
   if (code === OVERLOADED && retryAfterUs > 0)
     search.retryAfterUs = Math.min(search.retryAfterUs || retryAfterUs, retryAfterUs);
-  if (isFinding) return advance(node, searcher, search, now, out);
+  if (isFinding) return advance(step, searcher, search);
   if (check !== null) assertBreaker(searcher.targets.get(envelope.from), search.stage, code);
   if (code === INVALID_REQUEST) return refusal(code, detail, search.struck);
   if (hasStreamed(search)) return endOfStream(search, code, detail);
@@ -289,9 +273,9 @@ export function onRefused(
   if (isSpillingOver(search)) {
     // If the local nodes turn out to be full, this bridge may still find a cluster that is slower but has room.
     if (code !== CLUSTER_UNREACHABLE && code !== NOT_READY) search.crossed.pop();
-    noteRejected(node, out, search, envelope.from, code, struck);
+    noteRejected(step, search, envelope.from, code, struck);
     endSpillover(search);
-    return advance(node, searcher, search, now, out);
+    return advance(step, searcher, search);
   }
   // Index nodes do not know where upstream servers run, so a refusal over the upstream's region is a redirect too.
   const isOfUpstream = code === NO_ELIGIBLE_NODE && struck.some(({ reason }) => reason === REJECTED_UPSTREAM);
@@ -317,8 +301,8 @@ export function onRefused(
   }
   // Any other node would refuse for the same reason.
   if (code === DEADLINE_EXCEEDED || code === CONSENT_REQUIRED) return refusal(code, detail, search.struck);
-  noteRejected(node, out, search, envelope.from, code);
-  return advance(node, searcher, search, now, out);
+  noteRejected(step, search, envelope.from, code);
+  return advance(step, searcher, search);
 }
 
 /** Returns the outcome of a partly delivered stream that the next hop has ended with a refusal. */
@@ -337,20 +321,15 @@ export function onPeerUnreachable({ searches }: Searcher, now: Now, peer: Peer):
 }
 
 /** Handles a peer's timeout or the request's deadline. */
-export function onSearchDue(
-  node: Node,
-  searcher: Searcher,
-  search: Search,
-  now: Now,
-  out: Outbox,
-): Outcome | null {
+export function onSearchDue(step: Step, searcher: Searcher, search: Search): Outcome | null {
+  const { node, now } = step;
   if (now.monoUs < search.deadlineUs && search.asked !== NOBODY) {
     const reason = search.stage === STAGE_FEDERATION ? REJECTED_UNREACHABLE : REJECTED_SILENT;
     const silent = search.asked;
     const cluster = clusterOf(node, silent);
     const isFinding = search.isFinding;
     releasePeer(searcher, search);
-    if (!isFinding) recordPeerFailure(node, searcher, now, out, silent);
+    if (!isFinding) recordPeerFailure(step, searcher, silent);
     // The host may have started the agent, so a retry could start it twice (R5.3-2).
     if (!isFinding && search.plan !== null)
       return refusal(UNKNOWN_OUTCOME, because('agent-host-timed-out'), search.struck);
@@ -361,16 +340,16 @@ export function onSearchDue(
       // Do not try the unresponsive node again in either role, compute or bridge.
       for (const asked of [search.tried, search.crossed]) if (!asked.includes(silent)) asked.push(silent);
       reject(search, [{ peer: silent, cluster, reason }]);
-      noteRejected(node, out, search, silent, 0);
+      noteRejected(step, search, silent, 0);
       endSpillover(search);
     }
   }
   if (hasStreamed(search)) return expiredStream(search, now);
-  return advance(node, searcher, search, now, out);
+  return advance(step, searcher, search);
 }
 
 /** Sends a keep-alive to the caller of each open search, every `workingUs`. */
-export function onSearcherAlarm(node: Node, searcher: Searcher, now: Now, out: Outbox): void {
+export function onSearcherAlarm({ node, now, out }: Step, searcher: Searcher): void {
   if (now.monoUs < searcher.nextWorkingUs) return;
   if (searcher.searches.size === 0) {
     searcher.nextWorkingUs = NEVER_US;
@@ -385,18 +364,21 @@ export function onSearcherAlarm(node: Node, searcher: Searcher, now: Now, out: O
   }
 }
 
-export function closeSearch(
-  node: Node,
-  searcher: Searcher,
-  search: Search,
-  out: Outbox,
-  outcome: Outcome,
-): void {
-  abandonAttempt(node, search, out);
+export function closeSearch(step: Step, searcher: Searcher, search: Search, outcome: Outcome): void {
+  abandonAttempt(step, search);
   releasePeer(searcher, search);
   searcher.searches.delete(search);
   const { asker, origin, originBoot, n, askerAttempt } = search;
-  out.send(kindOfOutcome(outcome), node.self, asker, origin, originBoot, n, askerAttempt, bodyOf(outcome));
+  step.out.send(
+    kindOfOutcome(outcome),
+    step.node.self,
+    asker,
+    origin,
+    originBoot,
+    n,
+    askerAttempt,
+    bodyOf(outcome),
+  );
 }
 
 /** Returns the name of a peer's cluster, which is the local one unless the peer is a foreign bridge. */
@@ -420,35 +402,27 @@ export function isOfOneCluster(node: Node, left: Peer, right: Peer): boolean {
 }
 
 /** Counts a refusal against the peer's circuit breaker only if it indicates a fault of the peer. */
-function noteRefusal(
-  node: Node,
-  searcher: Searcher,
-  search: Search,
-  now: Now,
-  out: Outbox,
-  code: ErrorCode,
-): void {
+function noteRefusal(step: Step, searcher: Searcher, search: Search, code: ErrorCode): void {
   const isOwn = code === NO_CAPABLE_NODE && search.stage !== STAGE_FEDERATION;
-  if (isOwn || code === NOT_READY || code === INTERNAL)
-    recordPeerFailure(node, searcher, now, out, search.asked);
+  if (isOwn || code === NOT_READY || code === INTERNAL) recordPeerFailure(step, searcher, search.asked);
   else noteSuccess(searcher.targets, search.asked);
 }
 
 function noteRejected(
-  node: Node,
-  out: Outbox,
+  step: Step,
   search: Search,
   asked: Peer,
   code: ErrorCode,
   struck: readonly kinds.RejectedCandidate[] = search.struck,
 ): void {
-  noteRequest(node, out, search, kinds.NOTE_REJECTED, search.want.model, asked, search.stage, code, struck);
+  noteRequest(step, search, kinds.NOTE_REJECTED, search.want.model, asked, search.stage, code, struck);
 }
 
-function recordPeerFailure(node: Node, { targets }: Searcher, now: Now, out: Outbox, failed: Peer): void {
+function recordPeerFailure(step: Step, { targets }: Searcher, failed: Peer): void {
+  const { node, now } = step;
   const before = check !== null && targets.has(failed) ? { ...targets.get(failed)! } : null;
   if (noteFailure(targets, failed, now.monoUs, node.config.parameters))
-    note(node, out, null, kinds.NOTE_EJECTED, failed);
+    note(step, null, kinds.NOTE_EJECTED, failed);
   if (before !== null) assertFailure(before, targets.get(failed)!, now.monoUs, node.config.parameters);
 }
 

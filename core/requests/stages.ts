@@ -3,7 +3,6 @@ import { drawBelow } from '../kernel/rng.ts';
 import type { Now } from '../kernel/time.ts';
 import { isNonMember, membersOf, memberStateOf } from '../membership/members.ts';
 import { DEAD, isLiveState, LEFT } from '../membership/member.ts';
-import type { Outbox } from '../kernel/envelope.ts';
 import { memoryOf } from '../models/registry.ts';
 import {
   AGENT,
@@ -16,7 +15,7 @@ import {
   type Find,
   type RejectedCandidate,
 } from '../schema/kinds.ts';
-import type { Node } from './node.ts';
+import type { Node, Step } from './node.ts';
 import { noteRequest } from '../base/send.ts';
 import { loadOf } from '../inference/load.ts';
 import { ownTrust } from '../trust/attestation.ts';
@@ -62,31 +61,26 @@ import { check } from '../kernel/check.ts';
 import { assertAttempt, assertEjections } from './assertions.ts';
 
 /** Advances a search through its stages: this node, its cluster, then peered clusters. Returns null while it waits. */
-export function advance(
-  node: Node,
-  searcher: Searcher,
-  search: Search,
-  now: Now,
-  out: Outbox,
-): Outcome | null {
+export function advance(step: Step, searcher: Searcher, search: Search): Outcome | null {
+  const { node, now } = step;
   if (search.isCancelled === true) return cancelled(search.struck);
   if (isPastDeadline(search, now))
     return refusal(DEADLINE_EXCEEDED, because('no-answer-by-deadline'), search.struck);
   const local = search.stage === STAGE_FEDERATION ? null : candidateOfSelf(node, now, search.want.model);
   if (search.stage === STAGE_LOCAL) {
     const isFirst = local !== null && needsNoLookup(node, searcher, search, now, local);
-    if (isFirst && askOneOf(node, searcher, search, now, out, [local])) return null;
+    if (isFirst && askOneOf(step, searcher, search, [local])) return null;
     search.stage = STAGE_CLUSTER;
   }
   if (search.stage === STAGE_CLUSTER) {
-    if (search.candidates === null && askIndex(node, searcher, search, now, out)) return null;
+    if (search.candidates === null && askIndex(step, searcher, search)) return null;
     if (search.candidates === null) useCachedAnswer(node, searcher, search, now);
-    if (askOneOf(node, searcher, search, now, out, currentCandidates(node, search, now, local))) return null;
+    if (askOneOf(step, searcher, search, currentCandidates(node, search, now, local))) return null;
     search.stage = STAGE_FEDERATION;
   }
-  if (search.scope === SCOPE_ALL && askBridge(node, searcher, search, now, out)) return null;
-  if (search.scope === SCOPE_OUTWARD && askCluster(node, searcher, search, now, out)) return null;
-  if (endSpillover(search)) return advance(node, searcher, search, now, out);
+  if (search.scope === SCOPE_ALL && askBridge(step, searcher, search)) return null;
+  if (search.scope === SCOPE_OUTWARD && askCluster(step, searcher, search)) return null;
+  if (endSpillover(search)) return advance(step, searcher, search);
   const isDark = search.scope !== SCOPE_OUTWARD && search.candidates === null && search.struck.length === 0;
   if (isDark) return refusal(NOT_READY, because('index-timed-out'), search.struck);
   // Without a live bridge, the offers of other clusters are unknown, so do not report that none has the model.
@@ -136,7 +130,7 @@ export function isPastDeadline(search: Search, now: Now): boolean {
 }
 
 /** Sends a lookup to the next index node. Returns false if there is none left to ask. */
-function askIndex(node: Node, searcher: Searcher, search: Search, now: Now, out: Outbox): boolean {
+function askIndex({ node, now, out }: Step, searcher: Searcher, search: Search): boolean {
   const index = nextIndex(node, searcher.recall, now, search);
   if (index === NOBODY) return false;
   search.isFinding = true;
@@ -148,14 +142,8 @@ function askIndex(node: Node, searcher: Searcher, search: Search, now: Now, out:
   return true;
 }
 
-function askOneOf(
-  node: Node,
-  searcher: Searcher,
-  search: Search,
-  now: Now,
-  out: Outbox,
-  candidates: readonly Candidate[],
-): boolean {
+function askOneOf(step: Step, searcher: Searcher, search: Search, candidates: readonly Candidate[]): boolean {
+  const { node, now } = step;
   const required = memoryOf(node, search.want.model) ?? 0;
   const asker = callerStateOf(node, searcher, search, now);
   const allowed = applyDecisions(node, search.want.model, candidates);
@@ -167,8 +155,8 @@ function askOneOf(
   const chosen = chooseOrSpill(node, searcher, search, now, decision);
   if (chosen === null) return false;
   if (chosen.peer === node.self) search.stage = STAGE_LOCAL;
-  if (search.plan !== null) return ask(node, searcher, search, now, out, chosen.peer, AGENT, search.plan);
-  return ask(node, searcher, search, now, out, chosen.peer, RUN, runOf(search, now));
+  if (search.plan !== null) return ask(step, searcher, search, chosen.peer, AGENT, search.plan);
+  return ask(step, searcher, search, chosen.peer, RUN, runOf(search, now));
 }
 
 /** Applies this node's known trust rulings and governance decisions to the candidates from a lookup. */
@@ -228,7 +216,8 @@ function lostBridges(node: Node): RejectedCandidate[] {
 }
 
 /** Asks a local bridge to forward the request to another cluster. */
-function askBridge(node: Node, searcher: Searcher, search: Search, now: Now, out: Outbox): boolean {
+function askBridge(step: Step, searcher: Searcher, search: Search): boolean {
+  const { node, now } = step;
   const { cluster, targets, monoUs, parameters } = callerStateOf(node, searcher, search, now);
   const pool = search.bridges
     .filter(
@@ -256,10 +245,11 @@ function askBridge(node: Node, searcher: Searcher, search: Search, now: Now, out
     priority: search.priority,
     withinUs: search.withinUs || null,
   };
-  return ask(node, searcher, search, now, out, bridge, CROSS, body);
+  return ask(step, searcher, search, bridge, CROSS, body);
 }
 
-function askCluster(node: Node, searcher: Searcher, search: Search, now: Now, out: Outbox): boolean {
+function askCluster(step: Step, searcher: Searcher, search: Search): boolean {
+  const { node, now } = step;
   const path = [...search.path, node.config.manifest.cluster];
   const { tried, want, priority } = search;
   const { clusterRouter: router }: RoutingPure = node.pure;
@@ -287,20 +277,19 @@ function askCluster(node: Node, searcher: Searcher, search: Search, now: Now, ou
     priority,
     withinUs: lessTrip(withinUs),
   };
-  return ask(node, searcher, search, now, out, session.peer, CROSS, body);
+  return ask(step, searcher, search, session.peer, CROSS, body);
 }
 
 /** Sends the request to a peer. Returns false if the retry limit or the retry budget is exhausted (R5.3-3). */
 function ask(
-  node: Node,
+  step: Step,
   searcher: Searcher,
   search: Search,
-  now: Now,
-  out: Outbox,
   asked: Peer,
   kind: number,
   body: unknown,
 ): boolean {
+  const { node, now, out } = step;
   const { parameters } = node.config;
   if (search.tried.length >= MAX_TRIED) return false;
   if (search.tries > 0 && !search.isRedirected) {
@@ -322,7 +311,7 @@ function ask(
   out.send(kind, node.self, asked, search.origin, search.originBoot, search.n, search.attempt, body);
   awaitPeer(searcher, search, now, asked, parameters.silenceUs);
   if (check !== null) assertAttempt(searcher, search, now.monoUs, parameters);
-  noteRequest(node, out, search, NOTE_ASKED, search.want.model, asked, search.stage, 0, search.struck);
+  noteRequest(step, search, NOTE_ASKED, search.want.model, asked, search.stage, 0, search.struck);
   return true;
 }
 

@@ -1,10 +1,9 @@
 import { refusal, type Outcome } from '../base/request-outcome.ts';
-import type { Outbox } from '../kernel/envelope.ts';
 import type { Now } from '../kernel/time.ts';
 import { MAX_KEPT_PIECES, PIECE, RESEND, type Piece } from '../schema/kinds.ts';
 import { DEADLINE_EXCEEDED, UNKNOWN_OUTCOME } from '../schema/outcomes.ts';
 import { MAX_STREAM_US, STREAM_STALL_US } from '../schema/request-spec.ts';
-import type { Node } from './node.ts';
+import type { Step } from './node.ts';
 import { hasStreamed, SCOPE_ALL, sendToAwaitedPeer, type Search, type Stream } from './search-state.ts';
 import { because, type Reason } from '../wording/reason.ts';
 import { check } from '../kernel/check.ts';
@@ -18,7 +17,8 @@ import { check } from '../kernel/check.ts';
 const RESEND_EVERY_US = 500_000;
 
 /** Handles a piece from the peer that the search is waiting for. Returns an outcome if the piece breaks the stream. */
-export function takePiece(node: Node, search: Search, now: Now, out: Outbox, piece: Piece): Outcome | null {
+export function takePiece(step: Step, search: Search, piece: Piece): Outcome | null {
+  const { node, now, out } = step;
   const run = piece.run ?? 0;
   if (search.stream?.run !== run) {
     if (hasStreamed(search)) return brokenStream(search, MODEL_RESTARTED);
@@ -32,7 +32,7 @@ export function takePiece(node: Node, search: Search, now: Now, out: Outbox, pie
   if (stream.untilUs !== null) search.deadlineUs = Math.min(stream.untilUs, now.monoUs + STREAM_STALL_US);
   if (stream.early.length > 0 && now.monoUs >= stream.resendUs) {
     stream.resendUs = now.monoUs + RESEND_EVERY_US;
-    sendToAwaitedPeer(node, out, search, RESEND, { index: stream.next });
+    sendToAwaitedPeer(step, search, RESEND, { index: stream.next });
   }
   return null;
 }

@@ -114,12 +114,13 @@ export const rulings: Feature<Rulings, RulingsRecord> = {
     startSync(step);
     reportBridges(step);
   },
-  onKept({ node, out, state }, n, isKept) {
+  onKept(step, n, isKept) {
+    const { state } = step;
     const sender = state!.waiting.get(n);
     if (sender === undefined) return;
     state!.waiting.delete(n);
     const fault = isKept ? '' : because('applied-not-stored');
-    replyTo(node, out, sender, TRUST_RESULT, { fault });
+    replyTo(step, sender, TRUST_RESULT, { fault });
   },
   holdings: (_, node) => [
     {

@@ -67,13 +67,13 @@ export type SettlementPage = Readonly<Of<typeof settlementPageShape>>;
 
 /** After a peering ends there is no session with the other bridge, so the driver needs its address again. */
 function reach(step: SettlementStep, { left, right }: Account, to: Peer): void {
-  const { node, out } = step;
+  const { node } = step;
   const { sessions, directory, agreements } = node.bridge!;
   if (sessionWith(sessions, to) !== null) return;
   const other = left === agreements.own ? right : left;
   const bridges = directory.entries.get(other)?.record.bridges ?? [];
   const found = bridges.find(({ peer }) => peer === to);
-  if (found !== undefined) sendRoute(node, out, to, found.address);
+  if (found !== undefined) sendRoute(step, to, found.address);
 }
 
 export function requestPage(step: SettlementStep, account: Account, reading: Reading): void {

@@ -10,7 +10,7 @@ export function noteMoney(
   micros: number,
   why: Reason,
 ): void {
-  const { node, out } = step;
+  const { node } = step;
   const amount = because('amount', micros, held.account.currency, why);
-  noteDecision(node, out, what, counterpartyName(node, held.account), node.self, amount);
+  noteDecision(step, what, counterpartyName(node, held.account), node.self, amount);
 }

@@ -1,7 +1,7 @@
 import { KEYS, type Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
 import { DISK_FULL } from '../../schema/disk-conditions.ts';
-import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
 import {
   AGREE,
   LIST_KEYS,
@@ -14,7 +14,7 @@ import {
   type Wrapped,
 } from '../../schema/key-kinds.ts';
 import { POD_FOUND, POD_KEPT, POD_KEY_COPY, POD_KEY_GIVEN, REFUSED } from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { findConsentFault } from '../../consent/consent.ts';
 import { READING_USE } from '../../schema/consent-documents.ts';
 import { allowsStorage } from '../../schema/location-policy.ts';
@@ -77,16 +77,16 @@ import { because } from '../../wording/reason.ts';
 const RETRY_US = 1_000_000;
 
 /** Asks the KEYS device to list its pod keys. Only the device knows for certain which keys this host has. */
-export function startKeys(node: Node, out: Outbox): void {
-  if (node.config.manifest.podStorage?.encryption === true) callKeysDevice(node, out, AGREE, {});
-  callKeysDevice(node, out, LIST_KEYS, { after: 0 });
+export function startKeys(step: Step): void {
+  if (step.node.config.manifest.podStorage?.encryption === true) callKeysDevice(step, AGREE, {});
+  callKeysDevice(step, LIST_KEYS, { after: 0 });
 }
 
-export function callKeysDevice(node: Node, out: Outbox, kind: number, body: unknown): number {
-  return send(node, out, kind, KEYS, body);
+export function callKeysDevice(step: Step, kind: number, body: unknown): number {
+  return send(step, kind, KEYS, body);
 }
 
-export function onKeysListed(node: Node, pods: PodHost, out: Outbox, { keys, next }: KeysListed): void {
+export function onKeysListed(step: Step, pods: PodHost, { keys, next }: KeysListed): void {
   for (const { pod, keyId } of keys) {
     // This host may have a key for a pod whose metadata it lost or never stored. Other hosts will resend the metadata.
     const entry =
@@ -94,14 +94,14 @@ export function onKeysListed(node: Node, pods: PodHost, out: Outbox, { keys, nex
     addKey(entry, keyId);
   }
   if (next !== 0) {
-    callKeysDevice(node, out, LIST_KEYS, { after: next });
+    callKeysDevice(step, LIST_KEYS, { after: next });
     return;
   }
   pods.areKeysListed = true;
   for (const entry of entriesInOrder(pods)) {
     if (entry.law.deletion === null) continue;
-    dropReplica(node, pods, entry, out);
-    if (entry.wanted !== entry.copy && entry.storing === 0) save(node, entry, out);
+    dropReplica(step, pods, entry);
+    if (entry.wanted !== entry.copy && entry.storing === 0) save(step, entry);
   }
 }
 
@@ -139,18 +139,19 @@ export function findDecryptFault(
 }
 
 /** Gives a gateway the pod's key so that it can encrypt a write. Creates the key if there is none. */
-export function onPodKey(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPodKey(step: Step, pods: PodHost, envelope: Envelope): void {
+  const { node, now } = step;
   const wanted = envelope.body as PodKeyWanted;
   const { owner, number } = wanted.policy.terms;
   const pod = podIdOf(node.pure, owner, number);
   const wrong = findKeyFault(node, pods, now, wanted, envelope, pod);
   if (wrong !== null) {
-    refuse(node, out, envelope, wrong);
+    refuse(step, envelope, wrong);
     return;
   }
-  const entry = openPod(node, pods, now, out, pod, wanted.policy);
+  const entry = openPod(step, pods, pod, wanted.policy);
   if ('code' in entry) {
-    refuse(node, out, envelope, entry);
+    refuse(step, envelope, entry);
     return;
   }
   const { from: to, origin, originBoot, n, attempt } = envelope;
@@ -169,11 +170,11 @@ export function onPodKey(node: Node, pods: PodHost, now: Now, out: Outbox, envel
     read: null,
   };
   if (entry.keys.length > 0) {
-    askWrap(node, pods, out, ask);
+    askWrap(step, pods, ask);
     return;
   }
   pods.keyAsks.set(node.nextN++, { ...ask, what: WAITING });
-  if (entry.minting === 0) entry.minting = callKeysDevice(node, out, NEW_KEY, { pod });
+  if (entry.minting === 0) entry.minting = callKeysDevice(step, NEW_KEY, { pod });
 }
 
 function findKeyFault(
@@ -198,9 +199,9 @@ function findKeyFault(
   return findDecryptFault(node, now, wanted, terms.owner, pod, envelope);
 }
 
-function askWrap(node: Node, pods: PodHost, out: Outbox, ask: KeyRequest): void {
+function askWrap(step: Step, pods: PodHost, ask: KeyRequest): void {
   const { pod, keyId, agreement } = ask;
-  pods.keyAsks.set(callKeysDevice(node, out, WRAP, { pod, keyId, agreement }), ask);
+  pods.keyAsks.set(callKeysDevice(step, WRAP, { pod, keyId, agreement }), ask);
 }
 
 /**
@@ -208,15 +209,14 @@ function askWrap(node: Node, pods: PodHost, out: Outbox, ask: KeyRequest): void 
  * the read. Wrapping is asynchronous, so `continueRead` authorises it again after each key.
  */
 export function sendPodContents(
-  node: Node,
+  step: Step,
   pods: PodHost,
-  now: Now,
-  out: Outbox,
   entry: PodEntry,
   address: ReplyAddress,
   read: PodRead,
   wrapped: KeyRequest['wrapped'] = [],
 ): void {
+  const { node, now } = step;
   const found =
     address.origin === read.owner
       ? { policy: entry.law.policy!, copy: copyForOwner(entry, read), keys: [], leftUs: 0 }
@@ -226,7 +226,7 @@ export function sendPodContents(
   if (next === undefined) {
     if (read.use !== READING_USE)
       entry.inUseUntilUs = Math.max(entry.inUseUntilUs, now.monoUs + found.leftUs);
-    replyTo(node, out, address, POD_FOUND, {
+    replyTo(step, address, POD_FOUND, {
       ...found,
       keys: wrapped.filter(({ keyId }) => needed.includes(keyId)),
     });
@@ -237,7 +237,7 @@ export function sendPodContents(
     const { agreement } = read;
     const { to, origin, originBoot, n, attempt } = address;
     const id = { pod: entry.pod, keyId: next, to, origin, originBoot, n, attempt };
-    askWrap(node, pods, out, {
+    askWrap(step, pods, {
       what: KEY_FOR_READ,
       ...id,
       agreement,
@@ -249,7 +249,7 @@ export function sendPodContents(
   }
   const detail = isFull ? because('key-request-limit') : because('key-not-received');
   const code = isFull ? OVERLOADED : NO_CAPABLE_NODE;
-  replyTo(node, out, address, REFUSED, { code, retryAfterUs: 500_000, detail, struck: [] });
+  replyTo(step, address, REFUSED, { code, retryAfterUs: 500_000, detail, struck: [] });
 }
 
 function copyForOwner({ copy }: PodEntry, { plan }: PodRead): PodCopy {
@@ -258,14 +258,13 @@ function copyForOwner({ copy }: PodEntry, { plan }: PodRead): PodCopy {
 
 /** Sends the pod's keys to the target hosts that have not acknowledged them. */
 export function pushKeys(
-  node: Node,
+  step: Step,
   pods: PodHost,
   entry: PodEntry,
-  now: Now,
-  out: Outbox,
   targets: readonly PlacementHost[],
   byWallUs: number,
 ): void {
+  const { node, now } = step;
   if (entry.keys.length === 0 || entry.destroying !== 0) return;
   for (const place of targets) {
     const { peer } = place;
@@ -279,7 +278,7 @@ export function pushKeys(
     for (const keyId of lacking) {
       if (pods.keyAsks.size >= node.config.parameters.maxPodRequests) return;
       const id = { to: peer, origin: node.self, originBoot: node.bootCount, n: node.nextN++, attempt: 0 };
-      askWrap(node, pods, out, {
+      askWrap(step, pods, {
         what: KEY_FOR_HOST,
         pod: entry.pod,
         keyId,
@@ -294,10 +293,11 @@ export function pushKeys(
 }
 
 /** Accepts a key from another host under the same conditions as a replica, and acknowledges it once it is stored. */
-export function onPodKeyCopy(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPodKeyCopy(step: Step, pods: PodHost, envelope: Envelope): void {
+  const { node, now } = step;
   const { policy, key, byWallUs } = envelope.body as PodKeyCopied;
   const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
-  const entry = learnMetadata(node, pods, now, out, { pod, policy, deletion: null, book: NO_CONSENT_LOG });
+  const entry = learnMetadata(step, pods, { pod, policy, deletion: null, book: NO_CONSENT_LOG });
   const rule = entry === null ? null : placementRuleOf(entry.law);
   const own = ownPlace(node, now);
   const isAsked = byWallUs > 0 && now.wallUs < byWallUs + WALL_SKEW_BOUND_US;
@@ -313,11 +313,11 @@ export function onPodKeyCopy(node: Node, pods: PodHost, now: Now, out: Outbox, e
     pods.keyAsks.size < node.config.parameters.maxPodRequests;
   const address = replyAddressOf(envelope);
   if (!isWelcome || entry.keys.includes(key.keyId)) {
-    acknowledgeKeys(node, out, address, pod, entry, isWelcome ? KEPT : NOT_KEPT);
+    acknowledgeKeys(step, address, pod, entry, isWelcome ? KEPT : NOT_KEPT);
     return;
   }
   const { keyId, wrapped } = key;
-  const asked = callKeysDevice(node, out, TAKE_KEY, { pod, keyId, wrapped });
+  const asked = callKeysDevice(step, TAKE_KEY, { pod, keyId, wrapped });
   pods.keyAsks.set(asked, {
     ...address,
     what: KEY_IMPORT,
@@ -331,8 +331,7 @@ export function onPodKeyCopy(node: Node, pods: PodHost, now: Now, out: Outbox, e
 }
 
 function acknowledgeKeys(
-  node: Node,
-  out: Outbox,
+  step: Step,
   address: ReplyAddress,
   pod: string,
   entry: PodEntry | null,
@@ -340,11 +339,11 @@ function acknowledgeKeys(
 ): void {
   const keys = [...(entry?.keys ?? [])];
   const law = keeping === KEPT ? null : (entry?.law ?? null);
-  replyTo(node, out, address, POD_KEPT, { pod, revision: 0, keeping, keys, law });
+  replyTo(step, address, POD_KEPT, { pod, revision: 0, keeping, keys, law });
 }
 
 /** Handles the result of creating or importing a key. A key id of 0 means that the key could not be stored. */
-export function onKeyStored(node: Node, pods: PodHost, out: Outbox, { n, body }: Envelope): PodEntry | null {
+export function onKeyStored(step: Step, pods: PodHost, { n, body }: Envelope): PodEntry | null {
   const { pod, keyId } = body as Keyed;
   const entry = pods.entries.get(pod);
   if (entry === undefined) return null;
@@ -352,7 +351,7 @@ export function onKeyStored(node: Node, pods: PodHost, out: Outbox, { n, body }:
   if (ask !== undefined) {
     pods.keyAsks.delete(n);
     if (keyId !== 0) addKey(entry, keyId);
-    acknowledgeKeys(node, out, ask, pod, entry, keyId === 0 ? NOT_KEPT : KEPT);
+    acknowledgeKeys(step, ask, pod, entry, keyId === 0 ? NOT_KEPT : KEPT);
     return null;
   }
   if (entry.minting !== n) return null;
@@ -362,16 +361,17 @@ export function onKeyStored(node: Node, pods: PodHost, out: Outbox, { n, body }:
   for (const [waiting, one] of asks) {
     if (one.what !== WAITING || one.pod !== pod) continue;
     pods.keyAsks.delete(waiting);
-    if (keyId !== 0) askWrap(node, pods, out, { ...one, what: KEY_FOR_GATEWAY, keyId });
+    if (keyId !== 0) askWrap(step, pods, { ...one, what: KEY_FOR_GATEWAY, keyId });
     else {
       const refused = { retryAfterUs: 0, ...diskFault(DISK_FULL), struck: [] };
-      replyTo(node, out, one, REFUSED, refused);
+      replyTo(step, one, REFUSED, refused);
     }
   }
   return entry;
 }
 
-export function onWrapped(node: Node, pods: PodHost, now: Now, out: Outbox, { n, body }: Envelope): void {
+export function onWrapped(step: Step, pods: PodHost, { n, body }: Envelope): void {
+  const { node, now } = step;
   const ask = pods.keyAsks.get(n);
   if (ask === undefined) return;
   pods.keyAsks.delete(n);
@@ -384,33 +384,26 @@ export function onWrapped(node: Node, pods: PodHost, now: Now, out: Outbox, { n,
     const place = placesOfPeerHosts(node, pods.peerHosts, now).find(({ peer }) => peer === ask.to);
     if (place === undefined || !mayHaveKey(place)) return;
     if (!mayExport(node, pods, entry, now, place, byWallUs)) return;
-    replyTo(node, out, ask, POD_KEY_COPY, {
+    replyTo(step, ask, POD_KEY_COPY, {
       policy: entry.law.policy,
       key: { keyId, wrapped },
       byWallUs,
     });
   } else if (isGone || wrapped === null) {
     const { code, detail } = isGone ? GONE : fault(NOT_READY, because('key-wrap-failed'));
-    replyTo(node, out, ask, REFUSED, { code, retryAfterUs: 500_000, detail, struck: [] });
+    replyTo(step, ask, REFUSED, { code, retryAfterUs: 500_000, detail, struck: [] });
   } else if (ask.what === KEY_FOR_GATEWAY)
-    replyTo(node, out, ask, POD_KEY_GIVEN, { pod: ask.pod, key: { keyId, wrapped } });
-  else continueRead(node, pods, now, out, entry, { ...ask, wrapped: [...ask.wrapped, { keyId, wrapped }] });
+    replyTo(step, ask, POD_KEY_GIVEN, { pod: ask.pod, key: { keyId, wrapped } });
+  else continueRead(step, pods, entry, { ...ask, wrapped: [...ask.wrapped, { keyId, wrapped }] });
 }
 
 /** Authorises a read again after a key was wrapped, and continues it. */
-function continueRead(
-  node: Node,
-  pods: PodHost,
-  now: Now,
-  out: Outbox,
-  entry: PodEntry,
-  ask: KeyRequest,
-): void {
+function continueRead(step: Step, pods: PodHost, entry: PodEntry, ask: KeyRequest): void {
   const read = ask.read as PodRead;
-  const wrong = findUseFault(node, pods, now, read, ask, entry, true);
-  if (wrong === null) sendPodContents(node, pods, now, out, entry, ask, read, ask.wrapped);
+  const wrong = findUseFault(step.node, pods, step.now, read, ask, entry, true);
+  if (wrong === null) sendPodContents(step, pods, entry, ask, read, ask.wrapped);
   else {
     const refused = { code: wrong.code, retryAfterUs: 500_000, detail: wrong.detail, struck: [] };
-    replyTo(node, out, ask, REFUSED, refused);
+    replyTo(step, ask, REFUSED, refused);
   }
 }

@@ -1,7 +1,6 @@
 import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
-import type { Outbox } from '../../kernel/envelope.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { findPodPolicyFault } from '../../schema/pod-documents.ts';
 import type { PodPolicy } from '../../schema/pod-terms.ts';
 import { DEADLINE_EXCEEDED, NO_ELIGIBLE_NODE, NOT_ADMITTED } from '../../schema/outcomes.ts';
@@ -50,18 +49,12 @@ export function findNewPodFault(node: Node, pods: PodHost, now: Now, pod: string
 }
 
 /** Merges a write's policy. Returns the pod's entry if this host is the primary, otherwise the error. */
-export function openPod(
-  node: Node,
-  pods: PodHost,
-  now: Now,
-  out: Outbox,
-  pod: string,
-  policy: PodPolicy,
-): PodEntry | Fault {
+export function openPod(step: Step, pods: PodHost, pod: string, policy: PodPolicy): PodEntry | Fault {
+  const { node, now } = step;
   const unpaid = findNewPodFault(node, pods, now, pod, policy.terms.owner);
   if (unpaid !== null) return unpaid;
   const metadata = { pod, policy: policy as PodMetadata['policy'], deletion: null, book: NO_CONSENT_LOG };
-  const entry = learnMetadata(node, pods, now, out, metadata);
+  const entry = learnMetadata(step, pods, metadata);
   if (entry === null) return capacityFault(because('pod-limit'));
   const rule = placementRuleOf(entry.law);
   if (rule === null || isDeletedOrExpired(entry, now)) return GONE;

@@ -1,8 +1,8 @@
 import type { Now } from '../../kernel/time.ts';
 import { DISK_FULL } from '../../schema/disk-conditions.ts';
-import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
 import { REFUSED } from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../../base/refusals.ts';
 import { reply } from '../../base/send.ts';
 import { allowsStorage, isDurablePlace, type PlaceRule } from '../../schema/location-policy.ts';
@@ -44,10 +44,10 @@ export function diskFault(condition: number): Fault {
 
 export const GONE = fault(NO_ELIGIBLE_NODE, because('pod-deleted'));
 
-export function refuse(node: Node, out: Outbox, envelope: Envelope, wrong: Fault): void {
+export function refuse(step: Step, envelope: Envelope, wrong: Fault): void {
   const { code, detail, retryAfterUs = 500_000 } = wrong;
-  if (code === NOT_ADMITTED) countRefusal(node, REFUSAL_UNADMITTED);
-  reply(node, out, envelope, REFUSED, { code, retryAfterUs, detail, struck: [] });
+  if (code === NOT_ADMITTED) countRefusal(step.node, REFUSAL_UNADMITTED);
+  reply(step, envelope, REFUSED, { code, retryAfterUs, detail, struck: [] });
 }
 
 /** Returns null if this host is the pod's primary: the first eligible host that is not suspected. */

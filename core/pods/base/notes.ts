@@ -4,9 +4,8 @@ import type { Now } from '../../kernel/time.ts';
 import { isDeparting } from '../../membership/affiliation.ts';
 import { memberStateOf } from '../../membership/members.ts';
 import { LEFT, SUSPECT } from '../../membership/member.ts';
-import type { Outbox } from '../../kernel/envelope.ts';
 import * as kinds from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { noteDecision } from '../../base/send.ts';
 import { allowsStorage, type PlaceRule } from '../../schema/location-policy.ts';
 import {
@@ -32,13 +31,12 @@ import { because, type Reason } from '../../wording/reason.ts';
 /** Reports pod placement and its reasons to the observer. Nothing here affects the host's behaviour. */
 
 export function notePlacement(
-  node: Node,
+  step: Step,
   pods: PodHost,
   entry: PodEntry,
   holders: readonly PlacementHost[],
-  now: Now,
-  out: Outbox,
 ): void {
+  const { node, now } = step;
   const rule = placementRuleOf(entry.law);
   if (rule === null) return;
   const others = rankHosts(node, entry.pod, placesOf(node, pods.peerHosts, now)).map((place) => ({
@@ -52,8 +50,7 @@ export function notePlacement(
   if (fingerprint === entry.placed) return;
   entry.placed = fingerprint;
   noteDecision(
-    node,
-    out,
+    step,
     kinds.NOTE_POD_PLACED,
     entry.pod,
     holders[0]?.peer ?? node.self,
@@ -89,26 +86,19 @@ function describeRule({ law }: PodEntry, { selectors, required }: PlaceRule): Re
 
 /** After a write, reports that a replica was added to or removed from this disk. */
 export function noteStored(
-  node: Node,
+  step: Step,
   entry: PodEntry,
   had: boolean,
   isOver: boolean,
   tasks: readonly Task[],
-  out: Outbox,
 ): void {
+  const { node } = step;
   if (had === (entry.copy !== null)) return;
   if (!had) {
     const bringer = tasks.find(({ what }) => what !== CONTINUE_OPERATION);
     const isOwners = tasks.some(({ what }) => what === CONTINUE_OPERATION);
-    noteDecision(
-      node,
-      out,
-      kinds.NOTE_POD_KEPT,
-      entry.pod,
-      isOwners ? node.self : (bringer?.to ?? node.self),
-      '',
-    );
-  } else noteDecision(node, out, kinds.NOTE_POD_GONE, entry.pod, node.self, reasonGone(node, entry, isOver));
+    noteDecision(step, kinds.NOTE_POD_KEPT, entry.pod, isOwners ? node.self : (bringer?.to ?? node.self), '');
+  } else noteDecision(step, kinds.NOTE_POD_GONE, entry.pod, node.self, reasonGone(node, entry, isOver));
 }
 
 function reasonGone(node: Node, entry: PodEntry, isOver: boolean): Reason {
@@ -123,7 +113,8 @@ function reasonGone(node: Node, entry: PodEntry, isOver: boolean): Reason {
 }
 
 /** Reports, once, a replica that has violated its policy for longer than `podMoveUs` (R6.1-6). */
-export function noteMisplaced(node: Node, entry: PodEntry, now: Now, out: Outbox): void {
+export function noteMisplaced(step: Step, entry: PodEntry): void {
+  const { node, now } = step;
   const rule = placementRuleOf(entry.law);
   const here = { ...ownPlace(node, now), isLeaving: false };
   if (entry.copy === null || rule === null || mayHold(rule, here)) {
@@ -135,27 +126,22 @@ export function noteMisplaced(node: Node, entry: PodEntry, now: Now, out: Outbox
   if (entry.isAstrayTold || now.monoUs - entry.astrayUs < node.config.parameters.podMoveUs) return;
   entry.isAstrayTold = true;
   const why = because('replica-outside-policy', describeRule(entry, rule), here.region);
-  noteDecision(node, out, kinds.NOTE_POD_ASTRAY, entry.pod, node.self, why);
+  noteDecision(step, kinds.NOTE_POD_ASTRAY, entry.pod, node.self, why);
 }
 
-export function noteDeclined(node: Node, out: Outbox, pod: string, from: Peer, why: Reason): void {
-  noteDecision(node, out, kinds.NOTE_POD_DECLINED, pod, from, why);
+export function noteDeclined(step: Step, pod: string, from: Peer, why: Reason): void {
+  noteDecision(step, kinds.NOTE_POD_DECLINED, pod, from, why);
 }
 
-export function notePending(
-  node: Node,
-  pods: PodHost,
-  entry: PodEntry,
-  missing: readonly Peer[],
-  out: Outbox,
-): void {
+export function notePending(step: Step, pods: PodHost, entry: PodEntry, missing: readonly Peer[]): void {
+  const { node } = step;
   const others: kinds.RejectedCandidate[] = missing.slice(0, kinds.MAX_REJECTED).map((peer) => ({
     peer,
     cluster: peer === node.self ? node.config.manifest.region : (pods.peerHosts.get(peer)?.region ?? ''),
     reason: absenceOf(node, peer),
   }));
   const why = because('deletion-unconfirmed', missing.length, awaitedFor(pods, entry).length);
-  noteDecision(node, out, kinds.NOTE_POD_PENDING, entry.pod, node.self, why, others);
+  noteDecision(step, kinds.NOTE_POD_PENDING, entry.pod, node.self, why, others);
 }
 
 function absenceOf(node: Node, peer: Peer): number {

@@ -1,9 +1,9 @@
 import { KEYS, NOBODY, type Peer } from '../../kernel/peers.ts';
 import { NEVER_US, type Now } from '../../kernel/time.ts';
 import { drainReasonOf } from '../../membership/affiliation.ts';
-import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
 import * as kinds from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { reply, send } from '../../base/send.ts';
 import { findPodPolicyFault, podIdOf } from '../../schema/pod-documents.ts';
 import {
@@ -60,7 +60,8 @@ const HOST_STATUS = ['boot', 'region', 'trust', 'agreement', 'isLeaving', 'isQua
 const NO_ANSWER = because('pod-request-timed-out');
 
 /** Handles a pod request at a gateway, from the owner or a consented reader. */
-export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPodRequest(step: Step, client: PodClient, envelope: Envelope): void {
+  const { node, now } = step;
   const { origin, originBoot, n, kind, attempt } = envelope;
   const known = client.pending.get(origin, originBoot, n);
   if (known !== undefined) {
@@ -75,15 +76,15 @@ export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbo
   if (draining !== null || slot === null) {
     const code = draining === null ? OVERLOADED : NOT_READY;
     const detail = draining ?? because('gateway-pod-request-limit');
-    reply(node, out, envelope, kinds.REFUSED, { code, retryAfterUs: ROUND_US, detail, struck: [] });
+    reply(step, envelope, kinds.REFUSED, { code, retryAfterUs: ROUND_US, detail, struck: [] });
     return;
   }
   const wrong = findFault(node, now, envelope);
   if (wrong !== null) {
-    refuse(node, out, envelope, { ...wrong, retryAfterUs: 0 });
+    refuse(step, envelope, { ...wrong, retryAfterUs: 0 });
     return;
   }
-  if (slot.displaced !== null) displace(node, client, slot.displaced, out);
+  if (slot.displaced !== null) displace(step, client, slot.displaced);
   const body = bodyFor(node, client, kind, envelope.body);
   const { timeLeftUs } = body as PodWrite;
   const request: PendingRequest = {
@@ -109,16 +110,16 @@ export function onPodRequest(node: Node, client: PodClient, now: Now, out: Outbo
   client.bodies.byKey.set(request.key, body);
   if (!client.isAgreeing) {
     client.isAgreeing = true;
-    send(node, out, kinds.AGREE, KEYS, {});
+    send(step, kinds.AGREE, KEYS, {});
   }
   client.pending.add(request, request.dueUs);
-  if (client.nextRenewUs <= now.monoUs) renew(node, client, now, out);
-  askNext(node, client, request, now, out);
+  if (client.nextRenewUs <= now.monoUs) renew(step, client);
+  askNext(step, client, request);
 }
 
-function displace(node: Node, client: PodClient, request: PendingRequest, out: Outbox): void {
+function displace(step: Step, client: PodClient, request: PendingRequest): void {
   const error = displacedFault(request.isDoubtful || mayBeApplied(request));
-  finish(node, client, request, out, kinds.REFUSED, { ...error, retryAfterUs: ROUND_US, struck: [] });
+  finish(step, client, request, kinds.REFUSED, { ...error, retryAfterUs: ROUND_US, struck: [] });
 }
 
 /** Adds the gateway's region to a read, and its known pod hosts to a deletion. */
@@ -153,7 +154,8 @@ function podOf(node: Node, kind: number, body: unknown): string {
 }
 
 /** Sends the request to the next host. After all hosts, it waits and starts again, until the deadline. */
-function askNext(node: Node, client: PodClient, request: PendingRequest, now: Now, out: Outbox): void {
+function askNext(step: Step, client: PodClient, request: PendingRequest): void {
+  const { node, now } = step;
   const body = client.bodies.byKey.get(request.key);
   const places = candidatesFor(node, client.peerHosts, now, request, body);
   const next = places.find(({ peer }) => !request.tried.includes(peer));
@@ -164,7 +166,7 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
   // Only stray replicas (plaintext under a policy that requires encryption) were found, so return those.
   if (next === undefined && client.found.byKey.has(request.key)) {
     request.opened = [];
-    decryptNext(node, client, request, now, out);
+    decryptNext(step, client, request);
     return;
   }
   if (next === undefined || client.agreement === '') {
@@ -192,7 +194,7 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
     const { policy, opening, notAfterWallUs } = body as PodWrite;
     const { region } = node.config.manifest;
     request.stage = FETCHING_KEY;
-    sendToHost(node, client, request, now, out, kinds.POD_KEY, {
+    sendToHost(step, client, request, kinds.POD_KEY, {
       policy,
       opening,
       agreement,
@@ -201,7 +203,7 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
     });
   } else {
     const isReading = request.kind === kinds.POD_READ;
-    sendToHost(node, client, request, now, out, request.kind, {
+    sendToHost(step, client, request, request.kind, {
       ...(body as object),
       ...(isReading ? { agreement } : {}),
     });
@@ -210,11 +212,9 @@ function askNext(node: Node, client: PodClient, request: PendingRequest, now: No
 
 /** Sends a message to the request's current host and starts the timeout. */
 function sendToHost(
-  node: Node,
+  { node, now, out }: Step,
   client: PodClient,
   request: PendingRequest,
-  now: Now,
-  out: Outbox,
   kind: number,
   body: object,
 ): void {
@@ -233,22 +233,16 @@ function sendToHost(
 }
 
 /** Handles a pod host's reply. Returns false if no request is waiting for it. */
-export function onPodAnswer(
-  node: Node,
-  client: PodClient,
-  now: Now,
-  out: Outbox,
-  envelope: Envelope,
-): boolean {
+export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): boolean {
   const { origin, originBoot, n, from, kind, body } = envelope;
   const request = client.pending.get(origin, originBoot, n);
-  if (request === undefined || (from !== node.self && !client.peerHosts.has(from))) return false;
+  if (request === undefined || (from !== step.node.self && !client.peerHosts.has(from))) return false;
   if (request.stage === ENCRYPTING || request.stage === DECRYPTING) return true;
   if (kind === kinds.POD_KEY_GIVEN) {
     if (request.stage === FETCHING_KEY && request.asked === from) {
       const { content } = client.bodies.byKey.get(request.key) as PodWrite;
       request.stage = ENCRYPTING;
-      request.asking = requestEncrypt(node, out, request, content, body as PodKeyGiven);
+      request.asking = requestEncrypt(step, request, content, body as PodKeyGiven);
     }
     return true;
   }
@@ -259,14 +253,14 @@ export function onPodAnswer(
     request.opened = [];
     client.found.byKey.set(
       request.key,
-      stray === undefined ? found : mergeReadReplies(node, read, stray, found),
+      stray === undefined ? found : mergeReadReplies(step.node, read, stray, found),
     );
-    if (origin !== read.owner || !isStray(found)) decryptNext(node, client, request, now, out);
-    else if (request.asked === from || request.asked === NOBODY) askNext(node, client, request, now, out);
+    if (origin !== read.owner || !isStray(found)) decryptNext(step, client, request);
+    else if (request.asked === from || request.asked === NOBODY) askNext(step, client, request);
     return true;
   }
   if (kind !== kinds.REFUSED) {
-    finish(node, client, request, out, kind, body);
+    finish(step, client, request, kind, body);
     return true;
   }
   const { code } = body as kinds.Refused;
@@ -280,7 +274,7 @@ export function onPodAnswer(
     // An earlier host that timed out may have applied the write.
     const isDone = request.isDoubtful && request.kind === kinds.POD_WRITE;
     const said = { ...(body as kinds.Refused), code: isDone ? UNKNOWN_OUTCOME : code };
-    finish(node, client, request, out, kind, said);
+    finish(step, client, request, kind, said);
     return true;
   }
   const hadCause = request.code === OVERLOADED || request.code === NOT_READY;
@@ -294,7 +288,7 @@ export function onPodAnswer(
       : request.code === code && request.retryAfterUs === (body as kinds.Refused).retryAfterUs,
     'a host’s error or retry delay is lost',
   );
-  if (request.asked === from) askNext(node, client, request, now, out);
+  if (request.asked === from) askNext(step, client, request);
   return true;
 }
 
@@ -303,44 +297,31 @@ function recordFault(request: PendingRequest, { code, detail, retryAfterUs = 0 }
 }
 
 /** Decrypts the next version, or replies once all are decrypted. */
-function decryptNext(node: Node, client: PodClient, request: PendingRequest, now: Now, out: Outbox): void {
+function decryptNext(step: Step, client: PodClient, request: PendingRequest): void {
   const found = client.found.byKey.get(request.key) as PodFound;
   let version = nextVersion(found, request.opened);
   for (; version !== null && version.content.keyId === 0; version = nextVersion(found, request.opened))
     request.opened.push(version.content);
   if (version === null) {
-    finish(node, client, request, out, kinds.POD_FOUND, withPlaintext(found, request.opened));
+    finish(step, client, request, kinds.POD_FOUND, withPlaintext(found, request.opened));
     return;
   }
   request.stage = DECRYPTING;
-  request.asking = requestDecrypt(node, out, request.pod, found, version);
-  if (request.asking === 0) skipHost(node, client, request, now, out, because('decryption-key-missing'));
+  request.asking = requestDecrypt(step, request.pod, found, version);
+  if (request.asking === 0) skipHost(step, client, request, because('decryption-key-missing'));
 }
 
 /** Skips a host whose reply was unusable, and tries the next. */
-function skipHost(
-  node: Node,
-  client: PodClient,
-  request: PendingRequest,
-  now: Now,
-  out: Outbox,
-  detail: Reason,
-): void {
+function skipHost(step: Step, client: PodClient, request: PendingRequest, detail: Reason): void {
   recordFault(request, fault(NO_ELIGIBLE_NODE, detail));
-  askNext(node, client, request, now, out);
+  askNext(step, client, request);
 }
 
 /** Handles a reply from the KEYS device: this gateway's wrapping key, or encrypted or decrypted content. */
-export function onPodClientKeys(
-  node: Node,
-  client: PodClient,
-  now: Now,
-  out: Outbox,
-  { kind, n, body }: Envelope,
-): void {
+export function onPodClientKeys(step: Step, client: PodClient, { kind, n, body }: Envelope): void {
   if (kind === kinds.AGREED) {
     client.agreement = (body as kinds.Agreed).agreement;
-    wakeWaiting(client, now);
+    wakeWaiting(client, step.now);
     return;
   }
   // Ignore id 0, which would match every request that has no pending KEYS call.
@@ -349,14 +330,14 @@ export function onPodClientKeys(
   if (request === undefined) return;
   request.asking = 0;
   const { content } = body as kinds.Sealed;
-  if (content === null) skipHost(node, client, request, now, out, because('decryption-failed'));
+  if (content === null) skipHost(step, client, request, because('decryption-failed'));
   else if (kind === kinds.SEALED) {
     const write = client.bodies.byKey.get(request.key) as PodWrite;
     request.stage = AT_HOST;
-    sendToHost(node, client, request, now, out, kinds.POD_WRITE, { ...write, content, opening: null });
+    sendToHost(step, client, request, kinds.POD_WRITE, { ...write, content, opening: null });
   } else {
     request.opened.push(content);
-    decryptNext(node, client, request, now, out);
+    decryptNext(step, client, request);
   }
 }
 
@@ -385,10 +366,9 @@ export function onPodHostUnreached({ pending }: PodClient, now: Now, host: Peer)
 }
 
 function finish(
-  node: Node,
+  { node, out }: Step,
   client: PodClient,
   request: PendingRequest,
-  out: Outbox,
   kind: number,
   body: unknown,
 ): void {
@@ -399,13 +379,14 @@ function finish(
   out.send(kind, node.self, origin, origin, originBoot, n, attempt, body);
 }
 
-export function onPodClientAlarm(node: Node, client: PodClient, now: Now, out: Outbox): void {
+export function onPodClientAlarm(step: Step, client: PodClient): void {
+  const { now } = step;
   const { pending } = client;
   for (let due = pending.firstDue(now.monoUs); due !== undefined; due = pending.firstDue(now.monoUs)) {
     if (now.monoUs < due.dueUs) {
       // Timeout: the host may have applied the request.
       if (mayBeApplied(due)) due.isDoubtful = true;
-      askNext(node, client, due, now, out);
+      askNext(step, client, due);
       continue;
     }
     const isDoubtful = due.isDoubtful || mayBeApplied(due);
@@ -413,9 +394,9 @@ export function onPodClientAlarm(node: Node, client: PodClient, now: Now, out: O
     const isRefused = !isDoubtful && due.asked === NOBODY;
     const detail = isRefused ? due.detail : NO_ANSWER;
     const retryAfterUs = isRefused ? due.retryAfterUs : 0;
-    finish(node, client, due, out, kinds.REFUSED, { code, retryAfterUs, detail, struck: [] });
+    finish(step, client, due, kinds.REFUSED, { code, retryAfterUs, detail, struck: [] });
   }
-  if (now.monoUs >= nextPodClientUs(client)) renew(node, client, now, out);
+  if (now.monoUs >= nextPodClientUs(client)) renew(step, client);
 }
 
 /** Returns true if a host has been sent the request and may have changed the pod. */
@@ -423,10 +404,11 @@ function mayBeApplied({ asked, kind, stage }: PendingRequest): boolean {
   return asked !== NOBODY && kind !== kinds.POD_READ && stage === AT_HOST;
 }
 
-function renew(node: Node, client: PodClient, now: Now, out: Outbox): void {
+function renew(step: Step, client: PodClient): void {
+  const { node, now } = step;
   client.nextRenewUs = now.monoUs + node.config.parameters.podRenewUs;
   forgetRemovedHosts(node, client.peerHosts, now);
-  renewLeases(node, client.peerHosts, now, out, false);
+  renewLeases(step, client.peerHosts, false);
 }
 
 /** An idle gateway sets no timer and sends nothing to pod hosts. */

@@ -1,7 +1,6 @@
-import type { Outbox } from '../../kernel/envelope.ts';
 import { OPEN, SEAL } from '../../schema/key-kinds.ts';
 import { POD_WRITE } from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Step } from '../node.ts';
 import type { Ref } from '../../kernel/shape.ts';
 import { ciphertextBindingHash } from '../../schema/pod-documents.ts';
 import { callKeysDevice } from '../access/keys.ts';
@@ -30,15 +29,14 @@ interface RequestOfPod {
 
 /** Starts encrypting content with the key from a host. Returns the KEYS request id. */
 export function requestEncrypt(
-  node: Node,
-  out: Outbox,
+  step: Step,
   { pod, origin, originBoot, n }: RequestOfPod,
   content: Ref,
   { key }: PodKeyGiven,
 ): number {
-  const bound = ciphertextBindingHash(node.pure, pod, origin, originBoot, n);
+  const bound = ciphertextBindingHash(step.node.pure, pod, origin, originBoot, n);
   const { keyId, wrapped } = key;
-  return callKeysDevice(node, out, SEAL, { pod, keyId, wrapped, content, bound });
+  return callKeysDevice(step, SEAL, { pod, keyId, wrapped, content, bound });
 }
 
 /** Returns the next version to decrypt, or null if all are done. */
@@ -49,8 +47,7 @@ export function nextVersion({ copy }: PodFound, opened: readonly Ref[]): Version
 
 /** Starts decrypting a version. Returns the KEYS request id, or 0 if the key is missing. */
 export function requestDecrypt(
-  node: Node,
-  out: Outbox,
+  step: Step,
   pod: string,
   { keys }: PodFound,
   { content, writer, writerBoot, n }: Version,
@@ -58,8 +55,8 @@ export function requestDecrypt(
   const { keyId } = content;
   const key = keys.find((one) => one.keyId === keyId);
   if (key === undefined) return 0;
-  const bound = ciphertextBindingHash(node.pure, pod, writer, writerBoot, n);
-  return callKeysDevice(node, out, OPEN, { pod, keyId, wrapped: key.wrapped, content, bound });
+  const bound = ciphertextBindingHash(step.node.pure, pod, writer, writerBoot, n);
+  return callKeysDevice(step, OPEN, { pod, keyId, wrapped: key.wrapped, content, bound });
 }
 
 export function withPlaintext({ policy, copy, leftUs }: PodFound, opened: readonly Ref[]): PodFound {

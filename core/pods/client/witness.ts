@@ -2,10 +2,8 @@ import { store } from '../../base/device-calls.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { DISK_FINE } from '../../schema/disk-conditions.ts';
 import { recordOf, type DiskRecord } from '../../schema/disk-records.ts';
-import type { Now } from '../../kernel/time.ts';
-import type { Outbox } from '../../kernel/envelope.ts';
 import { hasType } from '../../schema/manifest.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { createPodClient, type PodClient } from './state.ts';
 import { KNOWN_HOSTS_KEY, MAX_KNOWN_HOSTS } from '../../schema/pod-records.ts';
 
@@ -18,13 +16,14 @@ function isWitness({ config, pods }: Node): boolean {
   return hasType(config.manifest, 'gateway') && pods === null;
 }
 
-export function witnessPodHost(node: Node, peer: Peer, out: Outbox): void {
+export function witnessPodHost(step: Step, peer: Peer): void {
+  const { node } = step;
   if (!isWitness(node)) return;
   const client = (node.podClient ??= createPodClient());
   if (client.circle.includes(peer) || client.circle.length >= MAX_KNOWN_HOSTS) return;
   client.circle.push(peer);
   client.circle.sort((left, right) => node.pure.rank(left) - node.pure.rank(right));
-  storeWitness(node, client, out);
+  storeWitness(step, client);
 }
 
 export function restoreWitness(node: Node, { circle }: DiskRecord): void {
@@ -33,18 +32,18 @@ export function restoreWitness(node: Node, { circle }: DiskRecord): void {
   client.circle = [...circle.hosts];
 }
 
-function storeWitness(node: Node, client: PodClient, out: Outbox): void {
+function storeWitness(step: Step, client: PodClient): void {
   if (client.circleStoring !== 0) return;
   client.circleFlying = client.circle.length;
   const circle = { hosts: [...client.circle], seenWallUs: 0, removals: null };
   const writes = [{ key: KNOWN_HOSTS_KEY, record: recordOf({ circle }) }];
-  client.circleStoring = store(node, out, 'known-hosts', writes);
+  client.circleStoring = store(step, 'known-hosts', writes);
 }
 
 /** A failed write is retried when the next host joins. */
-export function onWitnessStored(node: Node, _now: Now, out: Outbox, n: number, condition: number): void {
-  const { podClient: client } = node;
+export function onWitnessStored(step: Step, n: number, condition: number): void {
+  const { podClient: client } = step.node;
   if (client === null || client.circleStoring !== n) return;
   client.circleStoring = 0;
-  if (condition === DISK_FINE && client.circleFlying < client.circle.length) storeWitness(node, client, out);
+  if (condition === DISK_FINE && client.circleFlying < client.circle.length) storeWitness(step, client);
 }

@@ -1,6 +1,6 @@
 import type { Peer } from '../../kernel/peers.ts';
 import { HOUR_US, type Now } from '../../kernel/time.ts';
-import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
 import { noteDecision, reply } from '../../base/send.ts';
 import { mayCommand } from '../../membership/affiliation.ts';
 import { addressOf, hasDeparted } from '../../membership/members.ts';
@@ -9,7 +9,7 @@ import { NOT_ADMITTED, NOT_READY } from '../../schema/outcomes.ts';
 import type { ClockReading, PodOverride } from '../../schema/pod-records.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { isRemoved } from '../../trust/genesis.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { fault, refuse } from '../base/errors.ts';
 import type { PodHost } from '../base/state.ts';
 import { because, type Reason } from '../../wording/reason.ts';
@@ -37,7 +37,8 @@ function normalGapUs(node: Node): number {
 }
 
 /** Compares the wall clock with the last recorded time. Call it before anything that may serve or erase a replica. */
-export function watchClock(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+export function watchClock(step: Step, pods: PodHost): void {
+  const { node, now } = step;
   const gapUs = now.wallUs - pods.seenWallUs;
   if (pods.seenWallUs === 0 || Math.abs(gapUs) <= normalGapUs(node)) return;
   pods.seenWallUs = now.wallUs;
@@ -45,19 +46,19 @@ export function watchClock(node: Node, pods: PodHost, now: Now, out: Outbox): vo
   const totalUs = (pods.unconfirmedUs ?? 0) + gapUs;
   pods.unconfirmedUs = totalUs > normalGapUs(node) ? totalUs : 0;
   markChanged(pods, now);
-  if (pods.unconfirmedUs > 0) noteAbsence(node, out, because('clock-jumped'));
+  if (pods.unconfirmedUs > 0) noteAbsence(step, because('clock-jumped'));
   // If the clock went far back, the length of the absence is unknown.
-  if (Math.abs(gapUs) > node.config.parameters.podAwayUs) beginQuarantine(node, pods, now, out);
+  if (Math.abs(gapUs) > node.config.parameters.podAwayUs) beginQuarantine(step, pods);
 }
 
-export function beginQuarantine(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+export function beginQuarantine(step: Step, pods: PodHost): void {
   pods.isQuarantined = true;
   // The quarantine is stored in one record with the clock gap, which is written only if the gap is not null.
   pods.unconfirmedUs ??= 0;
-  markChanged(pods, now);
+  markChanged(pods, step.now);
   // Only answers to requests that are sent from now on count.
   for (const peerHost of pods.peerHosts.values()) Object.assign(peerHost, { hasTold: false, askedN: 0 });
-  noteAbsence(node, out, because('quarantine-began'));
+  noteAbsence(step, because('quarantine-began'));
 }
 
 /** The pod hosts whose metadata this host must merge before its quarantine ends. Removed hosts cannot answer. */
@@ -73,30 +74,30 @@ export function awaitedHosts(node: Node, { circle, absent, unheard, peerHosts }:
  * Ends the quarantine once all other hosts' metadata is on disk here. Quarantined hosts also send metadata, so they can
  * release each other. This host first waits for a warm-up, to learn of hosts that joined during its absence.
  */
-export function reconcile(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+export function reconcile(step: Step, pods: PodHost): void {
+  const { node, now } = step;
   if (isRemoved(node.config.genesis, node.self)) return;
   if (!pods.isQuarantined || now.monoUs < pods.readyUs || awaitedHosts(node, pods).length > 0) return;
   for (const { lawSeq, storedLawSeq } of pods.entries.values()) if (storedLawSeq < lawSeq) return;
   pods.isQuarantined = false;
   markChanged(pods, now);
-  noteAbsence(node, out, because('quarantine-ended'));
+  noteAbsence(step, because('quarantine-ended'));
 }
 
 /** Confirms the time if another host's clock agrees. Hosts on one machine share a clock, so they cannot confirm its jumps. */
 export function onPeerClock(
-  node: Node,
+  step: Step,
   pods: PodHost,
-  now: Now,
-  out: Outbox,
   peer: Peer,
   { wallUs, isUnconfirmed }: ClockReading,
 ): void {
+  const { node, now } = step;
   const toleranceUs = Math.min(WALL_SKEW_BOUND_US, normalGapUs(node));
   if (!hasUnconfirmedClock(pods) || Math.abs(wallUs - now.wallUs) > toleranceUs) return;
   if (isUnconfirmed && machineOf(addressOf(node, peer)) === machineOf(node.config.address)) return;
   pods.unconfirmedUs = 0;
   markChanged(pods, now);
-  noteDecision(node, out, NOTE_POD_ABSENCE, '', peer, because('clock-confirmed'));
+  noteDecision(step, NOTE_POD_ABSENCE, '', peer, because('clock-confirmed'));
 }
 
 /** Returns the host name in a URL. Any other address, such as a simulated node's name, counts as a separate machine. */
@@ -114,10 +115,10 @@ export function confirmedTime({ unconfirmedUs }: PodHost, now: Now): Now {
 }
 
 /** Carries out an operator's order to release the quarantine or to confirm the clock, and replies with what it changed. */
-export function onPodOverride(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
-  if (!mayCommand(node, envelope.from)) {
+export function onPodOverride(step: Step, pods: PodHost, envelope: Envelope): void {
+  if (!mayCommand(step.node, envelope.from)) {
     const detail = because('override-operator-only');
-    refuse(node, out, envelope, { code: NOT_ADMITTED, detail, retryAfterUs: 0 });
+    refuse(step, envelope, { code: NOT_ADMITTED, detail, retryAfterUs: 0 });
     return;
   }
   const order = envelope.body as PodOverride;
@@ -125,7 +126,7 @@ export function onPodOverride(node: Node, pods: PodHost, now: Now, out: Outbox, 
     release: order.release && pods.isQuarantined,
     confirmClock: order.confirmClock && hasUnconfirmedClock(pods),
   };
-  const log = (why: Reason): void => noteDecision(node, out, NOTE_POD_OVERRIDE, '', envelope.from, why);
+  const log = (why: Reason): void => noteDecision(step, NOTE_POD_OVERRIDE, '', envelope.from, why);
   if (done.release) {
     pods.isQuarantined = false;
     log(because('quarantine-released', because('pods-may-reappear')));
@@ -134,8 +135,8 @@ export function onPodOverride(node: Node, pods: PodHost, now: Now, out: Outbox, 
     pods.unconfirmedUs = 0;
     log(because('clock-overridden'));
   }
-  if (done.release || done.confirmClock) markChanged(pods, now);
-  reply(node, out, envelope, POD_OVERRIDDEN, done);
+  if (done.release || done.confirmClock) markChanged(pods, step.now);
+  reply(step, envelope, POD_OVERRIDDEN, done);
 }
 
 /** Schedules a write of the host's record at the next alarm. A write that is already under way does not count. */
@@ -145,6 +146,6 @@ export function markChanged(pods: PodHost, now: Now): void {
   pods.nextRenewUs = now.monoUs;
 }
 
-function noteAbsence(node: Node, out: Outbox, why: Reason): void {
-  noteDecision(node, out, NOTE_POD_ABSENCE, '', node.self, why);
+function noteAbsence(step: Step, why: Reason): void {
+  noteDecision(step, NOTE_POD_ABSENCE, '', step.node.self, why);
 }

@@ -3,9 +3,9 @@ import type { Now } from '../../kernel/time.ts';
 import { isDeparting } from '../../membership/affiliation.ts';
 import { hasMemberType, liveMembersOf, membersOf, memberStateOf } from '../../membership/members.ts';
 import { LEFT } from '../../membership/member.ts';
-import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
 import { LEASE, LEASED } from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { countRefusal, REFUSAL_LATE } from '../../base/refusals.ts';
 import { reply, send } from '../../base/send.ts';
 import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
@@ -124,27 +124,15 @@ export function leaseGraceUs(node: Node): number {
 }
 
 /** Asks every live pod host for its status and, with `wantsLaws`, for its metadata and a lease. */
-export function renewLeases(
-  node: Node,
-  peerHosts: PeerHosts,
-  now: Now,
-  out: Outbox,
-  wantsLaws: boolean,
-): void {
-  for (const peer of liveMembersOf(node, 'pod-host')) {
-    if (peer !== node.self && (peerHosts.has(peer) || peerHosts.size < MAX_KNOWN_HOSTS))
-      askLease(node, peerHosts, now, out, peer, wantsLaws);
+export function renewLeases(step: Step, peerHosts: PeerHosts, wantsLaws: boolean): void {
+  for (const peer of liveMembersOf(step.node, 'pod-host')) {
+    if (peer !== step.node.self && (peerHosts.has(peer) || peerHosts.size < MAX_KNOWN_HOSTS))
+      askLease(step, peerHosts, peer, wantsLaws);
   }
 }
 
-function askLease(
-  node: Node,
-  peerHosts: PeerHosts,
-  now: Now,
-  out: Outbox,
-  peer: Peer,
-  wantsLaws: boolean,
-): void {
+function askLease(step: Step, peerHosts: PeerHosts, peer: Peer, wantsLaws: boolean): void {
+  const { node, now } = step;
   const peerHost = peerHostOf(peerHosts, peer);
   peerHost.askedUs = now.monoUs;
   const { boot, seen } = peerHost;
@@ -152,7 +140,7 @@ function askLease(
   const pending = wantsLaws ? (node.pods!.removals?.pending ?? []) : [];
   const removed = pending.length === 0 ? null : [...pending];
   const body: Lease = { boot, seen, wantsLaws, region: node.config.manifest.region, wantsClock, removed };
-  peerHost.askedN = send(node, out, LEASE, peer, body);
+  peerHost.askedN = send(step, LEASE, peer, body);
 }
 
 function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
@@ -179,7 +167,8 @@ function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
 }
 
 /** Replies to a lease request with this host's status and the metadata that changed since the last request. */
-export function onLease(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onLease(step: Step, pods: PodHost, envelope: Envelope): void {
+  const { node, now } = step;
   const { boot, seen, wantsLaws, removed } = envelope.body as Lease;
   const from = boot === node.bootCount ? seen : 0;
   // Skip the scan in the common case that the caller is up to date.
@@ -210,7 +199,7 @@ export function onLease(node: Node, pods: PodHost, now: Now, out: Outbox, envelo
     removed: removed?.filter((peer) => isRemovedHost(node, peer)) ?? null,
     removedWallUs: pods.removals?.ownWallUs || null,
   };
-  reply(node, out, envelope, LEASED, body);
+  reply(step, envelope, LEASED, body);
 }
 
 /** Returns true if the node has received new attestations since it was configured. */
@@ -263,17 +252,18 @@ function dropConfirmations({ entries, works }: PodHost, peer: Peer): void {
 }
 
 /** Merges the metadata in a lease reply. A complete reply counts towards this host's lease. */
-export function onLeased(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onLeased(step: Step, pods: PodHost, envelope: Envelope): void {
+  const { node, now } = step;
   const peerHost = updatePeerHost(node, pods.peerHosts, now, envelope);
   if (peerHost === null) {
     countRefusal(node, REFUSAL_LATE);
     return;
   }
   const { boot, seen, isComplete, laws, clock } = envelope.body as Leased;
-  if (clock !== null) onPeerClock(node, pods, now, out, envelope.from, clock);
+  if (clock !== null) onPeerClock(step, pods, envelope.from, clock);
   if (peerHost.boot !== boot) dropConfirmations(pods, envelope.from);
   let isAllTaken = true;
-  for (const law of laws) if (learnMetadata(node, pods, now, out, law) === null) isAllTaken = false;
+  for (const law of laws) if (learnMetadata(step, pods, law) === null) isAllTaken = false;
   // Invalid metadata, or metadata that does not fit, means that this reply grants no lease.
   if (!isAllTaken) return;
   peerHost.boot = boot;
@@ -283,7 +273,7 @@ export function onLeased(node: Node, pods: PodHost, now: Now, out: Outbox, envel
     noteAgreement(pods, envelope.from, envelope.body as Leased);
   }
   if (isComplete || laws.length === 0) peerHost.hasTold = true;
-  else askLease(node, pods.peerHosts, now, out, envelope.from, true);
+  else askLease(step, pods.peerHosts, envelope.from, true);
   noteMetadata(node, pods, now);
 }
 
@@ -301,7 +291,8 @@ export function isPeerHost(node: Node, peer: Peer): boolean {
   return hasMemberType(node, peer, 'pod-host') && memberStateOf(node, peer) !== LEFT;
 }
 
-export function onRenewAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+export function onRenewAlarm(step: Step, pods: PodHost): void {
+  const { node, now } = step;
   if (now.monoUs < pods.nextRenewUs) return;
   // Include dead hosts: their disks still hold pods, so newer hosts must know of them.
   addKnownHosts(node, pods, membersOf(node, 'pod-host'));
@@ -309,6 +300,6 @@ export function onRenewAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): 
   pods.unheard = pods.unheard.filter((peer) => !isTold && memberStateOf(node, peer) === null);
   noteMetadata(node, pods, now);
   retireHosts(node, pods, now);
-  renewLeases(node, pods.peerHosts, now, out, true);
+  renewLeases(step, pods.peerHosts, true);
   pods.nextRenewUs = now.monoUs + node.config.parameters.podRenewUs;
 }

@@ -2,9 +2,8 @@ import { store } from '../../base/device-calls.ts';
 import { KEYS, type Peer, type Pure } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
 import { recordOf, type DiskWrite } from '../../schema/disk-records.ts';
-import type { Outbox } from '../../kernel/envelope.ts';
 import { DESTROY_KEYS } from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { isLogSigned, mergeLogs, pruneLog } from '../../consent/consent-log.ts';
 import { EMPTY_CONSENT_LOG } from '../../schema/consent-documents.ts';
 import { expiryOf } from '../../schema/location-policy.ts';
@@ -32,13 +31,8 @@ import {
 import { send } from '../../base/send.ts';
 
 /** Applies signed metadata from any source at once, and stores it later. Returns null if it is invalid or does not fit. */
-export function learnMetadata(
-  node: Node,
-  pods: PodHost,
-  now: Now,
-  out: Outbox,
-  said: PodMetadata,
-): PodEntry | null {
+export function learnMetadata(step: Step, pods: PodHost, said: PodMetadata): PodEntry | null {
+  const { node, now } = step;
   if (said.policy === null && said.deletion === null) return null;
   const known = pods.entries.get(said.pod);
   const confirmed = confirmedTime(pods, now);
@@ -48,13 +42,13 @@ export function learnMetadata(
   if (known === undefined) {
     if (pods.entries.size >= node.config.parameters.maxPods) return null;
     const entry = createEntry(pods, told as PodEntry['law']);
-    save(node, entry, out);
+    save(step, entry);
     return entry;
   }
   known.law = mergeMetadata(node.pure, pruneMetadata(known.law, confirmed), told) as PodEntry['law'];
   known.lawSeq = ++pods.lawSeq;
-  if (known.law.deletion !== null) dropReplica(node, pods, known, out);
-  save(node, known, out);
+  if (known.law.deletion !== null) dropReplica(step, pods, known);
+  save(step, known);
   return known;
 }
 
@@ -125,14 +119,14 @@ export function versionOf({ policy }: PodMetadata): number {
  * Removes a pod from this host in a crash-safe order (R6.2-2): store the metadata, destroy the keys, which makes any
  * leftover data unreadable, and then erase the replica. The caller must call `save`.
  */
-export function dropReplica(node: Node, pods: PodHost, entry: PodEntry, out: Outbox): void {
+export function dropReplica(step: Step, pods: PodHost, entry: PodEntry): void {
   if (pods.areKeysListed && entry.keys.length === 0 && entry.minting === 0) {
     entry.wanted = null;
     return;
   }
   const isSaid = entry.storedLawSeq === entry.lawSeq;
   if (!pods.areKeysListed || entry.minting !== 0 || entry.destroying !== 0 || !isSaid) return;
-  entry.destroying = send(node, out, DESTROY_KEYS, KEYS, { pod: entry.pod });
+  entry.destroying = send(step, DESTROY_KEYS, KEYS, { pod: entry.pod });
 }
 
 export function isClean(pods: PodHost, { copy, keys, minting, destroying }: PodEntry): boolean {
@@ -140,7 +134,7 @@ export function isClean(pods: PodHost, { copy, keys, minting, destroying }: PodE
 }
 
 /** Writes a pod's metadata and replica together. If a write is in progress, another one follows it. */
-export function save(node: Node, entry: PodEntry, out: Outbox): void {
+export function save(step: Step, entry: PodEntry): void {
   entry.isChanged = entry.storing !== 0;
   if (entry.isChanged) return;
   // Drop data that was still waiting to be written when the pod was deleted.
@@ -157,13 +151,13 @@ export function save(node: Node, entry: PodEntry, out: Outbox): void {
       record: wanted === null ? null : recordOf({ pod: { pod, copy: wanted } }),
     });
   const isParting = wanted === null && copy !== null && law.deletion === null;
-  if (isParting) saveCounters(node, entry, copy);
+  if (isParting) saveCounters(step.node, entry, copy);
   if (isParting || (law.deletion !== null && entry.counted.length > 0)) writes.push(countersWriteOf(entry));
   entry.flyingLawSeq = lawSeq;
   entry.writing = wanted;
   entry.flying.push(...entry.queued.splice(0));
-  entry.storing = store(node, out, 'pods', writes);
-  node.pods!.index.noteStore(entry.storing, pod);
+  entry.storing = store(step, 'pods', writes);
+  step.node.pods!.index.noteStore(entry.storing, pod);
 }
 
 /** Returns the write that stores a pod's counters, or erases them if the pod is deleted. */
@@ -176,14 +170,7 @@ export function countersWriteOf({ pod, law, counted }: PodEntry): DiskWrite {
 }
 
 /** Handles a completed write of a pod. Returns the tasks that were waiting for it, whether or not it succeeded. */
-export function onEntryStored(
-  node: Node,
-  pods: PodHost,
-  entry: PodEntry,
-  now: Now,
-  out: Outbox,
-  isFine: boolean,
-): Task[] {
+export function onEntryStored(step: Step, pods: PodHost, entry: PodEntry, isFine: boolean): Task[] {
   entry.storing = 0;
   const had = entry.copy !== null;
   const isDeleted = entry.law.deletion !== null;
@@ -198,13 +185,13 @@ export function onEntryStored(
   if (entry.writing !== entry.copy) {
     entry.copy = entry.writing;
     entry.revision++;
-    entry.print = fingerprintOf(node, entry.copy);
-    entry.contents = contentsFingerprintOf(node, entry.copy);
+    entry.print = fingerprintOf(step.node, entry.copy);
+    entry.contents = contentsFingerprintOf(step.node, entry.copy);
   }
   const isLeft = isDeleted && !isClean(pods, entry);
-  if (isLeft) dropReplica(node, pods, entry, out);
-  noteStored(node, entry, had, isDeletedOrExpired(entry, now), tasks, out);
-  if (entry.isChanged || (isLeft && entry.wanted !== entry.copy)) save(node, entry, out);
+  if (isLeft) dropReplica(step, pods, entry);
+  noteStored(step, entry, had, isDeletedOrExpired(entry, step.now), tasks);
+  if (entry.isChanged || (isLeft && entry.wanted !== entry.copy)) save(step, entry);
   return tasks;
 }
 

@@ -8,13 +8,12 @@
  *
  * The first two effects also apply to a host that has left, or a cluster could not outlive its first hosts (R5.1-3).
  */
-import type { Outbox } from '../../kernel/envelope.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
 import { hasDeparted } from '../../membership/members.ts';
 import { MAX_KNOWN_HOSTS, type Leased } from '../../schema/pod-records.ts';
 import { isRemoved } from '../../trust/genesis.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import type { PeerHosts, PodHost, Removals } from '../base/state.ts';
 import { beginQuarantine, markChanged } from './absence.ts';
 
@@ -38,11 +37,11 @@ export function removalsOf(pods: PodHost): Removals {
 }
 
 /** Quarantines this host once for each decision that removed it. Call it before anything that may serve a replica. */
-export function watchOwnRemoval(node: Node, pods: PodHost, now: Now, out: Outbox): void {
-  const removedWallUs = removedWallUsOf(node, node.self);
+export function watchOwnRemoval(step: Step, pods: PodHost): void {
+  const removedWallUs = removedWallUsOf(step.node, step.node.self);
   if (removedWallUs <= (pods.removals?.ownWallUs ?? 0)) return;
   removalsOf(pods).ownWallUs = removedWallUs;
-  beginQuarantine(node, pods, now, out);
+  beginQuarantine(step, pods);
 }
 
 /**

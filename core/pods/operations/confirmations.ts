@@ -1,11 +1,11 @@
 import { sign } from '../../base/device-calls.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
-import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
 import { memberStateOf } from '../../membership/members.ts';
 import { LEFT } from '../../membership/member.ts';
 import { NOTE_POD_DELETED, POD_CONSENTED, POD_DELETED, POD_LAW, POD_RULED } from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Step } from '../node.ts';
 import { noteDecision, send } from '../../base/send.ts';
 import { certificateHash, qualifiedCertificateHash } from '../../schema/pod-documents.ts';
 import { consentStateFor } from '../access/reads.ts';
@@ -33,17 +33,11 @@ import { end, awaitsCopy } from '../operations/operations.ts';
 import { because } from '../../wording/reason.ts';
 
 /** Sends a pod's metadata to every host that has not confirmed it. */
-export function spreadMetadata(
-  node: Node,
-  pods: PodHost,
-  operation: Operation,
-  entry: PodEntry,
-  out: Outbox,
-): void {
+export function spreadMetadata(step: Step, pods: PodHost, operation: Operation, entry: PodEntry): void {
   const body: PodMetadataUpdate = { law: entry.law, seq: entry.lawSeq };
   const heard = operation.what === DELETING ? entry.confirmed : operation.heard;
   for (const peer of awaitedFor(pods, entry)) {
-    if (peer !== node.self && !heard.includes(peer)) send(node, out, POD_LAW, peer, body);
+    if (peer !== step.node.self && !heard.includes(peer)) send(step, POD_LAW, peer, body);
   }
 }
 
@@ -60,14 +54,8 @@ export function missingOf(pods: PodHost, entry: PodEntry, self: Peer): Peer[] {
  * ever existed has confirmed it (R6.2-2). If only removed hosts are missing, it ends with a qualified certificate that
  * names them.
  */
-export function finishMetadata(
-  node: Node,
-  pods: PodHost,
-  operation: Operation,
-  entry: PodEntry,
-  now: Now,
-  out: Outbox,
-): void {
+export function finishMetadata(step: Step, pods: PodHost, operation: Operation, entry: PodEntry): void {
+  const { node, now } = step;
   if (entry.storedLawSeq < entry.lawSeq && entry.storing !== 0) return;
   // Data served before the update may still be in use for a short time.
   const isInUse = now.monoUs < Math.max(operation.inUseUntilUs, entry.inUseUntilUs);
@@ -83,7 +71,7 @@ export function finishMetadata(
       missing.length === 0
         ? certificateHash(node.pure, operation.pod, now.wallUs)
         : qualifiedCertificateHash(node.pure, operation.pod, now.wallUs, missing);
-    operation.signing = sign(node, out, 'pods', hash);
+    operation.signing = sign(step, 'pods', hash);
     return;
   }
   const heard = [node.self, ...operation.heard];
@@ -96,7 +84,7 @@ export function finishMetadata(
   // The reply includes all earlier consent updates, and only a lease guarantees that this host has them.
   if (operation.what === CONSENTING && !hasLease(node, pods, now)) return;
   if (operation.what === CONSENTING)
-    end(node, pods, operation, out, POD_CONSENTED, consentStateFor(node, entry, operation.origin));
+    end(step, pods, operation, POD_CONSENTED, consentStateFor(node, entry, operation.origin));
   else {
     const silent = pods.circle.filter((peer) => !heard.includes(peer) && memberStateOf(node, peer) !== LEFT);
     const body: PodRuled = {
@@ -104,60 +92,52 @@ export function finishMetadata(
       version: operation.lawVersion,
       missing: silent.length === 0 ? null : silent,
     };
-    end(node, pods, operation, out, POD_RULED, body);
+    end(step, pods, operation, POD_RULED, body);
   }
 }
 
 /** Replies with a signed deletion certificate. Returns false if no operation is waiting for it. */
-export function onCertificateSigned(
-  node: Node,
-  pods: PodHost,
-  out: Outbox,
-  n: number,
-  signature: string,
-): boolean {
+export function onCertificateSigned(step: Step, pods: PodHost, n: number, signature: string): boolean {
   const operation = pods.works.entries().find(({ signing }) => signing === n && n !== 0);
   if (operation === undefined) return false;
   const { pod, atWallUs, excepted } = operation;
   pods.entries.get(pod)!.isCertified = true;
   const missing = [...(excepted ?? [])];
   const isCertified = missing.length === 0;
-  if (isCertified) noteDecision(node, out, NOTE_POD_DELETED, pod, node.self, because('deletion-confirmed'));
-  const body: PodDeleted = { pod, isCertified, missing, by: node.self, atWallUs, signature };
-  end(node, pods, operation, out, POD_DELETED, body);
+  if (isCertified) noteDecision(step, NOTE_POD_DELETED, pod, step.node.self, because('deletion-confirmed'));
+  const body: PodDeleted = { pod, isCertified, missing, by: step.node.self, atWallUs, signature };
+  end(step, pods, operation, POD_DELETED, body);
   return true;
 }
 
 /** Handles another host's confirmation that it stored the metadata and, for a deletion, erased the pod. */
 export function onConfirmation(
-  node: Node,
+  step: Step,
   pods: PodHost,
   entry: PodEntry,
   { from: peer, originBoot, body }: Envelope,
-  now: Now,
-  out: Outbox,
 ): void {
   const { version, isDeleted, seq, inUseUs } = body as PodMetadataAck;
-  const inUseUntilUs = now.monoUs + Math.ceil((inUseUs * 1_001) / 1_000);
+  const inUseUntilUs = step.now.monoUs + Math.ceil((inUseUs * 1_001) / 1_000);
   if (isDeleted && entry.law.deletion !== null && !entry.confirmed.includes(peer)) {
     entry.confirmed.push(peer);
     // A repeated deletion request reuses this confirmation, so it must wait for the same readers.
     entry.inUseUntilUs = Math.max(entry.inUseUntilUs, inUseUntilUs);
-    const missing = missingOf(pods, entry, node.self);
+    const missing = missingOf(pods, entry, step.node.self);
     const isAwaited = pods.works.entries().some(({ pod, what }) => pod === entry.pod && what === DELETING);
-    if (isAwaited && missing.length > 0) notePending(node, pods, entry, missing, out);
+    if (isAwaited && missing.length > 0) notePending(step, pods, entry, missing);
   }
   for (const operation of pods.works.entries()) {
     if (operation.pod !== entry.pod || awaitsCopy(operation)) continue;
     const isHeard =
       isDeleted ||
       (operation.what === SETTING_POLICY && version >= operation.lawVersion) ||
-      (operation.what === CONSENTING && originBoot === node.bootCount && seq >= operation.lawVersion);
+      (operation.what === CONSENTING && originBoot === step.node.bootCount && seq >= operation.lawVersion);
     if (isHeard && !operation.heard.includes(peer)) {
       operation.heard.push(peer);
       operation.inUseUntilUs = Math.max(operation.inUseUntilUs, inUseUntilUs);
     }
-    finishMetadata(node, pods, operation, entry, now, out);
+    finishMetadata(step, pods, operation, entry);
   }
 }
 

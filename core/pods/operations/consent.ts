@@ -1,9 +1,9 @@
 import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
 import { hashDocument } from '../../kernel/document-codec.ts';
-import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
 import { POD_CONSENTED } from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { reply } from '../../base/send.ts';
 import { findLogFault, isEmptyLog, mergeLogs, pruneLog, visibleLog } from '../../consent/consent-log.ts';
 import {
@@ -38,23 +38,24 @@ import { because, type Reason } from '../../wording/reason.ts';
  * Handles a consent update or query from a proposer, owner or delegate (R6.2-4). As with a policy, an update is
  * acknowledged only when no pod host can still act without knowing it.
  */
-export function onPodConsent(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPodConsent(step: Step, pods: PodHost, envelope: Envelope): void {
+  const { node, now } = step;
   const said = envelope.body as PodConsent;
   const pod = podIdOf(node.pure, said.owner, said.number);
   const entry = pods.entries.get(pod);
   const wrong = findFault(node, now, said, envelope.origin, entry);
   if (wrong !== null || entry === undefined) {
-    refuse(node, out, envelope, wrong ?? GONE);
+    refuse(step, envelope, wrong ?? GONE);
     return;
   }
   if (isEmptyLog(said.told) && said.taken.length === 0) {
-    reply(node, out, envelope, POD_CONSENTED, consentStateFor(node, entry, envelope.origin));
+    reply(step, envelope, POD_CONSENTED, consentStateFor(node, entry, envelope.origin));
     return;
   }
   const { policy } = entry.law;
   const told = { pod, policy, deletion: null, book: said.told } as PodMetadata;
-  if (learnMetadata(node, pods, now, out, told) === null) {
-    refuse(node, out, envelope, fault(NOT_ADMITTED, because('consent-signature')));
+  if (learnMetadata(step, pods, told) === null) {
+    refuse(step, envelope, fault(NOT_ADMITTED, because('consent-signature')));
     return;
   }
   if (said.taken.length > 0 && entry.wanted !== null) {
@@ -64,7 +65,7 @@ export function onPodConsent(node: Node, pods: PodHost, now: Now, out: Outbox, e
   const operation = createOperation(pods, now, envelope, CONSENTING, pod, said);
   operation.lawVersion = entry.lawSeq;
   operation.said = hashOf(node, said.told);
-  continueWhenStored(node, pods, entry, operation, now, out);
+  continueWhenStored(step, pods, entry, operation);
 }
 
 /** Returns a hash that identifies retries of a consent update. It omits the date of a targeted (permanent) withdrawal. */

@@ -1,7 +1,7 @@
 import type { Now } from '../../kernel/time.ts';
-import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
 import { REFUSED } from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Step } from '../node.ts';
 import { replyTo, type ReplyAddress } from '../../base/reply-address.ts';
 import { displacedFault } from '../base/capacity.ts';
 import type { Fault } from '../base/errors.ts';
@@ -43,16 +43,9 @@ export function createOperation(
   return operation;
 }
 
-export function end(
-  node: Node,
-  pods: PodHost,
-  operation: Operation,
-  out: Outbox,
-  kind: number,
-  body: unknown,
-): void {
+export function end(step: Step, pods: PodHost, operation: Operation, kind: number, body: unknown): void {
   pods.works.delete(operation);
-  replyTo(node, out, addressOf(operation), kind, body);
+  replyTo(step, addressOf(operation), kind, body);
 }
 
 export function addressOf({ asker, origin, originBoot, n, attempt }: Operation): ReplyAddress {
@@ -60,20 +53,19 @@ export function addressOf({ asker, origin, originBoot, n, attempt }: Operation):
 }
 
 export function refuseOperation(
-  node: Node,
+  step: Step,
   pods: PodHost,
   operation: Operation,
-  out: Outbox,
   { code, detail, retryAfterUs = 0 }: Fault,
 ): void {
-  end(node, pods, operation, out, REFUSED, { code, retryAfterUs, detail, struck: [] });
+  end(step, pods, operation, REFUSED, { code, retryAfterUs, detail, struck: [] });
 }
 
 /** Ends an operation to free its slot. Its changes are kept, and a retry resumes its wait for other hosts' leases. */
-export function displaceOperation(node: Node, pods: PodHost, operation: Operation, out: Outbox): void {
+export function displaceOperation(step: Step, pods: PodHost, operation: Operation): void {
   const entry = pods.entries.get(operation.pod);
   if (entry !== undefined) noteMajorityReached(entry, operation);
-  refuseOperation(node, pods, operation, out, displacedFault(operation.what !== READING));
+  refuseOperation(step, pods, operation, displacedFault(operation.what !== READING));
 }
 
 /** Returns true if the operation waits for a second replica, and false if it waits for metadata confirmations. */

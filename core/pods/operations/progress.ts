@@ -1,7 +1,6 @@
 import type { Now } from '../../kernel/time.ts';
-import type { Outbox } from '../../kernel/envelope.ts';
 import { POD_DELETED, POD_WRITTEN } from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { LEFT } from '../../membership/member.ts';
 import { memberStateOf } from '../../membership/members.ts';
 import { NOT_READY, UNKNOWN_OUTCOME } from '../../schema/outcomes.ts';
@@ -39,47 +38,28 @@ import { because } from '../../wording/reason.ts';
 import { assertWriteVector } from '../base/assertions.ts';
 
 /** Continues an operation after its local write has completed. */
-export function proceedOperation(
-  node: Node,
-  pods: PodHost,
-  operation: Operation,
-  now: Now,
-  out: Outbox,
-): void {
+export function proceedOperation(step: Step, pods: PodHost, operation: Operation): void {
   const entry = pods.entries.get(operation.pod)!;
   if (awaitsCopy(operation)) {
     operation.revision = entry.revision;
     // Replicate the new version or receipt.
-    pushEntry(node, pods, entry, now, out);
+    pushEntry(step, pods, entry);
   } else {
-    spreadMetadata(node, pods, operation, entry, out);
-    if (operation.what === DELETING) notePending(node, pods, entry, missingOf(pods, entry, node.self), out);
+    spreadMetadata(step, pods, operation, entry);
+    if (operation.what === DELETING) notePending(step, pods, entry, missingOf(pods, entry, step.node.self));
   }
-  finishOperation(node, pods, operation, entry, now, out);
+  finishOperation(step, pods, operation, entry);
 }
 
-function finishOperation(
-  node: Node,
-  pods: PodHost,
-  operation: Operation,
-  entry: PodEntry,
-  now: Now,
-  out: Outbox,
-): void {
+function finishOperation(step: Step, pods: PodHost, operation: Operation, entry: PodEntry): void {
   const finish =
     operation.what === WRITING ? finishWrite : operation.what === READING ? finishUse : finishMetadata;
-  finish(node, pods, operation, entry, now, out);
+  finish(step, pods, operation, entry);
 }
 
 /** Acknowledges a write once two durable hosts have its data and key, or one host if no other is available (R6.1-6). */
-function finishWrite(
-  node: Node,
-  pods: PodHost,
-  operation: Operation,
-  entry: PodEntry,
-  now: Now,
-  out: Outbox,
-): void {
+function finishWrite(step: Step, pods: PodHost, operation: Operation, entry: PodEntry): void {
+  const { node, now } = step;
   const rule = replicaRuleOf(entry);
   // Do not acknowledge a write if the pod has expired in the meantime.
   if (
@@ -105,7 +85,7 @@ function finishWrite(
     primary: node.self,
   };
   assertWriteVector(body.vector, operation.version.context, operation.version.dot);
-  end(node, pods, operation, out, POD_WRITTEN, body);
+  end(step, pods, operation, POD_WRITTEN, body);
 }
 
 /** Returns the hosts that can hold a write's second replica. `keyId` is 0 for plaintext. */
@@ -132,14 +112,8 @@ export function lacksSecondHost(
 }
 
 /** Serves a non-owner's read once two hosts have its receipt, or one if no other is alive (R6.2-4). */
-function finishUse(
-  node: Node,
-  pods: PodHost,
-  operation: Operation,
-  entry: PodEntry,
-  now: Now,
-  out: Outbox,
-): void {
+function finishUse(step: Step, pods: PodHost, operation: Operation, entry: PodEntry): void {
+  const { node, now } = step;
   if (operation.revision === 0) return;
   const others = receiptHoldersFor(node, pods, entry, now);
   const isSafe = others.some(({ peer }) => (entry.others.get(peer)?.revision ?? 0) >= operation.revision);
@@ -147,49 +121,50 @@ function finishUse(
   // Authorise the read again, because consent may have changed during the writes.
   const read = operation.read as PodRead;
   const wrong = findUseFault(node, pods, now, read, operation, entry, true);
-  if (wrong !== null) refuseOperation(node, pods, operation, out, wrong);
+  if (wrong !== null) refuseOperation(step, pods, operation, wrong);
   else {
     pods.works.delete(operation);
-    sendPodContents(node, pods, now, out, entry, addressOf(operation), read);
+    sendPodContents(step, pods, entry, addressOf(operation), read);
   }
 }
 
 /** Continues the operations that were waiting for another host's acknowledgement. */
-export function onReplicaAck(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
+export function onReplicaAck(step: Step, pods: PodHost, entry: PodEntry): void {
   let isAwaited = false;
   for (const operation of pods.works.entries()) {
     if (operation.pod !== entry.pod || !awaitsCopy(operation)) continue;
-    finishOperation(node, pods, operation, entry, now, out);
+    finishOperation(step, pods, operation, entry);
     isAwaited = true;
   }
   // Send any newer changes immediately.
-  if (isAwaited) pushEntry(node, pods, entry, now, out);
+  if (isAwaited) pushEntry(step, pods, entry);
 }
 
 /** Fails expired operations, and resends unacknowledged messages for the others. */
-export function onOperationsAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+export function onOperationsAlarm(step: Step, pods: PodHost): void {
+  const { node, now } = step;
   const { works } = pods;
   for (let due = works.firstDue(now.monoUs); due !== undefined; due = works.firstDue(now.monoUs))
-    expireOperation(node, pods, due, out);
+    expireOperation(step, pods, due);
   if (now.monoUs < pods.nextPushUs) return;
   pods.nextPushUs = now.monoUs + node.config.parameters.podPushUs;
   if (works.size === 0) return;
   const busy = new Set(works.entries().map(({ pod }) => pod));
   for (const pod of [...busy].sort((left, right) => (left < right ? -1 : 1))) {
     const entry = pods.entries.get(pod);
-    if (entry !== undefined) pushEntry(node, pods, entry, now, out);
+    if (entry !== undefined) pushEntry(step, pods, entry);
   }
   for (const operation of works.entries()) {
     const entry = pods.entries.get(operation.pod)!;
     if (!awaitsCopy(operation)) {
       if (entry.storing !== 0) continue;
-      spreadMetadata(node, pods, operation, entry, out);
+      spreadMetadata(step, pods, operation, entry);
     }
-    finishOperation(node, pods, operation, entry, now, out);
+    finishOperation(step, pods, operation, entry);
   }
 }
 
-function expireOperation(node: Node, pods: PodHost, operation: Operation, out: Outbox): void {
+function expireOperation(step: Step, pods: PodHost, operation: Operation): void {
   const entry = pods.entries.get(operation.pod);
   if (entry !== undefined) noteMajorityReached(entry, operation);
   if (operation.what !== DELETING || entry === undefined) {
@@ -199,42 +174,35 @@ function expireOperation(node: Node, pods: PodHost, operation: Operation, out: O
         : because('write-unconfirmed');
     // A read does not change the data, so its outcome is never unknown.
     const code = operation.what === READING ? NOT_READY : UNKNOWN_OUTCOME;
-    refuseOperation(node, pods, operation, out, fault(code, detail));
+    refuseOperation(step, pods, operation, fault(code, detail));
     return;
   }
-  const missing = missingOf(pods, entry, node.self);
-  notePending(node, pods, entry, missing, out);
+  const missing = missingOf(pods, entry, step.node.self);
+  notePending(step, pods, entry, missing);
   const body: PodDeleted = {
     pod: operation.pod,
     isCertified: false,
     missing,
-    by: node.self,
+    by: step.node.self,
     atWallUs: 0,
     signature: '',
   };
-  end(node, pods, operation, out, POD_DELETED, body);
+  end(step, pods, operation, POD_DELETED, body);
 }
 
-export function continueWhenStored(
-  node: Node,
-  pods: PodHost,
-  entry: PodEntry,
-  operation: Operation,
-  now: Now,
-  out: Outbox,
-): void {
+export function continueWhenStored(step: Step, pods: PodHost, entry: PodEntry, operation: Operation): void {
   const isStored = entry.storing === 0 && entry.storedLawSeq === entry.lawSeq && entry.wanted === entry.copy;
-  if (isStored) proceedOperation(node, pods, operation, now, out);
+  if (isStored) proceedOperation(step, pods, operation);
   else if (
     queueTask(entry, {
       what: CONTINUE_OPERATION,
       key: operation.key,
-      to: node.self,
+      to: step.node.self,
       boot: 0,
       n: 0,
       revision: 0,
     })
   )
-    save(node, entry, out);
-  else pods.works.deadlines.set(operation.key, now.monoUs);
+    save(step, entry);
+  else pods.works.deadlines.set(operation.key, step.now.monoUs);
 }

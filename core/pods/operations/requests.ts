@@ -1,8 +1,8 @@
 import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
-import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
 import { POD_WRITTEN } from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { reply } from '../../base/send.ts';
 import { isDurablePlace } from '../../schema/location-policy.ts';
 import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../schema/pod-documents.ts';
@@ -66,18 +66,19 @@ import { check } from '../../kernel/check.ts';
 import { assertStorable, assertNewWrite, assertWriteVector } from '../base/assertions.ts';
 
 /** Handles a write. The new version supersedes every version that the owner has seen (R6.1-6). */
-export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPodWrite(step: Step, pods: PodHost, envelope: Envelope): void {
+  const { node, now } = step;
   const write = envelope.body as PodWrite;
   const { owner, number } = write.policy.terms;
   const pod = podIdOf(node.pure, owner, number);
   const wrong = findWriteFault(node, now, write, envelope, pods.entries.get(pod));
   if (wrong !== null) {
-    refuse(node, out, envelope, wrong);
+    refuse(step, envelope, wrong);
     return;
   }
-  const entry = openPod(node, pods, now, out, pod, write.policy);
+  const entry = openPod(step, pods, pod, write.policy);
   if ('code' in entry) {
-    refuse(node, out, envelope, entry);
+    refuse(step, envelope, entry);
     return;
   }
   const known = findWritten(entry, envelope);
@@ -88,12 +89,12 @@ export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, env
     const vector = [...write.context];
     assertWriteVector(vector, write.context, null);
     const isFragile = lacksSecondHost(node, pods, entry, now, write.content.keyId);
-    reply(node, out, envelope, POD_WRITTEN, { vector, isFragile, primary: node.self });
+    reply(step, envelope, POD_WRITTEN, { vector, isFragile, primary: node.self });
     return;
   }
   const refusal = known === null ? findRoomFault(node, pods, now, entry, version) : null;
   if (refusal !== null) {
-    refuse(node, out, envelope, refusal);
+    refuse(step, envelope, refusal);
     return;
   }
   const operation = createOperation(pods, now, envelope, WRITING, pod, write);
@@ -103,7 +104,7 @@ export function onPodWrite(node: Node, pods: PodHost, now: Now, out: Outbox, env
     assertNewWrite(entry, write, version);
     entry.wanted = withVersion(node, entry, version) as PodEntry['wanted'];
   }
-  continueWhenStored(node, pods, entry, operation, now, out);
+  continueWhenStored(step, pods, entry, operation);
 }
 
 function findWriteFault(
@@ -178,7 +179,8 @@ function withVersion(node: Node, entry: PodEntry, version: Version): PodCopy {
 }
 
 /** Handles a read by the owner or by a consented reader (R6.2-1, R6.2-4). */
-export function onPodRead(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPodRead(step: Step, pods: PodHost, envelope: Envelope): void {
+  const { node, now } = step;
   const read = envelope.body as PodRead;
   const pod = podIdOf(node.pure, read.owner, read.number);
   const entry = pods.entries.get(pod);
@@ -187,15 +189,15 @@ export function onPodRead(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   const isKnown = wanted !== null && receiptFor(wanted, node.self, envelope) !== undefined;
   const verdict = authoriseRead(node, pods, now, read, envelope, entry, isKnown);
   if (entry === undefined || (verdict !== null && 'code' in verdict)) {
-    refuse(node, out, envelope, (verdict as Fault | null) ?? GONE);
+    refuse(step, envelope, (verdict as Fault | null) ?? GONE);
     return;
   }
   if (verdict === null) {
     const shut = hasCiphertext(entry.copy!)
       ? findDecryptFault(node, now, read, read.owner, pod, envelope)
       : null;
-    if (shut === null) sendPodContents(node, pods, now, out, entry, replyAddressOf(envelope), read);
-    else refuse(node, out, envelope, shut);
+    if (shut === null) sendPodContents(step, pods, entry, replyAddressOf(envelope), read);
+    else refuse(step, envelope, shut);
     return;
   }
   if (!isKnown) {
@@ -206,20 +208,21 @@ export function onPodRead(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   }
   const operation = createOperation(pods, now, envelope, READING, pod, read);
   operation.read = read as Operation['read'];
-  continueWhenStored(node, pods, entry, operation, now, out);
+  continueWhenStored(step, pods, entry, operation);
 }
 
 /** Handles a permanent deletion on all hosts (R6.2-2). Repeating the request reports its progress. */
-export function onPodDelete(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPodDelete(step: Step, pods: PodHost, envelope: Envelope): void {
+  const { node, now } = step;
   const { deletion, circle, ...time } = envelope.body as PodDelete;
   const pod = podIdOf(node.pure, deletion.owner, deletion.number);
   const policy = pods.entries.get(pod)?.law.policy ?? null;
   if (deletion.owner !== envelope.origin)
-    refuse(node, out, envelope, fault(NOT_ADMITTED, because('delete-owner-only')));
+    refuse(step, envelope, fault(NOT_ADMITTED, because('delete-owner-only')));
   else if (!isDeletionSigned(node.pure, deletion))
-    refuse(node, out, envelope, fault(NOT_ADMITTED, because('deletion-unsigned')));
+    refuse(step, envelope, fault(NOT_ADMITTED, because('deletion-unsigned')));
   else if (policy?.terms.policy.retention.legalHold === true)
-    refuse(node, out, envelope, fault(NO_ELIGIBLE_NODE, because('legal-hold')));
+    refuse(step, envelope, fault(NO_ELIGIBLE_NODE, because('legal-hold')));
   else {
     const metadata = { pod, policy: null, deletion, book: NO_CONSENT_LOG };
     check?.(
@@ -228,9 +231,9 @@ export function onPodDelete(node: Node, pods: PodHost, now: Now, out: Outbox, en
       'a pod is deleted under a legal hold',
     );
     const isRefused = findNewPodFault(node, pods, now, pod, deletion.owner) !== null;
-    const entry = isRefused ? null : learnMetadata(node, pods, now, out, metadata);
+    const entry = isRefused ? null : learnMetadata(step, pods, metadata);
     if (entry !== null) addWitnessed(entry, circle);
-    startMetadataUpdate(node, pods, now, out, envelope, metadata, DELETING, time);
+    startMetadataUpdate(step, pods, envelope, metadata, DELETING, time);
   }
 }
 
@@ -241,18 +244,16 @@ function addWitnessed({ witnessed }: PodEntry, circle: readonly Peer[]): void {
 }
 
 /** Handles a policy change (R6.1-6). It is in force once no host can still act on the old policy. */
-export function onPodPolicy(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPodPolicy(step: Step, pods: PodHost, envelope: Envelope): void {
   const { policy, ...time } = envelope.body as PodRule;
-  const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
+  const pod = podIdOf(step.node.pure, policy.terms.owner, policy.terms.number);
   const entry = pods.entries.get(pod);
-  const wrong = findRuleFault(node, pods, now, policy, envelope.origin, entry);
-  if (wrong !== null) refuse(node, out, envelope, wrong);
+  const wrong = findRuleFault(step.node, pods, step.now, policy, envelope.origin, entry);
+  if (wrong !== null) refuse(step, envelope, wrong);
   else
     startMetadataUpdate(
-      node,
+      step,
       pods,
-      now,
-      out,
       envelope,
       { pod, policy, deletion: null, book: NO_CONSENT_LOG },
       SETTING_POLICY,
@@ -320,19 +321,17 @@ function findPlaintextFault(
 }
 
 function startMetadataUpdate(
-  node: Node,
+  step: Step,
   pods: PodHost,
-  now: Now,
-  out: Outbox,
   envelope: Envelope,
   metadata: PodMetadata,
   what: number,
   time: { readonly timeLeftUs: number; readonly notAfterWallUs: number },
 ): void {
-  const unpaid = findNewPodFault(node, pods, now, metadata.pod, envelope.origin);
-  const entry = unpaid === null ? learnMetadata(node, pods, now, out, metadata) : null;
+  const unpaid = findNewPodFault(step.node, pods, step.now, metadata.pod, envelope.origin);
+  const entry = unpaid === null ? learnMetadata(step, pods, metadata) : null;
   if (entry === null) {
-    refuse(node, out, envelope, unpaid ?? capacityFault(because('policy-not-accepted')));
+    refuse(step, envelope, unpaid ?? capacityFault(because('policy-not-accepted')));
     return;
   }
   check?.(
@@ -340,8 +339,8 @@ function startMetadataUpdate(
     metadata.policy?.terms.policy.encryptionRequired !== true || isFullyEncrypted(entry.wanted),
     'a policy that requires encryption is accepted for a plaintext replica',
   );
-  const operation = createOperation(pods, now, envelope, what, metadata.pod, time);
+  const operation = createOperation(pods, step.now, envelope, what, metadata.pod, time);
   operation.lawVersion = metadata.policy?.terms.version ?? 0;
   if (what === SETTING_POLICY) operation.said = `${operation.lawVersion}`;
-  continueWhenStored(node, pods, entry, operation, now, out);
+  continueWhenStored(step, pods, entry, operation);
 }

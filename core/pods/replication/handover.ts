@@ -1,8 +1,7 @@
 import type { Claim, Holding } from '../../base/holding.ts';
 import type { Now } from '../../kernel/time.ts';
-import type { Outbox } from '../../kernel/envelope.ts';
 import { NOTE_POD_ASTRAY } from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { noteDecision } from '../../base/send.ts';
 import { holdersFor } from '../base/placement.ts';
 import { entriesInOrder, type PodEntry } from '../base/state.ts';
@@ -28,11 +27,11 @@ export function hasHandedOver({ pods }: Node): boolean {
 }
 
 /** Reports the pods that remain on a departing host because no other host could take them in time. */
-export function noteUnmovedPods(node: Node, out: Outbox): string[] {
-  if (node.pods === null) return [];
-  const staying = entriesInOrder(node.pods).filter(isHeld);
+export function noteUnmovedPods(step: Step): string[] {
+  if (step.node.pods === null) return [];
+  const staying = entriesInOrder(step.node.pods).filter(isHeld);
   for (const { pod } of staying)
-    noteDecision(node, out, NOTE_POD_ASTRAY, pod, node.self, because('handover-failed'));
+    noteDecision(step, NOTE_POD_ASTRAY, pod, step.node.self, because('handover-failed'));
   return staying.map(({ pod }) => pod);
 }
 

@@ -1,8 +1,8 @@
 import type { Now } from '../../kernel/time.ts';
-import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
 import { isDeparting } from '../../membership/affiliation.ts';
 import type { KeysDestroyed } from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { confirmedTime } from '../metadata/absence.ts';
 import { hasLease } from '../metadata/lease.ts';
 import { isDeletedOrExpired, dropReplica, save } from '../metadata/metadata.ts';
@@ -15,7 +15,8 @@ import { RESEND_US, mayDropReplica, pushEntry } from './replication.ts';
 const MAX_PER_ROUND = 256;
 
 /** Repairs a batch of pods: replicates each to its intended holders, then erases it here if this host is not one. */
-export function onRepairAlarm(node: Node, pods: PodHost, now: Now, out: Outbox): void {
+export function onRepairAlarm(step: Step, pods: PodHost): void {
+  const { node, now } = step;
   if (now.monoUs < pods.nextRepairUs) return;
   const { podRepairUs, podPushUs } = node.config.parameters;
   const next = entriesInOrder(pods, pods.repairedTo, MAX_PER_ROUND + 1);
@@ -26,26 +27,26 @@ export function onRepairAlarm(node: Node, pods: PodHost, now: Now, out: Outbox):
   for (const entry of some) {
     forgetFormerHolders(node, pods, entry, now);
     const isHeld = entry.wanted !== null || entry.keys.length > 0;
-    if (isHeld && shouldErase(node, pods, entry, now)) dropReplica(node, pods, entry, out);
+    if (isHeld && shouldErase(node, pods, entry, now)) dropReplica(step, pods, entry);
     else if (
       entry.wanted === entry.copy &&
       isHeld &&
       // A departing host always reconfirms, because the other holders may have started to leave too.
       ((isDeparting(node) && entry.copy !== null) || mayDropReplica(node, pods, entry, now))
     )
-      reconfirmHolders(node, pods, entry, now, out);
+      reconfirmHolders(step, pods, entry);
     else {
       if (!pods.isQuarantined) dropSuperseded(entry);
-      pushEntry(node, pods, entry, now, out);
+      pushEntry(step, pods, entry);
     }
     const rule = replicaRuleOf(entry);
-    noteMisplaced(node, entry, now, out);
+    noteMisplaced(step, entry);
     if (entry.copy !== null && rule !== null)
-      notePlacement(node, pods, entry, holdersFor(node, pods, entry, now), now, out);
+      notePlacement(step, pods, entry, holdersFor(node, pods, entry, now));
     const isUnsaved = entry.wanted !== entry.copy || entry.storedLawSeq !== entry.lawSeq;
     // After the keys are destroyed, queued confirmations may be all that is left to do.
     const isAwaited = entry.queued.length > 0 && entry.destroying === 0;
-    if ((isUnsaved || isAwaited) && entry.storing === 0) save(node, entry, out);
+    if ((isUnsaved || isAwaited) && entry.storing === 0) save(step, entry);
   }
 }
 
@@ -67,19 +68,19 @@ function shouldErase(node: Node, pods: PodHost, entry: PodEntry, clock: Now): bo
 }
 
 /** Requests fresh confirmations before this replica is erased. A holder may since have lost its disk or left. */
-function reconfirmHolders(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
+function reconfirmHolders(step: Step, pods: PodHost, entry: PodEntry): void {
   if (entry.copy === null) {
-    dropReplica(node, pods, entry, out);
+    dropReplica(step, pods, entry);
     return;
   }
   // Never move the last-sent time forward, or the rare retry to a host that is not accepting the pod would never be
   // due.
-  const agoUs = Math.max(0, now.monoUs - RESEND_US);
+  const agoUs = Math.max(0, step.now.monoUs - RESEND_US);
   for (const [peer, other] of entry.others)
     entry.others.set(peer, { ...other, toldUs: Math.min(other.toldUs, agoUs) });
   // A new revision invalidates confirmations that are still in flight.
   entry.revision++;
-  pushEntry(node, pods, entry, now, out);
+  pushEntry(step, pods, entry);
 }
 
 /** Former holders erase their replicas silently, so forget their confirmations in case they become holders again. */
@@ -100,7 +101,7 @@ function dropSuperseded(entry: PodEntry): void {
 }
 
 /** Erases the replica after its keys are destroyed, unless the pod should now stay on this host. */
-export function onKeysDestroyed(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onKeysDestroyed(step: Step, pods: PodHost, envelope: Envelope): void {
   const { pod, isDone } = envelope.body as KeysDestroyed;
   const entry = pods.entries.get(pod);
   if (entry === undefined || entry.destroying !== envelope.n) return;
@@ -110,9 +111,9 @@ export function onKeysDestroyed(node: Node, pods: PodHost, now: Now, out: Outbox
   // Data that arrived during key destruction may exist only here.
   const isSettled = entry.wanted === entry.copy;
   const isToGo =
-    isDeletedOrExpired(entry, confirmedTime(pods, now)) ||
-    (isSettled && mayDropReplica(node, pods, entry, now));
+    isDeletedOrExpired(entry, confirmedTime(pods, step.now)) ||
+    (isSettled && mayDropReplica(step.node, pods, entry, step.now));
   if (!isToGo) return;
   entry.wanted = null;
-  save(node, entry, out);
+  save(step, entry);
 }

@@ -1,10 +1,10 @@
 import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
-import type { Envelope, Outbox } from '../../kernel/envelope.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
 import { DEAD } from '../../membership/member.ts';
 import { memberStateOf } from '../../membership/members.ts';
 import { POD_COPY, POD_KEPT, POD_OFFER } from '../../schema/kinds.ts';
-import type { Node } from '../node.ts';
+import type { Node, Step } from '../node.ts';
 import { countRefusal, REFUSAL_LATE } from '../../base/refusals.ts';
 import { reply, send } from '../../base/send.ts';
 import { allowsStorage } from '../../schema/location-policy.ts';
@@ -71,7 +71,8 @@ import { assertStorable } from '../base/assertions.ts';
 export const RESEND_US = 1_000_000;
 
 /** Sends a pod to the intended holders that have not acknowledged its current revision. */
-export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, out: Outbox): void {
+export function pushEntry(step: Step, pods: PodHost, entry: PodEntry): void {
+  const { node, now } = step;
   const rule = replicaRuleOf(entry);
   if (rule === null || (entry.copy === null && entry.keys.length === 0)) return;
   const byWallUs = waitingUntil(pods, entry);
@@ -95,20 +96,19 @@ export function pushEntry(node: Node, pods: PodHost, entry: PodEntry, now: Now, 
   // Retry rarely to a host that is not accepting the pod, unless a write is waiting or no other host can take a
   // receipt.
   const isUrgent = byWallUs > 0 || (isUsed && !targets.some(isTrusted));
-  if (entry.copy !== null) pushReplica(node, pods, entry, now, out, targets, byWallUs, isUrgent);
-  pushKeys(node, pods, entry, now, out, targets, byWallUs);
+  if (entry.copy !== null) pushReplica(step, pods, entry, targets, byWallUs, isUrgent);
+  pushKeys(step, pods, entry, targets, byWallUs);
 }
 
 function pushReplica(
-  node: Node,
+  step: Step,
   pods: PodHost,
   entry: PodEntry,
-  now: Now,
-  out: Outbox,
   targets: readonly PlacementHost[],
   byWallUs: number,
   isUrgent: boolean,
 ): void {
+  const { node, now } = step;
   for (const place of targets) {
     const { peer } = place;
     const other = entry.others.get(peer);
@@ -121,39 +121,33 @@ function pushReplica(
     const known = other ?? createReplicaPeer();
     const idleUs = isSure || awaitsEncryption(entry) ? 0 : known.idleUs || Math.max(1, now.monoUs);
     entry.others.set(peer, { ...known, toldUs: now.monoUs, idleUs });
-    if (byWallUs > 0 && !awaitsEncryption(entry)) sendReplica(node, entry, out, peer, byWallUs);
+    if (byWallUs > 0 && !awaitsEncryption(entry)) sendReplica(step, entry, peer, byWallUs);
     else {
       const { pod, revision, print, contents } = entry;
       const writes = awaitsEncryption(entry) ? entry.copy!.versions.map(({ dot }) => dot) : null;
       const body: PodOffer = { pod, revision, print, contents, writes };
-      send(node, out, POD_OFFER, peer, body);
+      send(step, POD_OFFER, peer, body);
     }
   }
 }
 
 /** Sends a replica. If `isWhole` is false, sends only the receipts and counters, without the versions. */
-function sendReplica(
-  node: Node,
-  entry: PodEntry,
-  out: Outbox,
-  peer: Peer,
-  byWallUs: number,
-  isWhole = true,
-): void {
+function sendReplica(step: Step, entry: PodEntry, peer: Peer, byWallUs: number, isWhole = true): void {
   const policy = entry.law.policy!;
   const copy = isWhole ? entry.copy! : { ...entry.copy!, versions: [] };
   const body: PodCopied = { policy, copy, revision: entry.revision, byWallUs };
-  send(node, out, POD_COPY, peer, body);
+  send(step, POD_COPY, peer, body);
 }
 
 /** Merges a replica from another host if the latest metadata allows it here. Acknowledges once it is on disk. */
-export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPodCopy(step: Step, pods: PodHost, envelope: Envelope): void {
+  const { node, now } = step;
   const { policy, copy, revision, byWallUs } = envelope.body as PodCopied;
   const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
-  const entry = learnMetadata(node, pods, now, out, { pod, policy, deletion: null, book: NO_CONSENT_LOG });
+  const entry = learnMetadata(step, pods, { pod, policy, deletion: null, book: NO_CONSENT_LOG });
   if (entry === null) {
-    noteDeclined(node, out, pod, envelope.from, because('replica-policy-declined'));
-    answer(node, out, envelope, pod, revision, NOT_KEPT, null);
+    noteDeclined(step, pod, envelope.from, because('replica-policy-declined'));
+    answer(step, envelope, pod, revision, NOT_KEPT, null);
     return;
   }
   // Receipts without versions are useful only if this host has a replica and is not erasing it.
@@ -162,18 +156,18 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   const isAsked = byWallUs > 0 && now.wallUs < byWallUs + WALL_SKEW_BOUND_US;
   if (!isFit || !mayKeep(node, pods, entry, now, isAsked)) {
     const why = isFit ? reasonDeclined(node, entry, now) : because('replica-plaintext');
-    noteDeclined(node, out, pod, envelope.from, why);
-    answer(node, out, envelope, pod, revision, NOT_KEPT, entry);
+    noteDeclined(step, pod, envelope.from, why);
+    answer(step, envelope, pod, revision, NOT_KEPT, entry);
     return;
   }
   const joined = mergeReplicas(node, mergeBaseOf(entry), copy, hasLegalHold(entry.law));
   if (entry.copy !== null && entry.storing === 0 && fingerprintOf(node, joined) === entry.print) {
-    answer(node, out, envelope, pod, revision, KEPT, entry);
+    answer(step, envelope, pod, revision, KEPT, entry);
     // Send the newer version back, because no other host may do so. Skip a sender that is about to drop its replica.
     const isOld = copy.versions.length > 0 && fingerprintOf(node, copy) !== entry.print;
     const known = { ...entry, copy: copy as PodEntry['copy'] };
     const place = holdersFor(node, pods, known, now).find(({ peer }) => peer === envelope.from);
-    if (isOld && mayExport(node, pods, entry, now, place, 0)) sendReplica(node, entry, out, envelope.from, 0);
+    if (isOld && mayExport(node, pods, entry, now, place, 0)) sendReplica(step, entry, envelope.from, 0);
     return;
   }
   const { availableBytes, maxPodBytes } = node.config.manifest.podStorage!;
@@ -187,13 +181,13 @@ export function onPodCopy(node: Node, pods: PodHost, now: Now, out: Outbox, enve
   const task = replyTask(ACK_REPLICA, envelope.from, envelope.originBoot, envelope.n, revision);
   if (!isRoom || !queueTask(entry, task)) {
     const why = isRoom ? because('replica-disk-busy') : because('replica-too-large', bytesOf(joined));
-    noteDeclined(node, out, pod, envelope.from, why);
-    answer(node, out, envelope, pod, revision, NOT_KEPT, entry);
+    noteDeclined(step, pod, envelope.from, why);
+    answer(step, envelope, pod, revision, NOT_KEPT, entry);
     return;
   }
   assertStorable(node, entry, now);
   entry.wanted = joined as PodEntry['wanted'];
-  save(node, entry, out);
+  save(step, entry);
 }
 
 /** Returns true if the policy allows a replica here and this host's metadata is current. */
@@ -215,21 +209,21 @@ function reasonDeclined(node: Node, entry: PodEntry, now: Now): Reason {
 }
 
 /** Compares another host's checksums with the local replica, and requests whatever differs. */
-export function onPodOffer(node: Node, pods: PodHost, now: Now, out: Outbox, envelope: Envelope): void {
+export function onPodOffer(step: Step, pods: PodHost, envelope: Envelope): void {
+  const { node, now } = step;
   const { pod, revision, print, contents, writes } = envelope.body as PodOffer;
   const entry = pods.entries.get(pod);
   const rule = entry === undefined ? null : placementRuleOf(entry.law);
   // An ineligible host never acknowledges. Otherwise two departing hosts could rely on each other and both erase.
   const mayStay = rule !== null && mayHold(rule, ownPlace(node, now));
   const isSame = entry !== undefined && entry.copy !== null && entry.print === print;
-  if (mayStay && isSame && entry.wanted === entry.copy)
-    answer(node, out, envelope, pod, revision, KEPT, entry);
+  if (mayStay && isSame && entry.wanted === entry.copy) answer(step, envelope, pod, revision, KEPT, entry);
   else if (entry === undefined || mayKeep(node, pods, entry, now, false)) {
     const copy = entry === undefined || entry.wanted === null ? null : entry.copy;
     const hasContents =
       copy !== null && (entry!.contents === contents || knowsAll(node, copy, entry!.law, writes));
-    answer(node, out, envelope, pod, revision, hasContents ? RECORDS_WANTED : WANTED, entry ?? null);
-  } else answer(node, out, envelope, pod, revision, NOT_KEPT, entry);
+    answer(step, envelope, pod, revision, hasContents ? RECORDS_WANTED : WANTED, entry ?? null);
+  } else answer(step, envelope, pod, revision, NOT_KEPT, entry);
 }
 
 /** Returns true if a replica has all these writes or, without a legal hold, versions that supersede them. */
@@ -248,8 +242,7 @@ function knowsAll(
 }
 
 function answer(
-  node: Node,
-  out: Outbox,
+  step: Step,
   envelope: Envelope,
   pod: string,
   revision: number,
@@ -258,28 +251,23 @@ function answer(
 ): void {
   check?.(
     'state-consistent',
-    keeping !== KEPT || allowsStorage(placementRuleOf(entry!.law)!, node.config.manifest.region),
+    keeping !== KEPT || allowsStorage(placementRuleOf(entry!.law)!, step.node.config.manifest.region),
     'a replica in a forbidden region is acknowledged',
   );
   const law = keeping === NOT_KEPT ? (entry?.law ?? null) : null;
-  reply(node, out, envelope, POD_KEPT, { pod, revision, keeping, keys: [...(entry?.keys ?? [])], law });
+  reply(step, envelope, POD_KEPT, { pod, revision, keeping, keys: [...(entry?.keys ?? [])], law });
 }
 
 /** Handles the reply to a replica or offer sent in this boot. Returns the entry if the other host has stored it. */
-export function onPodKept(
-  node: Node,
-  pods: PodHost,
-  now: Now,
-  out: Outbox,
-  envelope: Envelope,
-): PodEntry | null {
+export function onPodKept(step: Step, pods: PodHost, envelope: Envelope): PodEntry | null {
+  const { node, now } = step;
   const { pod, revision, keeping, keys, law } = envelope.body as PodKept;
   const entry = pods.entries.get(pod);
   if (entry === undefined || envelope.origin !== node.self || envelope.originBoot !== node.bootCount) {
     countRefusal(node, REFUSAL_LATE);
     return null;
   }
-  if (law !== null && law.pod === pod) learnMetadata(node, pods, now, out, law);
+  if (law !== null && law.pod === pod) learnMetadata(step, pods, law);
   const other = entry.others.get(envelope.from);
   if (other === undefined) return null;
   const isSure = keeping === KEPT;
@@ -294,11 +282,11 @@ export function onPodKept(
   const place = placesOfPeerHosts(node, pods.peerHosts, now).find(({ peer }) => peer === envelope.from);
   const byWallUs = waitingUntil(pods, entry);
   if (isSure) {
-    if (place !== undefined) pushKeys(node, pods, entry, now, out, [place], byWallUs);
+    if (place !== undefined) pushKeys(step, pods, entry, [place], byWallUs);
     const isSettled = entry.copy !== null && entry.wanted === entry.copy;
     if (isSettled && isConfirmedSince(entry, other.toldUs) && mayDropReplica(node, pods, entry, now)) {
-      dropReplica(node, pods, entry, out);
-      if (entry.wanted === null) save(node, entry, out);
+      dropReplica(step, pods, entry);
+      if (entry.wanted === null) save(step, entry);
     }
     return entry;
   }
@@ -307,7 +295,7 @@ export function onPodKept(
   const isWhole = keeping === WANTED || revision !== entry.revision;
   const mayGo = isWhole ? mayExport : mayOffer;
   if (isWanted && entry.copy !== null && mayGo(node, pods, entry, now, place, byWallUs))
-    sendReplica(node, entry, out, envelope.from, byWallUs, isWhole);
+    sendReplica(step, entry, envelope.from, byWallUs, isWhole);
   return null;
 }
 

@@ -52,10 +52,8 @@ describe('properties of membership', () => {
     const out = new Outbox();
     for (const said of updates)
       mergeUpdate(
-        hearer,
+        { node: hearer, now: rig.nowOf(rig.station('a')), out },
         hearer.membership!,
-        rig.nowOf(rig.station('a')),
-        out,
         memberOf(said),
         rig.peer('e'),
       );

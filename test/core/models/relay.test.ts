@@ -154,13 +154,8 @@ describe('model transfer between clusters', () => {
     const offered = (asker: string): number => {
       front.models!.passing.set(first.id, { untilUs: NEVER_US, isForOwn: false, askers: [rig.peer(asker)] });
       const out = new Outbox();
-      notifyWaiters(
-        front,
-        front.models!,
-        { monoUs: rig.nowUs, wallUs: rig.nowUs + rig.wallOffsetUs },
-        out,
-        first.id,
-      );
+      const now = { monoUs: rig.nowUs, wallUs: rig.nowUs + rig.wallOffsetUs };
+      notifyWaiters({ node: front, now, out }, front.models!, first.id);
       return out.count;
     };
     rig.advance(10 * SECOND_US);

@@ -19,7 +19,7 @@ describe('features', () => {
     for (const rig of [new Rig().start(), new OpenRig().start()]) {
       const out = new Outbox();
       const station = rig.station('compute-1');
-      const { send, drawMembers } = new Step(settings, station.node, rig.nowOf(station), out);
+      const { send, drawMembers } = new Step(settings, { node: station.node, now: rig.nowOf(station), out });
       const drawn = drawMembers(9);
       // A node that uses only heartbeats for membership knows only the index nodes.
       const others = rig instanceof OpenRig ? ['front'] : ['front', 'compute-2'];
@@ -68,7 +68,12 @@ describe('features', () => {
         for (const refused of [0, 1]) {
           const node = rig.node('front');
           const asked = ['old', 'new'].map((document) =>
-            write(node, new Outbox(), 'settings', 'settings/', document),
+            write(
+              { node, now: { monoUs: 0, wallUs: 0 }, out: new Outbox() },
+              'settings',
+              'settings/',
+              document,
+            ),
           );
           for (const one of [first, 1 - first]) endWrite(node, now, asked[one], one !== refused);
           const again = [...(node.features.writes?.values() ?? [])].map(({ document }) => document);

@@ -98,14 +98,14 @@ describe('sessions of bridges', () => {
     expect([sessions.ownModels, far()], 'a is offered and not exported').to.deep.equal([['a'], []]);
     const out = new Outbox();
     const version = sessions.ownVersion;
-    setOffers(node, node.bridge!, out, ['a', 'b']);
+    setOffers({ node, now: rig.nowOf(rig.station('front')), out }, node.bridge!, ['a', 'b']);
     expect([sessions.ownVersion, out.count]).to.deep.equal([version + 1, 2]);
     for (let i = 0; i < 2; i++) expect(out.at(i).body).to.deep.equal({ version: version + 1, models: ['b'] });
     expect([out.at(0).to, out.at(1).to]).to.deep.equal([
       rig.peer('brazil-front'),
       rig.peer('brazil-front-2'),
     ]);
-    setOffers(node, node.bridge!, out, ['a', 'b']);
+    setOffers({ node, now: rig.nowOf(rig.station('front')), out }, node.bridge!, ['a', 'b']);
     expect([sessions.ownVersion, out.count]).to.deep.equal([version + 1, 2]);
   });
 

@@ -14,7 +14,10 @@ function hook(rig: Rig, changes: Partial<typeof HOOKS>): void {
 function release(rig: Rig, n: number): boolean {
   let isInTime = false;
   rig.step(rig.station('front'), (now, out) => {
-    isInTime = releaseAnswer(rig.node('front'), now, out, { origin: rig.peer('ann'), originBoot: 0, n });
+    isInTime = releaseAnswer(
+      { node: rig.node('front'), now, out },
+      { origin: rig.peer('ann'), originBoot: 0, n },
+    );
   });
   rig.pump();
   return isInTime;

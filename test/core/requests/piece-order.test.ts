@@ -26,7 +26,8 @@ describe('the reordering of pieces at a gateway', () => {
         while (arrived.has(missing)) expected.push([PIECE, missing++]);
         if (arrived.size > missing) expected.push([RESEND, missing]);
         const out = new Outbox();
-        takePiece({ self: 0 } as Node, search, { monoUs: second * 1e6, wallUs: 0 }, out, { index } as Piece);
+        const now = { monoUs: second * 1e6, wallUs: 0 };
+        takePiece({ node: { self: 0 } as Node, now, out }, search, { index } as Piece);
         const sent = Array.from({ length: out.count }, (_, i) => [
           out.at(i).kind,
           (out.at(i).body as Piece).index,
