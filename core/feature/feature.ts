@@ -1,6 +1,6 @@
 import type { Holding } from '../base/holding.ts';
 import { sign } from '../base/device-calls.ts';
-import type { Envelope, Outbox } from '../kernel/envelope.ts';
+import type { Outbox } from '../kernel/envelope.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { writeDocument } from '../kernel/document-codec.ts';
 import type { Shape } from '../kernel/shape.ts';
@@ -15,36 +15,10 @@ import type { AnsweredRequest, CrossClusterAnswer, Ranking } from '../requests/n
 import type { NodeConfig } from '../schema/config.ts';
 import type { Priority } from '../schema/priority.ts';
 import { write } from './feature-writes.ts';
-import type { MessageClass } from '../schema/message-classes.ts';
 import { forgetNextWake, type Node } from './node.ts';
 import { reply, send, type ReplyTarget } from '../base/send.ts';
 import type { Reason } from '../wording/reason.ts';
-
-interface FeatureMessage<State, Body> {
-  /** The permanent number from `kindOf`. `npm run kinds` lists the free numbers. */
-  readonly kind: number;
-  /** A lower-case, hyphenated name, unique within the message type. */
-  readonly operation: string;
-  /** For documentation, e.g. `node → index`. */
-  readonly direction: string;
-  /** A record shape. Its limits are enforced during decoding, so the handler never sees an oversized body. */
-  readonly body: Shape<Body>;
-  readonly class: MessageClass;
-  /** CPU time to handle the message on a node of speed 1. */
-  readonly costUs: number;
-  /** The id of the rule that requires the message, if any. */
-  readonly section?: string;
-  /**
-   * The allowed senders. Omit this and `on` for messages that only clients receive.
-   * - `members`: members of the cluster.
-   * - `bridges`: members, and bridges of peered clusters if the receiver is a bridge.
-   * - `users`: members, and users that contact a gateway on their own behalf.
-   * - `operators`: this node's operators.
-   * - `anybody`: no check. The handler must authorise the sender.
-   */
-  readonly saidBy?: 'members' | 'bridges' | 'users' | 'operators' | 'anybody';
-  on?(step: Step<State>, body: Body, envelope: Envelope): void;
-}
+import type { Message } from '../base/message.ts';
 
 /**
  * A plug-in of the core, with its own folder and one line in `features.ts`. The core calls it only through these hooks.
@@ -57,7 +31,7 @@ export interface Feature<State = unknown, Saved = unknown> {
   readonly state: Shape<State>;
   /** The shape of the records that the feature stores under its own keys. */
   readonly disk?: Shape<Saved>;
-  readonly messages?: readonly FeatureMessage<State, unknown>[];
+  readonly messages?: readonly Message<Step<State>>[];
   /** Called during startup for each stored record. */
   onRestored?(step: Step<State>, key: string, saved: Saved): void;
   onReady?(step: Step<State>): void;

@@ -2,7 +2,6 @@ import { NEVER_US } from '../kernel/time.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import type { DiskRecord } from '../schema/disk-records.ts';
-import type { Envelope } from '../kernel/envelope.ts';
 import { Step as FeatureStep, type Feature } from '../feature/feature.ts';
 import { endWrite, nextWriteUs, retryWrites } from '../feature/feature-writes.ts';
 import { readDocument } from '../kernel/document-codec.ts';
@@ -13,16 +12,23 @@ import type { StepDone } from '../agents/node.ts';
 import type { AnsweredRequest, CrossClusterAnswer, Ranking } from '../requests/node.ts';
 import type { Priority } from '../schema/priority.ts';
 import type { Node, Step } from './node-state.ts';
-import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
-import { mayCommand } from '../membership/affiliation.ts';
 import type { Reason } from '../wording/reason.ts';
+import type { Handler, Message } from '../base/message.ts';
 
-/** The feature that handles each message kind. */
-
-const HANDLERS = new Map(
-  FEATURES.flatMap((feature) =>
-    (feature.messages ?? []).map((message) => [message.kind, { feature, message }]),
-  ),
+/** The features' messages, with handlers that take the node's step. */
+export const FEATURE_MESSAGES: readonly Message<Step>[] = FEATURES.flatMap((feature) =>
+  (feature.messages ?? []).map(({ on, tester, ...message }) => {
+    const bind =
+      (handle: Handler<FeatureStep<unknown>>): Handler<Step> =>
+      (step, body, envelope) =>
+        handle(new FeatureStep(feature, step), body, envelope);
+    const { on: onTester, ...allowed } = tester ?? {};
+    return {
+      ...message,
+      ...(on && { on: bind(on) }),
+      ...(tester && { tester: onTester ? { on: bind(onTester) } : allowed }),
+    };
+  }),
 );
 
 /** Precomputes the features that implement a hot-path hook. Most features implement none. */
@@ -73,18 +79,6 @@ export function nextFeaturesUs(node: Node): number {
 
 function nextFeatureUs({ name, nextWakeUs }: Feature, { features }: Node): number {
   return nextWakeUs === undefined || features[name] === null ? NEVER_US : nextWakeUs(features[name]);
-}
-
-/** Dispatches an envelope to a feature. Returns false if no feature handles its kind. */
-export function receiveForFeature(step: Step, envelope: Envelope): boolean {
-  const handler = HANDLERS.get(envelope.kind);
-  if (handler === undefined) return false;
-  const { feature, message } = handler;
-  if (message.on === undefined) return false;
-  if (message.saidBy === 'operators' && !mayCommand(step.node, envelope.from))
-    countRefusal(step.node, REFUSAL_UNADMITTED);
-  else message.on(new FeatureStep(feature, step), envelope.body, envelope);
-  return true;
 }
 
 export function onFeatureStored(step: Step, n: number, condition: number): void {

@@ -8,7 +8,7 @@
 import { ACCELERATOR, DISK, KEYS, NETWORK, type Peer } from '../kernel/peers.ts';
 import { createRandom } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import { rejectsSender } from './sender-filter.ts';
+import { hasSenderRole, rejectsSender } from './sender-filter.ts';
 import { isDeparting, nextAffiliationUs } from '../membership/affiliation.ts';
 import { onAffiliation, onAffiliationAlarm } from '../joining/joining-messages.ts';
 import { nextDetectorUs, onDetection, onDetectorAlarm } from '../membership/detector.ts';
@@ -46,15 +46,22 @@ import {
 } from '../requests/search.ts';
 import type { Search, Searcher } from '../requests/search-state.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
-import { forgetFeatures, nextFeaturesUs, receiveForFeature, wakeFeatures } from './feature-steps.ts';
+import { forgetFeatures, nextFeaturesUs, wakeFeatures } from './feature-steps.ts';
 import * as kinds from '../schema/kinds.ts';
 import { onSigned, onStored } from './device-answers.ts';
 import { LOADING, READY, type Node, type Step } from './node-state.ts';
-import { countRefusal, NO_REFUSALS, REFUSAL_IMPOSTOR, REFUSAL_LATE } from '../base/refusals.ts';
+import {
+  countRefusal,
+  NO_REFUSALS,
+  REFUSAL_IMPOSTOR,
+  REFUSAL_LATE,
+  REFUSAL_MISPLACED,
+  REFUSAL_UNADMITTED,
+} from '../base/refusals.ts';
 import { onJobPiece } from '../inference/job-pieces.ts';
 import { abandonSender } from '../requests/cancellation.ts';
 import { receiveCancel, receiveResend } from './streams.ts';
-import { refusalOfKind } from './protocol.ts';
+import { DECLARED, refusalOfKind } from './protocol.ts';
 import { retryDiskOperation, load, receiveWhileStarting } from './startup.ts';
 import { check } from '../kernel/check.ts';
 import { assertCounters } from './assertions.ts';
@@ -99,8 +106,7 @@ export function receive(node: Node, now: Now, envelope: Envelope, out: Outbox): 
   else if (node.phase !== READY) receiveWhileStarting(step, envelope);
   else {
     expireMembers(step);
-    if (!rejectsSender(step, envelope) && !receiveByRole(step, envelope))
-      countRefusal(node, refusalOfKind(envelope.kind));
+    if (!rejectsSender(step, envelope)) dispatch(step, envelope);
   }
   if (isDeparting(node)) progressLeaving(step);
   setAlarm(node);
@@ -127,6 +133,18 @@ export function wake(node: Node, now: Now, out: Outbox): void {
     wakeFeatures(step);
   } else if (now.monoUs >= node.retryAtUs) retryDiskOperation(step);
   setAlarm(node);
+}
+
+/** Passes an envelope to its declared handler, or counts the reason for not doing so. */
+function dispatch(step: Step, envelope: Envelope): void {
+  const { node } = step;
+  const message = DECLARED.get(envelope.kind);
+  if (message === undefined) {
+    if (!receiveByRole(step, envelope)) countRefusal(node, refusalOfKind(envelope.kind));
+  } else if (!hasSenderRole(node, message.saidBy, envelope.from))
+    countRefusal(node, message.saidBy === 'operators' ? REFUSAL_UNADMITTED : REFUSAL_MISPLACED);
+  else if (message.on === undefined || message.on(step, envelope.body, envelope) === false)
+    countRefusal(node, REFUSAL_MISPLACED);
 }
 
 /** Dispatches an envelope by kind. Returns false if it does not apply to this node. */
@@ -275,7 +293,6 @@ function receiveByRole(step: Step, envelope: Envelope): boolean {
     case kinds.SIGNED:
       return envelope.from === KEYS && onSigned(step, envelope);
     default:
-      if (receiveForFeature(step, envelope)) return true;
       if (kinds.isKeysKind(envelope.kind)) return envelope.from === KEYS && receiveKeys(step, envelope);
       if (kinds.isModelKind(envelope.kind)) return models.onModels(step, envelope);
       return kinds.isPodKind(envelope.kind) && receivePods(step, envelope);

@@ -1,4 +1,3 @@
-import { FEATURES } from './features.ts';
 import { requestSpecShape, runShape } from '../schema/request-spec.ts';
 import { record, mayHoldRefs, type Shape } from '../kernel/shape.ts';
 import { assert } from '../kernel/assert.ts';
@@ -146,6 +145,9 @@ import {
   TELEMETRY,
 } from '../schema/message-classes.ts';
 import { REFUSAL_UNKNOWN, REFUSAL_MISPLACED } from '../base/refusals.ts';
+import { FEATURE_MESSAGES } from './feature-steps.ts';
+import type { Message } from '../base/message.ts';
+import type { Step } from './node-state.ts';
 
 export interface KindEntry {
   readonly kind: number;
@@ -168,7 +170,11 @@ export interface KindEntry {
 /** The cost of verifying an Ed25519 signature: 71 µs as measured by `bench steps`, rounded up. */
 const CHECK_US = 75;
 
-const FEATURE_MESSAGES = FEATURES.flatMap(({ messages = [] }) => messages);
+const MESSAGES: readonly Message<Step>[] = [
+  // One table per role.
+  ...FEATURE_MESSAGES,
+];
+export const DECLARED = new Map(MESSAGES.map((message) => [message.kind, message]));
 const saidBy = (who: string): number[] =>
   FEATURE_MESSAGES.filter((message) => message.saidBy === who).map(({ kind }) => kind);
 
@@ -351,7 +357,7 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   for (const row of MODEL_ROWS) add(...row);
   for (const row of KEY_ROWS) add(...row);
   for (const row of standingRows(CHECK_US)) add(...row);
-  for (const message of FEATURE_MESSAGES) {
+  for (const message of MESSAGES) {
     const { kind, operation, direction, body, class: messageClass, costUs, section = '' } = message;
     add(kind, operation, direction, body, messageClass, costUs, section);
     assert(

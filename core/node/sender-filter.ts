@@ -22,7 +22,7 @@ import type { Node, Step } from './node-state.ts';
 import { countRefusal, REFUSAL_OUTSIDE, REFUSAL_STRANGER } from '../base/refusals.ts';
 import { reply } from '../base/send.ts';
 import { NOT_ADMITTED, NOT_READY, TRUST_TOO_LOW } from '../schema/outcomes.ts';
-import { certificateOf, hasLeft, isCertificateExpired } from '../membership/affiliation.ts';
+import { certificateOf, hasLeft, isCertificateExpired, mayCommand } from '../membership/affiliation.ts';
 import { LEFT } from '../membership/member.ts';
 import { knownContactsOf, queryUnknownSender } from '../membership/push-pull.ts';
 import { sessionWith } from '../peering/sessions.ts';
@@ -31,6 +31,9 @@ import { isPermitted } from '../trust/permissions.ts';
 import { findTester } from '../membership/testers.ts';
 import { interceptsTester } from './tester-messages.ts';
 import { because } from '../wording/reason.ts';
+import type { Senders } from '../base/message.ts';
+import { ACCELERATOR, DISK, KEYS, NETWORK, type Peer } from '../kernel/peers.ts';
+import { isIndexNode } from '../membership/members.ts';
 
 const REQUEST = TYPES.indexOf('REQUEST');
 /** The kinds other than requests whose senders expect a reply. */
@@ -64,6 +67,26 @@ export function rejectsSender(step: Step, envelope: Envelope): boolean {
   rejectEnvelope(step, envelope, REFUSAL_STRANGER);
   if (node.membership.table.find(from) < 0) queryUnknownSender(step, node.membership, from);
   return true;
+}
+
+/** Returns true if the sender has the role that a message requires. `rejectsSender` checks membership. */
+export function hasSenderRole(node: Node, senders: Senders | undefined, from: Peer): boolean {
+  switch (senders) {
+    case 'operators':
+      return mayCommand(node, from);
+    case 'indexes':
+      return isIndexNode(node, from);
+    case 'DISK':
+      return from === DISK;
+    case 'ACCELERATOR':
+      return from === ACCELERATOR;
+    case 'KEYS':
+      return from === KEYS;
+    case 'NETWORK':
+      return from === NETWORK;
+    default:
+      return true;
+  }
 }
 
 /** Rejects a demoted member's requests for personal data, because a member can name any user as the origin (R8.1-5). */
