@@ -1,6 +1,5 @@
 import { NETWORK, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import type { Envelope } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { note, send } from '../base/send.ts';
@@ -13,11 +12,9 @@ import {
   startMembership,
 } from './membership.ts';
 import { isOwnAdmitted } from './expiry.ts';
-import { onGossip } from './gossip-updates.ts';
 import { announceTo } from './announcing.ts';
 import { announcementTargets } from './members.ts';
-import { onAck, onNack, onPing, onPingReq, notifySuspect } from './probe.ts';
-import { onFindMembers, onMembers } from './push-pull.ts';
+import { notifySuspect } from './probe.ts';
 
 /**
  * Starts the configured failure detector (R5.2-2).
@@ -44,37 +41,6 @@ function begin(step: Step): void {
   } else {
     routeKnown(step);
     startMembership(step);
-  }
-}
-
-/** Dispatches a SWIM message. Returns false if it does not apply to this node. */
-export function onDetection(step: Step, envelope: Envelope): boolean {
-  const { membership } = step.node;
-  if (membership === null) return false;
-  switch (envelope.kind) {
-    case kinds.PING:
-      onPing(step, membership, envelope);
-      return true;
-    case kinds.ACK:
-      onAck(step, membership, envelope);
-      return true;
-    case kinds.PING_REQ:
-      onPingReq(step, membership, envelope);
-      return true;
-    case kinds.NACK:
-      onNack(step.node, membership, envelope);
-      return true;
-    case kinds.GOSSIP:
-      onGossip(step, membership, envelope);
-      return true;
-    case kinds.FIND_MEMBERS:
-      onFindMembers(step, membership, envelope);
-      return true;
-    case kinds.MEMBERS:
-      onMembers(step, membership, envelope);
-      return true;
-    default:
-      return false;
   }
 }
 

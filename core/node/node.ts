@@ -11,7 +11,7 @@ import { NEVER_US, type Now } from '../kernel/time.ts';
 import { hasSenderRole, rejectsSender } from './sender-filter.ts';
 import { isDeparting, nextAffiliationUs } from '../membership/affiliation.ts';
 import { onAffiliation, onAffiliationAlarm } from '../joining/joining-messages.ts';
-import { nextDetectorUs, onDetection, onDetectorAlarm } from '../membership/detector.ts';
+import { nextDetectorUs, onDetectorAlarm } from '../membership/detector.ts';
 import { isIndexNode } from '../membership/members.ts';
 import { expireMembers } from '../membership/expiry.ts';
 import { progressLeaving } from '../joining/leaving.ts';
@@ -282,14 +282,6 @@ function receiveByRole(step: Step, envelope: Envelope): boolean {
       if (envelope.from !== NETWORK || envelope.n > 0) return onAffiliation(step, envelope);
       onConnectionRefused(node, now, (envelope.body as kinds.Dialled).peer);
       return true;
-    case kinds.PING:
-    case kinds.ACK:
-    case kinds.PING_REQ:
-    case kinds.NACK:
-    case kinds.GOSSIP:
-    case kinds.FIND_MEMBERS:
-    case kinds.MEMBERS:
-      return onDetection(step, envelope);
     case kinds.SIGNED:
       return envelope.from === KEYS && onSigned(step, envelope);
     default:

@@ -20,12 +20,6 @@ import {
   sessionBody,
 } from '../schema/border-bodies.ts';
 import {
-  findMembersShape,
-  membersShape,
-  pingReqShape,
-  gossipUpdatesShape,
-} from '../membership/member-messages.ts';
-import {
   announcementShape,
   directoryBody,
   evidenceBody,
@@ -78,7 +72,6 @@ import {
   FIND_CLUSTERS,
   AGENTS,
   DIRECTORY,
-  FIND_MEMBERS,
   MANIFEST,
   MANIFEST_WANTED,
   EXPORTS,
@@ -110,17 +103,11 @@ import {
   AGENTS_FOUND,
   STEP_RESULT,
   ROWS,
-  MEMBERS,
   JOINED,
   PENDING,
   LEFT,
   BEAT,
   SESSION,
-  PING,
-  PING_REQ,
-  ACK,
-  NACK,
-  GOSSIP,
   STORE,
   STORED,
   LOAD,
@@ -148,6 +135,7 @@ import { REFUSAL_UNKNOWN, REFUSAL_MISPLACED } from '../base/refusals.ts';
 import { FEATURE_MESSAGES } from './feature-steps.ts';
 import type { Message } from '../base/message.ts';
 import type { Step } from './node-state.ts';
+import { MEMBERSHIP_MESSAGES } from '../membership/messages.ts';
 
 export interface KindEntry {
   readonly kind: number;
@@ -172,6 +160,7 @@ const CHECK_US = 75;
 
 const MESSAGES: readonly Message<Step>[] = [
   // One table per role.
+  ...MEMBERSHIP_MESSAGES,
   ...FEATURE_MESSAGES,
 ];
 export const DECLARED = new Map(MESSAGES.map((message) => [message.kind, message]));
@@ -318,13 +307,6 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   );
   add(CLUSTERS, 'clusters', 'bridge → gateway → user', clustersBody, CONTROL, CHECK_US + 40, 'R5.1-5');
   add(STORE, 'store', 'node → DISK', storeShape, CONTROL, 0, 'R4-3');
-  add(FIND_MEMBERS, 'members', 'member → member', findMembersShape, MEMBERSHIP, CHECK_US + 15, 'R5.2-2');
-  add(MEMBERS, 'members', 'member → member', membersShape, MEMBERSHIP, CHECK_US + 100, 'R5.2-2');
-  add(PING, 'ping', 'member → member', gossipUpdatesShape, MEMBERSHIP, CHECK_US + 10, 'R5.2-2');
-  add(PING_REQ, 'ping-req', 'member → member', pingReqShape, MEMBERSHIP, CHECK_US + 10, 'R5.2-2');
-  add(ACK, 'ack', 'probed → prober', gossipUpdatesShape, MEMBERSHIP, CHECK_US + 10, 'R5.2-2');
-  add(NACK, 'nack', 'relay → prober', record({}), MEMBERSHIP, CHECK_US + 5, 'R5.2-2');
-  add(GOSSIP, 'gossip', 'member → member', gossipUpdatesShape, MEMBERSHIP, CHECK_US + 25, 'R5.2-2');
   add(STORED, 'stored', 'DISK → node', storedBody, DEVICES, 20, 'R4-3');
   add(LOAD, 'load', 'node → DISK', loadBody, CONTROL, 0, 'R4-3');
   add(LOADED, 'loaded', 'DISK → node', loadedBody, DEVICES, 20, 'R4-3');
