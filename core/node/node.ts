@@ -19,10 +19,9 @@ import { createPresence } from '../base/presence.ts';
 import { onHeartbeatAlarm } from '../directory/heartbeat.ts';
 import { announceTo } from '../membership/announcing.ts';
 import { hasType } from '../schema/manifest.ts';
-import { onClusterNews, onFindClusters, onPeering } from '../peering/border.ts';
+import { onFindClusters } from '../peering/border.ts';
 import { onDirectory } from '../directory/anti-entropy.ts';
 import { onEvidence, onRows } from '../directory/registry.ts';
-import { onExports, onSession } from '../peering/sessions.ts';
 import { onTrustMessage, sendOwnTestimony } from '../directory/trust-reports.ts';
 import * as relay from '../agents/agent-relay.ts';
 import * as models from '../models/model-host.ts';
@@ -210,22 +209,6 @@ function receiveByRole(step: Step, envelope: Envelope): boolean {
     case kinds.TESTIMONY_SUM:
     case kinds.LEVEL:
       return onTrustMessage(step, envelope);
-    case kinds.SESSION:
-      if (bridge === null) return false;
-      onSession(step, bridge, envelope);
-      return true;
-    case kinds.EXPORTS:
-      if (bridge === null) return false;
-      onExports(node, bridge, envelope);
-      return true;
-    case kinds.CLUSTER_NEWS:
-      if (bridge === null) return false;
-      onClusterNews(step, bridge, envelope);
-      return true;
-    case kinds.PEERING:
-      if (bridge === null) return false;
-      onPeering(step, bridge, envelope);
-      return true;
     case kinds.FIND_CLUSTERS:
       if (bridge !== null) onFindClusters(step, bridge, envelope);
       else if (gateway !== null) gateways.onFindClusters(step, envelope);

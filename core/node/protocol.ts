@@ -10,15 +10,7 @@ import {
   leftShape,
   pendingShape,
 } from '../membership/affiliation-bodies.ts';
-import {
-  clustersBody,
-  clusterNewsBody,
-  exportsBody,
-  findClustersBody,
-  offeredBody,
-  peeringBody,
-  sessionBody,
-} from '../schema/border-bodies.ts';
+import { clustersBody, findClustersBody, offeredBody } from '../schema/border-bodies.ts';
 import {
   announcementShape,
   directoryBody,
@@ -74,10 +66,7 @@ import {
   DIRECTORY,
   MANIFEST,
   MANIFEST_WANTED,
-  EXPORTS,
   EVIDENCE,
-  CLUSTER_NEWS,
-  PEERING,
   ASK,
   RUN,
   CROSS,
@@ -107,7 +96,6 @@ import {
   PENDING,
   LEFT,
   BEAT,
-  SESSION,
   STORE,
   STORED,
   LOAD,
@@ -136,6 +124,7 @@ import { FEATURE_MESSAGES } from './feature-steps.ts';
 import type { Message } from '../base/message.ts';
 import type { Step } from './node-state.ts';
 import { MEMBERSHIP_MESSAGES } from '../membership/messages.ts';
+import { PEERING_MESSAGES } from '../peering/messages.ts';
 
 export interface KindEntry {
   readonly kind: number;
@@ -161,6 +150,7 @@ const CHECK_US = 75;
 const MESSAGES: readonly Message<Step>[] = [
   // One table per role.
   ...MEMBERSHIP_MESSAGES,
+  ...PEERING_MESSAGES,
   ...FEATURE_MESSAGES,
 ];
 export const DECLARED = new Map(MESSAGES.map((message) => [message.kind, message]));
@@ -238,7 +228,6 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   add(DIRECTORY, 'directory', 'index → index', directoryBody, REPLICATION, CHECK_US + 60, 'R3-2');
   add(MANIFEST, 'manifest', 'node → index', announcementShape, CONTROL, CHECK_US + 200, 'R4-3');
   add(MANIFEST_WANTED, 'wanted', 'index → node', record({}), CONTROL, CHECK_US + 5, 'R5.2-3');
-  add(EXPORTS, 'exports', 'bridge → peered bridge', exportsBody, CONTROL, CHECK_US + 20, 'R5.2-4');
   add(EVIDENCE, 'evidence', 'index → index', evidenceBody, CONTROL, CHECK_US + 400, 'R4-3');
   add(ASK, 'ask', 'user → gateway', requestSpecShape, REQUESTS, 15, 'R5.3-1');
   add(RUN, 'run', 'gateway or bridge → compute', runShape, REQUESTS, CHECK_US + 15, 'R5.3-1');
@@ -293,9 +282,6 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   // Each row costs as much to verify as a manifest, and an envelope is half full on average.
   add(ROWS, 'directory', 'index → index', rowsBody, REPLICATION, CHECK_US + (MAX_ROWS / 2) * 200, 'R3-2');
   add(BEAT, 'beat', 'node → index', beatBody, MEMBERSHIP, CHECK_US + 10, 'R5.2-2');
-  add(SESSION, 'session', 'bridge → peered bridge', sessionBody, MEMBERSHIP, CHECK_US + 5, 'R5.2-4');
-  add(CLUSTER_NEWS, 'cluster', 'bridge → bridge', clusterNewsBody, CONTROL, CHECK_US + 100, 'R5.1-5');
-  add(PEERING, 'peering', 'bridge → bridge', peeringBody, CONTROL, CHECK_US + 170, 'R5.2-4');
   add(
     FIND_CLUSTERS,
     'clusters',
