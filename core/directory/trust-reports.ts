@@ -82,26 +82,11 @@ function sendTestimony(step: Step, to: Peer, testimony: Testimony, hopsLeft: num
   send(step, TESTIMONY, to, { testimony, hopsLeft });
 }
 
-/** Handles a trust message. Returns false if the roles of the sender or receiver do not allow it. */
-export function onTrustMessage(step: Step, envelope: Envelope): boolean {
-  const { node, now } = step;
-  const { index } = node;
-  const isOfIndexNode = isIndexNode(node, envelope.from);
-  if (envelope.kind === LEVEL) {
-    if (isOfIndexNode) onLevel(node, now, envelope);
-    return isOfIndexNode;
-  }
-  if (index === null) return false;
-  if (envelope.kind === TESTIMONY) onTestimony(step, index, envelope, isOfIndexNode);
-  else if (isOfIndexNode) onTestimonySum(step, index, envelope);
-  return envelope.kind === TESTIMONY || isOfIndexNode;
-}
-
 /** Merges testimony from its author or from another index node, verifying each document separately. */
-function onTestimony(step: Step, index: IndexNode, envelope: Envelope, isOfIndexNode: boolean): void {
+export function onTestimony(step: Step, index: IndexNode, envelope: Envelope): void {
   const { node, now } = step;
   const { testimony, hopsLeft } = envelope.body as TestimonyMessage;
-  if (envelope.from !== testimony.speaker && !isOfIndexNode) {
+  if (envelope.from !== testimony.speaker && !isIndexNode(node, envelope.from)) {
     countRefusal(node, REFUSAL_MISPLACED);
     return;
   }
@@ -246,7 +231,7 @@ export function trustAt({ config }: Node, index: IndexNode, now: Now, slot: numb
 }
 
 /** Records the trust level that an index node reports for this node. The report expires unless it is repeated. */
-function onLevel(node: Node, now: Now, envelope: Envelope): void {
+export function onLevel(node: Node, now: Now, envelope: Envelope): void {
   const { level, holdsUs } = envelope.body as LevelReport;
   // The message format allows 0, which is not a trust level.
   node.presence.toldLevel = Math.max(EXPERIMENTAL, level);
@@ -260,7 +245,7 @@ export function sendTestimonyChecksum(step: Step, book: StandingLog | null, to: 
   send(step, TESTIMONY_SUM, to, body);
 }
 
-function onTestimonySum(step: Step, { book }: IndexNode, envelope: Envelope): void {
+export function onTestimonySum(step: Step, { book }: IndexNode, envelope: Envelope): void {
   const { sum, asks } = envelope.body as TestimonySum;
   if (sum === sumOf(step.node, book)) return;
   if (asks === 1) sendTestimonyChecksum(step, book, envelope.from, 0);

@@ -17,12 +17,8 @@ import { expireMembers } from '../membership/expiry.ts';
 import { progressLeaving } from '../joining/leaving.ts';
 import { createPresence } from '../base/presence.ts';
 import { onHeartbeatAlarm } from '../directory/heartbeat.ts';
-import { announceTo } from '../membership/announcing.ts';
 import { hasType } from '../schema/manifest.ts';
 import { onFindClusters } from '../peering/border.ts';
-import { onDirectory } from '../directory/anti-entropy.ts';
-import { onEvidence, onRows } from '../directory/registry.ts';
-import { onTrustMessage, sendOwnTestimony } from '../directory/trust-reports.ts';
 import * as relay from '../agents/agent-relay.ts';
 import * as models from '../models/model-host.ts';
 import * as agents from '../agents/agent-host.ts';
@@ -149,7 +145,7 @@ function dispatch(step: Step, envelope: Envelope): void {
 /** Dispatches an envelope by kind. Returns false if it does not apply to this node. */
 function receiveByRole(step: Step, envelope: Envelope): boolean {
   const { node, now } = step;
-  const { gateway, index, compute, bridge } = node;
+  const { gateway, compute, bridge } = node;
   switch (envelope.kind) {
     case kinds.ASK:
       if (gateway === null) return false;
@@ -176,39 +172,6 @@ function receiveByRole(step: Step, envelope: Envelope): boolean {
       if (bridge === null) return false;
       bridges.onCross(step, bridge, envelope);
       return true;
-    case kinds.FIND:
-      if (index === null) return false;
-      indexes.onFind(step, index, envelope);
-      return true;
-    case kinds.FIND_OFFERS:
-      if (index === null) return false;
-      indexes.onFindOffers(step, index, envelope);
-      return true;
-    case kinds.MANIFEST:
-      if (index === null) return false;
-      indexes.onManifest(step, index, envelope);
-      return true;
-    case kinds.BEAT:
-      if (index === null) return false;
-      indexes.onBeat(step, index, envelope);
-      return true;
-    case kinds.DIRECTORY:
-    case kinds.ROWS:
-    case kinds.EVIDENCE:
-      if (index === null || !isIndexNode(node, envelope.from)) return false;
-      if (envelope.kind === kinds.DIRECTORY) onDirectory(step, index, envelope);
-      else if (envelope.kind === kinds.ROWS) onRows(step, index, envelope);
-      else onEvidence(step, index, envelope);
-      return true;
-    case kinds.MANIFEST_WANTED:
-      if (!isIndexNode(node, envelope.from)) return false;
-      announceTo(step, envelope.from);
-      sendOwnTestimony(step, envelope.from);
-      return true;
-    case kinds.TESTIMONY:
-    case kinds.TESTIMONY_SUM:
-    case kinds.LEVEL:
-      return onTrustMessage(step, envelope);
     case kinds.FIND_CLUSTERS:
       if (bridge !== null) onFindClusters(step, bridge, envelope);
       else if (gateway !== null) gateways.onFindClusters(step, envelope);

@@ -12,13 +12,6 @@ import {
 } from '../membership/affiliation-bodies.ts';
 import { clustersBody, findClustersBody, offeredBody } from '../schema/border-bodies.ts';
 import {
-  announcementShape,
-  directoryBody,
-  evidenceBody,
-  MAX_ROWS,
-  rowsBody,
-} from '../schema/registry-bodies.ts';
-import {
   agentsBody,
   agentStateShape,
   planShape,
@@ -32,14 +25,13 @@ import {
   answerBody,
   cancelBody,
   crossBody,
-  findBody,
   foundShape,
   pieceBody,
   refusedShape,
   resendBody,
   workingBody,
 } from '../schema/request-bodies.ts';
-import { LEVEL, standingRows, TESTIMONY, TESTIMONY_SUM } from '../schema/standing-kinds.ts';
+import { LEVEL, TESTIMONY, TESTIMONY_SUM } from '../schema/standing-kinds.ts';
 import {
   dialBody,
   dialledBody,
@@ -58,7 +50,6 @@ import { KEY_ROWS } from '../schema/key-kinds.ts';
 import {
   TYPES,
   type KindRow,
-  beatBody,
   FIND,
   FIND_OFFERS,
   FIND_CLUSTERS,
@@ -110,21 +101,14 @@ import {
   ROUTE,
   typeOfKind,
 } from '../schema/kinds.ts';
-import {
-  type MessageClass,
-  DEVICES,
-  MEMBERSHIP,
-  CONTROL,
-  REQUESTS,
-  REPLICATION,
-  TELEMETRY,
-} from '../schema/message-classes.ts';
+import { type MessageClass, DEVICES, CONTROL, REQUESTS, TELEMETRY } from '../schema/message-classes.ts';
 import { REFUSAL_UNKNOWN, REFUSAL_MISPLACED } from '../base/refusals.ts';
 import { FEATURE_MESSAGES } from './feature-steps.ts';
 import type { Message } from '../base/message.ts';
 import type { Step } from './node-state.ts';
 import { MEMBERSHIP_MESSAGES } from '../membership/messages.ts';
 import { PEERING_MESSAGES } from '../peering/messages.ts';
+import { DIRECTORY_MESSAGES } from '../directory/messages.ts';
 
 export interface KindEntry {
   readonly kind: number;
@@ -151,6 +135,7 @@ const MESSAGES: readonly Message<Step>[] = [
   // One table per role.
   ...MEMBERSHIP_MESSAGES,
   ...PEERING_MESSAGES,
+  ...DIRECTORY_MESSAGES,
   ...FEATURE_MESSAGES,
 ];
 export const DECLARED = new Map(MESSAGES.map((message) => [message.kind, message]));
@@ -223,12 +208,6 @@ export function addKind(
 export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   const entries: (KindEntry | undefined)[] = new Array<undefined>(KIND_COUNT).fill(undefined);
   const add = (...row: KindRow): void => addKind(entries, row);
-  add(FIND, 'find', 'gateway or bridge → index', findBody, REQUESTS, CHECK_US + 15, 'R3-3');
-  add(FIND_OFFERS, 'offers', 'bridge → index', record({}), CONTROL, CHECK_US + 10, 'R5.2-4');
-  add(DIRECTORY, 'directory', 'index → index', directoryBody, REPLICATION, CHECK_US + 60, 'R3-2');
-  add(MANIFEST, 'manifest', 'node → index', announcementShape, CONTROL, CHECK_US + 200, 'R4-3');
-  add(MANIFEST_WANTED, 'wanted', 'index → node', record({}), CONTROL, CHECK_US + 5, 'R5.2-3');
-  add(EVIDENCE, 'evidence', 'index → index', evidenceBody, CONTROL, CHECK_US + 400, 'R4-3');
   add(ASK, 'ask', 'user → gateway', requestSpecShape, REQUESTS, 15, 'R5.3-1');
   add(RUN, 'run', 'gateway or bridge → compute', runShape, REQUESTS, CHECK_US + 15, 'R5.3-1');
   add(CROSS, 'cross', 'gateway → bridge → bridge', crossBody, REQUESTS, CHECK_US + 20, 'R5.2-4');
@@ -280,8 +259,6 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   add(AGENTS_FOUND, 'agents', 'compute → gateway → user', agentsBody, REQUESTS, CHECK_US + 20, 'R4-6');
   add(STEP_RESULT, 'step', 'compute → gateway → user', stepResultShape, REQUESTS, CHECK_US + 15, 'R4-6');
   // Each row costs as much to verify as a manifest, and an envelope is half full on average.
-  add(ROWS, 'directory', 'index → index', rowsBody, REPLICATION, CHECK_US + (MAX_ROWS / 2) * 200, 'R3-2');
-  add(BEAT, 'beat', 'node → index', beatBody, MEMBERSHIP, CHECK_US + 10, 'R5.2-2');
   add(
     FIND_CLUSTERS,
     'clusters',
@@ -324,7 +301,6 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   for (const row of podRows(CHECK_US)) add(...row);
   for (const row of MODEL_ROWS) add(...row);
   for (const row of KEY_ROWS) add(...row);
-  for (const row of standingRows(CHECK_US)) add(...row);
   for (const message of MESSAGES) {
     const { kind, operation, direction, body, class: messageClass, costUs, section = '' } = message;
     add(kind, operation, direction, body, messageClass, costUs, section);
