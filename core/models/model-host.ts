@@ -1,20 +1,16 @@
-import { ACCELERATOR, NETWORK } from '../kernel/peers.ts';
 import { drawBelow } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import * as kinds from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
-import { onCanary, onFindCanary } from './canary.ts';
 import { idOfEntry } from './hashes.ts';
 import { checkRestored, deleteLocalCopy, hasCompleteCopy, restoreLocalCopy } from './local-copies.ts';
-import { onChunkWanted, onFindHolders, onPageWanted } from './serving.ts';
-import { isLoaded, onModelLoaded, onModelUnloaded, ensureLoaded } from './loading.ts';
+import { isLoaded, onModelLoaded, ensureLoaded } from './loading.ts';
 import type { ModelLoaded } from '../schema/model-bodies.ts';
 import { noteStarted } from './model-notes.ts';
 import type { ModelRecord } from '../schema/model-record.ts';
 import { createModelHost, createTally, keysInOrder, type ModelHost } from './model-state.ts';
-import { onKeepPromise, onModelCommand, onRemovalAlarm, answerCommands } from './commands.ts';
-import { keepsRegistry, onModelNews, onModelRound, onRoundAlarm } from './registry.ts';
+import { onRemovalAlarm, answerCommands } from './commands.ts';
+import { keepsRegistry, onRoundAlarm } from './registry.ts';
 import {
   createActiveVersion,
   onActiveVersionLost,
@@ -25,16 +21,8 @@ import {
   versionFor,
 } from './rollout.ts';
 import { resumeRelays } from './relay.ts';
-import { onModelUpload, onUploadStored } from './upload.ts';
-import {
-  nextPullUs,
-  onChunk,
-  onCorruptChunk,
-  onHolder,
-  onModelPage,
-  onPullAlarm,
-  onPullStored,
-} from './transfer.ts';
+import { onUploadStored } from './upload.ts';
+import { nextPullUs, onPullAlarm, onPullStored } from './transfer.ts';
 import { approvedPinnedModels, mayServeVersion } from './approval.ts';
 import { because } from '../wording/reason.ts';
 
@@ -92,68 +80,8 @@ export function startModels(step: Step): void {
   host.nextRoundUs = now.monoUs + 1 + drawBelow(node.random, 1 << 20);
 }
 
-/** Dispatches a model message. Returns false if it does not apply to this node. */
-export function onModels(step: Step, envelope: Envelope): boolean {
-  const { node, now } = step;
-  const host = node.models;
-  if (host === null) return false;
-  switch (envelope.kind) {
-    case kinds.MODEL_ROUND:
-      onModelRound(step, host, envelope);
-      return true;
-    case kinds.MODEL_NEWS:
-      onModelNews(step, host, envelope);
-      return true;
-    case kinds.FIND_HOLDERS:
-      onFindHolders(step, host, envelope);
-      return true;
-    case kinds.HOLDER:
-      onKeepPromise(step, host, envelope);
-      onHolder(step, host, envelope);
-      return true;
-    case kinds.FIND_CANARY:
-      onFindCanary(step, host, envelope);
-      return true;
-    case kinds.CANARY:
-      onCanary(node, host, envelope);
-      return true;
-    case kinds.PAGE_WANTED:
-      onPageWanted(step, host, envelope);
-      return true;
-    case kinds.CHUNK_WANTED:
-      onChunkWanted(step, host, envelope);
-      return true;
-    case kinds.MODEL_PAGE:
-      onModelPage(step, host, envelope);
-      return true;
-    case kinds.CHUNK:
-      onChunk(step, host, envelope);
-      return true;
-    case kinds.MODEL_STOCK:
-      onModelUpload(step, host, envelope);
-      return true;
-    case kinds.CONTENT_FALSE:
-      if (envelope.from !== NETWORK) return false;
-      onCorruptChunk(step, host, envelope);
-      return true;
-    case kinds.MODEL:
-      onModelCommand(step, host, envelope);
-      return true;
-    case kinds.MODEL_LOADED:
-    case kinds.MODEL_UNLOADED:
-      // Accept these replies only from the local accelerator, in the current boot.
-      if (envelope.from !== ACCELERATOR || envelope.originBoot !== node.bootCount) return false;
-      if (envelope.kind === kinds.MODEL_LOADED) onLoadEnded(step, host, envelope);
-      else onModelUnloaded(node, host, envelope);
-      host.nextLookUs = Math.min(host.nextLookUs, now.monoUs);
-      return true;
-    default:
-      return false;
-  }
-}
-
 /** Handles a load result. A version on trial that fails to load gets a bad verdict; an unreadable one is fetched again. */
-function onLoadEnded(step: Step, host: ModelHost, envelope: Envelope): void {
+export function onLoadEnded(step: Step, host: ModelHost, envelope: Envelope): void {
   if (onModelLoaded(step.node, host, step.now, envelope) === '') return;
   const { id, isUnread } = envelope.body as ModelLoaded;
   for (const [name, current] of host.currents) {

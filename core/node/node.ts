@@ -232,7 +232,6 @@ function receiveByRole(step: Step, envelope: Envelope): boolean {
       return envelope.from === KEYS && onSigned(step, envelope);
     default:
       if (kinds.isKeysKind(envelope.kind)) return envelope.from === KEYS && receiveKeys(step, envelope);
-      if (kinds.isModelKind(envelope.kind)) return models.onModels(step, envelope);
       return kinds.isPodKind(envelope.kind) && receivePods(step, envelope);
   }
 }

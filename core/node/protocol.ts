@@ -19,7 +19,7 @@ import {
   stepResultShape,
   stopBody,
 } from '../schema/agent-plan.ts';
-import { DOWNLOAD_KINDS, MODEL_ROWS, MODELS_FOR_MEMBERS } from '../schema/model-kinds.ts';
+import { DOWNLOAD_KINDS, MODELS_FOR_MEMBERS } from '../schema/model-kinds.ts';
 import { HOST_TO_HOST_KINDS, POD_REQUESTS, podRows } from '../schema/pod-kinds.ts';
 import {
   answerBody,
@@ -109,6 +109,7 @@ import type { Step } from './node-state.ts';
 import { MEMBERSHIP_MESSAGES } from '../membership/messages.ts';
 import { PEERING_MESSAGES } from '../peering/messages.ts';
 import { DIRECTORY_MESSAGES } from '../directory/messages.ts';
+import { MODEL_MESSAGES } from '../models/messages.ts';
 
 export interface KindEntry {
   readonly kind: number;
@@ -136,6 +137,7 @@ const MESSAGES: readonly Message<Step>[] = [
   ...MEMBERSHIP_MESSAGES,
   ...PEERING_MESSAGES,
   ...DIRECTORY_MESSAGES,
+  ...MODEL_MESSAGES,
   ...FEATURE_MESSAGES,
 ];
 export const DECLARED = new Map(MESSAGES.map((message) => [message.kind, message]));
@@ -299,7 +301,6 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   add(DIALLED, 'dialled', 'NETWORK → node', dialledBody, DEVICES, 10, 'R5.1-2');
   add(ROUTE, 'route', 'node → NETWORK', routeBody, CONTROL, 0, 'R5.1-2');
   for (const row of podRows(CHECK_US)) add(...row);
-  for (const row of MODEL_ROWS) add(...row);
   for (const row of KEY_ROWS) add(...row);
   for (const message of MESSAGES) {
     const { kind, operation, direction, body, class: messageClass, costUs, section = '' } = message;
