@@ -28,7 +28,7 @@ import * as gateways from '../requests/gateway.ts';
 import * as indexes from '../directory/index-node.ts';
 import { onPodHostUnreached } from '../pods/client/client.ts';
 import { createPodHost } from '../pods/base/state.ts';
-import { nextPodsUs, receiveKeys, receivePodRefusal, receivePods, wakePods } from './pods.ts';
+import { nextPodsUs, wakePods } from './pods.ts';
 import {
   findWaitingSearch,
   onAnswer,
@@ -60,6 +60,7 @@ import { DECLARED, refusalOfKind } from './protocol.ts';
 import { retryDiskOperation, load, receiveWhileStarting } from './startup.ts';
 import { check } from '../kernel/check.ts';
 import { assertCounters } from './assertions.ts';
+import { onClientReply } from '../pods/handlers.ts';
 
 export interface Boot {
   /** Must exceed the number of every earlier boot, even after a disk loss; see `nextBootNumber`. */
@@ -203,10 +204,6 @@ function receiveByRole(step: Step, envelope: Envelope): boolean {
       if (envelope.from !== DISK) return false;
       onStored(step, envelope);
       return true;
-    case kinds.INFERRED:
-      if (compute === null || envelope.from !== ACCELERATOR) return false;
-      computes.onInferred(step, compute, envelope);
-      return true;
     case kinds.FOUND:
     case kinds.WORKING:
     case kinds.ANSWER:
@@ -231,8 +228,7 @@ function receiveByRole(step: Step, envelope: Envelope): boolean {
     case kinds.SIGNED:
       return envelope.from === KEYS && onSigned(step, envelope);
     default:
-      if (kinds.isKeysKind(envelope.kind)) return envelope.from === KEYS && receiveKeys(step, envelope);
-      return kinds.isPodKind(envelope.kind) && receivePods(step, envelope);
+      return false;
   }
 }
 
@@ -249,7 +245,7 @@ function onConnectionRefused({ gateway, bridge, podClient }: Node, now: Now, pee
 function receiveAnswer(step: Step, envelope: Envelope): void {
   const { node } = step;
   if (envelope.from === node.self && agents.onStepAnswered(step, envelope)) return;
-  if (receivePodRefusal(step, envelope)) return;
+  if (onClientReply(step, envelope)) return;
   if (node.compute !== null && computes.onPodReadResult(step, node.compute, envelope)) return;
   if (receiveForSearch(step, envelope)) return;
   if (envelope.kind === kinds.WORKING) abandonSender(step, envelope);

@@ -20,7 +20,7 @@ import {
   stopBody,
 } from '../schema/agent-plan.ts';
 import { DOWNLOAD_KINDS, MODELS_FOR_MEMBERS } from '../schema/model-kinds.ts';
-import { HOST_TO_HOST_KINDS, POD_REQUESTS, podRows } from '../schema/pod-kinds.ts';
+import { HOST_TO_HOST_KINDS, POD_REQUESTS } from '../schema/pod-kinds.ts';
 import {
   answerBody,
   cancelBody,
@@ -35,8 +35,6 @@ import { LEVEL, TESTIMONY, TESTIMONY_SUM } from '../schema/standing-kinds.ts';
 import {
   dialBody,
   dialledBody,
-  inferBody,
-  inferredBody,
   loadBody,
   loadedBody,
   notedBody,
@@ -46,7 +44,6 @@ import {
   storedBody,
 } from '../schema/device-bodies.ts';
 import { storeShape } from '../schema/disk-records.ts';
-import { KEY_ROWS } from '../schema/key-kinds.ts';
 import {
   TYPES,
   type KindRow,
@@ -91,8 +88,6 @@ import {
   STORED,
   LOAD,
   LOADED,
-  INFER,
-  INFERRED,
   NOTED,
   SIGN,
   SIGNED,
@@ -110,6 +105,9 @@ import { MEMBERSHIP_MESSAGES } from '../membership/messages.ts';
 import { PEERING_MESSAGES } from '../peering/messages.ts';
 import { DIRECTORY_MESSAGES } from '../directory/messages.ts';
 import { MODEL_MESSAGES } from '../models/messages.ts';
+import { POD_MESSAGES } from '../pods/messages.ts';
+import { POD_KEY_MESSAGES } from '../pods/key-messages.ts';
+import { INFERENCE_MESSAGES } from '../inference/messages.ts';
 
 export interface KindEntry {
   readonly kind: number;
@@ -138,6 +136,9 @@ const MESSAGES: readonly Message<Step>[] = [
   ...PEERING_MESSAGES,
   ...DIRECTORY_MESSAGES,
   ...MODEL_MESSAGES,
+  ...POD_MESSAGES,
+  ...POD_KEY_MESSAGES,
+  ...INFERENCE_MESSAGES,
   ...FEATURE_MESSAGES,
 ];
 export const DECLARED = new Map(MESSAGES.map((message) => [message.kind, message]));
@@ -275,8 +276,6 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   add(STORED, 'stored', 'DISK → node', storedBody, DEVICES, 20, 'R4-3');
   add(LOAD, 'load', 'node → DISK', loadBody, CONTROL, 0, 'R4-3');
   add(LOADED, 'loaded', 'DISK → node', loadedBody, DEVICES, 20, 'R4-3');
-  add(INFER, 'infer', 'node → ACCELERATOR', inferBody, REQUESTS, 0, 'R5.3-1');
-  add(INFERRED, 'inferred', 'ACCELERATOR → node', inferredBody, DEVICES, 10, 'R5.3-1');
   add(NOTED, 'noted', 'node → OBSERVER', notedBody, TELEMETRY, 0, 'R5.3-1');
   add(SIGN, 'sign', 'node → KEYS', signBody, CONTROL, 0, 'R4-3');
   add(SIGNED, 'signed', 'KEYS → node', signedBody, DEVICES, 20, 'R4-3');
@@ -300,8 +299,6 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   add(DIAL, 'dial', 'node → NETWORK', dialBody, CONTROL, 0, 'R5.1-2');
   add(DIALLED, 'dialled', 'NETWORK → node', dialledBody, DEVICES, 10, 'R5.1-2');
   add(ROUTE, 'route', 'node → NETWORK', routeBody, CONTROL, 0, 'R5.1-2');
-  for (const row of podRows(CHECK_US)) add(...row);
-  for (const row of KEY_ROWS) add(...row);
   for (const message of MESSAGES) {
     const { kind, operation, direction, body, class: messageClass, costUs, section = '' } = message;
     add(kind, operation, direction, body, messageClass, costUs, section);

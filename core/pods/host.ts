@@ -3,26 +3,14 @@ import { DISK } from '../kernel/peers.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import { MAX_DISK_WRITES, recordOf, type DiskRecord, type DiskWrite } from '../schema/disk-records.ts';
-import { memberStateOf } from '../membership/members.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import * as kinds from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
-import { NOT_READY, OVERLOADED } from '../schema/outcomes.ts';
-import { onPodOverride, QUARANTINED, reconcile, recordIntervalUs, watchClock } from './metadata/absence.ts';
-import { onPodCopy, onPodKept, onPodOffer, pushEntry } from './replication/replication.ts';
-import { onKeysDestroyed, onRepairAlarm } from './replication/repair.ts';
-import { classOfOperation, findSlot } from './base/capacity.ts';
-import { diskFault, fault, refuse } from './base/errors.ts';
-import { onKeyStored, onKeysListed, onPodKey, onPodKeyCopy, onWrapped, startKeys } from './access/keys.ts';
-import {
-  isPeerHost,
-  addKnownHosts,
-  onLease,
-  onLeased,
-  onRenewAlarm,
-  scheduleReady,
-  lacksMetadata,
-} from './metadata/lease.ts';
+import { reconcile, recordIntervalUs, watchClock } from './metadata/absence.ts';
+import { onRepairAlarm } from './replication/repair.ts';
+import { diskFault } from './base/errors.ts';
+import { startKeys } from './access/keys.ts';
+import { addKnownHosts, onRenewAlarm, scheduleReady, lacksMetadata } from './metadata/lease.ts';
 import {
   isClean,
   learnMetadata,
@@ -33,7 +21,7 @@ import {
   save,
   replyTask,
 } from './metadata/metadata.ts';
-import { removalsOf, retireUnknownHosts, watchOwnRemoval } from './metadata/removals.ts';
+import { removalsOf, watchOwnRemoval } from './metadata/removals.ts';
 import { resetCounters } from './base/counters.ts';
 import {
   ABSENCE_KEY,
@@ -41,13 +29,8 @@ import {
   KEPT,
   savedCountersKey,
   podKey,
-  type Lease,
-  type PodMetadataAck,
   type PodMetadataUpdate,
-  type PodRead,
 } from '../schema/pod-records.ts';
-import { onPodConsent } from './operations/consent.ts';
-import { onPodDelete, onPodRead, onPodPolicy, onPodWrite } from './operations/requests.ts';
 import {
   contentsFingerprintOf,
   createEntry,
@@ -61,16 +44,10 @@ import {
   type PodHost,
   type Task,
 } from './base/state.ts';
-import {
-  confirmationOf,
-  finishMetadata,
-  onConfirmation,
-  onCertificateSigned,
-} from './operations/confirmations.ts';
-import { displaceOperation, refuseOperation } from './operations/operations.ts';
-import { onReplicaAck, onOperationsAlarm, proceedOperation } from './operations/progress.ts';
+import { confirmationOf, finishMetadata, onCertificateSigned } from './operations/confirmations.ts';
+import { refuseOperation } from './operations/operations.ts';
+import { onOperationsAlarm, proceedOperation } from './operations/progress.ts';
 import { send } from '../base/send.ts';
-import { because } from '../wording/reason.ts';
 
 /**
  * Pods hold people's data. Pod hosts replicate a pod only where its owner's policy allows.
@@ -82,7 +59,7 @@ import { because } from '../wording/reason.ts';
  * - access/ authorises reads, writes and exports, and manages encryption keys.
  * - base/ has the host's state, and the rules that place and merge replicas and receipts.
  *
- * This file dispatches a pod host's messages, disk events and timers.
+ * `messages.ts` declares the messages. This file handles a pod host's start, disk events and timers.
  */
 
 export function restorePods(node: Node, pods: PodHost, key: string, record: DiskRecord): void {
@@ -175,103 +152,8 @@ function eraseCorrupt(step: Step, pods: PodHost): void {
   pods.rotten = [];
 }
 
-/** Dispatches a message to the pod host. Returns false if its kind or sender is not acceptable. */
-export function onPods(step: Step, pods: PodHost, envelope: Envelope): boolean {
-  const { node, now } = step;
-  watchOwnRemoval(step, pods);
-  if (envelope.kind === kinds.POD_OVERRIDE) {
-    onPodOverride(step, pods, envelope);
-    return true;
-  }
-  if (envelope.kind !== kinds.LEASE && isRequest(envelope.kind)) {
-    // Quarantine allows deletions and policy changes: they reveal no data, and an owner may need them at any time.
-    const isMetadata = envelope.kind === kinds.POD_DELETE || envelope.kind === kinds.POD_RULE;
-    if (pods.isQuarantined && !isMetadata) refuse(step, envelope, QUARANTINED);
-    else if (now.monoUs >= pods.readyUs) onRequest(step, pods, envelope);
-    else refuse(step, envelope, fault(NOT_READY, because('pod-host-starting')));
-    return true;
-  }
-  if (envelope.kind === kinds.LEASE) {
-    if (memberStateOf(node, envelope.from) === null) return false;
-    // Refuse a metadata request from an unknown host, so that it retries. An empty reply would look complete.
-    if ((envelope.body as Lease).wantsLaws && !isPeerHost(node, envelope.from)) return false;
-    onLease(step, pods, envelope);
-    return true;
-  }
-  if (!isPeerHost(node, envelope.from)) return false;
-  switch (envelope.kind) {
-    case kinds.LEASED:
-      onLeased(step, pods, envelope);
-      return true;
-    case kinds.POD_COPY:
-      onPodCopy(step, pods, envelope);
-      return true;
-    case kinds.POD_OFFER:
-      onPodOffer(step, pods, envelope);
-      return true;
-    case kinds.POD_KEPT: {
-      const entry = onPodKept(step, pods, envelope);
-      if (entry !== null) onReplicaAck(step, pods, entry);
-      return true;
-    }
-    case kinds.POD_KEY_COPY:
-      onPodKeyCopy(step, pods, envelope);
-      return true;
-    case kinds.POD_LAW:
-      onPodMetadata(step, pods, envelope);
-      return true;
-    case kinds.POD_LAW_KEPT: {
-      const { pod, circle } = envelope.body as PodMetadataAck;
-      const entry = pods.entries.get(pod);
-      if (entry === undefined) return true;
-      retireUnknownHosts(node, pods, circle);
-      addKnownHosts(node, pods, circle);
-      onConfirmation(step, pods, entry, envelope);
-      return true;
-    }
-    default:
-      return false;
-  }
-}
-
-function isRequest(kind: number): boolean {
-  return kinds.POD_REQUESTS.includes(kind) || kind === kinds.POD_KEY;
-}
-
-function onRequest(step: Step, pods: PodHost, envelope: Envelope): void {
-  if (envelope.kind === kinds.POD_KEY) {
-    onPodKey(step, pods, envelope);
-    return;
-  }
-  const operation = pods.works.get(envelope.origin, envelope.originBoot, envelope.n);
-  if (operation !== undefined) {
-    // A retry, possibly through another gateway. The reply goes to the latest sender.
-    operation.asker = envelope.from;
-    operation.attempt = envelope.attempt;
-    if (operation.read !== null && envelope.kind === kinds.POD_READ) {
-      // The new gateway has its own region and wrapping key. The rest of the request is unchanged.
-      const { region, opening, agreement } = envelope.body as PodRead;
-      operation.read = { ...operation.read, region, opening, agreement };
-    }
-    return;
-  }
-  const slot = findSlot(step.node, pods.works, (one) => classOfOperation(pods, one), envelope);
-  if (slot === null) {
-    refuse(step, envelope, fault(OVERLOADED, because('host-request-limit')));
-    return;
-  }
-  const { size } = pods.works;
-  if (envelope.kind === kinds.POD_WRITE) onPodWrite(step, pods, envelope);
-  else if (envelope.kind === kinds.POD_READ) onPodRead(step, pods, envelope);
-  else if (envelope.kind === kinds.POD_DELETE) onPodDelete(step, pods, envelope);
-  else if (envelope.kind === kinds.POD_RULE) onPodPolicy(step, pods, envelope);
-  else onPodConsent(step, pods, envelope);
-  // A request that was refused or answered at once needs no slot.
-  if (slot.displaced !== null && pods.works.size > size) displaceOperation(step, pods, slot.displaced);
-}
-
 /** Handles metadata from another host, and confirms it only once it is on disk. */
-function onPodMetadata(step: Step, pods: PodHost, envelope: Envelope): void {
+export function onPodMetadata(step: Step, pods: PodHost, envelope: Envelope): void {
   const { law, seq } = envelope.body as PodMetadataUpdate;
   const entry = learnMetadata(step, pods, law);
   if (entry === null) return;
@@ -305,27 +187,6 @@ function finishDeletions(step: Step, pods: PodHost, entry: PodEntry): void {
   for (const operation of pods.works.entries())
     if (operation.pod === entry.pod && operation.what === DELETING)
       finishMetadata(step, pods, operation, entry);
-}
-
-export function onPodKeys(step: Step, pods: PodHost, envelope: Envelope): void {
-  switch (envelope.kind) {
-    case kinds.AGREED:
-      pods.agreement = (envelope.body as kinds.Agreed).agreement;
-      return;
-    case kinds.KEYS_LISTED:
-      onKeysListed(step, pods, envelope.body as kinds.KeysListed);
-      return;
-    case kinds.KEYED: {
-      const entry = onKeyStored(step, pods, envelope);
-      if (entry !== null) pushEntry(step, pods, entry);
-      return;
-    }
-    case kinds.WRAPPED:
-      onWrapped(step, pods, envelope);
-      return;
-    case kinds.KEYS_DESTROYED:
-      onKeysDestroyed(step, pods, envelope);
-  }
 }
 
 /** Handles a signed deletion certificate. Returns false if no operation is waiting for it. */

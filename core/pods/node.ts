@@ -10,6 +10,9 @@ import type { StepContext } from '../kernel/step.ts';
 export interface Node extends peering.Node {
   readonly pods: PodHost | null;
   podClient: PodClient | null;
+  /** The roles that use the pod client. This layer needs to know only whether the node has them. */
+  readonly gateway: object | null;
+  readonly compute: object | null;
   readonly hooks: PodHooks;
 }
 

@@ -317,15 +317,10 @@ function skipHost(step: Step, client: PodClient, request: PendingRequest, detail
   askNext(step, client, request);
 }
 
-/** Handles a reply from the KEYS device: this gateway's wrapping key, or encrypted or decrypted content. */
-export function onPodClientKeys(step: Step, client: PodClient, { kind, n, body }: Envelope): void {
-  if (kind === kinds.AGREED) {
-    client.agreement = (body as kinds.Agreed).agreement;
-    wakeWaiting(client, step.now);
-    return;
-  }
+/** Handles content that the KEYS device has encrypted or decrypted. */
+export function onClientCipherResult(step: Step, client: PodClient, { kind, n, body }: Envelope): void {
   // Ignore id 0, which would match every request that has no pending KEYS call.
-  if (n === 0 || (kind !== kinds.SEALED && kind !== kinds.OPENED)) return;
+  if (n === 0) return;
   const request = client.pending.entries().find(({ asking }) => asking === n);
   if (request === undefined) return;
   request.asking = 0;
@@ -414,4 +409,10 @@ function renew(step: Step, client: PodClient): void {
 /** An idle gateway sets no timer and sends nothing to pod hosts. */
 export function nextPodClientUs({ pending, nextRenewUs }: PodClient): number {
   return pending.size === 0 ? NEVER_US : Math.min(pending.deadlines.nextUs, nextRenewUs);
+}
+
+/** Stores this gateway's wrapping key. */
+export function onClientAgreed({ now }: Step, client: PodClient, { body }: Envelope): void {
+  client.agreement = (body as kinds.Agreed).agreement;
+  wakeWaiting(client, now);
 }
