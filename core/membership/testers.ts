@@ -9,6 +9,7 @@ import type { Certificate } from '../schema/admission-documents.ts';
 import { isTesterCurrent, testUserOf } from '../trust/tester-certificate.ts';
 import { MAX_TESTERS, type Tester } from './membership-state.ts';
 import type { Node } from './node.ts';
+import type { Run } from '../schema/request-spec.ts';
 
 /** The only model that a node downloads from a tester. */
 export const TEST_MODEL = 'conform/probe-v1';
@@ -43,4 +44,9 @@ export function dropTesters({ membership }: Node, isDropped: (tester: Tester) =>
 
 export function expireTesters(node: Node, now: Now): void {
   dropTesters(node, ({ certificate }) => !isTesterCurrent(node.config.genesis, certificate, now));
+}
+
+/** Returns true for an inference request that a tester may send: it reads no pod and claims no priority. */
+export function isTestRequest({ pods, priority }: Run): boolean {
+  return pods.length === 0 && (priority ?? null) === null;
 }

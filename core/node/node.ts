@@ -5,20 +5,18 @@
  * This folder connects the lower layers. `node-state.ts` defines the state, `protocol.ts` lists the message kinds,
  * `codec.ts` encodes them, `startup.ts` restores the node from disk, and `features.ts` registers the plug-in features.
  */
-import { ACCELERATOR, DISK, KEYS, NETWORK, type Peer } from '../kernel/peers.ts';
+import { DISK, KEYS, NETWORK, type Peer } from '../kernel/peers.ts';
 import { createRandom } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { hasSenderRole, rejectsSender } from './sender-filter.ts';
 import { isDeparting, nextAffiliationUs } from '../membership/affiliation.ts';
 import { onAffiliation, onAffiliationAlarm } from '../joining/joining-messages.ts';
 import { nextDetectorUs, onDetectorAlarm } from '../membership/detector.ts';
-import { isIndexNode } from '../membership/members.ts';
 import { expireMembers } from '../membership/expiry.ts';
 import { progressLeaving } from '../joining/leaving.ts';
 import { createPresence } from '../base/presence.ts';
 import { onHeartbeatAlarm } from '../directory/heartbeat.ts';
 import { hasType } from '../schema/manifest.ts';
-import { onFindClusters } from '../peering/border.ts';
 import * as relay from '../agents/agent-relay.ts';
 import * as models from '../models/model-host.ts';
 import * as agents from '../agents/agent-host.ts';
@@ -29,17 +27,8 @@ import * as indexes from '../directory/index-node.ts';
 import { onPodHostUnreached } from '../pods/client/client.ts';
 import { createPodHost } from '../pods/base/state.ts';
 import { nextPodsUs, wakePods } from './pods.ts';
-import {
-  findWaitingSearch,
-  onAnswer,
-  onAgentStarted,
-  onFound,
-  onPiece,
-  onRefused,
-  onPeerUnreachable,
-  onWorking,
-} from '../requests/search.ts';
-import type { Search, Searcher } from '../requests/search-state.ts';
+import { onPeerUnreachable } from '../requests/search.ts';
+import type { Searcher } from '../requests/search-state.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { forgetFeatures, nextFeaturesUs, wakeFeatures } from './feature-steps.ts';
 import * as kinds from '../schema/kinds.ts';
@@ -53,14 +42,13 @@ import {
   REFUSAL_MISPLACED,
   REFUSAL_UNADMITTED,
 } from '../base/refusals.ts';
-import { onJobPiece } from '../inference/job-pieces.ts';
 import { abandonSender } from '../requests/cancellation.ts';
-import { receiveCancel, receiveResend } from './streams.ts';
 import { DECLARED, refusalOfKind } from './protocol.ts';
 import { retryDiskOperation, load, receiveWhileStarting } from './startup.ts';
 import { check } from '../kernel/check.ts';
 import { assertCounters } from './assertions.ts';
 import { onClientReply } from '../pods/handlers.ts';
+import { receiveForSearch } from '../requests/replies.ts';
 
 export interface Boot {
   /** Must exceed the number of every earlier boot, even after a disk loss; see `nextBootNumber`. */
@@ -146,43 +134,13 @@ function dispatch(step: Step, envelope: Envelope): void {
 /** Dispatches an envelope by kind. Returns false if it does not apply to this node. */
 function receiveByRole(step: Step, envelope: Envelope): boolean {
   const { node, now } = step;
-  const { gateway, compute, bridge } = node;
+  const { gateway, compute } = node;
   switch (envelope.kind) {
-    case kinds.ASK:
-      if (gateway === null) return false;
-      gateways.onAsk(step, gateway, envelope);
-      return true;
     case kinds.RUN:
       if (compute === null) return false;
       if (envelope.from === node.self && !agents.isStepWanted(node, envelope))
         countRefusal(node, REFUSAL_LATE);
       else computes.onRun(step, compute, envelope, agents.termsOfStep(node, envelope));
-      return true;
-    case kinds.CANCEL:
-      receiveCancel(step, envelope);
-      return true;
-    case kinds.RESEND:
-      receiveResend(step, envelope);
-      return true;
-    case kinds.PIECE:
-      if (envelope.from >= 0) receivePiece(step, envelope);
-      else if (compute !== null && envelope.from === ACCELERATOR) onJobPiece(step, compute.jobs, envelope);
-      else return false;
-      return true;
-    case kinds.CROSS:
-      if (bridge === null) return false;
-      bridges.onCross(step, bridge, envelope);
-      return true;
-    case kinds.FIND_CLUSTERS:
-      if (bridge !== null) onFindClusters(step, bridge, envelope);
-      else if (gateway !== null) gateways.onFindClusters(step, envelope);
-      else return false;
-      return true;
-    case kinds.CLUSTERS:
-      return gateways.onClusters(step, envelope);
-    case kinds.OFFERED:
-      if (bridge === null || !isIndexNode(node, envelope.from)) return false;
-      bridges.onOffered(step, bridge, envelope);
       return true;
     case kinds.AGENT:
       // The owner sends this message to a gateway, and the gateway forwards it to a host.
@@ -251,53 +209,6 @@ function receiveAnswer(step: Step, envelope: Envelope): void {
   if (envelope.kind === kinds.WORKING) abandonSender(step, envelope);
   const isOfAgent = envelope.kind === kinds.AGENT_STATE && node.gateway !== null;
   if (!isOfAgent || !relay.relayToOwner(step, envelope)) countRefusal(node, REFUSAL_LATE);
-}
-
-function receivePiece(step: Step, envelope: Envelope): void {
-  if (receiveForSearch(step, envelope)) return;
-  abandonSender(step, envelope);
-  countRefusal(step.node, REFUSAL_LATE);
-}
-
-/** Returns false if no search is waiting for this envelope. */
-function receiveForSearch(step: Step, envelope: Envelope): boolean {
-  const { gateway, bridge } = step.node;
-  if (gateway !== null) {
-    const search = findWaitingSearch(gateway.searcher, envelope);
-    if (search !== null) {
-      const outcome = outcomeOf(step, gateway.searcher, search, envelope);
-      gateways.endSearch(step, gateway, search, outcome);
-      return true;
-    }
-  }
-  if (bridge !== null) {
-    for (const searcher of [bridge.outward, bridge.inward]) {
-      const search = findWaitingSearch(searcher, envelope);
-      if (search === null) continue;
-      const outcome = outcomeOf(step, searcher, search, envelope);
-      bridges.endCrossing(step, bridge, searcher, search, outcome, envelope.from);
-      return true;
-    }
-  }
-  return false;
-}
-
-function outcomeOf(step: Step, searcher: Searcher, search: Search, envelope: Envelope) {
-  switch (envelope.kind) {
-    case kinds.FOUND:
-      return onFound(step, searcher, search, envelope);
-    case kinds.WORKING:
-      onWorking(step, searcher, search);
-      return null;
-    case kinds.PIECE:
-      return onPiece(step, searcher, search, envelope);
-    case kinds.ANSWER:
-      return onAnswer(step.node, searcher, search, step.now, envelope);
-    case kinds.AGENT_STATE:
-      return onAgentStarted(searcher, search, envelope);
-    default:
-      return onRefused(step, searcher, search, envelope);
-  }
 }
 
 /** Sets the node's single alarm to the earliest of its timers. */

@@ -1,4 +1,4 @@
-import { requestSpecShape, runShape } from '../schema/request-spec.ts';
+import { runShape } from '../schema/request-spec.ts';
 import { record, mayHoldRefs, type Shape } from '../kernel/shape.ts';
 import { assert } from '../kernel/assert.ts';
 import {
@@ -10,7 +10,6 @@ import {
   leftShape,
   pendingShape,
 } from '../membership/affiliation-bodies.ts';
-import { clustersBody, findClustersBody, offeredBody } from '../schema/border-bodies.ts';
 import {
   agentsBody,
   agentStateShape,
@@ -21,16 +20,7 @@ import {
 } from '../schema/agent-plan.ts';
 import { DOWNLOAD_KINDS, MODELS_FOR_MEMBERS } from '../schema/model-kinds.ts';
 import { HOST_TO_HOST_KINDS, POD_REQUESTS } from '../schema/pod-kinds.ts';
-import {
-  answerBody,
-  cancelBody,
-  crossBody,
-  foundShape,
-  pieceBody,
-  refusedShape,
-  resendBody,
-  workingBody,
-} from '../schema/request-bodies.ts';
+import { answerBody, foundShape, refusedShape, workingBody } from '../schema/request-bodies.ts';
 import { LEVEL, TESTIMONY, TESTIMONY_SUM } from '../schema/standing-kinds.ts';
 import {
   dialBody,
@@ -49,7 +39,6 @@ import {
   type KindRow,
   FIND,
   FIND_OFFERS,
-  FIND_CLUSTERS,
   AGENTS,
   DIRECTORY,
   MANIFEST,
@@ -67,15 +56,11 @@ import {
   AGENT,
   AGENT_STOP,
   STEP,
-  CANCEL,
-  RESEND,
-  PIECE,
   FOUND,
   OFFERED,
   WORKING,
   ANSWER,
   REFUSED,
-  CLUSTERS,
   AGENT_STATE,
   AGENTS_FOUND,
   STEP_RESULT,
@@ -108,6 +93,7 @@ import { MODEL_MESSAGES } from '../models/messages.ts';
 import { POD_MESSAGES } from '../pods/messages.ts';
 import { POD_KEY_MESSAGES } from '../pods/key-messages.ts';
 import { INFERENCE_MESSAGES } from '../inference/messages.ts';
+import { REQUEST_MESSAGES } from '../requests/messages.ts';
 
 export interface KindEntry {
   readonly kind: number;
@@ -139,6 +125,7 @@ const MESSAGES: readonly Message<Step>[] = [
   ...POD_MESSAGES,
   ...POD_KEY_MESSAGES,
   ...INFERENCE_MESSAGES,
+  ...REQUEST_MESSAGES,
   ...FEATURE_MESSAGES,
 ];
 export const DECLARED = new Map(MESSAGES.map((message) => [message.kind, message]));
@@ -211,11 +198,8 @@ export function addKind(
 export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   const entries: (KindEntry | undefined)[] = new Array<undefined>(KIND_COUNT).fill(undefined);
   const add = (...row: KindRow): void => addKind(entries, row);
-  add(ASK, 'ask', 'user → gateway', requestSpecShape, REQUESTS, 15, 'R5.3-1');
   add(RUN, 'run', 'gateway or bridge → compute', runShape, REQUESTS, CHECK_US + 15, 'R5.3-1');
-  add(CROSS, 'cross', 'gateway → bridge → bridge', crossBody, REQUESTS, CHECK_US + 20, 'R5.2-4');
   add(FOUND, 'found', 'index → gateway or bridge', foundShape, REQUESTS, CHECK_US + 40, 'R3-3');
-  add(OFFERED, 'offered', 'index → bridge', offeredBody, CONTROL, CHECK_US + 10, 'R5.2-4');
   add(
     WORKING,
     'working',
@@ -235,25 +219,6 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
     'R5.3-1',
   );
   add(REFUSED, 'refused', 'callee → caller', refusedShape, REQUESTS, CHECK_US + 20, 'R5.3-1');
-  add(
-    PIECE,
-    'piece',
-    'ACCELERATOR → compute → caller, and back along the path',
-    pieceBody,
-    REQUESTS,
-    CHECK_US + 10,
-    'R5.3-5',
-  );
-  add(RESEND, 'resend', 'gateway → compute, along the path', resendBody, REQUESTS, CHECK_US + 10, 'R5.3-5');
-  add(
-    CANCEL,
-    'cancel',
-    'user → gateway → compute → ACCELERATOR, along the path',
-    cancelBody,
-    REQUESTS,
-    CHECK_US + 10,
-    'R5.3-6',
-  );
   add(AGENTS, 'agents', 'user → gateway → compute', record({}), REQUESTS, CHECK_US + 15, 'R4-6');
   add(AGENT, 'agent', 'user → gateway → compute', planShape, REQUESTS, CHECK_US + 200, 'R4-6');
   add(AGENT_STOP, 'agent-stop', 'user → gateway → compute', stopBody, CONTROL, CHECK_US + 15, 'R4-6');
@@ -262,16 +227,6 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   add(AGENTS_FOUND, 'agents', 'compute → gateway → user', agentsBody, REQUESTS, CHECK_US + 20, 'R4-6');
   add(STEP_RESULT, 'step', 'compute → gateway → user', stepResultShape, REQUESTS, CHECK_US + 15, 'R4-6');
   // Each row costs as much to verify as a manifest, and an envelope is half full on average.
-  add(
-    FIND_CLUSTERS,
-    'clusters',
-    'user → gateway → bridge',
-    findClustersBody,
-    CONTROL,
-    CHECK_US + 10,
-    'R5.1-5',
-  );
-  add(CLUSTERS, 'clusters', 'bridge → gateway → user', clustersBody, CONTROL, CHECK_US + 40, 'R5.1-5');
   add(STORE, 'store', 'node → DISK', storeShape, CONTROL, 0, 'R4-3');
   add(STORED, 'stored', 'DISK → node', storedBody, DEVICES, 20, 'R4-3');
   add(LOAD, 'load', 'node → DISK', loadBody, CONTROL, 0, 'R4-3');

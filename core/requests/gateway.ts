@@ -196,7 +196,7 @@ export function onGatewayAlarm(step: Step, gateway: Gateway): void {
 }
 
 /** Forwards a cluster listing request to a local bridge, because gateways do not track other clusters (R5.1-5). */
-export function onFindClusters(step: Step, envelope: Envelope): void {
+export function relayFindClusters(step: Step, envelope: Envelope): void {
   const { from, origin, originBoot, n, attempt } = envelope;
   const bridges = step.node.config.record?.bridges ?? [];
   if (bridges.length === 0 || from !== origin) {

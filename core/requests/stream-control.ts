@@ -2,16 +2,15 @@ import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { onResendPieces } from '../inference/job-pieces.ts';
 import { onCancelJob } from '../inference/stopping.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { endCrossing } from '../requests/bridge.ts';
-import { abandoned, cancelSearch, findSearchOfSender } from '../requests/cancellation.ts';
-import { onUserCancel } from '../requests/gateway.ts';
-import { sendToAwaitedPeer } from '../requests/search-state.ts';
+import { endCrossing } from './bridge.ts';
+import { abandoned, cancelSearch, findSearchOfSender } from './cancellation.ts';
+import { onUserCancel } from './gateway.ts';
+import { sendToAwaitedPeer } from './search-state.ts';
 import { NOBODY } from '../kernel/peers.ts';
 import { RESEND, type Cancel } from '../schema/kinds.ts';
-import type { Step } from './node-state.ts';
+import type { Step } from './node.ts';
 
 /** Routes a CANCEL to the role that holds the request. Only the peer that sent the request may cancel it. */
-
 export function receiveCancel(step: Step, envelope: Envelope): void {
   const { gateway, bridge, compute } = step.node;
   if (compute !== null && onCancelJob(step, compute.jobs, envelope)) return;

@@ -1,0 +1,65 @@
+/** Passes a reply to the search of the gateway or bridge that awaits it. */
+import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
+import { Envelope } from '../kernel/envelope.ts';
+import * as kinds from '../schema/kinds.ts';
+import { endCrossing } from './bridge.ts';
+import { abandonSender } from './cancellation.ts';
+import { endSearch } from './gateway.ts';
+import type { Step } from './node.ts';
+import type { Search, Searcher } from './search-state.ts';
+import {
+  findWaitingSearch,
+  onAgentStarted,
+  onAnswer,
+  onFound,
+  onPiece,
+  onRefused,
+  onWorking,
+} from './search.ts';
+
+export function receivePiece(step: Step, envelope: Envelope): void {
+  if (receiveForSearch(step, envelope)) return;
+  abandonSender(step, envelope);
+  countRefusal(step.node, REFUSAL_LATE);
+}
+
+/** Returns false if no search is waiting for this envelope. */
+export function receiveForSearch(step: Step, envelope: Envelope): boolean {
+  const { gateway, bridge } = step.node;
+  if (gateway !== null) {
+    const search = findWaitingSearch(gateway.searcher, envelope);
+    if (search !== null) {
+      const outcome = outcomeOf(step, gateway.searcher, search, envelope);
+      endSearch(step, gateway, search, outcome);
+      return true;
+    }
+  }
+  if (bridge !== null) {
+    for (const searcher of [bridge.outward, bridge.inward]) {
+      const search = findWaitingSearch(searcher, envelope);
+      if (search === null) continue;
+      const outcome = outcomeOf(step, searcher, search, envelope);
+      endCrossing(step, bridge, searcher, search, outcome, envelope.from);
+      return true;
+    }
+  }
+  return false;
+}
+
+function outcomeOf(step: Step, searcher: Searcher, search: Search, envelope: Envelope) {
+  switch (envelope.kind) {
+    case kinds.FOUND:
+      return onFound(step, searcher, search, envelope);
+    case kinds.WORKING:
+      onWorking(step, searcher, search);
+      return null;
+    case kinds.PIECE:
+      return onPiece(step, searcher, search, envelope);
+    case kinds.ANSWER:
+      return onAnswer(step.node, searcher, search, step.now, envelope);
+    case kinds.AGENT_STATE:
+      return onAgentStarted(searcher, search, envelope);
+    default:
+      return onRefused(step, searcher, search, envelope);
+  }
+}
