@@ -88,14 +88,8 @@ export function onAgent(step: Step, envelope: Envelope): void {
   save(step, agent);
 }
 
-export function onAgentQuery(step: Step, envelope: Envelope): void {
-  if (envelope.kind === kinds.AGENT_STOP) onStop(step, envelope);
-  else if (envelope.kind === kinds.AGENTS) onList(step, envelope);
-  else onStep(step, envelope);
-}
-
 /** Stops an agent or revokes its consent at the owner's request. A running step is aborted. */
-function onStop(step: Step, envelope: Envelope): void {
+export function onStop(step: Step, envelope: Envelope): void {
   const agent = findAgent(step.node, envelope);
   if (agent === undefined) {
     onList(step, envelope);
@@ -107,7 +101,7 @@ function onStop(step: Step, envelope: Envelope): void {
 }
 
 /** Lists the caller's agents. This is also the reply when a requested agent or result does not exist. */
-function onList(step: Step, envelope: Envelope): void {
+export function onList(step: Step, envelope: Envelope): void {
   const { node, now } = step;
   const isTold = ({ origin, isOnDisk }: Agent): boolean => isOnDisk && origin === envelope.origin;
   const own = node.agents?.agents.entries().filter(isTold) ?? [];
@@ -116,7 +110,7 @@ function onList(step: Step, envelope: Envelope): void {
 }
 
 /** Resends the result of a step to an owner that missed it. */
-function onStep(step: Step, envelope: Envelope): void {
+export function onStep(step: Step, envelope: Envelope): void {
   const { step: stepIndex } = envelope.body as AskStep;
   const agent = findAgent(step.node, envelope);
   // A result that is not on disk yet could be computed again after a crash, and differ.

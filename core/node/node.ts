@@ -134,7 +134,7 @@ function dispatch(step: Step, envelope: Envelope): void {
 /** Dispatches an envelope by kind. Returns false if it does not apply to this node. */
 function receiveByRole(step: Step, envelope: Envelope): boolean {
   const { node, now } = step;
-  const { gateway, compute } = node;
+  const { compute } = node;
   switch (envelope.kind) {
     case kinds.RUN:
       if (compute === null) return false;
@@ -142,22 +142,6 @@ function receiveByRole(step: Step, envelope: Envelope): boolean {
         countRefusal(node, REFUSAL_LATE);
       else computes.onRun(step, compute, envelope, agents.termsOfStep(node, envelope));
       return true;
-    case kinds.AGENT:
-      // The owner sends this message to a gateway, and the gateway forwards it to a host.
-      if (gateway !== null && envelope.from === envelope.origin) gateways.onAskAgent(step, gateway, envelope);
-      else if (compute !== null) agents.onAgent(step, envelope);
-      else return false;
-      return true;
-    case kinds.AGENT_STOP:
-    case kinds.AGENTS:
-    case kinds.STEP:
-      if (gateway !== null && envelope.from === envelope.origin) relay.relayFromOwner(step, envelope);
-      else if (compute !== null) agents.onAgentQuery(step, envelope);
-      else return false;
-      return true;
-    case kinds.STEP_RESULT:
-    case kinds.AGENTS_FOUND:
-      return gateway !== null && relay.relayToOwner(step, envelope);
     case kinds.STORED:
       if (envelope.from !== DISK) return false;
       onStored(step, envelope);

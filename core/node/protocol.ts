@@ -10,14 +10,7 @@ import {
   leftShape,
   pendingShape,
 } from '../membership/affiliation-bodies.ts';
-import {
-  agentsBody,
-  agentStateShape,
-  planShape,
-  stepBody,
-  stepResultShape,
-  stopBody,
-} from '../schema/agent-plan.ts';
+import { agentStateShape } from '../schema/agent-plan.ts';
 import { DOWNLOAD_KINDS, MODELS_FOR_MEMBERS } from '../schema/model-kinds.ts';
 import { HOST_TO_HOST_KINDS, POD_REQUESTS } from '../schema/pod-kinds.ts';
 import { answerBody, foundShape, refusedShape, workingBody } from '../schema/request-bodies.ts';
@@ -94,6 +87,7 @@ import { POD_MESSAGES } from '../pods/messages.ts';
 import { POD_KEY_MESSAGES } from '../pods/key-messages.ts';
 import { INFERENCE_MESSAGES } from '../inference/messages.ts';
 import { REQUEST_MESSAGES } from '../requests/messages.ts';
+import { AGENT_MESSAGES } from '../agents/messages.ts';
 
 export interface KindEntry {
   readonly kind: number;
@@ -126,6 +120,7 @@ const MESSAGES: readonly Message<Step>[] = [
   ...POD_KEY_MESSAGES,
   ...INFERENCE_MESSAGES,
   ...REQUEST_MESSAGES,
+  ...AGENT_MESSAGES,
   ...FEATURE_MESSAGES,
 ];
 export const DECLARED = new Map(MESSAGES.map((message) => [message.kind, message]));
@@ -219,13 +214,7 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
     'R5.3-1',
   );
   add(REFUSED, 'refused', 'callee → caller', refusedShape, REQUESTS, CHECK_US + 20, 'R5.3-1');
-  add(AGENTS, 'agents', 'user → gateway → compute', record({}), REQUESTS, CHECK_US + 15, 'R4-6');
-  add(AGENT, 'agent', 'user → gateway → compute', planShape, REQUESTS, CHECK_US + 200, 'R4-6');
-  add(AGENT_STOP, 'agent-stop', 'user → gateway → compute', stopBody, CONTROL, CHECK_US + 15, 'R4-6');
-  add(STEP, 'step', 'user → gateway → compute', stepBody, REQUESTS, CHECK_US + 15, 'R4-6');
   add(AGENT_STATE, 'agent', 'compute → gateway → user', agentStateShape, REQUESTS, CHECK_US + 15, 'R4-6');
-  add(AGENTS_FOUND, 'agents', 'compute → gateway → user', agentsBody, REQUESTS, CHECK_US + 20, 'R4-6');
-  add(STEP_RESULT, 'step', 'compute → gateway → user', stepResultShape, REQUESTS, CHECK_US + 15, 'R4-6');
   // Each row costs as much to verify as a manifest, and an envelope is half full on average.
   add(STORE, 'store', 'node → DISK', storeShape, CONTROL, 0, 'R4-3');
   add(STORED, 'stored', 'DISK → node', storedBody, DEVICES, 20, 'R4-3');
