@@ -5,12 +5,12 @@
  * This folder connects the lower layers. `node-state.ts` defines the state, `protocol.ts` lists the message kinds,
  * `codec.ts` encodes them, `startup.ts` restores the node from disk, and `features.ts` registers the plug-in features.
  */
-import { DISK, KEYS, NETWORK, type Peer } from '../kernel/peers.ts';
+import { DISK, KEYS } from '../kernel/peers.ts';
 import { createRandom } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { hasSenderRole, rejectsSender } from './sender-filter.ts';
 import { isDeparting, nextAffiliationUs } from '../membership/affiliation.ts';
-import { onAffiliation, onAffiliationAlarm } from '../joining/joining-messages.ts';
+import { onAffiliationAlarm } from '../joining/messages.ts';
 import { nextDetectorUs, onDetectorAlarm } from '../membership/detector.ts';
 import { expireMembers } from '../membership/expiry.ts';
 import { progressLeaving } from '../joining/leaving.ts';
@@ -24,10 +24,8 @@ import * as bridges from '../requests/bridge.ts';
 import * as computes from '../inference/compute.ts';
 import * as gateways from '../requests/gateway.ts';
 import * as indexes from '../directory/index-node.ts';
-import { onPodHostUnreached } from '../pods/client/client.ts';
 import { createPodHost } from '../pods/base/state.ts';
 import { nextPodsUs, wakePods } from './pods.ts';
-import { onPeerUnreachable } from '../requests/search.ts';
 import type { Searcher } from '../requests/search-state.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { forgetFeatures, nextFeaturesUs, wakeFeatures } from './feature-steps.ts';
@@ -49,6 +47,7 @@ import { check } from '../kernel/check.ts';
 import { assertCounters } from './assertions.ts';
 import { onClientReply } from '../pods/handlers.ts';
 import { receiveForSearch } from '../requests/replies.ts';
+import { onSponsorAnswer } from '../joining/joining.ts';
 
 export interface Boot {
   /** Must exceed the number of every earlier boot, even after a disk loss; see `nextBootNumber`. */
@@ -133,7 +132,7 @@ function dispatch(step: Step, envelope: Envelope): void {
 
 /** Dispatches an envelope by kind. Returns false if it does not apply to this node. */
 function receiveByRole(step: Step, envelope: Envelope): boolean {
-  const { node, now } = step;
+  const { node } = step;
   const { compute } = node;
   switch (envelope.kind) {
     case kinds.RUN:
@@ -151,36 +150,14 @@ function receiveByRole(step: Step, envelope: Envelope): boolean {
     case kinds.ANSWER:
     case kinds.REFUSED:
     case kinds.AGENT_STATE:
-      if (envelope.origin === node.self && onAffiliation(step, envelope)) return true;
+      if (envelope.origin === node.self && onSponsorAnswer(step, envelope)) return true;
       receiveAnswer(step, envelope);
-      return true;
-    case kinds.JOIN:
-    case kinds.LEAVE:
-    case kinds.DRAIN:
-    case kinds.CLAIMS:
-    case kinds.CLAIMS_HELD:
-    case kinds.APPROVE:
-    case kinds.JOINED:
-    case kinds.PENDING:
-      return onAffiliation(step, envelope);
-    case kinds.DIALLED:
-      if (envelope.from !== NETWORK || envelope.n > 0) return onAffiliation(step, envelope);
-      onConnectionRefused(node, now, (envelope.body as kinds.Dialled).peer);
       return true;
     case kinds.SIGNED:
       return envelope.from === KEYS && onSigned(step, envelope);
     default:
       return false;
   }
-}
-
-/** Handles a refused connection: requests that wait for the peer proceed immediately, as after a timeout. */
-function onConnectionRefused({ gateway, bridge, podClient }: Node, now: Now, peer: Peer | null): void {
-  if (peer === null) return;
-  if (gateway !== null) onPeerUnreachable(gateway.searcher, now, peer);
-  if (bridge !== null)
-    for (const searcher of [bridge.outward, bridge.inward]) onPeerUnreachable(searcher, now, peer);
-  if (podClient !== null) onPodHostUnreached(podClient, now, peer);
 }
 
 /** Routes a reply to the operation that awaits it. If there is none, the reply is counted as late. */

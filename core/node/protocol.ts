@@ -1,27 +1,15 @@
 import { runShape } from '../schema/request-spec.ts';
-import { record, mayHoldRefs, type Shape } from '../kernel/shape.ts';
+import { mayHoldRefs, type Shape } from '../kernel/shape.ts';
 import { assert } from '../kernel/assert.ts';
-import {
-  approveShape,
-  joinedShape,
-  joinShape,
-  claimsShape,
-  leaveShape,
-  leftShape,
-  pendingShape,
-} from '../membership/affiliation-bodies.ts';
 import { agentStateShape } from '../schema/agent-plan.ts';
 import { DOWNLOAD_KINDS, MODELS_FOR_MEMBERS } from '../schema/model-kinds.ts';
 import { HOST_TO_HOST_KINDS, POD_REQUESTS } from '../schema/pod-kinds.ts';
 import { answerBody, foundShape, refusedShape, workingBody } from '../schema/request-bodies.ts';
 import { LEVEL, TESTIMONY, TESTIMONY_SUM } from '../schema/standing-kinds.ts';
 import {
-  dialBody,
-  dialledBody,
   loadBody,
   loadedBody,
   notedBody,
-  routeBody,
   signBody,
   signedBody,
   storedBody,
@@ -40,12 +28,8 @@ import {
   ASK,
   RUN,
   CROSS,
-  JOIN,
   CLAIMS,
   CLAIMS_HELD,
-  DRAIN,
-  LEAVE,
-  APPROVE,
   AGENT,
   AGENT_STOP,
   STEP,
@@ -58,9 +42,6 @@ import {
   AGENTS_FOUND,
   STEP_RESULT,
   ROWS,
-  JOINED,
-  PENDING,
-  LEFT,
   BEAT,
   STORE,
   STORED,
@@ -69,9 +50,6 @@ import {
   NOTED,
   SIGN,
   SIGNED,
-  DIAL,
-  DIALLED,
-  ROUTE,
   typeOfKind,
 } from '../schema/kinds.ts';
 import { type MessageClass, DEVICES, CONTROL, REQUESTS, TELEMETRY } from '../schema/message-classes.ts';
@@ -88,6 +66,7 @@ import { POD_KEY_MESSAGES } from '../pods/key-messages.ts';
 import { INFERENCE_MESSAGES } from '../inference/messages.ts';
 import { REQUEST_MESSAGES } from '../requests/messages.ts';
 import { AGENT_MESSAGES } from '../agents/messages.ts';
+import { JOINING_MESSAGES } from '../joining/messages.ts';
 
 export interface KindEntry {
   readonly kind: number;
@@ -121,6 +100,7 @@ const MESSAGES: readonly Message<Step>[] = [
   ...INFERENCE_MESSAGES,
   ...REQUEST_MESSAGES,
   ...AGENT_MESSAGES,
+  ...JOINING_MESSAGES,
   ...FEATURE_MESSAGES,
 ];
 export const DECLARED = new Map(MESSAGES.map((message) => [message.kind, message]));
@@ -223,26 +203,6 @@ export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   add(NOTED, 'noted', 'node → OBSERVER', notedBody, TELEMETRY, 0, 'R5.3-1');
   add(SIGN, 'sign', 'node → KEYS', signBody, CONTROL, 0, 'R4-3');
   add(SIGNED, 'signed', 'KEYS → node', signedBody, DEVICES, 20, 'R4-3');
-  add(JOIN, 'join', 'applicant → member; operator → own node', joinShape, CONTROL, 4 * CHECK_US, 'R5.1-2');
-  add(LEAVE, 'leave', 'operator → own node', leaveShape, CONTROL, CHECK_US + 5, 'R5.1-3');
-  add(CLAIMS, 'handover', 'leaving member → member', claimsShape, CONTROL, 200, 'R5.1-3');
-  add(CLAIMS_HELD, 'handover', 'member → leaving member', claimsShape, CONTROL, 200, 'R5.1-3');
-  add(DRAIN, 'drain', 'operator → own node', record({}), CONTROL, CHECK_US + 5, 'R5.1-3');
-  add(APPROVE, 'approve', 'operator → sponsor', approveShape, CONTROL, 2 * CHECK_US, 'R5.1-2');
-  add(JOINED, 'joined', 'sponsor → applicant; node → operator', joinedShape, CONTROL, 2 * CHECK_US, 'R5.1-2');
-  add(
-    PENDING,
-    'pending',
-    'sponsor → applicant; node → operator',
-    pendingShape,
-    CONTROL,
-    CHECK_US + 5,
-    'R5.1-2',
-  );
-  add(LEFT, 'left', 'node → operator', leftShape, CONTROL, CHECK_US + 5, 'R5.1-3');
-  add(DIAL, 'dial', 'node → NETWORK', dialBody, CONTROL, 0, 'R5.1-2');
-  add(DIALLED, 'dialled', 'NETWORK → node', dialledBody, DEVICES, 10, 'R5.1-2');
-  add(ROUTE, 'route', 'node → NETWORK', routeBody, CONTROL, 0, 'R5.1-2');
   for (const message of MESSAGES) {
     const { kind, operation, direction, body, class: messageClass, costUs, section = '' } = message;
     add(kind, operation, direction, body, messageClass, costUs, section);
