@@ -5,7 +5,6 @@
  * This folder connects the lower layers. `node-state.ts` defines the state, `protocol.ts` lists the message kinds,
  * `codec.ts` encodes them, `startup.ts` restores the node from disk, and `features.ts` registers the plug-in features.
  */
-import { DISK, KEYS } from '../kernel/peers.ts';
 import { createRandom } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { hasSenderRole, rejectsSender } from './sender-filter.ts';
@@ -17,7 +16,6 @@ import { progressLeaving } from '../joining/leaving.ts';
 import { createPresence } from '../base/presence.ts';
 import { onHeartbeatAlarm } from '../directory/heartbeat.ts';
 import { hasType } from '../schema/manifest.ts';
-import * as relay from '../agents/agent-relay.ts';
 import * as models from '../models/model-host.ts';
 import * as agents from '../agents/agent-host.ts';
 import * as bridges from '../requests/bridge.ts';
@@ -30,24 +28,19 @@ import type { Searcher } from '../requests/search-state.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { forgetFeatures, nextFeaturesUs, wakeFeatures } from './feature-steps.ts';
 import * as kinds from '../schema/kinds.ts';
-import { onSigned, onStored } from './device-answers.ts';
 import { LOADING, READY, type Node, type Step } from './node-state.ts';
 import {
   countRefusal,
   NO_REFUSALS,
   REFUSAL_IMPOSTOR,
-  REFUSAL_LATE,
   REFUSAL_MISPLACED,
+  REFUSAL_UNKNOWN,
   REFUSAL_UNADMITTED,
 } from '../base/refusals.ts';
-import { abandonSender } from '../requests/cancellation.ts';
-import { DECLARED, refusalOfKind } from './protocol.ts';
+import { DECLARED } from './protocol.ts';
 import { retryDiskOperation, load, receiveWhileStarting } from './startup.ts';
 import { check } from '../kernel/check.ts';
 import { assertCounters } from './assertions.ts';
-import { onClientReply } from '../pods/handlers.ts';
-import { receiveForSearch } from '../requests/replies.ts';
-import { onSponsorAnswer } from '../joining/joining.ts';
 
 export interface Boot {
   /** Must exceed the number of every earlier boot, even after a disk loss; see `nextBootNumber`. */
@@ -122,54 +115,11 @@ export function wake(node: Node, now: Now, out: Outbox): void {
 function dispatch(step: Step, envelope: Envelope): void {
   const { node } = step;
   const message = DECLARED.get(envelope.kind);
-  if (message === undefined) {
-    if (!receiveByRole(step, envelope)) countRefusal(node, refusalOfKind(envelope.kind));
-  } else if (!hasSenderRole(node, message.saidBy, envelope.from))
+  if (message === undefined) countRefusal(node, REFUSAL_UNKNOWN);
+  else if (!hasSenderRole(node, message.saidBy, envelope.from))
     countRefusal(node, message.saidBy === 'operators' ? REFUSAL_UNADMITTED : REFUSAL_MISPLACED);
   else if (message.on === undefined || message.on(step, envelope.body, envelope) === false)
     countRefusal(node, REFUSAL_MISPLACED);
-}
-
-/** Dispatches an envelope by kind. Returns false if it does not apply to this node. */
-function receiveByRole(step: Step, envelope: Envelope): boolean {
-  const { node } = step;
-  const { compute } = node;
-  switch (envelope.kind) {
-    case kinds.RUN:
-      if (compute === null) return false;
-      if (envelope.from === node.self && !agents.isStepWanted(node, envelope))
-        countRefusal(node, REFUSAL_LATE);
-      else computes.onRun(step, compute, envelope, agents.termsOfStep(node, envelope));
-      return true;
-    case kinds.STORED:
-      if (envelope.from !== DISK) return false;
-      onStored(step, envelope);
-      return true;
-    case kinds.FOUND:
-    case kinds.WORKING:
-    case kinds.ANSWER:
-    case kinds.REFUSED:
-    case kinds.AGENT_STATE:
-      if (envelope.origin === node.self && onSponsorAnswer(step, envelope)) return true;
-      receiveAnswer(step, envelope);
-      return true;
-    case kinds.SIGNED:
-      return envelope.from === KEYS && onSigned(step, envelope);
-    default:
-      return false;
-  }
-}
-
-/** Routes a reply to the operation that awaits it. If there is none, the reply is counted as late. */
-function receiveAnswer(step: Step, envelope: Envelope): void {
-  const { node } = step;
-  if (envelope.from === node.self && agents.onStepAnswered(step, envelope)) return;
-  if (onClientReply(step, envelope)) return;
-  if (node.compute !== null && computes.onPodReadResult(step, node.compute, envelope)) return;
-  if (receiveForSearch(step, envelope)) return;
-  if (envelope.kind === kinds.WORKING) abandonSender(step, envelope);
-  const isOfAgent = envelope.kind === kinds.AGENT_STATE && node.gateway !== null;
-  if (!isOfAgent || !relay.relayToOwner(step, envelope)) countRefusal(node, REFUSAL_LATE);
 }
 
 /** Sets the node's single alarm to the earliest of its timers. */

@@ -1,20 +1,8 @@
-import { runShape } from '../schema/request-spec.ts';
 import { mayHoldRefs, type Shape } from '../kernel/shape.ts';
 import { assert } from '../kernel/assert.ts';
-import { agentStateShape } from '../schema/agent-plan.ts';
 import { DOWNLOAD_KINDS, MODELS_FOR_MEMBERS } from '../schema/model-kinds.ts';
 import { HOST_TO_HOST_KINDS, POD_REQUESTS } from '../schema/pod-kinds.ts';
-import { answerBody, foundShape, refusedShape, workingBody } from '../schema/request-bodies.ts';
 import { LEVEL, TESTIMONY, TESTIMONY_SUM } from '../schema/standing-kinds.ts';
-import {
-  loadBody,
-  loadedBody,
-  notedBody,
-  signBody,
-  signedBody,
-  storedBody,
-} from '../schema/device-bodies.ts';
-import { storeShape } from '../schema/disk-records.ts';
 import {
   TYPES,
   type KindRow,
@@ -33,26 +21,15 @@ import {
   AGENT,
   AGENT_STOP,
   STEP,
-  FOUND,
   OFFERED,
-  WORKING,
-  ANSWER,
-  REFUSED,
   AGENT_STATE,
   AGENTS_FOUND,
   STEP_RESULT,
   ROWS,
   BEAT,
-  STORE,
-  STORED,
-  LOAD,
-  LOADED,
-  NOTED,
-  SIGN,
-  SIGNED,
   typeOfKind,
 } from '../schema/kinds.ts';
-import { type MessageClass, DEVICES, CONTROL, REQUESTS, TELEMETRY } from '../schema/message-classes.ts';
+import type { MessageClass } from '../schema/message-classes.ts';
 import { REFUSAL_UNKNOWN, REFUSAL_MISPLACED } from '../base/refusals.ts';
 import { FEATURE_MESSAGES } from './feature-steps.ts';
 import type { Message } from '../base/message.ts';
@@ -67,6 +44,7 @@ import { INFERENCE_MESSAGES } from '../inference/messages.ts';
 import { REQUEST_MESSAGES } from '../requests/messages.ts';
 import { AGENT_MESSAGES } from '../agents/messages.ts';
 import { JOINING_MESSAGES } from '../joining/messages.ts';
+import { SHARED_MESSAGES } from './shared-messages.ts';
 
 export interface KindEntry {
   readonly kind: number;
@@ -86,9 +64,6 @@ export interface KindEntry {
   readonly isOfBridges: boolean;
 }
 
-/** The cost of verifying an Ed25519 signature: 71 µs as measured by `bench steps`, rounded up. */
-const CHECK_US = 75;
-
 const MESSAGES: readonly Message<Step>[] = [
   // One table per role.
   ...MEMBERSHIP_MESSAGES,
@@ -101,6 +76,7 @@ const MESSAGES: readonly Message<Step>[] = [
   ...REQUEST_MESSAGES,
   ...AGENT_MESSAGES,
   ...JOINING_MESSAGES,
+  ...SHARED_MESSAGES,
   ...FEATURE_MESSAGES,
 ];
 export const DECLARED = new Map(MESSAGES.map((message) => [message.kind, message]));
@@ -173,36 +149,7 @@ export function addKind(
 export const KINDS: readonly (KindEntry | undefined)[] = (() => {
   const entries: (KindEntry | undefined)[] = new Array<undefined>(KIND_COUNT).fill(undefined);
   const add = (...row: KindRow): void => addKind(entries, row);
-  add(RUN, 'run', 'gateway or bridge → compute', runShape, REQUESTS, CHECK_US + 15, 'R5.3-1');
-  add(FOUND, 'found', 'index → gateway or bridge', foundShape, REQUESTS, CHECK_US + 40, 'R3-3');
-  add(
-    WORKING,
-    'working',
-    'compute → caller, and back along the path',
-    workingBody,
-    REQUESTS,
-    CHECK_US + 10,
-    'R5.3-1',
-  );
-  add(
-    ANSWER,
-    'answer',
-    'compute → caller, and back along the path',
-    answerBody,
-    REQUESTS,
-    CHECK_US + 15,
-    'R5.3-1',
-  );
-  add(REFUSED, 'refused', 'callee → caller', refusedShape, REQUESTS, CHECK_US + 20, 'R5.3-1');
-  add(AGENT_STATE, 'agent', 'compute → gateway → user', agentStateShape, REQUESTS, CHECK_US + 15, 'R4-6');
   // Each row costs as much to verify as a manifest, and an envelope is half full on average.
-  add(STORE, 'store', 'node → DISK', storeShape, CONTROL, 0, 'R4-3');
-  add(STORED, 'stored', 'DISK → node', storedBody, DEVICES, 20, 'R4-3');
-  add(LOAD, 'load', 'node → DISK', loadBody, CONTROL, 0, 'R4-3');
-  add(LOADED, 'loaded', 'DISK → node', loadedBody, DEVICES, 20, 'R4-3');
-  add(NOTED, 'noted', 'node → OBSERVER', notedBody, TELEMETRY, 0, 'R5.3-1');
-  add(SIGN, 'sign', 'node → KEYS', signBody, CONTROL, 0, 'R4-3');
-  add(SIGNED, 'signed', 'KEYS → node', signedBody, DEVICES, 20, 'R4-3');
   for (const message of MESSAGES) {
     const { kind, operation, direction, body, class: messageClass, costUs, section = '' } = message;
     add(kind, operation, direction, body, messageClass, costUs, section);
