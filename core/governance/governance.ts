@@ -123,7 +123,7 @@ export const governance: Feature<Scopes, GovernanceRecord> = {
     },
     {
       ...{ kind: GOVERNANCE_PAGE, operation: 'decisions', direction: 'node → anybody', section: 'R8.2-2' },
-      ...{ body: pageShape, class: CONTROL, costUs: 10, saidBy: 'anybody' },
+      ...{ body: pageShape, class: CONTROL, costUs: 10, saidBy: 'anybody', allowsStrangers: true },
       on: (step, { documents, next }: Page, { from }) => {
         // Ignore pages from members, which use gossip instead.
         if ((step.node.membership?.table.find(from) ?? -1) >= 0) return;

@@ -3,7 +3,7 @@ import { optional, flag, integer, list, peer, record, shared, text, upTo, type O
 import { orderOf, priorityShape, type Priority } from '../schema/priority.ts';
 import { requestSpecShape } from '../schema/request-spec.ts';
 import { MAX_KEPT_PIECES, pieceBody, REFUSED, type RejectedCandidate } from '../schema/kinds.ts';
-import { agreementKey } from '../schema/key-kinds.ts';
+import { agreementKey } from '../schema/key-bodies.ts';
 import type { ErrorCode } from '../schema/outcomes.ts';
 import type { Step } from './node.ts';
 import { fetchesShape } from './pod-context.ts';

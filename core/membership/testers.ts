@@ -1,7 +1,7 @@
 /**
  * The conformance testers that have joined this node (R9-2). They are kept in memory, outside the member table. Every
  * majority, placement and gossip round is computed from that table, so none includes a tester, and no other node learns
- * of one. `core/node/tester-messages.ts` limits what a tester may send.
+ * of one. Each message's `tester` rule limits what a tester may send.
  */
 import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';

@@ -2,7 +2,7 @@
  * The node state machine. A driver (the simulator or the live runtime) calls `boot`, `receive` and `wake`. Each call is
  * one deterministic step that updates the state and fills an outbox.
  *
- * This folder connects the lower layers. `node-state.ts` defines the state, `protocol.ts` lists the message kinds,
+ * This folder connects the lower layers. `node-state.ts` defines the state, `protocol.ts` collects the messages,
  * `codec.ts` encodes them, `startup.ts` restores the node from disk, and `features.ts` registers the plug-in features.
  */
 import { createRandom } from '../kernel/rng.ts';
@@ -27,7 +27,6 @@ import { nextPodsUs, wakePods } from './pods.ts';
 import type { Searcher } from '../requests/search-state.ts';
 import type { Envelope, Outbox } from '../kernel/envelope.ts';
 import { forgetFeatures, nextFeaturesUs, wakeFeatures } from './feature-steps.ts';
-import * as kinds from '../schema/kinds.ts';
 import { LOADING, READY, type Node, type Step } from './node-state.ts';
 import {
   countRefusal,
@@ -37,7 +36,7 @@ import {
   REFUSAL_UNKNOWN,
   REFUSAL_UNADMITTED,
 } from '../base/refusals.ts';
-import { DECLARED } from './protocol.ts';
+import { KINDS } from './protocol.ts';
 import { retryDiskOperation, load, receiveWhileStarting } from './startup.ts';
 import { check } from '../kernel/check.ts';
 import { assertCounters } from './assertions.ts';
@@ -78,7 +77,7 @@ export function boot(node: Node, now: Now, { bootCount, seedWords }: Boot, out: 
 export function receive(node: Node, now: Now, envelope: Envelope, out: Outbox): void {
   const step = { node, now, out };
   // Reject device messages that come from a network peer.
-  if (envelope.from >= 0 && envelope.kind >= kinds.STORE) countRefusal(node, REFUSAL_IMPOSTOR);
+  if (envelope.from >= 0 && KINDS[envelope.kind]?.type === 'DEVICE') countRefusal(node, REFUSAL_IMPOSTOR);
   else if (node.phase !== READY) receiveWhileStarting(step, envelope);
   else {
     expireMembers(step);
@@ -114,7 +113,7 @@ export function wake(node: Node, now: Now, out: Outbox): void {
 /** Passes an envelope to its declared handler, or counts the reason for not doing so. */
 function dispatch(step: Step, envelope: Envelope): void {
   const { node } = step;
-  const message = DECLARED.get(envelope.kind);
+  const message = KINDS[envelope.kind];
   if (message === undefined) countRefusal(node, REFUSAL_UNKNOWN);
   else if (!hasSenderRole(node, message.saidBy, envelope.from))
     countRefusal(node, message.saidBy === 'operators' ? REFUSAL_UNADMITTED : REFUSAL_MISPLACED);

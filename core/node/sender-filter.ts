@@ -1,25 +1,9 @@
 import type { Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import {
-  REFUSED,
-  TYPES,
-  typeOfKind,
-  AGENT,
-  AGENT_STOP,
-  AGENTS,
-  POD_KEY,
-  POD_REQUESTS,
-  STEP,
-  CROSS,
-  FIND,
-  FIND_OFFERS,
-  isReadForModel,
-  PING,
-  type Cross,
-} from '../schema/kinds.ts';
+import { REFUSED, CROSS, isReadForModel, PING, type Cross } from '../schema/kinds.ts';
 import { KINDS } from './protocol.ts';
 import type { Node, Step } from './node-state.ts';
-import { countRefusal, REFUSAL_OUTSIDE, REFUSAL_STRANGER } from '../base/refusals.ts';
+import { countRefusal, REFUSAL_OUTSIDE, REFUSAL_STRANGER, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { reply } from '../base/send.ts';
 import { NOT_ADMITTED, NOT_READY, TRUST_TOO_LOW } from '../schema/outcomes.ts';
 import { certificateOf, hasLeft, isCertificateExpired, mayCommand } from '../membership/affiliation.ts';
@@ -29,17 +13,13 @@ import { sessionWith } from '../peering/sessions.ts';
 import { trustCeilingOf } from '../trust/ruled-levels.ts';
 import { isPermitted } from '../trust/permissions.ts';
 import { findTester } from '../membership/testers.ts';
-import { interceptsTester } from './tester-messages.ts';
+import type { Tester } from '../membership/membership-state.ts';
+import { testUserOf } from '../trust/tester-certificate.ts';
 import { because } from '../wording/reason.ts';
 import type { Senders } from '../base/message.ts';
 import { ACCELERATOR, DISK, KEYS, NETWORK, type Peer } from '../kernel/peers.ts';
 import { isIndexNode } from '../membership/members.ts';
 
-const REQUEST = TYPES.indexOf('REQUEST');
-/** The kinds other than requests whose senders expect a reply. */
-const ASKING: readonly number[] = [FIND, FIND_OFFERS, AGENTS];
-/** The kinds with which a member reads or changes personal data on a user's behalf. */
-const PERSONAL: readonly number[] = [...POD_REQUESTS, POD_KEY, AGENT, AGENT_STOP, AGENTS, STEP];
 /** The retry delay, long enough for a starting node to learn the members. */
 const AGAIN_US = 500_000;
 
@@ -89,10 +69,33 @@ export function hasSenderRole(node: Node, senders: Senders | undefined, from: Pe
   }
 }
 
+/** Handles or refuses a conformance tester's message (R9-2). Returns false if the ordinary handler should receive it. */
+function interceptsTester(step: Step, { certificate }: Tester, envelope: Envelope): boolean {
+  const { kind, from, origin, body } = envelope;
+  const rule = KINDS[kind]?.tester ?? {};
+  if (from === certificate.subject && rule.on !== undefined && rule.on(step, body, envelope) !== false)
+    return true;
+  if (rule.allowsReply?.(body) === true) return false;
+
+  // A member may name any user as the origin, which would expose that user's pods and cached answers.
+  const user = testUserOf(certificate);
+  const isOwnRequest = origin === from || origin === user;
+  if (isOwnRequest && rule.allowsRequest?.(body, user) === true) return false;
+
+  countRefusal(step.node, REFUSAL_UNADMITTED);
+  const detail = because('tester-forbidden');
+  if (KINDS[kind]?.type === 'REQUEST')
+    reply(step, envelope, REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail, struck: [] });
+  return true;
+}
+
 /** Rejects a demoted member's requests for personal data, because a member can name any user as the origin (R8.1-5). */
 function rejectsDemoted(step: Step, envelope: Envelope): boolean {
   const { kind, from } = envelope;
-  if (isPermitted(trustCeilingOf(step.node.config, from), 'process-personal') || !PERSONAL.includes(kind))
+  if (
+    isPermitted(trustCeilingOf(step.node.config, from), 'process-personal') ||
+    KINDS[kind]?.isPersonal !== true
+  )
     return false;
   const detail = because('forwarder-demoted');
   reply(step, envelope, REFUSED, { code: TRUST_TOO_LOW, retryAfterUs: 0, detail, struck: [] });
@@ -134,8 +137,7 @@ function mayLackMembers(node: Node, now: Now): boolean {
 function rejectEnvelope(step: Step, envelope: Envelope, why: number): void {
   const { node, now } = step;
   countRefusal(node, why);
-  const { kind } = envelope;
-  if (typeOfKind(kind) !== REQUEST && !ASKING.includes(kind)) return;
+  if (!KINDS[envelope.kind]!.expectsReply) return;
   const isStranger = why === REFUSAL_STRANGER;
   const certificate = isStranger ? null : certificateOf(node);
   const isOver = certificate !== null && isCertificateExpired(certificate, now);

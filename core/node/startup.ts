@@ -29,6 +29,7 @@ import { LOADING, NO_KNOWN_MEMBERS, READY, SIGNING, STORING, type Node, type Ste
 import { countRefusal, REFUSAL_LATE, REFUSAL_STARTING } from '../base/refusals.ts';
 import { note, reply, send } from '../base/send.ts';
 import { because } from '../wording/reason.ts';
+import { KINDS } from './protocol.ts';
 
 /** Node startup: load the disk, store the new version numbers, sign the manifest, then become ready. */
 
@@ -36,7 +37,7 @@ import { because } from '../wording/reason.ts';
 export function receiveWhileStarting(step: Step, envelope: Envelope): void {
   const { node, now } = step;
   if (envelope.from >= 0) {
-    const isRequest = kinds.typeOfKind(envelope.kind) === kinds.typeOfKind(kinds.ASK);
+    const isRequest = KINDS[envelope.kind]?.type === 'REQUEST';
     if (isRequest || envelope.kind === kinds.FIND) {
       const retryAfterUs = isRetryable(NOT_READY) ? 1_000_000 : 0;
       reply(step, envelope, kinds.REFUSED, {

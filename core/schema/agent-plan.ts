@@ -16,7 +16,7 @@ import {
 } from '../kernel/shape.ts';
 import { hash, permissionShape } from './consent-documents.ts';
 import { consentShape } from './authorisations.ts';
-import { agreementKey } from './key-kinds.ts';
+import { agreementKey } from './key-bodies.ts';
 import { podId } from './pod-terms.ts';
 import { ERROR_CODES } from './outcomes.ts';
 import { MAX_DETAIL } from './request-bodies.ts';

@@ -1,4 +1,4 @@
-import { agreementKey } from './key-kinds.ts';
+import { agreementKey } from './key-bodies.ts';
 import { name } from './manifest.ts';
 import { ERROR_CODES, STAGES } from './outcomes.ts';
 import { INFER_FAILURES } from './infer-failures.ts';

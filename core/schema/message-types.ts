@@ -1,6 +1,4 @@
 import { assert } from '../kernel/assert.ts';
-import type { Shape } from '../kernel/shape.ts';
-import type { MessageClass } from './message-classes.ts';
 
 /** The six network message types, and DEVICE for local messages. kind = type × 32 + operation. */
 export const TYPES = [
@@ -12,23 +10,6 @@ export const TYPES = [
   'HEARTBEAT',
   'DEVICE',
 ] as const;
-export const DISCOVER = 0;
-export const ANNOUNCE = 1;
-export const REQUEST = 2;
-export const RESPONSE = 3;
-export const REPLICATE = 4;
-export const HEARTBEAT = 5;
-export const DEVICE = 6;
-
-export type KindRow = readonly [
-  kind: number,
-  operation: string,
-  direction: string,
-  body: Shape,
-  messageClass: MessageClass,
-  costUs: number,
-  section: string,
-];
 
 /** Returns the kind for a type and an operation from 0 to 31. `npm run kinds` lists the unused operations. */
 export function kindOf(type: (typeof TYPES)[number], operation: number): number {

@@ -16,7 +16,7 @@ import {
   type Shape,
   type WithOptional,
 } from '../kernel/shape.ts';
-import { agreementKey, MAX_POD_KEYS } from './key-kinds.ts';
+import { agreementKey, MAX_POD_KEYS } from './key-bodies.ts';
 import { consentLogShape, permissionShape, USES } from './consent-documents.ts';
 import { AUTHORISATIONS, consentShape } from './authorisations.ts';
 import { podDeletionShape, podId, podPolicyShape } from './pod-terms.ts';

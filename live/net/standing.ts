@@ -1,5 +1,5 @@
-/** Classifies the keys that connect to the peer listener, and lists the messages that each class may send. */
-import { GOVERNANCE_PAGE, GOVERNANCE_QUERY } from '../../core/governance/governance.ts';
+/** Classifies the keys that connect to the peer listener, and decides which messages each class may send. */
+import { GOVERNANCE_QUERY } from '../../core/governance/governance.ts';
 import { LEFT } from '../../core/membership/member.ts';
 import { memberStateOf } from '../../core/membership/members.ts';
 import type { Ids, Peer } from '../../core/kernel/peers.ts';
@@ -15,22 +15,6 @@ import { isForTester } from '../../core/trust/tester-certificate.ts';
 
 /** A `bridge` belongs to a peered cluster, and a `tester` to `conform`. A node that has left, expired or been removed is a `stranger`. */
 export type PeerClass = 'member' | 'bridge' | 'tester' | 'stranger';
-
-/** Messages that an unknown key may send, to apply or to present a certificate or peering. The core verifies them. */
-const STRANGER_KINDS: ReadonlySet<number> = new Set([
-  ...[kinds.JOIN, kinds.JOINED, kinds.PENDING, kinds.REFUSED],
-  ...[kinds.PING, kinds.ACK, kinds.GOSSIP, kinds.FIND_MEMBERS, kinds.MEMBERS],
-  ...[kinds.CLUSTER_NEWS, kinds.PEERING, kinds.SESSION, GOVERNANCE_PAGE],
-]);
-
-/** The kinds that core/node/tester-messages.ts accepts under some condition. */
-const TESTER_KINDS: ReadonlySet<number> = new Set([
-  ...[kinds.JOIN, kinds.PING, kinds.PING_REQ, kinds.ACK, kinds.GOSSIP, kinds.FIND_MEMBERS],
-  ...[kinds.MANIFEST, kinds.MANIFEST_WANTED, kinds.BEAT, kinds.FIND, kinds.FIND_CLUSTERS],
-  ...[kinds.ASK, kinds.RUN, kinds.CROSS, kinds.POD_WRITE, kinds.POD_READ, kinds.POD_DELETE],
-  ...[kinds.MODEL, kinds.MODEL_NEWS, kinds.MODEL_ROUND, kinds.FIND_HOLDERS, kinds.HOLDER],
-  ...[kinds.PAGE_WANTED, kinds.MODEL_PAGE, kinds.CHUNK_WANTED, kinds.CHUNK],
-]);
 
 /** The transport's view of the core's current members and peered bridges. */
 export interface KnownPeers {
@@ -69,8 +53,8 @@ export function isWelcome({ kind, body }: Envelope): boolean {
 export function maySend(standing: PeerClass, kind: number, isWelcomed: boolean): boolean {
   if (standing === 'member') return true;
   // The core applies stricter limits. This one also holds for a message that is still queued when the tester leaves.
-  if (standing === 'tester') return TESTER_KINDS.has(kind);
+  if (standing === 'tester') return KINDS[kind]!.tester !== undefined;
   // A gateway's core accepts user requests from any key, so bridges must not be able to send them on this port.
   if (standing === 'bridge') return !KINDS[kind]!.isOfUsers;
-  return STRANGER_KINDS.has(kind) || (isWelcomed && kind === GOVERNANCE_QUERY);
+  return KINDS[kind]!.allowsStrangers || (isWelcomed && kind === GOVERNANCE_QUERY);
 }

@@ -11,7 +11,6 @@ import { Server, type Socket } from 'socket.io';
 import { decodeEnvelope, MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
-import { STORE, typeOfKind } from '../../core/schema/kinds.ts';
 import { ContentTransfer, refsOf, type Fault } from './content-transfer.ts';
 import type { Contents } from '../devices/contents.ts';
 import { bareFrame, readBareFrame } from '../base/frames.ts';
@@ -25,6 +24,7 @@ import { PeerGuard } from './peer-guard.ts';
 import { peerIdOf } from './peer-tls.ts';
 import { isWelcome, maySend, type KnownPeers, type PeerClass } from './standing.ts';
 import { Tunnel } from './tunnel.ts';
+import { KINDS } from '../../core/node/protocol.ts';
 
 /** Number of inbound connections remembered for replying to peers without an address. The oldest are evicted. */
 const MAX_INBOUND = 1_024;
@@ -361,7 +361,7 @@ export class Transport {
     if (envelope.from < 0 || ids.idOf(envelope.from) !== from) return 'wrong sender';
     if (envelope.to < 0 || ids.idOf(envelope.to) !== identity.id) return 'wrong receiver';
     if (envelope.origin < 0) return 'wrong origin';
-    if (typeOfKind(envelope.kind) === typeOfKind(STORE)) return 'device envelope';
+    if (KINDS[envelope.kind]!.type === 'DEVICE') return 'device envelope';
     if (!isClient && !maySend(standing, envelope.kind, this.isWelcomed(from))) return 'not a member';
     if (back?.acceptsReplies === true && this.announcedBy(from) === null) this.rememberInbound(from, back);
     const source = address === undefined ? undefined : { id: from, address, identity };

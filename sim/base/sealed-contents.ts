@@ -1,4 +1,4 @@
-import type { Open, Seal, Wrap } from '../../core/schema/key-kinds.ts';
+import type { Open, Seal, Wrap } from '../../core/schema/key-bodies.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 
 /** Encryption overhead: a 96-bit nonce and a 128-bit tag. */

@@ -1,5 +1,4 @@
-import { TYPES } from '../../core/schema/kinds.ts';
-import { KINDS } from '../../core/node/protocol.ts';
+import { KINDS, NETWORK_KINDS } from '../../core/node/protocol.ts';
 import { REFUSALS } from '../../core/base/refusals.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
 import type { Fate } from '../world/world.ts';
@@ -66,9 +65,6 @@ export interface PendingCounts {
   waiting: number;
 }
 
-/** Message kinds from this number on belong to devices and never cross the network. */
-const DEVICE_KINDS = TYPES.indexOf('DEVICE') * 32;
-
 /**
  * Returns the number of envelopes that were sent or duplicated but are not handled, dropped or pending. It must be 0
  * between events. A negative result means that an envelope was counted twice.
@@ -77,9 +73,15 @@ export function countMissing(
   { sent, handled, dropped, duplicated }: EnvelopeCounts,
   census: PendingCounts,
 ): number {
-  const begun = sumOf(sent.subarray(0, DEVICE_KINDS)) + duplicated;
-  const ended = sumOf(handled.subarray(0, DEVICE_KINDS)) + sumOf(Object.values(dropped));
+  const begun = sumOverNetwork(sent) + duplicated;
+  const ended = sumOverNetwork(handled) + sumOf(Object.values(dropped));
   return begun - ended - census.travelling - census.held - census.waiting;
+}
+
+function sumOverNetwork(byKind: ArrayLike<number>): number {
+  let sum = 0;
+  for (const { kind } of NETWORK_KINDS) sum += byKind[kind];
+  return sum;
 }
 
 function sumOf(counts: ArrayLike<number>): number {

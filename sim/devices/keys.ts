@@ -18,7 +18,7 @@ import {
   type Seal,
   type TakeKey,
   type Wrap,
-} from '../../core/schema/key-kinds.ts';
+} from '../../core/schema/kinds.ts';
 import { SIGNED, type Sign } from '../../core/schema/kinds.ts';
 import { activeFaults } from '../base/active-faults.ts';
 import type { Machine } from '../world/machine.ts';

@@ -1,5 +1,4 @@
 import { CUT_LINK_HANDLER } from './topology-faults.ts';
-import { TYPES } from '../../core/schema/kinds.ts';
 import { KINDS } from '../../core/node/protocol.ts';
 import type { AppliedFaults, Link } from '../world/network.ts';
 import type { LinkFault, ResolvedLinkFault } from '../scenario/faults/resolved-link-faults.ts';
@@ -112,7 +111,7 @@ function kindsOf(only: readonly string[]): Uint8Array {
   const kinds = new Uint8Array(KINDS.length);
   for (const entry of KINDS) {
     if (entry === undefined) continue;
-    const type = TYPES[entry.kind >> 5];
+    const type = entry.type;
     if (only.includes(type) || only.includes(entry.name)) kinds[entry.kind] = 1;
   }
   return kinds;

@@ -1,13 +1,13 @@
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { KINDS } from '../../core/node/protocol.ts';
-import { AGENT, ASK, CROSS, EXPORTS, MANIFEST, RUN, STORE } from '../../core/schema/kinds.ts';
+import { AGENT, ASK, CROSS, EXPORTS, MANIFEST, RUN } from '../../core/schema/kinds.ts';
 import { MEMBERSHIP } from '../../core/schema/message-classes.ts';
 import { alterSigned, inventValue, pick, type RandomChoices } from './alterations.ts';
 import { NOISE_BOOT, type AdversaryContext } from './malice.ts';
 
 /** All kinds between nodes except liveness messages, on which receivers rightly act whatever their contents. */
 const NOISY_KINDS = KINDS.flatMap((entry) =>
-  entry === undefined || entry.kind >= STORE || entry.class === MEMBERSHIP || entry.kind === EXPORTS
+  entry === undefined || entry.type === 'DEVICE' || entry.class === MEMBERSHIP || entry.kind === EXPORTS
     ? []
     : [entry.kind],
 );

@@ -1,12 +1,10 @@
-/** `npm run kinds` lists the used and free operation numbers of each message type. */
-import { TYPES } from '../../core/schema/kinds.ts';
-import { freeOperationsOf, KINDS } from '../../core/node/protocol.ts';
+/** `npm run kinds` lists the messages of each type, and the number for the next one. */
+import { KINDS } from '../../core/node/protocol.ts';
+import { kindOf, TYPES } from '../../core/schema/message-types.ts';
 
-TYPES.forEach((type, number) => {
-  // Features cannot add device messages.
-  if (type === 'DEVICE') return;
-  console.log(`${type}, free: ${freeOperationsOf(KINDS, number).join(', ')}`);
-  for (const entry of KINDS.slice(number * 32, number * 32 + 32))
-    if (entry !== undefined)
-      console.log(`  ${entry.kind % 32}\t${entry.name.split('/')[1]}\t${entry.direction}`);
-});
+for (const type of TYPES) {
+  const entries = Array.from({ length: 32 }, (_, operation) => KINDS[kindOf(type, operation)]);
+  console.log(`${type}, next free: ${entries.indexOf(undefined)}`);
+  for (const [operation, entry] of entries.entries())
+    if (entry !== undefined) console.log(`  ${operation}\t${entry.name.split('/')[1]}\t${entry.direction}`);
+}

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
-import { freeOperationsOf, KINDS, nameOfKind } from '../../core/node/protocol.ts';
+import { KINDS, nameOfKind } from '../../core/node/protocol.ts';
 import { foldNode } from '../../core/node/node-state.ts';
 import { refusal } from '../../core/base/request-outcome.ts';
 import * as outcomes from '../../core/schema/outcomes.ts';
@@ -37,6 +37,9 @@ function refusalOf(rig: Rig, { kind, body }: Envelope): { code: string; struck: 
 const kindsSent = (rig: Rig, kind: number): Envelope[] =>
   rig.sent.filter((envelope) => envelope.kind === kind);
 
+const unusedKindOf = (type: number): number =>
+  KINDS.findIndex((entry, kind) => entry === undefined && kinds.typeOfKind(kind) === type);
+
 describe('§5.2 Messages', () => {
   describe('R5.2-1: the six message types are the wire types', () => {
     it('R5.2-1: a node ignores and counts an unknown operation', () => {
@@ -46,14 +49,7 @@ describe('§5.2 Messages', () => {
         const before = foldNode(Object.assign(Object.create(node) as typeof node, { refusals: [] })).hex();
         const ignored = countRefusals(node, 'unknown operation');
         expect(
-          rig.deliver(
-            envelopeOf(
-              type * 32 + freeOperationsOf(KINDS, type).at(-1)!,
-              rig.peer('compute-1'),
-              node.self,
-              {},
-            ),
-          ),
+          rig.deliver(envelopeOf(unusedKindOf(type), rig.peer('compute-1'), node.self, {})),
         ).to.deep.equal([]);
         expect(countRefusals(node, 'unknown operation')).to.equal(ignored + 1);
         const after = foldNode(Object.assign(Object.create(node) as typeof node, { refusals: [] })).hex();
@@ -71,8 +67,7 @@ describe('§5.2 Messages', () => {
           new Envelope(),
         );
       expect(withKind(kinds.MANIFEST_WANTED)).to.equal(null);
-      for (const type of [0, 1, 2, 3])
-        expect(withKind(type * 32 + freeOperationsOf(KINDS, type).at(-1)!)).to.equal('unknown-operation');
+      for (const type of [0, 1, 2, 3]) expect(withKind(unusedKindOf(type))).to.equal('unknown-operation');
       const far = Uint8Array.of(...good.subarray(0, 2), 0xe0, 1, ...good.subarray(3));
       expect(decodeEnvelope(far, rig.cast, new Envelope())).to.equal('unknown-type');
     });

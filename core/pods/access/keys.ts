@@ -12,7 +12,7 @@ import {
   type Keyed,
   type KeysListed,
   type Wrapped,
-} from '../../schema/key-kinds.ts';
+} from '../../schema/kinds.ts';
 import { POD_FOUND, POD_KEPT, POD_KEY_COPY, POD_KEY_GIVEN, REFUSED } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { findConsentFault } from '../../consent/consent.ts';

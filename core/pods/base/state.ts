@@ -4,7 +4,7 @@ import { NEVER_US } from '../../kernel/time.ts';
 import { attestationShape, MAX_ATTESTATIONS, name } from '../../schema/manifest.ts';
 import { hashDocument } from '../../kernel/document-codec.ts';
 import type { Node } from '../node.ts';
-import { agreementKey, MAX_POD_KEYS } from '../../schema/key-kinds.ts';
+import { agreementKey, MAX_POD_KEYS } from '../../schema/key-bodies.ts';
 import { RequestTable } from '../../kernel/request-table.ts';
 import {
   flag,

@@ -1,4 +1,4 @@
-import { OPEN, SEAL } from '../../schema/key-kinds.ts';
+import { OPEN, SEAL } from '../../schema/kinds.ts';
 import { POD_WRITE } from '../../schema/kinds.ts';
 import type { Step } from '../node.ts';
 import type { Ref } from '../../kernel/shape.ts';

@@ -1,6 +1,6 @@
 import { RequestTable } from '../../kernel/request-table.ts';
 import { flag, integer, list, own, peer, record, ref, upTo, type Of } from '../../kernel/shape.ts';
-import { agreementKey } from '../../schema/key-kinds.ts';
+import { agreementKey } from '../../schema/key-bodies.ts';
 import { ERROR_CODES } from '../../schema/outcomes.ts';
 import { MAX_DETAIL } from '../../schema/request-bodies.ts';
 import { MAX_KNOWN_HOSTS } from '../../schema/pod-records.ts';

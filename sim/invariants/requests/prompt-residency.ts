@@ -1,5 +1,5 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { RUN, STORE } from '../../../core/schema/kinds.ts';
+import { RUN } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 import type { ContentOrigin } from '../../checks/lineage.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -10,7 +10,7 @@ import { Guarantee, isCovered, labelOf } from '../support/invariant.ts';
 
 /** Network messages that can refer to a blob. */
 const CARRIERS: readonly number[] = KINDS.flatMap((entry) =>
-  entry !== undefined && entry.hasRefs && entry.kind < STORE ? [entry.kind] : [],
+  entry !== undefined && entry.hasRefs && entry.type !== 'DEVICE' ? [entry.kind] : [],
 );
 
 /** Checks that prompts are neither processed nor even briefly held in a forbidden region, by true location (R6.1-2). */

@@ -1,5 +1,4 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { STORE, TYPES } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 import type { ArmedFault } from '../../faults/fault-handler.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -29,7 +28,9 @@ interface Watched {
 /** Number of active periods remembered per partition. No message is in flight for longer. */
 const MAX_TURNS = 64;
 
-const ON_LINKS = KINDS.flatMap((entry) => (entry !== undefined && entry.kind < STORE ? [entry.kind] : []));
+const ON_LINKS = KINDS.flatMap((entry) =>
+  entry !== undefined && entry.type !== 'DEVICE' ? [entry.kind] : [],
+);
 
 /** Checks the simulated network itself: a message sent during a partition never arrives. */
 export class PartitionsCheck extends InternalCheck {
@@ -107,7 +108,7 @@ function look(cut: Watched, event: number): void {
 
 function isMeant({ only }: CutFault, kind: number): boolean {
   if (only === undefined) return true;
-  return only.includes(KINDS[kind]!.name) || only.includes(TYPES[Math.floor(kind / 32)]);
+  return only.includes(KINDS[kind]!.name) || only.includes(KINDS[kind]!.type);
 }
 
 function isOn({ clusters, nodes }: Side, { cluster, index }: Machine): boolean {

@@ -6,7 +6,5 @@ const EXEMPT_TYPES: readonly string[] = ['HEARTBEAT', 'DEVICE'];
 
 export const FAULTABLE_MESSAGES = [
   ...TYPES.filter((type) => !EXEMPT_TYPES.includes(type)),
-  ...KINDS.flatMap((entry) =>
-    entry === undefined || EXEMPT_TYPES.includes(TYPES[entry.kind >> 5]) ? [] : [entry.name],
-  ),
+  ...KINDS.flatMap((entry) => (entry === undefined || EXEMPT_TYPES.includes(entry.type) ? [] : [entry.name])),
 ] as [string, ...string[]];

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { FEATURES } from '../../../core/node/features.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
-import { NOTES, TYPES, typeOfKind, type KindRow } from '../../../core/schema/kinds.ts';
-import { addKind, KINDS, nameOfKind, type KindEntry } from '../../../core/node/protocol.ts';
+import { NOTES, TYPES, typeOfKind } from '../../../core/schema/kinds.ts';
+import { createProtocol, KINDS, nameOfKind } from '../../../core/node/protocol.ts';
 import { DEFAULT_PARAMETERS, PARAMETERS } from '../../../core/schema/parameters.ts';
 import type { Shape } from '../../../core/kernel/shape.ts';
 import { ALL_KINDS } from '../../support/arbitraries.ts';
@@ -30,7 +30,6 @@ describe('the protocol table', () => {
   it('keeps the numbers of the six message types of §5.2 and of the device type', () => {
     const types = ['DISCOVER', 'ANNOUNCE', 'REQUEST', 'RESPONSE', 'REPLICATE', 'HEARTBEAT', 'DEVICE'];
     expect([...TYPES]).to.deep.equal(types);
-    expect(KINDS).to.have.length(7 * 32);
   });
 
   it('keeps the pinned kind numbers', () => {
@@ -62,23 +61,16 @@ describe('the protocol table', () => {
     });
   });
 
-  it('rejects two kinds with the same number, and names both in the error', () => {
-    const entries: (KindEntry | undefined)[] = [];
-    const row = (number: number, operation: string): KindRow => [
-      number,
-      operation,
-      'node → node',
-      KINDS[kinds.FIND_OFFERS]!.body,
-      2,
-      0,
-      '§5.2',
-    ];
-    addKind(entries, row(kinds.BEAT, 'beat'));
-    addKind(entries, row(kinds.SESSION, 'session'));
-    expect(() => addKind(entries, row(kinds.BEAT, 'pulse'))).to.throw(
-      `HEARTBEAT/beat and HEARTBEAT/pulse both have number ${kinds.BEAT}; unused HEARTBEAT operations: 2, 3, 4`,
+  it('rejects a repeated number or name, and a handler without permitted senders', () => {
+    const { body } = KINDS[kinds.FIND_OFFERS]!;
+    const beat = { kind: kinds.BEAT, operation: 'beat', direction: '', body, class: 2, costUs: 0 } as const;
+    expect(() => createProtocol([beat, { ...beat, operation: 'pulse' }])).to.throw(
+      `HEARTBEAT/beat and HEARTBEAT/pulse both have number ${kinds.BEAT}`,
     );
-    expect(entries[kinds.BEAT]!.name).to.equal('HEARTBEAT/beat');
+    expect(() => createProtocol([beat, { ...beat, kind: kinds.PING }])).to.throw(
+      'two messages are named HEARTBEAT/beat',
+    );
+    expect(() => createProtocol([{ ...beat, on: () => true }])).to.throw('must both be set');
   });
 
   it('gives each kind an index, a unique name, a direction, a section, a class and a cost', () => {

@@ -127,7 +127,7 @@ describe('sender authorisation', () => {
     // Features declare the allowed senders with each message. Nodes never accept messages meant for users.
     const declared = new Map(MESSAGES.map(({ kind, saidBy = 'nobody' }) => [nameOfKind(kind), saidBy]));
     const settled = [...MEMBERS_ONLY.map(bare), ...Object.keys(OPEN), ...declared.keys()];
-    const named = ALL_KINDS.filter(({ kind }) => kind < STORE).map(({ name }) => name);
+    const named = ALL_KINDS.filter(({ kind }) => KINDS[kind]!.type !== 'DEVICE').map(({ name }) => name);
     expect(new Set(settled)).to.deep.equal(new Set(named));
     expect(settled).to.have.length(new Set(settled).size);
     for (const { name, kind, isForMembers, isOfUsers } of ALL_KINDS) {
@@ -136,12 +136,14 @@ describe('sender authorisation', () => {
         saidBy === undefined
           ? OPEN[name] !== undefined && kind !== kinds.CROSS
           : !['members', 'bridges', 'users'].includes(saidBy);
-      if (kind < STORE) expect(isForMembers, name).to.equal(!isOpen);
+      if (KINDS[kind]!.type !== 'DEVICE') expect(isForMembers, name).to.equal(!isOpen);
       expect(isOfUsers, name).to.equal(saidBy === 'users' || MEMBERS_ONLY.includes(`${name} *`));
     }
   });
 
-  for (const entry of ALL_KINDS.filter(({ kind, isForMembers }) => kind < STORE && isForMembers)) {
+  for (const entry of ALL_KINDS.filter(
+    ({ kind, isForMembers }) => KINDS[kind]!.type !== 'DEVICE' && isForMembers,
+  )) {
     it(`refuses and counts ${entry.name} from a non-member acting for another user, without changing state`, () => {
       const told = fc.sample(envelopesOfKind(entry, poolOf(rig)), { seed: entry.kind, numRuns: 10 });
       for (const envelope of told) {

@@ -11,7 +11,9 @@ import { nameOf } from '../support/policies.ts';
 
 /** Network messages and disk writes that refer to blobs. Accelerator requests stay in memory and are excluded. */
 const NAMING: readonly number[] = KINDS.flatMap((entry) =>
-  entry !== undefined && entry.hasRefs && entry.kind <= STORE ? [entry.kind] : [],
+  entry !== undefined && entry.hasRefs && (entry.type !== 'DEVICE' || entry.kind === STORE)
+    ? [entry.kind]
+    : [],
 );
 
 /** Checks the protection of all pod keys, and of blobs written under a policy that requires encryption (R6.1-4). */

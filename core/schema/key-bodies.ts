@@ -1,5 +1,4 @@
 import { podId } from './pod-terms.ts';
-import { DEVICE } from './message-types.ts';
 import { flag, integer, list, optional, record, ref, text, type Of } from '../kernel/shape.ts';
 
 /**
@@ -49,19 +48,3 @@ export type Seal = Readonly<Of<typeof sealBody>>;
 export type Sealed = Readonly<Of<typeof sealedBody>>;
 export type Open = Readonly<Of<typeof sealBody>>;
 export type Opened = Readonly<Of<typeof sealedBody>>;
-
-export const AGREE = DEVICE * 32 + 12;
-export const AGREED = DEVICE * 32 + 13;
-export const NEW_KEY = DEVICE * 32 + 14;
-export const TAKE_KEY = DEVICE * 32 + 15;
-export const KEYED = DEVICE * 32 + 16;
-export const LIST_KEYS = DEVICE * 32 + 17;
-export const KEYS_LISTED = DEVICE * 32 + 18;
-export const DESTROY_KEYS = DEVICE * 32 + 19;
-export const KEYS_DESTROYED = DEVICE * 32 + 20;
-export const WRAP = DEVICE * 32 + 21;
-export const WRAPPED = DEVICE * 32 + 22;
-export const SEAL = DEVICE * 32 + 23;
-export const SEALED = DEVICE * 32 + 28;
-export const OPEN = DEVICE * 32 + 29;
-export const OPENED = DEVICE * 32 + 30;
