@@ -22,7 +22,7 @@ export type Senders = 'members' | 'indexes' | 'bridges' | 'users' | 'operators' 
 type Device = 'DISK' | 'ACCELERATOR' | 'KEYS' | 'NETWORK';
 
 export interface Message<Step> {
-  /** The permanent number from `kindOf`, which includes the type. `npm run kinds` lists the free numbers. */
+  /** The permanent number from `kindOf`, which includes the type. `npm run kinds` gives the next free one. */
   readonly kind: number;
   /** A lower-case, hyphenated name, unique within the message type. */
   readonly operation: string;

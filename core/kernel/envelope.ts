@@ -6,7 +6,7 @@ import { NOBODY, type Peer } from './peers.ts';
  * envelope objects, so a step must not retain one. The body is immutable and may be retained and shared.
  */
 export class Envelope {
-  /** Equals type × 32 + operation; see `core/schema/kinds.ts`. */
+  /** The number of the message's type and operation; see `kindOf`. */
   kind = 0;
   from: Peer = NOBODY;
   to: Peer = NOBODY;

@@ -1,6 +1,6 @@
 import { assert } from '../kernel/assert.ts';
 
-/** The six network message types, and DEVICE for local messages. kind = type × 32 + operation. */
+/** The six network message types, and DEVICE for local messages. */
 export const TYPES = [
   'DISCOVER',
   'ANNOUNCE',
@@ -11,15 +11,34 @@ export const TYPES = [
   'DEVICE',
 ] as const;
 
-/** Returns the kind for a type and an operation from 0 to 31. `npm run kinds` lists the unused operations. */
+/**
+ * Kinds come in blocks of 256, each with 32 operations of every type and 32 unused numbers. Releases up to 0.3.0 know
+ * only the first block. The others are the extended range.
+ */
+const BLOCK_KINDS = 256;
+const BLOCK_OPERATIONS = 32;
+export const FIRST_EXTENDED_OPERATION = BLOCK_OPERATIONS;
+export const OPERATION_COUNT = 256;
+const KIND_COUNT = (OPERATION_COUNT / BLOCK_OPERATIONS) * BLOCK_KINDS;
+
+/** Returns the number of a message. `npm run kinds` gives the next free operation of each type. */
 export function kindOf(type: (typeof TYPES)[number], operation: number): number {
-  assert(operation >= 0 && operation < 32, `${type} ${operation}: operations are 0 … 31`);
-  return TYPES.indexOf(type) * 32 + operation;
+  assert(
+    Number.isInteger(operation) && operation >= 0 && operation < OPERATION_COUNT,
+    `${type} ${operation}: an operation is an integer from 0 to ${OPERATION_COUNT - 1}`,
+  );
+  const block = Math.floor(operation / BLOCK_OPERATIONS);
+  return block * BLOCK_KINDS + TYPES.indexOf(type) * BLOCK_OPERATIONS + (operation % BLOCK_OPERATIONS);
 }
 
+/** Returns the index of a kind's type in TYPES, or `TYPES.length` if it has none. */
 export function typeOfKind(kind: number): number {
-  // Divide instead of shifting, because a kind read from the wire may exceed 32 bits.
-  return Math.floor(kind / 32);
+  return kind < KIND_COUNT ? Math.floor((kind % BLOCK_KINDS) / BLOCK_OPERATIONS) : TYPES.length;
+}
+
+/** Returns true for a kind that a live node sends only to peers whose greeting lists it. */
+export function isExtendedKind(kind: number): boolean {
+  return kind >= BLOCK_KINDS;
 }
 
 /** A message of an unknown type is rejected. An unknown operation of a known type is ignored and counted. */

@@ -1,4 +1,4 @@
-/** Rewrites envelopes for nodes of release 0.2.0, which drop a message that they cannot decode. */
+/** Rewrites or withholds envelopes for nodes of earlier releases, which drop a message that they cannot decode. */
 import { LEDGER_GOSSIP, type LedgerGossip } from '../../core/economy/ledger/gossip.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
@@ -8,8 +8,25 @@ import { CROSS, RUN, type Cross } from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import type { Greeting } from './greeting.ts';
 import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
+import { isExtendedKind } from '../../core/schema/message-types.ts';
+import { bareFrame, type OutgoingFrame } from '../base/frames.ts';
 
 const LEGACY_DEADLINE_US = 60_000_000;
+
+export interface Parcel extends OutgoingFrame {
+  readonly kind: number;
+}
+
+/** Sends a parcel in the form that the peer can decode. Returns null, or the reason for not sending it. */
+export function emitParcel(
+  socket: { emit(event: 'bare', ...frame: unknown[]): unknown },
+  greeting: Greeting,
+  parcel: Parcel,
+): string | null {
+  if (isExtendedKind(parcel.kind) && !greeting.kinds.includes(parcel.kind)) return 'unsupported by peer';
+  socket.emit('bare', ...bareFrame(parcel, isLegacy(greeting)));
+  return null;
+}
 
 export function isLegacy({ release }: Greeting): boolean {
   return /^0\.[12]\./.test(release ?? '0.1.0');

@@ -1,12 +1,16 @@
-/** The release and wire versions that nodes exchange when a connection opens, so that a cluster can upgrade node by node. */
+/** The versions and messages that nodes announce when a connection opens, so that a cluster can upgrade node by node. */
 import { WIRE_VERSION } from '../../core/node/codec.ts';
 import { VERSION } from '../../core/node/version.ts';
+import { NETWORK_KINDS } from '../../core/node/protocol.ts';
+import { isExtendedKind } from '../../core/schema/message-types.ts';
 
 export interface Greeting {
   /** Null for release 0.1.0, which sends no greeting. */
   readonly release: string | null;
   /** The oldest and the newest wire version that the node supports. */
   readonly wire: readonly [number, number];
+  /** The kinds in the extended range that the node can decode. Releases up to 0.3.0 send no list. */
+  readonly kinds: readonly number[];
 }
 
 export interface PeerGreeting extends Greeting {
@@ -14,17 +18,23 @@ export interface PeerGreeting extends Greeting {
   readonly fault: string | null;
 }
 
-export const OWN_GREETING: Greeting = { release: VERSION, wire: [WIRE_VERSION, WIRE_VERSION] };
+export const OWN_GREETING: Greeting = {
+  release: VERSION,
+  wire: [WIRE_VERSION, WIRE_VERSION],
+  kinds: NETWORK_KINDS.map(({ kind }) => kind).filter(isExtendedKind),
+};
 const RELEASE = /^[\w.+-]{1,40}$/;
 
 /** Parses a peer's greeting, and compares it with this node's. */
 export function readGreeting(sent: unknown): PeerGreeting {
-  const { release, wire } = (sent ?? { wire: [1, 1] }) as { release?: unknown; wire?: unknown };
+  const { release, wire, kinds } = (sent ?? { wire: [1, 1] }) as Partial<Record<keyof Greeting, unknown>>;
   const name = typeof release === 'string' && RELEASE.test(release) ? release : null;
   const [oldest, newest] = Array.isArray(wire) && wire.every(Number.isSafeInteger) ? (wire as number[]) : [];
   if (oldest === undefined || newest === undefined || oldest > newest)
-    return { release: name, wire: [0, 0], fault: 'the greeting names no valid wire versions' };
-  const theirs: Greeting = { release: name, wire: [oldest, newest] };
+    return { release: name, wire: [0, 0], kinds: [], fault: 'the greeting names no valid wire versions' };
+  // Keep only the kinds that this node could send, so that a peer's list takes bounded memory.
+  const shared = Array.isArray(kinds) ? OWN_GREETING.kinds.filter((kind) => kinds.includes(kind)) : [];
+  const theirs: Greeting = { release: name, wire: [oldest, newest], kinds: shared };
   if (oldest <= OWN_GREETING.wire[1] && newest >= OWN_GREETING.wire[0]) return { ...theirs, fault: null };
   const [older, newer] = newest < OWN_GREETING.wire[0] ? [theirs, OWN_GREETING] : [OWN_GREETING, theirs];
   const fault = `${describe(older)} cannot talk to ${describe(newer)}; upgrade the node that runs ${older.release ?? '0.1.0'}`;

@@ -5,10 +5,9 @@ import type { Duplex } from 'node:stream';
 import { io, type Socket } from 'socket.io-client';
 import { MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
-import { bareFrame, type OutgoingFrame } from '../base/frames.ts';
 import { idOfPublicKey, type Identity, type LiveIds } from '../base/identity.ts';
 import { MAX_POD_BYTES } from '../devices/contents.ts';
-import { isLegacy } from './downgrade.ts';
+import { emitParcel, type Parcel } from './downgrade.ts';
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import type { Instance } from './instances.ts';
 import { PeerAgent, withHttps } from './peer-tls.ts';
@@ -32,7 +31,7 @@ export const LINK_NONCE = Buffer.alloc(32);
 const MAX_RECORDS = 8;
 
 interface QueuedParcel {
-  readonly parcel: OutgoingFrame;
+  readonly parcel: Parcel;
   readonly sinceMs: number;
 }
 
@@ -66,7 +65,7 @@ export class Link {
   private readonly instance: Instance;
   private readonly addresses: () => readonly string[];
   private readonly events: LinkEvents;
-  private isPeerLegacy = false;
+  private greeting: PeerGreeting | null = null;
   private socket: Socket | null = null;
   private tunnel: Tunnel | null = null;
   private queue: QueuedParcel[] = [];
@@ -98,10 +97,10 @@ export class Link {
   }
 
   /** Returns null if the message was sent or queued, or else the reason. */
-  send(parcel: OutgoingFrame): string | null {
+  send(parcel: Parcel): string | null {
     this.isAwaited = true;
     this.usedMs = performance.now();
-    if (this.isSpeaking) return this.emit(parcel) ? null : 'peer too slow';
+    if (this.isSpeaking) return this.emit(parcel);
     this.queue.push({ parcel, sinceMs: performance.now() });
     if (this.queue.length > MAX_QUEUED) {
       this.queue.shift();
@@ -176,7 +175,7 @@ export class Link {
     clearTimeout(this.timer);
     this.failures = 0;
     this.isSpeaking = true;
-    this.isPeerLegacy = isLegacy(greeting);
+    this.greeting = greeting;
     this.events.onMet(this.address);
     this.flushQueue();
   }
@@ -186,15 +185,14 @@ export class Link {
     this.queue = [];
     for (const { parcel, sinceMs } of waiting) {
       const isOld = performance.now() - sinceMs > MAX_QUEUED_MS;
-      if (isOld || !this.emit(parcel)) this.events.onLost(isOld ? 'peer out of reach' : 'peer too slow');
+      const reason = isOld ? 'peer out of reach' : this.emit(parcel);
+      if (reason !== null) this.events.onLost(reason);
     }
   }
 
-  private emit(parcel: OutgoingFrame): boolean {
+  private emit(parcel: Parcel): string | null {
     const socket = this.socket!;
-    if (isStalled(socket.io.engine)) return false;
-    socket.emit('bare', ...bareFrame(parcel, this.isPeerLegacy));
-    return true;
+    return isStalled(socket.io.engine) ? 'peer too slow' : emitParcel(socket, this.greeting!, parcel);
   }
 }
 

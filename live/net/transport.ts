@@ -13,11 +13,11 @@ import { Envelope } from '../../core/kernel/envelope.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { ContentTransfer, refsOf, type Fault } from './content-transfer.ts';
 import type { Contents } from '../devices/contents.ts';
-import { bareFrame, readBareFrame } from '../base/frames.ts';
+import { readBareFrame } from '../base/frames.ts';
 import { findSiteFault, type Site } from '../../formats/host-check.ts';
 import { PeerTableFull, signHello, type Identity, type LiveIds } from '../base/identity.ts';
 import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, urlOf } from './link.ts';
-import { downgrade, isLegacy } from './downgrade.ts';
+import { downgrade, emitParcel } from './downgrade.ts';
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { Instances } from './instances.ts';
 import { PeerGuard } from './peer-guard.ts';
@@ -76,6 +76,7 @@ export interface AuthenticFrame {
 
 interface InboundConnection {
   readonly socket: Socket;
+  readonly greeting: PeerGreeting;
   /** False for a one-off dial. */
   readonly acceptsReplies: boolean;
   tunnel?: Tunnel;
@@ -212,7 +213,8 @@ export class Transport {
 
   private accept(socket: Socket): void {
     let hellos = 0;
-    const back = { socket, acceptsReplies: Boolean(socket.handshake.auth['nonce']) };
+    const { nonce, greeting } = socket.handshake.auth;
+    const back = { socket, greeting: readGreeting(greeting), acceptsReplies: Boolean(nonce) };
     const from = peerIdOf(socket.request.socket)!;
     this.instances.accept(from, socket);
     socket.on('bare', (...frame: unknown[]) => this.receiveBare(from, frame, back));
@@ -246,12 +248,15 @@ export class Transport {
     if (addresses.length === 0 && back === null) return 'no address';
     const contents = this.carrier.pack(envelope.kind, refsOf(envelope), this.options.address !== NO_ADDRESS);
     if (typeof contents === 'string') return contents;
-    const parcel = { bytes, legacyBytes: downgrade(envelope, this.options.ids), contents };
+    const parcel = {
+      kind: envelope.kind,
+      bytes,
+      legacyBytes: downgrade(envelope, this.options.ids),
+      contents,
+    };
     if (back === null) return this.linkTo(to, addresses).send(parcel);
     if (isStalled(back.socket.conn)) return 'peer too slow';
-    const greeting = readGreeting(back.socket.handshake.auth['greeting']);
-    back.socket.emit('bare', ...bareFrame(parcel, isLegacy(greeting)));
-    return null;
+    return emitParcel(back.socket, back.greeting, parcel);
   }
 
   /** Returns the peer's inbound connection, unless the peer has an advertised address or a working outbound link. */

@@ -66,14 +66,17 @@ export async function fillPage(text: string): Promise<string> {
 function describeMessages(type: string): string {
   const rows = KINDS.flatMap((entry) => {
     if (entry === undefined || !entry.name.startsWith(`${type}/`)) return [];
-    const { kind, name, direction, body, section } = entry;
+    const { kind, name, direction, body, section, saidBy = '', tester } = entry;
     const fields =
       body.tag === 'record'
         ? body.names.map((field, i) => `\`${field}${body.shapes[i]!.tag === 'optional' ? '?' : ''}\``)
         : [];
-    return [[`\`${name.slice(type.length + 1)}\``, String(kind), direction, fields.join(', '), section]];
+    const senders = tester === undefined ? saidBy : `${saidBy}, testers`;
+    return [
+      [`\`${name.slice(type.length + 1)}\``, String(kind), direction, senders, fields.join(', '), section],
+    ];
   });
-  return tableOf(['Message', 'Kind', 'Direction', 'Body', 'Rule'], rows);
+  return tableOf(['Message', 'Kind', 'Direction', 'Senders', 'Body', 'Rule'], rows);
 }
 
 /** The invariants of one tier. The folder of an invariant's source file is its feature. */

@@ -103,7 +103,9 @@ describe('properties of the codec', () => {
       fc.uint8Array({ maxLength: 200 }),
       fc
         .tuple(fc.constantFrom(...ALL_KINDS), fc.uint8Array({ minLength: 1, maxLength: 200 }))
-        .map(([{ kind }, rest]) => Uint8Array.of(0x57, 1, ...(kind < 128 ? [kind] : [kind, 1]), ...rest)),
+        .map(([{ kind }, rest]) =>
+          Uint8Array.of(0x57, 1, ...(kind < 128 ? [kind] : [kind | 128, kind >> 7]), ...rest),
+        ),
     ),
     (bytes) => {
       expectRefusedOrCanonical(bytes);

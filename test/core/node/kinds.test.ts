@@ -6,6 +6,7 @@ import { createProtocol, KINDS, nameOfKind } from '../../../core/node/protocol.t
 import { DEFAULT_PARAMETERS, PARAMETERS } from '../../../core/schema/parameters.ts';
 import type { Shape } from '../../../core/kernel/shape.ts';
 import { ALL_KINDS } from '../../support/arbitraries.ts';
+import { isExtendedKind } from '../../../core/schema/message-types.ts';
 
 const OF_FEATURES = FEATURES.flatMap(({ messages = [] }) => messages.map(({ kind }) => kind));
 
@@ -59,6 +60,22 @@ describe('the protocol table', () => {
       'DEVICE/sign': 199,
       'DEVICE/signed': 200,
     });
+  });
+
+  it('gives each of the 256 operations of a type its own number, extended from operation 32', () => {
+    const numbers = new Set<number>();
+    for (const [index, type] of TYPES.entries())
+      for (let operation = 0; operation < 256; operation++) {
+        const kind = kinds.kindOf(type, operation);
+        expect([typeOfKind(kind), isExtendedKind(kind)]).to.deep.equal([index, operation >= 32]);
+        numbers.add(kind);
+      }
+    expect(numbers.size).to.equal(7 * 256);
+    expect([31, 32, 255].map((operation) => kinds.kindOf('REQUEST', operation))).to.deep.equal([
+      95, 320, 1_887,
+    ]);
+    for (const operation of [-1, 0.5, 256])
+      expect(() => kinds.kindOf('REQUEST', operation)).to.throw('from 0 to 255');
   });
 
   it('rejects a repeated number or name, and a handler without permitted senders', () => {

@@ -17,7 +17,7 @@ import { NO_ADDRESS } from '../../../core/schema/admission-documents.ts';
 import { AGENTS, FIND_OFFERS, REFUSED } from '../../../core/schema/kinds.ts';
 import { ephemeralIdentity, LiveIds, type Identity } from '../../../live/base/identity.ts';
 import { Contents } from '../../../live/devices/contents.ts';
-import { readGreeting } from '../../../live/net/greeting.ts';
+import { OWN_GREETING, readGreeting } from '../../../live/net/greeting.ts';
 import { dial } from '../../../live/net/link.ts';
 import { MAX_STRANGER_CONNECTIONS } from '../../../live/net/peer-guard.ts';
 import {
@@ -275,7 +275,7 @@ describe('mutual TLS between nodes', function () {
     const [a, b] = [await startNode(), await startNode()];
     a.send(b);
     await expectReceived(b, 1);
-    const own = { release: VERSION, wire: [1, 1], fault: null };
+    const own = { release: VERSION, wire: [1, 1], kinds: OWN_GREETING.kinds, fault: null };
     expect([a.transport.greetings.get(b.id), b.transport.greetings.get(a.id)]).to.deep.equal([own, own]);
     const future = openSocket(b.address, a.identity, { release: '9.0.0', wire: [8, 9] });
     const [{ message }] = await once(future as never, 'connect_error');
@@ -287,7 +287,7 @@ describe('mutual TLS between nodes', function () {
   });
 
   it('treats a missing greeting as release 0.1.0, and survives malformed ones', () => {
-    expect(readGreeting(undefined)).to.deep.equal({ release: null, wire: [1, 1], fault: null });
+    expect(readGreeting(undefined)).to.deep.equal({ release: null, wire: [1, 1], kinds: [], fault: null });
     for (const sent of [7, 'x', {}, { wire: [2, 1] }, { wire: ['1', 1] }, { release: '\u001b[2J', wire: [] }])
       expect(readGreeting(sent)).to.include({
         release: null,
