@@ -35,8 +35,8 @@ export function findAdmissionFault(node: Node, now: Now, asked: Plan, owner: Pee
     };
   if (plan.steps.length === 0 || plan.steps[0].prompt === null)
     return { code: outcomes.NO_ELIGIBLE_NODE, detail: because('agent-without-prompt') };
-  const shut = findPodConsentFault(node, now, asked, owner);
-  if (shut !== null) return shut;
+  const denial = findPodConsentFault(node, now, asked, owner);
+  if (denial !== null) return denial;
   const absent = plan.steps.find(({ model }) => findVersion(node, model, now) === null);
   if (absent !== undefined)
     return { code: outcomes.NO_CAPABLE_NODE, detail: because('agent-model-missing', absent.model) };

@@ -153,11 +153,11 @@ export function onStepAnswered(step: Step, envelope: Envelope): boolean {
     else save(step, agent);
   } else if (envelope.kind === kinds.REFUSED) {
     const { code, detail } = envelope.body as kinds.Refused;
-    const isHopeless = !isRetryable(code) || agent.tries > node.config.parameters.retries;
+    const isFinal = !isRetryable(code) || agent.tries > node.config.parameters.retries;
     // A pod's owner withdrew consent. The agent ends as if its own owner had revoked it.
     if (code === CONSENT_REQUIRED) end(step, agent, AGENT_REVOKED, code, detail);
     else if (codeOf(detail) === 'over-budget') end(step, agent, AGENT_EXHAUSTED, OK);
-    else if (isHopeless) end(step, agent, AGENT_FAILED, code, detail);
+    else if (isFinal) end(step, agent, AGENT_FAILED, code, detail);
     else setDue(node, agent, now.monoUs + RETRY_US);
   }
   return true;
@@ -189,8 +189,8 @@ export function onAgentsAlarm(step: Step): void {
     else if (agent.state === AGENT_BEGUN) {
       if (agent.attempt !== 0 && node.compute !== null) {
         // After a process pause, the timeout can fire although the step is still in this node's own queue.
-        const isThere = findJob(node.compute.jobs, agent, agent.attempt) !== undefined;
-        if (isThere && timeLeftOf(agent, now) > 0) {
+        const isQueued = findJob(node.compute.jobs, agent, agent.attempt) !== undefined;
+        if (isQueued && timeLeftOf(agent, now) > 0) {
           setDue(node, agent, now.monoUs + node.config.parameters.silenceUs);
           continue;
         }
@@ -232,9 +232,9 @@ function startNextStep(step: Step, agent: Agent): void {
   const stepIndex = agent.results.length;
   const { model, prompt, contextTokens, maxTokens } = plan.steps[stepIndex];
   const leftUs = timeLeftOf(agent, now);
-  const shut = findPlanFault(node.pure, now, agent.plan, agent.origin);
-  if (shut !== null) {
-    end(step, agent, AGENT_REVOKED, CONSENT_REQUIRED, shut);
+  const denial = findPlanFault(node.pure, now, agent.plan, agent.origin);
+  if (denial !== null) {
+    end(step, agent, AGENT_REVOKED, CONSENT_REQUIRED, denial);
     return;
   }
   // The node may have been restarted with different upstream servers since it accepted the agent.
@@ -376,8 +376,8 @@ function forget(step: Step, agent: Agent): void {
 /** Sets the agent's timer. For a running agent, it fires no later than the end of the time budget. */
 function setDue(node: Node, agent: Agent, dueUs: number): void {
   const endsUs = agent.state === AGENT_BEGUN ? agent.sinceUs + agent.leftUs : NEVER_US;
-  const isResting = dueUs === NEVER_US || agent.storing !== 0;
-  node.agents!.agents.deadlines.set(agent.key, isResting ? NEVER_US : Math.min(dueUs, endsUs));
+  const isIdle = dueUs === NEVER_US || agent.storing !== 0;
+  node.agents!.agents.deadlines.set(agent.key, isIdle ? NEVER_US : Math.min(dueUs, endsUs));
 }
 
 function refuse(step: Step, envelope: Envelope, { code, detail, reason }: PlanFault): void {

@@ -165,8 +165,8 @@ export function stateOf(node: Node, agent: Agent, now: Now | null): AgentState {
   const spentTokens = results
     .slice(0, step)
     .reduce((sum, { generatedTokens }, i) => sum + promptTokensOf(agent, i) + generatedTokens, 0);
-  const told = { owner, ownerBoot, n, host: node.self, state, code, detail, step, spentTokens, leftUs };
-  return { ...told, steps: steps.length };
+  const status = { owner, ownerBoot, n, host: node.self, state, code, detail, step, spentTokens, leftUs };
+  return { ...status, steps: steps.length };
 }
 
 /** The state reported while a checkpoint is pending. Only a running agent can have unsaved changes. */

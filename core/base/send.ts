@@ -63,8 +63,8 @@ export function noteSinglePoint(step: Step, about: Peer, why: Reason): void {
   noteDecision(step, kinds.NOTE_ALONE, '', about, why);
 }
 
-export function noteDiscovered(step: Step, teller: Peer, cluster: string): void {
-  noteDecision(step, kinds.NOTE_DISCOVERED, cluster, teller, '');
+export function noteDiscovered(step: Step, source: Peer, cluster: string): void {
+  noteDecision(step, kinds.NOTE_DISCOVERED, cluster, source, '');
 }
 
 /** Reports a node's current trust level and the reason for it (R8.1-3). */

@@ -88,8 +88,8 @@ export function findDraftFault(
   const { tariff, spending } = entry!;
   if (tariff !== null && config.decided && needsVote(tariff, config.decided.tariffs))
     return because('tariff-needs-vote');
-  const twin = spending && recordsOf(node).spendings.find((one) => keyOf(one) === keyOf(spending));
-  if (twin) return because('repeats-entry', nameOf(pure, 'spending', twin).slice(0, 8));
+  const duplicate = spending && recordsOf(node).spendings.find((one) => keyOf(one) === keyOf(spending));
+  if (duplicate) return because('repeats-entry', nameOf(pure, 'spending', duplicate).slice(0, 8));
   return (tariff && findChangedBasis(tariffsOf(node), basis)) ?? findTermsFault(node, wallUs, entry!);
 }
 

@@ -50,7 +50,7 @@ export interface Limit {
 }
 
 export interface UseAuthorisation {
-  readonly shut: 0;
+  readonly failedLock: 0;
   readonly authorisation: number;
   readonly proposal: string;
   /** Hash of the pattern (advance authorisation), or '' if the owner authorised this proposal explicitly. */
@@ -59,7 +59,7 @@ export interface UseAuthorisation {
 }
 
 interface DeniedUse {
-  readonly shut: typeof FIRST_LOCK | typeof SECOND_LOCK;
+  readonly failedLock: typeof FIRST_LOCK | typeof SECOND_LOCK;
   readonly reason: Reason;
 }
 
@@ -73,11 +73,11 @@ export interface ConsentClock {
 }
 
 function first(reason: Reason): UseVerdict {
-  return { shut: FIRST_LOCK, reason };
+  return { failedLock: FIRST_LOCK, reason };
 }
 
 function second(reason: Reason): UseVerdict {
-  return { shut: SECOND_LOCK, reason };
+  return { failedLock: SECOND_LOCK, reason };
 }
 
 /**
@@ -100,15 +100,15 @@ export function decideUse(
   if (!isProposalSigned(pure, proposal)) return first(because('consent-proposal-unsigned'));
   const hash = proposedHash(pure, terms);
   const known = log.matters.find(({ proposal: { signature } }) => signature === proposal.signature);
-  const said = lockDecisionsOf(pure, use, hash, permission, known);
+  const decisions = lockDecisionsOf(pure, use, hash, permission, known);
   const patternId = pattern === null ? '' : patternHash(pure, pattern.terms);
-  const withdrawn = findWithdrawal(log, hash, patternId, pattern, said.decided);
+  const withdrawn = findWithdrawal(log, hash, patternId, pattern, decisions.decided);
   if (withdrawn !== null) return second(withdrawn);
-  const shut =
+  const denial =
     pattern === null
-      ? findExplicitFault(today, use.owner, said)
-      : findPatternFault(pure, today, use, permission, pattern, said);
-  if (shut !== null) return shut;
+      ? findExplicitFault(today, use.owner, decisions)
+      : findPatternFault(pure, today, use, permission, pattern, decisions);
+  if (denial !== null) return denial;
   const limits: Limit[] = [];
   if (terms.uses > 0) limits.push({ under: counterKeyOf(hash, terms.untilWallUs), most: terms.uses });
   if (pattern !== null && pattern.terms.uses > 0) {
@@ -119,7 +119,7 @@ export function decideUse(
   for (const { under, most } of limits)
     if (countSpent(spent, under) >= most) return second(because('consent-used-up'));
   const authorisation = pattern === null ? EXPLICIT : pattern.terms.authorisation;
-  return { shut: 0, authorisation, proposal: hash, pattern: patternId, limits };
+  return { failedLock: 0, authorisation, proposal: hash, pattern: patternId, limits };
 }
 
 /** Returns the counter key for an authorisation. It includes the expiry, after which the counter can be dropped. */

@@ -44,7 +44,7 @@ export function lockDecisionHash(
   proposal: string,
   { by, version, said, authorisation, detail, untilWallUs, wallUs }: Omit<ConsentReply, 'signature'>,
 ): string {
-  const spoken = {
+  const signedFields = {
     what: LOCKS[lock],
     pod,
     proposal,
@@ -56,7 +56,7 @@ export function lockDecisionHash(
     untilWallUs,
     wallUs,
   };
-  return hashDocument(pure, lockDecisionShape, spoken);
+  return hashDocument(pure, lockDecisionShape, signedFields);
 }
 
 export function patternHash(pure: Pure, terms: PatternTerms): string {

@@ -176,8 +176,8 @@ export function isPatternSigned(pure: Pure, { terms, understood, authorised }: P
   );
 }
 
-function isWithdrawalSigned(pure: Pure, owner: Peer, pod: string, said: Withdrawal): boolean {
-  return pure.verify(owner, withdrawalHash(pure, pod, said), said.signature);
+function isWithdrawalSigned(pure: Pure, owner: Peer, pod: string, withdrawal: Withdrawal): boolean {
+  return pure.verify(owner, withdrawalHash(pure, pod, withdrawal), withdrawal.signature);
 }
 
 /** Verifies the signature of every document in a log. Proposals and patterns in `known` are already verified. */
@@ -197,8 +197,8 @@ export function isLogSigned(
       (pattern) =>
         known.patterns.includes(pattern) || (pattern.terms.owner === owner && isPatternSigned(pure, pattern)),
     ) &&
-    [...withdrawals, ...(all === null ? [] : [all])].every((said) =>
-      isWithdrawalSigned(pure, owner, pod, said),
+    [...withdrawals, ...(all === null ? [] : [all])].every((withdrawal) =>
+      isWithdrawalSigned(pure, owner, pod, withdrawal),
     ) &&
     withdrawals.every(({ target }) => target !== '') &&
     (all === null || all.target === '')
@@ -242,19 +242,19 @@ export function visibleLog(pure: Pure, owner: Peer, log: ConsentLog, asker: Peer
 }
 
 /** Returns the size limit that merging two logs would exceed, or null. Entries already in the log never exceed one. */
-export function findLogFault(log: ConsentLog, told: ConsentLog, joined: ConsentLog): Reason | null {
+export function findLogFault(log: ConsentLog, received: ConsentLog, joined: ConsentLog): Reason | null {
   const grew = (what: 'matters' | 'patterns' | 'withdrawals'): boolean =>
     joined[what].length > log[what].length;
   if (grew('matters') && joined.matters.length > MAX_OPEN_CONSENT_REQUESTS)
     return because('pod-proposal-limit');
-  for (const { proposal } of grew('matters') ? told.matters : []) {
+  for (const { proposal } of grew('matters') ? received.matters : []) {
     const { proposer } = proposal.terms;
     const own = joined.matters.filter(({ proposal: { terms } }) => terms.proposer === proposer);
     if (own.length > MAX_OPEN_PER_REQUESTER) return because('proposer-limit');
   }
   if (grew('patterns') && joined.patterns.length > MAX_OPEN_PATTERNS) return because('advance-consent-limit');
   const single = joined.withdrawals.filter(({ target }) => target !== WITHDRAW_ALL);
-  const isSingle = told.withdrawals.some(({ target }) => target !== WITHDRAW_ALL);
+  const isSingle = received.withdrawals.some(({ target }) => target !== WITHDRAW_ALL);
   if (isSingle && grew('withdrawals') && single.length > MAX_OPEN_WITHDRAWALS)
     return because('withdrawal-limit');
   return null;

@@ -22,11 +22,11 @@ export function findPodsFault(
     const asked = { pod: podIdOf(pure, owner, number), owner, reader, use, plan, region };
     const verdict =
       use === COMPUTE_USE && plan !== want.model
-        ? ({ shut: FIRST_LOCK, reason: because('consent-other-model') } as const)
+        ? ({ failedLock: FIRST_LOCK, reason: because('consent-other-model') } as const)
         : decideUse(pure, today, asked, permission, EMPTY_CONSENT_LOG);
-    if (verdict.shut !== 0)
+    if (verdict.failedLock !== 0)
       return because(
-        verdict.shut === FIRST_LOCK ? 'first-consent-check' : 'second-consent-check',
+        verdict.failedLock === FIRST_LOCK ? 'first-consent-check' : 'second-consent-check',
         verdict.reason,
       );
   }

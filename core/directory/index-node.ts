@@ -93,9 +93,9 @@ export function onManifest(step: Step, index: IndexNode, envelope: Envelope): vo
   const { node, now } = step;
   const announced = envelope.body as Announcement;
   const { id } = announced.manifest;
-  const learnt = mergeAnnouncement(step, index, announced, now.monoUs);
-  if (learnt === 'refused') return;
-  if (learnt === 'new') queueForwarding(node, index, now, id, node.config.parameters.maxHops);
+  const mergeResult = mergeAnnouncement(step, index, announced, now.monoUs);
+  if (mergeResult === 'refused') return;
+  if (mergeResult === 'new') queueForwarding(node, index, now, id, node.config.parameters.maxHops);
   const slot = index.directory.slotOf(id);
   if (slot < 0 || envelope.from !== id) return;
   const isLast = compareVersions(announced.version, index.directory.at(slot).version) === 0;
@@ -126,9 +126,10 @@ export function onFind(step: Step, index: IndexNode, envelope: Envelope): void {
   const { node, now } = step;
   const find = envelope.body as Find;
   const { directory } = index;
-  const bringing = forwardingOperation(find.minTrust);
+  const forwarding = forwardingOperation(find.minTrust);
   const refusal =
-    findLookupRefusal(node, index, now, envelope.from, bringing) ?? findWarmUpRefusal(node, index, now, find);
+    findLookupRefusal(node, index, now, envelope.from, forwarding) ??
+    findWarmUpRefusal(node, index, now, find);
   if (refusal !== null) {
     const retryAfterUs = refusal.code === NOT_READY ? Math.max(1, index.warmAtUs - now.monoUs) : 0;
     reply(step, envelope, REFUSED, { ...refusal, retryAfterUs, struck: [] });
@@ -137,7 +138,7 @@ export function onFind(step: Step, index: IndexNode, envelope: Envelope): void {
   const isModelKnown = directory.offeringOf(find.model).size + directory.fittingOf(find.model).size > 0;
   reply(step, envelope, FOUND, {
     candidates: isModelKnown ? chooseCandidates(node, index, now, find) : [],
-    bridges: find.withBridges ? chooseBridges(node, index, now, bringing) : [],
+    bridges: find.withBridges ? chooseBridges(node, index, now, forwarding) : [],
     isModelKnown,
   });
 }
@@ -148,14 +149,15 @@ function findLookupRefusal(
   index: IndexNode,
   now: Now,
   asker: Peer,
-  bringing: Operation,
+  forwarding: Operation,
 ): { code: ErrorCode; detail: Reason } | null {
   const { directory, warmAtUs } = index;
   if (now.monoUs < warmAtUs) return { code: NOT_READY, detail: because('index-warming-up') };
-  if (isPermitted(EXPERIMENTAL, bringing)) return null;
+  if (isPermitted(EXPERIMENTAL, forwarding)) return null;
   const slot = directory.slotOf(asker);
   if (slot < 0) return { code: NOT_READY, detail: because('caller-unregistered') };
-  if (isPermitted(trustAt(node, index, now, slot), bringing) && !directory.isQuarantinedAt(slot)) return null;
+  if (isPermitted(trustAt(node, index, now, slot), forwarding) && !directory.isQuarantinedAt(slot))
+    return null;
   return { code: TRUST_TOO_LOW, detail: because('caller-tests-only') };
 }
 
@@ -252,11 +254,11 @@ function chooseCandidates(node: Node, index: IndexNode, now: Now, find: Find): C
   return chosen;
 }
 
-function chooseBridges(node: Node, index: IndexNode, now: Now, bringing: Operation): Peer[] {
+function chooseBridges(node: Node, index: IndexNode, now: Now, forwarding: Operation): Peer[] {
   const { directory } = index;
   const bridges: Peer[] = [];
   visitFromRandom(node, directory.bridgeSlots(), (slot) => {
-    if (isPermitted(trustAt(node, index, now, slot), bringing)) bridges.push(directory.peerAt(slot));
+    if (isPermitted(trustAt(node, index, now, slot), forwarding)) bridges.push(directory.peerAt(slot));
     return bridges.length < MAX_BRIDGES;
   });
   return bridges;

@@ -32,8 +32,8 @@ export class PeerSlots {
     let gap = mixWord(0, peer) & mask;
     while (peerOf(places[gap] - 1) !== peer) gap = (gap + 1) & mask;
     for (let place = (gap + 1) & mask; places[place] !== 0; place = (place + 1) & mask) {
-      const wished = mixWord(0, peerOf(places[place] - 1)) & mask;
-      if (((place - wished) & mask) < ((place - gap) & mask)) continue;
+      const homePlace = mixWord(0, peerOf(places[place] - 1)) & mask;
+      if (((place - homePlace) & mask) < ((place - gap) & mask)) continue;
       places[gap] = places[place];
       gap = place;
     }

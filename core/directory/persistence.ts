@@ -73,19 +73,22 @@ function conductWrites(node: Node, { conduct }: StandingLog, now: Now): DiskWrit
   return Array.from({ length: MAX_CONDUCT_PAGES }, (_, page) => {
     const some = subjects.slice(page * MAX_CONDUCT_PAGE, (page + 1) * MAX_CONDUCT_PAGE);
     if (some.length === 0) return { key: conductKey(page), record: null };
-    const told = some.map((subject) => ({ subject, ...conduct.get(subject)! }));
-    return { key: conductKey(page), record: recordOf({ conduct: { atWallUs: now.wallUs, subjects: told } }) };
+    const conductRecords = some.map((subject) => ({ subject, ...conduct.get(subject)! }));
+    return {
+      key: conductKey(page),
+      record: recordOf({ conduct: { atWallUs: now.wallUs, subjects: conductRecords } }),
+    };
   });
 }
 
 function save(
   step: Step,
-  keepsakes: IndexPersistence,
+  persistence: IndexPersistence,
   writes: readonly DiskWrite[],
   isOfConduct: boolean,
 ): void {
-  keepsakes.storing = store(step, 'directory', writes);
-  keepsakes.isOfConduct = isOfConduct;
+  persistence.storing = store(step, 'directory', writes);
+  persistence.isOfConduct = isOfConduct;
 }
 
 export function onIndexStateStored(step: Step, _n: number, condition: number): void {

@@ -64,8 +64,8 @@ export function mergeAnnouncement(
   const knownHash = known === null || order > 0 ? '' : hashManifest(node, known.manifest, known.version);
   const isSameBody = known !== null && hash === knownHash;
   // A fingerprint covers only the attestations' signatures, so an altered attestation has the same one as the original.
-  const isSound = isSameBody && countValid(directory.validAt(slot)) === known.attestations.length;
-  if (isSound && compareFingerprints(node, index, slot, announced, hash) === 0) return 'old';
+  const isFullyVerified = isSameBody && countValid(directory.validAt(slot)) === known.attestations.length;
+  if (isFullyVerified && compareFingerprints(node, index, slot, announced, hash) === 0) return 'old';
   const why = findRefusalReason(
     node,
     announced,
@@ -123,10 +123,10 @@ function compareFingerprints(
   node: Node,
   { directory }: IndexNode,
   slot: number,
-  told: Announcement,
+  received: Announcement,
   hash: string,
 ): number {
-  const { high, low } = fingerprintOf(node.pure, told, hash);
+  const { high, low } = fingerprintOf(node.pure, received, hash);
   return high - directory.printHighAt(slot) || low - directory.printLowAt(slot);
 }
 
@@ -239,13 +239,13 @@ export function onRows(step: Step, index: IndexNode, envelope: Envelope): void {
   for (const { announced, load, ageUs, hopsLeft } of rows) {
     const { id } = announced.manifest;
     if (!directory.has(id) && isGone(node, ageUs)) continue;
-    const learnt = mergeAnnouncement(step, index, announced, now.monoUs - ageUs);
+    const mergeResult = mergeAnnouncement(step, index, announced, now.monoUs - ageUs);
     // A rejected row does not invalidate the others.
-    if (learnt === 'refused') continue;
+    if (mergeResult === 'refused') continue;
     const slot = directory.slotOf(id);
     if (slot >= 0 && load !== null && directory.loadAt(slot) === null)
       directory.hear(node.pure, slot, { ...load }, directory.heardAt(slot));
-    if (learnt !== 'new') continue;
+    if (mergeResult !== 'new') continue;
     const isClaimed = announced.manifest.claimedTrust > EXPERIMENTAL;
     const isLacking = countValid(directory.validAt(slot)) < Math.max(1, announced.attestations.length);
     directory.noteUnattested(slot, isClaimed && isLacking);

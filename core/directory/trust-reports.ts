@@ -52,10 +52,10 @@ function ownTestimony(node: Node, now: Now): Testimony | null {
           other.subject === one.subject && other.version > one.version && other.fromWallUs <= now.wallUs,
       ),
   );
-  const said = isPermitted(ownTrust(node, now), 'vouch') ? due : [];
-  if (said.length === 0 && audits.length === 0) return null;
+  const permitted = isPermitted(ownTrust(node, now), 'vouch') ? due : [];
+  if (permitted.length === 0 && audits.length === 0) return null;
   const attestations = filterByMask(node.config.attestations, node.presence.valid);
-  return { speaker: node.self, attestations, vouches: said, audits: audits as Testimony['audits'] };
+  return { speaker: node.self, attestations, vouches: permitted, audits: audits as Testimony['audits'] };
 }
 
 export function sendOwnTestimony(step: Step, index: Peer): void {
@@ -72,8 +72,8 @@ export function sendDueTestimony(step: Step): void {
   for (const { fromWallUs } of vouches) if (fromWallUs <= now.wallUs) due++;
   for (const { fromWallUs } of audits) if (fromWallUs <= now.wallUs) due++;
   const { exchangeUs, heartbeatUs } = node.config.parameters;
-  const isAgain = node.presence.beats % Math.ceil(exchangeUs / heartbeatUs) === 0;
-  if (due === node.presence.vouched && !isAgain) return;
+  const isResendDue = node.presence.beats % Math.ceil(exchangeUs / heartbeatUs) === 0;
+  if (due === node.presence.vouched && !isResendDue) return;
   node.presence.vouched = due;
   for (const index of announcementTargets(node, indexNodesOf(node))) sendOwnTestimony(step, index);
 }
@@ -174,8 +174,8 @@ function recomputeLevels(step: Step, index: IndexNode, book: StandingLog): void 
   const backing = vouchesBySubject(book, isGuilty, now.wallUs, (voucher, all) =>
     attestationsInForce(node.config, voucher, all),
   );
-  const isTelling = now.monoUs >= book.nextTellUs;
-  if (isTelling || book.nextTellUs === NEVER_US)
+  const isReportDue = now.monoUs >= book.nextTellUs;
+  if (isReportDue || book.nextTellUs === NEVER_US)
     book.nextTellUs = now.monoUs + Math.floor(parameters.levelUs / 3);
   for (const subject of subjectsOf(node.pure, book)) {
     const slot = directory.slotOf(subject);
@@ -207,8 +207,8 @@ function recomputeLevels(step: Step, index: IndexNode, book: StandingLog): void 
     book.earned.set(subject, { level: found.level, untilWallUs: found.untilWallUs });
     const isChanged = isNew || before.level !== found.level;
     if (isChanged) noteLevel(step, subject, found.level, because('trust-grounds', ...found.why));
-    const isOther = found.level !== attestedLevelOf(attested, now.wallUs).level;
-    if ((isChanged && !isNew) || (isOther && (isChanged || isTelling))) {
+    const differsFromAttested = found.level !== attestedLevelOf(attested, now.wallUs).level;
+    if ((isChanged && !isNew) || (differsFromAttested && (isChanged || isReportDue))) {
       const holdsUs = Math.max(0, Math.min(parameters.levelUs, found.untilWallUs - now.wallUs));
       send(step, LEVEL, manifest.id, {
         level: found.level,

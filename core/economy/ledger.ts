@@ -214,9 +214,9 @@ function confirm(step: LedgerStep, n: number, isKept: boolean): void {
   if (name === undefined) return;
   if (isKept) state.storing.delete(n);
   for (const one of state.waiting) {
-    const isIt = one.names.map((other) => other === name);
-    one.names = one.names.map((other, i) => (isIt[i] ? '' : other));
-    if (!isKept) one.faults = one.faults.map((fault, i) => (isIt[i] ? REFUSED_BY_DISK : fault));
+    const isMatch = one.names.map((other) => other === name);
+    one.names = one.names.map((other, i) => (isMatch[i] ? '' : other));
+    if (!isKept) one.faults = one.faults.map((fault, i) => (isMatch[i] ? REFUSED_BY_DISK : fault));
   }
   const isDone = ({ names }: Ledger['waiting'][number]): boolean => names.every((one) => one === '');
   for (const { to, faults } of state.waiting.filter(isDone)) replyTo(step, to, LEDGER_SUBMITTED, { faults });

@@ -256,7 +256,7 @@ function addCharter(step: GovernanceStep, document: GovernanceDocument, charter:
 function restore(
   step: GovernanceStep,
   key: string,
-  { document, wallUs, closing, epoch, boot }: GovernanceRecord,
+  { document, wallUs, closing: consensus, epoch, boot }: GovernanceRecord,
 ): void {
   if (document?.charter) Object.assign(createGovernance(step, document.charter), { epoch, sinceBoot: boot });
   const [place, sort] = key.split('/');
@@ -270,8 +270,8 @@ function restore(
     archive.chain = extendChain(step.node.pure, archive.chain, document.decision);
   } else if (document !== null && !document.charter) {
     addDocument(archive, nameOfDocument(step.node.pure, document), document, wallUs);
-  } else if (closing !== null) {
-    state.closing = closing;
+  } else if (consensus !== null) {
+    state.closing = consensus;
     state.epoch = epoch;
   }
 }

@@ -17,7 +17,7 @@ export function declareReadiness(step: GovernanceStep, council: Governance): voi
   const cluster = clusterOf(chain.rules, node.self);
   const track = chain.rules.tracks.find(({ decides }) => decides.includes(READY));
   if (cluster === undefined || track === undefined) return;
-  const said = proposalsBy(council, node.self);
+  const ownProposals = proposalsBy(council, node.self);
   for (const [name, { ready }] of chain.rfcs) {
     const isReady = isCapability(name) && hasDecided(step, name);
     const change = {
@@ -28,9 +28,9 @@ export function declareReadiness(step: GovernanceStep, council: Governance): voi
       teller: null,
     };
     // This node's latest declaration that has not been counted yet.
-    const last = said.findLast(({ changes }) => changes[0].name === change.name);
+    const last = ownProposals.findLast(({ changes }) => changes[0].name === change.name);
     const wasReady = last === undefined ? ready.includes(cluster) : last.changes[0].value === 1;
-    if (wasReady === isReady || said.length >= MAX_OPEN) continue;
+    if (wasReady === isReady || ownProposals.length >= MAX_OPEN) continue;
     const proposal: Proposal = {
       chain: chain.id,
       author: node.self,

@@ -37,7 +37,7 @@ function answer(step: GovernanceStep, state: Governance, operator: Peer): void {
   const isHeard = ({ operator: by, version }: Position): boolean =>
     heard.some((one) => one.operator === by && one.version === version);
   if (questions.every(isHeard)) return;
-  const { archive, closing } = state;
+  const { archive, closing: consensus } = state;
   const position = newPosition(step, state, operator, false);
   const inSight = sortedOpenDocuments(archive).filter(
     ([, { offer, vote }]) => offer !== null || vote !== null,
@@ -45,7 +45,7 @@ function answer(step: GovernanceStep, state: Governance, operator: Peer): void {
   sign(step, state, {
     position: {
       ...position,
-      round: closing?.height === position.height ? closing.round : 0,
+      round: consensus?.height === position.height ? consensus.round : 0,
       has: inSight.slice(0, MAX_LISTED_VOTES).map(([name]) => name),
       heard: questions.map(({ operator: by, boot, version }) => ({ operator: by, boot, version })),
     },

@@ -104,7 +104,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
       now.wallUs > poll.wallUs &&
       findEvidence([poll], electorate, { ballots, delegations: openDocumentsOf(archive, 'delegation') }) ===
         null;
-    const isSaid = polls.some(
+    const isPollSigned = polls.some(
       (poll) =>
         poll.proposal === id &&
         poll.isEarly === isEarly &&
@@ -115,7 +115,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     else if (now.wallUs < lostWallUs) nextWallUs = Math.min(nextWallUs, lostWallUs);
     // Rebuild the next entry, now without the ballots that never arrived.
     else if (state.next === null) state.next = undefined;
-    if (isSaid || !(isOver || isEarly)) continue;
+    if (isPollSigned || !(isOver || isEarly)) continue;
     const poll: Poll = {
       proposal: id,
       operator,
@@ -153,7 +153,7 @@ function findNext(step: GovernanceStep, state: Governance): Entry | null {
 function makeNext(step: GovernanceStep, state: Governance): Entry | null {
   const { pure } = step.node;
   const { chain } = state.archive;
-  const heard = {
+  const evidence = {
     polls: openDocumentsOf(state.archive, 'poll'),
     ballots: openDocumentsOf(state.archive, 'ballot'),
     delegations: openDocumentsOf(state.archive, 'delegation'),
@@ -161,7 +161,7 @@ function makeNext(step: GovernanceStep, state: Governance): Entry | null {
   const inOrder = (left: Proposal, right: Proposal): number => left.wallUs - right.wallUs;
   for (const proposal of openDocumentsOf(state.archive, 'proposal').toSorted(inOrder)) {
     if (!isElectionProven(step.state!, chain, proposal)) continue;
-    const entry = makeEntry(pure, chain, proposal, heard) ?? makeLate(step, state, proposal, heard);
+    const entry = makeEntry(pure, chain, proposal, evidence) ?? makeLate(step, state, proposal, evidence);
     if (entry !== null) return entry;
   }
   return makeRoster(chain, selectAppointments(chain, openDocumentsOf(state.archive, 'appointment')));
@@ -172,7 +172,7 @@ function makeLate(
   step: GovernanceStep,
   state: Governance,
   proposal: Proposal,
-  heard: EntryEvidence,
+  evidence: EntryEvidence,
 ): Entry | null {
   const { archive } = state;
   const { chain } = archive;
@@ -182,11 +182,11 @@ function makeLate(
   const id = nameOf(pure, 'proposal', proposal);
   if (step.now.wallUs < endOf(archive, id, proposal, track) + LOST_US) return null;
   const operators = chain.electorate.map(({ operator }) => operator);
-  const ballots = heard.ballots.filter((one) => one.proposal === id);
-  const isFound = (poll: Poll): boolean => findEvidence([poll], operators, { ...heard, ballots }) !== null;
+  const ballots = evidence.ballots.filter((one) => one.proposal === id);
+  const isFound = (poll: Poll): boolean => findEvidence([poll], operators, { ...evidence, ballots }) !== null;
   return makeEntry(pure, chain, proposal, {
-    ...heard,
-    polls: heard.polls.filter((poll) => poll.proposal === id && isFound(poll)),
+    ...evidence,
+    polls: evidence.polls.filter((poll) => poll.proposal === id && isFound(poll)),
   });
 }
 
@@ -200,7 +200,7 @@ function runConsensus(step: GovernanceStep, state: Governance, self: Peer): numb
   const before = withoutDiscardedLock(state.archive, atHeight(state.closing!, height));
   const isIdle = next === null && offers.length === 0 && openDocumentsOf(state.archive, 'vote').length === 0;
   if (isIdle && before.isWhole) return NEVER_US;
-  const sight: ConsensusInput = {
+  const input: ConsensusInput = {
     chain: chain.id,
     operators: byRank(step, chain),
     self,
@@ -211,20 +211,20 @@ function runConsensus(step: GovernanceStep, state: Governance, self: Peer): numb
     waitUs: WAIT_US,
     growthUs: GROWTH_US,
   };
-  const { closing, decided, ask: unheard, wakeAtUs } = advanceHeight(before, sight, now.monoUs);
+  const { closing: consensus, decided, ask: unheard, wakeAtUs } = advanceHeight(before, input, now.monoUs);
   if (decided !== null) {
     const { content } = offers.find(({ entry }) => entry === decided.entry)!;
     ingestDocument(step, state, documentOf({ decision: { entry: content, votes: [...decided.votes] } }));
     return now.monoUs;
   }
-  const whom = unheard.filter((operator) => isWorthAsking(closing, sight.votes, operator));
-  if (whom.length > 0 && now.monoUs >= state.nextAskUs) {
+  const operatorsToAsk = unheard.filter((operator) => isWorthAsking(consensus, input.votes, operator));
+  if (operatorsToAsk.length > 0 && now.monoUs >= state.nextAskUs) {
     state.nextAskUs = now.monoUs + (isOfCluster(chain.charter) ? ASK_US : ASK_REMOTE_US);
     requestRecovery(step, state, self);
   }
-  storeConsensus(step, state, closing);
+  storeConsensus(step, state, consensus);
   if (state.storing === null) signVotes(step, state, next);
-  return whom.length === 0 ? wakeAtUs : Math.min(wakeAtUs, state.nextAskUs);
+  return operatorsToAsk.length === 0 ? wakeAtUs : Math.min(wakeAtUs, state.nextAskUs);
 }
 
 /** Recovery questions are gossiped to all nodes, so ask again only once the operator has reached `entriesFrom`. */
@@ -233,23 +233,23 @@ function isWorthAsking({ entriesFrom }: ConsensusState, votes: readonly Vote[], 
   return votes.some((vote) => vote.operator === operator && vote.round >= entriesFrom);
 }
 
-function atHeight(closing: ConsensusState, height: number): ConsensusState {
-  return closing.height === height ? closing : beginHeight(height, closing.wholeFrom);
+function atHeight(consensus: ConsensusState, height: number): ConsensusState {
+  return consensus.height === height ? consensus : beginHeight(height, consensus.wholeFrom);
 }
 
 /**
  * Releases a lock on an entry whose branch of a fork the operators have discarded. That entry can never be decided, so
  * the lock would block this height permanently. The validator moves to a new round, so it contradicts no earlier vote.
  */
-function withoutDiscardedLock(archive: Archive, closing: ConsensusState): ConsensusState {
-  const { locked, round } = closing;
-  if (locked === null) return closing;
+function withoutDiscardedLock(archive: Archive, consensus: ConsensusState): ConsensusState {
+  const { locked, round } = consensus;
+  if (locked === null) return consensus;
   const entry =
     archive.open.get(locked.entry)?.decision?.entry ??
     openDocumentsOf(archive, 'offer').find((offer) => offer.entry === locked.entry)?.content;
-  if (entry === undefined || entry.before === archive.chain.head) return closing;
+  if (entry === undefined || entry.before === archive.chain.head) return consensus;
   const timeless = { stepEndsUs: null, roundEndsUs: null };
-  return { ...closing, ...timeless, round: round + 1, step: OFFER, locked: null, offers: [], votes: [] };
+  return { ...consensus, ...timeless, round: round + 1, step: OFFER, locked: null, offers: [], votes: [] };
 }
 
 /** Returns the operators in the order that all validators share. */
@@ -283,13 +283,13 @@ function checkOfferedEntry(
 export const WRITE_FAILED = 0;
 
 /** Stores the consensus state. Nothing derived from it may be signed until the write completes. */
-function storeConsensus(step: GovernanceStep, state: Governance, closing: ConsensusState): void {
-  const isSame = state.closing !== null && isEqual(state.closing, closing);
-  state.closing = closing;
+function storeConsensus(step: GovernanceStep, state: Governance, consensus: ConsensusState): void {
+  const isSame = state.closing !== null && isEqual(state.closing, consensus);
+  state.closing = consensus;
   if (!isSame || state.storing === WRITE_FAILED)
     state.storing = step.keep(
       `${logKeyOf(state.archive)}/closing`,
-      governanceRecordOf({ closing, epoch: step.node.epoch }),
+      governanceRecordOf({ closing: consensus, epoch: step.node.epoch }),
     );
 }
 

@@ -104,10 +104,10 @@ function contactsOf(node: Node, named: readonly Seed[]): Seed[] {
   const contacts: Seed[] = [];
   for (const seed of [...named, ...node.config.seeds, ...node.known]) {
     const isOwn = seed.peer === node.self || (seed.peer === null && seed.address === node.config.address);
-    const isThere = contacts.some(({ peer, address }) =>
+    const isListed = contacts.some(({ peer, address }) =>
       seed.peer === null ? address === seed.address : peer === seed.peer,
     );
-    if (!isOwn && !isThere && contacts.length < MAX_SEEDS) contacts.push(seed);
+    if (!isOwn && !isListed && contacts.length < MAX_SEEDS) contacts.push(seed);
   }
   return contacts;
 }

@@ -85,9 +85,9 @@ export class DocumentEncoder {
         return;
       }
       case 'optional': {
-        const isThere = value !== null && value !== undefined;
-        if (!shape.isAdded) writer.byte(isThere ? 1 : 0);
-        if (isThere) this.value(shape.item, value);
+        const isPresent = value !== null && value !== undefined;
+        if (!shape.isAdded) writer.byte(isPresent ? 1 : 0);
+        if (isPresent) this.value(shape.item, value);
         return;
       }
       case 'list':
@@ -256,9 +256,9 @@ export class Decoder {
         const count = shape.names.length - shape.added;
         let endsInNothing = false;
         for (let i = 0; i < count && reader.refusal === null; i++) {
-          const isThere = reader.remaining > 0;
+          const isPresent = reader.remaining > 0;
           const field = (fields[shape.names[i]] = this.value(shape.shapes[i]));
-          if (isThere) endsInNothing = field === null && isLate(shape.shapes[i]);
+          if (isPresent) endsInNothing = field === null && isLate(shape.shapes[i]);
         }
         if (endsInNothing && bits === 0) reader.refuse('not-canonical');
         for (let i = count; i < shape.names.length; i++) {

@@ -101,8 +101,8 @@ function takeRenewal(
 ): void {
   const { table } = membership;
   const peer = table.peerAt(row);
-  const said = node.pure.once(memberShape, { ...table.saidAt(row), certificate });
-  table.renew(row, node.pure.rank(peer), said);
+  const member = node.pure.once(memberShape, { ...table.saidAt(row), certificate });
+  table.renew(row, node.pure.rank(peer), member);
   spread(node, membership, now, peer, accuserOf(node, membership, row) ?? peer, true);
 }
 

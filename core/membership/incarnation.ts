@@ -27,21 +27,22 @@ export function membershipRecordOf(node: Node): DiskRecord {
 }
 
 /** Handles an update about this node, and refutes a wrong one with a higher incarnation. */
-export function onUpdateAboutSelf(step: Step, membership: Membership, told: Member): void {
+export function onUpdateAboutSelf(step: Step, membership: Membership, update: Member): void {
   const { node, now } = step;
   const known = membership.table.incarnationAt(0);
   // Skip `MAX_INCARNATION_JUMP`: the node must be able to outbid a forged update about itself, however high.
-  if (membership.isLeaving || told.incarnation > MAX_INCARNATION) return;
-  if (told.incarnation < known) {
+  if (membership.isLeaving || update.incarnation > MAX_INCARNATION) return;
+  if (update.incarnation < known) {
     // The sender has missed this node's current state, so move that state to the front of the gossip queue.
-    if (told.state !== ALIVE)
+    if (update.state !== ALIVE)
       spread(node, membership, now, node.self, node.self, membership.queue.drop(node.self));
     return;
   }
   // A restored backup can repeat an incarnation that the node has used at another address.
-  if (told.address !== membership.table.addressAt(0)) return raise(step, membership, told.incarnation + 1);
-  if (told.state === ALIVE && told.incarnation === known) return;
-  raise(step, membership, told.incarnation + 1);
+  if (update.address !== membership.table.addressAt(0))
+    return raise(step, membership, update.incarnation + 1);
+  if (update.state === ALIVE && update.incarnation === known) return;
+  raise(step, membership, update.incarnation + 1);
 }
 
 /** Raises the incarnation: immediately if it is within the reserved range, and otherwise after a disk write. */
@@ -50,8 +51,8 @@ function raise(step: Step, membership: Membership, incarnation: number): void {
   const { healthMax } = node.config.parameters;
   if (incarnation < node.incarnation + INCARNATIONS) {
     const { table } = membership;
-    const said = node.pure.once(memberShape, { ...table.saidAt(0), incarnation });
-    table.revive(0, node.pure.rank(node.self), said);
+    const ownRow = node.pure.once(memberShape, { ...table.saidAt(0), incarnation });
+    table.revive(0, node.pure.rank(node.self), ownRow);
     membership.score = changeScore(membership.score, 1, healthMax);
     spreadRefutation(step, membership);
   } else if (membership.storing === 0) {

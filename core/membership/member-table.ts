@@ -197,21 +197,21 @@ export class MemberTable implements Own {
     return row;
   }
 
-  /** Replaces a member's certificate. `said` is the member's latest update, carrying the new certificate. */
-  renew(row: number, rank: number, said: Member): void {
+  /** Replaces a member's certificate. `member` is the member's latest update, carrying the new certificate. */
+  renew(row: number, rank: number, member: Member): void {
     this.exclude(row, rank);
-    this.said[row] = said;
+    this.said[row] = member;
     this.include(row, rank);
     this.findNextExpiry();
   }
 
-  /** Applies an ALIVE update. `said` must carry the member's existing certificate. */
-  revive(row: number, rank: number, said: Member): void {
+  /** Applies an ALIVE update. `member` must carry the member's existing certificate. */
+  revive(row: number, rank: number, member: Member): void {
     this.exclude(row, rank);
-    this.said[row] = said;
-    this.wide[row * WIDE + INCARNATION] = said.incarnation;
+    this.said[row] = member;
+    this.wide[row * WIDE + INCARNATION] = member.incarnation;
     const at = row * NARROW + STATE;
-    this.narrow[at] = (this.narrow[at] & ~127) | ALIVE | (said.types << TYPES);
+    this.narrow[at] = (this.narrow[at] & ~127) | ALIVE | (member.types << TYPES);
     this.include(row, rank);
   }
 
@@ -336,12 +336,12 @@ export class MemberTable implements Own {
 
   /** Sets `term` to the hash of a member's replicated fields, which excludes local observations. */
   private describe(row: number, rank: number): void {
-    const said = this.said[row];
-    const isAsSaid = said.incarnation === this.incarnationAt(row);
-    if (isAsSaid && readCachedTerm(said, rank, this.term)) return;
+    const member = this.said[row];
+    const isAsSaid = member.incarnation === this.incarnationAt(row);
+    if (isAsSaid && readCachedTerm(member, rank, this.term)) return;
     this.term.clear().integer(rank).integer(this.incarnationAt(row)).word(this.typesAt(row));
     this.term.text(this.addressAt(row)).integer(this.untilWallUsAt(row));
-    if (isAsSaid) cacheTerm(said, rank, this.term);
+    if (isAsSaid) cacheTerm(member, rank, this.term);
   }
 
   private findNextExpiry(): void {

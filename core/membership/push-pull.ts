@@ -182,17 +182,17 @@ function mergeTable(step: Step, membership: Membership, rows: readonly Member[],
   if (rows.length > table.count) table.reserve(rows.length + (rows.length >> 3));
   let isAnyAccused = false;
   let next = 0;
-  for (const told of rows) {
+  for (const update of rows) {
     // Fast path: a table that was copied from the sender has the same rows in the same order.
-    if (next < table.count && table.saidAt(next) === told) next++;
-    else if (told.state === ALIVE) next = mergeUpdate(step, membership, told, from) + 1;
+    if (next < table.count && table.saidAt(next) === update) next++;
+    else if (update.state === ALIVE) next = mergeUpdate(step, membership, update, from) + 1;
     else isAnyAccused = true;
   }
   // Merge suspicions last, when the accusers are already in the table.
   if (!isAnyAccused) return;
-  for (const told of rows)
-    if (told.state !== ALIVE && mergeUpdate(step, membership, told, from) < 0)
-      step.node.hooks.onAbsent(step.node, told.peer, told.types);
+  for (const update of rows)
+    if (update.state !== ALIVE && mergeUpdate(step, membership, update, from) < 0)
+      step.node.hooks.onAbsent(step.node, update.peer, update.types);
 }
 
 /** Sends the whole table. Dead and departed members are included, so that they can refute a wrong state. */

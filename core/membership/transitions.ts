@@ -22,48 +22,48 @@ import {
 import { because } from '../wording/reason.ts';
 
 /** Merges one update that `speaker` sent. Returns the row of its subject, or −1 if the subject is not a member. */
-export function mergeUpdate(step: Step, membership: Membership, told: Member, speaker: Peer): number {
+export function mergeUpdate(step: Step, membership: Membership, update: Member, speaker: Peer): number {
   const { table } = membership;
-  const heard = table.findHeard(told);
+  const heard = table.findHeard(update);
   if (heard >= 0) return heard;
-  if (told.peer === step.node.self) {
-    onUpdateAboutSelf(step, membership, told);
-    mergeRenewal(step, membership, told);
+  if (update.peer === step.node.self) {
+    onUpdateAboutSelf(step, membership, update);
+    mergeRenewal(step, membership, update);
     return 0;
   }
-  let row = table.find(told.peer);
+  let row = table.find(update.peer);
   if (row < 0) {
     // Ignore the death or departure of an unknown member.
-    if (!isLiveState(told.state)) return -1;
-    row = addMember(step, membership, told);
+    if (!isLiveState(update.state)) return -1;
+    row = addMember(step, membership, update);
     if (row < 0) return -1;
   }
   // A member's own updates may jump by any amount, because it may have refuted forgeries that this node never saw.
-  const isTooHigh = told.incarnation > table.incarnationAt(row) + MAX_INCARNATION_JUMP;
-  if (isTooHigh && told.peer !== speaker) countRefusal(step.node, REFUSAL_MALFORMED);
-  else mergeState(step, membership, row, told);
-  mergeRenewal(step, membership, told);
+  const isTooHigh = update.incarnation > table.incarnationAt(row) + MAX_INCARNATION_JUMP;
+  if (isTooHigh && update.peer !== speaker) countRefusal(step.node, REFUSAL_MALFORMED);
+  else mergeState(step, membership, row, update);
+  mergeRenewal(step, membership, update);
   return row;
 }
 
-function mergeState(step: Step, membership: Membership, row: number, told: Member): void {
+function mergeState(step: Step, membership: Membership, row: number, update: Member): void {
   const { table } = membership;
   const incarnation = table.incarnationAt(row);
-  const isAccused = told.state === SUSPECT || told.state === DEAD;
+  const isAccused = update.state === SUSPECT || update.state === DEAD;
   // A member that has left cannot refute a suspicion, so gossip its departure again on its behalf.
-  if (isAccused && table.stateAt(row) === LEFT && told.incarnation <= incarnation)
-    spread(step.node, membership, step.now, told.peer, told.peer, membership.queue.drop(told.peer));
-  else if (isAccused) accuse(step, membership, row, told.incarnation, told.from ?? NOBODY);
-  else if (!isNewer(told.incarnation, told.state, incarnation, table.stateAt(row))) return;
-  else if (told.state === ALIVE) revive(step, membership, row, told);
-  else depart(step, membership, row, told.incarnation, LEFT);
+  if (isAccused && table.stateAt(row) === LEFT && update.incarnation <= incarnation)
+    spread(step.node, membership, step.now, update.peer, update.peer, membership.queue.drop(update.peer));
+  else if (isAccused) accuse(step, membership, row, update.incarnation, update.from ?? NOBODY);
+  else if (!isNewer(update.incarnation, update.state, incarnation, table.stateAt(row))) return;
+  else if (update.state === ALIVE) revive(step, membership, row, update);
+  else depart(step, membership, row, update.incarnation, LEFT);
 }
 
 /** Adds an unknown member as alive. Returns its row, or −1 if it is not admitted or the table is full. */
-function addMember(step: Step, membership: Membership, told: Member): number {
+function addMember(step: Step, membership: Membership, update: Member): number {
   const { node, now } = step;
   const { table, departed } = membership;
-  const { peer, types, certificate } = told;
+  const { peer, types, certificate } = update;
   const isFull = table.count >= node.config.parameters.maxMembers;
   // A new member needs a valid admission certificate (R5.1-2).
   if (!isAdmitted(node.pure, node.config.genesis, certificate, peer, now)) {
@@ -75,8 +75,8 @@ function addMember(step: Step, membership: Membership, told: Member): number {
     countRefusal(node, REFUSAL_FULL);
     return -1;
   }
-  const isAlive = told.state === ALIVE && told.from === null;
-  const row = table.add(node.pure.rank(peer), isAlive ? told : { ...told, state: ALIVE, from: null });
+  const isAlive = update.state === ALIVE && update.from === null;
+  const row = table.add(node.pure.rank(peer), isAlive ? update : { ...update, state: ALIVE, from: null });
   spreadNewcomer(node, membership, now, peer);
   resumeTimers(node, membership, now);
   notifyMemberChange(step, membership, peer, types, null, ALIVE);
@@ -195,16 +195,16 @@ function depart(step: Step, membership: Membership, row: number, incarnation: nu
 }
 
 /** Applies an ALIVE update with a higher incarnation. */
-function revive(step: Step, membership: Membership, row: number, told: Member): void {
+function revive(step: Step, membership: Membership, row: number, update: Member): void {
   const { node, now } = step;
-  const { peer, types } = told;
+  const { peer, types } = update;
   const { table } = membership;
   const hasOtherRoles = table.typesAt(row) !== types;
   const before = table.stateAt(row);
   endSuspicion(membership, peer);
   if (!table.isLiveAt(row)) comeBack(node, membership, now, peer);
-  const said = { ...told, from: null, certificate: table.certificateAt(row) };
-  table.revive(row, node.pure.rank(peer), node.pure.once(memberShape, said));
+  const member = { ...update, from: null, certificate: table.certificateAt(row) };
+  table.revive(row, node.pure.rank(peer), node.pure.once(memberShape, member));
   const isNew = membership.queue.drop(peer);
   // Include the certificate of a returning member, because nodes that joined during its absence do not know it.
   spread(node, membership, now, peer, peer, isNew || !isLiveState(before));

@@ -60,8 +60,8 @@ export function noteRollback(
   why: Reason,
 ): void {
   const { judge } = host.registry.verdicts.get(id) ?? { judge: step.node.self };
-  const landing = to === '' ? because('no-earlier-version') : nameVersion(host, previous);
-  const rollback = because('rolled-back', nameVersion(host, id), landing, why);
+  const fallback = to === '' ? because('no-earlier-version') : nameVersion(host, previous);
+  const rollback = because('rolled-back', nameVersion(host, id), fallback, why);
   noteDecision(step, kinds.NOTE_MODEL_BACK, name, judge, rollback);
 }
 
@@ -82,13 +82,15 @@ export function noteTrialPassed(
 }
 
 export function compareTallies(tried: ModelTally, before: ModelTally): Reason {
-  const speak = ({ jobs, failures, us, readTokens, writtenTokens }: ModelTally): Reason => {
+  const describeTally = ({ jobs, failures, us, readTokens, writtenTokens }: ModelTally): Reason => {
     const failed = because('trial-failures', failures, jobs);
     return us === 0
       ? failed
       : because('trial-figures', failed, readTokens, writtenTokens, Math.round(us / 1_000));
   };
-  return before.jobs === 0 ? speak(tried) : because('trial-comparison', speak(tried), speak(before));
+  return before.jobs === 0
+    ? describeTally(tried)
+    : because('trial-comparison', describeTally(tried), describeTally(before));
 }
 
 export function notePulled(step: Step, host: ModelHost, { id, holders }: Pull): void {

@@ -49,8 +49,8 @@ export function mergeEntry(node: Node, registry: Registry, entry: ModelEntry): s
   const { signature, ...terms } = entry;
   const id = idOfEntry(node.pure, terms);
   if (registry.entries.has(id)) return null;
-  const isSound = findEntryFault(terms) === null && isPublished(node, entry.publisher, id, signature);
-  return isSound && put(node, registry.entries, id, entry) ? id : null;
+  const isValid = findEntryFault(terms) === null && isPublished(node, entry.publisher, id, signature);
+  return isValid && put(node, registry.entries, id, entry) ? id : null;
 }
 
 export function mergeChannel(node: Node, registry: Registry, channel: Channel): boolean {
@@ -109,10 +109,10 @@ export function onModelNews(step: Step, host: ModelHost, envelope: Envelope): vo
   const { node, now } = step;
   const news = envelope.body as ModelNews;
   const { registry } = host;
-  const told = mergeModelDocuments(step, host, news);
-  if (countNews(told) > 0) {
-    sendDocuments(step, sampleKeepers(node, node.config.parameters.gossipNodes), told, false);
-    sendToPeeredCluster(step, told);
+  const update = mergeModelDocuments(step, host, news);
+  if (countNews(update) > 0) {
+    sendDocuments(step, sampleKeepers(node, node.config.parameters.gossipNodes), update, false);
+    sendToPeeredCluster(step, update);
     host.nextLookUs = now.monoUs;
   }
   if (!news.asks) return;
@@ -203,14 +203,14 @@ function sendToPeeredCluster(step: Step, news: ModelNews): void {
   const { node, now } = step;
   const { bridge } = node;
   if (bridge === null) return;
-  const heard = bridge.sessions.sessions.filter((session) => isSessionLive(node, session, now));
-  for (const session of sampleSlice(node.random, heard, 1)) {
+  const liveSessions = bridge.sessions.sessions.filter((session) => isSessionLive(node, session, now));
+  for (const session of sampleSlice(node.random, liveSessions, 1)) {
     const { peering } = bridge.agreements.held.get(session.genesis)!;
     const side = sideOf(peering, bridge.agreements.own)!;
     const entries = news.entries.filter(({ name }) => doesExport(side, name));
     const channels = news.channels.filter(({ name }) => doesExport(side, name));
-    const told = { entries, channels, withdrawals: news.withdrawals, verdicts: [], asks: false };
-    if (countNews(told) > 0) sendDocuments(step, [session.peer], told, false);
+    const update = { entries, channels, withdrawals: news.withdrawals, verdicts: [], asks: false };
+    if (countNews(update) > 0) sendDocuments(step, [session.peer], update, false);
   }
 }
 
@@ -244,15 +244,15 @@ function countNews({ entries, channels, withdrawals, verdicts }: ModelNews): num
   return entries.length + channels.length + withdrawals.length + verdicts.length;
 }
 
-/** Returns the documents of `all` that are not in `told`, compared by signature. */
-function without(all: ModelNews, told: ModelNews): ModelNews {
+/** Returns the documents of `all` that are not in `update`, compared by signature. */
+function without(all: ModelNews, update: ModelNews): ModelNews {
   const rest = <V extends { readonly signature: string }>(of: readonly V[], from: readonly V[]): V[] =>
     of.filter(({ signature }) => !from.some((one) => one.signature === signature));
   return {
-    entries: rest(all.entries, told.entries),
-    channels: rest(all.channels, told.channels),
-    withdrawals: rest(all.withdrawals, told.withdrawals),
-    verdicts: rest(all.verdicts, told.verdicts),
+    entries: rest(all.entries, update.entries),
+    channels: rest(all.channels, update.channels),
+    withdrawals: rest(all.withdrawals, update.withdrawals),
+    verdicts: rest(all.verdicts, update.verdicts),
     asks: false,
   };
 }

@@ -73,9 +73,9 @@ function mergeRevocation(
   other: Genesis | null,
 ): boolean {
   if (revocation === null || agreement.revocation !== null) return false;
-  const isOf = (genesis: Genesis | null): boolean =>
+  const isRevoker = (genesis: Genesis | null): boolean =>
     genesis !== null && isRevokedBy(node.pure, agreement.peering, revocation, genesis);
-  if (isOf(node.config.genesis) || isOf(other)) {
+  if (isRevoker(node.config.genesis) || isRevoker(other)) {
     agreement.revocation = revocation;
     return true;
   }

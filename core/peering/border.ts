@@ -96,12 +96,12 @@ export function onClusterNews(step: Step, border: Border, envelope: Envelope): v
   const { node, now } = step;
   const { directory, agreements } = border;
   const { records, asks } = envelope.body as ClusterNews;
-  const hearing = mergeContextOf(node, border);
-  const learnt = mergeClusterRecords(step, directory, hearing, envelope.from, records);
-  const peered = learnt.filter((key) => agreements.held.has(key));
+  const mergeContext = mergeContextOf(node, border);
+  const newKeys = mergeClusterRecords(step, directory, mergeContext, envelope.from, records);
+  const peered = newKeys.filter((key) => agreements.held.has(key));
   for (const key of peered) verifyAgreement(node, agreements, key, recordOf(directory, key)!.genesis);
   if (peered.length > 0) alignSessions(step, border);
-  if (!asks || !takeSignatureBudget(node, directory, hearing, now, envelope.from)) return;
+  if (!asks || !takeSignatureBudget(node, directory, mergeContext, now, envelope.from)) return;
   sendClusterRecords(step, directory, [envelope.from], keysOfRound(directory, agreements.own), false);
 }
 
@@ -119,8 +119,8 @@ export function onPeering(step: Step, border: Border, envelope: Envelope): void 
   else if (mergePeering(node, agreements, body, record.genesis)) {
     const agreement = agreements.held.get(key!)!;
     // Notify the local bridges and the existing sessions. Other bridges get the peering when their session opens.
-    const told = [...(recordOf(directory, agreements.own)?.bridges ?? []), ...sessionsOf(border, key!)];
-    for (const { peer } of told)
+    const recipients = [...(recordOf(directory, agreements.own)?.bridges ?? []), ...sessionsOf(border, key!)];
+    for (const { peer } of recipients)
       if (peer !== node.self && peer !== envelope.from) sendPeering(step, peer, agreement);
     alignSessions(step, border);
     broadcastExports(step, border);

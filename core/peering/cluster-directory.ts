@@ -72,38 +72,39 @@ export interface MergeContext {
 export function mergeClusterRecords(
   step: Step,
   directory: ClusterDirectory,
-  hearing: MergeContext,
+  mergeContext: MergeContext,
   sender: Peer,
   records: readonly NewsItem[],
 ): string[] {
   const { node, now } = step;
-  const learnt: string[] = [];
+  const newKeys: string[] = [];
   for (const item of records) {
     const key = genesisHash(node.pure, item.record.genesis);
-    if (node.config.hasSuppliedDocuments === true && (key === hearing.own || hearing.isPeered(key))) continue;
+    if (node.config.hasSuppliedDocuments === true && (key === mergeContext.own || mergeContext.isPeered(key)))
+      continue;
     const known = directory.entries.get(key);
     const order = known === undefined ? 1 : compareVersions(item.record.version, known.record.version);
     if (order < 0 || item.ageUs >= node.config.parameters.clusterForgetUs) continue;
-    if (order === 0) refresh(node, directory, hearing, known!, key, item, now, sender);
-    else if (take(step, directory, hearing, key, item, sender)) learnt.push(key);
+    if (order === 0) refresh(node, directory, mergeContext, known!, key, item, now, sender);
+    else if (take(step, directory, mergeContext, key, item, sender)) newKeys.push(key);
   }
   if (directory.news.length > 0 && directory.nextNewsUs === NEVER_US)
     directory.nextNewsUs = now.monoUs + node.config.parameters.clusterNewsUs;
-  return learnt;
+  return newKeys;
 }
 
 /** Handles a known version: updates the record's age, source and hop count. */
 function refresh(
   node: Node,
   directory: ClusterDirectory,
-  hearing: MergeContext,
+  mergeContext: MergeContext,
   known: DiscoveredCluster,
   key: string,
   item: NewsItem,
   now: Now,
   sender: Peer,
 ): void {
-  if (key === hearing.own) return;
+  if (key === mergeContext.own) return;
   if (item.hops < known.hops) {
     // The record first came by a longer path and may have hit the hop limit early, so forward it again.
     known.hops = item.hops;
@@ -122,25 +123,25 @@ function refresh(
 function take(
   step: Step,
   directory: ClusterDirectory,
-  hearing: MergeContext,
+  mergeContext: MergeContext,
   key: string,
   item: NewsItem,
   sender: Peer,
 ): boolean {
   const { node, now } = step;
-  if (!takeSignatureBudget(node, directory, hearing, now, sender)) return false;
+  if (!takeSignatureBudget(node, directory, mergeContext, now, sender)) return false;
   if (findRecordFault(node.pure, item.record) !== null) {
     countRefusal(node, REFUSAL_FORGED);
     return false;
   }
-  const isWanted = directory.entries.has(key) || makeRoom(node, directory, hearing, key, now);
+  const isWanted = directory.entries.has(key) || makeRoom(node, directory, mergeContext, key, now);
   if (!isWanted) {
     countRefusal(node, REFUSAL_FULL);
     return false;
   }
   if (!directory.entries.has(key)) noteDiscovered(step, sender, item.record.genesis.cluster);
   // A bridge counts as the origin of its own cluster's record, regardless of who sent the latest version.
-  const isOwn = key === hearing.own;
+  const isOwn = key === mergeContext.own;
   const hops = isOwn ? 0 : item.hops;
   directory.entries.set(key, {
     record: item.record,
@@ -162,11 +163,11 @@ function queueRecord(node: Node, directory: ClusterDirectory, key: string, hops:
 export function takeSignatureBudget(
   node: Node,
   directory: ClusterDirectory,
-  hearing: MergeContext,
+  mergeContext: MergeContext,
   now: Now,
   from: Peer,
 ): boolean {
-  const sender = hearing.isKnown(from) ? from : NOBODY;
+  const sender = mergeContext.isKnown(from) ? from : NOBODY;
   if (now.monoUs - directory.checksSinceUs >= SECOND_US) {
     directory.checks.clear();
     directory.checksSinceUs = now.monoUs;
@@ -184,15 +185,15 @@ export function takeSignatureBudget(
 function makeRoom(
   node: Node,
   directory: ClusterDirectory,
-  hearing: MergeContext,
+  mergeContext: MergeContext,
   key: string,
   now: Now,
 ): boolean {
   if (directory.entries.size < node.config.parameters.maxClusters) return true;
-  if (!hearing.isPeered(key)) return false;
+  if (!mergeContext.isPeered(key)) return false;
   let oldest: string | null = null;
   for (const [other, heard] of byKey(directory)) {
-    if (other === hearing.own || hearing.isPeered(other)) continue;
+    if (other === mergeContext.own || mergeContext.isPeered(other)) continue;
     if (oldest === null || ageOf(heard, now) > ageOf(directory.entries.get(oldest)!, now)) oldest = other;
   }
   if (oldest === null) return false;
@@ -204,7 +205,7 @@ function makeRoom(
 export function onDirectoryAlarm(
   step: Step,
   directory: ClusterDirectory,
-  hearing: MergeContext,
+  mergeContext: MergeContext,
   receivers: readonly Peer[],
 ): void {
   const { node, now } = step;
@@ -215,8 +216,8 @@ export function onDirectoryAlarm(
   }
   if (now.monoUs < directory.nextRoundUs) return;
   directory.nextRoundUs = now.monoUs + clusterRoundUs;
-  forgetOld(node, directory, hearing, now);
-  sendClusterRecords(step, directory, receivers, keysOfRound(directory, hearing.own), false);
+  forgetOld(node, directory, mergeContext, now);
+  sendClusterRecords(step, directory, receivers, keysOfRound(directory, mergeContext.own), false);
 }
 
 /** Sends cluster records to bridges. With `asks`, the receivers reply with the records that they know. */
@@ -229,12 +230,12 @@ export function sendClusterRecords(
 ): void {
   const records: NewsItem[] = [];
   for (const key of keys) {
-    const heard = directory.entries.get(key);
-    if (heard === undefined || heard.hops >= step.node.config.parameters.clusterHops) continue;
+    const entry = directory.entries.get(key);
+    if (entry === undefined || entry.hops >= step.node.config.parameters.clusterHops) continue;
     records.push({
-      record: heard.record as NewsItem['record'],
-      hops: heard.hops + 1,
-      ageUs: heard.source === step.node.self ? 0 : ageOf(heard, step.now),
+      record: entry.record as NewsItem['record'],
+      hops: entry.hops + 1,
+      ageUs: entry.source === step.node.self ? 0 : ageOf(entry, step.now),
     });
   }
   for (let i = 0; i < records.length; i += MAX_NEWS) {
@@ -266,9 +267,9 @@ export function recordOf(directory: ClusterDirectory, key: string): ClusterRecor
 }
 
 /** Drops the records that have not been refreshed for `clusterForgetUs`, except those of peered clusters. */
-function forgetOld(node: Node, directory: ClusterDirectory, hearing: MergeContext, now: Now): void {
+function forgetOld(node: Node, directory: ClusterDirectory, mergeContext: MergeContext, now: Now): void {
   for (const [key, heard] of byKey(directory)) {
-    const isKept = key === hearing.own || hearing.isPeered(key);
+    const isKept = key === mergeContext.own || mergeContext.isPeered(key);
     if (!isKept && ageOf(heard, now) >= node.config.parameters.clusterForgetUs) forget(directory, key);
   }
 }

@@ -175,8 +175,8 @@ function sendRevocation(step: Step, { agreements, directory }: Border, from: Pee
   for (const key of peeredKeys(agreements)) {
     const agreement = agreements.held.get(key)!;
     if (agreement.revocation === null) continue;
-    const isOf = recordOf(directory, key)?.bridges.some(({ peer }) => peer === from) === true;
-    if (isOf) sendPeering(step, from, agreement);
+    const isListedBridge = recordOf(directory, key)?.bridges.some(({ peer }) => peer === from) === true;
+    if (isListedBridge) sendPeering(step, from, agreement);
   }
 }
 
@@ -259,10 +259,12 @@ export function isExportedTo(
 
 /** Picks one random live bridge of each peered cluster. */
 export function samplePeeredBridges(node: Node, now: Now): Peer[] {
-  const heard = (node.bridge?.sessions.sessions ?? []).filter((session) => isSessionLive(node, session, now));
-  const clusters = [...new Set(heard.map(({ genesis }) => genesis))];
+  const liveSessions = (node.bridge?.sessions.sessions ?? []).filter((session) =>
+    isSessionLive(node, session, now),
+  );
+  const clusters = [...new Set(liveSessions.map(({ genesis }) => genesis))];
   return clusters.map((cluster) => {
-    const bridges = heard.filter(({ genesis }) => genesis === cluster);
+    const bridges = liveSessions.filter(({ genesis }) => genesis === cluster);
     return bridges[drawBelow(node.random, bridges.length)].peer;
   });
 }

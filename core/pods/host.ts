@@ -167,17 +167,17 @@ export function onPodMetadata(step: Step, pods: PodHost, envelope: Envelope): vo
 
 export function onPodStored(step: Step, n: number, condition: number): void {
   const pods = step.node.pods!;
-  const isFine = condition === DISK_FINE;
+  const isWritten = condition === DISK_FINE;
   watchClock(step, pods);
   if (n === pods.circleStoring) {
     pods.circleStoring = 0;
-    pods.isCircleStored = isFine && pods.circleFlying === pods.circle.length;
+    pods.isCircleStored = isWritten && pods.circleFlying === pods.circle.length;
     return;
   }
   const entry = pods.entries.get(pods.index.takeStored(n) ?? '');
   if (entry === undefined) return;
-  for (const task of onEntryStored(step, pods, entry, isFine)) runTask(step, pods, entry, task, condition);
-  if (isFine && entry.law.deletion !== null) finishDeletions(step, pods, entry);
+  for (const task of onEntryStored(step, pods, entry, isWritten)) runTask(step, pods, entry, task, condition);
+  if (isWritten && entry.law.deletion !== null) finishDeletions(step, pods, entry);
 }
 
 /** Continues the local and remote deletions that were waiting for this host to erase the pod. */

@@ -228,9 +228,9 @@ function answerAgain(step: Step, envelope: Envelope, { askers, answer }: CachedO
 function findClusterOf({ sessions, agreements, directory }: Bridge, peer: Peer): string | null {
   const session = sessionWith(sessions, peer);
   if (session !== null) return session.genesis;
-  const isOf = (key: string): boolean =>
+  const listsSender = (key: string): boolean =>
     recordOf(directory, key)?.bridges.some((bridge) => bridge.peer === peer) === true;
-  return peeredKeys(agreements).find(isOf) ?? null;
+  return peeredKeys(agreements).find(listsSender) ?? null;
 }
 
 export function onOffered(step: Step, bridge: Bridge, envelope: Envelope): void {

@@ -66,8 +66,8 @@ export function nextIndex(node: Node, cache: IndexCache, now: Now, search: Searc
     // Start at a different index node for each search, to spread the load.
     const index = indexNodes[(search.key + search.indexTries) % indexNodes.length];
     search.indexTries++;
-    const isResting = now.monoUs < (cache.silentUntilUs.get(index) ?? 0);
-    if (!mayPassOver || !isResting) return index;
+    const isSkipped = now.monoUs < (cache.silentUntilUs.get(index) ?? 0);
+    if (!mayPassOver || !isSkipped) return index;
   }
   return NOBODY;
 }

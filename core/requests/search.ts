@@ -219,19 +219,19 @@ function learnFromAnswer(
 }
 
 /** Copies field by field, because a spread gives the result a different V8 hidden class and slows down its readers. */
-function forwardedAnswer(told: kinds.Answer, { want, stage }: Search): kinds.Answer {
+function forwardedAnswer(received: kinds.Answer, { want, stage }: Search): kinds.Answer {
   return {
-    answer: told.answer,
-    contextTokens: boundPromptTokens(want, told),
-    generatedTokens: boundGeneratedTokens(want, told),
-    servedBy: told.servedBy,
-    cluster: told.cluster,
-    region: told.region,
+    answer: received.answer,
+    contextTokens: boundPromptTokens(want, received),
+    generatedTokens: boundGeneratedTokens(want, received),
+    servedBy: received.servedBy,
+    cluster: received.cluster,
+    region: received.region,
     stage,
-    provider: told.provider,
-    queuedUs: told.queuedUs,
-    computedUs: told.computedUs,
-    run: told.run ?? null,
+    provider: received.provider,
+    queuedUs: received.queuedUs,
+    computedUs: received.computedUs,
+    run: received.run ?? null,
   };
 }
 

@@ -81,8 +81,9 @@ export function advance(step: Step, searcher: Searcher, search: Search): Outcome
   if (search.scope === SCOPE_ALL && askBridge(step, searcher, search)) return null;
   if (search.scope === SCOPE_OUTWARD && askCluster(step, searcher, search)) return null;
   if (endSpillover(search)) return advance(step, searcher, search);
-  const isDark = search.scope !== SCOPE_OUTWARD && search.candidates === null && search.struck.length === 0;
-  if (isDark) return refusal(NOT_READY, because('index-timed-out'), search.struck);
+  const hasNoLookupResult =
+    search.scope !== SCOPE_OUTWARD && search.candidates === null && search.struck.length === 0;
+  if (hasNoLookupResult) return refusal(NOT_READY, because('index-timed-out'), search.struck);
   // Without a live bridge, the offers of other clusters are unknown, so do not report that none has the model.
   if (search.scope === SCOPE_ALL && search.bridges.length === 0) reject(search, lostBridges(node));
   const isOfferedByNobody = search.struck.length === 0;
@@ -199,9 +200,9 @@ function useCachedAnswer(node: Node, { recall }: Searcher, search: Search, now: 
 function ableFor(search: Search, candidates: readonly Candidate[], cluster: string): Candidate[] {
   const models = search.plan!.plan.steps.map(({ model }) => model);
   return candidates.filter(({ peer, load }) => {
-    const isAble = models.every((model) => load.installedModels.includes(model));
-    if (!isAble) reject(search, [{ peer, cluster, reason: REJECTED_MODEL }]);
-    return isAble;
+    const hasModels = models.every((model) => load.installedModels.includes(model));
+    if (!hasModels) reject(search, [{ peer, cluster, reason: REJECTED_MODEL }]);
+    return hasModels;
   });
 }
 

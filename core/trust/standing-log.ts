@@ -53,23 +53,28 @@ export function createStandingLog(monoUs: number): StandingLog {
 }
 
 /** Merges verified documents. Returns true if anything changed. */
-export function mergeTestimony(pure: Pure, log: StandingLog, told: Testimony, mostSpeakers: number): boolean {
-  let spoken = log.speakers.get(told.speaker);
-  if (spoken === undefined) {
+export function mergeTestimony(
+  pure: Pure,
+  log: StandingLog,
+  received: Testimony,
+  mostSpeakers: number,
+): boolean {
+  let stored = log.speakers.get(received.speaker);
+  if (stored === undefined) {
     if (log.speakers.size >= mostSpeakers) return false;
-    spoken = { attestations: [], vouches: [], audits: [] };
-    log.speakers.set(told.speaker, spoken);
+    stored = { attestations: [], vouches: [], audits: [] };
+    log.speakers.set(received.speaker, stored);
   }
-  const before = [...spoken.attestations, ...spoken.vouches, ...spoken.audits];
-  spoken.attestations = union(
-    spoken.attestations,
-    told.attestations,
+  const before = [...stored.attestations, ...stored.vouches, ...stored.audits];
+  stored.attestations = union(
+    stored.attestations,
+    received.attestations,
     (one) => hashAttestation(pure, one),
     MAX_ATTESTATIONS,
   );
-  spoken.vouches = mergeVouches(pure, spoken.vouches, told.vouches);
-  spoken.audits = union(spoken.audits, told.audits, (one) => hashAudit(pure, one), MAX_AUDITS);
-  const after = [...spoken.attestations, ...spoken.vouches, ...spoken.audits];
+  stored.vouches = mergeVouches(pure, stored.vouches, received.vouches);
+  stored.audits = union(stored.audits, received.audits, (one) => hashAudit(pure, one), MAX_AUDITS);
+  const after = [...stored.attestations, ...stored.vouches, ...stored.audits];
   const isNew = after.length !== before.length || after.some((one, i) => one !== before[i]);
   return isNew;
 }
@@ -77,12 +82,12 @@ export function mergeTestimony(pure: Pure, log: StandingLog, told: Testimony, mo
 /** Returns the union in a deterministic order. If there are too many documents, the latest to expire are kept. */
 function union<T extends { readonly untilWallUs: number }>(
   held: readonly T[],
-  told: readonly T[],
+  received: readonly T[],
   hashOf: (one: T) => string,
   most: number,
 ): T[] {
   const byHash = new Map<string, T>();
-  for (const one of [...held, ...told]) {
+  for (const one of [...held, ...received]) {
     const hash = hashOf(one);
     if (!byHash.has(hash)) byHash.set(hash, one);
   }
@@ -93,9 +98,9 @@ function union<T extends { readonly untilWallUs: number }>(
 }
 
 /** Keeps the highest version of the vouch for each subject. On a tie, the lower level wins. */
-function mergeVouches(pure: Pure, held: readonly Vouch[], told: readonly Vouch[]): Vouch[] {
+function mergeVouches(pure: Pure, held: readonly Vouch[], received: readonly Vouch[]): Vouch[] {
   const bySubject = new Map<Peer, Vouch>();
-  for (const one of [...held, ...told]) {
+  for (const one of [...held, ...received]) {
     const other = bySubject.get(one.subject);
     if (other === undefined || outranks(pure, one, other)) bySubject.set(one.subject, one);
   }
@@ -129,8 +134,8 @@ export function hasVouchedTooOften(
   wallUs: number,
   rules: Parameters,
 ): boolean {
-  const spoken = log.speakers.get(subject);
-  return spoken !== undefined && countInForce(spoken, wallUs) > rules.maxVouches;
+  const stored = log.speakers.get(subject);
+  return stored !== undefined && countInForce(stored, wallUs) > rules.maxVouches;
 }
 
 export function standingIn(
@@ -143,7 +148,7 @@ export function standingIn(
   rules: Parameters,
   ruledAudits: readonly Audit[] = [],
 ): Standing {
-  const spoken = log.speakers.get(subject);
+  const stored = log.speakers.get(subject);
   const own = attestedLevelOf(attestations, wallUs);
   const conduct = log.conduct.get(subject) ?? { observedUs: 0, awayUs: 0 };
   const { observedUs, awayUs } = conduct;
@@ -153,7 +158,7 @@ export function standingIn(
       attested: own.level,
       attestedUntilWallUs: own.untilWallUs,
       vouches,
-      audits: [...(spoken?.audits ?? []), ...ruledAudits],
+      audits: [...(stored?.audits ?? []), ...ruledAudits],
       observedUs,
       uptimePpm: observedUs === 0 ? 0 : Math.floor(((observedUs - awayUs) / observedUs) * 1_000_000),
       isGuilty: isOver || isGuilty(subject),
@@ -217,7 +222,7 @@ export function observe(
   log: StandingLog,
   subject: Peer,
   tookUs: number,
-  isThere: boolean,
+  isPresent: boolean,
   mostUs: number,
 ): void {
   const conduct = log.conduct.get(subject);
@@ -227,7 +232,7 @@ export function observe(
     return;
   }
   conduct.observedUs += tookUs;
-  if (!isThere) conduct.awayUs += tookUs;
+  if (!isPresent) conduct.awayUs += tookUs;
   if (conduct.observedUs < mostUs) return;
   conduct.observedUs = Math.floor(conduct.observedUs / 2);
   conduct.awayUs = Math.floor(conduct.awayUs / 2);

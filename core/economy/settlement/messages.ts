@@ -143,8 +143,8 @@ function findPart(
   // Hide a statement until it is on disk. After a crash, this bridge could sign another with the same number.
   if (held.writing > 0 && number === statements.length) return {};
   if (offer?.statement.number !== number) {
-    const told = { statement: statements[number - 1] ?? null, remittance: remittances.get(number) ?? null };
-    return { ...told, ...findPage(settled.get(number) ?? [], after) };
+    const item = { statement: statements[number - 1] ?? null, remittance: remittances.get(number) ?? null };
+    return { ...item, ...findPage(settled.get(number) ?? [], after) };
   }
   if (reader === signerOf(step, held.account, held.account.right))
     offer.untilUs = Math.max(offer.untilUs, step.now.monoUs + READ_US);

@@ -53,9 +53,9 @@ export class History {
   /** Sums the records dated from `fromUs` until before `endUs`. */
   totals(fromUs: number, endUs: number): Totals {
     const totals = this.stored.totals(this.code, Math.max(0, fromUs), Math.min(END_US, endUs));
-    const isIn = ({ wallUs }: UsageRecord): boolean => wallUs >= fromUs && wallUs < endUs;
-    for (const use of this.removed.values()) if (isIn(use)) totals.add(Totals.of(use), -1);
-    for (const use of this.added) if (isIn(use)) totals.add(Totals.of(use));
+    const isInPeriod = ({ wallUs }: UsageRecord): boolean => wallUs >= fromUs && wallUs < endUs;
+    for (const use of this.removed.values()) if (isInPeriod(use)) totals.add(Totals.of(use), -1);
+    for (const use of this.added) if (isInPeriod(use)) totals.add(Totals.of(use));
     return totals;
   }
 

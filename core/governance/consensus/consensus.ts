@@ -91,7 +91,7 @@ export interface Progress {
 
 /** Starts a height. `wholeFrom` is the previous height's value, null after state loss, or 0 for a new validator. */
 export function beginHeight(height: number, wholeFrom: number | null): ConsensusState {
-  const isWhole = wholeFrom !== null && height >= wholeFrom;
+  const hasRecovered = wholeFrom !== null && height >= wholeFrom;
   return {
     height,
     round: 0,
@@ -101,8 +101,8 @@ export function beginHeight(height: number, wholeFrom: number | null): Consensus
     roundEndsUs: null,
     offers: [],
     votes: [],
-    isWhole,
-    entriesFrom: isWhole ? 0 : null,
+    isWhole: hasRecovered,
+    entriesFrom: hasRecovered ? 0 : null,
     wholeFrom,
     answers: [],
   };
@@ -116,39 +116,39 @@ export function trustsDisk(operators: number): boolean {
   return operators <= 3;
 }
 
-export function resumeHeight(closing: ConsensusState, operators: number): ConsensusState {
-  const awake = { ...closing, stepEndsUs: null, roundEndsUs: null };
-  if (trustsDisk(operators) && closing.isWhole) return awake;
+export function resumeHeight(consensus: ConsensusState, operators: number): ConsensusState {
+  const awake = { ...consensus, stepEndsUs: null, roundEndsUs: null };
+  if (trustsDisk(operators) && consensus.isWhole) return awake;
   return { ...awake, isWhole: false, entriesFrom: null, wholeFrom: null, answers: [] };
 }
 
 /** Records a recovery answer once all its documents have arrived. `round` is the sender's stored round, or 0. */
-export function addRecoveryAnswer(closing: ConsensusState, operator: Peer, round: number): ConsensusState {
-  if (closing.isWhole) return closing;
-  const others = closing.answers.filter((answer) => answer.operator !== operator);
-  return { ...closing, answers: [...others, { operator, round }] };
+export function addRecoveryAnswer(consensus: ConsensusState, operator: Peer, round: number): ConsensusState {
+  if (consensus.isWhole) return consensus;
+  const others = consensus.answers.filter((answer) => answer.operator !== operator);
+  return { ...consensus, answers: [...others, { operator, round }] };
 }
 
 /** Advances consensus. The caller must store the new state before it signs offers and votes or reveals the round. */
-export function advanceHeight(before: ConsensusState, sight: ConsensusInput, nowUs: number): Progress {
-  const groups = new VoteGroups(sight.operators, sight.offers, sight.votes);
-  const carried = groups.carried(true).find(({ entry }) => sight.isValid(entry) === true);
+export function advanceHeight(before: ConsensusState, input: ConsensusInput, nowUs: number): Progress {
+  const groups = new VoteGroups(input.operators, input.offers, input.votes);
+  const carried = groups.carried(true).find(({ entry }) => input.isValid(entry) === true);
   if (carried !== undefined) {
     const decided = { entry: carried.entry, votes: groups.proofOf(carried.round, carried.entry) };
     return { closing: before, decided, ask: [], wakeAtUs: NEVER_US };
   }
-  const closing: Draft = { ...before };
-  recover(closing, sight, groups);
-  const isDeciding = isAnythingToDecide(sight);
+  const consensus: Draft = { ...before };
+  recover(consensus, input, groups);
+  const isDeciding = isAnythingToDecide(input);
   if (isDeciding) {
-    advanceRounds(closing, sight, groups, nowUs);
-    if (closing.step === OFFER) offerAndPrevote(closing, sight, groups, nowUs);
-    if (closing.step === PREVOTE) precommit(closing, sight, groups, nowUs);
+    advanceRounds(consensus, input, groups, nowUs);
+    if (consensus.step === OFFER) offerAndPrevote(consensus, input, groups, nowUs);
+    if (consensus.step === PREVOTE) precommit(consensus, input, groups, nowUs);
   }
-  dropSigned(closing, sight);
-  const { stepEndsUs, roundEndsUs } = closing;
+  dropSigned(consensus, input);
+  const { stepEndsUs, roundEndsUs } = consensus;
   const wakeAtUs = isDeciding ? Math.min(stepEndsUs ?? NEVER_US, roundEndsUs ?? NEVER_US) : NEVER_US;
-  return { closing, decided: null, ask: operatorsToAsk(closing, sight, groups), wakeAtUs };
+  return { closing: consensus, decided: null, ask: operatorsToAsk(consensus, input, groups), wakeAtUs };
 }
 
 /** Rounds run only if a valid entry exists. Otherwise one Byzantine vote would keep all validators busy forever. */
@@ -161,25 +161,25 @@ function answersNeeded({ operators }: ConsensusInput): number {
   return operators.length - 1 - maxByzantine(operators.length);
 }
 
-function recover(closing: Draft, sight: ConsensusInput, groups: VoteGroups): void {
-  if (closing.isWhole) return;
-  const needed = answersNeeded(sight);
-  const answers = closing.answers.filter(({ operator }) => isOther(sight, operator));
-  if (closing.entriesFrom === null) {
+function recover(consensus: Draft, input: ConsensusInput, groups: VoteGroups): void {
+  if (consensus.isWhole) return;
+  const needed = answersNeeded(input);
+  const answers = consensus.answers.filter(({ operator }) => isOther(input, operator));
+  if (consensus.entriesFrom === null) {
     if (answers.length < needed) return;
     const shared = groups.sharedRound();
     const latest = groups.isQuorum(shared, true) ? shared + 1 : shared;
-    closing.entriesFrom = Math.max(closing.round, latest) + 2;
+    consensus.entriesFrom = Math.max(consensus.round, latest) + 2;
     // The other validators may be one height behind the height that this validator had reached before it lost its
     // state.
-    closing.wholeFrom ??= closing.height + 2;
+    consensus.wholeFrom ??= consensus.height + 2;
   }
-  const { entriesFrom } = closing;
+  const { entriesFrom } = consensus;
   if (answers.filter(({ round }) => round >= entriesFrom).length < needed) return;
-  closing.isWhole = true;
-  closing.answers = [];
+  consensus.isWhole = true;
+  consensus.answers = [];
   const [latest] = groups.carried(false);
-  if (latest !== undefined && latest.round >= (closing.locked?.round ?? 0)) closing.locked = latest;
+  if (latest !== undefined && latest.round >= (consensus.locked?.round ?? 0)) consensus.locked = latest;
 }
 
 function isOther({ operators, self }: ConsensusInput, operator: Peer): boolean {
@@ -187,43 +187,43 @@ function isOther({ operators, self }: ConsensusInput, operator: Peer): boolean {
 }
 
 /** Returns the operators that have not answered, or that have reached `entriesFrom` since they answered. */
-function operatorsToAsk(closing: Draft, sight: ConsensusInput, { latest }: VoteGroups): Peer[] {
-  if (closing.isWhole) return [];
-  const from = closing.entriesFrom;
-  return sight.operators.filter((operator) => {
-    if (operator === sight.self) return false;
-    const answer = closing.answers.find((one) => one.operator === operator);
+function operatorsToAsk(consensus: Draft, input: ConsensusInput, { latest }: VoteGroups): Peer[] {
+  if (consensus.isWhole) return [];
+  const from = consensus.entriesFrom;
+  return input.operators.filter((operator) => {
+    if (operator === input.self) return false;
+    const answer = consensus.answers.find((one) => one.operator === operator);
     if (answer === undefined) return true;
     return from !== null && answer.round < from && (latest.get(operator) ?? 0) >= from;
   });
 }
 
-function advanceRounds(closing: Draft, sight: ConsensusInput, groups: VoteGroups, nowUs: number): void {
+function advanceRounds(consensus: Draft, input: ConsensusInput, groups: VoteGroups, nowUs: number): void {
   const shared = groups.sharedRound();
-  if (shared > closing.round) beginRound(closing, shared);
-  if (!groups.isQuorum(closing.round, true)) return;
-  closing.roundEndsUs ??= nowUs + timeoutOf(closing, sight);
-  if (nowUs >= closing.roundEndsUs) beginRound(closing, closing.round + 1);
+  if (shared > consensus.round) beginRound(consensus, shared);
+  if (!groups.isQuorum(consensus.round, true)) return;
+  consensus.roundEndsUs ??= nowUs + timeoutOf(consensus, input);
+  if (nowUs >= consensus.roundEndsUs) beginRound(consensus, consensus.round + 1);
 }
 
-function beginRound(closing: Draft, round: number): void {
-  closing.round = round;
-  closing.step = OFFER;
-  closing.stepEndsUs = null;
-  closing.roundEndsUs = null;
+function beginRound(consensus: Draft, round: number): void {
+  consensus.round = round;
+  consensus.step = OFFER;
+  consensus.stepEndsUs = null;
+  consensus.roundEndsUs = null;
 }
 
 function timeoutOf({ round }: Draft, { waitUs, growthUs }: ConsensusInput): number {
   return waitUs + round * growthUs;
 }
 
-function offerAndPrevote(closing: Draft, sight: ConsensusInput, groups: VoteGroups, nowUs: number): void {
-  closing.stepEndsUs ??= nowUs + timeoutOf(closing, sight);
-  if (!votesForEntries(closing)) return vote(closing, sight, PREVOTE, NONE);
-  if (proposerOf(closing, sight) === sight.self) offer(closing, sight, groups);
-  const choice = choose(closing, sight, groups);
-  if (choice !== null) vote(closing, sight, PREVOTE, choice);
-  else if (nowUs >= closing.stepEndsUs) vote(closing, sight, PREVOTE, NONE);
+function offerAndPrevote(consensus: Draft, input: ConsensusInput, groups: VoteGroups, nowUs: number): void {
+  consensus.stepEndsUs ??= nowUs + timeoutOf(consensus, input);
+  if (!votesForEntries(consensus)) return vote(consensus, input, PREVOTE, NONE);
+  if (proposerOf(consensus, input) === input.self) offer(consensus, input, groups);
+  const choice = choose(consensus, input, groups);
+  if (choice !== null) vote(consensus, input, PREVOTE, choice);
+  else if (nowUs >= consensus.stepEndsUs) vote(consensus, input, PREVOTE, NONE);
 }
 
 function votesForEntries({ isWhole, entriesFrom, round }: Draft): boolean {
@@ -234,23 +234,23 @@ function proposerOf({ height, round }: Draft, { operators }: ConsensusInput): Pe
   return operators[(height + round) % operators.length];
 }
 
-function offer(closing: Draft, sight: ConsensusInput, groups: VoteGroups): void {
-  const { chain, self } = sight;
-  const { height, round } = closing;
+function offer(consensus: Draft, input: ConsensusInput, groups: VoteGroups): void {
+  const { chain, self } = input;
+  const { height, round } = consensus;
   const isOwn = (one: OfferTerms): boolean => one.operator === self && one.round === round;
-  if (closing.offers.some(isOwn) || sight.offers.some(isOwn)) return;
-  const valid = groups.carried(false).find((one) => one.round < round && sight.isValid(one.entry) === true);
-  const entry = valid?.entry ?? sight.entry;
+  if (consensus.offers.some(isOwn) || input.offers.some(isOwn)) return;
+  const valid = groups.carried(false).find((one) => one.round < round && input.isValid(one.entry) === true);
+  const entry = valid?.entry ?? input.entry;
   if (entry === null) return;
   const terms = { chain, height, round, operator: self, validRound: valid?.round ?? null, entry };
-  closing.offers = [...closing.offers, terms];
+  consensus.offers = [...consensus.offers, terms];
 }
 
 /** Returns the entry to prevote, NONE if no offer is acceptable, or null if the validator must wait for more input. */
-function choose(closing: Draft, sight: ConsensusInput, groups: VoteGroups): string | null {
-  const proposer = proposerOf(closing, sight);
-  const offers = sight.offers.filter((one) => one.round === closing.round && one.operator === proposer);
-  const verdicts = offers.map((one) => checkOffer(one, closing, sight, groups));
+function choose(consensus: Draft, input: ConsensusInput, groups: VoteGroups): string | null {
+  const proposer = proposerOf(consensus, input);
+  const offers = input.offers.filter((one) => one.round === consensus.round && one.operator === proposer);
+  const verdicts = offers.map((one) => checkOffer(one, consensus, input, groups));
   const good = offers.filter((_, i) => verdicts[i] === true).map(({ entry }) => entry);
   // If a Byzantine proposer made several offers, choose one independently of arrival order.
   if (good.length > 0) return good.reduce((least, entry) => (entry < least ? entry : least));
@@ -263,44 +263,44 @@ function checkOffer(
   { isValid }: ConsensusInput,
   groups: VoteGroups,
 ): boolean | null {
-  const isSound = isValid(entry);
-  if (isSound !== true) return isSound;
+  const isEntryValid = isValid(entry);
+  if (isEntryValid !== true) return isEntryValid;
   if (validRound === null) return locked === null || locked.entry === entry;
   if (validRound >= round) return false;
   if (!groups.isQuorum(validRound, false, entry)) return null;
   return locked === null || locked.entry === entry || locked.round <= validRound;
 }
 
-function precommit(closing: Draft, sight: ConsensusInput, groups: VoteGroups, nowUs: number): void {
-  const { round } = closing;
+function precommit(consensus: Draft, input: ConsensusInput, groups: VoteGroups, nowUs: number): void {
+  const { round } = consensus;
   const carried = groups
     .carried(false)
-    .find((one) => one.round === round && sight.isValid(one.entry) === true);
-  if (carried !== undefined && votesForEntries(closing)) {
-    closing.locked = carried;
-    return vote(closing, sight, PRECOMMIT, carried.entry);
+    .find((one) => one.round === round && input.isValid(one.entry) === true);
+  if (carried !== undefined && votesForEntries(consensus)) {
+    consensus.locked = carried;
+    return vote(consensus, input, PRECOMMIT, carried.entry);
   }
-  if (groups.isQuorum(round, false, NONE)) return vote(closing, sight, PRECOMMIT, NONE);
+  if (groups.isQuorum(round, false, NONE)) return vote(consensus, input, PRECOMMIT, NONE);
   if (!groups.isQuorum(round, false)) return;
-  closing.stepEndsUs ??= nowUs + timeoutOf(closing, sight);
-  if (nowUs >= closing.stepEndsUs) vote(closing, sight, PRECOMMIT, NONE);
+  consensus.stepEndsUs ??= nowUs + timeoutOf(consensus, input);
+  if (nowUs >= consensus.stepEndsUs) vote(consensus, input, PRECOMMIT, NONE);
 }
 
-function vote(closing: Draft, { chain, self }: ConsensusInput, step: number, entry: string): void {
-  const { height, round } = closing;
+function vote(consensus: Draft, { chain, self }: ConsensusInput, step: number, entry: string): void {
+  const { height, round } = consensus;
   const terms = { chain, height, round, operator: self, isPrecommit: step === PRECOMMIT, entry };
-  closing.votes = [...closing.votes, terms];
-  closing.step = step;
-  closing.stepEndsUs = null;
+  consensus.votes = [...consensus.votes, terms];
+  consensus.step = step;
+  consensus.stepEndsUs = null;
 }
 
 /** Drops pending offers and votes that are already in the archive or older than the previous round. */
-function dropSigned(closing: Draft, { offers, votes, self }: ConsensusInput): void {
-  const isRecent = ({ round }: { readonly round: number }): boolean => round >= closing.round - 1;
-  closing.offers = closing.offers.filter(
+function dropSigned(consensus: Draft, { offers, votes, self }: ConsensusInput): void {
+  const isRecent = ({ round }: { readonly round: number }): boolean => round >= consensus.round - 1;
+  consensus.offers = consensus.offers.filter(
     (own) => isRecent(own) && !offers.some((one) => one.operator === self && one.round === own.round),
   );
-  closing.votes = closing.votes.filter(
+  consensus.votes = consensus.votes.filter(
     (own) =>
       isRecent(own) &&
       !votes.some(

@@ -18,7 +18,7 @@ export interface ElectionBallots {
   readonly candidates: readonly Change[];
   /** Whether each candidate has agreed to stand, by naming itself on its own ballot. */
   readonly stands: readonly boolean[];
-  readonly papers: readonly WeightedBallot[];
+  readonly weightedBallots: readonly WeightedBallot[];
 }
 
 export function isElection({ changes }: Proposal): boolean {
@@ -29,10 +29,10 @@ export function readElection(
   { electorate }: Chain,
   { changes }: Proposal,
   polls: readonly Poll[],
-  contrary: CountedBallots,
+  conflicting: CountedBallots,
 ): ElectionBallots {
   const operators = electorate.map(({ operator }) => operator);
-  const { ballots, delegations } = listedIn(polls, operators, contrary);
+  const { ballots, delegations } = listedIn(polls, operators, conflicting);
   const isOnOwn = ({ subject }: Change, place: number): boolean =>
     ballots.some(({ operator, choice }) => operator === subject && choice.includes(place));
   const isFirst = ({ subject }: Change, place: number): boolean =>
@@ -40,7 +40,7 @@ export function readElection(
   return {
     candidates: changes,
     stands: changes.map((one, place) => isFirst(one, place) && isOnOwn(one, place)),
-    papers: weighBallots(operators, ballots, delegations).map(({ choice, votes }) => ({
+    weightedBallots: weighBallots(operators, ballots, delegations).map(({ choice, votes }) => ({
       choice: choice.filter((place) => place < changes.length),
       votes,
     })),
@@ -50,11 +50,11 @@ export function readElection(
 export function countElection(
   electorate: number,
   track: Track,
-  { papers, stands }: Pick<ElectionBallots, 'papers' | 'stands'>,
+  { weightedBallots, stands }: Pick<ElectionBallots, 'weightedBallots' | 'stands'>,
 ): Count {
   const sumOf = (some: readonly WeightedBallot[]): number => some.reduce((sum, { votes }) => sum + votes, 0);
-  const yes = sumOf(papers.filter(({ choice }) => choice.length > 0));
-  const abstained = sumOf(papers) - yes;
+  const yes = sumOf(weightedBallots.filter(({ choice }) => choice.length > 0));
+  const abstained = sumOf(weightedBallots) - yes;
   const isQuorum = hasQuorum(track, yes + abstained, electorate);
   const outcome = yes > 0 && stands.includes(true) ? PASSED : REJECTED;
   return { outcome: isQuorum ? outcome : NO_QUORUM, yes, no: 0, abstained, electorate };
@@ -73,26 +73,26 @@ export function fillSeats(
   pure: Pure,
   chain: Chain,
   rules: Rules,
-  { candidates, stands, papers }: ElectionBallots,
+  { candidates, stands, weightedBallots }: ElectionBallots,
   terms: Omit<Effect, 'change' | 'untilWallUs'>,
   untilWallUs: (order: number) => number,
 ): Effect[] {
   const [region] = regionsOf(chain.charter.scope);
   const seats = sittingBy(region, rules);
   const sitting = seats.flatMap((one) => one ?? []);
-  const isOf =
+  const hasSubject =
     (subject: Peer | null) =>
     (one: Change): boolean =>
       one.subject === subject;
   // Include the sitting members from earlier elections, who are not candidates on these ballots.
-  const all = [...candidates, ...sitting.filter(({ subject }) => !candidates.some(isOf(subject)))];
+  const all = [...candidates, ...sitting.filter(({ subject }) => !candidates.some(hasSubject(subject)))];
   const controllers = all.map(({ what, name, subject }) => {
     const controller = CHANGES[what] === 'seat' ? controllerOfSeat(name) : name;
     return controller || String(subject);
   });
   const options = all.map(({ subject }, place): Candidate => {
-    const isFirst = all.findIndex(isOf(subject)) === place;
-    const isSitting = isFirst && sitting.some(isOf(subject));
+    const isFirst = all.findIndex(hasSubject(subject)) === place;
+    const isSitting = isFirst && sitting.some(hasSubject(subject));
     return {
       standing: isSitting ? SEATED : stands[place] ? RUNNING : WITHDRAWN,
       controller: controllers.indexOf(controllers[place]),
@@ -100,7 +100,7 @@ export function fillSeats(
     };
   });
   const method = { ...rules.election, seats: SEATS_OF_REGION };
-  const { elected } = elect(method, options, papers, lotterySeedOf(chain));
+  const { elected } = elect(method, options, weightedBallots, lotterySeedOf(chain));
   const vacant = seats.flatMap((one, i) => (one === undefined ? [i + 1] : []));
   return elected.map((place, order) => {
     const { name, subject, teller } = candidates[place];

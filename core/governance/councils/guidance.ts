@@ -73,6 +73,6 @@ function isSameThing(one: DecidedSetting, other: DecidedSetting): boolean {
 }
 
 function isBeyond({ what, name, value }: DecidedSetting, limit: DecidedSetting): boolean {
-  const isAbout = CHANGES[what] === 'parameter' && CHANGES[limit.what] === 'limit';
-  return isAbout && limit.name.split('.')[0] === name && clampToLimit(limit, value!) !== value;
+  const isParameterLimit = CHANGES[what] === 'parameter' && CHANGES[limit.what] === 'limit';
+  return isParameterLimit && limit.name.split('.')[0] === name && clampToLimit(limit, value!) !== value;
 }

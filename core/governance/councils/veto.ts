@@ -15,7 +15,7 @@ export function isVetoed(
   { changes }: Proposal,
   track: Track,
   polls: readonly Poll[],
-  contrary: CountedBallots,
+  conflicting: CountedBallots,
 ): boolean {
   const { charter, electorate } = chain;
   if (!isOfCouncil(charter) || track.endsEarly || !changes.some((change) => isSovereign(chain, change)))
@@ -23,7 +23,7 @@ export function isVetoed(
   const { ballots, delegations } = listedIn(
     polls,
     electorate.map(({ operator }) => operator),
-    contrary,
+    conflicting,
   );
   return regionsOf(charter.scope).some((region) => {
     const seats = electorate

@@ -15,21 +15,21 @@ import type { Chain } from './chain.ts';
  * Returns the seat of another operator for whom the node validates now, or will validate once a timelock or a temporary
  * removal ends. Returns undefined if the operator may appoint the node.
  */
-export function findOtherSeat(chain: Chain, operator: Peer, teller: Peer): Seat | undefined {
+export function findOtherSeat(chain: Chain, operator: Peer, validator: Peer): Seat | undefined {
   for (let { rules } = chain; ; rules = rulesAt(chain, chain.effects, rules.untilWallUs)) {
-    const seat = rules.seats.find((one) => one.teller === teller && one.operator !== operator);
+    const seat = rules.seats.find((one) => one.teller === validator && one.operator !== operator);
     if (seat !== undefined || rules.untilWallUs >= NEVER_US) return seat;
   }
 }
 
 /** Selects each operator's latest new appointment of a free node. If several name one node, the first seat gets it. */
-export function selectAppointments(chain: Chain, heard: readonly Appointment[]): Appointment[] {
+export function selectAppointments(chain: Chain, received: readonly Appointment[]): Appointment[] {
   const selected: Appointment[] = [];
   for (const { operator } of chain.rules.seats) {
     const known = chain.appointed.get(operator)?.version ?? 0;
     const isFree = ({ teller }: Appointment): boolean =>
       selected.every((one) => one.teller !== teller) && findOtherSeat(chain, operator, teller) === undefined;
-    const latest = heard
+    const latest = received
       .filter((one) => one.operator === operator && one.version > known)
       .sort((left, right) => right.version - left.version)
       .find(isFree);

@@ -20,10 +20,10 @@ const MAX_HEIGHT = 1 << 16;
 
 type Named = readonly [name: string, document: GovernanceDocument];
 
-/** Lazily built sorted lists of the open documents: `named` has hashes and documents, `said` only their contents. */
+/** Lazily built sorted lists of the open documents: `named` has hashes and documents, `documentsByKind` only their contents. */
 export interface Order {
   readonly named: Map<'all' | keyof GovernanceDocument, readonly Named[]>;
-  readonly said: Map<keyof GovernanceDocument, readonly unknown[]>;
+  readonly documentsByKind: Map<keyof GovernanceDocument, readonly unknown[]>;
 }
 
 /** A node's documents for one decision log. The archives of all correct nodes converge. */
@@ -79,7 +79,7 @@ export function openArchive(pure: Pure, genesis: Genesis, charter: Charter): Arc
     open: new Map(),
     heard: new Map(),
     chain: beginChain(pure, genesis, charter),
-    order: { named: new Map(), said: new Map() },
+    order: { named: new Map(), documentsByKind: new Map() },
   };
 }
 
@@ -132,7 +132,10 @@ export function addDocument(
 /** Updates the sorted lists incrementally. Sorting after each change is too slow with many voters. */
 function reorder(archive: Archive, name: string, document: GovernanceDocument): void {
   const sort = documentKindOf(document) as keyof GovernanceDocument;
-  const order = { named: new Map(archive.order.named), said: new Map(archive.order.said) };
+  const order = {
+    named: new Map(archive.order.named),
+    documentsByKind: new Map(archive.order.documentsByKind),
+  };
   const now: Named[] = archive.open.has(name) ? [[name, document]] : [];
   for (const which of ['all', sort] as const) {
     const before = order.named.get(which);
@@ -140,7 +143,7 @@ function reorder(archive: Archive, name: string, document: GovernanceDocument): 
     const at = placeIn(before, name);
     order.named.set(which, before.toSpliced(at, before[at]?.[0] === name ? 1 : 0, ...now));
   }
-  order.said.delete(sort);
+  order.documentsByKind.delete(sort);
   archive.order = order;
 }
 
@@ -175,10 +178,13 @@ export function openDocumentsOf<S extends keyof GovernanceDocument>(
   archive: Archive,
   sort: S,
 ): readonly NonNullable<GovernanceDocument[S]>[] {
-  let said = archive.order.said.get(sort);
-  if (said === undefined)
-    archive.order.said.set(sort, (said = sortedOpenDocuments(archive, sort).map((named) => named[1][sort])));
-  return said as readonly NonNullable<GovernanceDocument[S]>[];
+  let cached = archive.order.documentsByKind.get(sort);
+  if (cached === undefined)
+    archive.order.documentsByKind.set(
+      sort,
+      (cached = sortedOpenDocuments(archive, sort).map((named) => named[1][sort])),
+    );
+  return cached as readonly NonNullable<GovernanceDocument[S]>[];
 }
 
 export function dropDocument({ archive, keep }: ArchiveContext, name: string): void {

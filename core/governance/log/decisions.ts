@@ -142,16 +142,18 @@ function findChosen(
   before: Chain,
   rivals: readonly Decision[],
 ): Decision | undefined {
-  const liars = new Set(
+  const equivocators = new Set(
     findEquivocations(rivals.flatMap(({ votes }) => votes)).map(([{ operator }]) => operator),
   );
-  const others = before.electorate.filter(({ operator }) => !liars.has(operator));
-  const judges = others.length > 0 ? others : before.electorate;
-  const said = openDocumentsOf(archive, 'resolution').filter(({ height }) => height === before.height + 1);
+  const others = before.electorate.filter(({ operator }) => !equivocators.has(operator));
+  const resolvers = others.length > 0 ? others : before.electorate;
+  const resolutions = openDocumentsOf(archive, 'resolution').filter(
+    ({ height }) => height === before.height + 1,
+  );
   return rivals.find(({ entry }) => {
     const name = nameOf(pure, 'entry', entry);
     const isChosenBy = (operator: Peer): boolean =>
-      said.some((one) => one.operator === operator && one.entry === name);
-    return judges.every(({ operator }) => isChosenBy(operator));
+      resolutions.some((one) => one.operator === operator && one.entry === name);
+    return resolvers.every(({ operator }) => isChosenBy(operator));
   });
 }

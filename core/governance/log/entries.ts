@@ -64,7 +64,12 @@ function mayPropose(chain: Chain, proposal: Proposal): boolean {
 }
 
 /** Builds the entry that counts a proposal. Returns null until a quorum's final polls and their ballots have arrived. */
-export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: EntryEvidence): Entry | null {
+export function makeEntry(
+  pure: Pure,
+  chain: Chain,
+  proposal: Proposal,
+  received: EntryEvidence,
+): Entry | null {
   const id = nameOf(pure, 'proposal', proposal);
   const track = trackOf(chain, proposal);
   if (track === undefined || isCounted(chain, id) || !mayPropose(chain, proposal)) return null;
@@ -73,11 +78,11 @@ export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: E
   const operators = chain.electorate.map(({ operator }) => operator);
   const { closesWallUs, earlyWallUs } = scheduleOf(chain, id, proposal, track);
   const known = {
-    ballots: heard.ballots.filter((one) => one.proposal === id),
-    delegations: heard.delegations,
+    ballots: received.ballots.filter((one) => one.proposal === id),
+    delegations: received.delegations,
   };
   const voters = votersOn(pure, chain, proposal);
-  const all = pollsOf(operators, id, heard.polls, false);
+  const all = pollsOf(operators, id, received.polls, false);
   const named = track.endsEarly ? findEvidence(all, operators, known) : null;
   // The other seats must not end a review before its reviewers have voted.
   const isDone =
@@ -85,20 +90,20 @@ export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: E
     (chain.rules.council === null || isCertainToPass(track, voters, named.ballots)) &&
     isCertainToPass(track, operators, [...listedIn(all, operators).ballots, ...named.ballots]);
   const last = isDone ? all : all.filter(({ wallUs }) => wallUs >= closesWallUs);
-  const tellers = last.map(({ operator }) => operator);
+  const validators = last.map(({ operator }) => operator);
   if (last.length < quorumOfChain(chain)) return null;
-  const early = earlyWallUs === null ? [] : pollsOf(tellers, id, heard.polls, true);
+  const early = earlyWallUs === null ? [] : pollsOf(validators, id, received.polls, true);
   const polls = [...early, ...last];
   const found = findEvidence(polls, operators, known);
   if (found === null) return null;
-  const contrary = findConflicting({ polls, ...found }, operators);
+  const conflicting = findConflicting({ polls, ...found }, operators);
   const dates = last.map((poll) => poll.wallUs);
   const wallUs = Math.max(chain.wallUs, quantile(dates, 0.5));
   const count = isDeclaration(chain, proposal)
     ? countDeclaration(pure, chain, proposal, wallUs)
     : isElection(proposal)
-      ? countElection(operators.length, track, readElection(chain, proposal, polls, contrary))
-      : countPolls(track, operators, polls, earlyWallUs === null, voters, contrary);
+      ? countElection(operators.length, track, readElection(chain, proposal, polls, conflicting))
+      : countPolls(track, operators, polls, earlyWallUs === null, voters, conflicting);
   return {
     chain: chain.id,
     height: chain.height + 1,
@@ -113,7 +118,7 @@ export function makeEntry(pure: Pure, chain: Chain, proposal: Proposal, heard: E
     ),
     appointments: [],
     count:
-      count.outcome === PASSED && isVetoed(chain, proposal, track, polls, contrary)
+      count.outcome === PASSED && isVetoed(chain, proposal, track, polls, conflicting)
         ? { ...count, outcome: REJECTED }
         : count,
     wallUs,
@@ -142,12 +147,12 @@ function sortCanonically<T extends { readonly operator: Peer }>(
 }
 
 /** Builds the entry that records new validator appointments, or returns null if there are none. */
-export function makeRoster(chain: Chain, heard: readonly Appointment[]): Entry | null {
+export function makeRoster(chain: Chain, received: readonly Appointment[]): Entry | null {
   const appointments = chain.rules.seats.flatMap(({ operator }) => {
     const known = chain.appointed.get(operator)?.version ?? 0;
     const isTaken = ({ teller }: Appointment): boolean =>
       chain.rules.seats.some((seat) => seat.teller === teller && seat.operator !== operator);
-    const newer = heard.filter((one) => one.operator === operator && one.version > known && !isTaken(one));
+    const newer = received.filter((one) => one.operator === operator && one.version > known && !isTaken(one));
     return newer.sort((left, right) => right.version - left.version).slice(0, 1);
   });
   if (appointments.length === 0) return null;

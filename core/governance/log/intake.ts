@@ -29,12 +29,12 @@ export function acceptDocument(keeper: ArchiveContext, document: GovernanceDocum
   if (document.decision !== null) return acceptDecision(keeper, name, document.decision);
   const fault = findDocumentFault(keeper, name, document);
   if (fault !== null) return fault;
-  const crowd = groupOf(document);
+  const quotaGroup = groupOf(document);
   const sort = documentKindOf(document) as keyof GovernanceDocument;
-  const others = sortedOpenDocuments(archive, sort).filter((other) => groupOf(other[1]).of === crowd.of);
+  const others = sortedOpenDocuments(archive, sort).filter((other) => groupOf(other[1]).of === quotaGroup.of);
   const all = [...others, [name, document] as const].sort((left, right) => compare(left, right));
   const latest = Math.max(...all.map(([, one]) => groupOf(one).version));
-  const left = all.filter(([, one]) => groupOf(one).version === latest).slice(0, crowd.most);
+  const left = all.filter(([, one]) => groupOf(one).version === latest).slice(0, quotaGroup.most);
   if (!left.some(([one]) => one === name)) return because('document-limit');
   for (const [one] of others) if (!left.some(([kept]) => kept === one)) dropDocument(keeper, one);
   storeDocument(keeper, name, document);
@@ -66,31 +66,36 @@ interface QuotaGroup {
 const groupCache = new WeakMap<GovernanceDocument, QuotaGroup>();
 
 function groupOf(document: GovernanceDocument): QuotaGroup {
-  let crowd = groupCache.get(document);
-  if (crowd === undefined) groupCache.set(document, (crowd = findGroup(document)));
-  return crowd;
+  let quotaGroup = groupCache.get(document);
+  if (quotaGroup === undefined) groupCache.set(document, (quotaGroup = findGroup(document)));
+  return quotaGroup;
 }
 
 function findGroup(document: GovernanceDocument): QuotaGroup {
   const { proposal, ballot, delegation, appointment, poll, offer, vote, resolution, position, comment } =
     document;
-  const crowd = (of: string, most: number, place = 0, version = 0): QuotaGroup => ({
+  const quotaGroup = (of: string, most: number, place = 0, version = 0): QuotaGroup => ({
     of,
     most,
     place,
     version,
   });
-  if (proposal !== null) return crowd(`proposal ${proposal.author}`, MAX_OPEN, proposal.wallUs);
-  if (ballot !== null) return crowd(`ballot ${ballot.operator} ${ballot.proposal}`, 2);
-  if (delegation !== null) return crowd(`delegation ${delegation.operator}`, 2, 0, delegation.version);
-  if (appointment !== null) return crowd(`appointment ${appointment.operator}`, 2, 0, appointment.version);
+  if (proposal !== null) return quotaGroup(`proposal ${proposal.author}`, MAX_OPEN, proposal.wallUs);
+  if (ballot !== null) return quotaGroup(`ballot ${ballot.operator} ${ballot.proposal}`, 2);
+  if (delegation !== null) return quotaGroup(`delegation ${delegation.operator}`, 2, 0, delegation.version);
+  if (appointment !== null)
+    return quotaGroup(`appointment ${appointment.operator}`, 2, 0, appointment.version);
   if (poll !== null)
-    return crowd(`poll ${poll.operator} ${poll.isEarly ? 'early' : ''} ${poll.proposal}`, 2, -poll.wallUs);
-  if (offer !== null) return crowd(`offer ${offer.operator}`, MAX_OFFERS, -offer.round);
-  if (vote !== null) return crowd(`vote ${vote.operator}`, MAX_VOTES, -vote.round);
-  if (resolution !== null) return crowd(`resolution ${resolution.operator} ${resolution.height}`, 1);
-  if (comment !== null) return crowd(`comment ${comment.operator}`, MAX_COMMENTS, -comment.wallUs);
+    return quotaGroup(
+      `poll ${poll.operator} ${poll.isEarly ? 'early' : ''} ${poll.proposal}`,
+      2,
+      -poll.wallUs,
+    );
+  if (offer !== null) return quotaGroup(`offer ${offer.operator}`, MAX_OFFERS, -offer.round);
+  if (vote !== null) return quotaGroup(`vote ${vote.operator}`, MAX_VOTES, -vote.round);
+  if (resolution !== null) return quotaGroup(`resolution ${resolution.operator} ${resolution.height}`, 1);
+  if (comment !== null) return quotaGroup(`comment ${comment.operator}`, MAX_COMMENTS, -comment.wallUs);
   if (position !== null)
-    return crowd(`position ${position.operator} ${position.isQuestion}`, 1, 0, position.version);
-  return crowd('decision', Infinity);
+    return quotaGroup(`position ${position.operator} ${position.isQuestion}`, 1, 0, position.version);
+  return quotaGroup('decision', Infinity);
 }

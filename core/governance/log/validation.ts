@@ -59,8 +59,8 @@ export function findDocumentFault(
   if ((offer ?? vote ?? position)!.height !== chain.height + 1) return because('other-height');
   if (vote !== null) return isSignedByValidator(pure, chain, 'vote', vote) ? null : FORGED;
   if (position !== null) return isSignedByValidator(pure, chain, 'position', position) ? null : FORGED;
-  const isWhole = nameOf(pure, 'entry', offer!.content) === offer!.entry;
-  return isWhole && isSignedByValidator(pure, chain, 'offer', offer!) ? null : FORGED;
+  const matchesHash = nameOf(pure, 'entry', offer!.content) === offer!.entry;
+  return matchesHash && isSignedByValidator(pure, chain, 'offer', offer!) ? null : FORGED;
 }
 
 /** Number of recently counted proposals that still accept comments. */

@@ -117,8 +117,8 @@ export function sortEffects(effects: readonly Effect[]): Effect[] {
 export function keyOf({ what, name, subject }: Change): string {
   if (CHANGES[what] === 'join') return `join ${keyOfJoinTarget(name)}`;
   if (['seat', 'recall'].includes(CHANGES[what])) return `seat ${placeOfSeat(name)}`;
-  const thing = subject === null ? name : String(subject);
-  return `${CHANGES[what].replace(/^(admit|remove)-/, '')} ${thing}`;
+  const target = subject === null ? name : String(subject);
+  return `${CHANGES[what].replace(/^(admit|remove)-/, '')} ${target}`;
 }
 
 interface Draft {

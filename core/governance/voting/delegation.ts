@@ -29,7 +29,7 @@ export function weighBallots(
 ): WeightedBallot[] {
   const places = new Map<Peer, number>();
   for (let i = 0; i < electorate.length; i++) places.set(electorate[i], i);
-  const said = findBallots(places, ballots);
+  const castBallots = findBallots(places, ballots);
   const votes = new Array<number>(electorate.length).fill(1);
   const weighted = weights?.slice();
   const carry = (from: number, to: number): void => {
@@ -38,20 +38,20 @@ export function weighBallots(
   };
   if (delegations.length > 0) {
     const delegates = findDelegates(places, delegations);
-    followChains(said, delegates);
+    followChains(castBallots, delegates);
     const most = 1 + limit;
     // Without weights, it does not matter which delegators exceed the limit, because they would all cast the same vote.
     for (let i = 0; i < votes.length; i++) {
       const delegate = delegates[i];
-      if (said[i] === undefined && delegate >= 0 && votes[delegate] < most) carry(i, delegate);
+      if (castBallots[i] === undefined && delegate >= 0 && votes[delegate] < most) carry(i, delegate);
     }
   }
-  const papers: WeightedBallot[] = [];
+  const weightedBallots: WeightedBallot[] = [];
   for (let i = 0; i < votes.length; i++) {
-    const ballot = said[i];
-    if (ballot) papers.push({ choice: ballot.choice, votes: (weighted ?? votes)[i] });
+    const ballot = castBallots[i];
+    if (ballot) weightedBallots.push({ choice: ballot.choice, votes: (weighted ?? votes)[i] });
   }
-  return papers;
+  return weightedBallots;
 }
 
 /** Returns the maximum number of delegated votes per delegate (R8.2-8). */
@@ -75,15 +75,15 @@ export function listDelegates(
 type BallotsByOperator = (ListedBallot | null | undefined)[];
 
 function findBallots(places: ReadonlyMap<Peer, number>, ballots: readonly ListedBallot[]): BallotsByOperator {
-  const said: BallotsByOperator = new Array<undefined>(places.size).fill(undefined);
+  const castBallots: BallotsByOperator = new Array<undefined>(places.size).fill(undefined);
   for (const ballot of ballots) {
     const place = places.get(ballot.operator);
     if (place === undefined) continue;
-    const other = said[place];
-    if (other === undefined) said[place] = ballot;
-    else if (other !== null && !isSameChoice(other.choice, ballot.choice)) said[place] = null;
+    const other = castBallots[place];
+    if (other === undefined) castBallots[place] = ballot;
+    else if (other !== null && !isSameChoice(other.choice, ballot.choice)) castBallots[place] = null;
   }
-  return said;
+  return castBallots;
 }
 
 export function isSameChoice(one: readonly number[], other: readonly number[]): boolean {
@@ -109,21 +109,21 @@ function findDelegates(
 }
 
 /** Resolves each delegation chain to the operator that voted. Path compression keeps this linear. */
-function followChains(said: BallotsByOperator, delegates: number[]): void {
+function followChains(castBallots: BallotsByOperator, delegates: number[]): void {
   const walks = new Array<number>(delegates.length).fill(NOBODY);
   for (let start = 0; start < delegates.length; start++) {
     let end = start;
-    while (end >= 0 && said[end] === undefined && walks[end] !== start) {
+    while (end >= 0 && castBallots[end] === undefined && walks[end] !== start) {
       walks[end] = start;
       end = delegates[end];
     }
-    const speaker = end >= 0 && said[end] ? end : NOBODY;
+    const speaker = end >= 0 && castBallots[end] ? end : NOBODY;
     for (let at = start; at !== end;) {
       const next = delegates[at];
       delegates[at] = speaker;
       at = next;
     }
-    const isCycle = end >= 0 && said[end] === undefined;
+    const isCycle = end >= 0 && castBallots[end] === undefined;
     if (isCycle) delegates[end] = NOBODY;
   }
 }

@@ -17,21 +17,21 @@ export interface Result {
 export function elect(
   election: Election,
   candidates: readonly Candidate[],
-  papers: readonly WeightedBallot[],
+  weightedBallots: readonly WeightedBallot[],
   lot: number,
 ): Result {
   const seats = new Seats(election, candidates);
   const draws = candidates.map(({ rank }) => mixInteger(mixInteger(0, lot), rank));
   if (election.method === TRANSFERABLE) {
-    const count = new TransferCount(seats, papers, draws);
+    const count = new TransferCount(seats, weightedBallots, draws);
     count.run();
     return { elected: seats.elected, stages: count.stages };
   }
   const votes = candidates.map(() => 0);
   if (election.method === PLURALITY) {
-    for (const paper of papers) {
-      const first = firstPreference(paper.choice, seats.contenders);
-      if (first !== NOBODY) votes[first] += paper.votes;
+    for (const ballot of weightedBallots) {
+      const first = firstPreference(ballot.choice, seats.contenders);
+      if (first !== NOBODY) votes[first] += ballot.votes;
     }
   }
   const order = [...seats.contenders].sort(

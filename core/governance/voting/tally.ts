@@ -26,16 +26,16 @@ export interface CountedBallots {
   readonly delegations: readonly ListedDelegation[];
 }
 
-const NOTHING_CONTRARY: CountedBallots = { ballots: [], delegations: [] };
+const NO_CONFLICTS: CountedBallots = { ballots: [], delegations: [] };
 
 /**
  * Returns the ballots and delegations listed in more than a third of the operators' polls, or in any poll if there are
- * at most three operators (R8.2-5). `contrary` adds conflicting documents; see evidence.ts.
+ * at most three operators (R8.2-5). `conflicting` adds conflicting documents; see evidence.ts.
  */
 export function listedIn(
   polls: readonly Poll[],
   operators: readonly Peer[],
-  contrary = NOTHING_CONTRARY,
+  conflicting = NO_CONFLICTS,
 ): CountedBallots {
   const known = new Set(operators);
   // Group polls by validator, so that each validator counts once per ballot.
@@ -44,10 +44,10 @@ export function listedIn(
     .sort((left, right) => left.operator - right.operator);
   const least = operators.length <= 3 ? 1 : Math.floor(operators.length / 3) + 1;
   return {
-    ballots: [...findListed(sorted, ({ ballots }) => ballots, isSameBallot, least), ...contrary.ballots],
+    ballots: [...findListed(sorted, ({ ballots }) => ballots, isSameBallot, least), ...conflicting.ballots],
     delegations: [
       ...findListed(sorted, ({ delegations }) => delegations, isSameDelegation, least),
-      ...contrary.delegations,
+      ...conflicting.delegations,
     ],
   };
 }
@@ -59,16 +59,17 @@ function findListed<T extends { readonly operator: Peer }>(
   least: number,
 ): T[] {
   const heard: T[] = [];
-  const said = new Map<Peer, { what: T; lastTeller: Peer; tellers: number }[]>();
+  const reports = new Map<Peer, { what: T; lastValidator: Peer; validators: number }[]>();
   for (const poll of polls) {
     for (const what of listOf(poll)) {
-      let ofOperator = said.get(what.operator);
-      if (ofOperator === undefined) said.set(what.operator, (ofOperator = []));
+      let ofOperator = reports.get(what.operator);
+      if (ofOperator === undefined) reports.set(what.operator, (ofOperator = []));
       let count = ofOperator.find((one) => isSame(one.what, what));
-      if (count?.lastTeller === poll.operator) continue;
-      if (count === undefined) ofOperator.push((count = { what, lastTeller: poll.operator, tellers: 0 }));
-      count.lastTeller = poll.operator;
-      if (++count.tellers === least) heard.push(what);
+      if (count?.lastValidator === poll.operator) continue;
+      if (count === undefined)
+        ofOperator.push((count = { what, lastValidator: poll.operator, validators: 0 }));
+      count.lastValidator = poll.operator;
+      if (++count.validators === least) heard.push(what);
     }
   }
   return heard;
@@ -92,11 +93,15 @@ export function countBallots(
 }
 
 /** Counts weighted ballots. `electorate` is the total weight of all eligible operators. */
-export function countVotes(track: Track, electorate: number, papers: readonly WeightedBallot[]): Count {
+export function countVotes(
+  track: Track,
+  electorate: number,
+  weightedBallots: readonly WeightedBallot[],
+): Count {
   let yes = 0;
   let no = 0;
   let abstained = 0;
-  for (const { choice, votes } of papers) {
+  for (const { choice, votes } of weightedBallots) {
     if (choice.length === 1 && choice[0] === YES) yes += votes;
     else if (choice.length === 1 && choice[0] === NO) no += votes;
     else abstained += votes;
@@ -144,14 +149,14 @@ export function countPolls(
   wasExtended: boolean,
   /** The operators whose ballots count. */
   voters = electorate,
-  contrary = NOTHING_CONTRARY,
+  conflicting = NO_CONFLICTS,
 ): Count {
   const countHeard = (some: readonly Poll[]): Count => {
-    const { ballots, delegations } = listedIn(some, electorate, contrary);
+    const { ballots, delegations } = listedIn(some, electorate, conflicting);
     return countBallots(track, voters, ballots, delegations);
   };
-  const tellers = new Set(polls.filter(({ isEarly }) => !isEarly).map(({ operator }) => operator));
-  const own = polls.filter(({ operator }) => tellers.has(operator));
+  const validators = new Set(polls.filter(({ isEarly }) => !isEarly).map(({ operator }) => operator));
+  const own = polls.filter(({ operator }) => validators.has(operator));
   // Include early polls, because after a clock jump a validator's final poll may have the older date.
   const count = countHeard(own);
   if (wasExtended || track.swingUs === 0) return count;

@@ -24,7 +24,7 @@ export class TransferCount {
   readonly stages: Stage[] = [];
   readonly quota: number;
   private readonly seats: Seats;
-  private readonly papers: readonly WeightedBallot[];
+  private readonly weightedBallots: readonly WeightedBallot[];
   private readonly draws: readonly number[];
   private readonly votes: number[];
   /** For each ballot, its current candidate and its value per vote. */
@@ -32,19 +32,19 @@ export class TransferCount {
   private readonly values: number[];
 
   /** `draws` breaks ties that persist through all stages; the lowest wins. */
-  constructor(seats: Seats, papers: readonly WeightedBallot[], draws: readonly number[]) {
+  constructor(seats: Seats, weightedBallots: readonly WeightedBallot[], draws: readonly number[]) {
     const places = [...seats.contenders, ...seats.sitting];
     this.seats = seats;
-    this.papers = papers;
+    this.weightedBallots = weightedBallots;
     this.draws = draws;
     this.votes = draws.map(() => 0);
-    this.holders = papers.map(({ choice }) => firstPreference(choice, places));
-    this.values = papers.map(() => UNITS_PER_VOTE);
+    this.holders = weightedBallots.map(({ choice }) => firstPreference(choice, places));
+    this.values = weightedBallots.map(() => UNITS_PER_VOTE);
     let valid = 0;
     for (const [i, holder] of this.holders.entries()) {
       if (holder === NOBODY) continue;
-      valid += papers[i].votes;
-      this.votes[holder] += papers[i].votes * UNITS_PER_VOTE;
+      valid += weightedBallots[i].votes;
+      this.votes[holder] += weightedBallots[i].votes * UNITS_PER_VOTE;
     }
     const allSeats = seats.vacant + seats.sitting.length;
     this.quota = (Math.floor(valid / (allSeats + 1)) + 1) * UNITS_PER_VOTE;
@@ -84,9 +84,9 @@ export class TransferCount {
   /** Transfers all but `left` of a candidate's votes. */
   private transfer(from: number, left: number): void {
     const had = this.votes[from];
-    for (let i = 0; i < this.papers.length; i++) {
+    for (let i = 0; i < this.weightedBallots.length; i++) {
       if (this.holders[i] !== from) continue;
-      const { choice, votes } = this.papers[i];
+      const { choice, votes } = this.weightedBallots[i];
       const to = firstPreference(choice, this.seats.contenders);
       const value = had === 0 ? 0 : Math.floor((this.values[i] * (had - left)) / had);
       this.holders[i] = to;

@@ -144,9 +144,9 @@ export function onPodKey(step: Step, pods: PodHost, envelope: Envelope): void {
   const wanted = envelope.body as PodKeyWanted;
   const { owner, number } = wanted.policy.terms;
   const pod = podIdOf(node.pure, owner, number);
-  const wrong = findKeyFault(node, pods, now, wanted, envelope, pod);
-  if (wrong !== null) {
-    refuse(step, envelope, wrong);
+  const problem = findKeyFault(node, pods, now, wanted, envelope, pod);
+  if (problem !== null) {
+    refuse(step, envelope, problem);
     return;
   }
   const entry = openPod(step, pods, pod, wanted.policy);
@@ -188,8 +188,8 @@ function findKeyFault(
   const { policy, region, notAfterWallUs } = wanted;
   const { terms } = policy;
   const entry = pods.entries.get(pod);
-  const wrong = findWriterFault(node, now, policy, notAfterWallUs, envelope.origin, entry);
-  if (wrong !== null) return wrong;
+  const problem = findWriterFault(node, now, policy, notAfterWallUs, envelope.origin, entry);
+  if (problem !== null) return problem;
   if (!pods.areKeysListed || (entry !== undefined && entry.destroying !== 0))
     return fault(NOT_READY, because('keys-busy'));
   if (pods.keyAsks.size >= node.config.parameters.maxPodRequests)
@@ -271,8 +271,9 @@ export function pushKeys(
     const agreement = pods.peerHosts.get(peer)?.agreement ?? '';
     const other = entry.others.get(peer);
     const lacking = entry.keys.filter((keyId) => other === undefined || !other.keys.includes(keyId));
-    const isTold = other !== undefined && other.keyToldUs > 0 && now.monoUs - other.keyToldUs < RETRY_US;
-    if (!mayHaveKey(place) || lacking.length === 0 || isTold) continue;
+    const wasSentRecently =
+      other !== undefined && other.keyToldUs > 0 && now.monoUs - other.keyToldUs < RETRY_US;
+    if (!mayHaveKey(place) || lacking.length === 0 || wasSentRecently) continue;
     if (!mayExport(node, pods, entry, now, place, byWallUs)) continue;
     entry.others.set(peer, { ...(other ?? createReplicaPeer()), keyToldUs: now.monoUs });
     for (const keyId of lacking) {
@@ -400,10 +401,10 @@ export function onWrapped(step: Step, pods: PodHost, { n, body }: Envelope): voi
 /** Authorises a read again after a key was wrapped, and continues it. */
 function continueRead(step: Step, pods: PodHost, entry: PodEntry, ask: KeyRequest): void {
   const read = ask.read as PodRead;
-  const wrong = findUseFault(step.node, pods, step.now, read, ask, entry, true);
-  if (wrong === null) sendPodContents(step, pods, entry, ask, read, ask.wrapped);
+  const problem = findUseFault(step.node, pods, step.now, read, ask, entry, true);
+  if (problem === null) sendPodContents(step, pods, entry, ask, read, ask.wrapped);
   else {
-    const refused = { code: wrong.code, retryAfterUs: 500_000, detail: wrong.detail, struck: [] };
+    const refused = { code: problem.code, retryAfterUs: 500_000, detail: problem.detail, struck: [] };
     replyTo(step, ask, REFUSED, refused);
   }
 }

@@ -84,8 +84,8 @@ function checkUse(
 }
 
 function lockFault(verdict: UseVerdict): Fault | null {
-  if (verdict.shut === 0) return null;
-  const check = verdict.shut === FIRST_LOCK ? 'first-consent-check' : 'second-consent-check';
+  if (verdict.failedLock === 0) return null;
+  const check = verdict.failedLock === FIRST_LOCK ? 'first-consent-check' : 'second-consent-check';
   return fault(CONSENT_REQUIRED, because(check, verdict.reason));
 }
 
@@ -100,7 +100,7 @@ function findOutsiderFault(
 ): Fault | null {
   // A reader that is authorised in some region may learn why this read failed.
   const [region = ''] = read.permission?.proposal.terms.regions ?? [];
-  if (checkUse(node, now, entry, { ...read, region }, origin, true).shut === 0) return null;
+  if (checkUse(node, now, entry, { ...read, region }, origin, true).failedLock === 0) return null;
   if (!hasLease(node, pods, now)) return NO_LEASE;
   return lockFault(checkUse(node, now, entry, read, origin, true));
 }
@@ -114,8 +114,8 @@ export function checkRunningUse(
   origin: Peer,
 ): PodChecked | null {
   const entry = pods.entries.get(podIdOf(node.pure, check.owner, check.number));
-  const shut = lockFault(checkUse(node, now, entry, check, origin, true));
-  if (shut !== null) return { refusal: shut };
+  const denial = lockFault(checkUse(node, now, entry, check, origin, true));
+  if (denial !== null) return { refusal: denial };
   if (entry === undefined) return null;
   if (isDeletedOrExpired(entry, now)) return { refusal: GONE };
   if (pods.isQuarantined) return null;
@@ -134,8 +134,8 @@ export function findUseFault(
   entry: PodEntry | undefined,
   isCounted = false,
 ): Fault | null {
-  const said = authoriseRead(node, pods, now, read, asker, entry, isCounted);
-  return said !== null && 'code' in said ? said : null;
+  const verdict = authoriseRead(node, pods, now, read, asker, entry, isCounted);
+  return verdict !== null && 'code' in verdict ? verdict : null;
 }
 
 /** Like `findUseFault`, but returns the grounds if the read is allowed, or null for the owner's own read. */
@@ -148,10 +148,10 @@ export function authoriseRead(
   entry: PodEntry | undefined,
   isCounted: boolean,
 ): Fault | UseAuthorisation | null {
-  const said = authoriseKnownRead(node, pods, now, read, asker, entry, isCounted);
-  const isTelling = said !== null && 'code' in said && said.code !== CONSENT_REQUIRED;
-  if (!isTelling || asker.origin === read.owner) return said;
-  return findOutsiderFault(node, pods, now, read, asker.origin, entry) ?? said;
+  const verdict = authoriseKnownRead(node, pods, now, read, asker, entry, isCounted);
+  const revealsPod = verdict !== null && 'code' in verdict && verdict.code !== CONSENT_REQUIRED;
+  if (!revealsPod || asker.origin === read.owner) return verdict;
+  return findOutsiderFault(node, pods, now, read, asker.origin, entry) ?? verdict;
 }
 
 /** Like `authoriseRead`, but its errors may reveal whether the pod exists. */
@@ -177,7 +177,7 @@ function authoriseKnownRead(
   if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, because('reader-region'));
   if (origin === owner) return null;
   const verdict = checkUse(node, now, entry, read, origin, isCounted);
-  if (verdict.shut !== 0) return lockFault(verdict);
+  if (verdict.failedLock !== 0) return lockFault(verdict);
   const isExposed = read.use === AGENT_USE && read.isResultEncrypted !== true;
   // An agent's stored results can reveal its input, so they must be encrypted if the pod is (R4-6, R6.1-4).
   if (isExposed && hasCiphertext(entry.copy)) return fault(NO_ELIGIBLE_NODE, because('result-key-required'));

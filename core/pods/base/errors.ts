@@ -44,8 +44,8 @@ export function diskFault(condition: number): Fault {
 
 export const GONE = fault(NO_ELIGIBLE_NODE, because('pod-deleted'));
 
-export function refuse(step: Step, envelope: Envelope, wrong: Fault): void {
-  const { code, detail, retryAfterUs = 500_000 } = wrong;
+export function refuse(step: Step, envelope: Envelope, problem: Fault): void {
+  const { code, detail, retryAfterUs = 500_000 } = problem;
   if (code === NOT_ADMITTED) countRefusal(step.node, REFUSAL_UNADMITTED);
   reply(step, envelope, REFUSED, { code, retryAfterUs, detail, struck: [] });
 }

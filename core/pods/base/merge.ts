@@ -22,11 +22,11 @@ export function mergeReplicas(
 }
 
 /** Merges the recent write ids, oldest first. Ids from a stale replica must not push out newer ones. */
-function mergeRecent(own: readonly WriteId[], told: readonly WriteId[], hasNews: boolean): WriteId[] {
-  const common = told.findIndex((write) => isAmong(own, write));
-  const earlier = common >= 0 ? common : hasNews ? 0 : told.length;
-  const later = told.slice(earlier).filter((write) => !isAmong(own, write));
-  return [...told.slice(0, earlier), ...own, ...later].slice(-MAX_RECENT_WRITES);
+function mergeRecent(own: readonly WriteId[], received: readonly WriteId[], hasNews: boolean): WriteId[] {
+  const common = received.findIndex((write) => isAmong(own, write));
+  const earlier = common >= 0 ? common : hasNews ? 0 : received.length;
+  const later = received.slice(earlier).filter((write) => !isAmong(own, write));
+  return [...received.slice(0, earlier), ...own, ...later].slice(-MAX_RECENT_WRITES);
 }
 
 function isAmong(writes: readonly WriteId[], { writer, writerBoot, n }: WriteId): boolean {

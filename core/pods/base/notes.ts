@@ -95,9 +95,15 @@ export function noteStored(
   const { node } = step;
   if (had === (entry.copy !== null)) return;
   if (!had) {
-    const bringer = tasks.find(({ what }) => what !== CONTINUE_OPERATION);
-    const isOwners = tasks.some(({ what }) => what === CONTINUE_OPERATION);
-    noteDecision(step, kinds.NOTE_POD_KEPT, entry.pod, isOwners ? node.self : (bringer?.to ?? node.self), '');
+    const replicaTask = tasks.find(({ what }) => what !== CONTINUE_OPERATION);
+    const isByOwner = tasks.some(({ what }) => what === CONTINUE_OPERATION);
+    noteDecision(
+      step,
+      kinds.NOTE_POD_KEPT,
+      entry.pod,
+      isByOwner ? node.self : (replicaTask?.to ?? node.self),
+      '',
+    );
   } else noteDecision(step, kinds.NOTE_POD_GONE, entry.pod, node.self, reasonGone(node, entry, isOver));
 }
 

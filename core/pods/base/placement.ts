@@ -112,10 +112,10 @@ export function eligibleHosts(
   pod: string,
   rule: PlaceRule,
 ): PlacementHost[] {
-  const may = placesOf(node, peerHosts, now).filter(
+  const eligible = placesOf(node, peerHosts, now).filter(
     (place) => mayHold(rule, place) && peerHosts.get(place.peer)?.isQuarantined !== true,
   );
-  return rankHosts(node, pod, may).sort((left, right) => tierOf(rule, left) - tierOf(rule, right));
+  return rankHosts(node, pod, eligible).sort((left, right) => tierOf(rule, left) - tierOf(rule, right));
 }
 
 /**
@@ -130,10 +130,12 @@ export function hostsSharingLimits(
   pod: string,
   rule: PlaceRule,
 ): Peer[] {
-  const heard = placesOf(node, pods.peerHosts, now).map((place) => beforeDemotion(node, pods, now, place));
+  const knownPlaces = placesOf(node, pods.peerHosts, now).map((place) =>
+    beforeDemotion(node, pods, now, place),
+  );
   const able = pods.circle.flatMap((peer) => {
     if (hasDeparted(node, peer)) return [];
-    const place = heard.find((one) => one.peer === peer);
+    const place = knownPlaces.find((one) => one.peer === peer);
     if (place === undefined) return [{ peer, tier: 0 }];
     const canGive = mayHold(rule, { ...place, isLeaving: false }) && (!rule.isSealed || mayHaveKey(place));
     return canGive ? [{ peer, tier: tierOf(rule, place) }] : [];

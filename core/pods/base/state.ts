@@ -384,8 +384,8 @@ const contentsShape = record({ versions: list(versionShape, MAX_VERSIONS) });
 /** Returns a checksum of a replica's versions and receipts. Equal checksums mean equal replicas. */
 export function fingerprintOf(node: Node, copy: PodCopy | null): string {
   if (copy === null) return '';
-  const told = { ...copy, recent: [] } as Of<typeof podCopyShape>;
-  return hashDocument(node.pure, printedShape, told);
+  const withoutRecent = { ...copy, recent: [] } as Of<typeof podCopyShape>;
+  return hashDocument(node.pure, printedShape, withoutRecent);
 }
 
 export function contentsFingerprintOf(node: Node, copy: PodCopy | null): string {

@@ -79,9 +79,9 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope):
     reply(step, envelope, kinds.REFUSED, { code, retryAfterUs: ROUND_US, detail, struck: [] });
     return;
   }
-  const wrong = findFault(node, now, envelope);
-  if (wrong !== null) {
-    refuse(step, envelope, { ...wrong, retryAfterUs: 0 });
+  const problem = findFault(node, now, envelope);
+  if (problem !== null) {
+    refuse(step, envelope, { ...problem, retryAfterUs: 0 });
     return;
   }
   if (slot.displaced !== null) displace(step, client, slot.displaced);
@@ -272,9 +272,9 @@ export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): 
       'one host’s temporary error ends a request',
     );
     // An earlier host that timed out may have applied the write.
-    const isDone = request.isDoubtful && request.kind === kinds.POD_WRITE;
-    const said = { ...(body as kinds.Refused), code: isDone ? UNKNOWN_OUTCOME : code };
-    finish(step, client, request, kind, said);
+    const mayBeApplied = request.isDoubtful && request.kind === kinds.POD_WRITE;
+    const refusal = { ...(body as kinds.Refused), code: mayBeApplied ? UNKNOWN_OUTCOME : code };
+    finish(step, client, request, kind, refusal);
     return true;
   }
   const hadCause = request.code === OVERLOADED || request.code === NOT_READY;

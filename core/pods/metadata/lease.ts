@@ -104,8 +104,8 @@ function noteMetadata(node: Node, pods: PodHost, now: Now): void {
       (peer) => peer === node.self || isRemovedHost(node, peer) || peerHosts.get(peer)?.hasTold === true,
     );
   // This host counts itself towards the majority only after a host with complete metadata has answered.
-  const isTaught = [...peerHosts.values()].some(({ grantedUs }) => grantedUs >= 0);
-  if (!haveAllTold && !(isTaught && hasLease(node, pods, now))) return;
+  const hasAnyGrant = [...peerHosts.values()].some(({ grantedUs }) => grantedUs >= 0);
+  if (!haveAllTold && !(hasAnyGrant && hasLease(node, pods, now))) return;
   pods.readyUs -= OLD_REQUESTS_US;
   // Force a write of the host record, which marks this host as having history.
   pods.seenWallUs = 0;
@@ -178,16 +178,16 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope): void {
           .filter(({ law, lawSeq }) => lawSeq > from && (law.policy !== null || law.deletion !== null))
           .sort((left, right) => left.lawSeq - right.lawSeq)
       : [];
-  const told = news.slice(0, MAX_METADATA_PER_REPLY);
-  const isAll = told.length === news.length;
+  const page = news.slice(0, MAX_METADATA_PER_REPLY);
+  const isAll = page.length === news.length;
   const wantsClock = (envelope.body as Lease).wantsClock === true;
   const storage = node.config.manifest.podStorage!;
   const body: Leased = {
     boot: node.bootCount,
-    seen: isAll ? pods.lawSeq : told[told.length - 1].lawSeq,
+    seen: isAll ? pods.lawSeq : page[page.length - 1].lawSeq,
     // A host that may have lost metadata must not claim that its reply is complete.
     isComplete: isAll && !lacksMetadata(node, pods, now),
-    laws: told.map(({ law }) => law),
+    laws: page.map(({ law }) => law),
     region: node.config.manifest.region,
     trust: ownTrust(node, now),
     attestations:
@@ -296,8 +296,8 @@ export function onRenewAlarm(step: Step, pods: PodHost): void {
   if (now.monoUs < pods.nextRenewUs) return;
   // Include dead hosts: their disks still hold pods, so newer hosts must know of them.
   addKnownHosts(node, pods, membersOf(node, 'pod-host'));
-  const isTold = node.config.detector === 'heartbeat';
-  pods.unheard = pods.unheard.filter((peer) => !isTold && memberStateOf(node, peer) === null);
+  const hasStaticMembers = node.config.detector === 'heartbeat';
+  pods.unheard = pods.unheard.filter((peer) => !hasStaticMembers && memberStateOf(node, peer) === null);
   noteMetadata(node, pods, now);
   retireHosts(node, pods, now);
   renewLeases(step, pods.peerHosts, true);

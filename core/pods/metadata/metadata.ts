@@ -31,21 +31,21 @@ import {
 import { send } from '../../base/send.ts';
 
 /** Applies signed metadata from any source at once, and stores it later. Returns null if it is invalid or does not fit. */
-export function learnMetadata(step: Step, pods: PodHost, said: PodMetadata): PodEntry | null {
+export function learnMetadata(step: Step, pods: PodHost, received: PodMetadata): PodEntry | null {
   const { node, now } = step;
-  if (said.policy === null && said.deletion === null) return null;
-  const known = pods.entries.get(said.pod);
+  if (received.policy === null && received.deletion === null) return null;
+  const known = pods.entries.get(received.pod);
   const confirmed = confirmedTime(pods, now);
-  const told = pruneMetadata(said, confirmed);
-  if (known !== undefined && !isNews(node, told, known.law)) return known;
-  if (!isSigned(node, told, known?.law ?? null)) return null;
+  const update = pruneMetadata(received, confirmed);
+  if (known !== undefined && !isNews(node, update, known.law)) return known;
+  if (!isSigned(node, update, known?.law ?? null)) return null;
   if (known === undefined) {
     if (pods.entries.size >= node.config.parameters.maxPods) return null;
-    const entry = createEntry(pods, told as PodEntry['law']);
+    const entry = createEntry(pods, update as PodEntry['law']);
     save(step, entry);
     return entry;
   }
-  known.law = mergeMetadata(node.pure, pruneMetadata(known.law, confirmed), told) as PodEntry['law'];
+  known.law = mergeMetadata(node.pure, pruneMetadata(known.law, confirmed), update) as PodEntry['law'];
   known.lawSeq = ++pods.lawSeq;
   if (known.law.deletion !== null) dropReplica(step, pods, known);
   save(step, known);
@@ -66,8 +66,8 @@ export function mergeMetadata(pure: Pick<Pure, 'rank'>, left: PodMetadata, right
 
 export const NO_CONSENT_LOG = EMPTY_CONSENT_LOG as PodMetadata['book'];
 
-function isNews(node: Node, told: PodMetadata, known: PodMetadata): boolean {
-  return mergeMetadata(node.pure, known, told) !== known && known.deletion === null;
+function isNews(node: Node, update: PodMetadata, known: PodMetadata): boolean {
+  return mergeMetadata(node.pure, known, update) !== known && known.deletion === null;
 }
 
 /** Removes expired consent entries. Incoming metadata is pruned too, or hosts would exchange them forever. */
@@ -124,8 +124,8 @@ export function dropReplica(step: Step, pods: PodHost, entry: PodEntry): void {
     entry.wanted = null;
     return;
   }
-  const isSaid = entry.storedLawSeq === entry.lawSeq;
-  if (!pods.areKeysListed || entry.minting !== 0 || entry.destroying !== 0 || !isSaid) return;
+  const isMetadataStored = entry.storedLawSeq === entry.lawSeq;
+  if (!pods.areKeysListed || entry.minting !== 0 || entry.destroying !== 0 || !isMetadataStored) return;
   entry.destroying = send(step, DESTROY_KEYS, KEYS, { pod: entry.pod });
 }
 
@@ -150,9 +150,10 @@ export function save(step: Step, entry: PodEntry): void {
       key: podKey(pod),
       record: wanted === null ? null : recordOf({ pod: { pod, copy: wanted } }),
     });
-  const isParting = wanted === null && copy !== null && law.deletion === null;
-  if (isParting) saveCounters(step.node, entry, copy);
-  if (isParting || (law.deletion !== null && entry.counted.length > 0)) writes.push(countersWriteOf(entry));
+  const isDroppingReplica = wanted === null && copy !== null && law.deletion === null;
+  if (isDroppingReplica) saveCounters(step.node, entry, copy);
+  if (isDroppingReplica || (law.deletion !== null && entry.counted.length > 0))
+    writes.push(countersWriteOf(entry));
   entry.flyingLawSeq = lawSeq;
   entry.writing = wanted;
   entry.flying.push(...entry.queued.splice(0));
@@ -170,12 +171,12 @@ export function countersWriteOf({ pod, law, counted }: PodEntry): DiskWrite {
 }
 
 /** Handles a completed write of a pod. Returns the tasks that were waiting for it, whether or not it succeeded. */
-export function onEntryStored(step: Step, pods: PodHost, entry: PodEntry, isFine: boolean): Task[] {
+export function onEntryStored(step: Step, pods: PodHost, entry: PodEntry, isWritten: boolean): Task[] {
   entry.storing = 0;
   const had = entry.copy !== null;
   const isDeleted = entry.law.deletion !== null;
   const tasks = entry.flying.splice(0);
-  if (!isFine) {
+  if (!isWritten) {
     // A replica that could not be written is dropped. Metadata still applies, and its write is retried.
     entry.wanted = isDeleted && entry.keys.length === 0 ? null : entry.copy;
     entry.isChanged = false;

@@ -69,8 +69,8 @@ export function retireHosts(node: Node, pods: PodHost, now: Now): void {
 }
 
 /** Retires the hosts that had left before this host learned of them. They never counted towards its majorities. */
-export function retireUnknownHosts(node: Node, pods: PodHost, told: readonly Peer[]): void {
-  const unknown = told.filter((peer) => !pods.circle.includes(peer) && hasDeparted(node, peer));
+export function retireUnknownHosts(node: Node, pods: PodHost, reported: readonly Peer[]): void {
+  const unknown = reported.filter((peer) => !pods.circle.includes(peer) && hasDeparted(node, peer));
   if (unknown.length === 0) return;
   const removals = removalsOf(pods);
   removals.retired = [...new Set([...removals.retired, ...unknown])].slice(0, MAX_KNOWN_HOSTS);

@@ -35,9 +35,9 @@ import { because } from '../../wording/reason.ts';
 /** Sends a pod's metadata to every host that has not confirmed it. */
 export function spreadMetadata(step: Step, pods: PodHost, operation: Operation, entry: PodEntry): void {
   const body: PodMetadataUpdate = { law: entry.law, seq: entry.lawSeq };
-  const heard = operation.what === DELETING ? entry.confirmed : operation.heard;
+  const confirmers = operation.what === DELETING ? entry.confirmed : operation.heard;
   for (const peer of awaitedFor(pods, entry)) {
-    if (peer !== step.node.self && !heard.includes(peer)) send(step, POD_LAW, peer, body);
+    if (peer !== step.node.self && !confirmers.includes(peer)) send(step, POD_LAW, peer, body);
   }
 }
 
@@ -74,11 +74,11 @@ export function finishMetadata(step: Step, pods: PodHost, operation: Operation, 
     operation.signing = sign(step, 'pods', hash);
     return;
   }
-  const heard = [node.self, ...operation.heard];
-  if (operation.majorityUs === 0 && isMajority(node, pods, heard))
+  const confirmers = [node.self, ...operation.heard];
+  if (operation.majorityUs === 0 && isMajority(node, pods, confirmers))
     operation.majorityUs = entry.spread.find(({ said }) => said === operation.said)?.sinceUs ?? now.monoUs;
   if (operation.majorityUs === 0) return;
-  const haveAll = pods.circle.every((peer) => heard.includes(peer));
+  const haveAll = pods.circle.every((peer) => confirmers.includes(peer));
   if (!haveAll && now.monoUs < operation.majorityUs + leaseGraceUs(node)) return;
   if (isInUse) return;
   // The reply includes all earlier consent updates, and only a lease guarantees that this host has them.
@@ -86,7 +86,9 @@ export function finishMetadata(step: Step, pods: PodHost, operation: Operation, 
   if (operation.what === CONSENTING)
     end(step, pods, operation, POD_CONSENTED, consentStateFor(node, entry, operation.origin));
   else {
-    const silent = pods.circle.filter((peer) => !heard.includes(peer) && memberStateOf(node, peer) !== LEFT);
+    const silent = pods.circle.filter(
+      (peer) => !confirmers.includes(peer) && memberStateOf(node, peer) !== LEFT,
+    );
     const body: PodRuled = {
       pod: operation.pod,
       version: operation.lawVersion,

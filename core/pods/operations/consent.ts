@@ -40,40 +40,40 @@ import { because, type Reason } from '../../wording/reason.ts';
  */
 export function onPodConsent(step: Step, pods: PodHost, envelope: Envelope): void {
   const { node, now } = step;
-  const said = envelope.body as PodConsent;
-  const pod = podIdOf(node.pure, said.owner, said.number);
+  const request = envelope.body as PodConsent;
+  const pod = podIdOf(node.pure, request.owner, request.number);
   const entry = pods.entries.get(pod);
-  const wrong = findFault(node, now, said, envelope.origin, entry);
-  if (wrong !== null || entry === undefined) {
-    refuse(step, envelope, wrong ?? GONE);
+  const problem = findFault(node, now, request, envelope.origin, entry);
+  if (problem !== null || entry === undefined) {
+    refuse(step, envelope, problem ?? GONE);
     return;
   }
-  if (isEmptyLog(said.told) && said.taken.length === 0) {
+  if (isEmptyLog(request.told) && request.taken.length === 0) {
     reply(step, envelope, POD_CONSENTED, consentStateFor(node, entry, envelope.origin));
     return;
   }
   const { policy } = entry.law;
-  const told = { pod, policy, deletion: null, book: said.told } as PodMetadata;
-  if (learnMetadata(step, pods, told) === null) {
+  const update = { pod, policy, deletion: null, book: request.told } as PodMetadata;
+  if (learnMetadata(step, pods, update) === null) {
     refuse(step, envelope, fault(NOT_ADMITTED, because('consent-signature')));
     return;
   }
-  if (said.taken.length > 0 && entry.wanted !== null) {
-    const taking = { ...EMPTY_COPY, taken: said.taken };
+  if (request.taken.length > 0 && entry.wanted !== null) {
+    const taking = { ...EMPTY_COPY, taken: request.taken };
     entry.wanted = mergeReplicas(node, entry.wanted, taking, hasLegalHold(entry.law)) as PodEntry['wanted'];
   }
-  const operation = createOperation(pods, now, envelope, CONSENTING, pod, said);
+  const operation = createOperation(pods, now, envelope, CONSENTING, pod, request);
   operation.lawVersion = entry.lawSeq;
-  operation.said = hashOf(node, said.told);
+  operation.said = hashOf(node, request.told);
   continueWhenStored(step, pods, entry, operation);
 }
 
 /** Returns a hash that identifies retries of a consent update. It omits the date of a targeted (permanent) withdrawal. */
-function hashOf({ pure }: Node, told: ConsentLog): string {
-  const withdrawals = told.withdrawals.map((one) =>
+function hashOf({ pure }: Node, update: ConsentLog): string {
+  const withdrawals = update.withdrawals.map((one) =>
     one.target === WITHDRAW_ALL ? one : { ...one, wallUs: 0, signature: '' },
   );
-  return hashDocument(pure, consentLogShape, { ...told, withdrawals });
+  return hashDocument(pure, consentLogShape, { ...update, withdrawals });
 }
 
 function findFault(
@@ -91,12 +91,12 @@ function findFault(
     return fault(NO_CAPABLE_NODE, because('unknown-pod'));
   if (isDeletedOrExpired(entry, now)) return goneFault(node, entry, now);
   if (origin === owner && entry.copy === null) return fault(NO_CAPABLE_NODE, because('no-replica-or-log'));
-  const isOwners = told.patterns.length + told.withdrawals.length + taken.length > 0 || told.all !== null;
-  if (isOwners && origin !== owner) return fault(NOT_ADMITTED, because('owner-only'));
+  const needsOwner = told.patterns.length + told.withdrawals.length + taken.length > 0 || told.all !== null;
+  if (needsOwner && origin !== owner) return fault(NOT_ADMITTED, because('owner-only'));
   const delegates = entry.law.book.patterns.map(({ terms }) => terms.delegate);
   for (const request of told.matters) {
-    const strange = findSignerFault(request, owner, origin, delegates);
-    if (strange !== null) return fault(NOT_ADMITTED, strange);
+    const signerFault = findSignerFault(request, owner, origin, delegates);
+    if (signerFault !== null) return fault(NOT_ADMITTED, signerFault);
     if (request.proposal.terms.untilWallUs > now.wallUs + MAX_CONSENT_US)
       return fault(NO_ELIGIBLE_NODE, because('consent-too-long'));
   }

@@ -120,8 +120,8 @@ function finishUse(step: Step, pods: PodHost, operation: Operation, entry: PodEn
   if (!isSafe && others.some(({ peer }) => isAlive(node, peer))) return;
   // Authorise the read again, because consent may have changed during the writes.
   const read = operation.read as PodRead;
-  const wrong = findUseFault(node, pods, now, read, operation, entry, true);
-  if (wrong !== null) refuseOperation(step, pods, operation, wrong);
+  const problem = findUseFault(node, pods, now, read, operation, entry, true);
+  if (problem !== null) refuseOperation(step, pods, operation, problem);
   else {
     pods.works.delete(operation);
     sendPodContents(step, pods, entry, addressOf(operation), read);

@@ -71,9 +71,9 @@ export function onPodWrite(step: Step, pods: PodHost, envelope: Envelope): void 
   const write = envelope.body as PodWrite;
   const { owner, number } = write.policy.terms;
   const pod = podIdOf(node.pure, owner, number);
-  const wrong = findWriteFault(node, now, write, envelope, pods.entries.get(pod));
-  if (wrong !== null) {
-    refuse(step, envelope, wrong);
+  const problem = findWriteFault(node, now, write, envelope, pods.entries.get(pod));
+  if (problem !== null) {
+    refuse(step, envelope, problem);
     return;
   }
   const entry = openPod(step, pods, pod, write.policy);
@@ -114,8 +114,8 @@ function findWriteFault(
   { origin }: Envelope,
   entry: PodEntry | undefined,
 ): Fault | null {
-  const wrong = findWriterFault(node, now, policy, notAfterWallUs, origin, entry);
-  if (wrong !== null) return wrong;
+  const problem = findWriterFault(node, now, policy, notAfterWallUs, origin, entry);
+  if (problem !== null) return problem;
   if (policy.terms.policy.encryptionRequired && content.keyId === 0)
     return fault(NO_ELIGIBLE_NODE, because('encryption-required'));
   if (content.keyId !== 0 && !(entry?.keys ?? []).includes(content.keyId))
@@ -151,9 +151,9 @@ function findRoomFault(node: Node, pods: PodHost, now: Now, entry: PodEntry, ver
 
 /** Returns the version that this request already wrote, if it is still stored. */
 function findWritten({ wanted }: PodEntry, { origin, originBoot, n }: Envelope): Version | null {
-  const isIt = (one: Version): boolean =>
+  const isMatch = (one: Version): boolean =>
     one.writer === origin && one.writerBoot === originBoot && one.n === n;
-  return (wanted?.versions ?? []).find(isIt) ?? null;
+  return (wanted?.versions ?? []).find(isMatch) ?? null;
 }
 
 /** Creates the version for a write, or returns null if the write was applied and has been superseded. */
@@ -193,11 +193,11 @@ export function onPodRead(step: Step, pods: PodHost, envelope: Envelope): void {
     return;
   }
   if (verdict === null) {
-    const shut = hasCiphertext(entry.copy!)
+    const denial = hasCiphertext(entry.copy!)
       ? findDecryptFault(node, now, read, read.owner, pod, envelope)
       : null;
-    if (shut === null) sendPodContents(step, pods, entry, replyAddressOf(envelope), read);
-    else refuse(step, envelope, shut);
+    if (denial === null) sendPodContents(step, pods, entry, replyAddressOf(envelope), read);
+    else refuse(step, envelope, denial);
     return;
   }
   if (!isKnown) {
@@ -248,8 +248,8 @@ export function onPodPolicy(step: Step, pods: PodHost, envelope: Envelope): void
   const { policy, ...time } = envelope.body as PodRule;
   const pod = podIdOf(step.node.pure, policy.terms.owner, policy.terms.number);
   const entry = pods.entries.get(pod);
-  const wrong = findRuleFault(step.node, pods, step.now, policy, envelope.origin, entry);
-  if (wrong !== null) refuse(step, envelope, wrong);
+  const problem = findRuleFault(step.node, pods, step.now, policy, envelope.origin, entry);
+  if (problem !== null) refuse(step, envelope, problem);
   else
     startMetadataUpdate(
       step,
@@ -283,9 +283,9 @@ function findRuleFault(
     : null;
   if (unsealed !== null) return unsealed;
   const rule = placementRuleOf({ pod: '', policy, deletion: null, book: NO_CONSENT_LOG } as PodEntry['law'])!;
-  const isPlace = (place: PlacementHost): boolean =>
+  const isEligible = (place: PlacementHost): boolean =>
     isDurablePlace(rule, place.region) && mayHold(rule, place);
-  if (placesOf(node, pods.peerHosts, now).some(isPlace)) return null;
+  if (placesOf(node, pods.peerHosts, now).some(isEligible)) return null;
   return countUnreported(node, pods.peerHosts) > 0
     ? fault(NOT_READY, HOSTS_UNKNOWN)
     : fault(NO_ELIGIBLE_NODE, because('no-host-in-allowed-region'));

@@ -113,13 +113,14 @@ function pushReplica(
     const { peer } = place;
     const other = entry.others.get(peer);
     // Recheck confirmed holders periodically. A host that briefly left the cluster drops its replica silently.
-    const isSure = other !== undefined && other.revision >= entry.revision;
-    const isResting = isSure || (!isUrgent && isIdle(node, entry, now, peer));
+    const isConfirmed = other !== undefined && other.revision >= entry.revision;
+    const isResting = isConfirmed || (!isUrgent && isIdle(node, entry, now, peer));
     const restUs = isResting ? node.config.parameters.podRepairAfterUs : RESEND_US;
-    if (other !== undefined && (now.monoUs - other.toldUs < restUs || (isSure && byWallUs > 0))) continue;
+    if (other !== undefined && (now.monoUs - other.toldUs < restUs || (isConfirmed && byWallUs > 0)))
+      continue;
     if (!mayOffer(node, pods, entry, now, place, byWallUs)) continue;
     const known = other ?? createReplicaPeer();
-    const idleUs = isSure || awaitsEncryption(entry) ? 0 : known.idleUs || Math.max(1, now.monoUs);
+    const idleUs = isConfirmed || awaitsEncryption(entry) ? 0 : known.idleUs || Math.max(1, now.monoUs);
     entry.others.set(peer, { ...known, toldUs: now.monoUs, idleUs });
     if (byWallUs > 0 && !awaitsEncryption(entry)) sendReplica(step, entry, peer, byWallUs);
     else {
@@ -131,10 +132,16 @@ function pushReplica(
   }
 }
 
-/** Sends a replica. If `isWhole` is false, sends only the receipts and counters, without the versions. */
-function sendReplica(step: Step, entry: PodEntry, peer: Peer, byWallUs: number, isWhole = true): void {
+/** Sends a replica. If `includesContents` is false, sends only the receipts and counters, without the versions. */
+function sendReplica(
+  step: Step,
+  entry: PodEntry,
+  peer: Peer,
+  byWallUs: number,
+  includesContents = true,
+): void {
   const policy = entry.law.policy!;
-  const copy = isWhole ? entry.copy! : { ...entry.copy!, versions: [] };
+  const copy = includesContents ? entry.copy! : { ...entry.copy!, versions: [] };
   const body: PodCopied = { policy, copy, revision: entry.revision, byWallUs };
   send(step, POD_COPY, peer, body);
 }
@@ -270,18 +277,18 @@ export function onPodKept(step: Step, pods: PodHost, envelope: Envelope): PodEnt
   if (law !== null && law.pod === pod) learnMetadata(step, pods, law);
   const other = entry.others.get(envelope.from);
   if (other === undefined) return null;
-  const isSure = keeping === KEPT;
-  const surely = isSure ? Math.max(other.revision, revision) : 0;
+  const isConfirmed = keeping === KEPT;
+  const confirmedRevision = isConfirmed ? Math.max(other.revision, revision) : 0;
   // Revision 0 confirms only a key. The host may have no room for the replica, or may have erased it.
   const isKeyOnly = revision === 0 && entry.copy !== null;
   const hadCopy = other.revision >= entry.revision;
   // A host that has answered may be sent the next revision at once.
-  const toldUs = isSure && !(isKeyOnly && hadCopy) ? Math.max(0, now.monoUs - RESEND_US) : other.toldUs;
-  const idleUs = isSure && (!isKeyOnly || hadCopy) ? 0 : other.idleUs;
-  entry.others.set(envelope.from, { ...other, revision: surely, toldUs, idleUs, keys: [...keys] });
+  const toldUs = isConfirmed && !(isKeyOnly && hadCopy) ? Math.max(0, now.monoUs - RESEND_US) : other.toldUs;
+  const idleUs = isConfirmed && (!isKeyOnly || hadCopy) ? 0 : other.idleUs;
+  entry.others.set(envelope.from, { ...other, revision: confirmedRevision, toldUs, idleUs, keys: [...keys] });
   const place = placesOfPeerHosts(node, pods.peerHosts, now).find(({ peer }) => peer === envelope.from);
   const byWallUs = waitingUntil(pods, entry);
-  if (isSure) {
+  if (isConfirmed) {
     if (place !== undefined) pushKeys(step, pods, entry, [place], byWallUs);
     const isSettled = entry.copy !== null && entry.wanted === entry.copy;
     if (isSettled && isConfirmedSince(entry, other.toldUs) && mayDropReplica(node, pods, entry, now)) {
@@ -292,10 +299,10 @@ export function onPodKept(step: Step, pods: PodHost, envelope: Envelope): PodEnt
   }
   const isWanted = keeping === WANTED || keeping === RECORDS_WANTED;
   // Send the versions too if the replica has changed since the offer.
-  const isWhole = keeping === WANTED || revision !== entry.revision;
-  const mayGo = isWhole ? mayExport : mayOffer;
+  const includesContents = keeping === WANTED || revision !== entry.revision;
+  const mayGo = includesContents ? mayExport : mayOffer;
   if (isWanted && entry.copy !== null && mayGo(node, pods, entry, now, place, byWallUs))
-    sendReplica(step, entry, envelope.from, byWallUs, isWhole);
+    sendReplica(step, entry, envelope.from, byWallUs, includesContents);
   return null;
 }
 
@@ -324,14 +331,14 @@ export function mayDropReplica(node: Node, pods: PodHost, entry: PodEntry, now: 
     return entry.copy === null || (revision === entry.revision && (hasKeys(place) || !mayHaveKey(place)));
   });
   // At least one holder must be alive, because absent ones may return without their replicas.
-  const isThere = (place: PlacementHost): boolean => hasKeys(place) && isAlive(node, place.peer);
+  const isAvailable = (place: PlacementHost): boolean => hasKeys(place) && isAlive(node, place.peer);
   // Wait for an idle holder unless it has a substitute, or two hosts have the pod and this region is forbidden
   // (R6.1-3).
   const readable = haveIt.filter(hasKeys).length;
   const mustGo = readable > 1 && !allowsStorage(rule, node.config.manifest.region);
   const awaited = mustGo ? holders.filter(({ peer }) => !isIdle(node, entry, now, peer)) : holders;
   const { podCopies } = node.config.parameters;
-  if (haveIt.length < Math.min(podCopies, awaited.length) || !haveIt.some(isThere)) return false;
+  if (haveIt.length < Math.min(podCopies, awaited.length) || !haveIt.some(isAvailable)) return false;
   // Replicas without the key do not replace replicas with it.
   if (readable < Math.min(podCopies, awaited.filter(mayHaveKey).length)) return false;
   const mayStay = mayHold(rule, ownPlace(node, now));

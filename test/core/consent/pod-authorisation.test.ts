@@ -47,7 +47,7 @@ function decide(
   const asked = { pod, owner: ann, reader: ben, use: 0, plan: '', region: 'eu/fr', ...use };
   const today = { wallUs: NOW + afterUs, emergencyUs: HOUR_US };
   const verdict = decideUse(cast, today, asked, permission, { ...EMPTY_CONSENT_LOG, ...log }, spent);
-  return verdict.shut === 0 ? 'granted' : `${verdict.shut}: ${inEnglish(verdict.reason)}`;
+  return verdict.failedLock === 0 ? 'granted' : `${verdict.failedLock}: ${inEnglish(verdict.reason)}`;
 }
 
 const first = (said: number, version = 1, by = ann) =>

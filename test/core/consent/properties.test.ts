@@ -97,7 +97,7 @@ const permissions = PROPOSALS.flatMap((proposal) => [
 ]);
 const use = { pod, owner: ann, reader: ben, use: 0, plan: '', region: 'eu/fr' };
 const isGranted = (i: number, book: ConsentLog): boolean =>
-  decideUse(cast, { wallUs: NOW + 10, emergencyUs: 1 }, use, permissions[i]!, book).shut === 0;
+  decideUse(cast, { wallUs: NOW + 10, emergencyUs: 1 }, use, permissions[i]!, book).failedLock === 0;
 
 /** The distance from a limit. At 1 the limit just allows the use, and at 0 it just forbids it. */
 const margin = fc.constantFrom(0, 1, 1, 1, 1, 1, 2, 2);
@@ -153,8 +153,8 @@ describe('properties of consent', () => {
         ...(mode === EXPLICIT ? [] : [left.patternUs, left.patternUses]),
         ...(mode === EMERGENCY ? [left.emergencyUs] : []),
       ];
-      const { shut } = decideUse(cast, clock, use, permission, EMPTY_CONSENT_LOG, spent);
-      expect(shut === 0).to.equal(!margins.includes(0));
+      const { failedLock } = decideUse(cast, clock, use, permission, EMPTY_CONSENT_LOG, spent);
+      expect(failedLock === 0).to.equal(!margins.includes(0));
       return margins.filter((one) => one === 0).length <= 1;
     },
     { seed: 77, runs: 1_200 },
@@ -237,7 +237,7 @@ describe('properties of consent', () => {
       const pruned = pruneLog(book, wallUs);
       const today = { wallUs, emergencyUs: 1 };
       for (const i of [2 * of, 2 * of + 1])
-        expect(decideUse(cast, today, use, permissions[i]!, pruned).shut).to.be.above(0);
+        expect(decideUse(cast, today, use, permissions[i]!, pruned).failedLock).to.be.above(0);
       expect(pruneLog(pruned, wallUs)).to.equal(pruned);
       return true;
     },
