@@ -142,6 +142,7 @@ export function onStepAnswered(step: Step, envelope: Envelope): boolean {
     setDue(node, agent, now.monoUs + node.config.parameters.silenceUs);
     return true;
   }
+
   agent.attempt = 0;
   if (envelope.kind === kinds.ANSWER) {
     const { answer, contextTokens, generatedTokens } = envelope.body as kinds.Answer;
@@ -232,6 +233,7 @@ function startNextStep(step: Step, agent: Agent): void {
   const stepIndex = agent.results.length;
   const { model, prompt, contextTokens, maxTokens } = plan.steps[stepIndex];
   const leftUs = timeLeftOf(agent, now);
+
   const denial = findPlanFault(node.pure, now, agent.plan, agent.origin);
   if (denial !== null) {
     end(step, agent, AGENT_REVOKED, CONSENT_REQUIRED, denial);
@@ -251,6 +253,7 @@ function startNextStep(step: Step, agent: Agent): void {
     end(step, agent, AGENT_EXHAUSTED, OK);
     return;
   }
+
   const timeLeftUs = Math.min(leftUs, MAX_DEADLINE_US);
   const spec: RequestSpec = {
     model,

@@ -111,6 +111,7 @@ export class Agenda {
         : item,
     );
     if (items.every(({ kind }) => kind !== 'admission')) return items;
+
     const signed = [...earlier, ...items].map(({ terms }) => terms);
     const subjects = signed.flatMap(({ admissions }) => admissions.map(({ subject }) => subject));
     const wanted = this.recordWith(board.applications.filter(({ node }) => subjects.includes(node)));
@@ -119,6 +120,7 @@ export class Agenda {
     const isWanted = (record: ClusterTerms): boolean => keysOf(record) === keysOf(wanted);
     if (records.length > 0 && records.every((one) => one.version.version < latest || isWanted(one)))
       return items;
+
     const shared = begun.find(
       ({ terms }) => isRecordOnly(terms) && isWanted(terms.record!) && terms.record!.version.version > latest,
     );
@@ -226,6 +228,7 @@ export class Agenda {
     const count = admissions.length + peerings.length + revocations.length + (record === null ? 0 : 1);
     if (revocations.length === count) return 'ending';
     if (peerings.length === 1 && count === 1) return 'peering';
+
     const applicants = admissions.filter(({ subject }) => !grants.has(subject));
     const known = [
       ...memberCardsOf(this.board),
@@ -236,9 +239,11 @@ export class Agenda {
     );
     const isTooLong = terms.untilWallUs - terms.fromWallUs > this.admissionUs + WALL_SKEW_BOUND_US;
     if (!isRecordPlain || isTooLong) return 'other';
+
     const isLocal = peerings.length + revocations.length === 0;
     if (applicants.length > 0) return admissions.length === 1 && isLocal ? 'admission' : 'other';
     if (admissions.length === 0) return isLocal ? 'record' : 'other';
+
     const isUnchanged = ({ subject, trust, runBy }: Admission): boolean =>
       grants.get(subject)!.trust === trust && grants.get(subject)!.runBy === runBy;
     const current = relationsOf(this.board).flatMap(({ peering, revocation }) =>

@@ -51,11 +51,13 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
     .filter((card) => card.node !== self && hasAddress(card))
     .slice(0, SEEDS)
     .map(({ node, address }) => ({ peer: node, address }));
+
   // The node's own model entries take precedence, because it reserves memory according to them.
   const models = new Map(given.models.map((model) => [model.name, model]));
   const offered = [...cards, ...relations.filter((one) => one.isPeered).map(({ partner }) => partner.report)];
   for (const model of offered.flatMap((one) => one.models))
     if (!models.has(model.name)) models.set(model.name, model);
+
   return {
     admitted: [...board.grants.values()]
       .map(({ subject, certificate: { untilWallUs } }) => ({ subject, untilWallUs }))

@@ -68,6 +68,7 @@ export class SyncPlan {
       });
       rounds.push({ ...round, contacts: choose(isChanged) });
     };
+
     if (!isStarted(node)) {
       const seeds = [...replica.sponsors, ...config.seeds].filter((one): one is Contact => one.peer !== null);
       if (!replica.hasLeft)
@@ -81,6 +82,7 @@ export class SyncPlan {
     plan({ route: 'sync', partner: '', periodUs }, inputs, (isChanged) =>
       sample(replica, liveContactsOf(board, node), isChanged ? FANOUT : 1),
     );
+
     if (bridge === null) return rounds;
     for (const [partner, held] of board.partners)
       plan({ route: 'report', partner, periodUs: PERIOD_US }, `${inputs} ${bridge.sessions.ownVersion}`, () =>

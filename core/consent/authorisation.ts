@@ -98,6 +98,7 @@ export function decideUse(
   const fault = findProposalFault(today, use, permission) ?? findSupersession(permission, log);
   if (fault !== null) return first(fault);
   if (!isProposalSigned(pure, proposal)) return first(because('consent-proposal-unsigned'));
+
   const hash = proposedHash(pure, terms);
   const known = log.matters.find(({ proposal: { signature } }) => signature === proposal.signature);
   const decisions = lockDecisionsOf(pure, use, hash, permission, known);
@@ -109,6 +110,7 @@ export function decideUse(
       ? findExplicitFault(today, use.owner, decisions)
       : findPatternFault(pure, today, use, permission, pattern, decisions);
   if (denial !== null) return denial;
+
   const limits: Limit[] = [];
   if (terms.uses > 0) limits.push({ under: counterKeyOf(hash, terms.untilWallUs), most: terms.uses });
   if (pattern !== null && pattern.terms.uses > 0) {
@@ -118,6 +120,7 @@ export function decideUse(
   }
   for (const { under, most } of limits)
     if (countSpent(spent, under) >= most) return second(because('consent-used-up'));
+
   const authorisation = pattern === null ? EXPLICIT : pattern.terms.authorisation;
   return { failedLock: 0, authorisation, proposal: hash, pattern: patternId, limits };
 }

@@ -95,6 +95,7 @@ export function mergeLogs(
   );
   const all =
     left.all === null || right.all === null ? (left.all ?? right.all) : laterWithdrawal(left.all, right.all);
+
   const isSame =
     matters === left.matters &&
     patterns === left.patterns &&

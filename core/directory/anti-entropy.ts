@@ -60,6 +60,7 @@ function answerChecksums(step: Step, { directory }: IndexNode, to: Peer, sums: r
     (part) => !isSame(part),
   );
   if (differing.length === 0) return;
+
   const slotsOf = slotsByPart(step.node, directory);
   const first = drawBelow(step.node.random, differing.length);
   let chunks = 0;

@@ -60,12 +60,14 @@ export function mergeAnnouncement(
   const known = slot < 0 ? null : directory.at(slot);
   const order = known === null ? 1 : compareVersions(version, known.version);
   if (known === announced || order < 0) return 'old';
+
   const hash = hashManifest(node, manifest, version);
   const knownHash = known === null || order > 0 ? '' : hashManifest(node, known.manifest, known.version);
   const isSameBody = known !== null && hash === knownHash;
   // A fingerprint covers only the attestations' signatures, so an altered attestation has the same one as the original.
   const isFullyVerified = isSameBody && countValid(directory.validAt(slot)) === known.attestations.length;
   if (isFullyVerified && compareFingerprints(node, index, slot, announced, hash) === 0) return 'old';
+
   const why = findRefusalReason(
     node,
     announced,
@@ -76,6 +78,7 @@ export function mergeAnnouncement(
     countRefusal(node, why);
     return 'refused';
   }
+
   const valid = validMask(node, manifest, attestations);
   if (isSameBody) {
     const knownValid = directory.validAt(slot);
@@ -86,6 +89,7 @@ export function mergeAnnouncement(
       difference > 0 || (difference === 0 && compareFingerprints(node, index, slot, announced, hash) > 0);
     if (!isBetter) return 'old';
   }
+
   const isEquivocation = known !== null && order === 0 && !isSameBody;
   if (isEquivocation) {
     const [first, second] = hash < knownHash ? [announced, known] : [known, announced];

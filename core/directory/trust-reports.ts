@@ -174,9 +174,11 @@ function recomputeLevels(step: Step, index: IndexNode, book: StandingLog): void 
   const backing = vouchesBySubject(book, isGuilty, now.wallUs, (voucher, all) =>
     attestationsInForce(node.config, voucher, all),
   );
+
   const isReportDue = now.monoUs >= book.nextTellUs;
   if (isReportDue || book.nextTellUs === NEVER_US)
     book.nextTellUs = now.monoUs + Math.floor(parameters.levelUs / 3);
+
   for (const subject of subjectsOf(node.pure, book)) {
     const slot = directory.slotOf(subject);
     const before = book.earned.get(subject);

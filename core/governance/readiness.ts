@@ -17,6 +17,7 @@ export function declareReadiness(step: GovernanceStep, council: Governance): voi
   const cluster = clusterOf(chain.rules, node.self);
   const track = chain.rules.tracks.find(({ decides }) => decides.includes(READY));
   if (cluster === undefined || track === undefined) return;
+
   const ownProposals = proposalsBy(council, node.self);
   for (const [name, { ready }] of chain.rfcs) {
     const isReady = isCapability(name) && hasDecided(step, name);

@@ -85,6 +85,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     ...signing,
   ];
   const electorate = chain.electorate.map((seat) => seat.operator);
+
   let nextWallUs = NEVER_US;
   for (const [id, { proposal }] of sortedOpenDocuments(archive, 'proposal')) {
     const track = proposal === null ? undefined : trackOf(chain, proposal);
@@ -131,6 +132,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     };
     sign(step, state, { poll });
   }
+
   return nextWallUs === NEVER_US
     ? NEVER_US
     : now.monoUs + Math.min(MAX_SLEEP_US, Math.max(0, nextWallUs - now.wallUs));
@@ -200,6 +202,7 @@ function runConsensus(step: GovernanceStep, state: Governance, self: Peer): numb
   const before = withoutDiscardedLock(state.archive, atHeight(state.closing!, height));
   const isIdle = next === null && offers.length === 0 && openDocumentsOf(state.archive, 'vote').length === 0;
   if (isIdle && before.isWhole) return NEVER_US;
+
   const input: ConsensusInput = {
     chain: chain.id,
     operators: byRank(step, chain),
@@ -217,11 +220,13 @@ function runConsensus(step: GovernanceStep, state: Governance, self: Peer): numb
     ingestDocument(step, state, documentOf({ decision: { entry: content, votes: [...decided.votes] } }));
     return now.monoUs;
   }
+
   const operatorsToAsk = unheard.filter((operator) => isWorthAsking(consensus, input.votes, operator));
   if (operatorsToAsk.length > 0 && now.monoUs >= state.nextAskUs) {
     state.nextAskUs = now.monoUs + (isOfCluster(chain.charter) ? ASK_US : ASK_REMOTE_US);
     requestRecovery(step, state, self);
   }
+
   storeConsensus(step, state, consensus);
   if (state.storing === null) signVotes(step, state, next);
   return operatorsToAsk.length === 0 ? wakeAtUs : Math.min(wakeAtUs, state.nextAskUs);

@@ -10,6 +10,7 @@ export function assertLoad({ compute, config, affiliation }: Node, load: Load): 
     affiliation !== null && (affiliation.leaving !== null || affiliation.isStopping === true);
   check?.('counts-true', load.draining === isDraining, 'a heartbeat misreports whether the node is draining');
   if (compute === null) return;
+
   const { jobs } = compute;
   const { slots, queueLimit, installedModels } = config;
   const running = jobs.filter(({ isStarted }) => isStarted).length;
@@ -22,6 +23,7 @@ export function assertLoad({ compute, config, affiliation }: Node, load: Load): 
     load.slots === slots;
   check?.('counts-true', isAccurate, 'a heartbeat misreports the load');
   if (running === jobs.length) return;
+
   // Other jobs may be waiting for data or for a model to load.
   const ready = jobs.filter(({ want }) => want.pods.length === 0 && installedModels.includes(want.model));
   check?.(

@@ -1,13 +1,12 @@
-import { ACCELERATOR } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { drainReasonOf } from '../membership/affiliation.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { ANSWER, INFER, REFUSED, WORKING, type Answer, type Infer, type Inferred } from '../schema/kinds.ts';
+import { ANSWER, REFUSED, WORKING, type Answer, type Inferred } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_LATE } from '../base/refusals.ts';
 import { optional, integer, list, record, type Of } from '../kernel/shape.ts';
 import { reply } from '../base/send.ts';
-import { countJob, findVersion, isReadyToRun } from '../models/model-host.ts';
+import { countJob, findVersion } from '../models/model-host.ts';
 import { AGENT_USE, COMPUTE_USE } from '../schema/consent-documents.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import {
@@ -26,7 +25,6 @@ import {
   NOT_ADMITTED,
   NOT_READY,
   OVERLOADED,
-  REJECTED_NOT_SOONER,
   REJECTED_RATE_LIMIT,
   REJECTED_REGION,
   REJECTED_UPSTREAM,
@@ -46,6 +44,7 @@ import {
   queuePositionFor,
   sendRefusal,
   STOP_AND_DISCARD,
+  type Job,
   type StepTerms,
 } from './jobs.ts';
 import {
@@ -54,21 +53,22 @@ import {
   FAILURE_OVER_BUDGET,
   FAILURE_TIMED_OUT,
 } from '../schema/infer-failures.ts';
-import { onConsentAlarm, watchConsent } from './consent-watch.ts';
+import { onConsentAlarm } from './consent-watch.ts';
 import { runIdOf } from './job-pieces.ts';
 import { findUpstreamFault, regionOfModel } from './upstreams.ts';
-import { createFetches, hasPods, applyPodReply } from './pod-context.ts';
+import { createFetches, applyPodReply } from './pod-context.ts';
 import { findPodsFault } from '../consent/request-validation.ts';
 import { isRateLimited, minTrustOf, isPermitted, servingOperation } from '../trust/permissions.ts';
-import { freeCapacity, shouldYieldSlot, wouldMissDeadline } from './queue-limits.ts';
+import { freeCapacity, wouldMissDeadline } from './queue-limits.ts';
 import { serviceTimesShape, typicalJobUs } from './service-times.ts';
 import { countRunning, timeJob } from './load.ts';
 import { because, type Reason } from '../wording/reason.ts';
+import { startJobs, TOO_SLOW } from './scheduling.ts';
 
 /**
  * A compute node. It runs up to `slots` inference jobs at once, by priority and then in arrival order.
  *
- * This file admits, schedules and completes jobs (`jobs.ts`). Before a job starts, `pod-context.ts` fetches its pods.
+ * This file admits and completes jobs (`jobs.ts`). `scheduling.ts` starts a job once `pod-context.ts` has its pods.
  * While it runs, `job-pieces.ts` streams its output, and `consent-watch.ts` and `stopping.ts` can end it early.
  * `service-times.ts` learns how long jobs take, for admission (`queue-limits.ts`) and heartbeats (`load.ts`).
  */
@@ -147,6 +147,7 @@ function accept(step: Step, compute: Compute, envelope: Envelope, agentTerms: St
   const hasTurn = place >= 0 && isLimitedHere(node, now, compute.jobs[place].want);
   if (isLimitedHere(node, now, want) && !hasTurn) compute.evenUs = nextArrivalUs(node, compute, now);
   if (place >= 0) displace(step, compute, place);
+
   const ahead = queuePositionFor(compute.jobs, priority);
   compute.jobs.splice(ahead, 0, {
     number: compute.nextJob++,
@@ -169,6 +170,7 @@ function accept(step: Step, compute: Compute, envelope: Envelope, agentTerms: St
     pieces: null,
     stop: null,
   });
+
   reply(step, envelope, WORKING, { by: node.self, ahead });
   if (compute.nextWorkingUs === NEVER_US)
     compute.nextWorkingUs = now.monoUs + node.config.parameters.workingUs;
@@ -195,17 +197,19 @@ function displace(step: Step, compute: Compute, place: number): void {
 const HUNG_US = 10_000_000;
 
 export function onInferred(step: Step, compute: Compute, envelope: Envelope): void {
-  const { node, now, out } = step;
+  const { node, now } = step;
   const at = compute.jobs.findIndex((job) => job.isStarted && job.number === envelope.n);
   if (envelope.originBoot !== node.bootCount || at < 0) {
     countRefusal(node, REFUSAL_LATE);
     return;
   }
+
   const job = compute.jobs[at];
   compute.jobs.splice(at, 1);
   countRunning(compute, now, -1);
   const inferred = envelope.body as Inferred;
   timeJob(compute, job, inferred, now);
+
   const { computedUs, generatedTokens } = inferred;
   const contextTokens = inferred.promptTokens ?? job.want.contextTokens;
   // Stopped, invalid and timed-out jobs do not count against a model version (R5.3-7), unless the model hung.
@@ -219,6 +223,7 @@ export function onInferred(step: Step, compute: Compute, envelope: Envelope): vo
       contextTokens,
       generatedTokens,
     );
+
   if (job.stop === STOP_AND_DISCARD) {
     startJobs(step, compute);
     return;
@@ -228,29 +233,39 @@ export function onInferred(step: Step, compute: Compute, envelope: Envelope): vo
     const afterUs = code === OVERLOADED ? Math.max(MIN_JOB_RETRY_US, roomAfterUs(node, compute)) : 0;
     sendRefusal(step, job, code, afterUs, detail);
   } else {
-    const answer: Answer = {
-      answer: inferred.answer,
-      contextTokens,
-      generatedTokens: inferred.generatedTokens,
-      servedBy: node.self,
-      cluster: node.config.manifest.cluster,
-      region: regionOfModel(node.config, job.want.model),
-      stage: STAGE_CLUSTER,
-      provider: inferred.provider,
-      queuedUs: job.startedUs - job.acceptedUs,
-      computedUs: inferred.computedUs,
-      run: job.want.isStreamed === true ? runIdOf(node, job) : null,
-    };
-    out.send(ANSWER, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, answer);
-    // A node's requests to itself do not cross the network, so they are never duplicated and need no caching.
-    if (job.asker !== node.self)
-      cacheOutcome(compute.answered, now, node.config.parameters, job, job.asker, {
-        answer,
-        refused: null,
-        agent: null,
-      });
+    sendAnswer(step, compute, job, inferred, contextTokens);
   }
   startJobs(step, compute);
+}
+
+function sendAnswer(
+  { node, now, out }: Step,
+  compute: Compute,
+  job: Job,
+  inferred: Inferred,
+  contextTokens: number,
+): void {
+  const answer: Answer = {
+    answer: inferred.answer!,
+    contextTokens,
+    generatedTokens: inferred.generatedTokens,
+    servedBy: node.self,
+    cluster: node.config.manifest.cluster,
+    region: regionOfModel(node.config, job.want.model),
+    stage: STAGE_CLUSTER,
+    provider: inferred.provider,
+    queuedUs: job.startedUs - job.acceptedUs,
+    computedUs: inferred.computedUs,
+    run: job.want.isStreamed === true ? runIdOf(node, job) : null,
+  };
+  out.send(ANSWER, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, answer);
+  // A node's requests to itself do not cross the network, so they are never duplicated and need no caching.
+  if (job.asker !== node.self)
+    cacheOutcome(compute.answered, now, node.config.parameters, job, job.asker, {
+      answer,
+      refused: null,
+      agent: null,
+    });
 }
 
 function reasonOfFailure({ failure, error }: Inferred): JobFault {
@@ -288,8 +303,6 @@ interface JobFault {
   readonly reason?: number;
 }
 
-const TOO_SLOW = { code: OVERLOADED, detail: because('queue-too-slow'), reason: REJECTED_NOT_SOONER };
-
 /** Returns the reason to refuse a job, or null. The node repeats the caller's checks and fails closed (R5.3-4). */
 function findReason(node: Node, compute: Compute, now: Now, want: Run): JobFault | null {
   const draining = drainReasonOf(node);
@@ -302,15 +315,18 @@ function findReason(node: Node, compute: Compute, now: Now, want: Run): JobFault
       detail: because('compute-region'),
       reason: REJECTED_REGION,
     };
+
   if (findVersion(node, want.model, now) === null)
     return { code: NO_CAPABLE_NODE, detail: because('model-not-installed') };
   const upstream = findUpstreamFault(node.config, want.model, want.allowedRegions, want.pods.length > 0);
   if (upstream !== null) return { code: NO_ELIGIBLE_NODE, detail: upstream, reason: REJECTED_UPSTREAM };
+
   const level = ownTrust(node, now);
   const minTrust = minTrustOf(want.minTrust, want.pods.length > 0);
   const operation = servingOperation(minTrust);
   if (level < minTrust || !isPermitted(level, operation))
     return { code: TRUST_TOO_LOW, detail: because('compute-trust', operation, TRUST_LEVELS[level]) };
+
   if (freeCapacity(node, compute) === 0 && !mayEvict(compute.jobs, want.priority ?? null))
     return { code: OVERLOADED, detail: because('queue-full') };
   const afterUs = isLimitedHere(node, now, want) ? rateLimitDelayUs(node, compute, now) : 0;
@@ -365,67 +381,6 @@ function rateLimitDelayUs(node: Node, compute: Compute, now: Now): number {
 
 function nextArrivalUs(node: Node, { evenUs }: Compute, now: Now): number {
   return Math.max(evenUs, now.monoUs) + node.config.parameters.publicEveryUs;
-}
-
-function startJobs(step: Step, compute: Compute): void {
-  const { node, now, out } = step;
-  for (let i = 0; i < compute.jobs.length;) {
-    const job = compute.jobs[i];
-    if (job.isStarted) {
-      i++;
-    } else if (now.monoUs >= job.deadlineUs) {
-      compute.jobs.splice(i, 1);
-      sendRefusal(step, job, DEADLINE_EXCEEDED, 0, because('deadline-in-queue'));
-    } else if (compute.running >= node.config.slots) {
-      i++;
-    } else if (shouldYieldSlot(compute, job, now)) {
-      compute.jobs.splice(i, 1);
-      const struck = [{ peer: node.self, cluster: node.config.manifest.cluster, reason: TOO_SLOW.reason }];
-      sendRefusal(step, job, OVERLOADED, MIN_JOB_RETRY_US, TOO_SLOW.detail, struck);
-    } else if (ownTrust(node, now) < minTrustOf(job.want.minTrust, job.want.pods.length > 0)) {
-      compute.jobs.splice(i, 1);
-      sendRefusal(step, job, TRUST_TOO_LOW, 0, because('trust-fell'));
-    } else {
-      const version = findVersion(node, job.want.model, now);
-      if (version === null) {
-        compute.jobs.splice(i, 1);
-        sendRefusal(step, job, NO_CAPABLE_NODE, 0, because('model-unloaded'));
-        continue;
-      }
-      if (!isReadyToRun(step, version)) {
-        // Skip the job while its model loads, unless the model has just fallen back to an earlier version: then recheck
-        // the job.
-        if (findVersion(node, job.want.model, now) === version) i++;
-        continue;
-      }
-      if (!hasPods(step, job)) {
-        i++;
-        continue;
-      }
-      job.isStarted = true;
-      job.version = version;
-      job.startedUs = now.monoUs;
-      countRunning(compute, now, 1);
-      job.busyUsAtStart = compute.busyUs;
-      const { model, prompt, contextTokens, maxTokens } = job.want;
-      const contexts = job.fetches.flatMap(({ contents }) => contents);
-      const body: Infer = {
-        model,
-        version,
-        prompt,
-        contexts,
-        contextTokens,
-        maxTokens,
-        isStreamed: job.want.isStreamed === true,
-        timeLeftUs: job.deadlineUs - now.monoUs,
-        budgetTokens: job.budgetTokens,
-        resultKey: job.resultKey,
-      };
-      watchConsent(node, now, job);
-      out.send(INFER, node.self, ACCELERATOR, node.self, node.bootCount, job.number, 0, body);
-      i++;
-    }
-  }
 }
 
 function refuse(

@@ -40,6 +40,7 @@ export function onJoinCommand(step: Step, envelope: Envelope): void {
     reply(step, envelope, REFUSED, refusalOf(NOT_ADMITTED, detail));
     return;
   }
+
   const order = envelope.body as Join;
   if (order.certificate !== null && isCertificateExpired(order.certificate, now)) {
     countRefusal(node, REFUSAL_LATE);
@@ -53,6 +54,7 @@ export function onJoinCommand(step: Step, envelope: Envelope): void {
     answerJoined(step, replyAddressOf(envelope));
     return;
   }
+
   const affiliation = affiliationOf(node);
   const previous = affiliation.joining;
   if (previous !== null) {
@@ -62,6 +64,7 @@ export function onJoinCommand(step: Step, envelope: Envelope): void {
   }
   const contacts = contactsOf(node, order.seeds);
   if (previous !== null && order.seeds.length === 0) resumeContacts(contacts, previous);
+
   const joining: Joining = {
     order: replyAddressOf(envelope),
     certificate: order.certificate,
@@ -187,6 +190,7 @@ export function onSponsorAnswer(step: Step, envelope: Envelope): boolean {
     !isAwaited(node, joining, envelope)
   )
     return false;
+
   if (envelope.kind === JOINED) {
     const { certificate } = envelope.body as Joined;
     if (admit(node.pure, node.config.genesis, certificate, node.self, now) === null)

@@ -43,6 +43,7 @@ export function onLeaveCommand(step: Step, envelope: Envelope): void {
     reply(step, envelope, REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail, struck: [] });
     return;
   }
+
   const affiliation = affiliationOf(node);
   const { joining, leaving } = affiliation;
   if (joining !== null) endJoining(step, affiliation, joining, OVERLOADED, because('told-to-leave'));
@@ -62,6 +63,7 @@ export function onLeaveCommand(step: Step, envelope: Envelope): void {
     reply(step, envelope, LEFT, leftOf([], 0, remaining));
     return;
   }
+
   affiliation.leaving = {
     ...alreadyLeft(),
     ...{ order: replyAddressOf(envelope), stage: DRAINING, isLate: false, isHeld, firstN: node.nextN },

@@ -44,12 +44,14 @@ export function onApplication(step: Step, envelope: Envelope, application: Appli
     refuse(step, envelope, NOT_ADMITTED, fault.reason, fault.detail);
     return;
   }
+
   const open = candidacyOf(node.affiliation, envelope.from);
   const isFull = (node.affiliation?.candidacies.length ?? 0) >= node.config.parameters.maxTickets;
   if (open === undefined && isFull) {
     refuse(step, envelope, OVERLOADED, REFUSAL_FULL, because('application-limit'));
     return;
   }
+
   const affiliation = affiliationOf(node);
   const { address } = application;
   if (open !== undefined && certificate === null && open.address === address) {
@@ -59,6 +61,7 @@ export function onApplication(step: Step, envelope: Envelope, application: Appli
     return;
   }
   if (open !== undefined) close(affiliation, open);
+
   // An outbound-only applicant cannot be dialled back. Replies travel on the connection that it opened.
   const dialN = address === NO_ADDRESS ? 0 : send(step, DIAL, NETWORK, { peer: envelope.from, address });
   const candidacy: Candidacy = {
@@ -104,6 +107,7 @@ export function onApprove(step: Step, envelope: Envelope): void {
     refuse(step, envelope, NOT_ADMITTED, REFUSAL_UNADMITTED, detail);
     return;
   }
+
   const { affiliation } = node;
   const sinceWallUs = presentSinceWallUs(config.genesis);
   const candidacy = affiliation?.candidacies.find(
@@ -119,6 +123,7 @@ export function onApprove(step: Step, envelope: Envelope): void {
     refuse(step, envelope, NOT_ADMITTED, REFUSAL_FORGED, detail);
     return;
   }
+
   if (!candidacy.signatures.some(({ operator }) => operator === from))
     candidacy.signatures.push({ operator: from, signature });
   const granted = grantedOf(node, candidacy);
@@ -181,6 +186,7 @@ function report(step: Step, affiliation: Affiliation, candidacy: Candidacy): voi
     if (candidacy.terms === null) close(affiliation, candidacy);
     return;
   }
+
   if (candidacy.terms === null) {
     const terms: AdmissionTerms = {
       genesis: genesisHash(node.pure, node.config.genesis),

@@ -64,6 +64,7 @@ function installOrUpdate(
     refuse(step, envelope, fault.code, fault.detail);
     return;
   }
+
   // The later command wins, so cancel a pending removal of the same model.
   if (host.removal?.name === model) {
     const detail = because('model-redeployed', model);
@@ -82,6 +83,7 @@ function installOrUpdate(
     current.waitUntilUs = 0;
   }
   host.nextLookUs = now.monoUs;
+
   if (host.waiting.length === MAX_WAITING) {
     const { owed } = host.waiting.shift()!;
     replyTo(step, owed, REFUSED, refusal(OVERLOADED, because('model-command-limit')));
@@ -192,6 +194,7 @@ function remove(step: Step, host: ModelHost, envelope: Envelope, model: string):
     refuse(step, envelope, OVERLOADED, because('copy-relied-on'));
     return;
   }
+
   const { region } = node.config.manifest;
   const open = entry.keptIn.filter((promised) => coversRegion(promised, region));
   if (open.length === 0) {
@@ -199,6 +202,7 @@ function remove(step: Step, host: ModelHost, envelope: Envelope, model: string):
     reply(step, envelope, MODEL_STATE, stateOf(host, model));
     return;
   }
+
   host.removal = { owed: replyAddressOf(envelope), name: model, id, open, untilUs: now.monoUs + REMOVAL_US };
   const body: FindHolders = { id, isToKeep: true, isToPass: false };
   for (const to of liveMembersOf(node, 'compute')) if (to !== node.self) send(step, FIND_HOLDERS, to, body);

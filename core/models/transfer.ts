@@ -156,6 +156,7 @@ export function onPullStored(step: Step, host: ModelHost, n: number, condition: 
   const { pull } = host;
   const wanted = pull?.wanted.find(({ storing }) => storing === n);
   if (pull === null || wanted === undefined) return false;
+
   pull.wanted.splice(pull.wanted.indexOf(wanted), 1);
   if (condition === DISK_FINE) pull.tries = 0;
   const held = host.held.get(pull.id)!;
@@ -246,6 +247,7 @@ function lookForHolders(step: Step, host: ModelHost, pull: Pull): void {
   const isAskingBridges = pull.tries > 0;
   const isBridge = node.bridge !== null;
   pull.tries++;
+
   const others = sampleSlice(
     node.random,
     liveMembersOf(node, 'compute').filter((peer) => isAskable(node, host, peer)),
@@ -263,6 +265,7 @@ function lookForHolders(step: Step, host: ModelHost, pull: Pull): void {
   ask(findTestSources(node, host, pull.id), false);
   // A bridge never asks another local bridge to fetch a version on its behalf.
   ask(bridges, !isBridge);
+
   check?.(
     'pulls-proceed',
     pull.tries === 1 || liveMembersOf(node, 'bridge').every((peer) => [...others, ...bridges].includes(peer)),

@@ -43,6 +43,7 @@ export function onModelUpload(step: Step, host: ModelHost, envelope: Envelope): 
     if (code === NOT_ADMITTED) countRefusal(node, REFUSAL_UNADMITTED);
     reply(step, envelope, REFUSED, { ...refusal(code), detail });
   };
+
   if (envelope.from !== entry.publisher) return refuse(NOT_ADMITTED, because('publisher-only'));
   mergeModelDocuments(step, host, {
     entries: [entry],
@@ -54,11 +55,13 @@ export function onModelUpload(step: Step, host: ModelHost, envelope: Envelope): 
   if (!host.registry.entries.has(id)) return refuse(NOT_ADMITTED, because('invalid-registry-entry'));
   if (!isAllowedHere(node, entry))
     return refuse(NO_ELIGIBLE_NODE, because('model-region', entry.name, node.config.manifest.region));
+
   const neededBytes = host.held.has(id) ? 0 : entry.sizeBytes;
   if (heldBytes(host) + neededBytes > node.config.modelDiskBytes)
     return refuse(NO_CAPABLE_NODE, because('model-storage-full'));
   if (host.stocking.length >= MAX_UPLOADS) return refuse(OVERLOADED, because('upload-limit'));
   if (!isValidUpload(node, body)) return refuse(NOT_ADMITTED, because('chunks-unsigned'));
+
   const held = openLocalCopy(host, id, entry);
   const known = held.pages[page];
   if (known !== null && known.count === known.have.length && !isUploading(host, id, page)) {
@@ -69,6 +72,7 @@ export function onModelUpload(step: Step, host: ModelHost, envelope: Envelope): 
   const list = held.pages[page]!;
   list.have = list.have.map(() => true);
   list.count = list.have.length;
+
   const n = storePage(step, entry, id, held, page);
   host.stocking.push({ owed: replyAddressOf(envelope), id, page, n });
   host.nextLookUs = Math.min(host.nextLookUs, now.monoUs);

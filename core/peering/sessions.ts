@@ -98,6 +98,7 @@ export function alignSessions(step: Step, border: Border): void {
       noteSinglePoint(step, record.bridges[0].peer, because('only-bridge', record.genesis.cluster));
   }
   sessions.sessions = wanted;
+
   for (const session of before) {
     if (!wanted.includes(session) && session.isUp) note(step, null, NOTE_SESSION_DOWN, session.peer);
   }

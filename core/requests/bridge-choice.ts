@@ -77,12 +77,14 @@ export function chooseCrossing(
     else if (!isSessionLive(node, session, now)) struck.push({ peer, cluster, reason: REJECTED_UNREACHABLE });
     else eligible.push(session);
   }
+
   const ejected = findEjected(eligible, targets, now.monoUs, node.config.parameters);
   if (ejected.length > 0) {
     eligible = eligible.filter((session) => !ejected.includes(session));
     for (const { peer, cluster } of ejected) struck.push({ peer, cluster, reason: REJECTED_EJECTED });
   }
   if (check !== null) assertEjections(ejected, eligible, targets, now.monoUs, node.config.parameters);
+
   const turn = findLastTurn(history, spec, now.monoUs);
   const timesUs = eligible.map(({ cluster }) => remoteAnswerUs(history, cluster, spec.model, now.monoUs));
   const unknownUs = timesUs.some((us) => us > 0) ? 0.9 * Math.min(...timesUs.filter((us) => us > 0)) : 0;
@@ -104,6 +106,7 @@ export function chooseCrossing(
       hasPrefix: turn?.peer === peer,
     });
   }
+
   const chosen = options.length === 0 ? null : choose(options);
   if (chosen !== null) return { session: chosen.session, struck };
   for (const { session } of options)

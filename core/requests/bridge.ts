@@ -100,11 +100,13 @@ export function onCross(step: Step, bridge: Bridge, envelope: Envelope): void {
     replyOutcome(step, envelope, refused);
     return;
   }
+
   const known = findCachedOutcome(bridge.answered, now, envelope);
   if (known !== undefined) {
     answerAgain(step, envelope, known);
     return;
   }
+
   const { origin, originBoot, n, from } = envelope;
   // A duplicate of an open request does not count against the limits.
   const isNew = !(isFromOutside ? bridge.inward : bridge.outward).searches.holds(origin, originBoot, n);
@@ -126,6 +128,7 @@ export function onCross(step: Step, bridge: Bridge, envelope: Envelope): void {
       return;
     }
   }
+
   const searcher = isFromOutside ? bridge.inward : bridge.outward;
   const scope = isFromOutside ? SCOPE_INWARD : SCOPE_OUTWARD;
   const outcome = openSearch(step, searcher, envelope, scope, want, path, null, cross, priority);

@@ -90,6 +90,7 @@ export function openSearch(
   }
   if (searches.size >= slotsFor(priority, node.config.parameters.maxSearches))
     return refusal(OVERLOADED, because('too-many-requests'), []);
+
   const search: Search = {
     key: searches.takeKey(),
     origin: envelope.origin,
@@ -131,6 +132,7 @@ export function openSearch(
   searches.add(search, search.deadlineUs);
   if (searcher.nextWorkingUs === NEVER_US)
     searcher.nextWorkingUs = now.monoUs + node.config.parameters.workingUs;
+
   reply(step, envelope, kinds.WORKING, { by: node.self, ahead: 0 });
   if (scope === SCOPE_ALL)
     noteRequest(step, search, kinds.NOTE_OPENED, want.model, envelope.from, search.stage, 0, []);
@@ -256,10 +258,12 @@ export function onRefused(
   if (code === OVERLOADED && retryAfterUs > 0)
     search.retryAfterUs = Math.min(search.retryAfterUs || retryAfterUs, retryAfterUs);
   if (isFinding) return advance(step, searcher, search);
+
   if (check !== null) assertBreaker(searcher.targets.get(envelope.from), search.stage, code);
   if (code === INVALID_REQUEST) return refusal(code, detail, search.struck);
   if (hasStreamed(search)) return endOfStream(search, code, detail);
   if (search.isCancelled === true) return cancelled(search.struck);
+
   if (search.stage !== STAGE_FEDERATION) noteJob(searcher.targets, envelope.from, 'endedUs', now.monoUs);
   if (search.scope === SCOPE_OUTWARD && code === OVERLOADED)
     recordRemoteOverload(
@@ -277,6 +281,7 @@ export function onRefused(
     endSpillover(search);
     return advance(step, searcher, search);
   }
+
   // Index nodes do not know where upstream servers run, so a refusal over the upstream's region is a redirect too.
   const isOfUpstream = code === NO_ELIGIBLE_NODE && struck.some(({ reason }) => reason === REJECTED_UPSTREAM);
   search.isRedirected = code === OVERLOADED || isOfUpstream;
@@ -299,6 +304,7 @@ export function onRefused(
   } else {
     reject(search, [own]);
   }
+
   // Any other node would refuse for the same reason.
   if (code === DEADLINE_EXCEEDED || code === CONSENT_REQUIRED) return refusal(code, detail, search.struck);
   noteRejected(step, search, envelope.from, code);

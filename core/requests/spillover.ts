@@ -42,6 +42,7 @@ export function chooseOrSpill(
     search.withinUs = toFieldUs(soonest.completionUs);
     return null;
   }
+
   const hasPolicy = (node.pure as RoutingPure).nodeRouter !== undefined;
   // An extension's choice stands, unless the scenario sets its own limit on the delay.
   const mayOverride = !hasPolicy || leaveAfterUs !== DEFAULT_PARAMETERS.leaveAfterUs;
@@ -59,6 +60,7 @@ export function chooseOrSpill(
     return null;
   }
   if (!mayLeave(search)) return best.candidate;
+
   // An unmeasured node's service time is a guess. If a fast peer always beat it, the node would never be measured.
   const isUnmeasured = eligible.every(({ candidate }) => candidate.load.serviceUs === 0);
   const remoteUs = remoteAnswerUs(history, ANY_CLUSTER, want.model, monoUs) || Infinity;
@@ -67,6 +69,7 @@ export function chooseOrSpill(
   const leastGainUs =
     leaveAfterUs === DEFAULT_PARAMETERS.leaveAfterUs ? LEAST_GAIN * soonest.completionUs : 0;
   if (leastDelayUs <= Math.max(leaveAfterUs, leastGainUs)) return best.candidate;
+
   search.waitUs = toFieldUs(leastDelayUs);
   search.withinUs = toFieldUs(clearlySoonerUs(Math.min(best.completionUs, soonest.completionUs)));
   return null;

@@ -66,6 +66,7 @@ export function advance(step: Step, searcher: Searcher, search: Search): Outcome
   if (search.isCancelled === true) return cancelled(search.struck);
   if (isPastDeadline(search, now))
     return refusal(DEADLINE_EXCEEDED, because('no-answer-by-deadline'), search.struck);
+
   const local = search.stage === STAGE_FEDERATION ? null : candidateOfSelf(node, now, search.want.model);
   if (search.stage === STAGE_LOCAL) {
     const isFirst = local !== null && needsNoLookup(node, searcher, search, now, local);
@@ -81,6 +82,7 @@ export function advance(step: Step, searcher: Searcher, search: Search): Outcome
   if (search.scope === SCOPE_ALL && askBridge(step, searcher, search)) return null;
   if (search.scope === SCOPE_OUTWARD && askCluster(step, searcher, search)) return null;
   if (endSpillover(search)) return advance(step, searcher, search);
+
   const hasNoLookupResult =
     search.scope !== SCOPE_OUTWARD && search.candidates === null && search.struck.length === 0;
   if (hasNoLookupResult) return refusal(NOT_READY, because('index-timed-out'), search.struck);
@@ -229,6 +231,7 @@ function askBridge(step: Step, searcher: Searcher, search: Search): boolean {
     )
     .map((peer) => ({ peer }));
   if (pool.length === 0) return false;
+
   const ejected = findEjected(pool, targets, monoUs, parameters);
   reject(
     search,
@@ -236,6 +239,7 @@ function askBridge(step: Step, searcher: Searcher, search: Search): boolean {
   );
   const bridges = pool.filter((one) => !ejected.includes(one));
   if (check !== null) assertEjections(ejected, bridges, targets, monoUs, parameters);
+
   const last = findLastTurn(searcher.history, search.want, monoUs)?.peer;
   const { peer: bridge } =
     bridges.find(({ peer }) => peer === last) ?? bridges[drawBelow(node.random, bridges.length)];
@@ -269,6 +273,7 @@ function askCluster(step: Step, searcher: Searcher, search: Search): boolean {
   );
   reject(search, struck);
   if (session === null) return false;
+
   // The remote cluster must be faster by more than the round trip to it.
   const lessTrip = (us: number): number | null => (us > 0 ? Math.max(1, us - session.rttUs) : null);
   const body: Cross = {

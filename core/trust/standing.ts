@@ -48,12 +48,14 @@ export function standingOf(grounds: TrustEvidence, wallUs: number, rules: Parame
   let level = Math.max(EXPERIMENTAL, grounds.attested);
   let untilWallUs = level > EXPERIMENTAL ? grounds.attestedUntilWallUs : NEVER_US;
   if (level > EXPERIMENTAL) why.push(because('attested', level));
+
   const backing = countedVouches(grounds.vouches, wallUs, rules, why);
   const stepTo = (next: number, until: number, reason: Reason): void => {
     level = next;
     untilWallUs = Math.min(untilWallUs, until);
     why.push(reason);
   };
+
   if (level < PEER) {
     const lack = findUnmetRequirement(grounds, backing, PEER, 1, 1, rules.risePeerUs, rules.peerUptimePpm);
     if (lack === null) stepTo(PEER, lastUntil(backing, PEER, 1), because('vouched-peer'));

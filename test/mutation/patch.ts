@@ -35,11 +35,11 @@ export interface Mutated {
   readonly position: number;
 }
 
-const isCode = (line: string): boolean => !/^\s*(\/\/|\/\*\*|\*( |\/|$))/.test(line);
+const isCode = (line: string): boolean => !/^\s*($|\/\/|\/\*\*|\*( |\/|$))/.test(line);
 
 /**
  * Applies a mutation at the one place in `source` that matches it.
- * Comment lines are ignored on both sides, so that rewording a comment does not invalidate a mutation.
+ * Comments and blank lines are ignored on both sides, so that editing them does not invalidate a mutation.
  */
 export function applyMutation(source: string, mutation: Mutation): Mutated {
   const lines = source.split('\n');

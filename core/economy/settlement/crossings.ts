@@ -64,6 +64,7 @@ export function openAccount(step: SettlementStep, account: Account): AccountStat
   const key = keyOf(account);
   const known = accounts.get(key);
   if (known !== undefined) return known;
+
   const held: AccountState = {
     account,
     unwritten: [],

@@ -80,6 +80,7 @@ export function fillSeats(
   const [region] = regionsOf(chain.charter.scope);
   const seats = sittingBy(region, rules);
   const sitting = seats.flatMap((one) => one ?? []);
+
   const hasSubject =
     (subject: Peer | null) =>
     (one: Change): boolean =>
@@ -101,6 +102,7 @@ export function fillSeats(
   });
   const method = { ...rules.election, seats: SEATS_OF_REGION };
   const { elected } = elect(method, options, weightedBallots, lotterySeedOf(chain));
+
   const vacant = seats.flatMap((one, i) => (one === undefined ? [i + 1] : []));
   return elected.map((place, order) => {
     const { name, subject, teller } = candidates[place];

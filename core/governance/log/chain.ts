@@ -152,6 +152,7 @@ function decide(
   const fromWallUs = wallUs + timelockUs;
   const terms = { decision, height, fromWallUs, votesFromWallUs: fromWallUs + probationUs };
   if (isElection(proposal)) return electTo(pure, chain, terms, lastsUs);
+
   // Skip changes that an intervening decision has made invalid.
   const changes = proposal.changes.filter((change) => findChangeFault(change, track, rules) === null);
   const untilWallUs = lastsUs === NEVER_US ? NEVER_US : fromWallUs + lastsUs;
@@ -171,6 +172,7 @@ function decide(
     if (CHANGES[change.what] === 'protocol' && change.value === 1) return [];
     return CHANGES[change.what] === 'release' ? releaseEffects(effect, wallUs) : [effect];
   });
+
   const recalls = made.filter(({ change }) => CHANGES[change.what] === 'recall');
   if (recalls.length > 0 && !isOfCouncil(chain.charter)) return recall(pure, chain, recalls);
   const rfcs = signOff(chain, nameOf(pure, 'proposal', proposal), changes, terms, wallUs, timelockUs);

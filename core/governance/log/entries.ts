@@ -75,6 +75,7 @@ export function makeEntry(
   if (track === undefined || isCounted(chain, id) || !mayPropose(chain, proposal)) return null;
   if (isSeating(chain, proposal))
     return findProposalFault(pure, chain, proposal) === null ? makeSeating(chain, proposal) : null;
+
   const operators = chain.electorate.map(({ operator }) => operator);
   const { closesWallUs, earlyWallUs } = scheduleOf(chain, id, proposal, track);
   const known = {
@@ -82,6 +83,7 @@ export function makeEntry(
     delegations: received.delegations,
   };
   const voters = votersOn(pure, chain, proposal);
+
   const all = pollsOf(operators, id, received.polls, false);
   const named = track.endsEarly ? findEvidence(all, operators, known) : null;
   // The other seats must not end a review before its reviewers have voted.
@@ -92,10 +94,12 @@ export function makeEntry(
   const last = isDone ? all : all.filter(({ wallUs }) => wallUs >= closesWallUs);
   const validators = last.map(({ operator }) => operator);
   if (last.length < quorumOfChain(chain)) return null;
+
   const early = earlyWallUs === null ? [] : pollsOf(validators, id, received.polls, true);
   const polls = [...early, ...last];
   const found = findEvidence(polls, operators, known);
   if (found === null) return null;
+
   const conflicting = findConflicting({ polls, ...found }, operators);
   const dates = last.map((poll) => poll.wallUs);
   const wallUs = Math.max(chain.wallUs, quantile(dates, 0.5));

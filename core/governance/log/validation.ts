@@ -39,6 +39,7 @@ export function findDocumentFault(
     const isInTime = poll!.wallUs <= now.wallUs + SKEW_US && isPollTimely(chain, about, poll!);
     return isInTime && isSignedByValidator(pure, chain, 'poll', poll!) ? null : FORGED;
   }
+
   const { chain: of } = (delegation ?? appointment ?? offer ?? vote ?? resolution ?? position)!;
   if (of !== chain.id) return because('other-log');
   if (delegation !== null)
@@ -56,6 +57,7 @@ export function findDocumentFault(
       ? null
       : FORGED;
   }
+
   if ((offer ?? vote ?? position)!.height !== chain.height + 1) return because('other-height');
   if (vote !== null) return isSignedByValidator(pure, chain, 'vote', vote) ? null : FORGED;
   if (position !== null) return isSignedByValidator(pure, chain, 'position', position) ? null : FORGED;

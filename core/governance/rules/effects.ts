@@ -65,6 +65,7 @@ export function findActiveEffects(chain: Chain, wallUs: number): ActiveEffects {
       fromWallUs,
     }))
     .sort((left, right) => left.what - right.what || (left.name < right.name ? -1 : 1));
+
   const removedNodes = all.flatMap(({ change: { what, subject, value } }) =>
     CHANGES[what] === 'node' && value === 0 ? [subject!] : [],
   );
@@ -76,6 +77,7 @@ export function findActiveEffects(chain: Chain, wallUs: number): ActiveEffects {
   const removals = chain.effects.flatMap(({ change: { what, subject, value }, fromWallUs }) =>
     CHANGES[what] === 'node' && value === 0 && fromWallUs <= wallUs ? [{ node: subject!, fromWallUs }] : [],
   );
+
   return {
     settled,
     terms: termsUntil(chain, wallUs),
@@ -118,6 +120,7 @@ export function configure(
     );
   const isOff = ([, value]: [string, number]): boolean => value === 0;
   const offOf = (change: ChangeName): string[] => [...valuesOf(change)].filter(isOff).map(([name]) => name);
+
   // Ignore parameters that only another release knows.
   const values = [...valuesOf('parameter')].filter(([name]) => Object.hasOwn(PARAMETERS, name));
   const tariffs = settled.filter(({ what }) => CHANGES[what] === 'tariff');
@@ -138,6 +141,7 @@ export function configure(
     capabilities: [...valuesOf('protocol')].flatMap(([name, value]) => (value === 1 ? [name] : [])),
     tariffs: { sinceWallUs, fromWallUs: new Map(tariffs.map(({ name, fromWallUs }) => [name, fromWallUs])) },
   };
+
   const usual = withCapabilities(parameters, decided.capabilities);
   const inForce = { ...usual, ...Object.fromEntries(values) };
   const limits = settled.filter(({ what, value }) => CHANGES[what] === 'limit' && value !== null);
@@ -146,6 +150,7 @@ export function configure(
     const isDecided = values.some(([one]) => one === name);
     if (!isDecided && Object.hasOwn(PARAMETERS, name)) inForce[name] = clampToLimit(limit, inForce[name]);
   }
+
   const isFirst = terms.length === 1 && removedNodes.length === 0;
   return {
     parameters: values.length + limits.length === 0 ? usual : inForce,

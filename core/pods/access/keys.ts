@@ -149,11 +149,13 @@ export function onPodKey(step: Step, pods: PodHost, envelope: Envelope): void {
     refuse(step, envelope, problem);
     return;
   }
+
   const entry = openPod(step, pods, pod, wanted.policy);
   if ('code' in entry) {
     refuse(step, envelope, entry);
     return;
   }
+
   const { from: to, origin, originBoot, n, attempt } = envelope;
   const ask: KeyRequest = {
     what: KEY_FOR_GATEWAY,
@@ -232,6 +234,7 @@ export function sendPodContents(
     });
     return;
   }
+
   const isFull = pods.keyAsks.size >= node.config.parameters.maxPodRequests;
   if (!isFull && entry.keys.includes(next) && entry.destroying === 0) {
     const { agreement } = read;
@@ -299,6 +302,7 @@ export function onPodKeyCopy(step: Step, pods: PodHost, envelope: Envelope): voi
   const { policy, key, byWallUs } = envelope.body as PodKeyCopied;
   const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
   const entry = learnMetadata(step, pods, { pod, policy, deletion: null, book: NO_CONSENT_LOG });
+
   const rule = entry === null ? null : placementRuleOf(entry.law);
   const own = ownPlace(node, now);
   const isAsked = byWallUs > 0 && now.wallUs < byWallUs + WALL_SKEW_BOUND_US;
@@ -317,6 +321,7 @@ export function onPodKeyCopy(step: Step, pods: PodHost, envelope: Envelope): voi
     acknowledgeKeys(step, address, pod, entry, isWelcome ? KEPT : NOT_KEPT);
     return;
   }
+
   const { keyId, wrapped } = key;
   const asked = callKeysDevice(step, TAKE_KEY, { pod, keyId, wrapped });
   pods.keyAsks.set(asked, {

@@ -68,6 +68,7 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope):
     known.attempt = attempt;
     return;
   }
+
   // A departing node still reads pods for its own jobs.
   const draining = envelope.from === node.self ? null : drainReasonOf(node);
   const classOf = (one: PendingRequest): number =>
@@ -85,6 +86,7 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope):
     return;
   }
   if (slot.displaced !== null) displace(step, client, slot.displaced);
+
   const body = bodyFor(node, client, kind, envelope.body);
   const { timeLeftUs } = body as PodWrite;
   const request: PendingRequest = {
@@ -108,6 +110,7 @@ export function onPodRequest(step: Step, client: PodClient, envelope: Envelope):
     retryAfterUs: 0,
   };
   client.bodies.byKey.set(request.key, body);
+
   if (!client.isAgreeing) {
     client.isAgreeing = true;
     send(step, kinds.AGREE, KEYS, {});
@@ -163,6 +166,7 @@ function askNext(step: Step, client: PodClient, request: PendingRequest): void {
   if (request.stage === DECRYPTING) client.found.byKey.delete(request.key);
   request.stage = AT_HOST;
   request.asking = 0;
+
   // Only stray replicas (plaintext under a policy that requires encryption) were found, so return those.
   if (next === undefined && client.found.byKey.has(request.key)) {
     request.opened = [];
@@ -186,6 +190,7 @@ function askNext(step: Step, client: PodClient, request: PendingRequest): void {
     client.pending.deadlines.set(request.key, Math.min(request.dueUs, now.monoUs + delayUs));
     return;
   }
+
   check?.('owners-advised', !request.tried.includes(next.peer), 'a host is asked twice in one round');
   request.tried.push(next.peer);
   request.asked = next.peer;
@@ -238,6 +243,7 @@ export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): 
   const request = client.pending.get(origin, originBoot, n);
   if (request === undefined || (from !== step.node.self && !client.peerHosts.has(from))) return false;
   if (request.stage === ENCRYPTING || request.stage === DECRYPTING) return true;
+
   if (kind === kinds.POD_KEY_GIVEN) {
     if (request.stage === FETCHING_KEY && request.asked === from) {
       const { content } = client.bodies.byKey.get(request.key) as PodWrite;
@@ -263,6 +269,13 @@ export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): 
     finish(step, client, request, kind, body);
     return true;
   }
+  onHostRefusal(step, client, request, envelope);
+  return true;
+}
+
+/** Ends the request if the host's refusal is final, and otherwise tries the next host. */
+function onHostRefusal(step: Step, client: PodClient, request: PendingRequest, envelope: Envelope): void {
+  const { from, kind, body } = envelope;
   const { code } = body as kinds.Refused;
   if (code === UNKNOWN_OUTCOME) request.isDoubtful = true;
   if (!isRetryable(code) || code === UNKNOWN_OUTCOME || code === DEADLINE_EXCEEDED) {
@@ -275,8 +288,9 @@ export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): 
     const mayBeApplied = request.isDoubtful && request.kind === kinds.POD_WRITE;
     const refusal = { ...(body as kinds.Refused), code: mayBeApplied ? UNKNOWN_OUTCOME : code };
     finish(step, client, request, kind, refusal);
-    return true;
+    return;
   }
+
   const hadCause = request.code === OVERLOADED || request.code === NOT_READY;
   // Keep the earlier host's error. This host's refusal only says that it is not responsible.
   const isExplained = request.tried.length > 1 && hadCause && code === NO_CAPABLE_NODE;
@@ -289,7 +303,6 @@ export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): 
     'a host’s error or retry delay is lost',
   );
   if (request.asked === from) askNext(step, client, request);
-  return true;
 }
 
 function recordFault(request: PendingRequest, { code, detail, retryAfterUs = 0 }: Fault): void {

@@ -180,6 +180,7 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope): void {
       : [];
   const page = news.slice(0, MAX_METADATA_PER_REPLY);
   const isAll = page.length === news.length;
+
   const wantsClock = (envelope.body as Lease).wantsClock === true;
   const storage = node.config.manifest.podStorage!;
   const body: Leased = {

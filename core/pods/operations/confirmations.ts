@@ -74,6 +74,7 @@ export function finishMetadata(step: Step, pods: PodHost, operation: Operation, 
     operation.signing = sign(step, 'pods', hash);
     return;
   }
+
   const confirmers = [node.self, ...operation.heard];
   if (operation.majorityUs === 0 && isMajority(node, pods, confirmers))
     operation.majorityUs = entry.spread.find(({ said }) => said === operation.said)?.sinceUs ?? now.monoUs;
@@ -81,6 +82,7 @@ export function finishMetadata(step: Step, pods: PodHost, operation: Operation, 
   const haveAll = pods.circle.every((peer) => confirmers.includes(peer));
   if (!haveAll && now.monoUs < operation.majorityUs + leaseGraceUs(node)) return;
   if (isInUse) return;
+
   // The reply includes all earlier consent updates, and only a lease guarantees that this host has them.
   if (operation.what === CONSENTING && !hasLease(node, pods, now)) return;
   if (operation.what === CONSENTING)

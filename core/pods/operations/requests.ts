@@ -81,6 +81,7 @@ export function onPodWrite(step: Step, pods: PodHost, envelope: Envelope): void 
     refuse(step, envelope, entry);
     return;
   }
+
   const known = findWritten(entry, envelope);
   const version = known ?? versionOf(node, entry, write, envelope, now);
   if (version === null) {
@@ -97,6 +98,7 @@ export function onPodWrite(step: Step, pods: PodHost, envelope: Envelope): void 
     refuse(step, envelope, refusal);
     return;
   }
+
   const operation = createOperation(pods, now, envelope, WRITING, pod, write);
   operation.version = version as Operation['version'];
   if (known === null) {
@@ -192,6 +194,7 @@ export function onPodRead(step: Step, pods: PodHost, envelope: Envelope): void {
     refuse(step, envelope, (verdict as Fault | null) ?? GONE);
     return;
   }
+
   if (verdict === null) {
     const denial = hasCiphertext(entry.copy!)
       ? findDecryptFault(node, now, read, read.owner, pod, envelope)
@@ -206,6 +209,7 @@ export function onPodRead(step: Step, pods: PodHost, envelope: Envelope): void {
     const counted = addUse(node.pure, entry.wanted!, receipt, verdict.limits);
     entry.wanted = { ...entry.wanted, ...counted } as PodEntry['wanted'];
   }
+
   const operation = createOperation(pods, now, envelope, READING, pod, read);
   operation.read = read as Operation['read'];
   continueWhenStored(step, pods, entry, operation);

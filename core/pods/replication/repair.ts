@@ -24,6 +24,7 @@ export function onRepairAlarm(step: Step, pods: PodHost): void {
   const isLast = some.length === next.length;
   pods.repairedTo = isLast ? '' : some[some.length - 1].pod;
   pods.nextRepairUs = now.monoUs + (isLast ? podRepairUs : podPushUs);
+
   for (const entry of some) {
     forgetFormerHolders(node, pods, entry, now);
     const isHeld = entry.wanted !== null || entry.keys.length > 0;

@@ -157,6 +157,7 @@ export function onPodCopy(step: Step, pods: PodHost, envelope: Envelope): void {
     answer(step, envelope, pod, revision, NOT_KEPT, null);
     return;
   }
+
   // Receipts without versions are useful only if this host has a replica and is not erasing it.
   const isOfUse = copy.versions.length > 0 || (entry.copy !== null && entry.wanted !== null);
   const isFit = isOfUse && (!policy.terms.policy.encryptionRequired || isFullyEncrypted(copy));
@@ -167,6 +168,7 @@ export function onPodCopy(step: Step, pods: PodHost, envelope: Envelope): void {
     answer(step, envelope, pod, revision, NOT_KEPT, entry);
     return;
   }
+
   const joined = mergeReplicas(node, mergeBaseOf(entry), copy, hasLegalHold(entry.law));
   if (entry.copy !== null && entry.storing === 0 && fingerprintOf(node, joined) === entry.print) {
     answer(step, envelope, pod, revision, KEPT, entry);
@@ -177,6 +179,7 @@ export function onPodCopy(step: Step, pods: PodHost, envelope: Envelope): void {
     if (isOld && mayExport(node, pods, entry, now, place, 0)) sendReplica(step, entry, envelope.from, 0);
     return;
   }
+
   const { availableBytes, maxPodBytes } = node.config.manifest.podStorage!;
   const addedBytes = bytesOf(joined) - bytesOf(entry.wanted);
   const fits = bytesOf(joined) <= maxPodBytes && usedBytes(pods) + addedBytes <= availableBytes;
@@ -192,6 +195,7 @@ export function onPodCopy(step: Step, pods: PodHost, envelope: Envelope): void {
     answer(step, envelope, pod, revision, NOT_KEPT, entry);
     return;
   }
+
   assertStorable(node, entry, now);
   entry.wanted = joined as PodEntry['wanted'];
   save(step, entry);
@@ -277,6 +281,7 @@ export function onPodKept(step: Step, pods: PodHost, envelope: Envelope): PodEnt
   if (law !== null && law.pod === pod) learnMetadata(step, pods, law);
   const other = entry.others.get(envelope.from);
   if (other === undefined) return null;
+
   const isConfirmed = keeping === KEPT;
   const confirmedRevision = isConfirmed ? Math.max(other.revision, revision) : 0;
   // Revision 0 confirms only a key. The host may have no room for the replica, or may have erased it.
@@ -286,6 +291,7 @@ export function onPodKept(step: Step, pods: PodHost, envelope: Envelope): PodEnt
   const toldUs = isConfirmed && !(isKeyOnly && hadCopy) ? Math.max(0, now.monoUs - RESEND_US) : other.toldUs;
   const idleUs = isConfirmed && (!isKeyOnly || hadCopy) ? 0 : other.idleUs;
   entry.others.set(envelope.from, { ...other, revision: confirmedRevision, toldUs, idleUs, keys: [...keys] });
+
   const place = placesOfPeerHosts(node, pods.peerHosts, now).find(({ peer }) => peer === envelope.from);
   const byWallUs = waitingUntil(pods, entry);
   if (isConfirmed) {
@@ -297,6 +303,7 @@ export function onPodKept(step: Step, pods: PodHost, envelope: Envelope): PodEnt
     }
     return entry;
   }
+
   const isWanted = keeping === WANTED || keeping === RECORDS_WANTED;
   // Send the versions too if the replica has changed since the offer.
   const includesContents = keeping === WANTED || revision !== entry.revision;
