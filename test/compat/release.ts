@@ -55,7 +55,7 @@ export class Release {
     this.commit = commit;
   }
 
-  private get root(): string {
+  protected get root(): string {
     return this.commit === null ? ROOT : buildCommit(this.commit);
   }
 
