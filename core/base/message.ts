@@ -50,7 +50,7 @@ export interface Message<Step> {
 }
 
 /** The treatment of a conformance tester's message. Set one of the three members. */
-interface TesterRule<Step> {
+export interface TesterRule<Step> {
   /** Returns true to allow a request. Its origin must also be the tester or `user`, the tester's own user. */
   allowsRequest?(body: unknown, user: Peer): boolean;
   /** Returns true to allow a reply to one of this node's requests. */
