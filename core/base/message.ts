@@ -4,6 +4,7 @@ import type { Peer } from '../kernel/peers.ts';
 import type { Shape } from '../kernel/shape.ts';
 import type { StepContext } from '../kernel/step.ts';
 import type { MessageClass } from '../schema/message-classes.ts';
+import type { Reason } from '../wording/reason.ts';
 
 /** The cost of verifying an Ed25519 signature: 71 µs as measured by `bench steps`, rounded up. */
 export const CHECK_US = 75;
@@ -37,6 +38,8 @@ export interface Message<Step> {
   readonly costUs: number;
   /** Omit this and `on` for messages that only clients or devices receive. */
   readonly saidBy?: Senders;
+  /** For an operator's command: the reason with which other senders are refused. Without it, they get no reply. */
+  readonly denial?: Reason;
   /** True if a live node's peer port accepts the message from an unknown key, e.g. an applicant's. */
   readonly allowsStrangers?: boolean;
   /** True if the message reads or changes personal data. A demoted member may not send it (R8.1-5). */

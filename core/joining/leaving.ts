@@ -1,17 +1,16 @@
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
-import { LEFT, REFUSED } from '../schema/kinds.ts';
+import { LEFT } from '../schema/kinds.ts';
 import type { Node, Step } from '../directory/node.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { reply } from '../base/send.ts';
-import { NOT_ADMITTED, OVERLOADED } from '../schema/outcomes.ts';
+import { OVERLOADED } from '../schema/outcomes.ts';
 import {
   affiliationOf,
   certificateOf,
   DRAINING,
   GONE,
   alreadyLeft,
-  mayCommand,
   storeAffiliation,
   SPREADING,
   type Affiliation,
@@ -37,13 +36,6 @@ const ASK_US = 2_000_000;
  */
 export function onLeaveCommand(step: Step, envelope: Envelope): void {
   const { node, now } = step;
-  if (!mayCommand(node, envelope.from)) {
-    countRefusal(node, REFUSAL_UNADMITTED);
-    const detail = because('leave-operator-only');
-    reply(step, envelope, REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail, struck: [] });
-    return;
-  }
-
   const affiliation = affiliationOf(node);
   const { joining, leaving } = affiliation;
   if (joining !== null) endJoining(step, affiliation, joining, OVERLOADED, because('told-to-leave'));

@@ -33,6 +33,7 @@ import { onClaims, onClaimsHeld } from './handover.ts';
 import { onJoinCommand, onJoiningAlarm, onSeedDialled, onSponsorAnswer } from './joining.ts';
 import { onDrainCommand, onLeaveCommand } from './leaving.ts';
 import { onApplicantDialled, onApplication, onApprove, onSponsorAlarm } from './sponsor.ts';
+import { because } from '../wording/reason.ts';
 
 export const JOINING_MESSAGES: readonly Message<Step>[] = [
   {
@@ -69,7 +70,8 @@ export const JOINING_MESSAGES: readonly Message<Step>[] = [
   },
   {
     ...{ kind: kinds.LEAVE, operation: 'leave', direction: 'operator → own node', section: 'R5.1-3' },
-    ...{ body: leaveShape, class: CONTROL, costUs: CHECK_US + 5, saidBy: 'anybody' },
+    ...{ body: leaveShape, class: CONTROL, costUs: CHECK_US + 5, saidBy: 'operators' },
+    denial: because('leave-operator-only'),
     on: (step, _, envelope) => onLeaveCommand(step, envelope),
   },
   {

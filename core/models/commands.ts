@@ -1,6 +1,5 @@
 /** The operator's model commands: check, pull, update and remove. Each is answered when it completes. */
 import type { Now } from '../kernel/time.ts';
-import { mayCommand } from '../membership/affiliation.ts';
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
 import { liveMembersOf } from '../membership/members.ts';
 import type { Envelope } from '../kernel/envelope.ts';
@@ -40,10 +39,6 @@ const RETRY_US = 1_000_000;
 const REMOVAL_US = 3_000_000;
 
 export function onModelCommand(step: Step, host: ModelHost, envelope: Envelope): void {
-  if (!mayCommand(step.node, envelope.from)) {
-    refuse(step, envelope, NOT_ADMITTED, because('models-operator-only'));
-    return;
-  }
   const { order, model } = envelope.body as ModelOrder;
   if (order === ORDER_CHECK) reply(step, envelope, MODEL_STATE, stateOf(host, model));
   else if (order === ORDER_REMOVE) remove(step, host, envelope, model);

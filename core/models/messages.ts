@@ -20,6 +20,7 @@ import { onModelNews, onModelRound } from './registry.ts';
 import { onChunkWanted, onFindHolders, onPageWanted } from './serving.ts';
 import { onChunk, onCorruptChunk, onHolder, onModelPage } from './transfer.ts';
 import { onModelUpload } from './upload.ts';
+import { because } from '../wording/reason.ts';
 
 const ASK_US = CHECK_US + 10;
 const atHost = atRole((node: Node) => node.models);
@@ -27,7 +28,8 @@ const atHost = atRole((node: Node) => node.models);
 export const MODEL_MESSAGES: readonly Message<Step>[] = [
   {
     ...{ kind: kinds.MODEL, operation: 'model', direction: 'operator → own node', section: 'R7.2-1' },
-    ...{ body: bodies.modelOrderBody, class: CONTROL, costUs: ASK_US, saidBy: 'anybody' },
+    ...{ body: bodies.modelOrderBody, class: CONTROL, costUs: ASK_US, saidBy: 'operators' },
+    denial: because('models-operator-only'),
     on: atHost(onModelCommand),
     tester: ANY_REQUEST,
   },

@@ -7,7 +7,7 @@
  */
 import { createRandom } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
-import { hasSenderRole, rejectsSender } from './sender-filter.ts';
+import { rejectsRole, rejectsSender } from './sender-filter.ts';
 import { isDeparting, nextAffiliationUs } from '../membership/affiliation.ts';
 import { onAffiliationAlarm } from '../joining/messages.ts';
 import { nextDetectorUs, onDetectorAlarm } from '../membership/detector.ts';
@@ -34,7 +34,6 @@ import {
   REFUSAL_IMPOSTOR,
   REFUSAL_MISPLACED,
   REFUSAL_UNKNOWN,
-  REFUSAL_UNADMITTED,
 } from '../base/refusals.ts';
 import { KINDS } from './protocol.ts';
 import { retryDiskOperation, load, receiveWhileStarting } from './startup.ts';
@@ -115,8 +114,7 @@ function dispatch(step: Step, envelope: Envelope): void {
   const { node } = step;
   const message = KINDS[envelope.kind];
   if (message === undefined) countRefusal(node, REFUSAL_UNKNOWN);
-  else if (!hasSenderRole(node, message.saidBy, envelope.from))
-    countRefusal(node, message.saidBy === 'operators' ? REFUSAL_UNADMITTED : REFUSAL_MISPLACED);
+  else if (rejectsRole(step, message, envelope)) return;
   else if (message.on === undefined || message.on(step, envelope.body, envelope) === false)
     countRefusal(node, REFUSAL_MISPLACED);
 }

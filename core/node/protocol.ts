@@ -48,6 +48,7 @@ function entryOf(message: Message<Step>) {
     class: message.class,
     costUs,
     saidBy,
+    denial: message.denial,
     /** True if only members may send this kind, apart from the two exceptions below. */
     isForMembers: ['members', 'indexes', 'bridges', 'users'].includes(saidBy ?? ''),
     isOfUsers: saidBy === 'users',

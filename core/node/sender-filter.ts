@@ -1,9 +1,15 @@
 import type { Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { REFUSED, CROSS, isReadForModel, PING, type Cross } from '../schema/kinds.ts';
-import { KINDS } from './protocol.ts';
+import { KINDS, type KindEntry } from './protocol.ts';
 import type { Node, Step } from './node-state.ts';
-import { countRefusal, REFUSAL_OUTSIDE, REFUSAL_STRANGER, REFUSAL_UNADMITTED } from '../base/refusals.ts';
+import {
+  countRefusal,
+  REFUSAL_MISPLACED,
+  REFUSAL_OUTSIDE,
+  REFUSAL_STRANGER,
+  REFUSAL_UNADMITTED,
+} from '../base/refusals.ts';
 import { reply } from '../base/send.ts';
 import { NOT_ADMITTED, NOT_READY, TRUST_TOO_LOW } from '../schema/outcomes.ts';
 import { certificateOf, hasLeft, isCertificateExpired, mayCommand } from '../membership/affiliation.ts';
@@ -49,8 +55,16 @@ export function rejectsSender(step: Step, envelope: Envelope): boolean {
   return true;
 }
 
-/** Returns true if the sender has the role that a message requires. `rejectsSender` checks membership. */
-export function hasSenderRole(node: Node, senders: Senders | undefined, from: Peer): boolean {
+/** Rejects a message if its sender lacks the declared role. `rejectsSender` checks membership. */
+export function rejectsRole(step: Step, { saidBy, denial }: KindEntry, envelope: Envelope): boolean {
+  if (hasSenderRole(step.node, saidBy, envelope.from)) return false;
+  countRefusal(step.node, saidBy === 'operators' ? REFUSAL_UNADMITTED : REFUSAL_MISPLACED);
+  if (denial !== undefined)
+    reply(step, envelope, REFUSED, { code: NOT_ADMITTED, retryAfterUs: 0, detail: denial, struck: [] });
+  return true;
+}
+
+function hasSenderRole(node: Node, senders: Senders | undefined, from: Peer): boolean {
   switch (senders) {
     case 'operators':
       return mayCommand(node, from);

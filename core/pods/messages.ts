@@ -21,6 +21,7 @@ import { onPodConsent } from './operations/consent.ts';
 import { onReplicaAck } from './operations/progress.ts';
 import { onPodDelete, onPodPolicy, onPodRead, onPodWrite } from './operations/requests.ts';
 import { onPodCopy, onPodKept, onPodOffer } from './replication/replication.ts';
+import { because } from '../wording/reason.ts';
 
 /** The cost of checking one signed policy. */
 const POLICY_US = CHECK_US + 100;
@@ -108,7 +109,8 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
   {
     ...{ kind: kinds.POD_OVERRIDE, operation: 'pod-override', direction: 'operator → own node' },
     ...{ section: 'R6.2-2', body: bodies.podOverrideBody, class: CONTROL, costUs: CHECK_US + 5 },
-    saidBy: 'anybody',
+    saidBy: 'operators',
+    denial: because('override-operator-only'),
     on: atHost(onPodOverride),
   },
   {

@@ -2,15 +2,14 @@ import type { Peer } from '../../kernel/peers.ts';
 import { HOUR_US, type Now } from '../../kernel/time.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import { noteDecision, reply } from '../../base/send.ts';
-import { mayCommand } from '../../membership/affiliation.ts';
 import { addressOf, hasDeparted } from '../../membership/members.ts';
 import { NOTE_POD_ABSENCE, NOTE_POD_OVERRIDE, POD_OVERRIDDEN } from '../../schema/kinds.ts';
-import { NOT_ADMITTED, NOT_READY } from '../../schema/outcomes.ts';
+import { NOT_READY } from '../../schema/outcomes.ts';
 import type { ClockReading, PodOverride } from '../../schema/pod-records.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { isRemoved } from '../../trust/genesis.ts';
 import type { Node, Step } from '../node.ts';
-import { fault, refuse } from '../base/errors.ts';
+import { fault } from '../base/errors.ts';
 import type { PodHost } from '../base/state.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 
@@ -116,11 +115,6 @@ export function confirmedTime({ unconfirmedUs }: PodHost, now: Now): Now {
 
 /** Carries out an operator's order to release the quarantine or to confirm the clock, and replies with what it changed. */
 export function onPodOverride(step: Step, pods: PodHost, envelope: Envelope): void {
-  if (!mayCommand(step.node, envelope.from)) {
-    const detail = because('override-operator-only');
-    refuse(step, envelope, { code: NOT_ADMITTED, detail, retryAfterUs: 0 });
-    return;
-  }
   const order = envelope.body as PodOverride;
   const done: PodOverride = {
     release: order.release && pods.isQuarantined,
