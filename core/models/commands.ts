@@ -5,14 +5,12 @@ import { liveMembersOf } from '../membership/members.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { FIND_HOLDERS, MODEL_STATE, REFUSED } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
-import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
 import { reply, send } from '../base/send.ts';
 import { coversRegion } from '../schema/regions.ts';
 import {
   isRetryable,
   NO_CAPABLE_NODE,
   NO_ELIGIBLE_NODE,
-  NOT_ADMITTED,
   OVERLOADED,
   UNKNOWN_MODEL,
   type ErrorCode,
@@ -251,6 +249,5 @@ function refusal(code: ErrorCode, detail: Reason) {
 }
 
 function refuse(step: Step, envelope: Envelope, code: ErrorCode, detail: Reason): void {
-  if (code === NOT_ADMITTED) countRefusal(step.node, REFUSAL_UNADMITTED);
   reply(step, envelope, REFUSED, refusal(code, detail));
 }
