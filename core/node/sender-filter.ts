@@ -22,7 +22,7 @@ import { findTester } from '../membership/testers.ts';
 import type { Tester } from '../membership/membership-state.ts';
 import { testUserOf } from '../trust/tester-certificate.ts';
 import { because } from '../wording/reason.ts';
-import type { Senders } from '../base/message.ts';
+import type { Senders, TesterRule } from '../base/message.ts';
 import { ACCELERATOR, DISK, KEYS, NETWORK, type Peer } from '../kernel/peers.ts';
 import { isIndexNode } from '../membership/members.ts';
 
@@ -86,7 +86,7 @@ function hasSenderRole(node: Node, senders: Senders | undefined, from: Peer): bo
 /** Handles or refuses a conformance tester's message (R9-2). Returns false if the ordinary handler should receive it. */
 function interceptsTester(step: Step, { certificate }: Tester, envelope: Envelope): boolean {
   const { kind, from, origin, body } = envelope;
-  const rule = KINDS[kind]?.tester ?? {};
+  const rule: TesterRule<Step> = KINDS[kind]?.tester ?? {};
   if (from === certificate.subject && rule.on !== undefined && rule.on(step, body, envelope) !== false)
     return true;
   if (rule.allowsReply?.(body) === true) return false;
