@@ -160,11 +160,21 @@ export class Cluster {
     return amounts.every((micros) => isExact(Math.abs(micros)));
   }
 
+  /** Issues the month's statements for requests that other clusters answered, and pays those that are due. */
+  payPeers(): void {
+    for (const account of this.peers) account.settle();
+  }
+
+  /** Buys the nodes that the investment behaviour asks for. */
+  invest(): void {
+    this.hardware.invest();
+  }
+
   /** Decides at the end of the month whether to sell or buy nodes, to close, or to leave the federation. */
   act(isLastMember: boolean): void {
     if (this.status === 'insolvent') return;
     this.hardware.divest();
-    this.hardware.invest();
+    this.invest();
     if (this.isInsolvent()) {
       this.hardware.sellAll();
       this.subscribers.closeAll(this.totals);

@@ -150,7 +150,7 @@ export class AggregateSimulation {
   /** Settles the peerings, and then covers deficits from the levy funds. */
   private transfer(): void {
     const { clusters } = this;
-    for (const { peers } of clusters) for (const account of peers) account.settle();
+    for (const cluster of clusters) cluster.payPeers();
     for (const giver of clusters) {
       if (giver.treasury.levyFundMicros === 0) continue;
       const needy = clusters.filter(
