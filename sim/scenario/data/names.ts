@@ -55,13 +55,19 @@ export class Columns<K extends string> {
   private readonly usual: Readonly<Record<K, readonly string[]>>;
   private readonly given: Readonly<Partial<Record<K, string | undefined>>>;
   private readonly fallbacks: Readonly<Partial<Record<string, readonly string[]>>>;
+  private readonly ranked: readonly K[];
 
-  /** A name in `fallbacks` counts only if no column has one of the key's usual names. */
+  /**
+   * @param fallbacks names that count only if no column has one of the key's usual names
+   * @param ranked keys for which the earliest usual name wins. For other keys, several matching columns are an error.
+   */
   constructor(
     usual: Readonly<Record<K, readonly string[]>>,
     given: Readonly<Partial<Record<K, string | undefined>>> | undefined,
     fallbacks: Columns<K>['fallbacks'] = {},
+    ranked: readonly NoInfer<K>[] = [],
   ) {
+    this.ranked = ranked;
     this.fallbacks = fallbacks;
     this.usual = usual;
     this.given = given ?? ({} as Partial<Record<K, string>>);
@@ -155,9 +161,11 @@ export class Columns<K extends string> {
       .map((one) => findColumn(table, [one]));
     for (const names of [this.usual[key], this.fallbacks[key] ?? []]) {
       // This also refuses two columns with the same name, between which the scenario could not choose.
-      if (findColumn(table, names) < 0) continue;
+      const first = findColumn(table, names);
+      if (first < 0) continue;
       const all = matchColumns(table, names);
       const found = all.length === 1 ? all : all.filter((i) => !taken.includes(i));
+      if (this.ranked.includes(key) && names === this.usual[key] && found.includes(first)) return first;
       if (found.length > 1) throw this.ambiguous(table, key, found);
       if (found.length === 1) return found[0];
     }

@@ -33,9 +33,9 @@ const COLUMNS = {
     'arrived at',
     'created at',
     'start time',
-    'started at',
     'ts',
     't',
+    'started at',
   ]),
   date: ['date'],
   contextTokens: [
@@ -133,7 +133,7 @@ export class TraceFile {
     knownUs: number[],
   ) {
     this.names = names;
-    this.columns = new Columns(COLUMNS, trace.columns, FALLBACKS);
+    this.columns = new Columns(COLUMNS, trace.columns, FALLBACKS, ['time']);
     const batches = readBatches(texts, this.columns.headerNames);
     [this.table] = batches;
     this.columns.requireAll(this.table, ['time', 'contextTokens', 'generatedTokens']);
@@ -182,8 +182,19 @@ export class TraceFile {
       'the times have no seconds, so requests arrive in bursts; a spreadsheet may have dropped them';
     return [
       ...(isRounded ? [`${name}: ${rounded}`] : []),
+      ...this.timeColumnNotes(name),
       ...footerNotes(this.table, name),
       ...this.columns.unusedNotes(this.table, name),
+    ];
+  }
+
+  private timeColumnNotes(name: string): string[] {
+    const { table, at } = this;
+    const rivals = matchColumns(table, COLUMNS.time).filter((i) => !Object.values(at).includes(i));
+    if (rivals.length === 0 || this.trace.columns?.time !== undefined) return [];
+    const [chosen, others] = [[at.time], rivals].map((all) => listed(all.map((i) => table.columns[i])));
+    return [
+      `${name}: times are read from ${chosen}, not ${others}; to choose, add "columns: { time: NAME }" to the scenario`,
     ];
   }
 

@@ -138,12 +138,21 @@ describe('trace columns', () => {
       expect(secondsOf(logOf(names))).to.deep.equal([0, 30]);
   });
 
+  it('prefer "timestamp" to "created_at" with a note, unless the scenario chooses', () => {
+    const log = 'created_at,timestamp,input_tokens,output_tokens\n0,0,1,1\n7,30,1,1\n';
+    expect(secondsOf(log)).to.deep.equal([0, 30]);
+    expect(traced(log).notes!.join()).to.contain('read from "timestamp", not "created_at"');
+    const chosen = { columns: { time: 'created_at' } };
+    expect(secondsOf(log, chosen)).to.deep.equal([0, 7]);
+    expect(traced(log, chosen).notes!.join()).not.to.contain('read from');
+  });
+
   it('are refused with the candidates until the scenario chooses one', () => {
     for (const [first, second] of [
       ['received', 'elapsed'],
       ['received', 'time_ms'],
-      ['timestamp', 'arrival'],
       ['request_time', 'ts'],
+      ['created_at', 'time_ms'],
     ]) {
       const log = logOf(`${first},${second}`);
       expect(() => traced(log)).to.throw(new RegExp(`(?=.*"${first}")(?=.*"${second}").*could be "time"`));
