@@ -1,6 +1,7 @@
 import type { ResolvedExpectations } from '../../sim/scenario/expect/resolved-expectations.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import type { LineCounts } from '../../sim/record/files.ts';
+import { listCounts } from '../../sim/invariants/aliases.ts';
 import { formatDuration } from '../../formats/units.ts';
 import type { Delays } from '../../sim/checks/detector-accuracy.ts';
 import { alignColumns, clip, counted, formatNumber, wrap } from '../terminal/lines.ts';
@@ -61,6 +62,8 @@ export function printSummary(
   }
   const untold = summary.reasons.length - MOST_REASONS;
   if (untold > 0) say(`         and ${untold} more, in summary.json`);
+  for (const warning of summary.warnings ?? [])
+    wrap(warning, 69).forEach((line, i) => say((i === 0 ? 'warning' : '').padEnd(9) + line));
   summary.fast?.omits
     .flatMap((omission) => wrap(`omits ${omission}`, 69))
     .forEach((line, i) => say((i === 0 ? 'fast' : '').padEnd(9) + line));
@@ -87,7 +90,7 @@ const MOST_REASONS = 5;
 
 /** Says how many invariants were exercised, how often, and which were violated. */
 function describeInvariants({ invariants }: Summary): string {
-  const all = Object.entries(invariants);
+  const all = listCounts(invariants);
   const tested = all.filter(([, { checked }]) => checked > 0);
   const checks = tested.reduce((sum, [, { checked }]) => sum + checked, 0);
   const broken = all.filter(([, { violated }]) => violated > 0);
@@ -100,9 +103,9 @@ function describeInvariants({ invariants }: Summary): string {
 
 function listViolated({ invariants }: Summary): string[] {
   return Object.entries({ guarantee: 'guarantees', internal: 'internal checks' }).flatMap(([tier, label]) => {
-    const names = Object.keys(invariants).filter(
-      (name) => invariants[name].tier === tier && invariants[name].violated > 0,
-    );
+    const names = listCounts(invariants)
+      .filter(([, count]) => count.tier === tier && count.violated > 0)
+      .map(([name]) => name);
     return names.length === 0 ? [] : wrap(`${label} violated: ${names.join(', ')}`, 70);
   });
 }

@@ -66,6 +66,8 @@ export interface InvariantCount {
   readonly checked: number;
   /** Number of checks that failed. */
   readonly violated: number;
+  /** Set if this entry only repeats the counts of the named invariant. Skip it in totals. */
+  readonly aliasOf?: string;
 }
 
 /** A violation, with the name of its invariant. */

@@ -15,6 +15,8 @@ import type { CandidateView, ClusterView, RoutedRequestView } from './routing-po
 
 /** Presents one node's choices to its cluster's policy. The policy samples from the node's own generator. */
 export class PolicyRouter implements Router {
+  /** True once the policy has read `maxTokens` of a request that has no limit. */
+  hasReadNoLimit = false;
   private readonly world: World;
   private readonly spec: ResolvedNode;
   private readonly policy: Policy<'routingPolicies'>;
@@ -61,7 +63,7 @@ export class PolicyRouter implements Router {
       };
     });
     // The policy gets its own list, which it may sort.
-    const view = { ...this.viewRequest(search), candidates: [...views] };
+    const view = Object.assign(this.viewRequest(search), { candidates: [...views] });
     const check = expectMember(views, 'candidates');
     return views.indexOf(
       this.policy.call(new NodeRandom(random), (own, context) => own.choose!(view, context), check),
@@ -96,7 +98,7 @@ export class PolicyRouter implements Router {
       };
       bridges.set(view, best);
     }
-    const view = { ...this.viewRequest(search), clusters: [...bridges.keys()] };
+    const view = Object.assign(this.viewRequest(search), { clusters: [...bridges.keys()] });
     const check = expectMember([...bridges.keys()], 'clusters');
     const chosen = this.policy.call(
       new NodeRandom(random),
@@ -111,7 +113,16 @@ export class PolicyRouter implements Router {
     const { model, contextTokens, maxTokens, conversation: session = null } = want;
     const request = this.world.users.requestOf({ origin: this.inWorld(origin), originBoot, n });
     const prefix = [...(request?.cacheable?.blocks ?? [])];
-    return { node, cluster, region, model, contextTokens, maxTokens, session, prefix };
+    const view = { node, cluster, region, model, contextTokens, maxTokens, session, prefix };
+    if (maxTokens > 0 || this.hasReadNoLimit) return view;
+    // Setting the field must work as it does on a plain object.
+    return Object.defineProperty(view, 'maxTokens', {
+      get: () => {
+        this.hasReadNoLimit = true;
+        return 0;
+      },
+      set: (value) => Object.defineProperty(view, 'maxTokens', { value, writable: true }),
+    });
   }
 
   /** In a checking run, each node has its own peer numbers. */
@@ -120,6 +131,23 @@ export class PolicyRouter implements Router {
     const { wire } = machines[identities.find(this.spec.name)!];
     return wire === null ? peer : identities.peerOf(wire.view.idOf(peer));
   }
+}
+
+/** Warns of policies that may take `maxTokens` for the answer's length, which it was in release 0.2.0. */
+export function listRoutingWarnings({ scenario, machines }: World): string[] {
+  if (scenario.workloads.every(({ maxTokens }) => maxTokens !== undefined)) return [];
+  const names = machines.flatMap(({ node, cluster }) => {
+    const { nodeRouter, clusterRouter }: RoutingPure = node.pure;
+    const router = nodeRouter ?? clusterRouter;
+    return router instanceof PolicyRouter && router.hasReadNoLimit
+      ? scenario.clusters[cluster].routing!.name
+      : [];
+  });
+  return [...new Set(names)].map(
+    (name) =>
+      `routing policy "${name}": it read maxTokens, which is 0 because the requests set no limit; ` +
+      'set users.maxTokens, or use expectedCompletion',
+  );
 }
 
 function expectMember(views: readonly unknown[], list: string): ResultCheck {

@@ -17,6 +17,8 @@ import {
   type TariffReport,
 } from '../checks/money.ts';
 import type { Checker, InvariantCount, NamedViolation, Verdict } from '../checks/checker.ts';
+import { withAliases } from '../invariants/aliases.ts';
+import { listRoutingWarnings } from '../extensions/router.ts';
 import { projectBill } from './projected-bill.ts';
 import type { DebtReport } from '../people/economy/creditors.ts';
 import { endOf } from '../people/pods/owned-pod.ts';
@@ -58,6 +60,8 @@ export interface Summary {
   readonly verdict: Verdict;
   /** Why the verdict is not `pass`. */
   readonly reasons: readonly string[];
+  /** Problems that may make the results misleading. Absent if there are none. */
+  readonly warnings?: readonly string[];
   /** Which invariants were checked: `all`, or only the `guarantees`. Absent in runs recorded by earlier releases. */
   readonly checks?: Checks;
   /** Present if the run used fast mode, which checks only some of the guarantees. */
@@ -205,6 +209,7 @@ export function summarize(
   for (const entry of KINDS) {
     if (entry !== undefined && tally.sent[entry.kind] > 0) messages[entry.name] = tally.sent[entry.kind];
   }
+  const warnings = listRoutingWarnings(world);
   const summary = {
     scenario: scenario.name,
     seed: scenario.seed,
@@ -213,6 +218,7 @@ export function summarize(
     verdict,
     reasons,
     ...(checker === null ? {} : { checks: checksOf(scenario) }),
+    ...(warnings.length > 0 ? { warnings } : {}),
     ...reportFastMode(scenario),
     events: world.events,
     simulatedUs: world.nowUs,
@@ -252,7 +258,7 @@ export function summarize(
     dropped: tally.dropped,
     duplicated: tally.duplicated,
     refused: sumRefusals(world),
-    invariants: checker?.counts(),
+    invariants: checker === null ? undefined : withAliases(checker.counts()),
     breaches: checker?.breaches(),
     witnesses: checker?.witnesses(world),
     faults: world.faults.counts.map(({ label, armed, fired, affected, beganUs, endedUs, isActing }) => ({

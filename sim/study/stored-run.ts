@@ -61,7 +61,7 @@ export function storedRunOf(record: RunRecord, spool = new RowSpool()): StoredRu
     digest: summary.digest,
     verdict: summary.verdict,
     reason: summary.reasons[0] ?? '',
-    warnings: scenario.notes ?? [],
+    warnings: [...(scenario.notes ?? []), ...(summary.warnings ?? [])],
     measurements: measureRun(summary),
     tables: TABLES.map(({ name, rows }) => spool.finish(name, rows(record))),
   };

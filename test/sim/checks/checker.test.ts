@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { listCounts } from '../../../sim/invariants/aliases.ts';
 import { OK } from '../../../core/schema/outcomes.ts';
 import { planRecoveryPhase } from '../../../sim/generators/base/recovery-phase.ts';
 import { EXIT_CODES, type Verdict } from '../../../sim/checks/checker.ts';
@@ -144,8 +145,8 @@ describe('the checker', () => {
   it('reports each invariant’s check count in the summary', () => {
     const { world, checker } = expecting({});
     const { invariants, witnesses } = summarize(world, 'pass', [], 1, checker);
-    expect(invariants).to.deep.equal(checker.counts());
-    for (const [name, { checked, violated }] of Object.entries(invariants)) {
+    expect(listCounts(invariants)).to.deep.equal(Object.entries(checker.counts()));
+    for (const [name, { checked, violated }] of listCounts(invariants)) {
       if (!IDLE.includes(name)) expect(checked, name).to.be.greaterThan(0);
       expect(violated, name).to.equal(0);
     }

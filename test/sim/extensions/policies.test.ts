@@ -5,6 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { ExtensionError, loadExtensions, loadScenarioText, simulate } from '../../../sim/index.ts';
 import { measure } from '../../../sim/study/measures.ts';
+import { storedRunOf } from '../../../sim/study/stored-run.ts';
+import { RunRecord } from '../../../sim/tables/record.ts';
 import { PartitionedWorld } from '../../../sim/world/partition.ts';
 import { World } from '../../../sim/world/world.ts';
 import { useFolders } from './support.ts';
@@ -55,6 +57,26 @@ describe('routing, retry and scaling policies', function () {
       ),
     ];
     expect([servers(0, 59), servers(60, 130)]).to.deep.equal([['paris'], ['berlin']]);
+  });
+
+  it('a run warns if a routing policy reads a maxTokens that no scenario key sets', async () => {
+    const warningsOf = async (hook: string, users = '') => {
+      const text = BASE.replace('two-choices', 'mine')
+        .replace('130s', '60s')
+        .replace('rate:', `${users}rate:`);
+      const record = new RunRecord(
+        await load(text, `routingPolicies: { mine: { ${hook} } }`),
+        '0'.repeat(64),
+      );
+      expect(record.summary.requests.ok).to.be.above(0);
+      expect(storedRunOf(record).warnings).to.include.members([...(record.summary.warnings ?? [])]);
+      return record.summary.warnings?.join();
+    };
+    const reads = 'choose: ({ candidates, maxTokens }) => candidates[maxTokens % candidates.length]';
+    expect(await warningsOf(reads)).to.match(/"mine".*users\.maxTokens/);
+    expect(await warningsOf('chooseCluster: (view) => view.clusters[view.maxTokens]')).to.contain('"mine"');
+    expect(await warningsOf(reads, 'maxTokens: 0\n    ')).to.equal(undefined);
+    expect(await warningsOf('choose: ({ candidates }) => candidates[0]')).to.equal(undefined);
   });
 
   it('a request returns home if the chosen cluster has no trusted node', async () => {

@@ -143,7 +143,9 @@ describe('the opening screen of a run @browser', function () {
     await follow('us-east/compute-1');
     await page.waitForSelector(`${at('reasons')}:has-text("The scenario makes it Byzantine")`);
     await page.click(`${at('verdict')} button`);
-    const tested = Object.values(summaries.get('canary')!.invariants).filter(({ checked }) => checked > 0);
+    const tested = Object.values(summaries.get('canary')!.invariants).filter(
+      ({ checked, aliasOf }) => checked > 0 && aliasOf === undefined,
+    );
     await page.waitForSelector(`${at('reasons')}:has-text("exercised ${tested.length} of")`);
   });
 

@@ -1,4 +1,5 @@
 /** The tables of settings and results that differ between two runs. */
+import { listCounts } from '../../../sim/invariants/aliases.ts';
 import type { Pair } from '../../../sim/run/divergence.ts';
 import type { Summary } from '../../../sim/record/summary.ts';
 import type { SettingDifference } from '../../../sim/scenario/differences.ts';
@@ -101,8 +102,7 @@ function resultsOf(
   const countAll = (label: (key: string) => string, counts: Readonly<Record<string, number>> = {}): void =>
     Object.entries(counts).forEach(([key, value]) => count(label(key), value));
   const { requests } = summary;
-  for (const [name, { violated }] of Object.entries(summary.invariants ?? {}))
-    count(`Violations of ${name}`, violated);
+  for (const [name, { violated }] of listCounts(summary.invariants)) count(`Violations of ${name}`, violated);
   measure('Simulated time', (summary.simulatedUs ?? 0) / 1_000_000, 's');
   count('Requests', requests.total);
   measure('Answered', requests.total === 0 ? null : (100 * requests.ok) / requests.total, '%');
