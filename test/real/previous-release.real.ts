@@ -1,4 +1,4 @@
-/** Runs the real clients and nodes of the previous release against this checkout's. */
+/** Runs the real clients and nodes of release 0.2.0 against this checkout's. */
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -47,7 +47,12 @@ async function expectRefusal(call: Promise<unknown>, code: string, reason: RegEx
 
 let sessionCount = 0;
 
-function itServesUsers(release: Release, nodeCount: number, open: () => Promise<Session>): void {
+function itServesUsers(
+  release: Release,
+  gateway: Release,
+  nodeCount: number,
+  open: () => Promise<Session>,
+): void {
   const n = ++sessionCount;
   let shell: Shell, atCurrent: Shell, client: Client, url: string, region: string;
   const must = (line: string) => release.must(line, shell);
@@ -63,12 +68,13 @@ function itServesUsers(release: Release, nodeCount: number, open: () => Promise<
   it('streams answers, and lists members and clusters', async () => {
     let text = '';
     const question = { model: 'test/chat', text: 'Hello', regions: [region], maxTokens: 8 };
-    // A gateway of 0.2.0 sends no piece if the answer overtakes them all.
-    const reply = await eventually('a streamed answer', async () => {
+    const stream = async () => {
       const answer = await client.ask(question, (piece) => (text += piece));
       expect(text).not.to.equal('');
       return answer;
-    });
+    };
+    // A gateway of 0.2.0 sends no piece if the answer overtakes them all.
+    const reply = await (gateway === RELEASE_0_2 ? eventually('a streamed answer', stream) : stream());
     expect(reply).to.nested.include({ region, 'answer.text': text });
     expect((await must(`ask Where? --model ${EMBED} --region ${region}`)).out).to.match(/\[-?\d/);
     expect(await client.members()).to.have.length(nodeCount);
@@ -185,7 +191,7 @@ describe(`release ${RELEASE_0_2.version}`, function () {
       [CURRENT, RELEASE_0_2, CURRENT],
     ])
       describe(`client ${client.version}, gateway ${gateway.version}, host ${host.version}`, () =>
-        itServesUsers(client, 2, async () => {
+        itServesUsers(client, gateway, 2, async () => {
           const node = gateway === RELEASE_0_2 ? paris : berlin;
           trustCertificates(pilot.certificateOf(node), node.url);
           const region = host === RELEASE_0_2 ? 'eu/fr' : 'eu/de';
@@ -301,7 +307,7 @@ describe(`release ${RELEASE_0_2.version}`, function () {
       await pilot.close();
     });
 
-    itServesUsers(RELEASE_0_2, 2, async () => {
+    itServesUsers(RELEASE_0_2, CURRENT, 2, async () => {
       const url = /paris.*(http:\S+)/.exec(live.log)![1];
       const client = await (
         await RELEASE_0_2.library()
@@ -354,7 +360,7 @@ describe(`release ${RELEASE_0_2.version}`, function () {
     });
     after(() => pilot.close());
 
-    itServesUsers(RELEASE_0_2, 1, async () => {
+    itServesUsers(RELEASE_0_2, CURRENT, 1, async () => {
       const [shell, client] = [pilot.at(node), await pilot.connect(RELEASE_0_2, node)];
       return { shell, atCurrent: shell, client, url: node.url, region: 'eu/fr' };
     });
