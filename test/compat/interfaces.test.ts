@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import ts from 'typescript';
 import { createProgram } from '../../cli/main.ts';
+import { WORDINGS } from '../../core/wording/reason.ts';
 import * as live from '../../live/index.ts';
 import * as simulator from '../../index.ts';
 import { INVARIANTS_AND_ALIASES } from '../../sim/invariants/names.ts';
@@ -130,12 +131,16 @@ for (const commit of COMMITS)
       expectKept(JSON.parse(names) as string[], INVARIANTS_AND_ALIASES);
     });
 
+    if (hasSample(commit, 'offered/reasons.txt'))
+      it('keep every reason code', () =>
+        expectKept(readOffered(commit, 'reasons.txt'), Object.keys(WORDINGS)));
+
     it('keep every column', () => {
       const released = readOffered(commit, 'columns.txt').map((line) => line.split(' ', 2).join(' '));
       const current = TABLES.flatMap(({ name, header }) => header.map((column) => `${name} ${column}`));
       // These depend on the runs that are written. stored-results.real.ts checks them, and the order of all columns.
       expectKept(
-        released.filter((one) => !/^(measures |runs (variant|set\.))/.test(one)),
+        released.filter((one) => !/^(measures |warnings |runs (variant|set\.))/.test(one)),
         current,
       );
     });

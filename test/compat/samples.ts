@@ -6,7 +6,12 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { ROOT } from './release.ts';
 
-export const VERSIONS = { '94c1fc3': '0.1.0', '23499b29': '0.1.0', aedcc328: '0.2.0' } as const;
+export const VERSIONS = {
+  '94c1fc3': '0.1.0',
+  '23499b29': '0.1.0',
+  aedcc328: '0.2.0',
+  b23ea472: '0.3.0',
+} as const;
 export type Commit = keyof typeof VERSIONS;
 export const COMMITS = Object.keys(VERSIONS) as Commit[];
 

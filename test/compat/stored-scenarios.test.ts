@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { DEFAULT_PARAMETERS } from '../../core/schema/parameters.ts';
 import * as watershed from '../../sim/index.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
-import { COMMITS, unpack } from './samples.ts';
+import { COMMITS, unpack, VERSIONS } from './samples.ts';
 
 const UNTIL_US = 15_000_000;
 
@@ -28,7 +28,7 @@ for (const commit of COMMITS)
       expect(digestsOf(scenario)).to.deep.equal(digestsOf(watershed.loadScenario(file)));
     });
 
-    if (commit !== 'aedcc328') return;
+    if (VERSIONS[commit] === '0.1.0') return;
 
     it('gets missing parameters in a study, and keeps the others', () => {
       const study = watershed.readStudy(join(folder, 'study'));

@@ -1,4 +1,4 @@
-/** Follows the upgrade runbook on a pilot of the previous release, while clients of both releases keep using it. */
+/** Follows the upgrade runbook on pilots of earlier releases, while old and current clients keep using them. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,7 +8,7 @@ import { openIdentity } from '../../live/base/identity.ts';
 import { redeemVoucher } from '../../live/client/vouchers.ts';
 import type { Client } from '../../live/index.ts';
 import { IN_THE_EU, Pilot, type PilotNode } from '../compat/pilot.ts';
-import { CURRENT, RELEASE_0_2 } from '../compat/release.ts';
+import { CURRENT, RELEASE_0_2, RELEASE_0_3 } from '../compat/release.ts';
 import { eventually } from '../live/hosts.ts';
 
 const MODEL = 'watershed/hashed-ngrams-v1';
@@ -70,111 +70,112 @@ class Load {
   }
 }
 
-describe(`a three-node pilot of ${RELEASE_0_2.version} under load`, function () {
-  this.timeout(600_000).bail(true);
-  let pilot: Pilot;
-  const nodes: PilotNode[] = [];
-  const loads: Load[] = [];
-  const makeProgress = () => Promise.all(loads.map((load) => load.makeProgress()));
-  const stopLoad = () => Promise.all(loads.map((load) => load.stop()));
+for (const previous of [RELEASE_0_2, RELEASE_0_3])
+  describe(`a three-node pilot of ${previous.version} under load`, function () {
+    this.timeout(600_000).bail(true);
+    let pilot: Pilot;
+    const nodes: PilotNode[] = [];
+    const loads: Load[] = [];
+    const makeProgress = () => Promise.all(loads.map((load) => load.makeProgress()));
+    const stopLoad = () => Promise.all(loads.map((load) => load.stop()));
 
-  before(async () => {
-    pilot = new Pilot();
-    for (const [name, region] of Object.entries(REGIONS)) {
-      const options = `--region ${region} --roles gateway,index,compute,pod-host --pod-storage 100MB --model ${MODEL}=built-in`;
-      nodes.push(await pilot.init(RELEASE_0_2, name, options));
-    }
-    await pilot.found(nodes[0], 'europe');
-    for (const node of nodes.slice(1)) await pilot.admit(node, nodes[0]);
-    await pilot.openAccount(RELEASE_0_2, nodes[0]);
-    // Each client prefers a different gateway, so every node is in use when it stops.
-    for (const i of nodes.keys()) {
-      // A 0.2.0 client uses only the first gateway that it reached, so reconnect for each call.
-      const connect = () => pilot.connect(RELEASE_0_2, ...nodes.slice(i), ...nodes.slice(0, i));
-      loads.push(new Load(connect, (i + 1) * 1_000_000));
-    }
-    const current = await pilot.connect(CURRENT, ...nodes);
-    loads.push(new Load(() => Promise.resolve(current), 1));
-    await makeProgress();
-  });
-  after(async () => {
-    await stopLoad();
-    await pilot.close();
-  });
-  afterEach(function () {
-    if (this.currentTest?.state === 'failed') pilot.printProblems();
-  });
-
-  for (const [i, name] of Object.keys(REGIONS).entries())
-    it(`keeps serving while ${name} is upgraded`, async () => {
-      const node = nodes[i];
-      expect(await node.daemon!.stop()).to.equal(0);
-      await makeProgress();
-      node.release = CURRENT;
-      await pilot.start(node);
-      await eventually('the status', async () => {
-        const status = JSON.parse((await CURRENT.run(`node status ${name} --json`, pilot)).out);
-        // The test machine's free disk space has nothing to do with the upgrade.
-        expect(status.problems.filter(({ area }: { area: string }) => area !== 'disk')).to.deep.equal([]);
-        const releases = new Map([...status.members, status].map((one) => [one.id, one.release]));
-        expect([...releases.values()]).to.have.members(nodes.map(({ release }) => release.version));
-      });
-      if (i === 0)
-        expect((await CURRENT.run('ledger invite', pilot.at(node))).said).to.contain(
-          'release 0.3.0 on every node',
-        );
+    before(async () => {
+      pilot = new Pilot();
+      for (const [name, region] of Object.entries(REGIONS)) {
+        const options = `--region ${region} --roles gateway,index,compute,pod-host --pod-storage 100MB --model ${MODEL}=built-in`;
+        nodes.push(await pilot.init(previous, name, options));
+      }
+      await pilot.found(nodes[0], 'europe');
+      for (const node of nodes.slice(1)) await pilot.admit(node, nodes[0]);
+      await pilot.openAccount(previous, nodes[0]);
+      // Each client prefers a different gateway, so every node is in use when it stops.
+      for (const i of nodes.keys()) {
+        // A 0.2.0 client uses only the first gateway that it reached, so reconnect for each call.
+        const connect = () => pilot.connect(previous, ...nodes.slice(i), ...nodes.slice(0, i));
+        loads.push(new Load(connect, (i + 1) * 1_000_000));
+      }
+      const current = await pilot.connect(CURRENT, ...nodes);
+      loads.push(new Load(() => Promise.resolve(current), 1));
       await makeProgress();
     });
+    after(async () => {
+      await stopLoad();
+      await pilot.close();
+    });
+    afterEach(function () {
+      if (this.currentTest?.state === 'failed') pilot.printProblems();
+    });
 
-  it('has every acknowledged write afterwards', async () => {
-    await stopLoad();
-    const { pods } = await pilot.connect(CURRENT, ...nodes);
-    for (const [number, text] of loads.flatMap(({ written }) => [...written]))
-      await eventually(`pod ${number}`, async () => {
-        const { versions } = await pods.read(number);
-        expect(versions.map(({ bytes }) => Buffer.from(bytes).toString())).to.deep.equal([text]);
+    for (const [i, name] of Object.keys(REGIONS).entries())
+      it(`keeps serving while ${name} is upgraded`, async () => {
+        const node = nodes[i];
+        expect(await node.daemon!.stop()).to.equal(0);
+        await makeProgress();
+        node.release = CURRENT;
+        await pilot.start(node);
+        await eventually('the status', async () => {
+          const status = JSON.parse((await CURRENT.run(`node status ${name} --json`, pilot)).out);
+          // The test machine's free disk space has nothing to do with the upgrade.
+          expect(status.problems.filter(({ area }: { area: string }) => area !== 'disk')).to.deep.equal([]);
+          const releases = new Map([...status.members, status].map((one) => [one.id, one.release]));
+          expect([...releases.values()]).to.have.members(nodes.map(({ release }) => release.version));
+        });
+        if (i === 0 && previous === RELEASE_0_2)
+          expect((await CURRENT.run('ledger invite', pilot.at(node))).said).to.contain(
+            'release 0.3.0 on every node',
+          );
+        await makeProgress();
       });
-  });
 
-  it('opens an account from a voucher afterwards, which a client of the previous release can use', async () => {
-    const { out: link } = await CURRENT.must('ledger invite Ann', pilot.at(nodes[2]));
-    trustCertificates(readFileSync(join(pilot.cwd, 'berlin/users-cert.pem'), 'utf8'), nodes[2].url);
-    await redeemVoucher(openIdentity(join(pilot.cwd, 'ann')), nodes[2].url, link);
-    await eventually('the bill', () => RELEASE_0_2.must('bill --owner ann', pilot.at(nodes[0])));
-    await RELEASE_0_2.must('ledger', pilot.at(nodes[0]));
-  });
+    it('has every acknowledged write afterwards', async () => {
+      await stopLoad();
+      const { pods } = await pilot.connect(CURRENT, ...nodes);
+      for (const [number, text] of loads.flatMap(({ written }) => [...written]))
+        await eventually(`pod ${number}`, async () => {
+          const { versions } = await pods.read(number);
+          expect(versions.map(({ bytes }) => Buffer.from(bytes).toString())).to.deep.equal([text]);
+        });
+    });
 
-  it('has billed every answer exactly once, according to both gateways that store the account', async () => {
-    const receipts = loads.flatMap((load) => load.receipts);
-    const failures = loads.flatMap((load) => load.failedAsks);
-    const unknown = failures.filter((error) => !('definite' in error && error.definite));
-    async function checkBills(gateway: PilotNode): Promise<void> {
-      await CURRENT.must('receipts --export bills.json --force', pilot.at(gateway));
-      const bills: Bill[] = JSON.parse(readFileSync(join(pilot.cwd, 'bills.json'), 'utf8')).bills;
-      const lines = bills.flatMap((bill) => bill.lines).filter(({ tokens }) => tokens > 0);
-      for (const { id, contextTokens, generatedTokens } of receipts) {
-        const billed = lines.filter((line) => line.id === id).map(({ tokens }) => tokens);
-        expect(billed, `receipt ${id}`).to.deep.equal([contextTokens + generatedTokens]);
+    it('opens an account from a voucher afterwards, which a client of the previous release can use', async () => {
+      const { out: link } = await CURRENT.must('ledger invite Ann', pilot.at(nodes[2]));
+      trustCertificates(readFileSync(join(pilot.cwd, 'berlin/users-cert.pem'), 'utf8'), nodes[2].url);
+      await redeemVoucher(openIdentity(join(pilot.cwd, 'ann')), nodes[2].url, link);
+      await eventually('the bill', () => previous.must('bill --owner ann', pilot.at(nodes[0])));
+      await previous.must('ledger', pilot.at(nodes[0]));
+    });
+
+    it('has billed every answer exactly once, according to both gateways that store the account', async () => {
+      const receipts = loads.flatMap((load) => load.receipts);
+      const failures = loads.flatMap((load) => load.failedAsks);
+      const unknown = failures.filter((error) => !('definite' in error && error.definite));
+      async function checkBills(gateway: PilotNode): Promise<void> {
+        await CURRENT.must('receipts --export bills.json --force', pilot.at(gateway));
+        const bills: Bill[] = JSON.parse(readFileSync(join(pilot.cwd, 'bills.json'), 'utf8')).bills;
+        const lines = bills.flatMap((bill) => bill.lines).filter(({ tokens }) => tokens > 0);
+        for (const { id, contextTokens, generatedTokens } of receipts) {
+          const billed = lines.filter((line) => line.id === id).map(({ tokens }) => tokens);
+          expect(billed, `receipt ${id}`).to.deep.equal([contextTokens + generatedTokens]);
+        }
+        // A request may be billed without an answer only if its client received an unknown outcome.
+        expect(lines.length).to.be.within(receipts.length, receipts.length + unknown.length);
+        for (const { tokens, freeTokens, micros } of lines)
+          expect(micros).to.equal((tokens - freeTokens) * 1_000);
+        expect(lines.some(({ micros }) => micros > 0)).to.equal(true);
       }
-      // A request may be billed without an answer only if its client received an unknown outcome.
-      expect(lines.length).to.be.within(receipts.length, receipts.length + unknown.length);
-      for (const { tokens, freeTokens, micros } of lines)
-        expect(micros).to.equal((tokens - freeTokens) * 1_000);
-      expect(lines.some(({ micros }) => micros > 0)).to.equal(true);
-    }
-    const keepers: PilotNode[] = [];
-    for (const node of nodes)
-      if ((await CURRENT.run('receipts', pilot.at(node))).code === 0) keepers.push(node);
-    expect(keepers).to.have.length.of.at.least(2);
-    // Gateways run anti-entropy on accounts once a minute.
-    for (const node of keepers)
-      await eventually(`the bills at ${node.name}`, () => checkBills(node), 240_000);
-    await RELEASE_0_2.must('receipts --fetch', pilot.at(keepers[0]));
-    expect((await RELEASE_0_2.must('bill', pilot.at(keepers[0]))).said).to.contain('bill matches');
-    const writes = loads.flatMap(({ written }) => [...written]).length;
-    const failedWrites = loads.flatMap((load) => load.failedWrites).length;
-    console.log(
-      `    ${writes} writes (${failedWrites} more failed), ${receipts.length} answers (${failures.length} more failed)`,
-    );
+      const keepers: PilotNode[] = [];
+      for (const node of nodes)
+        if ((await CURRENT.run('receipts', pilot.at(node))).code === 0) keepers.push(node);
+      expect(keepers).to.have.length.of.at.least(2);
+      // Gateways run anti-entropy on accounts once a minute.
+      for (const node of keepers)
+        await eventually(`the bills at ${node.name}`, () => checkBills(node), 240_000);
+      await previous.must('receipts --fetch', pilot.at(keepers[0]));
+      expect((await previous.must('bill', pilot.at(keepers[0]))).said).to.contain('bill matches');
+      const writes = loads.flatMap(({ written }) => [...written]).length;
+      const failedWrites = loads.flatMap((load) => load.failedWrites).length;
+      console.log(
+        `    ${writes} writes (${failedWrites} more failed), ${receipts.length} answers (${failures.length} more failed)`,
+      );
+    });
   });
-});

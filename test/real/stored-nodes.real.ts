@@ -3,12 +3,16 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { voucherShape } from '../../core/economy/ledger/documents.ts';
+import { decodeDocument } from '../../core/kernel/document-codec.ts';
+import { LiveIds } from '../../live/base/identity.ts';
 import { clientFetch, trustCertificates } from '../../live/base/http-client.ts';
 import { READY } from '../compat/pilot.ts';
 import { CURRENT, type Daemon } from '../compat/release.ts';
 import {
   COMMITS,
   expectKept,
+  hasSample,
   listFields,
   readOffered,
   readRoutes,
@@ -25,6 +29,7 @@ const QUESTION = { model: 'village/tiny-v1', text: 'Where does the water go?', r
 const BOOKS = {
   '23499b29': { bill: '3.506058', cash: /cash 10\.00/ },
   aedcc328: { bill: '3.572', cash: /cash 1,000\.00/ },
+  b23ea472: { bill: '3.572', cash: /cash 1,000\.00/ },
 };
 /** The pilot's attestations and API keys last a year. From this day on, the test renews them as an operator would. */
 const isRenewalDue = Date.now() > Date.parse('2027-12-29');
@@ -32,7 +37,7 @@ const isRenewalDue = Date.now() > Date.parse('2027-12-29');
 for (const commit of COMMITS)
   describe(`the stored nodes of release ${commit}`, function () {
     this.timeout(180_000);
-    const isPilot = commit === 'aedcc328';
+    const isPilot = hasSample(commit, 'kept/pilot.tar.gz');
     const env: Record<string, string> = isPilot
       ? {
           WATERSHED_GATEWAY: GATEWAY,
@@ -166,3 +171,57 @@ for (const commit of COMMITS)
       expect((await must(`pod read diary ${atLyon}`)).out).to.equal(DIARY);
     });
   });
+
+describe('the stored council of release b23ea472', function () {
+  this.timeout(180_000);
+  const CLUSTERS = {
+    spain: { WATERSHED_GATEWAY: 'https://127.0.0.1:27444', WATERSHED_KEY: 'operator-4' },
+    italy: { WATERSHED_GATEWAY: 'https://127.0.0.1:27445', WATERSHED_KEY: 'operator-5' },
+  };
+  const NAMES = ['spain', 'italy'] as const;
+  let daemons: Daemon[] = [];
+  let cwd: string;
+
+  async function said(name: keyof typeof CLUSTERS, line: string): Promise<string> {
+    const env = { ...CLUSTERS[name], WATERSHED_CA: `${name}/users-cert.pem` };
+    return (await eventually(line, () => CURRENT.must(line, { cwd, env }))).said;
+  }
+
+  before(async () => {
+    cwd = unpack('b23ea472');
+    execFileSync(process.execPath, ['in-place.mjs', ...NAMES], { cwd });
+    daemons = NAMES.map((name) => CURRENT.start(`node start ${name}`, { cwd }));
+    for (const daemon of daemons) await daemon.waitFor(READY);
+    if (isRenewalDue) for (const name of NAMES) await said(name, `trust attest ${name} --level verified`);
+  });
+  after(async () => {
+    await Promise.all(daemons.map((daemon) => daemon.stop('SIGKILL')));
+    rmSync(cwd, { recursive: true });
+  });
+
+  it('keeps its decision in force in both clusters', async () => {
+    for (const name of NAMES) {
+      expect(await said(name, 'decisions --scope council')).to.contain('passed Six tries');
+      expect(await said(name, 'settings')).to.match(/retries\D+6/);
+    }
+  });
+
+  it("keeps a member's pod, which the recovery file opens", async () => {
+    await said('spain', 'recover recovery.json --owner member');
+    expect(await said('spain', 'pod read letter --owner member')).to.contain('From a member.');
+  });
+
+  it('refuses a used voucher, and accepts an unused one until it expires', async () => {
+    const url = CLUSTERS.spain.WATERSHED_GATEWAY;
+    trustCertificates(readFileSync(join(cwd, 'spain/users-cert.pem'), 'utf8'), url);
+    for (const [name, status] of Object.entries({ used: 409, open: 200 })) {
+      const body = readFileSync(join(cwd, `newcomer-${name}.json`), 'utf8');
+      const bytes = Buffer.from(JSON.parse(body).voucher, 'base64url');
+      const isValid = Date.now() * 1_000 < decodeDocument(bytes, voucherShape, new LiveIds([]))!.untilWallUs;
+      const headers = { 'Content-Type': 'application/json' };
+      const response = await clientFetch(`${url}/v1/vouchers`, { method: 'POST', headers, body });
+      expect(response.status, await response.text()).to.equal(isValid ? status : 410);
+      if (response.ok) await said('spain', 'account --owner newcomer');
+    }
+  });
+});

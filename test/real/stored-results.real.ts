@@ -23,8 +23,12 @@ for (const commit of COMMITS)
   describe(`the stored results of release ${commit}`, function () {
     this.timeout(180_000);
     const needs = `needs Watershed ${VERSIONS[commit]}`;
+    /** A checkout has the latest release's version until that is raised. */
+    const isOtherVersion = VERSIONS[commit] !== CURRENT.version;
+    const expectVersionNote = (said: string) => expect(said.includes(needs), said).to.equal(isOtherVersion);
     /** The first release's run records pods, but no requests. */
     const [kind, subject] = commit === '94c1fc3' ? ['pod', 'europe/pod-3'] : ['request', 'r1'];
+    const hasPrograms = hasSample(commit, 'kept/programs.tar.gz');
     let cwd: string;
     const must = (line: string) => CURRENT.must(line, { cwd });
     const run = (line: string) => CURRENT.run(line, { cwd });
@@ -47,12 +51,13 @@ for (const commit of COMMITS)
 
     it('explain an outcome, and name the version that a rerun needs', async () => {
       expect((await must(`why run ${kind} ${subject}`)).said).to.contain(subject);
-      expect((await run('trace run 100')).said).to.contain(needs);
+      expectVersionNote((await run('trace run 100')).said);
       const { out, said } = await must('run run/scenario.json --out again --json');
-      expect(said).to.contain(needs);
+      expectVersionNote(said);
       expect(JSON.parse(out)).to.include({ verdict: 'pass' });
-      const fields = Object.keys(JSON.parse(read('run/summary.json')));
-      expectKept(fields, Object.keys(JSON.parse(read('again/summary.json'))));
+      const [stored, again] = ['run', 'again'].map((name) => JSON.parse(read(`${name}/summary.json`)));
+      expectKept(Object.keys(stored), Object.keys(again));
+      expectKept(Object.keys(stored.invariants), Object.keys(again.invariants));
     });
 
     it("include the release's scenarios, which still load", () => {
@@ -89,11 +94,11 @@ for (const commit of COMMITS)
       });
     }
 
-    if (commit === 'aedcc328') {
+    if (hasPrograms) {
       it("work with the release's program and extension", async () => {
         expect(execFileSync(process.execPath, ['library.mjs'], { cwd, encoding: 'utf8' })).to.equal('ok\n');
         await must('run extended/scenario.json --extension extension.ts --out extended-again');
-        expect((await must('zoom aggregate --month 2')).said).to.contain(needs);
+        expectVersionNote((await must('zoom aggregate --month 2')).said);
       });
 
       it('have the same columns in the same order, and the same JSON fields, as new results', async () => {
@@ -109,6 +114,27 @@ for (const commit of COMMITS)
         const fieldsOf = (text: string) =>
           listFields(JSON.parse(text)).map((one) => one.replace(/(measures|differences)\.[^.]+/, '$1.*'));
         expectKept(fieldsOf(read('sweep.json')), fieldsOf(sweep.out));
+      });
+    }
+
+    if (hasSample(commit, 'kept/hooks.tar.gz')) {
+      it("call the release's four policy hooks in fast mode", async () => {
+        const stored = JSON.parse(read('fast/summary.json'));
+        for (const [i, source] of ['fast/scenario.json', 'serving.yaml --fast'].entries()) {
+          const summary = JSON.parse(
+            (await must(`run ${source} --extension hooks.ts --out fast-${i} --json`)).out,
+          );
+          expect(summary.metrics[0]).to.include({ name: 'hooks-called', value: 4 });
+          expectKept(Object.keys(stored), Object.keys(JSON.parse(read(`fast-${i}/summary.json`))));
+        }
+      });
+
+      it('keep the columns and JSON fields of a run with a levy, and export its explorer', async () => {
+        const { out } = await must('run explorer.yaml --out levy-again --json');
+        expectColumns('columns-clusters.txt', 'levy-again');
+        expectKept(listFields(JSON.parse(read('levy.json'))), listFields(JSON.parse(out)));
+        await must('explore explorer.yaml --export explorer.html');
+        expect(read('explorer.html')).to.contain('Who pays the levy?');
       });
     }
 
@@ -144,24 +170,24 @@ for (const commit of COMMITS)
       it('show the run, whose sequence charts name the version that they need', async () => {
         const url = await view('run');
         await shows(JSON.parse(read('run/summary.json')).scenario);
-        for (const { path, status } of readRoutes('aedcc328', 'dashboard'))
+        for (const { path, status } of readRoutes(hasPrograms ? commit : 'aedcc328', 'dashboard'))
           expect((await fetch(url + path)).status, path).to.equal(status);
         if (kind !== 'request') return;
         await page.goto(`${url}/#view=sequence`);
         await page.fill('[data-test=sequence-request]', subject);
         await page.keyboard.press('Enter');
-        await shows(needs);
+        if (isOtherVersion) await shows(needs);
       });
 
       it('show the pair of an old and a new run', async () => {
         await run('run run/scenario.json --until 20s --out new');
         await view('run new');
-        await shows(needs);
+        await shows(isOtherVersion ? needs : JSON.parse(read('run/summary.json')).scenario);
       });
 
       if (hasSample(commit, 'kept/study.tar.gz'))
         it('show the study, whose runs name the version that they need', async () => {
-          const url = await view(commit === 'aedcc328' ? 'study --extension extension.ts' : 'study');
+          const url = await view(hasPrograms ? 'study --extension extension.ts' : 'study');
           const { metrics, variants } = (await (await fetch(`${url}/api/results`)).json()) as StudyData;
           const answered = metrics.findIndex(({ name }) => name === 'answered, %');
           const [header, ...rows] = read('study/runs.csv')
@@ -175,7 +201,11 @@ for (const commit of COMMITS)
           expect(variants).to.have.length(2);
           expect(shown.map(Math.round)).to.deep.equal(stored.map(Math.round));
           await page.locator('[data-test=chart-means] svg [role=button]').first().dispatchEvent('click');
-          await page.locator('[data-test=run-panel]', { hasText: `Watershed ${VERSIONS[commit]}` }).waitFor();
+          await page
+            .locator('[data-test=run-panel]', {
+              hasText: isOtherVersion ? `Watershed ${VERSIONS[commit]}` : 'seed',
+            })
+            .waitFor();
         });
 
       if (hasSample(commit, 'kept/aggregate.tar.gz'))
@@ -183,5 +213,12 @@ for (const commit of COMMITS)
           await view('aggregate');
           await shows('Two years of one cluster');
         });
+
+      if (hasSample(commit, 'kept/hooks.tar.gz'))
+        for (const [name, text] of Object.entries({ fast: 'serving', levy: 'Two clusters with a levy' }))
+          it(`show the run "${name}"`, async () => {
+            await view(name);
+            await shows(text);
+          });
     });
   });
