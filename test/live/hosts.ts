@@ -1,7 +1,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,6 +10,7 @@ import { trustCertificates } from '../../live/base/http-client.ts';
 import { openIdentity, readIdentity } from '../../live/base/identity.ts';
 import { fingerprintOf } from '../../core/board/shapes.ts';
 import { callAdmin } from '../../live/folder/admin-socket.ts';
+import { freePort } from '../support/free-port.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/watershed.js', import.meta.url));
 /** Shorter periods, so that a test need not wait for sessions, offers and warm-up. */
@@ -67,19 +67,6 @@ export async function eventually<T>(
       if (Date.now() > endMs) throw new Error(`${what}: ${(error as Error).message}`, { cause: error });
     }
   }
-}
-
-/** The kernel may offer a port again before its node has started to listen. */
-const takenPorts = new Set<number>();
-
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  if (takenPorts.has(port)) return freePort();
-  takenPorts.add(port);
-  return port;
 }
 
 /** A `node init` folder on loopback, and its `node start` process. */

@@ -17,12 +17,13 @@ import { embedMany, generateText, Output } from 'ai';
 import { expect } from 'chai';
 import OpenAI from 'openai';
 import { parse, stringify } from 'yaml';
-import { eventually, freePort, Hosts, must, type Host } from '../live/hosts.ts';
+import { eventually, Hosts, must, type Host } from '../live/hosts.ts';
 import { EMBED, MODEL_FILES } from '../live/support/chat-pilot.ts';
 import type { Json } from '../live/support/pilot.ts';
 import { delta, events, ScriptedServer, usage, type Script } from '../live/upstream/scripted-server.ts';
 import { startBrowser } from '../viz/support/browser.ts';
 import { CLIENTS, PLACE, type Access } from './application-clients.ts';
+import { freePort } from '../support/free-port.ts';
 
 const PYTHON = process.env['PYTHON'] ?? 'python3';
 const PYTHON_CLIENTS = ['openai_responses', 'openai_chat', 'pydantic_ai', 'langchain'];
@@ -51,7 +52,7 @@ describe('applications with default settings', function () {
   const isInstalled = (): boolean =>
     spawnSync('llama-server', ['--version']).status === 0 &&
     spawnSync(PYTHON, ['-c', 'import pydantic_ai, langchain_openai']).status === 0;
-  if (process.env['CI'] === undefined && !isInstalled()) {
+  if (!isInstalled()) {
     it('need llama-server and the Python clients', function () {
       this.skip();
     });

@@ -9,8 +9,9 @@ import { expect } from 'chai';
 import OpenAI, { type APIError } from 'openai';
 import { clientFetch } from '../../live/base/http-client.ts';
 import { statusOf } from '../../live/host/status.ts';
-import { cli, eventually, freePort, Hosts, must, type Host } from '../live/hosts.ts';
+import { cli, eventually, Hosts, must, type Host } from '../live/hosts.ts';
 import type { Json } from '../live/support/pilot.ts';
+import { freePort } from '../support/free-port.ts';
 
 const MODEL = readFileSync(fileURLToPath(new URL('../tiny-models/tiny-gguf/model.gguf', import.meta.url)));
 /** The model has one token per byte. */
