@@ -1,33 +1,55 @@
-// Extends the spec reporter with a machine-readable summary line, and fails if a test is skipped without a reason.
-// test/skips.json maps a test's full title to the reason. A key such as `@browser` covers every test with that tag in
-// its title, and its reason is printed once.
+// Extends the spec reporter with the slowest files, the skipped tests and a machine-readable summary line.
+// test/skips.json gives the reasons for skips. A key is the start of a full title, or a tag such as `@browser`. A skip
+// counts as a failure if it has no reason, or if CI is set and its reason is under `installedInCi`.
 import { readFileSync } from 'node:fs';
+import { relative } from 'node:path';
 import mocha from 'mocha';
 
-const allowed = JSON.parse(readFileSync(new URL('./skips.json', import.meta.url), 'utf8'));
+const { installedInCi, optional } = JSON.parse(
+  readFileSync(new URL('./skips.json', import.meta.url), 'utf8'),
+);
+const SLOW_FILE_MS = 30_000;
+
+function findReason(reasons, title) {
+  const covers = (key) => (key.startsWith('@') ? title.includes(key) : title.startsWith(key));
+  return Object.entries(reasons).find(([key]) => covers(key))?.[1];
+}
+
+function explainSkip(title) {
+  const missingTool = findReason(installedInCi, title);
+  if (missingTool !== undefined && process.env.CI)
+    return { isAllowed: false, line: `skipped, which CI forbids: ${title}: ${missingTool}` };
+  const reason = missingTool ?? findReason(optional, title);
+  if (reason === undefined)
+    return { isAllowed: false, line: `skipped without a reason in test/skips.json: ${title}` };
+  return { isAllowed: true, line: `skipped: ${title}: ${reason}` };
+}
 
 export default class CountingReporter extends mocha.reporters.Spec {
+  #skips = [];
+
   constructor(runner, options) {
     super(runner, options);
-    const unexplained = [];
-    const skippedTags = new Set();
-    runner.on('pending', (test) => {
-      const title = test.fullTitle();
-      const tag = title.match(/@\w+/g)?.find((word) => word in allowed);
-      if (tag !== undefined) skippedTags.add(tag);
-      else if (!(title in allowed)) unexplained.push(title);
-    });
+    const msByFile = new Map();
+    runner.on('pending', (test) => this.#skips.push(explainSkip(test.fullTitle())));
+    runner.on('pass', ({ file, duration = 0 }) => msByFile.set(file, (msByFile.get(file) ?? 0) + duration));
     runner.once('end', () => {
+      for (const [file, ms] of [...msByFile].sort((a, b) => b[1] - a[1]).slice(0, 10))
+        if (ms >= SLOW_FILE_MS) console.log(`slow: ${Math.round(ms / 1_000)} s in ${relative('.', file)}`);
+      for (const { line } of this.#skips) console.log(line);
+
       const { passes, failures, pending } = this.stats;
-      for (const tag of skippedTags) console.log(`skipped the ${tag} tests: ${allowed[tag]}`);
-      for (const title of unexplained) console.error(`skipped without a reason in test/skips.json: ${title}`);
-      if (unexplained.length > 0) process.exitCode = 1;
-      const failed = failures + unexplained.length;
-      const skipped = pending - unexplained.length;
-      process.on('exit', () => {
-        if (unexplained.length > 0) process.exitCode = 1;
-        console.log(`${passes} passed, ${failed} failed, ${skipped} skipped`);
-      });
+      const forbidden = this.#countForbidden();
+      console.log(`${passes} passed, ${failures + forbidden} failed, ${pending - forbidden} skipped`);
     });
+  }
+
+  /** Mocha derives its exit code from the number that this method passes on. */
+  done(failures, finish) {
+    finish(failures + this.#countForbidden());
+  }
+
+  #countForbidden() {
+    return this.#skips.filter(({ isAllowed }) => !isAllowed).length;
   }
 }

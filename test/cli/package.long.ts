@@ -17,8 +17,8 @@ describe('the package', function () {
 
   before(() => {
     project = mkdtempSync(join(tmpdir(), 'watershed-package-'));
-    // Run the lifecycle scripts, as npm does when it installs from git.
-    const pack = ['pack', '--silent', '--ignore-scripts=false', '--pack-destination', project];
+    // Pack the existing build, which other tests may be using. install.real.ts covers the lifecycle scripts.
+    const pack = ['pack', '--silent', '--ignore-scripts', '--pack-destination', project];
     execFileSync('npm', pack, { cwd: HOME, stdio: 'pipe' });
     writeFileSync(join(project, 'package.json'), '{ "name": "somebody", "type": "module", "private": true }');
     // The optional model runtime takes 200 MB, and neither the simulator nor the dashboard needs it.

@@ -1,17 +1,17 @@
 import { expect } from 'chai';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
+import { requireData } from '../support/outside-data.ts';
 
 const FOLDER = fileURLToPath(new URL('../../scenarios/', import.meta.url));
-const DATA = fileURLToPath(new URL('../../../shared/data/', import.meta.url));
 
 function readYaml<T>(name: string): T {
   return parse(readFileSync(`${FOLDER}${name}`, 'utf8')) as T;
 }
 
-function readRows(name: string): string[][] {
-  return readFileSync(`${DATA}${name}`, 'utf8')
+function readRows(path: string): string[][] {
+  return readFileSync(path, 'utf8')
     .split(/\r?\n/)
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map((line) => line.split(','));
@@ -60,8 +60,7 @@ describe('the data that scenarios include', () => {
     ['azure-code-2023', 'AzureLLMInferenceTrace_code.csv'],
   ] as const) {
     it(`${name} has the quantiles of the trace`, function () {
-      if (!existsSync(`${DATA}${file}`)) this.skip();
-      const [, ...rows] = readRows(file);
+      const [, ...rows] = readRows(requireData(this, file));
       const ticks = rows.map(([timestamp]) => ticksOf(timestamp));
       const gaps = ticks.slice(1).map((tick, i) => tick - ticks[i]);
       const meanGap = meanOf(gaps);
@@ -78,8 +77,7 @@ describe('the data that scenarios include', () => {
 
   it('has round trips that match the provider’s table', function () {
     const file = 'region-rtt-p95-ms.csv';
-    if (!existsSync(`${DATA}${file}`)) this.skip();
-    const [[, ...columns], ...rows] = readRows(file);
+    const [[, ...columns], ...rows] = readRows(requireData(this, file));
     const measured = new Map(
       rows.flatMap(([from, ...cells]) =>
         cells.map((ms, i): [string, string] => [`${from} > ${columns[i]}`, ms]),

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { loadScenario } from '../../sim/run/load.ts';
 import { simulate } from '../../sim/run/simulate.ts';
-import { LARGE, LARGEST } from '../sim/support/large-scenarios.ts';
+import { LARGE } from '../sim/support/large-scenarios.ts';
 import { PINNED } from './pinned-scenarios.ts';
 
 const FOLDER = fileURLToPath(new URL('../../scenarios/', import.meta.url));
@@ -15,7 +15,6 @@ describe('the shipped scenarios', () => {
   });
 
   for (const [file, { digest, verdict }] of Object.entries(PINNED)) {
-    if (LARGEST.includes(file)) continue;
     const isChecking = !LARGE.includes(file);
     const how = isChecking ? 'in checking mode ' : '';
     it(`${file} ${how}has its pinned digest and the verdict ${verdict}`, () => {
@@ -23,7 +22,7 @@ describe('the shipped scenarios', () => {
       const { verdict: found, reasons } = simulation.verdict();
       expect([found, reasons.length > 0], reasons.join('\n')).to.deep.equal([verdict, verdict !== 'pass']);
       expect(simulation.world.digest()).to.equal(digest);
-    }).timeout(60_000);
+    }).timeout(300_000);
   }
 });
 

@@ -1,13 +1,12 @@
-/** True under `npm run test:long`, where cases.long.ts sets ALL_CASES. */
-
+/** True under `npm run test:long`, and in a stage that runs all cases. */
 const isThorough = (): boolean => process.env['ALL_CASES'] !== undefined;
 
-/** Defines a slow test that runs only under `npm run test:long`, but can share a file with quick tests. */
+/** Defines a slow test that runs only if ALL_CASES is set, but can share a file with quick tests. */
 export function itLong(title: string, test: (this: Mocha.Context) => void | Promise<void>): void {
   if (isThorough()) it(title, test).timeout(300_000);
 }
 
-/** Returns the number of cases or seeds to run: a quarter under `npm test`, and all under `npm run test:long`. */
+/** Returns the number of cases or seeds to run: all if ALL_CASES is set, and otherwise a quarter. */
 export function caseCount(cases: number): number {
   return isThorough() ? cases : Math.ceil(cases / 4);
 }

@@ -20,7 +20,7 @@ saying.violate = function (this: Invariant & Saying, ...said) {
 };
 
 // Import the other invariant tests so that they run before the ones below, whichever files were selected. The
-// query string bypasses the module cache. `npm test` runs them only through this import.
+// query string bypasses the module cache. Their stage runs them only through this import.
 for (const file of readdirSync(new URL('.', import.meta.url), { recursive: true, encoding: 'utf8' }).sort())
   if (file.endsWith('.test.ts') && file !== 'all.test.ts')
     await import(new URL(`${file}?sighted`, import.meta.url).href);

@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import { errorOf, holdOut, simulateBatch } from '../../../bench/profiles.ts';
 import { readTimingTable } from '../../../sim/scenario/data/timing-table.ts';
 import { fitProfile, formatProfile } from '../../../sim/scenario/models/fit-profile.ts';
 import { median } from '../../../core/kernel/quantile.ts';
 import { profileSchema } from '../../../sim/scenario/base/profile-schema.ts';
+import { requireData } from '../../support/outside-data.ts';
 
-const TABLE = new URL('../../../../shared/data/gpu-timings.csv', import.meta.url);
 const SHIPPED = parse(
   readFileSync(new URL('../../../scenarios/gpus.yaml', import.meta.url), 'utf8'),
 ).profiles;
@@ -74,19 +74,19 @@ describe('the shipped GPU profiles', () => {
   });
 
   it('equal a fresh fit', function () {
-    if (!existsSync(TABLE)) this.skip();
+    const table = readFileSync(requireData(this, 'gpu-timings.csv'), 'utf8');
     expect(Object.keys(SHIPPED)).to.have.length(8);
     for (const [name, written] of Object.entries(SHIPPED)) {
       const [, model, gpu, count] = /^(.+)-([ah]100)-tp(\d)$/.exec(name)!;
       const filter = { model, hardware: `${gpu}-80gb`, tensorParallel: Number(count) };
-      const { prefill, decode } = fitProfile(readTimingTable(readFileSync(TABLE, 'utf8'), filter).rows);
+      const { prefill, decode } = fitProfile(readTimingTable(table, filter).rows);
       expect(profileSchema.parse(written), name).to.deep.include({ prefill, decode });
     }
   });
 
   it('predict held-out batch sizes with a median error below 10%', function () {
-    if (!existsSync(TABLE)) this.skip();
-    const cases = holdOut(readFileSync(TABLE, 'utf8'), [[2, 4, 16, 32]]);
+    const table = readFileSync(requireData(this, 'gpu-timings.csv'), 'utf8');
+    const cases = holdOut(table, [[2, 4, 16, 32]]);
     expect(cases).to.have.length(32);
     expect(median(cases.map((one) => errorOf(one, 'latencyUs')))).to.be.below(0.1);
   });

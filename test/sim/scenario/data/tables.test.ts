@@ -1,9 +1,9 @@
-import { existsSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { loadScenarioText } from '../../../../sim/run/load.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { load, MODEL } from './fixture.ts';
+import { DATA_FOLDER, requireData } from '../../../support/outside-data.ts';
 
 const traced = (text: string, keys = {}, sections = {}) =>
   load({ traces: [{ file: 't.csv', in: 'paris', model: MODEL, ...keys }], ...sections }, { 't.csv': text });
@@ -173,28 +173,25 @@ describe('outage logs', () => {
 });
 
 describe('public data', () => {
-  const DATA = fileURLToPath(new URL('../../../../../shared/data/', import.meta.url));
   const loadPublic = (sections: object) => {
     const nodes = { gateway: 1, index: 1 };
     const clusters = { fr: { region: 'eu/fr', nodes }, us: { region: 'americas/us-east', nodes } };
     const include = ['regions.yaml', 'models.yaml', 'machines.yaml'];
     return loadScenarioText(
       JSON.stringify({ scenario: 'public', duration: '1h', include, clusters, ...sections }),
-      `${DATA}public.yaml`,
+      join(DATA_FOLDER, 'public.yaml'),
     );
   };
 
   it('loads unchanged', function () {
-    if (!existsSync(DATA)) this.skip();
     const traces = ['code', 'conv'].map((name) => ({
       file: `AzureLLMInferenceTrace_${name}.csv`,
       in: 'fr',
       model: MODEL,
     }));
-    const { workloads, network, notes } = loadPublic({
-      traces,
-      latencies: { file: 'region-rtt-p95-ms.csv' },
-    });
+    const latencies = { file: 'region-rtt-p95-ms.csv' };
+    for (const { file } of [...traces, latencies]) requireData(this, file);
+    const { workloads, network, notes } = loadPublic({ traces, latencies });
     expect(notes).to.equal(undefined);
     expect(workloads.map(({ trace }) => trace!.atUs.length)).to.deep.equal([8819, 19366]);
     expect(workloads[0].trace!.atUs.slice(0, 2)).to.deep.equal([10_000_000, 10_052_000]);

@@ -1,0 +1,44 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT } from '../support/repository.ts';
+import { STAGES, type Stage } from './list.ts';
+
+/** Returns the paths of all test files, relative to `test/`. */
+export function listTestFiles(folder = ''): string[] {
+  return readdirSync(join(ROOT, 'test', folder), { withFileTypes: true })
+    .flatMap((entry) => {
+      const path = folder + entry.name;
+      if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : listTestFiles(`${path}/`);
+      return /\.(test|long|real)\.ts$/.test(path) ? [path] : [];
+    })
+    .sort();
+}
+
+/** Expands `{a,b}` into one pattern for each alternative. */
+export function expandBraces(pattern: string): string[] {
+  const group = /\{([^{}]*)\}/.exec(pattern);
+  if (group === null) return [pattern];
+  return group[1].split(',').flatMap((choice) => expandBraces(pattern.replace(group[0], choice)));
+}
+
+/** Matches a glob pattern. Node 20 has only an experimental function for this. */
+export function matchesPattern(file: string, pattern: string): boolean {
+  const regexes: Record<string, string> = { '**/': '(.*/)?', '*': '[^/]*', '.': '\\.' };
+  return expandBraces(pattern).some((one) =>
+    new RegExp(`^${one.replace(/\*\*\/|[*.]/g, (token) => regexes[token])}$`).test(file),
+  );
+}
+
+function isListed(file: string, { patterns }: Stage): boolean {
+  return patterns.some((pattern) => matchesPattern(file, pattern));
+}
+
+export function findStage(file: string): Stage | undefined {
+  return STAGES.find((stage) => stage.node === undefined && isListed(file, stage));
+}
+
+export function filesOf(stage: Stage): string[] {
+  return listTestFiles().filter((file) =>
+    stage.node === undefined ? findStage(file) === stage : isListed(file, stage),
+  );
+}

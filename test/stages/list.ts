@@ -1,0 +1,111 @@
+/** The stages of the test suite. CONTRIBUTING.md describes them, and `.ci/run` schedules them. */
+
+export interface Stage {
+  readonly name: string;
+  /** Glob patterns, relative to `test/`. */
+  readonly patterns: readonly string[];
+  /** The tests do not depend on real time. They run in two processes, with a timeout only against hangs. */
+  readonly isUntimed?: true;
+  /** Also runs `itLong` tests, and every case of a property test. */
+  readonly hasAllCases?: true;
+  /** The tests download packages or models. */
+  readonly usesNetwork?: true;
+  /** CI does not run the stage. */
+  readonly isManual?: true;
+  /** Repeats files of other stages on this major version of Node. */
+  readonly node?: number;
+}
+
+/** A file belongs to the first stage that matches it, so exceptions come before whole folders. */
+export const STAGES: readonly Stage[] = [
+  {
+    name: 'interop',
+    isManual: true,
+    usesNetwork: true,
+    patterns: ['interop/*.test.ts'],
+  },
+  {
+    name: 'long',
+    isManual: true,
+    usesNetwork: true,
+    patterns: [
+      'cases.long.ts',
+      'cli/{billing/settle,federation/pods/*,simulation/usage-errors,testing/conform}.long.ts',
+      'core/**/consensus.long.ts',
+      'docs/{*-guide,extend,governance,studies}.long.ts',
+      'fuzz/{coverage,malformed-input,membership,scenarios}.long.ts',
+      'live/**/{agent-pods,full-disk,model-sync,restore,stalled}.long.ts',
+      'live/conform/conform.long.ts',
+      'live/models/{distribution,heterogeneous-rollout,interrupted-download}.long.ts',
+      'live/pilot/{lost-pod-hosts,outages,restart,trust}.long.ts',
+      'mutation/runners.long.ts',
+      'scenarios/shipped-checked.long.ts',
+      'sim/**/{checks-option,fault-schedules,interval-coverage}.long.ts',
+      'viz/page/legibility.long.ts',
+    ],
+  },
+  {
+    name: 'fuzz',
+    isUntimed: true,
+    hasAllCases: true,
+    patterns: ['fuzz/{regressions.test,guarantees.long}.ts', 'cli/testing/fuzz-report.test.ts'],
+  },
+  {
+    name: 'digests',
+    isUntimed: true,
+    patterns: ['scenarios/shipped-scenarios.test.ts', 'docs/quickstart.test.ts'],
+  },
+  {
+    name: 'browser',
+    patterns: [
+      'determinism/engines.test.ts',
+      'viz/{export,server,page/*,pair/two-runs}.test.ts',
+      'real/{ask-box,member-page,sequence}.real.ts',
+    ],
+  },
+  {
+    name: 'simulations',
+    isUntimed: true,
+    patterns: [
+      'cli/{aggregate/*,bundle,experiments/study-report,terminal/extensions,testing/shrink-federation}.test.ts',
+      'cli/simulation/{checks,fast,own-data,profile,report}.test.ts',
+      'conformance/{compliance,timeouts}.test.ts',
+      'core/{economy/*/properties,node/reachable-state-properties,requests/outcome-properties}.test.ts',
+      'determinism/{checkpoint,compare,part-threads,partition,wording}.test.ts',
+      'docs/{residency-study,serving-examples,studies}.test.ts',
+      'docs/{api-reference,tutorial}.long.ts',
+      '{fuzz,scenarios}/*.test.ts',
+      'sim/{aggregate,checks,conform,extensions,faults,fuzz,generators,invariants}/**/*.test.ts',
+      'sim/{malice,people,protocols,run,study}/**/*.test.ts',
+      'sim/{scenario/data/*,scenario/fit-profile,world/fast-mode,world/irrelevant-changes}.test.ts',
+      'viz/{brief-traces,explorer/*,figures/*,pair/*,why/*}.test.ts',
+    ],
+  },
+  {
+    name: 'quick',
+    isUntimed: true,
+    patterns: [
+      '{bench,core,determinism,formats,fuzz-coverage,golden,mutation,spec,stages,support,tidy,viz}/**/*.test.ts',
+      'cli/{help,connection/*,governance/*,simulation/scenario-commands,terminal/*}.test.ts',
+      'compat/{interfaces,stored-scenarios}.test.ts',
+      'docs/{links,readme,run-files}.test.ts',
+      'live/client/{*-text,member-wording,pod-log,times}.test.ts',
+      'live/pilot/one-request.test.ts',
+      'sim/{base,devices,engine,record,scenario,tables,world}/**/*.test.ts',
+    ],
+  },
+  { name: 'live', patterns: ['{cli,conformance,docs,live,sim/queue}/**/*.test.ts'] },
+  { name: 'hosts', usesNetwork: true, patterns: ['{cli,live}/**/*.long.ts'] },
+  { name: 'timing', patterns: ['real/differential.real.ts'] },
+  {
+    name: 'compat',
+    patterns: ['real/{*previous*,live-folder,rolling-upgrade,stored-*,usage-sync}.real.ts'],
+  },
+  { name: 'real', usesNetwork: true, patterns: ['real/*.real.ts'] },
+  {
+    name: 'node24',
+    node: 24,
+    // Node 24 has Float16Array, which changes onnxruntime's tensors, and a newer fetch.
+    patterns: ['docs/quickstart.test.ts', 'live/inference/*.test.ts', 'live/models/hub.test.ts'],
+  },
+];
