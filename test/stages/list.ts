@@ -87,7 +87,7 @@ export const STAGES: readonly Stage[] = [
     patterns: [
       '{bench,core,determinism,formats,fuzz-coverage,golden,mutation,spec,stages,support,tidy,viz}/**/*.test.ts',
       'cli/{help,connection/*,governance/*,simulation/scenario-commands,terminal/*}.test.ts',
-      'compat/{interfaces,stored-scenarios}.test.ts',
+      'compat/*.test.ts',
       'docs/{links,readme,run-files}.test.ts',
       'live/client/{*-text,member-wording,pod-log,times}.test.ts',
       'live/pilot/one-request.test.ts',
@@ -99,7 +99,7 @@ export const STAGES: readonly Stage[] = [
   { name: 'timing', patterns: ['real/differential.real.ts'] },
   {
     name: 'compat',
-    patterns: ['real/{*previous*,live-folder,rolling-upgrade,stored-*,usage-sync}.real.ts'],
+    patterns: ['real/{*previous*,extended-messages,live-folder,rolling-upgrade,stored-*,usage-sync}.real.ts'],
   },
   { name: 'real', usesNetwork: true, patterns: ['real/*.real.ts'] },
   {
