@@ -1,3 +1,4 @@
+import { MARKS } from '../../core/kernel/marks.ts';
 import { BRANCHES } from '../../sim/checks/coverage.ts';
 import { describeExpectations, listUnchecked, type Expectation } from '../../sim/run/expectations.ts';
 import { expectationsUnderFaults } from '../../sim/generators/base/expectations.ts';
@@ -20,6 +21,7 @@ export interface FuzzReport extends Pick<
   | 'internalChecks'
   | 'witnesses'
   | 'unseen'
+  | 'marks'
   | 'faultKinds'
   | 'faultPairs'
   | 'maliciousRoles'
@@ -40,7 +42,7 @@ export function createReport(
   completed: string | null,
 ): FuzzReport {
   const { file, seeds, events, findings, guarantees, internalChecks } = campaign;
-  const { witnesses, unseen, faultKinds, faultPairs, maliciousRoles } = campaign;
+  const { witnesses, unseen, marks, faultKinds, faultPairs, maliciousRoles } = campaign;
   const { always = [], checks = 'all' } = scenario.expectations;
   // `always` applies to the campaign as a whole, because a fault may prevent the evaluation in any one seed.
   const expectations = { ...expectationsUnderFaults(scenario.expectations), always };
@@ -54,7 +56,7 @@ export function createReport(
     file,
     verdict: findings.length > 0 ? 'violated' : completed === null ? 'unknown' : passed,
     ...{ seeds, completed, events, findings, checks, unevaluated, unchecked, guarantees, internalChecks },
-    ...{ witnesses, unseen, faultKinds, faultPairs, maliciousRoles },
+    ...{ witnesses, unseen, marks, faultKinds, faultPairs, maliciousRoles },
   };
 }
 
@@ -121,10 +123,19 @@ export function printCoverage(report: FuzzReport, scenario: ResolvedScenario): v
   );
   printCounts('Adversaries that had an effect, by seeds', report.maliciousRoles);
   printCounts('Events observed, by seeds', report.witnesses);
+  printMarks(report);
   printLine(
     `\nNot covered, out of the ${BRANCHES.length} message kinds, decisions and orders of all features:`,
   );
   printLine(`  ${unseen.join('; ') || 'none'}`);
+}
+
+function printMarks({ marks }: FuzzReport): void {
+  const reached = Object.entries(marks).filter(([, seeds]) => seeds > 0);
+  printCounts('Coverage marks reached, by seeds', Object.fromEntries(reached));
+  const missed = Object.entries(MARKS).filter(([name]) => marks[name] === 0);
+  printLine(`\nCoverage marks missed, out of those of all features:${missed.length === 0 ? ' none' : ''}`);
+  for (const [name, situation] of missed) printLine(`  ${name}: ${situation}`);
 }
 
 /** Prints counts in columns, lowest first. */

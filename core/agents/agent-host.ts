@@ -6,6 +6,7 @@
  * (agent-relay.ts).
  */
 import { store } from '../base/device-calls.ts';
+import { mark } from '../kernel/marks.ts';
 import type { Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
@@ -137,7 +138,7 @@ export function onStepAnswered(step: Step, envelope: Envelope): boolean {
   const agent = findAgent(node, envelope);
   if (agent === undefined || envelope.attempt < FIRST_ATTEMPT) return false;
   // Ignore replies to an abandoned attempt.
-  if (agent.attempt !== envelope.attempt) return true;
+  if (mark('agent-late-reply', agent.attempt !== envelope.attempt)) return true;
   if (envelope.kind === kinds.WORKING) {
     setDue(node, agent, now.monoUs + node.config.parameters.silenceUs);
     return true;
@@ -156,7 +157,7 @@ export function onStepAnswered(step: Step, envelope: Envelope): boolean {
     const { code, detail } = envelope.body as kinds.Refused;
     const isFinal = !isRetryable(code) || agent.tries > node.config.parameters.retries;
     // A pod's owner withdrew consent. The agent ends as if its own owner had revoked it.
-    if (code === CONSENT_REQUIRED) end(step, agent, AGENT_REVOKED, code, detail);
+    if (mark('agent-consent-lost', code === CONSENT_REQUIRED)) end(step, agent, AGENT_REVOKED, code, detail);
     else if (codeOf(detail) === 'over-budget') end(step, agent, AGENT_EXHAUSTED, OK);
     else if (isFinal) end(step, agent, AGENT_FAILED, code, detail);
     else setDue(node, agent, now.monoUs + RETRY_US);
@@ -274,7 +275,7 @@ function startNextStep(step: Step, agent: Agent): void {
 
 function end(step: Step, agent: Agent, state: number, code: ErrorCode, detail: Reason = ''): void {
   // A queued step would otherwise still receive data that the agent may no longer read.
-  if (agent.attempt !== 0) discardStep(step, agent);
+  if (mark('agent-step-aborted', agent.attempt !== 0)) discardStep(step, agent);
   // `timeLeftOf` stops counting once an agent has ended, so call it before changing the state.
   agent.leftUs = timeLeftOf(agent, step.now);
   agent.detail = detail;

@@ -1,4 +1,5 @@
 import type { Peer } from '../kernel/peers.ts';
+import { mark } from '../kernel/marks.ts';
 import { sampleSlice } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
@@ -92,6 +93,7 @@ export function mergeAnnouncement(
 
   const isEquivocation = known !== null && order === 0 && !isSameBody;
   if (isEquivocation) {
+    mark('manifest-conflict');
     const [first, second] = hash < knownHash ? [announced, known] : [known, announced];
     addEvidence(step, index, { first, second }, node.config.parameters.maxHops);
     if (first === known) {
@@ -245,7 +247,7 @@ export function onRows(step: Step, index: IndexNode, envelope: Envelope): void {
     if (!directory.has(id) && isGone(node, ageUs)) continue;
     const mergeResult = mergeAnnouncement(step, index, announced, now.monoUs - ageUs);
     // A rejected row does not invalidate the others.
-    if (mergeResult === 'refused') continue;
+    if (mark('manifest-invalid', mergeResult === 'refused')) continue;
     const slot = directory.slotOf(id);
     if (slot >= 0 && load !== null && directory.loadAt(slot) === null)
       directory.hear(node.pure, slot, { ...load }, directory.heardAt(slot));

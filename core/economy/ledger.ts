@@ -6,6 +6,7 @@
  * - settlement/ lets the bridges of two clusters agree on what the clusters owe each other.
  */
 import { replyAddressOf, replyTo } from '../base/reply-address.ts';
+import { mark } from '../kernel/marks.ts';
 import { Step, type Feature } from '../feature/feature.ts';
 import { check } from '../kernel/check.ts';
 import type { Envelope } from '../kernel/envelope.ts';
@@ -201,7 +202,7 @@ function onGossip(step: LedgerStep, { documents, isNews }: LedgerGossip, { from 
     hasHeard = true;
   }
   // More documents may be missing, so repeat anti-entropy immediately for as long as it makes progress.
-  if (!isNews && hasHeard) startLedgerSync(step, step.state!, from);
+  if (mark('ledger-repaired', !isNews && hasHeard)) startLedgerSync(step, step.state!, from);
 }
 
 const REFUSED_BY_DISK = because('disk-write-failed');

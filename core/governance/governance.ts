@@ -9,6 +9,7 @@
  * - log/ validates and stores documents, and verifies and applies each entry. gossip.ts spreads them.
  */
 import type { Peer } from '../kernel/peers.ts';
+import { mark } from '../kernel/marks.ts';
 import { integer, trailingField, list, optional, record, shared, type Of } from '../kernel/shape.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import type { Feature } from '../feature/feature.ts';
@@ -288,7 +289,7 @@ function resume(step: GovernanceStep): void {
     // After a gap in the log, the validator returns to heights whose votes it has overwritten.
     const isOld = state.epoch !== node.epoch || state.closing.height > chain.height + 1;
     // Store the reset state, so that the next boot also runs recovery.
-    if (isOld) state.storing = WRITE_FAILED;
+    if (mark('consensus-reset', isOld)) state.storing = WRITE_FAILED;
     state.closing = isOld
       ? beginHeight(state.closing.height, null)
       : resumeHeight(state.closing, chain.electorate.length);

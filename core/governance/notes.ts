@@ -1,4 +1,5 @@
 import { NOTE_CONTESTED, NOTE_DECIDED, NOTE_DIVERGED, NOTE_SETTING } from '../schema/notes.ts';
+import { mark } from '../kernel/marks.ts';
 import { PARAMETERS, type ParameterName } from '../schema/parameters.ts';
 import { noteDecision } from '../base/send.ts';
 import { CHANGES } from './documents/changes.ts';
@@ -16,7 +17,8 @@ const LATE_US = 10_000_000;
 /** Reports to the observer the entries added since `height`, or a fork. */
 export function noteEntries(step: GovernanceStep, { archive }: Governance, height: number): void {
   const { chain, decisions } = archive;
-  if (chain.height < height) noteDecision(step, NOTE_CONTESTED, `decision ${height}`, step.node.self, '');
+  if (mark('decision-forked', chain.height < height))
+    noteDecision(step, NOTE_CONTESTED, `decision ${height}`, step.node.self, '');
   for (const { entry } of decisions.slice(height)) {
     const { proposal, count } = entry;
     if (proposal === null || count === null) continue;

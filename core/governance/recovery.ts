@@ -1,4 +1,5 @@
 import type { Peer } from '../kernel/peers.ts';
+import { mark } from '../kernel/marks.ts';
 import { sortedOpenDocuments, openDocumentsOf } from './log/archive.ts';
 import { addRecoveryAnswer } from './consensus/consensus.ts';
 import { MAX_LISTED_VOTES, type Position } from './documents/documents.ts';
@@ -29,7 +30,7 @@ export function exchangePositions(step: GovernanceStep, state: Governance, opera
 
 function answer(step: GovernanceStep, state: Governance, operator: Peer): void {
   // The recovering validator relies on the round in this answer, so that round must be on disk first.
-  if (state.storing !== null) return;
+  if (mark('recovery-waits', state.storing !== null)) return;
   const questions = openDocumentsOf(state.archive, 'position').filter(
     (one) => one.isQuestion && one.operator !== operator,
   );

@@ -1,4 +1,5 @@
 import type { Peer } from '../kernel/peers.ts';
+import { mark } from '../kernel/marks.ts';
 import { diffValues } from '../kernel/snapshot.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import { documentOf, sortedOpenDocuments, openDocumentsOf, type Archive } from './log/archive.ts';
@@ -115,7 +116,7 @@ function signPolls(step: GovernanceStep, state: Governance, operator: Peer): num
     if (!hasEnded) nextWallUs = Math.min(nextWallUs, isBeforeEarly ? earlyWallUs : endsWallUs);
     else if (now.wallUs < lostWallUs) nextWallUs = Math.min(nextWallUs, lostWallUs);
     // Rebuild the next entry, now without the ballots that never arrived.
-    else if (state.next === null) state.next = undefined;
+    else if (mark('vote-overdue', state.next === null)) state.next = undefined;
     if (isPollSigned || !(isOver || isEarly)) continue;
     const poll: Poll = {
       proposal: id,
@@ -253,6 +254,7 @@ function withoutDiscardedLock(archive: Archive, consensus: ConsensusState): Cons
     archive.open.get(locked.entry)?.decision?.entry ??
     openDocumentsOf(archive, 'offer').find((offer) => offer.entry === locked.entry)?.content;
   if (entry === undefined || entry.before === archive.chain.head) return consensus;
+  mark('lock-discarded');
   const timeless = { stepEndsUs: null, roundEndsUs: null };
   return { ...consensus, ...timeless, round: round + 1, step: OFFER, locked: null, offers: [], votes: [] };
 }

@@ -1,4 +1,5 @@
 import { NEVER_US, type Now } from '../kernel/time.ts';
+import { mark } from '../kernel/marks.ts';
 import { drainReasonOf } from '../membership/affiliation.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { ANSWER, REFUSED, WORKING, type Answer, type Inferred } from '../schema/kinds.ts';
@@ -146,7 +147,7 @@ function accept(step: Step, compute: Compute, envelope: Envelope, agentTerms: St
   // The rate limiter has already counted the evicted job, so the new job is not counted again.
   const hasTurn = place >= 0 && isLimitedHere(node, now, compute.jobs[place].want);
   if (isLimitedHere(node, now, want) && !hasTurn) compute.evenUs = nextArrivalUs(node, compute, now);
-  if (place >= 0) displace(step, compute, place);
+  if (mark('job-displaced', place >= 0)) displace(step, compute, place);
 
   const ahead = queuePositionFor(compute.jobs, priority);
   compute.jobs.splice(ahead, 0, {

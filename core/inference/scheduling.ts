@@ -1,5 +1,6 @@
 /** Starts queued jobs as slots become free, and refuses those that can no longer run. */
 import { ACCELERATOR } from '../kernel/peers.ts';
+import { mark } from '../kernel/marks.ts';
 import { findVersion, isReadyToRun } from '../models/model-host.ts';
 import type { Infer } from '../schema/device-bodies.ts';
 import { INFER } from '../schema/kinds.ts';
@@ -30,6 +31,7 @@ export function startJobs(step: Step, compute: Compute): void {
     if (job.isStarted) {
       i++;
     } else if (now.monoUs >= job.deadlineUs) {
+      mark('job-expired');
       compute.jobs.splice(i, 1);
       sendRefusal(step, job, DEADLINE_EXCEEDED, 0, because('deadline-in-queue'));
     } else if (compute.running >= node.config.slots) {
@@ -39,12 +41,14 @@ export function startJobs(step: Step, compute: Compute): void {
       const struck = [{ peer: node.self, cluster: node.config.manifest.cluster, reason: TOO_SLOW.reason }];
       sendRefusal(step, job, OVERLOADED, MIN_JOB_RETRY_US, TOO_SLOW.detail, struck);
     } else if (ownTrust(node, now) < minTrustOf(job.want.minTrust, job.want.pods.length > 0)) {
+      mark('job-distrusted');
       compute.jobs.splice(i, 1);
       sendRefusal(step, job, TRUST_TOO_LOW, 0, because('trust-fell'));
     } else {
       const version = findVersion(node, job.want.model, now);
       if (version === null) {
         compute.jobs.splice(i, 1);
+        mark('job-model-gone');
         sendRefusal(step, job, NO_CAPABLE_NODE, 0, because('model-unloaded'));
         continue;
       }

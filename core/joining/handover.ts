@@ -6,6 +6,7 @@
  * other.
  */
 import type { Claim, Holding } from '../base/holding.ts';
+import { mark } from '../kernel/marks.ts';
 import { reply, send } from '../base/send.ts';
 import type { Node, Step } from '../directory/node.ts';
 import { Digest } from '../kernel/digest.ts';
@@ -84,6 +85,7 @@ export function onClaims(step: Step, envelope: Envelope): void {
   const { node, now } = step;
   const asked = (envelope.body as Claims).items;
   const isLeaving = isDeparting(node);
+  mark('joint-departure', isLeaving);
   const holdings = isLeaving || asked.length === 0 ? [] : node.hooks.listHoldings(node, now);
   const own = holdings.flatMap(({ claims = [], stored = claims }) => stored.map(itemOf));
   const versions = new Map(own.map(({ key, version }) => [key, version]));

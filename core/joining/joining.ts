@@ -1,4 +1,5 @@
 import type { Join, Joined, Pending } from '../membership/affiliation-bodies.ts';
+import { mark } from '../kernel/marks.ts';
 import { NETWORK, NOBODY } from '../kernel/peers.ts';
 import { MAX_KNOWN_MEMBERS } from '../schema/disk-records.ts';
 import type { Envelope } from '../kernel/envelope.ts';
@@ -197,6 +198,7 @@ export function onSponsorAnswer(step: Step, envelope: Envelope): boolean {
       completeJoin(step, affiliation, joining, certificate);
     else {
       // The certificate is invalid here. Either the operators have changed, or the sponsor is faulty.
+      mark('certificate-unknown');
       node.hooks.onUnknownOperators(step, joining.asked);
       if (joining.pending === null) tryNext(step, affiliation, joining);
       else joining.dueUs = now.monoUs + node.config.parameters.joinWaitUs;

@@ -1,4 +1,5 @@
 import type { Application, Approve, Join, Joined, Pending } from '../membership/affiliation-bodies.ts';
+import { mark } from '../kernel/marks.ts';
 import { NETWORK, type Peer } from '../kernel/peers.ts';
 import { SECOND_US, type Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
@@ -177,8 +178,8 @@ function report(step: Step, affiliation: Affiliation, candidacy: Candidacy): voi
   const certificate = candidacy.certificate ?? grantedOf(node, candidacy);
   const sinceWallUs = presentSinceWallUs(node.config.genesis);
   // The operators have changed since the ticket was issued, so discard it and its signatures.
-  if (certificate === null && (candidacy.terms?.fromWallUs ?? sinceWallUs) < sinceWallUs)
-    Object.assign(candidacy, { terms: null, signatures: [] });
+  const isOutdated = certificate === null && (candidacy.terms?.fromWallUs ?? sinceWallUs) < sinceWallUs;
+  if (mark('ticket-outdated', isOutdated)) Object.assign(candidacy, { terms: null, signatures: [] });
   if (certificate !== null) {
     if (isForTester(certificate)) addTester(node, certificate);
     replyTo(step, candidacy.owed, JOINED, { certificate } satisfies Joined);

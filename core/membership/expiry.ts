@@ -1,4 +1,5 @@
 import type { Now } from '../kernel/time.ts';
+import { mark } from '../kernel/marks.ts';
 import { NOTE_EXPIRED } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
 import { countRefusal, REFUSAL_UNADMITTED } from '../base/refusals.ts';
@@ -43,6 +44,7 @@ export function expelBackdated(step: Step): void {
 function expelWhere(step: Step, membership: Membership, isOut: (row: number) => boolean): void {
   // Row 0 is this node.
   if (isOut(0)) {
+    mark('admission-ended');
     step.node.membership = null;
     note(step, null, NOTE_EXPIRED, step.node.self);
     return;
@@ -80,7 +82,7 @@ export function mergeRenewal(step: Step, membership: Membership, { peer, certifi
     return;
   }
   // Other members may remember a renewal that this node's disk has lost.
-  if (row === 0) adoptCertificate(step, certificate);
+  if (mark('renewal-relearnt', row === 0)) adoptCertificate(step, certificate);
   takeRenewal(node, membership, now, row, certificate);
 }
 

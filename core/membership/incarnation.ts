@@ -1,4 +1,5 @@
 import { store } from '../base/device-calls.ts';
+import { mark } from '../kernel/marks.ts';
 import { DISK_FINE } from '../schema/disk-conditions.ts';
 import { MAX_KNOWN_MEMBERS, MEMBERSHIP_KEY, recordOf, type DiskRecord } from '../schema/disk-records.ts';
 import type { Node, Step } from './node.ts';
@@ -71,6 +72,7 @@ export function onMembershipStored(step: Step, n: number, condition: number): vo
   const isToRaise = node.incarnation > known && membership.table.stateAt(0) !== LEFT;
   // After a failed write, the next update that needs refuting triggers a retry.
   if (condition !== DISK_FINE) {
+    mark('member-write-failed');
     if (isToRaise) node.incarnation = Math.max(0, known - INCARNATIONS + 1);
   } else if (isToRaise) raise(step, membership, node.incarnation);
 }

@@ -1,4 +1,5 @@
 import { NOBODY, type Peer } from '../kernel/peers.ts';
+import { mark } from '../kernel/marks.ts';
 import { drawBelow } from '../kernel/rng.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
@@ -176,7 +177,7 @@ export function onPingReq({ node, now, out }: Step, membership: Membership, enve
   const nackUs = nacks > 0 ? now.monoUs + Math.floor((probeTimeoutUs * NACK_AFTER_PERCENT) / 100) : NEVER_US;
   relays.push({ origin: from, originBoot, n, target, nackUs, untilUs: now.monoUs + probeUs });
   // The target may already have been removed here. The requester then gets only a NACK.
-  if (membership.table.find(target) < 0) return;
+  if (mark('probe-unknown', membership.table.find(target) < 0)) return;
   const updates = takeUpdates(node, membership, MAX_PIGGYBACK, -1, false);
   out.send(PING, node.self, target, from, originBoot, n, 1, updates);
 }

@@ -1,4 +1,5 @@
 import type { Peer } from '../kernel/peers.ts';
+import { mark } from '../kernel/marks.ts';
 import { drawBelow } from '../kernel/rng.ts';
 import { log2Ceiling } from '../kernel/logarithm.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
@@ -172,7 +173,7 @@ export function onMembers(step: Step, membership: Membership, envelope: Envelope
     membership.isTold = true;
     rememberMembers(step, membership);
     // The sender was not admitted here. Operators that this node does not know may have readmitted all members.
-    if (table.find(from) < 0) node.hooks.onUnknownOperators(step, from);
+    if (mark('members-unadmitted', table.find(from) < 0)) node.hooks.onUnknownOperators(step, from);
   }
   if (isLast && wantsBack && !isSame) sendTable(step, membership, from, false);
 }

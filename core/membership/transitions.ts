@@ -1,4 +1,5 @@
 import { NOBODY, type Peer } from '../kernel/peers.ts';
+import { mark } from '../kernel/marks.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { NOTE_DEAD, NOTE_LEFT, NOTE_SUSPECTED, type RejectedCandidate } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
@@ -51,7 +52,7 @@ function mergeState(step: Step, membership: Membership, row: number, update: Mem
   const incarnation = table.incarnationAt(row);
   const isAccused = update.state === SUSPECT || update.state === DEAD;
   // A member that has left cannot refute a suspicion, so gossip its departure again on its behalf.
-  if (isAccused && table.stateAt(row) === LEFT && update.incarnation <= incarnation)
+  if (mark('leaver-suspected', isAccused && table.stateAt(row) === LEFT && update.incarnation <= incarnation))
     spread(step.node, membership, step.now, update.peer, update.peer, membership.queue.drop(update.peer));
   else if (isAccused) accuse(step, membership, row, update.incarnation, update.from ?? NOBODY);
   else if (!isNewer(update.incarnation, update.state, incarnation, table.stateAt(row))) return;
@@ -188,7 +189,8 @@ function depart(step: Step, membership: Membership, row: number, incarnation: nu
   }
   if (state === LEFT) note(step, null, NOTE_LEFT, peer);
   // The node is alone again, so it soon contacts the members that it used to know.
-  if (table.liveCount < 2) membership.nextSyncUs = now.monoUs + node.config.parameters.joinUs;
+  if (mark('node-isolated', table.liveCount < 2))
+    membership.nextSyncUs = now.monoUs + node.config.parameters.joinUs;
   membership.queue.drop(peer);
   spread(node, membership, now, peer, state === DEAD ? node.self : peer);
   notifyMemberChange(step, membership, peer, table.typesAt(row), before, state);

@@ -1,4 +1,5 @@
 import { ACCELERATOR } from '../kernel/peers.ts';
+import { mark } from '../kernel/marks.ts';
 import type { Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { LOAD_MODEL, UNLOAD_MODEL } from '../schema/kinds.ts';
@@ -55,7 +56,7 @@ export function ensureLoaded(step: Step, host: ModelHost, id: string, spared = N
 export function preload(step: Step, host: ModelHost, { id, isTrial }: ActiveVersion): void {
   const isTried = (other: ActiveVersion): boolean => other.isTrial && !isLoaded(host, other.id);
   // Do not take the free memory, because it may have been freed for a version on trial.
-  if (!isTrial && [...host.currents.values()].some(isTried)) return;
+  if (mark('load-waits', !isTrial && [...host.currents.values()].some(isTried))) return;
   const isAskedFor = (name: string): boolean =>
     step.node.compute?.jobs.some(({ want }) => want.model === name) === true;
   const spared = [...host.currents].flatMap(([name, other]) =>

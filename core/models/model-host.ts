@@ -1,4 +1,5 @@
 import { drawBelow } from '../kernel/rng.ts';
+import { mark } from '../kernel/marks.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import type { Node, Step } from './node.ts';
@@ -70,6 +71,7 @@ export function startModels(step: Step): void {
   for (const current of host.currents.values()) {
     // If a crash or disk corruption damaged the current version, fall back to the previous one and fetch it again.
     if (current.id !== '' && !hasCompleteCopy(host, current.id)) {
+      mark('model-damaged');
       current.id = hasCompleteCopy(host, current.previous) ? current.previous : '';
       current.previous = '';
       current.isTrial = false;

@@ -1,4 +1,5 @@
 import type { Peer } from '../kernel/peers.ts';
+import { mark } from '../kernel/marks.ts';
 import { sampleSlice } from '../kernel/rng.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import { liveMembersOf } from '../membership/members.ts';
@@ -99,6 +100,7 @@ export function onChunk(step: Step, host: ModelHost, envelope: Envelope): void {
   const due = refOfChunk(entry, page, place, list.hashes.hashes[place]);
   // The driver has verified the bytes against the chunk's own hash. Check that it is the chunk that was requested.
   if (chunk.hash !== due.hash || chunk.sizeBytes !== due.sizeBytes || chunk.keyId !== 0) {
+    mark('chunk-wrong');
     rejectHolder(step, host, pull, wanted);
   } else {
     list.have[place] = true;

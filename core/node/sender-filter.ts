@@ -1,4 +1,5 @@
 import type { Now } from '../kernel/time.ts';
+import { mark } from '../kernel/marks.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { REFUSED, CROSS, isReadForModel, PING, type Cross } from '../schema/kinds.ts';
 import { KINDS, type KindEntry } from './protocol.ts';
@@ -45,7 +46,7 @@ export function rejectsSender(step: Step, envelope: Envelope): boolean {
   if (KINDS[kind]?.isForMembers !== true || from === node.self || node.config.detector !== 'swim')
     return false;
   if (node.membership === null) {
-    if (isUnderWay(node, envelope)) return false;
+    if (mark('retry-after-leaving', isUnderWay(node, envelope))) return false;
     rejectEnvelope(step, envelope, REFUSAL_OUTSIDE);
     return true;
   }
@@ -111,6 +112,7 @@ function rejectsDemoted(step: Step, envelope: Envelope): boolean {
     KINDS[kind]?.isPersonal !== true
   )
     return false;
+  mark('forwarder-demoted');
   const detail = because('forwarder-demoted');
   reply(step, envelope, REFUSED, { code: TRUST_TOO_LOW, retryAfterUs: 0, detail, struck: [] });
   return true;

@@ -1,4 +1,5 @@
 import { DISK, KEYS } from '../kernel/peers.ts';
+import { mark } from '../kernel/marks.ts';
 import { NEVER_US } from '../kernel/time.ts';
 import { hasLeft, restoreAffiliation } from '../membership/affiliation.ts';
 import { startDetector } from '../membership/detector.ts';
@@ -59,6 +60,7 @@ export function receiveWhileStarting(step: Step, envelope: Envelope): void {
   } else if (node.phase === STORING && envelope.kind === kinds.STORED) {
     // Sign a manifest only once its version number is stored, or a crash could reuse the number for another one (R4-3).
     if ((envelope.body as kinds.Stored).condition !== DISK_FINE) {
+      mark('boot-write-failed');
       retryLater(step);
       return;
     }

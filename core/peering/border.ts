@@ -6,6 +6,7 @@
  * heartbeat session with the other cluster's bridges (`sessions.ts`).
  */
 import { compareTexts } from '../kernel/texts.ts';
+import { mark } from '../kernel/marks.ts';
 import type { Peer } from '../kernel/peers.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import {
@@ -115,6 +116,7 @@ export function onPeering(step: Step, border: Border, envelope: Envelope): void 
   const record = key === undefined ? null : recordOf(directory, key);
   if (!takeSignatureBudget(node, directory, mergeContextOf(node, border), now, envelope.from)) return;
   // Reject a peering with an unknown cluster, because its signatures cannot be verified yet.
+  mark('peering-unknown', record === null);
   if (record === null) countRefusal(node, REFUSAL_MISPLACED);
   else if (mergePeering(node, agreements, body, record.genesis)) {
     const agreement = agreements.held.get(key!)!;

@@ -7,6 +7,7 @@ import { AGENT_STATES } from '../../core/schema/agent-plan.ts';
 import { ERROR_CODES, OK } from '../../core/schema/outcomes.ts';
 import { DetectorAccuracy } from './detector-accuracy.ts';
 import { describeUncounted } from './proposals.ts';
+import type { Mark } from '../../core/kernel/marks.ts';
 import { Coverage } from './coverage.ts';
 import { witnessesOfDecisions } from './decisions.ts';
 import { witnessesOfMoney } from './money.ts';
@@ -146,6 +147,10 @@ export class Checker implements Watcher {
 
   onAsserted(world: World, machine: Machine, name: string, failure: string | null): void {
     this.asserted.get(name)?.record(world, machine, failure);
+  }
+
+  onMarked(name: Mark): void {
+    this.coverage.marks.add(name);
   }
 
   onNoted(world: World, envelope: Envelope): void {

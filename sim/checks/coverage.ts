@@ -8,6 +8,7 @@ import { OUTCOMES, PASSED } from '../../core/governance/documents/documents.ts';
 import { ORDER_KINDS } from '../scenario/orders/order-schema.ts';
 import type { World } from '../world/world.ts';
 import { entriesOf } from './decisions.ts';
+import type { Mark } from '../../core/kernel/marks.ts';
 
 /** The enumerations whose values are the coverage targets. */
 const TABLES = {
@@ -60,6 +61,7 @@ export function unseenBranches(seen: ReadonlySet<number>): string[] {
 }
 
 export class Coverage {
+  readonly marks = new Set<Mark>();
   private readonly seen = new Set<number>();
 
   onNoted({ note, struck }: kinds.Noted): void {

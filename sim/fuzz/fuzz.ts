@@ -20,6 +20,7 @@ import { simulate } from '../run/simulate.ts';
 import { MetricsRecorder, type Deviation, type Baseline } from './baseline.ts';
 import type { Watcher } from '../world/watcher.ts';
 import { isExtensionError } from '../extensions/extension-error.ts';
+import { MARKS, type Mark } from '../../core/kernel/marks.ts';
 
 /** The result of one seed. It is plain data, because it is sent between threads. */
 export interface SeedResult {
@@ -42,6 +43,8 @@ export interface SeedResult {
   readonly figures: RunMetrics;
   /** Indexes into `BRANCHES` of the protocol branches that the run took. */
   readonly branches: readonly number[];
+  /** The coverage marks that the run reached. */
+  readonly marks: readonly Mark[];
   /** Set if the run exceeded a CPU or memory limit and its thread was stopped. */
   readonly isStopped?: true;
 }
@@ -86,6 +89,7 @@ export function runUnder(
     witnesses: Object.keys(witnesses),
     figures: collectRunMetrics(world, witnesses),
     branches: simulation.checker.coverage.taken(world),
+    marks: [...simulation.checker.coverage.marks],
   };
 }
 
@@ -113,6 +117,7 @@ export function abortedResult(seed: number, failure: string, reason: string): Se
     reasons: [reason],
     failure,
     evaluations: { guarantee: {}, internal: {} },
+    marks: [],
     ...nothing,
   };
 }
@@ -165,6 +170,7 @@ export class Campaign {
   events = 0;
   readonly figures = new MetricsRecorder();
   private readonly branches = new Set<number>();
+  private readonly reached = new Map(Object.keys(MARKS).map((name) => [name, 0]));
   private readonly byFailure = new Map<string, Finding>();
   private readonly kinds = new Map<string, number>();
   private readonly pairs = new Map<string, number>();
@@ -181,6 +187,7 @@ export class Campaign {
     this.events += result.events;
     this.figures.add(result.seed, result.figures);
     for (const branch of result.branches) this.branches.add(branch);
+    for (const name of result.marks) count(this.reached, name);
     for (const witness of result.witnesses) count(this.seen, witness);
     for (const tier of ['guarantee', 'internal'] as const)
       for (const [name, isEvaluated] of Object.entries(result.evaluations[tier]))
@@ -236,6 +243,11 @@ export class Campaign {
   /** The messages, decisions and orders of the core that no run has reached. */
   get unseen(): string[] {
     return unseenBranches(this.branches);
+  }
+
+  /** For each coverage mark, the number of runs that reached it. */
+  get marks(): Readonly<Record<string, number>> {
+    return sorted(this.reached);
   }
 
   /** For each notable event, the number of runs in which it occurred. */

@@ -2,6 +2,7 @@ import type { Envelope } from '../../core/kernel/envelope.ts';
 import type { Machine } from './machine.ts';
 import type { WorldEvent } from '../base/world-events.ts';
 import type { World } from './world.ts';
+import type { Mark } from '../../core/kernel/marks.ts';
 
 /** The reason why an envelope was dropped. */
 export type Fate =
@@ -30,6 +31,8 @@ export interface Watcher {
   onStep?(world: World, machine: Machine, monoUs: number): void;
   /** Called during a step for each assertion of the named invariant. `failure` is null if the assertion holds. */
   onAsserted?(world: World, machine: Machine, name: string, failure: string | null): void;
+  /** Called when an honest node reaches a coverage mark in a checked run. */
+  onMarked?(name: Mark): void;
   /** Called when an envelope is dropped. `sentEvent` is the number of the event that sent it. */
   onDropped?(world: World, envelope: Envelope, fate: Fate, sentEvent: number): void;
   onNoted?(world: World, envelope: Envelope): void;
@@ -64,6 +67,11 @@ export class WatcherPair implements Required<Watcher> {
   onAsserted(world: World, machine: Machine, name: string, failure: string | null): void {
     this.first.onAsserted?.(world, machine, name, failure);
     this.second.onAsserted?.(world, machine, name, failure);
+  }
+
+  onMarked(name: Mark): void {
+    this.first.onMarked?.(name);
+    this.second.onMarked?.(name);
   }
 
   onDropped(world: World, envelope: Envelope, fate: Fate, sentEvent: number): void {

@@ -9,6 +9,7 @@ import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { simulate } from '../../sim/run/simulate.ts';
 import { decisionsOf } from '../../sim/invariants/governance/decision-logs.ts';
 import { itLong } from '../support/long.ts';
+import type { Mark } from '../../core/kernel/marks.ts';
 
 /** A failure found by fuzzing. The fault schedule is stored, because a seed's schedule changes with the generator. */
 interface Regression {
@@ -19,6 +20,8 @@ interface Regression {
   readonly lastsUs?: number;
   /** If set, the case runs only under `npm run test:long`. */
   readonly isLong?: true;
+  /** The coverage mark of the bug's situation. The case fails once its schedule no longer reaches it. */
+  readonly mark?: Mark;
   readonly seed: number;
   readonly storm: Storm;
 }
@@ -38,13 +41,14 @@ function endAt(scenario: ResolvedScenario, durationUs: number): ResolvedScenario
 describe('fault schedules that once exposed a bug', function () {
   this.timeout(120_000);
 
-  for (const { about, file, lastsUs, isLong, seed, storm } of REGRESSIONS) {
+  for (const { about, file, lastsUs, isLong, mark, seed, storm } of REGRESSIONS) {
     (isLong ? itLong : it)(`pass: ${about}`, () => {
       const shipped = loadScenario(fileURLToPath(new URL(`../../scenarios/${file}`, import.meta.url)));
       const scenario = lastsUs === undefined ? shipped : endAt(shipped, lastsUs);
-      const { failure, reasons, kinds, roles } = runUnder({ ...scenario, seed }, storm);
+      const { failure, reasons, kinds, roles, marks } = runUnder({ ...scenario, seed }, storm);
       expect(failure, reasons.join('\n')).to.equal(null);
       expect(kinds.length + roles.length, 'at least one fault or adversary took effect').to.be.greaterThan(0);
+      if (mark !== undefined) expect(marks, 'the marks that the run reached').to.include(mark);
     });
   }
 });

@@ -8,6 +8,7 @@
  * The ledger's gossip cannot carry keys, because it never tells a node that it is up to date.
  */
 import type { Claim } from '../../base/holding.ts';
+import { mark } from '../../kernel/marks.ts';
 import type { Feature } from '../../feature/feature.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import { integer, record, type Of } from '../../kernel/shape.ts';
@@ -136,7 +137,7 @@ function submit(step: KeysStep, key: SignedKey): KeySubmitted {
   );
   const [stored, needed] = [holders.length + Number(!keys.storing.has(id)), majorityOf(node, keys)];
   // The other key hosts pull in return: the first pull fetches the document, and the second acknowledges it.
-  if (stored < needed) runRound(step, keys, true);
+  if (mark('api-key-waits', stored < needed)) runRound(step, keys, true);
   return { fault: '', stored, needed };
 }
 

@@ -1,4 +1,5 @@
 import type { Peer } from '../../kernel/peers.ts';
+import { mark } from '../../kernel/marks.ts';
 import type { Feature } from '../../feature/feature.ts';
 import type { StepDone } from '../../agents/node.ts';
 import type { AnsweredRequest } from '../../requests/node.ts';
@@ -183,7 +184,7 @@ function store(step: UsageStep, use: UsageRecord): void {
   startRounds(step);
   if (insertUse(step, use, self)) return;
   // This gateway has already answered the same request.
-  if (isOnDisk(step, use)) releaseHeldAnswer(step, use.id, self);
+  if (mark('answer-repeated', isOnDisk(step, use))) releaseHeldAnswer(step, use.id, self);
 }
 
 /** Releases the held answer and sends the receipt, now that `holder` has the usage record on disk. */

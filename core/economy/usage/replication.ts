@@ -1,4 +1,5 @@
 import { compareTexts } from '../../kernel/texts.ts';
+import { mark } from '../../kernel/marks.ts';
 import { append } from '../../kernel/lists.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { flag, integer, list, peer, record, shared, text, upTo, type Of } from '../../kernel/shape.ts';
@@ -143,7 +144,7 @@ function pushFresh(step: UsageStep, usage: Usage): void {
     else if (lacking.length === 0 && isSettled) {
       usage.fresh.delete(id);
       // Both keepers have the record, so other nodes can delete it.
-      if (!keepers.includes(self)) dropUse(step, use);
+      if (mark('usage-moved', !keepers.includes(self))) dropUse(step, use);
     }
     for (const keeper of lacking) if (keeper !== self) append(missing, keeper, use);
   }

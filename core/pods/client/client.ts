@@ -1,4 +1,5 @@
 import { KEYS, NOBODY, type Peer } from '../../kernel/peers.ts';
+import { mark } from '../../kernel/marks.ts';
 import { NEVER_US, type Now } from '../../kernel/time.ts';
 import { drainReasonOf } from '../../membership/affiliation.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
@@ -286,6 +287,7 @@ function onHostRefusal(step: Step, client: PodClient, request: PendingRequest, e
     );
     // An earlier host that timed out may have applied the write.
     const mayBeApplied = request.isDoubtful && request.kind === kinds.POD_WRITE;
+    mark('write-in-doubt', mayBeApplied);
     const refusal = { ...(body as kinds.Refused), code: mayBeApplied ? UNKNOWN_OUTCOME : code };
     finish(step, client, request, kind, refusal);
     return;

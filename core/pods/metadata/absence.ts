@@ -1,4 +1,5 @@
 import type { Peer } from '../../kernel/peers.ts';
+import { mark } from '../../kernel/marks.ts';
 import { HOUR_US, type Now } from '../../kernel/time.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import { noteDecision, reply } from '../../base/send.ts';
@@ -47,7 +48,8 @@ export function watchClock(step: Step, pods: PodHost): void {
   markChanged(pods, now);
   if (pods.unconfirmedUs > 0) noteAbsence(step, because('clock-jumped'));
   // If the clock went far back, the length of the absence is unknown.
-  if (Math.abs(gapUs) > node.config.parameters.podAwayUs) beginQuarantine(step, pods);
+  if (mark('host-quarantined', Math.abs(gapUs) > node.config.parameters.podAwayUs))
+    beginQuarantine(step, pods);
 }
 
 export function beginQuarantine(step: Step, pods: PodHost): void {

@@ -1,4 +1,5 @@
 import { store } from '../../base/device-calls.ts';
+import { mark } from '../../kernel/marks.ts';
 import { KEYS, type Peer, type Pure } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
 import { recordOf, type DiskWrite } from '../../schema/disk-records.ts';
@@ -138,7 +139,8 @@ export function save(step: Step, entry: PodEntry): void {
   entry.isChanged = entry.storing !== 0;
   if (entry.isChanged) return;
   // Drop data that was still waiting to be written when the pod was deleted.
-  if (entry.law.deletion !== null && entry.wanted !== null) entry.wanted = entry.copy;
+  if (mark('deletion-races-write', entry.law.deletion !== null && entry.wanted !== null))
+    entry.wanted = entry.copy;
   const { pod, law, lawSeq, wanted, copy } = entry;
   const writes: DiskWrite[] = [];
   if (entry.storedLawSeq !== lawSeq)

@@ -1,4 +1,5 @@
 import { sign } from '../../base/device-calls.ts';
+import { mark } from '../../kernel/marks.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
@@ -84,7 +85,7 @@ export function finishMetadata(step: Step, pods: PodHost, operation: Operation, 
   if (isInUse) return;
 
   // The reply includes all earlier consent updates, and only a lease guarantees that this host has them.
-  if (operation.what === CONSENTING && !hasLease(node, pods, now)) return;
+  if (mark('consent-waits', operation.what === CONSENTING && !hasLease(node, pods, now))) return;
   if (operation.what === CONSENTING)
     end(step, pods, operation, POD_CONSENTED, consentStateFor(node, entry, operation.origin));
   else {

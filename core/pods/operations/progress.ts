@@ -1,4 +1,5 @@
 import type { Now } from '../../kernel/time.ts';
+import { mark } from '../../kernel/marks.ts';
 import { POD_DELETED, POD_WRITTEN } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { LEFT } from '../../membership/member.ts';
@@ -71,7 +72,7 @@ function finishWrite(step: Step, pods: PodHost, operation: Operation, entry: Pod
     return;
   const { keyId } = operation.version.content;
   // Another host may have accepted the write first, with a key that has not arrived here yet.
-  if (keyId !== 0 && !entry.keys.includes(keyId)) return;
+  if (mark('write-lacks-key', keyId !== 0 && !entry.keys.includes(keyId))) return;
   const others = secondPlaces(node, pods, entry, now, keyId);
   const isSafe = others.some(({ peer }) => {
     const { revision = 0, keys = [] } = entry.others.get(peer) ?? {};

@@ -50,6 +50,7 @@ describe('the fuzz report', function () {
     const { status, text } = watershed(`${FUZZ} --verbose`, 'always: [one-outcome, deletion-true]');
     expect(status, text).to.equal(4);
     expect(text).to.include('vacuous No seed evaluated deletion-true, which').and.include('Events observed');
+    expect(text).to.match(/Coverage marks missed.* write-lacks-key: a write waits/);
   });
 
   itLong('names a required internal check that --checks guarantees skips', () => {
