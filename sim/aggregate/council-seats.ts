@@ -11,7 +11,7 @@ import { elect } from '../../core/governance/voting/election-methods.ts';
 import { keyOfName } from '../engine/seeds.ts';
 
 /** The ballots of an election. Candidates are operator names, e.g. `operator 2 of france`. */
-export interface ElectionReturns extends Pick<ElectionBallots, 'papers' | 'stands'> {
+export interface ElectionReturns extends Pick<ElectionBallots, 'weightedBallots' | 'stands'> {
   readonly candidates: readonly string[];
   readonly rules: Omit<Election, 'seats'>;
   readonly lot: number;
@@ -52,7 +52,7 @@ export class CouncilSeats {
   }
 
   private seat(returns: ElectionReturns, us: number, untilUs: (order: number) => number): string[] {
-    const { candidates, stands, papers, rules, lot } = returns;
+    const { candidates, stands, weightedBallots, rules, lot } = returns;
     const holders = this.holdersAt(us);
     const all = [...new Set([...candidates, ...holders.flatMap((one) => one ?? [])])];
     const options = all.map((name, place): Candidate => ({
@@ -60,7 +60,7 @@ export class CouncilSeats {
       controller: place,
       rank: keyOfName(name),
     }));
-    const winners = elect({ ...rules, seats: SEATS_OF_REGION }, options, papers, lot).elected.map(
+    const winners = elect({ ...rules, seats: SEATS_OF_REGION }, options, weightedBallots, lot).elected.map(
       (place) => all[place],
     );
     const vacant = holders.flatMap((one, i) => (one === null ? [i] : []));

@@ -121,7 +121,7 @@ export class Poll {
   private weigh(): {
     /** The other fields count whole units, of which a vote has this many. */
     readonly units: number;
-    readonly papers: WeightedBallot[];
+    readonly weightedBallots: WeightedBallot[];
     readonly turnout: number;
     readonly electorate: number;
   } {
@@ -144,21 +144,21 @@ export class Poll {
     const written = electorate.map((operator) => opinions.peopleOf(operator).weight ?? 1);
     const units = written.every(Number.isInteger) ? 1 : WEIGHT_UNITS;
     const weights = written.map((weight) => Math.round(weight * units));
-    const papers = weighBallots(electorate, ballots, delegations, weights, this.setup.delegateLimit);
-    const turnout = sumOf(papers, ({ votes }) => votes);
+    const weightedBallots = weighBallots(electorate, ballots, delegations, weights, this.setup.delegateLimit);
+    const turnout = sumOf(weightedBallots, ({ votes }) => votes);
     if (delegations.length > this.setup.delegateLimit) {
       const unlimited = weighBallots(electorate, ballots, delegations, weights, Infinity);
       this.discarded = (sumOf(unlimited, ({ votes }) => votes) - turnout) / units;
     }
-    return { units, papers, turnout, electorate: sumOf(weights, (one) => one) };
+    return { units, weightedBallots, turnout, electorate: sumOf(weights, (one) => one) };
   }
 
   /** Counts a yes/no proposal. `agenda` holds all yes/no polls that close in this month. */
   count(rule: Hook<'votingRules'>, agenda: readonly Poll[]): PollResult {
     const { opinions, proposal, track, represented } = this.setup;
-    const { units, papers, turnout, electorate } = this.weigh();
+    const { units, weightedBallots, turnout, electorate } = this.weigh();
     const key = keyOfName(proposal.name);
-    const ballots = papers.map(({ choice: [operator], votes }) => {
+    const ballots = weightedBallots.map(({ choice: [operator], votes }) => {
       const controller = opinions.controllerOf(operator);
       const voter = {
         operator,
@@ -199,19 +199,19 @@ export class Poll {
   }
 
   /** Counts an election. As in the protocol, a candidate agrees to stand by casting a ballot. */
-  countElection(): PollResult & Pick<ElectionBallots, 'papers' | 'stands'> {
+  countElection(): PollResult & Pick<ElectionBallots, 'weightedBallots' | 'stands'> {
     const { opinions, track } = this.setup;
-    const { units, papers: cast, turnout, electorate } = this.weigh();
+    const { units, weightedBallots: cast, turnout, electorate } = this.weigh();
     const stands = this.candidates.map((candidate) => cast.some(({ choice }) => choice[0] === candidate));
-    const papers = cast.map(({ choice, votes }) => ({
+    const weightedBallots = cast.map(({ choice, votes }) => ({
       choice: opinions.prefer(choice[0], this.candidates),
       votes,
     }));
-    const { outcome, yes, no } = countElection(electorate, track, { papers, stands });
+    const { outcome, yes, no } = countElection(electorate, track, { weightedBallots, stands });
     return {
       outcome: OUTCOMES[outcome] as VoteRecord['outcome'],
       ...{ yes: yes / units, no: no / units, turnout: turnout / units, electorate: electorate / units },
-      ...{ operators: this.setup.electorate.length, wantedBy: null, utility: null, papers, stands },
+      ...{ operators: this.setup.electorate.length, wantedBy: null, utility: null, weightedBallots, stands },
     };
   }
 }

@@ -148,9 +148,9 @@ export class SignedAgents {
     const use = { pod: podIdOf(ids, owner, number), owner, reader, use: AGENT_USE, plan, region };
     const { emergencyUs } = driver.node.config.parameters;
     const verdict = decideUse(ids, { wallUs: Date.now() * 1_000, emergencyUs }, use, permission, book);
-    if (verdict.shut === 0) return null;
+    if (verdict.failedLock === 0) return null;
     return because(
-      verdict.shut === FIRST_LOCK ? 'first-consent-check' : 'second-consent-check',
+      verdict.failedLock === FIRST_LOCK ? 'first-consent-check' : 'second-consent-check',
       verdict.reason,
     );
   }

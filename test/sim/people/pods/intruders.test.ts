@@ -25,7 +25,7 @@ describe('simulated readers without consent', () => {
     const reasons = Array.from({ length: WAYS }, (_, n) => {
       const permission = forge(world, pod, other.owner, n, 'eu/fr');
       const verdict = decideUse(world.identities, today, use, permission, EMPTY_CONSENT_LOG);
-      return verdict.shut === 0 ? 'open' : JSON.stringify(verdict.reason);
+      return verdict.failedLock === 0 ? 'open' : JSON.stringify(verdict.reason);
     });
     expect(reasons).not.to.include('open');
     expect(new Set(reasons).size).to.equal(22);
