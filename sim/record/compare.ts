@@ -4,7 +4,8 @@ import { nameOfKind } from '../../core/node/protocol.ts';
 import { diffNodes } from '../../core/node/node-state.ts';
 import type { Checkpoint } from '../world/checkpoint.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { WINDOW_US, World, type Watcher } from '../world/world.ts';
+import { WINDOW_US } from '../world/events.ts';
+import { World, type Watcher } from '../world/world.ts';
 
 /** The result of `compareRuns`. */
 export interface Comparison {

@@ -4,7 +4,8 @@ import type { Peer } from '../../core/kernel/peers.ts';
 import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import { addChain, sumOfNodes, USERS } from './machine.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { WINDOW_US, World } from './world.ts';
+import { WINDOW_US } from './events.ts';
+import { World } from './world.ts';
 
 /** Connects one part of a partitioned world to its coordinator. */
 export interface Part {

@@ -1,32 +1,29 @@
 /**
- * The simulator's event loop. `World` pops events from the `Schedule`, `Stepper` runs nodes on their `Machine`s,
- * `Transport` and `Network` carry envelopes, and a `Watcher` observes.
+ * Assembles a simulated federation. `EventLoop` pops events from the `Schedule`, `events.ts` dispatches them, `Stepper`
+ * runs nodes on their `Machine`s, `Transport` and `Network` carry envelopes, and a `Watcher` observes.
  */
 import { assert } from '../../core/kernel/assert.ts';
 import { PIECE } from '../../core/schema/kinds.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { createMachines } from './create-machines.ts';
+import { EventLoop } from './event-loop.ts';
+import { FAULT, FAULT_SOURCE, handleEvent, PLAN, scheduleFirstEvents } from './events.ts';
 import { Checkpoint } from './checkpoint.ts';
 import { placeOnComputers } from './computer.ts';
-import { DeprecatedWorldMembers } from './deprecated-members.ts';
 import { ConsentFlows } from '../people/consent/consent-flows.ts';
 import { Faults } from '../faults/faults.ts';
 import { Identities } from '../base/identities.ts';
-import { MachineRows, sumChains, type Machine } from './machine.ts';
+import { sumChains, type Machine } from './machine.ts';
 import { Adversary } from '../malice/adversary.ts';
 import { ModelCatalogue, PUBLISHER } from '../base/model-catalogue.ts';
 import { Network } from './network.ts';
 import type { Part } from './partition.ts';
-import { ReadAhead } from './read-ahead.ts';
-import { BudgetExceeded } from '../base/run-limits.ts';
-import { Schedule } from '../engine/schedule.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
-import { createRoots, drawKeyed, keyOfName, type RootSeeds } from '../engine/seeds.ts';
-import { BATCH } from './batched-accelerators.ts';
+import { createRoots, type RootSeeds } from '../engine/seeds.ts';
 import { preinstallModels } from '../devices/disk.ts';
 import { ServingMeter } from '../devices/serving-meter.ts';
-import { ALARM, SERVE, Stepper } from './stepper.ts';
+import { Stepper } from './stepper.ts';
 import { Operators } from '../people/operators/operators.ts';
 import { Orders } from '../people/operators/orders.ts';
 import { Owners } from '../people/agents/owners.ts';
@@ -41,9 +38,8 @@ import { DecidedSettings } from '../people/governance/expected-settings.ts';
 import { Rollouts } from '../people/operators/rollouts.ts';
 import { Treasurers } from '../people/economy/treasurers.ts';
 import { Users } from '../people/users/users.ts';
-import { hashStates } from './hash-states.ts';
 import { createEnvelopeCounts, type PendingCounts, type EnvelopeCounts } from '../base/tally.ts';
-import { ARRIVE, ENTER, Transport } from './transport.ts';
+import { Transport } from './transport.ts';
 import { SimulatedEncryption } from '../base/sealed-contents.ts';
 import type { Fate, Watcher } from './watcher.ts';
 import type { WorldEvent } from '../base/world-events.ts';
@@ -56,34 +52,13 @@ import { Retries } from '../people/users/retries.ts';
 
 export type { Fate, Watcher } from './watcher.ts';
 
-/** Event kinds. The transport, the stepper and the batched accelerators define the others. */
-const FAULT = 3;
-const TICK = 5;
-const ADVERSARY = 7;
-const BOOT = 13;
-/** Event kind of the first actor. Actor `i` uses `PLAN + i`. */
-const PLAN = 16;
-
-/** Among simultaneous events, faults run first and the world's ticks run last. */
-const FAULT_SOURCE = -1;
-const TICK_SOURCE = 0x7fffffff;
-
-/** Prefetching starts at this many machines. Below it, the data fits in the CPU cache and prefetching costs about 10 %. */
-const PREFETCH_THRESHOLD = 5_000;
-
-/** Warm-up before a scenario with `start: settled`. The bundled scenarios converge in about 1 s. */
-export const SETTLING_US = 10_000_000;
-
-/** Interval at which every node's state is hashed into the digest. */
-export const WINDOW_US = 10_000_000;
-
 /**
  * A simulated federation: nodes, network, users and faults in one deterministic event loop with virtual time.
  *
  * Call `start` once, then `run` to advance the clock. A world does not check or record itself; use `Simulation` to get
  * a verdict. Times are in µs since the start of the scenario.
  */
-export class World extends DeprecatedWorldMembers {
+export class World extends EventLoop {
   readonly scenario: ResolvedScenario;
   readonly roots: RootSeeds;
   readonly identities: Identities;
@@ -133,23 +108,10 @@ export class World extends DeprecatedWorldMembers {
   readonly serving: ServingMeter;
   /** The digest at the end of each 10-second window. Compare these to find where two runs diverge. */
   readonly windows: string[] = [];
-  readonly schedule = new Schedule();
   readonly transport: Transport;
   /** The timers that fast mode changes. */
   readonly pace: Pace;
   readonly stepper = new Stepper(this);
-  /** The current simulated time. Negative during the warm-up of a scenario with `start: settled`. */
-  nowUs: number;
-  /** Number of events processed so far. */
-  events = 0;
-  /** Event budget. `run` throws if it is exceeded. */
-  mostEvents = Infinity;
-  /** Length of the warm-up. Schedule time is world time plus this offset. */
-  private readonly leadUs: number;
-  private readonly rows: MachineRows;
-  /** Event counters and random keys of the peers that are not nodes. */
-  private readonly counters: number[] = [];
-  private readonly keys: number[] = [];
   private readonly part: Part | null;
   /** The observer of this run, if any. */
   watcher: Watcher | null;
@@ -167,12 +129,10 @@ export class World extends DeprecatedWorldMembers {
     isChecking = false,
     part: Part | null = null,
   ) {
-    super();
+    super(scenario);
     if (scenario.aggregate !== undefined)
       throw new Error(`${scenario.name} has "fidelity: aggregate"; run it with simulateAggregate()`);
     this.scenario = scenario = withFreshExtensions(upgradeScenario(scenario));
-    this.leadUs = scenario.start === 'settled' ? SETTLING_US : 0;
-    this.nowUs = 0 - this.leadUs;
     this.watcher = watcher;
     this.part = part;
     this.pace = new Pace(scenario);
@@ -183,7 +143,6 @@ export class World extends DeprecatedWorldMembers {
     this.tally = createEnvelopeCounts(scenario);
     this.serving = new ServingMeter(this);
     this.network = new Network(scenario.network, scenario.clusters.length, this.roots.network);
-    this.rows = new MachineRows(scenario.nodes.length);
     const addPeer = (name: string): Peer => this.addPeer(name);
     this.machines = createMachines(scenario, this.identities, addPeer, this.rows, isChecking, this);
     this.own = this.machines.filter((machine) => this.owns(machine));
@@ -255,51 +214,8 @@ export class World extends DeprecatedWorldMembers {
     return this.part === null || this.part.owns(cluster);
   }
 
-  /** Registers a peer and returns its number, which also orders its simultaneous events. Nodes are registered first. */
-  addPeer(name: string): Peer {
-    const peer = this.identities.add(name);
-    if (peer < this.scenario.nodes.length) return peer;
-    this.counters.push(0);
-    this.keys.push(keyOfName(name));
-    return peer;
-  }
-
-  keyOf(peer: Peer): number {
-    const { machines } = this;
-    return peer < machines.length ? machines[peer].key : this.keys[peer - machines.length];
-  }
-
   regionOf(path: string): number {
     return this.regionIndex.get(path)!;
-  }
-
-  /** Processes all events up to and including `untilUs`, but stops early after `most` events. */
-  run(untilUs: number, most = Infinity): void {
-    const { schedule, leadUs } = this;
-    const last = this.events + most;
-    if (schedule.onUpcoming === null && this.machines.length >= PREFETCH_THRESHOLD) {
-      const ahead = new ReadAhead(this.machines, this.rows, this.transport.pool, this.identities);
-      schedule.onUpcoming = (slots, count, kinds) => ahead.look(slots, count, kinds);
-    }
-    // No statement may follow this loop, or V8 leaves its optimised code at the end of every call.
-    while (this.events < last || this.nextUs > untilUs) {
-      const nextUs = schedule.peekTime() - leadUs;
-      this.nowUs = Math.min(nextUs, untilUs);
-      if (nextUs > untilUs || !schedule.pop()) return;
-      if (++this.events > this.mostEvents)
-        throw new BudgetExceeded(`more than ${this.mostEvents} events: ${this.whereabouts()}`);
-      this.handle(schedule.kind, schedule.slot);
-    }
-  }
-
-  /** The time of the next event, or Infinity if there is none. */
-  get nextUs(): number {
-    return this.schedule.peekTime() - this.leadUs;
-  }
-
-  /** Number of scheduled events. */
-  get pending(): number {
-    return this.schedule.size;
   }
 
   /** Counts the envelopes in transit, held by faults or in inboxes. Valid only between events, in an unpartitioned world. */
@@ -329,6 +245,23 @@ export class World extends DeprecatedWorldMembers {
     return populations[i];
   }
 
+  /** Publishes an event to the watcher and to the faults that wait for it. */
+  announce(event: WorldEvent, subject: string): void {
+    // Events during the warm-up do not trigger faults.
+    if (this.nowUs >= 0) this.faults.onAnnounced(event, subject);
+    if (event === 'node.ready') this.operators.onReady(subject);
+    this.watcher?.onAnnounced?.(this, event, subject);
+  }
+
+  /** Boots the nodes and schedules the initial events. Call it once, before `run`. */
+  start(): void {
+    scheduleFirstEvents(this);
+  }
+
+  protected handle(kind: number, slot: number): void {
+    handleEvent(this, kind, slot);
+  }
+
   /** Counts a sent envelope and notifies the watcher. */
   noteSent(envelope: Envelope): void {
     this.tally.sent[envelope.kind]++;
@@ -343,114 +276,6 @@ export class World extends DeprecatedWorldMembers {
     }
     this.tally.sent[envelope.kind]++;
     this.countDrop(envelope, 'forged');
-  }
-
-  /** Publishes an event to the watcher and to the faults that wait for it. */
-  announce(event: WorldEvent, subject: string): void {
-    // Events during the warm-up do not trigger faults.
-    if (this.nowUs >= 0) this.faults.onAnnounced(event, subject);
-    if (event === 'node.ready') this.operators.onReady(subject);
-    this.watcher?.onAnnounced?.(this, event, subject);
-  }
-
-  /** Describes the current position (scenario, seed, event and time), so that a failure can be reproduced. */
-  whereabouts(): string {
-    return `scenario ${this.scenario.name}, seed ${this.scenario.seed}, event ${this.events}, ${this.nowUs} µs`;
-  }
-
-  /** Boots the nodes and schedules the initial events. Call it once, before `run`. */
-  start(): void {
-    this.autoscaler.prepare();
-    this.bootAll();
-    for (const actor of this.actors) actor.start?.();
-    this.faults.start();
-    for (const machine of this.own) this.scheduleTick(machine);
-    this.push(WINDOW_US, TICK_SOURCE, 0, TICK, 0);
-  }
-
-  /** Boots all nodes now, or at random times within `startsWithinUs`. */
-  private bootAll(): void {
-    const { startsWithinUs = 0 } = this.scenario;
-    for (const machine of this.own) {
-      if (this.autoscaler.keepsOff(machine)) continue;
-      const afterUs = Math.floor((drawKeyed(this.roots.nodes, machine.key, 0) * startsWithinUs) / 4294967296);
-      if (startsWithinUs === 0) this.stepper.boot(machine);
-      else this.pushFrom(machine.peer, this.nowUs + afterUs, BOOT, machine.index);
-    }
-  }
-
-  /** Boots a node unless a fault keeps it off or has already booted it. */
-  private bootFirst(machine: Machine): void {
-    if (machine.lives === 0 && (!machine.isOdd || machine.offBy.size === 0)) this.stepper.boot(machine);
-  }
-
-  private handle(kind: number, slot: number): void {
-    if (kind >= PLAN) {
-      this.actors[kind - PLAN].act(slot);
-      return;
-    }
-    switch (kind) {
-      case ARRIVE:
-        this.arrive(slot);
-        return;
-      case ALARM:
-        this.stepper.wake(this.machines[slot]);
-        return;
-      case SERVE:
-        this.stepper.serve(this.machines[slot]);
-        return;
-      case FAULT:
-        this.faults.act(slot);
-        return;
-      case TICK:
-        this.closeWindow();
-        return;
-      case ADVERSARY:
-        this.machines[slot].adversary!.tick();
-        this.scheduleTick(this.machines[slot]);
-        return;
-      case BOOT:
-        this.bootFirst(this.machines[slot]);
-        return;
-      case BATCH:
-        this.stepper.batches.wake(this.machines[slot]);
-        return;
-      case ENTER:
-        this.transport.enter(slot);
-        return;
-    }
-  }
-
-  private arrive(slot: number): void {
-    const envelope = this.transport.pool.at(slot);
-    if (envelope.to < this.machines.length) {
-      this.stepper.arrive(this.machines[envelope.to], slot);
-      return;
-    }
-    this.noteHandled(envelope, slot);
-    this.people(envelope.to).receive(envelope);
-    this.transport.pool.release(slot);
-  }
-
-  private scheduleTick(machine: Machine): void {
-    const tickUs = machine.adversary?.tickUs ?? 0;
-    if (tickUs > 0) this.pushFrom(machine.peer, this.nowUs + tickUs, ADVERSARY, machine.index);
-  }
-
-  /** Takes the next event counter of a source. */
-  nextCount(source: Peer): number {
-    const { length } = this.machines;
-    return source < length ? this.rows.takeCount(source) : this.counters[source - length]++;
-  }
-
-  /** Schedules an event with an explicit counter. */
-  push(atUs: number, source: Peer, counter: number, kind: number, slot: number): void {
-    this.schedule.push(atUs + this.leadUs, source, counter, kind, slot);
-  }
-
-  /** Schedules an event after the source's other events for the same time. */
-  pushFrom(source: Peer, atUs: number, kind: number, slot: number): void {
-    this.push(atUs, source, this.nextCount(source), kind, slot);
   }
 
   /** Counts a handled envelope and notifies the watcher. */
@@ -470,12 +295,5 @@ export class World extends DeprecatedWorldMembers {
   countDrop(envelope: Envelope, fate: Fate, sentEvent = this.events): void {
     if (envelope.from >= 0) this.tally.dropped[fate]++;
     this.watcher?.onDropped?.(this, envelope, fate, sentEvent);
-  }
-
-  private closeWindow(): void {
-    if (this.scenario.isFast === true) this.pace.update(this.own, this.nowUs, this.nowUs + WINDOW_US);
-    else hashStates(this.own, this.identities);
-    this.windows.push(this.digest());
-    this.push(this.nowUs + WINDOW_US, TICK_SOURCE, 0, TICK, 0);
   }
 }

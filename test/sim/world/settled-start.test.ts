@@ -4,7 +4,8 @@ import { simulate } from '../../../sim/run/simulate.ts';
 import type { Machine } from '../../../sim/world/machine.ts';
 import { loadScenario } from '../../../sim/run/load.ts';
 import type { ResolvedFault, ResolvedScenario, StartKind } from '../../../sim/scenario/resolved.ts';
-import { SETTLING_US, World } from '../../../sim/world/world.ts';
+import { SETTLING_US } from '../../../sim/world/event-loop.ts';
+import { World } from '../../../sim/world/world.ts';
 import { tinyScenario } from '../support/tiny-scenario.ts';
 
 const PILOT = loadScenario(new URL('../../../scenarios/pilot-three-clusters.yaml', import.meta.url).pathname);
