@@ -47,7 +47,7 @@ export type { FaultKind, MaliciousRole };
  * also express.
  *
  * `drawStorm` builds one from a seed by calling the generators in the subfolders, each with its own random stream.
- * `underStorm` applies it to a scenario. Property tests use `stormsOver`, which samples only faults and adversaries.
+ * `underStorm` applies it to a scenario. `stormsOver` samples only independent faults and adversaries.
  */
 export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<GatewayChanges, 'gateways'> {
   /** Sorted by time. */
@@ -55,6 +55,8 @@ export interface Storm extends Partial<RunSetup>, Hardware, Habits, Pick<Gateway
   readonly malice: readonly ResolvedMalice[];
   /** All orders, both planned and random. If absent, the scenario's orders apply. */
   readonly orders?: readonly ResolvedOrder[];
+  /** If set, no recovery phase is added. The scenario's own `calm` section still applies. */
+  readonly skipsRecovery?: true;
   readonly trade?: Trade;
   /** Runs the scenario with boards. */
   readonly hasBoards?: true;
@@ -205,7 +207,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
   };
 }
 
-function byTime<T extends { readonly atUs: number }>(items: readonly T[]): T[] {
+export function byTime<T extends { readonly atUs: number }>(items: readonly T[]): T[] {
   return items.toSorted((left, right) => left.atUs - right.atUs);
 }
 
@@ -240,7 +242,7 @@ const DEFAULT_RECOVERY: ResolvedCalm = { fromUs: null, withinUs: 60_000_000, clu
 /** Applies a fault schedule and a recovery phase to a scenario, and drops the expectations that faults may break. */
 export function underStorm(
   base: ResolvedScenario,
-  { variant, catalogue, gateways, morePods, reviewedModel, ...storm }: Storm,
+  { variant, catalogue, gateways, morePods, reviewedModel, skipsRecovery, ...storm }: Storm,
 ): ResolvedScenario {
   const extended = withGateways(withExtraPods(withoutSwarm(base), morePods), gateways);
   const scenario = withMembershipChanges(withCatalogue(extended, catalogue), variant);
@@ -279,10 +281,8 @@ export function underStorm(
     malice: storm.malice.map(withExemption),
     expectations,
   };
-  return planRecoveryPhase(
-    { ...applied, ...withoutLate(applied), calm: scenario.calm ?? DEFAULT_RECOVERY },
-    scenario.calm === undefined,
-  );
+  const recovery = skipsRecovery === true ? {} : { calm: scenario.calm ?? DEFAULT_RECOVERY };
+  return planRecoveryPhase({ ...applied, ...withoutLate(applied), ...recovery }, scenario.calm === undefined);
 }
 
 /** Stops all new activity at the end of a shortened run, because the run may continue while recovery completes. */
@@ -315,5 +315,7 @@ function withVotingBodies(
 
 /** Marks a generated adversary as exempt if its role is known to break a guarantee. */
 function withExemption(adversary: ResolvedMalice): ResolvedMalice {
-  return UNDEFENDED_ROLES.includes(adversary.as) ? { ...adversary, isExempt: true } : adversary;
+  return UNDEFENDED_ROLES.includes(adversary.as)
+    ? { ...adversary, isExempt: adversary.isExempt ?? true }
+    : adversary;
 }

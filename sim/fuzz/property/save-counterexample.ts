@@ -21,7 +21,9 @@ export interface Counterexample {
   readonly seed: number;
   readonly storm: Storm;
   readonly reason: string;
-  /** Runs a scenario, and returns true if the property fails. */
+  /** True if `watershed run` cannot detect the failure. */
+  readonly isOfProperty: boolean;
+  /** Runs a scenario, and returns true if it fails in the same way. */
   readonly fails: (scenario: ResolvedScenario) => boolean;
 }
 
@@ -31,7 +33,8 @@ export function saveCounterexample(example: Counterexample, out: string): string
   const flags = extensionsOf(scenario)
     .map(({ name }) => ` --extension ${name}`)
     .join('');
-  const runIt = (path: string): string => `run it: npx watershed run ${path}${flags}`;
+  const advice = example.isOfProperty ? 'inspect the run (its verdict ignores your property)' : 'run it';
+  const runIt = (path: string): string => `${advice}: npx watershed run ${path}${flags}`;
   const writeJson = (path: string): string => {
     writeResolved(underStorm({ ...scenario, seed }, storm), path);
     return runIt(path);

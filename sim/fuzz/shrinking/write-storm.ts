@@ -100,7 +100,7 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
     delete raw['economy'];
   }
   const { never, suspends } = expectations;
-  const core = calm!.settled!.core.length === nodes.length ? 'all' : calm!.clusters;
+  const core = calm?.settled?.core.length === nodes.length ? 'all' : calm?.clusters;
   const short = shorten(raw, durationUs);
   return {
     ...short,
@@ -113,7 +113,9 @@ export function writeUnderStorm(plain: RawScenario, scenario: ResolvedScenario, 
       : { clusters: withNodeFields(short['clusters'], { costs, room }) }),
     ...writeFaultSections({ ...withExtraPods(scenario, storm.morePods), faults, malice, orders }),
     expect: { never, ...(suspends === undefined ? {} : { suspends }) },
-    calm: { at: writeDuration(calm!.fromUs!), core, within: writeDuration(calm!.withinUs) },
+    ...(calm === undefined
+      ? {}
+      : { calm: { at: writeDuration(calm.fromUs!), core, within: writeDuration(calm.withinUs) } }),
     parameters: { ...(written['parameters'] as Entry), ...writeParameters(storm.parameters ?? {}) },
   };
 }

@@ -74,5 +74,5 @@ export interface ResolvedMalice {
   /** The falsely claimed region, or '' for roles that claim none. */
   readonly region: string;
   /** Invariants excuse the effects of this node's attack that the protocol cannot prevent. */
-  readonly isExempt?: true;
+  readonly isExempt?: boolean;
 }

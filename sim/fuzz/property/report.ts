@@ -1,0 +1,54 @@
+/** The parts of a failed property's message: the schedule that ran, and the token that replays it. */
+import { deflateSync, inflateSync } from 'node:zlib';
+import { formatDuration } from '../../../formats/units.ts';
+import type { Checks } from '../../checks/suspensions.ts';
+import type { ResolvedScenario } from '../../scenario/resolved.ts';
+import { applyStorm, type Storm } from './apply-storm.ts';
+
+/** The fields of a storm that the message reports in another form. */
+const REPORTED = ['faults', 'malice', 'orders', 'seed', 'replacesScripted', 'skipsRecovery'];
+
+/** Lists the faults as they ran, which is after the recovery phase has ended some and made others permanent. */
+export function describeSchedule(scenario: ResolvedScenario, storm: Storm): string[] {
+  const { faults, malice = [], orders = [], calm } = applyStorm(scenario, storm);
+  const list = (items: readonly object[]): string[] => items.map((item) => `  ${JSON.stringify(item)}`);
+  const lines = faults.length + malice.length === 0 ? ['  none'] : list([...faults, ...malice]);
+  if (faults.some((fault) => 'untilUs' in fault && fault.untilUs === null))
+    lines.push('a fault with "untilUs":null is permanent');
+  if (calm !== undefined)
+    lines.push(
+      `recovery starts at ${formatDuration(calm.fromUs!)}: active faults end or become permanent, and extra users send probe requests`,
+    );
+  if (orders.length > 0) lines.push('orders:', ...list(orders));
+  const changes = Object.entries(storm).filter(
+    ([key, value]) => !REPORTED.includes(key) && JSON.stringify(value) !== '{}',
+  );
+  if (changes.length > 0)
+    lines.push(`changes to the scenario: ${JSON.stringify(Object.fromEntries(changes))}`);
+  return lines;
+}
+
+/** A token holds the schedule itself, so it outlives changes to the generators and the shrinker. */
+export interface Replay {
+  /** The scenario's name. */
+  readonly name: string;
+  readonly storm: Storm;
+  readonly failOn: Checks | undefined;
+}
+
+export function encodeReplay(replay: Replay): string {
+  return deflateSync(JSON.stringify(replay)).toString('base64url');
+}
+
+export function decodeReplay(token: string, { name }: ResolvedScenario): Replay {
+  let replay: Replay;
+  try {
+    // The zlib format has a checksum, which detects a damaged token.
+    replay = JSON.parse(inflateSync(Buffer.from(token, 'base64url')).toString()) as Replay;
+  } catch (cause) {
+    throw new RangeError("the replay token is invalid; copy all of it from the failure's message", { cause });
+  }
+  if (replay.name !== name)
+    throw new RangeError(`the replay token belongs to the scenario ${replay.name}, not ${name}`);
+  return replay;
+}
