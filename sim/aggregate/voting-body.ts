@@ -348,12 +348,12 @@ export class VotingBody {
   }
 
   private elect(vote: OpenVote, poll: Poll, fromUs: number): VoteRecord {
-    const { papers, stands, ...result } = poll.countElection();
+    const { weightedBallots, stands, ...result } = poll.countElection();
     this.warnOfCount(vote, poll);
     if (result.outcome !== 'passed') return this.recordOf(vote, result, '');
     const method = this.effects.valueAt(fromUs, 'election', 'method') ?? TRANSFERABLE;
     const returns = {
-      ...{ papers, stands, candidates: poll.candidates.map((operator) => this.nameOf(operator)) },
+      ...{ weightedBallots, stands, candidates: poll.candidates.map((operator) => this.nameOf(operator)) },
       rules: { method, seatsOfController: SEATS_OF_REGION },
       lot: drawKeyed(
         createRoots(this.context.scenario.seed).users,
