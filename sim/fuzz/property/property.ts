@@ -78,7 +78,7 @@ export function checkProperty(
     replay === null ? `smallest storm (fault schedule) after ${steps} shrinking steps` : 'replayed storm';
   const lines = [
     `${scenario.name} fails under seed ${seed}: ${reason}`,
-    `${title}, as resolved faults and adversaries:`,
+    `${title}:`,
     ...describeSchedule(scenario, storm),
     'to repeat this run, add this option to checkProperty:',
     `  replay: '${encodeReplay({ name: scenario.name, storm, failOn })}'`,
