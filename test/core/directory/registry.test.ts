@@ -139,6 +139,22 @@ describe('the registry of a cluster', () => {
     expect(beat()).not.to.include(kinds.MANIFEST_WANTED);
   });
 
+  it('asks a node for its manifest if one of its two relayed attestations is invalid', () => {
+    const rig = startAlone([here, there]);
+    const announced = say(rig, EXTRAS[0]);
+    const { manifest, version } = announced;
+    const [genuine] = announced.attestations;
+    const lower = attest(rig.cast, manifest.id, rig.peer('attestor of france'), { level: 2 });
+    const attestations = [lower, { ...genuine, fromWallUs: genuine.fromWallUs + 1 }];
+    bringRows(rig, rig.peer('index-2'), 'index-1', [row({ ...announced, attestations })]);
+    const { directory } = rig.node('index-1').index!;
+    expect(directory.validAt(directory.slotOf(manifest.id))).to.equal(1);
+    const replies = rig.deliver(
+      envelopeOf(kinds.BEAT, manifest.id, rig.peer('index-1'), { version, load: LOAD }),
+    );
+    expect(replies.map(({ kind }) => kind)).to.include(kinds.MANIFEST_WANTED);
+  });
+
   it('replaces an attestation that another index node has altered under the original signature', () => {
     const rig = startAlone([here, there]);
     const announced = say(rig, EXTRAS[0]);

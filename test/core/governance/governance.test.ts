@@ -239,6 +239,26 @@ describe('governance of a cluster', () => {
     expect(assembly.heights()).to.deep.equal([2, 2, 2]);
   });
 
+  it('a node that crashed between a decision and its cleanup drops the ballots when it restarts', () => {
+    const assembly = new Assembly(3).found();
+    const { rig } = assembly;
+    const ballots = () => openDocumentsOf(assembly.stateOf('n1').archive, 'ballot');
+    const proposal = assembly.propose(1, 'policy', [change('parameter', { name: 'retries', value: 5 })]);
+    for (const by of [1, 2]) assembly.vote(by, proposal, true);
+    expect(ballots()).to.have.length(2);
+    const { disk } = rig.station('n1');
+    const beforeDecision = [...disk];
+    assembly.advance(80);
+    for (const name of assembly.nodes) rig.crash(name);
+    const deleted = beforeDecision.filter(([key]) => !disk.has(key));
+    expect(deleted).not.to.have.length(0);
+    for (const [key, record] of deleted) disk.set(key, record);
+    rig.boot('n1');
+    rig.pump();
+    expect(assembly.stateOf('n1').archive.chain.height).to.equal(1);
+    expect(ballots()).to.deep.equal([]);
+  });
+
   it('a restarted node ignores a stored decision from another branch', () => {
     const { assembly, disk } = stopAfterTwoDecisions([4, 5]);
     const key = 'governance/cluster/decision/000002';

@@ -10,7 +10,7 @@ import type { PodRead } from '../../../core/schema/pod-records.ts';
 import { NOT_ADMITTED, NOT_READY } from '../../../core/schema/outcomes.ts';
 import { ALL_KINDS, envelopesOfKind } from '../../support/arbitraries.ts';
 import { poolOf } from '../../support/random-steps.ts';
-import { countRefusals, FEDERATION, Rig, type NodeSpec } from '../../support/rig.ts';
+import { countRefusals, envelopeOf, FEDERATION, Rig, type NodeSpec } from '../../support/rig.ts';
 
 /**
  * Kinds that only members may send. Users may also send the starred ones to a gateway, on their own behalf.
@@ -209,6 +209,21 @@ describe('sender authorisation', () => {
     ]);
     young.drops = () => false;
     expect(codeAfter(10_000_000, 'mallory')).to.equal(NOT_ADMITTED);
+  });
+
+  it('lets a member retry at a restarted node that has lost its member list and met only one member', () => {
+    const cluster = new Rig(FEDERATION).start();
+    const [front, greeter, caller] = ['front', 'compute-1', 'compute-2'].map((name) => cluster.peer(name));
+    const greeting = cluster.sent.find(({ kind, from }) => kind === kinds.FIND_MEMBERS && from === greeter)!;
+    for (const name of ['front', 'compute-1', 'compute-2']) cluster.crash(name);
+    cluster.station('front').disk.clear();
+    cluster.boot('front');
+    cluster.pump();
+    cluster.deliver(greeting);
+    expect(cluster.node('front').membership!.table.liveCount).to.equal(2);
+    const body = { model: 'a', withBridges: false, minTrust: 1, allowedRegions: ['eu'] };
+    const replies = cluster.deliver(envelopeOf(kinds.FIND, caller, front, body));
+    expect(replies.find(({ kind }) => kind === kinds.REFUSED)!.body).to.include({ code: NOT_READY });
   });
 
   it('accepts users’ own requests only at a gateway', () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import { EMPTY_CONSENT_LOG } from '../../../../core/schema/consent-documents.ts';
-import type { PodCopied, PodKept } from '../../../../core/schema/pod-records.ts';
+import type { PodCopied, PodKept, PodWritten } from '../../../../core/schema/pod-records.ts';
 import { holdersOf, podCluster, PodOwner, signPolicy } from '../../../support/pods.ts';
 import { envelopeOf, Rig, SECOND_US } from '../../../support/rig.ts';
 
@@ -71,4 +71,18 @@ describe('a pod host that drops a replica', () => {
       .filter(({ key }) => key === `pod/${ann.podId()}`);
     expect(written.map(({ record }) => record)).to.deep.equal([null]);
   });
+});
+
+describe('a retried write that a later write has replaced', () => {
+  for (const hosts of [1, 2])
+    it(`is ${hosts === 1 ? 'fragile on a lone host' : 'durable on two hosts'}`, () => {
+      const rig = new Rig(podCluster(Array(hosts).fill('eu/fr'))).start();
+      const ann = new PodOwner(rig);
+      const policy = signPolicy(rig.cast, ann.peer, 1, 1);
+      const { vector } = ann.write(policy, 'first')!.body as PodWritten;
+      const retry = rig.sent.findLast(({ kind }) => kind === kinds.POD_WRITE)!;
+      ann.write(policy, 'second', vector);
+      const [written] = rig.deliver(retry);
+      expect(written.body).to.deep.include({ vector: [], isFragile: hosts === 1 });
+    });
 });
