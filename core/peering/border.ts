@@ -29,7 +29,7 @@ import {
   onDirectoryAlarm,
   recordOf,
   takeSignatureBudget,
-  startClusterDirectory,
+  listOwnCluster,
   sendClusterRecords,
   type MergeContext,
 } from './cluster-directory.ts';
@@ -52,7 +52,7 @@ export function startBorder(step: Step, border: Border): void {
   const { node, now } = step;
   const { agreements, directory, sessions } = border;
   startAgreements(node, agreements);
-  startClusterDirectory(node, directory, agreements.own, now);
+  listOwnCluster(node, directory, agreements.own, now);
   startSessions(node, sessions, now);
   for (const { peer, address } of node.config.seedBridges) sendRoute(step, peer, address);
   sendClusterRecords(step, directory, receiversOf(node, border), [agreements.own], true);
@@ -64,7 +64,7 @@ export function startBorder(step: Step, border: Border): void {
 export function replaceAgreements(step: Step, border: Border, partners: readonly ClusterRecord[]): void {
   const { node, now } = step;
   const { agreements, directory } = border;
-  startClusterDirectory(node, directory, agreements.own, now);
+  listOwnCluster(node, directory, agreements.own, now);
   agreements.held.clear();
   for (const record of partners) {
     const key = genesisHash(node.pure, record.genesis);

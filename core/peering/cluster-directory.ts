@@ -53,11 +53,12 @@ export function createClusterDirectory(): ClusterDirectory {
   };
 }
 
-export function startClusterDirectory(node: Node, directory: ClusterDirectory, own: string, now: Now): void {
+/** Lists the bridge's own cluster record, at start-up or after a change. A round that is already scheduled keeps its time. */
+export function listOwnCluster(node: Node, directory: ClusterDirectory, own: string, now: Now): void {
   const { record, parameters } = node.config;
   if (record === null) return;
   directory.entries.set(own, { record, source: node.self, hops: 0, heardUs: now.monoUs, ageUs: 0 });
-  directory.nextRoundUs = now.monoUs + parameters.clusterRoundUs;
+  directory.nextRoundUs = Math.min(directory.nextRoundUs, now.monoUs + parameters.clusterRoundUs);
 }
 
 export interface MergeContext {

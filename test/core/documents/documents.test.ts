@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { DOCUMENTS, type SuppliedDocuments } from '../../../core/documents/documents.ts';
 import { isStarted } from '../../../core/membership/members.ts';
+import { nameOfKind } from '../../../core/node/protocol.ts';
 import { peeringHash, revocationHash } from '../../../core/peering/peering.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { admissionHash, admit } from '../../../core/trust/admission.ts';
@@ -50,6 +51,24 @@ describe('documents that an owner supplies at run time', () => {
     rig.advance(SECOND_US);
     return rig.outcomes('ann', n)[0]!.kind === kinds.ANSWER;
   }
+
+  it('frequent documents postpone none of a node’s periodic messages', () => {
+    const kindsSent = (isSupplied: boolean): string[] => {
+      const rig = new Rig().start();
+      const { peerings, parameters } = rig.node('front').given;
+      const partners = [recordFor(rig.cast, FEDERATION, 'brazil')];
+      rig.sent.length = 0;
+      for (let us = 0; us < 2 * parameters.clusterRoundUs; us += SECOND_US / 2) {
+        if (isSupplied) supply(rig, 'front', { peerings: [...peerings] }, { partners });
+        rig.advance(SECOND_US / 2);
+      }
+      const sent = rig.sent.filter(({ from, to }) => from === rig.peer('front') && to >= 0);
+      return [...new Set(sent.map(({ kind }) => nameOfKind(kind)))];
+    };
+    const usual = kindsSent(false);
+    expect(usual).to.include(nameOfKind(kinds.CLUSTER_NEWS));
+    expect(kindsSent(true)).to.include.members(usual);
+  });
 
   it('R5.2-4: a supplied peering takes effect, and a supplied revocation ends it', () => {
     const rig = new Rig(UNPEERED).start();
