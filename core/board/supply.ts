@@ -1,5 +1,6 @@
 /** Derives from the board what a node needs: its documents, its seeds, and the names and models of the other nodes. */
 import { MAX_ADMITTED, MAX_KNOWN_MODELS, type SuppliedDocuments } from '../documents/documents.ts';
+import { HOST_TYPES } from '../economy/api-keys/hosts.ts';
 import type { Node } from '../feature/node.ts';
 import type { Peer } from '../kernel/peers.ts';
 import type { Certificate, Seed } from '../schema/admission-documents.ts';
@@ -75,6 +76,10 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
     certificate: grant?.certificate ?? null,
     partners: relations.filter(({ peering }) => peering !== null).map(({ record }) => record),
     departed: [...departedOf(board.contents)],
+    keyHosts: cards
+      .filter(({ roles }) => HOST_TYPES.some((type) => roles.includes(type)))
+      .map(({ node }) => node)
+      .filter((node) => board.grants.get(node)!.certificate.untilWallUs > board.wallUs),
   };
 }
 

@@ -34,6 +34,7 @@ export const knownModelShape = record({ name, requiredMemoryBytes: integer });
 const admitted = list(record({ subject: peer, untilWallUs: integer }), MAX_ADMITTED);
 /** The nodes whose cards on the board say that they have left. */
 const departed = trailingField(list(peer, 2 * MAX_ADMITTED));
+const keyHosts = trailingField(list(peer, MAX_ADMITTED));
 const savedShape = record({ admitted, departed });
 
 /** Values that override the configuration fields of the same names. */
@@ -44,7 +45,7 @@ const overridesShape = record({
   seeds: list(seedShape, MAX_SEEDS),
   models: list(knownModelShape, MAX_KNOWN_MODELS),
 });
-const stateShape = record({ admitted, overrides: optional(overridesShape), departed });
+const stateShape = record({ admitted, overrides: optional(overridesShape), departed, keyHosts });
 type State = Of<typeof stateShape>;
 
 const documentsBody = record({
@@ -55,6 +56,7 @@ const documentsBody = record({
   /** The records of the clusters in `peerings`. */
   partners: list(clusterRecordShape, MAX_PARTNERS),
   departed,
+  keyHosts,
 });
 export type SuppliedDocuments = Of<typeof documentsBody>;
 
@@ -76,12 +78,13 @@ export const documents: Feature<State, Of<typeof savedShape>> = {
     },
   ],
   // The admission list is persisted, so that the node rejects backdated certificates even just after a restart.
-  onRestored: (step, _, saved) => void (step.state = { ...saved, overrides: null }),
+  onRestored: (step, _, saved) => void (step.state = { ...saved, overrides: null, keyHosts: null }),
   configure: (state, { genesis }) => ({
     ...state.overrides,
     genesis: withRecordedAdmissions(genesis, state.admitted),
     hasSuppliedDocuments: true,
     departed: state.departed ?? [],
+    keyHosts: state.keyHosts ?? [],
   }),
 };
 
@@ -89,7 +92,7 @@ function onDocuments(step: Step<State>, body: SuppliedDocuments): void {
   const { node, now } = step;
   const { certificate, overrides } = body;
   const saved = { admitted: body.admitted, departed: body.departed };
-  step.state = { ...saved, overrides };
+  step.state = { ...saved, overrides, keyHosts: body.keyHosts ?? null };
   step.keep('admitted', saved);
   if (isAdmitted(node.pure, node.config.genesis, certificate, node.self, now)) {
     renewOwn(step, certificate!);

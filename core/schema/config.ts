@@ -124,6 +124,8 @@ export interface NodeConfig {
   readonly hasSuppliedDocuments?: boolean;
   /** The nodes that have signed a statement that they have left the cluster. */
   readonly departed?: readonly Peer[];
+  /** The admitted nodes on the cluster's board that store API keys. Empty without a board. */
+  readonly keyHosts?: readonly Peer[];
   /** Set by governance, never by the operator. Absent until the first decision. */
   readonly decided?: Decided;
   /** The effect of trust rulings on each node. Absent until the first ruling. */

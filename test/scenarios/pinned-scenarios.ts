@@ -41,7 +41,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'rolling-restart.yaml': { digest: '6a08353ac603c719', verdict: 'pass' },
   'seat-recalled.yaml': { digest: 'd18cc8a140c7b87b', verdict: 'pass' },
   'serving.yaml': { digest: 'f0463ad90901c22e', verdict: 'pass' },
-  'signed-boards.yaml': { digest: 'a0889ee96396c4b7', verdict: 'pass' },
+  'signed-boards.yaml': { digest: 'f46fea242c534516', verdict: 'pass' },
   'slow-bridge.yaml': { digest: 'e1ce322d0dad896a', verdict: 'pass' },
   'small-world.yaml': { digest: '8add14a3262ac417', verdict: 'pass' },
   'streaming.yaml': { digest: 'd898e904764f1676', verdict: 'pass' },

@@ -125,9 +125,8 @@ function submit(step: KeysStep, key: SignedKey): KeySubmitted {
     findSignedKeyFault(node.pure, node.config.genesis, key) ??
     (known === undefined ? findNewKeyFault(step, key) : null);
   if (fault !== null) return { fault, stored: 0, needed: 0 };
-  // Another gateway has the key, but without a list of hosts this one would count itself as a majority.
-  if (step.state === null && key.revocation !== null && isCutOff(node))
-    return { fault: '', stored: 0, needed: 2 };
+  // Without a list of hosts, this gateway would count itself as a majority.
+  if (step.state === null && isCutOff(node)) return { fault: '', stored: 0, needed: 2 };
   const keys = keysOf(step);
   updateHosts(step, keys);
   mergeKey(step, id, { grant: key.grant, revocation: key.revocation, spent: [] });

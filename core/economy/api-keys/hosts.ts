@@ -1,7 +1,8 @@
 /**
  * The key hosts of a cluster: its gateways, index nodes and pod hosts. Compute nodes are excluded because they come and
  * go. The member table forgets dead nodes, which would let a partitioned gateway become its own majority. So each host
- * stores the list, and a host is dropped from it only when it leaves or the operators remove it.
+ * stores the list, and a host is dropped from it only when it leaves or the operators remove it. The list starts
+ * with the admissions on the board, because a node may get its first key during a network partition.
  */
 import type { Node } from '../../feature/node.ts';
 import type { Peer } from '../../kernel/peers.ts';
@@ -18,8 +19,9 @@ export function isKeyHost({ config }: Node): boolean {
   return HOST_TYPES.some((type) => hasType(config.manifest, type));
 }
 
-/** Returns true if the node knows no other member, although it has contacts in its cluster. */
+/** Returns true if the node cannot list the hosts: it has no board and knows no other member, although it has contacts. */
 export function isCutOff(node: Node): boolean {
+  if (node.config.keyHosts?.includes(node.self) === true) return false;
   return node.membership!.table.count === 1 && knownContactsOf(node).length > 0;
 }
 
@@ -42,8 +44,12 @@ export function majorityOf(node: Node, keys: ApiKeys): number {
 export function updateHosts(step: KeysStep, keys: ApiKeys, told: HostList = []): void {
   const { node } = step;
   const merged = new Map(keys.hosts.map(({ host, changes }) => [host, changes]));
+  const { keyHosts = [], departed = [] } = node.config;
+  if (merged.size === 0) for (const host of keyHosts) merged.set(host, 0);
   for (const { host, changes } of told)
     if (host >= 0) merged.set(host, Math.max(changes, merged.get(host) ?? 0));
+  // An outdated board may have listed a host that the member table has already forgotten.
+  for (const host of departed) if (merged.get(host) === 0) merged.set(host, 1);
   for (const host of new Set(HOST_TYPES.flatMap((type) => membersOf(node, type)))) {
     const changes = merged.get(host) ?? 0;
     const hasChanged = memberStateOf(node, host) === (changes % 2 === 0 ? LEFT : ALIVE);

@@ -170,4 +170,32 @@ describe('revoking an API key', () => {
     expect(rig.statuses(grant)).to.deep.equal(['active', 'unverified']);
     expect(rig.revoke('a', grant)).to.include({ stored: 1, needed: 1 });
   });
+
+  for (const [who, minority, hasBoard] of [
+    ['one gateway without a board', ['e'], false],
+    ['two gateways with a board', ['d', 'e'], true],
+  ] as const)
+    it(`is not confirmed by ${who} that missed the first key and started in a partition`, () => {
+      const rig = new KeyCluster(['a', 'b', 'c', 'd', 'e']);
+      rig.cutOff = minority;
+      for (const name of minority) rig.crash(name);
+      const grant = rig.create('a');
+      for (const name of minority) rig.restart(name);
+      if (hasBoard) for (const name of minority) rig.supplyBoard(name);
+      rig.wait(20);
+      const replies = [rig.submit('e', rig.grant()), rig.revoke('e', grant)];
+      expect(replies.map(({ isConfirmed }) => isConfirmed)).to.deep.equal([false, false]);
+      rig.cutOff = [];
+      rig.wait(70);
+      expect(rig.revoke('e', grant).isConfirmed).to.equal(true);
+    });
+
+  it('stops waiting for a host that only an outdated board has listed', () => {
+    const rig = new KeyCluster(['a']);
+    const grant = rig.grant();
+    rig.supplyBoard('a', ['a', 'ben']);
+    expect(rig.revoke('a', grant)).to.include({ stored: 1, needed: 2 });
+    rig.supplyBoard('a', ['a'], ['ben']);
+    expect(rig.revoke('a', grant)).to.include({ stored: 1, needed: 1 });
+  });
 });

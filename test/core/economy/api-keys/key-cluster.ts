@@ -1,3 +1,4 @@
+import { DOCUMENTS } from '../../../../core/documents/documents.ts';
 import { KEY_SPEND, KEY_SUBMIT, type KeySubmitted } from '../../../../core/economy/api-keys/api-keys.ts';
 import { idOfGrant, revocationHash, type Grant } from '../../../../core/economy/api-keys/documents.ts';
 import { keyStatusOf } from '../../../../core/economy/api-keys/key-status.ts';
@@ -70,6 +71,17 @@ export class KeyCluster extends Rig {
 
   statuses(grant: Grant) {
     return this.names.map((name) => this.statusAt(name, grant));
+  }
+
+  /** Gives a node the documents of a board that admits `hosts`, and on which `departed` have left. */
+  supplyBoard(name: string, hosts = this.names, departed: readonly string[] = []): void {
+    const { attestations, record, seeds, models } = this.node(name).given;
+    this.tell(name, DOCUMENTS, {
+      ...{ admitted: [], certificate: null, partners: [] },
+      overrides: { attestations, record, seeds, models, peerings: [] },
+      keyHosts: hosts.map((one) => this.peer(one)),
+      departed: departed.map((one) => this.peer(one)),
+    });
   }
 
   restart(name: string): void {
