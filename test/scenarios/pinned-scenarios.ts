@@ -47,7 +47,7 @@ export const PINNED: Readonly<Record<string, { digest: string; verdict: string }
   'streaming.yaml': { digest: 'd898e904764f1676', verdict: 'pass' },
   'unlike-machines.yaml': { digest: 'e3204f9f3cd45aca', verdict: 'pass' },
   'untrusted-newcomer.yaml': { digest: '8c32c7f4989b45d2', verdict: 'pass' },
-  'consent-revoked.yaml': { digest: 'b51b347ec9948756', verdict: 'pass' },
+  'consent-revoked.yaml': { digest: '5ba2a87a9fcf312c', verdict: 'pass' },
   'disk-trouble.yaml': { digest: '92e6bf721805a9b6', verdict: 'pass' },
   'pods-paid.yaml': { digest: '7b1eb43f12813184', verdict: 'pass' },
   'pods-at-home.yaml': { digest: 'db387d487d952dff', verdict: 'pass' },

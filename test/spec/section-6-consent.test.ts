@@ -442,12 +442,7 @@ describe('§6.2 Consent to use pods', () => {
       expect(ben.answerTo(n)?.kind).to.equal(kinds.POD_FOUND);
     }
     rig.advance(6 * SECOND_US);
-    expect(ben.read(ann.peer, consent)).to.equal(null);
-    rig.advance(12 * SECOND_US);
-    const refusals = rig.sent.filter(
-      ({ kind, body }) => kind === kinds.REFUSED && (body as kinds.Refused).code === OVERLOADED,
-    );
-    expect(refusals.length).to.be.above(0);
+    expect(ben.read(ann.peer, consent)?.body).to.include({ code: OVERLOADED });
     const eve = new PodOwner(rig, 'eve');
     const others = eve.read(ann.peer, signConsent(rig.cast, ann.peer, 1, eve.peer));
     expect(others?.kind, 'another reader is unaffected').to.equal(kinds.POD_FOUND);
@@ -538,7 +533,7 @@ describe('§6.2 Consent to use pods', () => {
     for (let i = 1; i <= MAX_USE_COUNTERS; i++)
       expect(read(i, soonWallUs)?.kind, `${i}`).to.equal(kinds.POD_FOUND);
     const laterWallUs = soonWallUs + HOUR_US;
-    expect(read(100, laterWallUs)).to.equal(null);
+    expect(read(100, laterWallUs)?.body).to.include({ code: OVERLOADED });
     rig.advance(400 * SECOND_US);
     expect(read(101, laterWallUs)?.kind).to.equal(kinds.POD_FOUND);
     rig.crash('host-1');

@@ -25,12 +25,11 @@ import {
   NO_CAPABLE_NODE,
   NO_ELIGIBLE_NODE,
   NOT_READY,
-  OVERLOADED,
 } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { confirmedTime, QUARANTINED } from '../metadata/absence.ts';
 import { hasCiphertext } from './exports.ts';
-import { fault, GONE, type Fault } from '../base/errors.ts';
+import { capacityFault, fault, GONE, type Fault } from '../base/errors.ts';
 import { hasLease, leaseLeftUs } from '../metadata/lease.ts';
 import { goneFault, isDeletedOrExpired } from '../metadata/metadata.ts';
 import { allocateReceiptDot } from '../base/counters.ts';
@@ -201,12 +200,12 @@ function findCountFault(
   reader: Peer,
   limits: readonly Limit[],
 ): Fault | null {
-  if (!hasRoom(copy, reader)) return fault(OVERLOADED, because('access-log-full'));
+  if (!hasRoom(copy, reader)) return capacityFault(because('access-log-full'));
   if (
     limits.length > 0 &&
     !hasCounterRoom(copy, limits, confirmedTime(pods, now).wallUs - 2 * WALL_SKEW_BOUND_US)
   )
-    return fault(OVERLOADED, because('counted-consent-limit'));
+    return capacityFault(because('counted-consent-limit'));
   const holders = hostsSharingLimits(node, pods, now, entry.pod, placementRuleOf(entry.law)!);
   const isSpent = limits.some(
     ({ under, most }) => spentAt(copy.spent, under, node.self) >= shareOfLimit(most, holders, node.self),

@@ -29,7 +29,7 @@ export function fault(code: ErrorCode, detail: Reason): Fault {
   return { code, detail };
 }
 
-/** Waiting does not free storage, so the retry delay is longer than any pod request's deadline. */
+/** Waiting does not free storage or a pod's logs, so the retry delay is longer than any pod request's deadline. */
 const ROOM_AFTER_US = 60_000_000;
 
 export function capacityFault(detail: Reason): Fault {

@@ -21,11 +21,10 @@ import {
   NO_CAPABLE_NODE,
   NO_ELIGIBLE_NODE,
   NOT_ADMITTED,
-  OVERLOADED,
 } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { mergeReplicas } from '../base/merge.ts';
-import { fault, GONE, refuse, type Fault } from '../base/errors.ts';
+import { capacityFault, fault, GONE, refuse, type Fault } from '../base/errors.ts';
 import { consentStateFor } from '../access/reads.ts';
 import { goneFault, isDeletedOrExpired, learnMetadata } from '../metadata/metadata.ts';
 import { EMPTY_COPY, type PodConsent, type PodMetadata } from '../../schema/pod-records.ts';
@@ -102,7 +101,7 @@ function findFault(
   }
   const log = pruneLog(entry.law.book, now.wallUs);
   const full = findLogFault(log, told, mergeLogs(node.pure, owner, log, told));
-  return full === null ? null : fault(OVERLOADED, full);
+  return full === null ? null : capacityFault(full);
 }
 
 /** The reply to a caller that has nothing to do with the pod. It does not reveal whether the pod exists. */

@@ -142,7 +142,7 @@ export class ConsentFlows implements Actor {
     else if (code === CONSENT_REQUIRED && act === 'ask') this.learn(flow, EMPTY_CONSENT_LOG);
     // The pod has been deleted or has expired.
     else if (code === NO_ELIGIBLE_NODE && isGone(this.world, pod)) this.giveUp(flow);
-    else this.retry(flow, act);
+    else this.retry(flow, act, (body as Refused).retryAfterUs);
   }
 
   onConnectionRefused(envelope: Envelope): void {
@@ -158,14 +158,19 @@ export class ConsentFlows implements Actor {
     else if (act === 'veto') flow.rounds[flow.rounds.length - 1].vetoedUs = this.world.nowUs;
   }
 
-  /** Retries withdrawals and vetoes until they are in force, and other messages until the proposer's timeout. */
-  private retry(flow: ConsentFlow, act: ConsentAction): void {
+  /**
+   * Retries withdrawals and vetoes until they are in force, and other messages until the proposer's timeout. Only a
+   * withdrawal ignores the refusal's retry delay.
+   */
+  private retry(flow: ConsentFlow, act: ConsentAction, retryAfterUs = 0): void {
+    const leftUs = flow.begunUs + TIMEOUT_US - this.world.nowUs;
+    const afterUs = Math.max(POLL_US, Math.min(retryAfterUs, leftUs));
     if (act === 'withdraw') this.schedule(flow, WITHDRAWS, POLL_US);
-    else if (act === 'veto') this.schedule(flow, VETOES, POLL_US);
-    else if (this.world.nowUs > flow.begunUs + TIMEOUT_US) this.giveUp(flow);
-    else if (act === 'allow') this.schedule(flow, DECIDES, POLL_US);
-    else if (act === 'look' || act === 'answer') this.schedule(flow, OWNER_LOOKS, POLL_US);
-    else this.schedule(flow, PROPOSER_LOOKS, POLL_US);
+    else if (act === 'veto') this.schedule(flow, VETOES, Math.max(POLL_US, retryAfterUs));
+    else if (leftUs < 0) this.giveUp(flow);
+    else if (act === 'allow') this.schedule(flow, DECIDES, afterUs);
+    else if (act === 'look' || act === 'answer') this.schedule(flow, OWNER_LOOKS, afterUs);
+    else this.schedule(flow, PROPOSER_LOOKS, afterUs);
   }
 
   private learn(flow: ConsentFlow, log: ConsentLog): void {
