@@ -9,6 +9,7 @@ import type { Subscription } from '../ledger/documents.ts';
 import { subscriptionAt } from '../ledger/records.ts';
 import { findTariff } from '../ledger/tariffs.ts';
 import { summariseBills } from './charges.ts';
+import { countDailyRequests } from './daily-requests.ts';
 import type { History } from './history.ts';
 import { gatewaysOf, keepersOf, readHistory, type Usage } from './state.ts';
 
@@ -29,9 +30,9 @@ export function priorityAt(node: Node, subscriber: Peer, wallUs: number): Priori
   if (tariff === null) return null;
   if (subscriptionOf(node, subscriber, wallUs) === null) return NO_ACCOUNT;
   const account = (node.features['usage'] as Usage | null)?.accounts.get(subscriber);
-  const isToday = account?.day === dayOf(node.config.parameters, wallUs);
-  if (!isToday || account.requests < tariff.lifelineRequests) return LIFELINE;
-  return account.isInArrears ? ARREARS : PAID;
+  const used = countDailyRequests(node, subscriber, dayOf(node.config.parameters, wallUs));
+  if (used < tariff.lifelineRequests) return LIFELINE;
+  return account?.isInArrears === true ? ARREARS : PAID;
 }
 
 /** Returns the gateways that store a subscriber's usage records. */

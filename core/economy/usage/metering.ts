@@ -35,7 +35,7 @@ import {
 } from './replication.ts';
 import {
   findUse,
-  retractUse,
+  dropUse,
   insertUse,
   usageOf,
   usageShape,
@@ -115,7 +115,7 @@ export const usage: Feature<Usage, UsageRecord> = {
     const isNew = findUse(step, use) === undefined;
     if (signed.pending !== null) pending.set(use.id, { ...signed.pending, use, isNew });
     store(step, use);
-    if (signed.pending === null) queueForKeepers(step, use, [], 0);
+    if (signed.pending === null) queueForKeepers(step, use, [], { inUs: 0 });
   },
   onKept(step, n, isKept) {
     const { node } = step;
@@ -126,7 +126,7 @@ export const usage: Feature<Usage, UsageRecord> = {
     const { use, from } = write;
     if (!isKept) {
       // The write will be retried. Meanwhile, the answer can be released once another gateway has stored the record.
-      if (pending.has(use.id)) queueForKeepers(step, use, [], 0);
+      if (pending.has(use.id)) queueForKeepers(step, use, [], { inUs: 0 });
     } else if (from === node.self) {
       writes.delete(n);
       noteHolder(step, use.id, tokensOf(use), node.self);
@@ -198,7 +198,7 @@ function releaseHeldAnswer(step: UsageStep, id: string, holder: Peer): void {
   if (step.release({ origin: subscriber, originBoot, n })) {
     const asked = { from: subscriber, origin: subscriber, originBoot, n, attempt: 0 };
     step.reply(asked, RECEIPT, use);
-    queueForKeepers(step, use, [holder]);
+    queueForKeepers(step, use, [holder], { isResent: !isNew });
   } else if (isNew) cancelUse(step, use);
 }
 
@@ -208,5 +208,5 @@ function cancelUse(step: UsageStep, use: UsageRecord): void {
     sign(step, { ...use, contextTokens: 0, generatedTokens: 0, signature: '' }, null);
     return;
   }
-  retractUse(step, use);
+  dropUse(step, use);
 }

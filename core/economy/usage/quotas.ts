@@ -14,6 +14,7 @@ import { nameOfRequest, nameOfStream } from '../ledger/names.ts';
 import { because } from '../../wording/reason.ts';
 import { accountOf, findUse, isKeeper, readHistory, usageOf, type Account, type UsageStep } from './state.ts';
 import { summariseBills } from './charges.ts';
+import { countDailyRequests } from './daily-requests.ts';
 import { requestsOf } from './totals.ts';
 
 /** Assigns a request's priority, or rejects it (R2-5). Returns null if no tariff is in force. */
@@ -28,7 +29,7 @@ export function rankRequest(step: UsageStep, request: AnsweredRequest): Ranking 
   const account = accountOf(usageOf(step), origin);
   const { parameters } = node.config;
   const day = dayOf(parameters, now.wallUs);
-  const known = account.day === day ? account.requests : 0;
+  const known = countDailyRequests(node, origin, day);
   // Also count requests in progress, except those that already have a usage record.
   const isOpen = (search: Search): boolean =>
     dayOf(parameters, search.acceptedWallUs) === day && dayCounted(step, search) === null;

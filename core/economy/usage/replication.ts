@@ -9,6 +9,7 @@ import { kindOf } from '../../schema/kinds.ts';
 import { dayOf, monthOf, startOfMonth } from '../billing/calendar.ts';
 import { documentId, useShape, type UsageRecord } from '../ledger/documents.ts';
 import { nameOf } from '../ledger/names.ts';
+import { countHeldRequests, noteKeeperReport } from './daily-requests.ts';
 import { isInArrears } from './quotas.ts';
 import { tokensOf } from '../ledger/records.ts';
 import {
@@ -101,12 +102,16 @@ export function queueForKeepers(
   step: UsageStep,
   use: UsageRecord,
   heldBy: readonly Peer[],
-  inUs = BATCH_US,
+  { inUs = BATCH_US, isResent = false } = {},
 ): void {
   const usage = usageOf(step);
   const fresh = usage.fresh.get(use.id);
   const known = fresh !== undefined && tokensOf(fresh.use) === tokensOf(use) ? fresh.heldBy : [];
-  usage.fresh.set(use.id, { use, heldBy: [...new Set([...known, ...heldBy])] });
+  usage.fresh.set(use.id, {
+    use,
+    heldBy: [...new Set([...known, ...heldBy])],
+    isResent: fresh?.isResent ?? isResent,
+  });
   usage.nextBringUs = Math.min(usage.nextBringUs, step.now.monoUs + inUs);
 }
 
@@ -184,7 +189,7 @@ function resendPages(
     const page = listUses(node, subscriber, { from, before, limit, isReversed: true });
     for (const use of page) {
       if (!fresh.has(use.id)) for (const keeper of others) append(missing, keeper, use);
-      queueForKeepers(step, use, [node.self]);
+      queueForKeepers(step, use, [node.self], { isResent: true });
     }
     noteHandoverProgress(node, step.now);
     if (page.length < limit) months.delete(month);
@@ -242,8 +247,12 @@ function sendAck(step: UsageStep, to: Peer, uses: readonly UsageRecord[]): void 
     const subscribers = [...new Set(some.map(({ subscriber }) => subscriber))];
     const accounts = subscribers.map((subscriber) => {
       const account = accountOf(usageOf(step), subscriber);
-      const { day } = account;
-      const requests = Math.max(0, account.requests - countUnacked(step, subscriber, day, to));
+      const dates = some.filter((use) => use.subscriber === subscriber).map(({ wallUs }) => wallUs);
+      const day = dayOf(step.node.config.parameters, Math.max(...dates));
+      const requests = Math.max(
+        0,
+        countHeldRequests(step.node, subscriber, day) - countUnacked(step, subscriber, day, to),
+      );
       return { subscriber, day, requests, isInArrears: isInArrears(step, subscriber, account) };
     });
     const held = some.map((use) => ({
@@ -271,32 +280,9 @@ export function onUsesAck(step: UsageStep, { uses, accounts }: UsesAck, from: Pe
   if (usage.resends.size > 0 || isDeparting(step.node))
     usage.nextBringUs = Math.min(usage.nextBringUs, step.now.monoUs + PAGE_US);
   for (const { subscriber, day, requests, isInArrears } of accounts) {
-    const account = accountOf(usage, subscriber);
-    // A keeper counts its own records. Adding the other keeper's count could count some twice.
-    if (day < account.day || isKeeper(step, subscriber)) continue;
-    account.day = day;
-    // The local count is a lower bound, because `fresh` omits records being written and the keeper may have lost data.
-    account.requests = Math.max(
-      requests + countFresh(step, subscriber, day, from),
-      countOwn(step, subscriber, day),
-    );
-    account.isInArrears = isInArrears;
+    noteKeeperReport(step, subscriber, { keeper: from, day, requests });
+    if (!isKeeper(step, subscriber)) accountOf(usage, subscriber).isInArrears = isInArrears;
   }
-}
-
-/** Counts the day's records that a keeper has not acknowledged. */
-function countFresh(step: UsageStep, subscriber: Peer, day: number, keeper: Peer): number {
-  const { parameters } = step.node.config;
-  let count = 0;
-  for (const { use, heldBy } of usageOf(step).fresh.values())
-    if (use.subscriber === subscriber && dayOf(parameters, use.wallUs) === day && !heldBy.includes(keeper))
-      count += requestsOf(use);
-  return count;
-}
-
-/** Counts this node's records for a day. */
-function countOwn({ node }: UsageStep, subscriber: Peer, day: number): number {
-  return readHistory(node, subscriber, integer, (history) => history.requestsOn(node.config.parameters, day));
 }
 
 /** Lists the months for which this node has records of a subscriber. */

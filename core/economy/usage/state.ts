@@ -18,19 +18,19 @@ import { NEVER_US } from '../../kernel/time.ts';
 import { liveMembersOf } from '../../membership/members.ts';
 import type { Step } from '../../feature/feature.ts';
 import type { KeyRange } from '../../feature/archive.ts';
-import { dayOf } from '../billing/calendar.ts';
 import { documentId, useShape, type UsageRecord } from '../ledger/documents.ts';
 import { mergeUse } from '../ledger/records.ts';
 import { History } from './history.ts';
-import { keyRangeBetween, END_US, UsageTables } from './tables.ts';
-import { requestsOf } from './totals.ts';
+import { END_US, UsageTables } from './tables.ts';
+
+const reportShape = record({ keeper: peer, day: integer, requests: integer });
+export type KeeperReport = Of<typeof reportShape>;
 
 const accountShape = record({
   /** The number of usage records at this node, stored or being written. */
   records: integer,
-  /** The latest day with usage. `requests` is the number of requests known for that day. */
-  day: integer,
-  requests: integer,
+  /** A keeper's count of one day's requests, for a node that does not have all the records. */
+  report: optional(reportShape),
   /** Whether the subscriber's payments are overdue, as a keeper gateway computed at `judgedWallUs`. */
   isInArrears: flag,
   judgedWallUs: integer,
@@ -51,8 +51,8 @@ const signingShape = record({ use: shared(useShape), pending: optional(pendingSh
 
 /** Maximum recorded holders of a usage record, including this node. */
 const MAX_HOLDERS = 16;
-/** A record that some keeper still lacks, and the nodes that have stored it. */
-const freshShape = record({ use: shared(useShape), heldBy: list(peer, MAX_HOLDERS) });
+/** A record that some keeper still lacks, and the nodes that have stored it. A keeper may already have a resent record. */
+const freshShape = record({ use: shared(useShape), heldBy: list(peer, MAX_HOLDERS), isResent: flag });
 /** A pending write. `from` is the sender, or this node. One sender's writes are acknowledged together. */
 const writeShape = record({ use: shared(useShape), from: peer, isKept: flag });
 
@@ -107,7 +107,7 @@ export function usageOf(step: UsageStep): Usage {
 export function accountOf({ accounts }: Usage, subscriber: Peer): Account {
   let account = accounts.get(subscriber);
   if (account === undefined) {
-    account = { records: 0, day: 0, requests: 0, isInArrears: false, judgedWallUs: 0 };
+    account = { records: 0, report: null, isInArrears: false, judgedWallUs: 0 };
     accounts.set(subscriber, account);
   }
   return account;
@@ -132,28 +132,21 @@ export function listUses(node: UsageStep['node'], subscriber: Peer, range: KeyRa
   return readHistory(node, subscriber, usesShape, (history) => history.list(range));
 }
 
-const restoredShape = list(
-  record({ subscriber: peer, records: integer, day: integer, requests: integer }),
-  Infinity,
-);
+const restoredShape = list(record({ subscriber: peer, records: integer }), Infinity);
 
-/** Restores each account's counters from the archive's totals. */
+/** Restores each account's number of records from the archive's totals. */
 export function restoreAccounts(step: UsageStep): void {
-  const { archive, pure, config } = step.node;
+  const { archive, pure } = step.node;
   const restored = archive.read(restoredShape, (tables) => {
     const stored = new UsageTables(tables, pure);
     return stored.subscribers().flatMap((subscriber) => {
-      const history = new History(stored, subscriber);
-      return history.list({ ...keyRangeBetween(0, END_US, 1), isReversed: true }).map((latest) => {
-        const day = dayOf(config.parameters, latest.wallUs);
-        const { records } = history.totals(0, END_US);
-        return { subscriber, records, day, requests: history.requestsOn(config.parameters, day) };
-      });
+      const { records } = new History(stored, subscriber).totals(0, END_US);
+      return records === 0 ? [] : [{ subscriber, records }];
     });
   });
-  for (const { subscriber, ...counters } of restored) {
-    Object.assign(accountOf(usageOf(step), subscriber), counters);
-    usageOf(step).uses += counters.records;
+  for (const { subscriber, records } of restored) {
+    accountOf(usageOf(step), subscriber).records = records;
+    usageOf(step).uses += records;
   }
 }
 
@@ -174,32 +167,14 @@ export function findUse(
 /** Merges in a usage record and writes it (R2-7). Returns false if this node has it or a version that supersedes it. */
 export function insertUse(step: UsageStep, use: UsageRecord, from: Peer): boolean {
   const usage = usageOf(step);
-  const { pure, config } = step.node;
   const account = accountOf(usage, use.subscriber);
   const known = findUse(step, use);
   if (known === undefined) {
     usage.uses++;
     account.records++;
-  } else {
-    if (mergeUse(pure, known, use) === known) return false;
-    countRequests(account, dayOf(config.parameters, known.wallUs), -requestsOf(known));
-  }
-  countRequests(account, dayOf(config.parameters, use.wallUs), requestsOf(use));
+  } else if (mergeUse(step.node.pure, known, use) === known) return false;
   usage.writes.set(writeUse(step, use, false), { use, from, isKept: false });
   return true;
-}
-
-function countRequests(account: Account, day: number, more: number): void {
-  if (day > account.day) [account.day, account.requests] = [day, 0];
-  if (day === account.day) account.requests += more;
-}
-
-/** Deletes the record of an answer that was never sent. */
-export function retractUse(step: UsageStep, use: UsageRecord): void {
-  const account = accountOf(usageOf(step), use.subscriber);
-  const held = findUse(step, use) ?? use;
-  countRequests(account, dayOf(step.node.config.parameters, held.wallUs), -requestsOf(held));
-  dropUse(step, use);
 }
 
 /** Writes or deletes a usage record, replacing any stored or pending version. Returns the write id. */

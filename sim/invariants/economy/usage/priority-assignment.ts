@@ -234,26 +234,17 @@ export class PriorityAssignmentCheck extends InternalCheck {
     const { features, gateway } = machine.node;
     const [ledger, usage] = [features['ledger'] as Ledger | null, features['usage'] as Usage | null];
     if (gateway === null || ledger === null || usage === null) return;
-    const { clusters, orders = [] } = world.scenario;
-    const isCountExact =
-      clusters[machine.cluster].governance === undefined && !orders.some(({ kind }) => kind === 'leave');
     const observed = (this.observed[machine.index] ??= new Map());
     const { lives } = machine;
     const [documents, tariffs] = [ledger.documents.size, this.accounts.tariffsOf(machine).length];
     for (const [peer, account] of usage.accounts) {
       const user = worldPeerOf(world, machine, peer);
       if (account.records === 0 || !subscribers.has(user)) continue;
-      let [uses, tokens, usesOfDay] = [0, 0, 0];
+      let [uses, tokens] = [0, 0];
       for (const use of usesAt(machine.node, peer).values()) {
         uses++;
         tokens += tokensOf(use);
-        if (tokensOf(use) > 0 && dayOf(world, use.wallUs) === account.day) usesOfDay++;
       }
-      if (isCountExact && account.requests > usesOfDay)
-        this.violate(
-          world,
-          `${machine.spec.name} counts ${account.requests} requests for a day but has ${usesOfDay} usage records`,
-        );
       const before = observed.get(user);
       const now = { judgedWallUs: account.judgedWallUs, lives, documents, tariffs, uses, tokens };
       observed.set(user, now);
@@ -291,19 +282,16 @@ function hasSameData(left: Observation, right: Observation): boolean {
 /** Counts the user's other requests that day that the gateway has metered or is still processing. */
 function countUsed(world: World, machine: Machine, request: UserRequest, enough: number): number {
   const { user, n } = request;
-  const account = accountOf(world, machine, user);
   const day = dayOf(world, world.stepper.clockOf(machine).wallUs);
   const ownIds = world.payers.useIdsOf(request);
   const origin = ownPeerOf(world, machine, user);
   const uses = usesAt(machine.node, origin);
   let used = 0;
-  // A gateway no longer counts days that are over.
-  if (account?.day === day)
-    for (const use of uses.values()) {
-      // A retry may already have a usage record.
-      if (ownIds.includes(use.id) || tokensOf(use) === 0 || dayOf(world, use.wallUs) !== day) continue;
-      if (++used >= enough) return used;
-    }
+  for (const use of uses.values()) {
+    // A retry may already have a usage record.
+    if (ownIds.includes(use.id) || tokensOf(use) === 0 || dayOf(world, use.wallUs) !== day) continue;
+    if (++used >= enough) return used;
+  }
   for (const search of machine.node.gateway?.searcher.searches.entries() ?? []) {
     if (search.origin !== origin || search.originBoot !== 0 || search.n === n) continue;
     const ids = world.payers.useIdsOf({ user, n: search.n, want: search.want });

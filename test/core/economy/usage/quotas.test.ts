@@ -8,7 +8,7 @@ import { DISK_FULL } from '../../../../core/schema/disk-conditions.ts';
 import { DEADLINE_EXCEEDED, OVERLOADED } from '../../../../core/schema/outcomes.ts';
 import { PRIORITIES } from '../../../../core/schema/priority.ts';
 import type { RequestSpec, Run } from '../../../../core/schema/request-spec.ts';
-import { SECOND_US, type Rig } from '../../../support/rig.ts';
+import { envelopeOf, SECOND_US, type Rig } from '../../../support/rig.ts';
 import { GATEWAYS, startMetered } from '../metered-rig.ts';
 import { paymentOf, subscriptionOf } from '../fixtures.ts';
 import { Treasury } from '../treasury.ts';
@@ -158,6 +158,24 @@ describe('the priority of a request', () => {
     rig.advance(SECOND_US);
     expect([...found, ...[3, 4].map(ask)]).to.deep.equal(['lifeline', 'lifeline', 'lifeline', 'paid']);
   });
+
+  for (const gateway of GATEWAYS)
+    it(`R2-5: keeps the exact lifeline quota at ${gateway} when a keeper leaves`, () => {
+      const rig = startMetered();
+      const ask = (n: number): string => {
+        const priority = priorityOf(rig, 'ann', gateway, n);
+        rig.advance(8 * SECOND_US);
+        return priority;
+      };
+      const found = [1, 2].map(ask);
+      const staying = [gateway, 'front'].map((name) => rig.peer(name));
+      const keepers = findKeepers(rig.node('front'), rig.peer('ann'));
+      const leaver = keepers.find((keeper) => !staying.includes(keeper))!;
+      rig.deliver(envelopeOf(kinds.LEAVE, rig.peer('operator 1 of france'), leaver, {}));
+      rig.advance(20 * SECOND_US);
+      expect(findKeepers(rig.node('front'), rig.peer('ann'))).not.to.include(leaver);
+      expect([...found, ...[3, 4].map(ask)]).to.deep.equal(['lifeline', 'lifeline', 'lifeline', 'paid']);
+    });
 
   it('R2-5: drops to arrears while a bill is overdue, except for lifeline requests', () => {
     const rig = startMetered();

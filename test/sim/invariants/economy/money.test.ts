@@ -189,7 +189,7 @@ describe('ledger invariants', () => {
     const record = other.platter.records.get(`usage/${id}`)!;
     other.platter.records.delete(`usage/${id}`);
     expectToSee(judge(), /does not replicate to .* a usage record that is on only one disk$/);
-    usageOf(by).fresh.set(id, { use: receipt.body as UsageRecord, heldBy: [] });
+    usageOf(by).fresh.set(id, { use: receipt.body as UsageRecord, heldBy: [], isResent: false });
     expect(judge().violated).to.equal(0);
     usageOf(by).fresh.delete(id);
     const told = new LedgerReplicationCheck(new Lineage());
@@ -208,9 +208,9 @@ describe('ledger invariants', () => {
   it('priorities-true detects a priority that does not match the user’s account', () => {
     const dayOf = ({ wallUs }: UsageRecord): number => Math.floor(wallUs / 5e6);
     const isBeyond = ({ from, to, body }: Envelope): boolean => {
-      const { day } = usageOf(world.machines[from]!).accounts.get(to)!;
+      const day = dayOf(body as UsageRecord);
       const ofDay = [...usesAt(world.machines[from]!.node, to).values()].filter((use) => dayOf(use) === day);
-      return ofDay.length > 2 && dayOf(body as UsageRecord) === day;
+      return ofDay.length > 2;
     };
     const { from, to, ...asked } = heard.find((one) => one.kind === RECEIPT && isBeyond(one))!;
     const request = world.users.requestOf(asked)!;
@@ -227,7 +227,7 @@ describe('ledger invariants', () => {
       invariant.onSent(world, said(request, { ...fields, kind: RUN, body: { ...request.want, priority } }));
       return invariant;
     };
-    const { day, requests, isInArrears } = account;
+    const { isInArrears } = account;
     expectToSee(judge(LIFELINE), /“lifeline” although it knows of \d+ other requests that day$/);
     expectToSee(judge(NO_ACCOUNT), /./);
     account.isInArrears = false;
@@ -235,7 +235,7 @@ describe('ledger invariants', () => {
     expectToSee(judge(ARREARS), /the user is not in arrears$/);
     account.isInArrears = true;
     expectToSee(judge(PAID), /the user is in arrears$/);
-    Object.assign(account, { day, requests, isInArrears });
+    account.isInArrears = isInArrears;
     const refusal = { kind: REFUSED, from: machine.peer, body: { detail: because('guest-quota') } };
     const invariant = judge(PAID);
     invariant.onSent!(world, said(request, refusal));
