@@ -63,6 +63,7 @@ import { isRateLimited, minTrustOf, isPermitted, servingOperation } from '../tru
 import { freeCapacity, wouldMissDeadline } from './queue-limits.ts';
 import { serviceTimesShape, typicalJobUs } from './service-times.ts';
 import { countRunning, timeJob } from './load.ts';
+import { countTrialJob, isTrialJob, nextTrialJob, startTrialJob } from './trial-jobs.ts';
 import { because, type Reason } from '../wording/reason.ts';
 import { startJobs, TOO_SLOW } from './scheduling.ts';
 
@@ -72,6 +73,7 @@ import { startJobs, TOO_SLOW } from './scheduling.ts';
  * This file admits and completes jobs (`jobs.ts`). `scheduling.ts` starts a job once `pod-context.ts` has its pods.
  * While it runs, `job-pieces.ts` streams its output, and `consent-watch.ts` and `stopping.ts` can end it early.
  * `service-times.ts` learns how long jobs take, for admission (`queue-limits.ts`) and heartbeats (`load.ts`).
+ * `trial-jobs.ts` tests a new model version that gets too few requests.
  */
 export const computeShape = record({
   /** The running and queued jobs in service order. */
@@ -209,6 +211,11 @@ export function onInferred(step: Step, compute: Compute, envelope: Envelope): vo
   compute.jobs.splice(at, 1);
   countRunning(compute, now, -1);
   const inferred = envelope.body as Inferred;
+  if (isTrialJob(job)) {
+    countTrialJob(node, job, inferred.answer !== null);
+    fillSlots(step, compute);
+    return;
+  }
   timeJob(compute, job, inferred, now);
 
   const { computedUs, generatedTokens } = inferred;
@@ -226,7 +233,7 @@ export function onInferred(step: Step, compute: Compute, envelope: Envelope): vo
     );
 
   if (job.stop === STOP_AND_DISCARD) {
-    startJobs(step, compute);
+    fillSlots(step, compute);
     return;
   }
   if (inferred.answer === null) {
@@ -236,7 +243,7 @@ export function onInferred(step: Step, compute: Compute, envelope: Envelope): vo
   } else {
     sendAnswer(step, compute, job, inferred, contextTokens);
   }
-  startJobs(step, compute);
+  fillSlots(step, compute);
 }
 
 function sendAnswer(
@@ -281,7 +288,7 @@ export function onComputeAlarm(step: Step, compute: Compute): void {
   const { node, now, out } = step;
   onConsentAlarm(step);
   // Recheck the queue, because a model may have finished loading or a deadline may have passed.
-  if (node.models !== null || now.monoUs >= compute.nextWorkingUs) startJobs(step, compute);
+  if (node.models !== null || now.monoUs >= compute.nextWorkingUs) fillSlots(step, compute);
   if (now.monoUs < compute.nextWorkingUs) return;
   if (compute.jobs.length === 0) {
     compute.nextWorkingUs = NEVER_US;
@@ -293,6 +300,13 @@ export function onComputeAlarm(step: Step, compute: Compute): void {
     const body = { by: node.self, ahead };
     out.send(WORKING, node.self, job.asker, job.origin, job.originBoot, job.n, job.attempt, body);
   });
+}
+
+/** Starts queued jobs, and then a trial job if a slot is left. */
+function fillSlots(step: Step, compute: Compute): void {
+  startJobs(step, compute);
+  const job = nextTrialJob(step, compute);
+  if (job !== null) startTrialJob(step, ownCompute(step.node, compute), job);
 }
 
 interface JobFault {
@@ -353,6 +367,9 @@ function findConsentReason(
   return detail === null ? null : { code: CONSENT_REQUIRED, detail };
 }
 
+/** A bridge avoids a cluster for the retry delay of its refusal, so one full pod must not cause a long delay. */
+const MAX_POD_RETRY_US = 500_000;
+
 /** Handles the result of a pod read by this node's own pod client. Returns false if no job is waiting for it. */
 export function onPodReadResult(step: Step, compute: Compute, envelope: Envelope): boolean {
   const given = applyPodReply(step.node, compute.jobs, envelope);
@@ -364,7 +381,7 @@ export function onPodReadResult(step: Step, compute: Compute, envelope: Envelope
     const isEarly = refused.code === DEADLINE_EXCEEDED && step.now.monoUs < job.deadlineUs;
     // NOT_ADMITTED here refers to this node and not to the caller, so report NOT_READY instead.
     const code = isEarly || refused.code === NOT_ADMITTED ? NOT_READY : refused.code;
-    sendRefusal(step, job, code, refused.retryAfterUs, refused.detail);
+    sendRefusal(step, job, code, Math.min(refused.retryAfterUs, MAX_POD_RETRY_US), refused.detail);
   }
   startJobs(step, compute);
   return true;

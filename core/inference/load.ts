@@ -74,7 +74,7 @@ function serviceUsOf(
   const samples = countSamples(times);
   const isStale = running === 0 && now.monoUs - changedUs >= samples * TRUSTED_US_PER_SAMPLE;
   if (isStale || samples === 0) return 0;
-  // A slower canary would otherwise get no requests at a light load, and pass its version untested.
+  // A slower canary would otherwise get no requests at a light load, and they test more than trial jobs do.
   if (running === 0) for (const { isTrial } of models?.currents.values() ?? []) if (isTrial) return 0;
   const typicalUs = typicalJobUs(times, Math.min(running, config.slots - 1));
   if (samples >= LENGTH_WINDOW) return typicalUs;

@@ -68,7 +68,7 @@ export function startJobs(step: Step, compute: Compute): void {
   }
 }
 
-function startJob({ node, now, out }: Step, compute: Compute, job: Job, version: string): void {
+export function startJob({ node, now, out }: Step, compute: Compute, job: Job, version: string): void {
   job.isStarted = true;
   job.version = version;
   job.startedUs = now.monoUs;

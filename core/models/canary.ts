@@ -5,7 +5,7 @@
 import { reply, send } from '../base/send.ts';
 import type { Envelope } from '../kernel/envelope.ts';
 import { liveMembersOf } from '../membership/members.ts';
-import { CANARY, FIND_CANARY } from '../schema/kinds.ts';
+import { CANARY, CANARY_WAITING, FIND_CANARY } from '../schema/kinds.ts';
 import type { Canary, FindCanary } from '../schema/model-bodies.ts';
 import { isAllowedHere } from './local-copies.ts';
 import { wouldFit } from './loading.ts';
@@ -44,6 +44,9 @@ export function onFindCanary(step: Step, host: ModelHost, envelope: Envelope): v
   const { model, id } = envelope.body as FindCanary;
   const body: Canary = { model, id, isWilling: isWilling(step.node, host, model, id) };
   reply(step, envelope, CANARY, body);
+  const current = host.currents.get(model);
+  if (current?.id === id && current.isTrial && current.needsEvidence)
+    reply(step, envelope, CANARY_WAITING, { model, id });
 }
 
 /** Returns true if this node is a canary candidate. If it does not know the version yet, it says yes and is polled again. */
@@ -71,4 +74,13 @@ export function onCanary(node: Node, host: ModelHost, { from, body }: Envelope):
   // Add one wait period per earlier candidate, or all nodes would try at once when the first candidate times out.
   if (current.ahead.length > 0) current.waitUntilUs += node.config.parameters.canaryWaitUs;
   current.ahead.push(from);
+}
+
+/** Restarts the wait for a canary that is still collecting evidence, so that no further canary starts (R7.2-4). */
+export function onCanaryWaiting({ node, now }: Step, host: ModelHost, { from, body }: Envelope): void {
+  const { model, id } = body as FindCanary;
+  const current = host.currents.get(model);
+  if (current?.pollFor !== id || current.waitUntilUs === 0 || !current.ahead.includes(from)) return;
+  const waitUs = POLL_US + POLL_AGAIN_US + current.ahead.length * node.config.parameters.canaryWaitUs;
+  current.waitUntilUs = now.monoUs + waitUs;
 }

@@ -10,7 +10,7 @@ import {
 import * as kinds from '../schema/kinds.ts';
 import { CONTROL, DEVICES, REPLICATION } from '../schema/message-classes.ts';
 import * as bodies from '../schema/model-bodies.ts';
-import { onCanary, onFindCanary } from './canary.ts';
+import { onCanary, onCanaryWaiting, onFindCanary } from './canary.ts';
 import { onKeepPromise, onModelCommand } from './commands.ts';
 import { onModelUnloaded } from './loading.ts';
 import { onLoadEnded } from './model-host.ts';
@@ -110,6 +110,16 @@ export const MODEL_MESSAGES: readonly Message<Step>[] = [
     ...{ kind: kinds.CANARY, operation: 'canary', direction: 'member → member', section: 'R7.2-1' },
     ...{ body: bodies.canaryBody, class: REPLICATION, costUs: ASK_US, saidBy: 'members' },
     on: atHost(({ node }, host, envelope) => onCanary(node, host, envelope)),
+  },
+  {
+    ...{
+      kind: kinds.CANARY_WAITING,
+      operation: 'canary-waiting',
+      direction: 'member → member',
+      section: 'R7.2-4',
+    },
+    ...{ body: bodies.findCanaryBody, class: REPLICATION, costUs: ASK_US, saidBy: 'members' },
+    on: atHost(onCanaryWaiting),
   },
   {
     ...{ kind: kinds.LOAD_MODEL, operation: 'load-model', direction: 'node → ACCELERATOR' },

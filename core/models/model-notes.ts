@@ -65,6 +65,17 @@ export function noteRollback(
   noteDecision(step, kinds.NOTE_MODEL_BACK, name, judge, rollback);
 }
 
+export function noteEvidenceNeeded(
+  step: Step,
+  host: ModelHost,
+  name: string,
+  id: string,
+  jobs: number,
+): void {
+  const why = because('about-version', nameVersion(host, id), because('trial-needs-evidence', jobs));
+  noteDecision(step, kinds.NOTE_MODEL_RUNS, name, step.node.self, why);
+}
+
 export function noteTrialPassed(
   step: Step,
   host: ModelHost,

@@ -60,6 +60,8 @@ const currentShape = record({
   /** True while this node is the cluster's canary for the version. `sinceUs` is the start of the trial. */
   isTrial: flag,
   sinceUs: integer,
+  /** True if the trial period has ended with too few jobs for a verdict. The node then runs trial jobs. */
+  needsEvidence: flag,
   isWanted: flag,
   /** The canary poll: its deadline, its version, and whether another node goes first. */
   pollUntilUs: integer,
@@ -77,6 +79,8 @@ export type ActiveVersion = Of<typeof currentShape>;
 const tallyShape = record({
   jobs: integer,
   failures: integer,
+  /** The number of `jobs` that were trial jobs. They add no time or tokens. */
+  trialRuns: integer,
   us: integer,
   readTokens: integer,
   writtenTokens: integer,
@@ -84,7 +88,7 @@ const tallyShape = record({
 export type ModelTally = Of<typeof tallyShape>;
 
 export function createTally(): ModelTally {
-  return { jobs: 0, failures: 0, us: 0, readTokens: 0, writtenTokens: 0 };
+  return { jobs: 0, failures: 0, trialRuns: 0, us: 0, readTokens: 0, writtenTokens: 0 };
 }
 
 export const LOADING = 0;

@@ -19,6 +19,7 @@ import {
 import {
   compareTallies,
   nameVersion,
+  noteEvidenceNeeded,
   noteRollback,
   noteCopyDeleted,
   noteTrialPassed,
@@ -44,7 +45,7 @@ import { mayServeVersion } from './approval.ts';
 import { because, type Reason } from '../wording/reason.ts';
 
 /**
- * Canary rollout and rollback (R7.2-1, R7.2-2).
+ * Canary rollout and rollback (R7.2-1, R7.2-2, R7.2-4).
  *
  * When the publisher's pointer moves, one node tries the new version on its own requests and signs a verdict. After a
  * good verdict the others upgrade. After a bad one they keep their version, and the canary rolls back.
@@ -58,6 +59,7 @@ export function createActiveVersion(): ActiveVersion {
     previous: '',
     isTrial: false,
     sinceUs: 0,
+    needsEvidence: false,
     isWanted: true,
     pollUntilUs: 0,
     pollFor: '',
@@ -206,6 +208,7 @@ function switchTo(step: Step, host: ModelHost, name: string, id: string, isTrial
   if (current.previous !== '' && current.previous !== id) deleteLocalCopy(step, host, current.previous);
   current.previous = current.id;
   current.id = id;
+  current.needsEvidence = false;
   current.isTrial = isTrial;
   current.sinceUs = 0;
   host.tallies.set(id, createTally());
@@ -295,7 +298,20 @@ function evaluateTrial(step: Step, host: ModelHost, name: string, current: Activ
   const isDue = tried.jobs >= trialJobs || now.monoUs - current.sinceUs >= trialUs;
   const isWorse = isWorseThan(node, tried, before);
   if (!isDue && !(isWorse && tried.failures >= trialFailures)) return;
+  if (!isWorse && lacksEvidence(node, host, current.id)) {
+    if (!current.needsEvidence) noteEvidenceNeeded(step, host, name, current.id, tried.jobs);
+    current.needsEvidence = true;
+    return;
+  }
   endTrial(step, host, name, current, !isWorse, compareTallies(tried, before));
+}
+
+/** A version passes only after this many jobs, or after `trialJobs` if that is fewer. */
+const LEAST_EVIDENCE = 20;
+
+export function lacksEvidence({ config }: Node, { tallies }: ModelHost, id: string): boolean {
+  const { jobs } = tallies.get(id) ?? NO_JOBS;
+  return jobs === 0 || jobs < Math.min(LEAST_EVIDENCE, config.parameters.trialJobs);
 }
 
 const NO_JOBS: ModelTally = createTally();
@@ -305,8 +321,10 @@ function isWorseThan(node: Node, tried: ModelTally, before: ModelTally): boolean
   const sharePpm = ({ jobs, failures }: ModelTally): number =>
     jobs === 0 ? 0 : Math.floor((failures * 1_000_000) / jobs);
   if (sharePpm(tried) > sharePpm(before) + trialWorsePpm) return true;
+  // A version that has answered nothing fails, even if the previous one did no better.
+  if (tried.jobs > 0 && tried.failures === tried.jobs) return true;
   // With too few requests, a single long answer could fail the speed comparison.
-  if (2 * Math.min(tried.jobs, before.jobs) < trialJobs) return false;
+  if (2 * Math.min(tried.jobs - tried.trialRuns, before.jobs - before.trialRuns) < trialJobs) return false;
   // Input and output tokens may differ in cost, so scale the allowed time by whichever count grew more.
   const more = Math.max(
     ratioOf(tried.readTokens, before.readTokens),

@@ -36,6 +36,8 @@ export const loadedBody = record({
 export const storedBody = record({ condition });
 /** The maximum number of pod blobs that a model receives in addition to its prompt. */
 export const MAX_CONTEXTS = 256;
+/** The prompt of a canary's trial job (R7.2-4). It names no blob: the accelerator supplies a short text of its own. */
+export const TRIAL_PROMPT = Object.freeze({ hash: 'trial', sizeBytes: 0, keyId: 0 });
 export const inferBody = record({
   model: name,
   /** The version id of a managed model; '' for a pinned one. */

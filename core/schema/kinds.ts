@@ -50,6 +50,7 @@ export const POD_OVERRIDDEN = kindOf('ANNOUNCE', 18);
 export const CLAIMS_HELD = kindOf('ANNOUNCE', 20);
 export const MODEL_NEWS = kindOf('ANNOUNCE', 24);
 export const CANARY = kindOf('ANNOUNCE', 25);
+export const CANARY_WAITING = kindOf('ANNOUNCE', 32);
 
 export const ASK = kindOf('REQUEST', 0);
 export const RUN = kindOf('REQUEST', 1);

@@ -107,7 +107,8 @@ export const PARAMETERS = {
   canaryWaitUs: us(10 * MINUTE_US, 1_440 * MINUTE_US, 'own',
     'time to wait for a canary’s verdict before the next node tries the version'),
   trialJobs: count(20, 100_000, 'R7.2-1', 'number of requests after which a canary trial ends'),
-  trialUs: us(30 * SECOND_US, 1_440 * MINUTE_US, 'R7.2-1', 'maximum duration of a canary trial'),
+  trialUs: us(30 * SECOND_US, 1_440 * MINUTE_US, 'R7.2-1',
+    'time for which a canary waits for requests before it runs trial jobs'),
   trialFailures: count(3, 1_000, 'own',
     'failures after which a canary trial ends early, if the version is worse than the previous one'),
   trialWorsePpm: {

@@ -1,6 +1,7 @@
 /** Runs the core's INFER requests on a backend: decodes the prompt, streams pieces, enforces deadlines and stores the answer. */
 import type { Ref } from '../../core/kernel/shape.ts';
 import { INFERRED, PIECE, type Infer, type Inferred, type Piece } from '../../core/schema/kinds.ts';
+import { TRIAL_PROMPT } from '../../core/schema/device-bodies.ts';
 import {
   FAILURE_BUSY,
   FAILURE_INVALID,
@@ -38,6 +39,9 @@ const MAX_ERROR_CHARACTERS = 200;
 /** A job stops slightly early, so that its token counts reach the gateway while the request is still open there. */
 const REPORT_SHARE = 0.02;
 const MAX_REPORT_US = 2_000_000;
+
+/** The text of a canary's trial job. Language models and embedding models both accept plain text. */
+const TRIAL_TASK: SentTask = { kind: 'text', text: 'Name a river.' };
 
 /** The backend that serves a job, and the model's name there. */
 export interface Route {
@@ -120,6 +124,7 @@ export class InferenceJobs {
 
   /** Prepends the data of each pod to the prompt, on separate lines. A task with pods loses its cache partition (R6.1-7). */
   private readTask({ prompt, contexts }: Infer): SentTask {
+    if (prompt.hash === TRIAL_PROMPT.hash) return TRIAL_TASK;
     const task = decodeTask(decryptPayload(this.read(prompt), this.agreement));
     if (contexts.length === 0) return task;
     const pods = contexts.map((context) => this.read(context));
@@ -137,6 +142,9 @@ export class InferenceJobs {
 
   private store({ model, prompt, resultKey }: Infer, result: InferenceResult): Inferred {
     const { output, promptTokens, generatedTokens, provider, computeUs } = result;
+    const counts = { promptTokens, generatedTokens, provider, computedUs: computeUs, error: '' };
+    // Nobody reads a trial job's answer, and a full content buffer must not count against the version.
+    if (prompt.hash === TRIAL_PROMPT.hash) return { answer: prompt, ...counts };
     // Clients of version 0.1.0 send plain text, and expect an embedding as JSON.
     const isLegacy = output.kind === 'embeddings' && payloadType(this.read(prompt)) === null;
     const plain = isLegacy
@@ -152,7 +160,7 @@ export class InferenceJobs {
       );
     const answer = this.contents.put(bytes);
     if (answer === null) throw new Error("the node's content buffer is full");
-    return { answer, promptTokens, generatedTokens, provider, computedUs: computeUs, error: '' };
+    return { answer, ...counts };
   }
 }
 

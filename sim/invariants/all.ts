@@ -85,6 +85,7 @@ import { RevocationDelayCheck } from './pods/access/revocation-delay.ts';
 import { RunningJobsCheck } from './pods/access/running-jobs.ts';
 import { GrantLimitsCheck } from './pods/access/grant-limits.ts';
 import { UsagePrivacyCheck } from './pods/access/usage-privacy.ts';
+import { CanaryEvidenceCheck } from './models/canary-evidence.ts';
 import { CanaryRolloutCheck } from './models/canary-rollout.ts';
 import { ChunkServingCheck } from './models/chunk-serving.ts';
 import { VersionUpgradeCheck } from './models/version-upgrade.ts';
@@ -219,6 +220,7 @@ const CLASSES = [
   ModelResidencyCheck,
   LastCopyCheck,
   ModelRevocationCheck,
+  CanaryEvidenceCheck,
   CanaryRolloutCheck,
   ChunkServingCheck,
   VersionUpgradeCheck,

@@ -46,7 +46,7 @@ const ASSIGNED: Readonly<Record<string, readonly string[]>> = {
   'seat-recalled': ['seats-filled'],
   'small-council': ['seats-appointed'],
   'right-to-delete': ['pod-slots-shared'],
-  'bad-model': ['models-whole', 'copies-allowed', 'last-copy-kept', 'revoked-not-served'],
+  'bad-model': ['models-whole', 'copies-allowed', 'last-copy-kept', 'revoked-not-served', 'canary-evidence'],
 };
 
 describe('every guarantee is evaluated in a fifth of the seeds of a shipped scenario', function () {

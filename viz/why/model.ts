@@ -1,4 +1,4 @@
-import { because, explain, type Reason } from '../../core/wording/reason.ts';
+import { because, codeOf, explain, type Reason } from '../../core/wording/reason.ts';
 import type { Fact, FrameHeader } from '../../sim/record/frame.ts';
 import type { Histories, ModelHistory } from '../data/histories.ts';
 import { at, groupByReason, listOf } from './format.ts';
@@ -28,6 +28,7 @@ export function explainModel(model: string, histories: Histories, { nodes }: Fra
 function describeStep({ what, why, reason, about, others }: Fact): string {
   switch (what) {
     case 'model-runs':
+      if (codeOf((reason?.args[1] ?? '') as Reason) === 'trial-needs-evidence') return `Still trying ${why}.`;
       return `Started ${why}${about === null ? '' : ` (${about})`}.`;
     case 'model-back':
       return `Rolled back ${why}${about === null ? '' : ` (${about})`}.`;

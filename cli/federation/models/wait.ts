@@ -64,7 +64,10 @@ export function describeWait(model: ListedModel | undefined, holders: number | n
   const progress = `${held} of ${chunks}`;
   if (isRunning && model.runs!.isTrial)
     return model.runs!.isLoaded
-      ? { what: `version ${version} is on trial, which takes half a minute`, progress }
+      ? {
+          what: `version ${version} is on trial until it has answered enough requests or trial jobs`,
+          progress,
+        }
       : { what: `version ${version} is loading for its trial`, progress };
   if (held === chunks)
     return { what: `version ${version} is downloaded, and is waiting for its turn in the rollout`, progress };

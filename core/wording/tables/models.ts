@@ -51,6 +51,8 @@ export const MODELS = {
   'found-on-disk-in-trial': 'it was on disk when the node started, with its canary trial unfinished',
   'rolled-back': (from: string, to: string, cause: string) => `from ${from} to ${to}: ${cause}`,
   'no-earlier-version': 'none: no earlier version is available',
+  'trial-needs-evidence': (requests: number) =>
+    `the rollout waits for trial jobs, because the canary has had too few requests (${requests})`,
   'trial-failures': (failures: number, jobs: number) => `${failures} of ${jobs} jobs failed`,
   'trial-figures': (failures: string, read: number, written: number, ms: number) =>
     `${failures}, ${read} tokens read and ${written} written in ${ms} ms`,

@@ -21,8 +21,11 @@ export interface Releases extends Pick<Habits, 'askHabits'> {
 }
 
 const MAX_RELEASES = 8;
-/** A request rate high enough that every canary node gets trial jobs. */
+/** A request rate high enough that every canary node gets requests. */
 const BUSY = { meanGapUs: 400 * MS_US, deadlineUs: 15 * SECOND_US };
+/** A rate so low that most canaries get no request, and must run trial jobs. */
+const IDLE = { ...BUSY, meanGapUs: 15 * SECOND_US };
+const LOADS = [{}, { askHabits: IDLE }, { askHabits: BUSY }, { askHabits: BUSY }];
 
 /**
  * If a scenario distributes a model, five seeds of six release its versions within seconds of each other. Operators
@@ -64,7 +67,7 @@ export function drawReleases(
     orders: orders.filter((order) => order.atUs < untilUs),
     faults: faults.flatMap((fault) => within(fault, fromUs, untilUs)),
     parameters: drawWaits(draw),
-    ...(canRaiseLoad && workloads.length > 0 && draw(2) > 0 ? { askHabits: BUSY } : {}),
+    ...(canRaiseLoad && workloads.length > 0 ? LOADS[draw(LOADS.length - 1)] : {}),
   };
 }
 

@@ -10,6 +10,7 @@ import {
   MODEL_LOADED,
   SIGN,
   STORE,
+  TRIAL_PROMPT,
   type Infer,
   type Inferred,
   type Store,
@@ -314,7 +315,17 @@ function findDelay(
   const { id, isTrial, isOvertaken, pollFor } = current;
   const isRunning = isTrial && isLoadedAt(machine, id);
   const triedUs = timers.lastUs(world, `${name} tried`, isRunning ? id : '');
-  if (isRunning && (triedUs > machine.node.config.parameters.trialUs || trials.isClear(machine, current)))
+  // After the trial period, the verdict may wait only for a trial job, or for a slot in which to run one.
+  const { jobs } = machine.node.compute!;
+  const mayWait =
+    jobs.length >= machine.spec.slots ||
+    jobs.some(({ want }) => want.prompt.hash === TRIAL_PROMPT.hash) ||
+    (machine.node.affiliation?.leaving ?? null) !== null ||
+    (isRunning && !mayRun(world, machine, id));
+  if (
+    isRunning &&
+    ((triedUs > machine.node.config.parameters.trialUs && !mayWait) || trials.isClear(machine, current))
+  )
     return `does not publish its verdict on ${labelOfVersion(world, id)}`;
   const isWaiting =
     !isTrial && isOvertaken && pollFor !== id && pollFor === findDue(world, machine, name, id);

@@ -1,4 +1,4 @@
-import type { Inferred } from '../../../core/schema/kinds.ts';
+import { TRIAL_PROMPT, type Inferred } from '../../../core/schema/kinds.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -7,6 +7,7 @@ import type { Machine } from '../../world/machine.ts';
 class Trial {
   jobs = 0;
   failures = 0;
+  trialRuns = 0;
   /** Totals over successful jobs. */
   us = 0;
   readTokens = 0;
@@ -35,14 +36,15 @@ export class Trials {
     { answer, computedUs, generatedTokens, failure = null }: Inferred,
   ): void {
     const job = machine.node.compute?.jobs.find((one) => one.isStarted && one.number === number);
-    // R5.3-7: jobs that were stopped, were invalid or ran out of time do not count.
-    if (job === undefined || job.version === '' || (job.stop ?? failure) !== null) return;
+    if (job === undefined || job.version === '') return;
+    const isTrialRun = job.want.prompt.hash === TRIAL_PROMPT.hash;
+    // R5.3-7: requests that were stopped, were invalid or ran out of time do not count.
+    if (!isTrialRun && (job.stop ?? failure) !== null) return;
     const trial = this.of(job.version);
     trial.jobs++;
-    if (answer === null) {
-      trial.failures++;
-      return;
-    }
+    if (isTrialRun) trial.trialRuns++;
+    if (answer === null) trial.failures++;
+    if (answer === null || isTrialRun) return;
     trial.us += computedUs;
     trial.readTokens += job.want.contextTokens;
     trial.writtenTokens += generatedTokens;
@@ -91,7 +93,8 @@ function isWorse(
   before: Trial,
 ): boolean {
   if (shareOf(tried) > shareOf(before) + trialWorsePpm) return true;
-  if (Math.min(tried.jobs, before.jobs) < trialJobs / 2) return false;
+  if (shareOf(tried) === 1_000_000) return true;
+  if (Math.min(tried.jobs - tried.trialRuns, before.jobs - before.trialRuns) < trialJobs / 2) return false;
   const work = Math.max(
     tried.readTokens && tried.readTokens / before.readTokens,
     tried.writtenTokens && tried.writtenTokens / before.writtenTokens,

@@ -1,7 +1,7 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { ActiveVersion } from '../../../core/models/model-state.ts';
-import { BEAT, MODEL_LOADED, type Beat } from '../../../core/schema/kinds.ts';
-import type { ModelLoaded } from '../../../core/schema/model-bodies.ts';
+import { BEAT, CANARY_WAITING, MODEL_LOADED, type Beat } from '../../../core/schema/kinds.ts';
+import type { FindCanary, ModelLoaded } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
@@ -34,6 +34,8 @@ class UpgradeActivity {
   readonly timers = new ConditionTimers();
   /** Consecutive load failures and the end of the backoff, by version. */
   readonly setbacks = new Map<string, { readonly times: number; readonly untilUs: number }>();
+  /** When a canary last reported that it waits for evidence, by version. */
+  readonly awaited = new Map<string, number>();
   /** The versions stored at the last tick. `ran` lists those that were running. */
   held: readonly string[] | null = null;
   ran: readonly string[] = [];
@@ -47,10 +49,12 @@ export class VersionUpgradeCheck extends InternalCheck {
   override readonly subject = 'releases';
   readonly promise =
     'a node fetches, loads, offers and runs the due version as soon as it is its turn and there is room, and drops bad, withdrawn and replaced versions';
-  readonly watches = { handled: [MODEL_LOADED], sent: [BEAT], ticks: true } as const;
+  readonly watches = { handled: [CANARY_WAITING, MODEL_LOADED], sent: [BEAT], ticks: true } as const;
   private readonly activity = new PerBoot(() => new UpgradeActivity());
 
-  override onHandled(world: World, { from, to, body }: Envelope): void {
+  override onHandled(world: World, { kind, from, to, body }: Envelope): void {
+    if (kind === CANARY_WAITING)
+      this.activity.of(world.machines[to]).awaited.set((body as FindCanary).id, world.nowUs);
     if (from >= 0) return;
     const { id, error } = body as ModelLoaded;
     const { setbacks } = this.activity.of(world.machines[to]);
@@ -166,7 +170,7 @@ export class VersionUpgradeCheck extends InternalCheck {
     isHealthy: boolean,
   ): void {
     const { id, previous, isWanted, isTrial, isOvertaken, pollUntilUs } = current;
-    const { timers, setbacks } = this.activity.of(machine);
+    const { timers, setbacks, awaited } = this.activity.of(machine);
     const { pull, registry } = machine.node.models!;
     const due = isHealthy && isWanted && !isTrial ? findDue(world, machine, model, id) : id;
     // A node that was alone polls again when other nodes appear.
@@ -175,7 +179,10 @@ export class VersionUpgradeCheck extends InternalCheck {
     const tries = setbacks.get(due)?.times ?? 0;
     const wish =
       due === id ? '' : `${id} ${due} ${registry.channels.get(model)!.sequence} ${isAlone} ${tries}`;
-    const waitedUs = timers.lastUs(world, `${model} due`, wish);
+    const waitedUs = Math.min(
+      timers.lastUs(world, `${model} due`, wish),
+      world.nowUs - (awaited.get(due) ?? -Infinity) - POLL_AGAIN_US - POLL_US,
+    );
     const isFree = id === '' || due === previous || isProvenAt(machine, model, due);
     const { monoUs } = world.stepper.clockOf(machine);
     const isPolling = monoUs < pollUntilUs;

@@ -1,8 +1,16 @@
 import { expect } from 'chai';
 import * as kinds from '../../../core/schema/kinds.ts';
 import { EXPERIMENTAL } from '../../../core/trust/attestation.ts';
-import { createCluster, pointChannelTo, putOnDisk, release, sendModelNews } from '../../support/publisher.ts';
-import { SECOND_US, type NodeSpec, type Rig } from '../../support/rig.ts';
+import {
+  createCluster,
+  pointChannelTo,
+  putOnDisk,
+  release,
+  sendModelNews,
+  versionAt,
+} from '../../support/publisher.ts';
+import { inEnglish } from '../../support/reasons.ts';
+import { envelopeOf, SECOND_US, type NodeSpec, type Rig } from '../../support/rig.ts';
 import { loadOf } from '../../../core/inference/load.ts';
 import { recordJob } from '../../../core/inference/service-times.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
@@ -73,6 +81,57 @@ describe('canary selection', () => {
     expect(trials(rig)).to.deep.equal([SECOND]);
     rig.advance(20 * SECOND_US);
     expect(trials(rig)).to.deep.equal([SECOND, THIRD]);
+  });
+});
+
+describe('a canary without requests', () => {
+  const versions = (rig: Rig): number[] => NODES.map((name) => versionAt(rig, name));
+
+  it('R7.2-4: passes a version after trial jobs, whose results it sends to nobody', () => {
+    const rig = releaseSecond({});
+    rig.advance(60 * SECOND_US);
+    expect(versions(rig)).to.deep.equal([2, 2, 2, 2]);
+    const runners = rig.sent.filter(({ kind }) => kind === kinds.INFER).map(({ from }) => from);
+    expect(runners).to.deep.equal(Array(20).fill(rig.peer(FIRST)));
+    const replies = [kinds.ANSWER, kinds.WORKING, kinds.REFUSED];
+    expect(rig.sent.filter(({ kind }) => replies.includes(kind))).to.deep.equal([]);
+  });
+
+  it('R7.2-4: rolls back a version whose trial jobs fail', () => {
+    const rig = releaseSecond({});
+    rig.isInferring = false;
+    for (let i = 0; i < 60; i++) {
+      rig.infer(FIRST, 'broken');
+      rig.advance(SECOND_US);
+    }
+    expect(versions(rig)).to.deep.equal([1, 1, 1, 1]);
+  });
+
+  it('R7.2-4: reports that it waits for evidence, and no other canary starts while it lives', () => {
+    const rig = releaseSecond({}, { parameters: { canaryWaitUs: 80 * SECOND_US } });
+    rig.isInferring = false;
+    rig.advance(200 * SECOND_US);
+    expect(trials(rig)).to.deep.equal([FIRST]);
+    expect(rig.station(FIRST).inferring).to.have.length(1);
+    const notes = rig.notes.map(({ body }) => inEnglish((body as kinds.Noted).why ?? ''));
+    expect(notes.filter((note) => note.includes('waits for trial jobs'))).to.have.length(1);
+    rig.crash(FIRST);
+    rig.advance(45 * SECOND_US);
+    expect(versions(rig).slice(1)).to.deep.equal([2, 1, 1]);
+  });
+
+  it('R7.2-4: serves a queued request before its next trial job', () => {
+    const rig = releaseSecond({ slots: 1 });
+    rig.isInferring = false;
+    rig.advance(45 * SECOND_US);
+    rig.deliver(envelopeOf(kinds.RUN, rig.peer('front'), rig.peer(FIRST), rig.want({ model: 'm' })));
+    const prompts = [1, 2, 3].map(() => {
+      const running = rig.station(FIRST).inferring.map(({ body }) => (body as kinds.Infer).prompt.hash);
+      rig.infer(FIRST);
+      rig.pump();
+      return running;
+    });
+    expect(prompts).to.deep.equal([['trial'], ['prompt'], ['trial']]);
   });
 });
 

@@ -329,7 +329,7 @@ describe('rolling out a version', () => {
     rig.advance(15 * SECOND_US);
     const [canary] = trials(rig);
     const { models } = rig.node(canary);
-    const none = { failures: 0, readTokens: 0 };
+    const none = { failures: 0, trialRuns: 0, readTokens: 0 };
     models!.tallies.set(first.id, { ...none, jobs: 40, us: 40_000_000, writtenTokens: 4_000 });
     models!.tallies.set(second.id, { ...none, jobs: 3, us: 30_000_000, writtenTokens: 300 });
     rig.advance(60 * SECOND_US);
@@ -349,7 +349,7 @@ describe('rolling out a version', () => {
       // A token takes 1 ms to read and 10 ms to write.
       const tally = (readTokens: number, writtenTokens: number, slow: number) => {
         const us = (readTokens * 1_000 + writtenTokens * 10_000) * slow;
-        return { jobs: 20, failures: 0, us, readTokens, writtenTokens };
+        return { jobs: 20, failures: 0, trialRuns: 0, us, readTokens, writtenTokens };
       };
       models!.tallies.set(first.id, tally(10_000, 4_000, 1));
       models!.tallies.set(second.id, tally(slowness === 1 ? 80_000 : 11_000, 4_000, slowness));

@@ -29,6 +29,7 @@ const MEMBERS_ONLY = [
   'DISCOVER/handover',
   'ANNOUNCE/handover',
   'ANNOUNCE/canary',
+  'ANNOUNCE/canary-waiting',
   'ANNOUNCE/manifest',
   'ANNOUNCE/wanted',
   'ANNOUNCE/evidence',

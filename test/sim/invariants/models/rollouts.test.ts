@@ -10,6 +10,7 @@ import { ChunkServingCheck } from '../../../../sim/invariants/models/chunk-servi
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { ModelOperatorOrdersCheck } from '../../../../sim/invariants/models/operator-orders.ts';
 import { VersionUpgradeCheck } from '../../../../sim/invariants/models/version-upgrade.ts';
+import { CanaryEvidenceCheck } from '../../../../sim/invariants/models/canary-evidence.ts';
 import { CanaryRolloutCheck } from '../../../../sim/invariants/models/canary-rollout.ts';
 import { FIRST, said, SECOND, createModelWorld } from './model-stage.ts';
 import { US_COMPUTE } from '../stage.ts';
@@ -139,7 +140,9 @@ describe('versions-tried', () => {
 
   it('detects approval that is premature or ignores failures, and rejection of a healthy version', () => {
     const { world, machine, models, two, say, hear, takeUp } = setTrial();
-    machine.node.compute = { jobs: [{ isStarted: true, number: 1, version: two, want: {} }] } as never;
+    machine.node.compute = {
+      jobs: [{ isStarted: true, number: 1, version: two, want: { prompt: {} } }],
+    } as never;
     const judge = (isGood: boolean, jobs: number, failures: number, afterUs = 0): string => {
       takeUp(true);
       for (let i = 0; i < jobs; i++)
@@ -153,5 +156,23 @@ describe('versions-tried', () => {
     expect(judge(true, 20, 3)).to.match(/good although 3 of 20 jobs failed/);
     expect(judge(true, 20, 2), 'a few extra failures are tolerated').to.equal('');
     expect(judge(false, 20, 2)).to.match(/bad although 2 of 20 jobs failed/);
+  });
+});
+
+describe('canary-evidence', () => {
+  it('reports a good verdict until that version has answered a job', () => {
+    const { one, two, other, say, hear } = setScene(new CanaryEvidenceCheck(new Lineage()));
+    const model = modelRecordOf({ verdict: { id: two, judge: other, isGood: true, signature: '' } });
+    const passAfter = (version: string, answer: object | null): string => {
+      say(kinds.INFER, { version }, ACCELERATOR);
+      hear(kinds.INFERRED, { answer }, ACCELERATOR);
+      return say(kinds.STORE, { writes: [{ key: '', record: recordOf({ model }) }] }, DISK);
+    };
+    const violation = 'accepts version 2 of m, which has answered no job';
+    expect([passAfter(one, {}), passAfter(two, null), passAfter(two, {})]).to.deep.equal([
+      violation,
+      violation,
+      '',
+    ]);
   });
 });
