@@ -81,7 +81,7 @@ export function checkProperty(
     `${title}:`,
     ...describeSchedule(scenario, storm),
     'to repeat this run, add this option to checkProperty:',
-    `  replay: '${encodeReplay({ name: scenario.name, storm, failOn })}'`,
+    `  replay: '${encodeReplay(scenario, storm, failOn)}'`,
   ];
   if (options.out !== undefined) {
     const fails = (saved: ResolvedScenario): boolean =>

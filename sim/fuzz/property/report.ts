@@ -32,15 +32,21 @@ export function describeSchedule(scenario: ResolvedScenario, storm: Storm): stri
 export interface Replay {
   /** The scenario's name. */
   readonly name: string;
+  /** The scenario's nodes and clusters to which the schedule refers. */
+  readonly targets: readonly string[];
   readonly storm: Storm;
   readonly failOn: Checks | undefined;
 }
 
-export function encodeReplay(replay: Replay): string {
+export function encodeReplay(scenario: ResolvedScenario, storm: Storm, failOn: Checks | undefined): string {
+  const json = JSON.stringify(storm);
+  const targets = namesOf(scenario).filter((name) => json.includes(JSON.stringify(name)));
+  const replay: Replay = { name: scenario.name, targets, storm, failOn };
   return deflateSync(JSON.stringify(replay)).toString('base64url');
 }
 
-export function decodeReplay(token: string, { name }: ResolvedScenario): Replay {
+export function decodeReplay(token: string, scenario: ResolvedScenario): Replay {
+  const { name } = scenario;
   let replay: Replay;
   try {
     // The zlib format has a checksum, which detects a damaged token.
@@ -50,5 +56,15 @@ export function decodeReplay(token: string, { name }: ResolvedScenario): Replay 
   }
   if (replay.name !== name)
     throw new RangeError(`the replay token belongs to the scenario ${replay.name}, not ${name}`);
+  const names = namesOf(scenario);
+  const missing = replay.targets.filter((target) => !names.includes(target));
+  if (missing.length > 0)
+    throw new RangeError(
+      `the scenario no longer has ${missing.join(', ')}, which the replay token needs; remove the option replay`,
+    );
   return replay;
+}
+
+function namesOf({ nodes, clusters }: ResolvedScenario): string[] {
+  return [...nodes, ...clusters].map(({ name }) => name);
 }

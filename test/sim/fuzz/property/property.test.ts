@@ -123,6 +123,8 @@ describe('checkProperty', function () {
       expect(runs).to.equal(1);
       expect(messageOf(town(), property, { replay: replay.slice(0, -4) })).to.contain('token is invalid');
       expect(messageOf({ ...town(), name: 'city' }, property, { replay })).to.contain('town, not city');
+      const renamed = loadScenarioText(TOWN.replaceAll('lyon', 'nice'), 'town.yaml');
+      expect(messageOf(renamed, property, { replay })).to.contain('no longer has lyon/');
       expect(messageOf(town(), () => fc.pre(false), { replay })).to.contain('nothing was checked');
     });
 
