@@ -56,9 +56,11 @@ async function openTown(names: readonly string[], create: Disguise | null): Prom
     removeFolder(folder);
     expect(failed).to.deep.equal([]);
   };
-  if (await until(knowEachOther, 60_000)) return { target: nodes[0]!, url: prepared[0]!.url, folder, close };
-  await close();
-  return expect.fail('the nodes did not form a cluster');
+  await until(knowEachOther, 60_000).catch(async (error) => {
+    await close();
+    throw error;
+  });
+  return { target: nodes[0]!, url: prepared[0]!.url, folder, close };
 }
 
 /** Inserts a message filter between a node and its transport. */

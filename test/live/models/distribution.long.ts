@@ -19,15 +19,6 @@ import { ask, pilotNode, sleep, until } from '../support/pilot.ts';
 const FRONT = pilotNode('france/front', 'eu/fr', ['gateway', 'index']);
 const QUESTION = { model: MODEL, text: 'Where does the water go?' };
 
-async function untilSo(isSo: () => Promise<boolean>, withinMs = 30_000): Promise<boolean> {
-  const endMs = performance.now() + withinMs;
-  while (performance.now() < endMs) {
-    if (await isSo()) return true;
-    await sleep(100);
-  }
-  return false;
-}
-
 const servedBy = (town: ModelCluster, name: string): number =>
   town.node(name).live.transport.carrier.servedBytes;
 
@@ -38,7 +29,7 @@ async function spread(town: ModelCluster, holders: readonly string[], layers = 1
   await town.publish(holders[0]!, path, versionDescription(1), null);
   for (const name of [...holders, 'puller'])
     expect(
-      await untilSo(async () => (await town.node(name).models.checkVersion(MODEL)).latestVersion === 1),
+      await until(async () => (await town.node(name).models.checkVersion(MODEL)).latestVersion === 1),
     ).to.equal(true);
   for (const name of holders) await town.node(name).models.pullModel(MODEL);
   return readFileSync(path);
@@ -67,7 +58,7 @@ describe('model distribution between live nodes', function () {
       const bytes = await spread(town, holders);
       // Wait until all holders are idle, because a holder that has just served many chunks is tried last.
       const isIdle = (name: string): boolean => town.node(name).live.driver.node.models!.handed === 0;
-      expect(await untilSo(() => Promise.resolve(holders.every(isIdle)))).to.equal(true);
+      expect(await until(() => Promise.resolve(holders.every(isIdle)))).to.equal(true);
       const before = holders.map((name) => servedBy(town, name));
       await town.node('puller').models.pullModel(MODEL);
       const given = holders.map((name, i) => servedBy(town, name) - before[i]!);
@@ -78,7 +69,7 @@ describe('model distribution between live nodes', function () {
       expect(pulledBytes(town, 'puller').equals(bytes)).to.equal(true);
       const isAnswered = async (): Promise<boolean> =>
         (await ask(town.node('front').url, QUESTION)).body['servedBy'] === 'france/puller';
-      expect(await untilSo(isAnswered)).to.equal(true);
+      expect(await until(isAnswered)).to.equal(true);
     } finally {
       await town.close();
     }
@@ -125,7 +116,7 @@ describe('model distribution between live nodes', function () {
       const sequence = { sequence: 1, id: live.driver.node.models!.currents.get(MODEL)!.id };
       await town.publish('two', path, versionDescription(2), sequence);
       await town.publish('one', path, versionDescription(2), null, false);
-      expect(await untilSo(async () => (await town.versionAt('puller')) === 2)).to.equal(true);
+      expect(await until(async () => (await town.versionAt('puller')) === 2)).to.equal(true);
       expect([...live.lies]).to.deep.equal([['france/two', 1]]);
     } finally {
       await town.close();
@@ -248,7 +239,7 @@ describe('model distribution between live nodes', function () {
       const isAt = async (version: number): Promise<boolean> =>
         (await versions()).every((one) => one === version);
       await publish(1);
-      expect(await untilSo(() => isAt(1))).to.equal(true);
+      expect(await until(() => isAt(1))).to.equal(true);
       const outcomes: number[] = [];
       asking = (async () => {
         while (isOpen) {
@@ -271,12 +262,12 @@ describe('model distribution between live nodes', function () {
           return names.every(isBad);
         };
         expect(await until(isKnown, 40_000), `version ${version}`).to.equal(true);
-        expect(await untilSo(() => isAt(1)), `version ${version}`).to.equal(true);
+        expect(await until(() => isAt(1)), `version ${version}`).to.equal(true);
         expect(performance.now() - pointedMs).to.be.lessThan(40_000);
       }
       expect(most).to.equal(1);
       await publish(4);
-      expect(await untilSo(() => isAt(4), 60_000)).to.equal(true);
+      expect(await until(() => isAt(4), 60_000)).to.equal(true);
       for (const name of names) {
         const { models } = town.node(name).live.driver.node;
         const reserved = models!.loads.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);

@@ -150,9 +150,7 @@ describe('an anonymous user port that receives signed frames from earlier client
     const find = { model: 'near', withBridges: false, minTrust: 1, allowedRegions: [] };
     const asked = envelopeOf(FIND, find, { from, origin: from, to: ids.peerOf(gateway.id) });
     own.socket.emit('envelope', ...signed(own, asked, stranger));
-    const isAnswered = await until(() => answers.length > 0, 5_000);
-    own.socket.disconnect();
-    expect(isAnswered).to.equal(true);
+    await until(() => answers.length > 0).finally(() => own.socket.disconnect());
     const [publicKey, n, bytes, signature] = answers[0] as [string, number, Uint8Array, Uint8Array];
     expect(publicKey).to.equal(gateway.publicKey);
     expect(ids.verifyFrame(publicKey, { nonce: own.nonce, n }, bytes, signature)).to.equal(true);

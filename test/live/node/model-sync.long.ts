@@ -36,7 +36,7 @@ async function setUp(): Promise<ModelStage> {
   for (const name of ['first', 'second']) {
     const isKnown = async (): Promise<boolean> =>
       (await town.node(name).models.checkVersion(MODEL)).latestVersion === 1;
-    await untilSo(isKnown);
+    await until(isKnown);
     await town.node(name).models.pullModel(MODEL);
   }
   let isOpen = true;
@@ -52,22 +52,13 @@ async function setUp(): Promise<ModelStage> {
     release,
     isWhole: (name) => town.isWhole(name),
     settle: (promise) => promise,
-    until: (isSo) => untilSo(isSo),
+    until,
     close: async () => {
       isOpen = false;
       await asking;
       await town.close();
     },
   };
-}
-
-async function untilSo(isSo: () => boolean | Promise<boolean>): Promise<boolean> {
-  const endMs = performance.now() + 40_000;
-  while (performance.now() < endMs) {
-    if (await isSo()) return true;
-    await until(() => false, 100);
-  }
-  return false;
 }
 
 testModelSync('live', setUp);

@@ -88,12 +88,12 @@ export class Caller {
     return n;
   }
 
-  /** Returns the next reply to a request that is of the given kind or a refusal, or null after a timeout. */
-  async hear(n: number, kind: number, withinMs = 10_000): Promise<ReceivedMessage | null> {
+  /** Returns the next reply to a request that is of the given kind or a refusal. Rejects on timeout. */
+  async hear(n: number, kind: number, withinMs = 10_000): Promise<ReceivedMessage> {
     const isIt = (one: ReceivedMessage): boolean =>
       one.n === n && (one.kind === kind || one.kind === REFUSED);
     await until(() => this.heard.some(isIt), withinMs);
-    return this.heard.find(isIt) ?? null;
+    return this.heard.find(isIt)!;
   }
 
   /** Resolves to the body of the reply. Rejects on a refusal or a timeout. */
@@ -105,7 +105,6 @@ export class Caller {
     withinMs?: number,
   ): Promise<T> {
     const reply = await this.hear(this.say(kind, body, contents), wanted, withinMs);
-    if (reply === null) throw new Error('the node did not reply');
     if (reply.kind === wanted) return reply.body as T;
     const { code, detail } = reply.body as Refused;
     throw new Error(`${ERROR_CODES[code]}: ${explainReceived(detail)}`);

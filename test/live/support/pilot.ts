@@ -15,6 +15,20 @@ import type { ResolvedNode, ResolvedScenario } from '../../../sim/scenario/resol
 /** Short periods, so that sessions and offers spread within a second. */
 const QUICK = { heartbeatUs: 300_000, sessionUs: 300_000, offersUs: 500_000 };
 
+/** Lengthens the protocol's timeouts, so that a test about something else does not mistake a slow node for a dead one. */
+export function withLongTimeouts(scenario: ResolvedScenario): ResolvedScenario {
+  const timeouts = {
+    ...{ probeUs: 20e6, probeTimeoutUs: 10e6, silentAfterUs: 60e6, sessionSilentUs: 60e6 },
+    ...{ findTimeoutUs: 10e6, silenceUs: 10e6, podSilenceUs: 30e6, podLeaseUs: 60e6 },
+  };
+  return { ...scenario, parameters: { ...scenario.parameters, ...timeouts } };
+}
+
+/** A busy test process may reuse a connection before it notices that the node has closed it as idle. */
+const NO_KEEP_ALIVE = { connection: 'close' };
+/** Default limit on polling. It only ends a test that would otherwise hang. */
+const POLL_LIMIT_MS = 55_000;
+
 /** Builds a pilot node. A compute node gets GPU memory and `models`, and a pod host gets storage. */
 export function pilotNode(
   name: string,
@@ -114,7 +128,7 @@ export interface Reply {
 export async function ask(url: string, body: unknown, headers: Record<string, string> = {}): Promise<Reply> {
   const response = await fetch(`${url}/v1/ask`, {
     method: 'POST',
-    headers: { 'content-type': 'application/json', ...headers },
+    headers: { 'content-type': 'application/json', ...NO_KEEP_ALIVE, ...headers },
     body: typeof body === 'string' ? body : JSON.stringify(body),
   });
   return {
@@ -124,42 +138,51 @@ export async function ask(url: string, body: unknown, headers: Record<string, st
   };
 }
 
+/** Reads until the value satisfies the predicate. On timeout, throws with the last value. */
+async function poll<T>(
+  read: () => T | Promise<T>,
+  isDone: (value: T) => boolean,
+  { what, pauseMs, withinMs }: { what: string; pauseMs: number; withinMs: number },
+): Promise<T> {
+  for (const endMs = performance.now() + withinMs; ; await sleep(pauseMs)) {
+    const isLast = performance.now() > endMs;
+    const value = await read();
+    if (isDone(value)) return value;
+    if (isLast)
+      throw new Error(`waited ${withinMs} ms for ${what}; the last value was ${JSON.stringify(value)}`);
+  }
+}
+
 /** Repeats a request until the reply satisfies the predicate, because discovery takes a moment. */
-export async function askUntil(
+export function askUntil(
   url: string,
   body: unknown,
   isHopedFor: (reply: Reply) => boolean,
-  withinMs = 10_000,
+  withinMs = POLL_LIMIT_MS,
 ): Promise<Reply> {
-  const endMs = performance.now() + withinMs;
-  for (;;) {
-    const reply = await ask(url, body);
-    if (isHopedFor(reply) || performance.now() > endMs) return reply;
-    await sleep(100);
-  }
+  return poll(() => ask(url, body), isHopedFor, { what: String(isHopedFor), pauseMs: 100, withinMs });
 }
 
 /** Returns a node's metric, keyed by label value. An unlabelled metric has the key ''. */
 export async function readMetric(url: string, name: string): Promise<Record<string, number>> {
-  // A busy node may close an idle connection just as it is reused.
-  const text = await (await fetch(`${url}/metrics`).catch(() => fetch(`${url}/metrics`))).text();
+  const text = await (await fetch(`${url}/metrics`, { headers: NO_KEEP_ALIVE })).text();
   const lines = text.matchAll(new RegExp(`^watershed_${name}(?:\\{\\w+="([^"]*)"\\})? (\\S+)$`, 'gm'));
   return Object.fromEntries([...lines].map(([, label, value]) => [label ?? '', Number(value)]));
 }
 
-/** Polls a metric until the predicate holds on every node or the wait times out. Returns the last values. */
-export async function metricsWhen(
+/** Polls a metric until the predicate holds on every node, and returns those values. */
+export function metricsWhen(
   nodes: readonly RunningNode[],
   name: string,
   isHopedFor: (values: Record<string, number>) => boolean,
-  withinMs: number,
+  withinMs = POLL_LIMIT_MS,
 ): Promise<Record<string, number>[]> {
-  const endMs = performance.now() + withinMs;
-  for (;;) {
-    const read = await Promise.all(nodes.map(({ url }) => readMetric(url, name)));
-    if (read.every(isHopedFor) || performance.now() > endMs) return read;
-    await sleep(50);
-  }
+  const read = () => Promise.all(nodes.map(({ url }) => readMetric(url, name)));
+  return poll(read, (all) => all.every(isHopedFor), {
+    what: `${name}: ${isHopedFor}`,
+    pauseMs: 200,
+    withinMs,
+  });
 }
 
 /** Asserts that every journal replays with identical outputs. Call it after all nodes have stopped. */
@@ -187,10 +210,9 @@ export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-export async function until(isSo: () => boolean | Promise<boolean>, withinMs: number): Promise<boolean> {
-  const endMs = performance.now() + withinMs;
-  while (!(await isSo()) && performance.now() < endMs) await sleep(20);
-  return isSo();
+/** Resolves to true once the condition holds, and rejects on timeout. */
+export function until(isSo: () => boolean | Promise<boolean>, withinMs = POLL_LIMIT_MS): Promise<boolean> {
+  return poll(isSo, Boolean, { what: String(isSo), pauseMs: 20, withinMs });
 }
 
 export function isAlive(pid: number): boolean {
