@@ -24,6 +24,8 @@ const MAX_UNSENT_BYTES = 16 * 1024 * 1024;
 const PAUSE_MS = 100;
 const MAX_PAUSE_MS = 2_000;
 const DIAL_TIMEOUT_MS = 3_000;
+/** Further time for a peer that has proved its key. A new handshake would only add to the load that delays it. */
+const GREETING_TIMEOUT_MS = 15_000;
 const CHALLENGE_BYTES = 32;
 /** Release 0.2.0 expects a nonce from both ends of a link. TLS prevents replay, so its value is never used. */
 export const LINK_NONCE = Buffer.alloc(32);
@@ -125,7 +127,8 @@ export class Link {
   private open(address: string): void {
     this.address = address;
     this.attemptedMs = performance.now();
-    const socket = connect(address, new PeerAgent(this.identity, this.peer), this.instance);
+    const agent = new PeerAgent(this.identity, this.peer);
+    const socket = connect(address, agent, this.instance);
     this.socket = socket;
     socket.once('connect_error', (error) => {
       const greeting = greetingIn(error);
@@ -143,7 +146,10 @@ export class Link {
     });
     socket.on('bare', (...frame: unknown[]) => this.events.onFrame(frame));
     this.tunnel = new Tunnel(socket, (stream) => this.events.onStream(stream));
-    this.timer = setTimeout(() => this.openNext(), DIAL_TIMEOUT_MS);
+    this.timer = setTimeout(() => {
+      if (agent.foundId === this.peer) this.timer = setTimeout(() => this.openNext(), GREETING_TIMEOUT_MS);
+      else this.openNext();
+    }, DIAL_TIMEOUT_MS);
   }
 
   /** Schedules a reconnect, first to the address that last worked. */

@@ -2,14 +2,16 @@ import { expect } from 'chai';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { join } from 'node:path';
-import { Server as SocketServer } from 'socket.io';
+import { mock } from 'node:test';
+import { Server as SocketServer, type Socket as ServerSocket } from 'socket.io';
 import { io } from 'socket.io-client';
 import { Encoder } from '../../../core/node/codec.ts';
 import { Envelope } from '../../../core/kernel/envelope.ts';
 import { MANIFEST_WANTED } from '../../../core/schema/kinds.ts';
 import { Contents } from '../../../live/devices/contents.ts';
 import { LiveIds, openIdentity, signHello, type Identity } from '../../../live/base/identity.ts';
-import { dial } from '../../../live/net/link.ts';
+import { OWN_GREETING } from '../../../live/net/greeting.ts';
+import { dial, Link, LINK_NONCE } from '../../../live/net/link.ts';
 import { Transport } from '../../../live/net/transport.ts';
 import { makeFolder, removeFolder, until } from '../support/pilot.ts';
 import { createPeerServer, PeerAgent } from '../../../live/net/peer-tls.ts';
@@ -197,5 +199,38 @@ describe('dialling', function () {
       expect(performance.now() - beganMs).to.be.lessThan(1_000);
     }
     expect(told).to.deep.equal([there.id, there.id, there.id]);
+  });
+
+  it('keeps a connection to a peer that has proved its key, but is slow to greet', async () => {
+    const http = createPeerServer(there);
+    const url = await listen(http);
+    const server = new SocketServer(http, { transports: ['websocket'] });
+    closed.push(() => server.close());
+    const ignore = () => false;
+    const events = {
+      onGreeted: ignore,
+      onConflict: ignore,
+      onFrame: ignore,
+      onStream: ignore,
+      onMet: ignore,
+      onLost: ignore,
+      onUnreached: ignore,
+    };
+    const { mock: timers } = mock.method(globalThis, 'setTimeout');
+    const link = new Link(there.id, here, {} as never, () => [url], events);
+    // Take over the dial timeout, to fire it between the TLS handshake and the greeting.
+    const dialTimer = timers.calls.at(-1)!;
+    timers.restore();
+    clearTimeout(dialTimer.result);
+    try {
+      expect(dialTimer.arguments[1]).to.equal(3_000);
+      const socket = await new Promise<ServerSocket>((resolve) => server.once('connection', resolve));
+      dialTimer.arguments[0]!();
+      socket.emit('nonce', LINK_NONCE, null, OWN_GREETING);
+      await until(() => link.isSpeaking || socket.disconnected);
+      expect(link.isSpeaking).to.equal(true);
+    } finally {
+      link.close();
+    }
   });
 });
