@@ -30,6 +30,8 @@ export class OpenRequests {
       const nowMs = performance.now();
       const lateMs = nowMs - this.tickMs - TICK_MS;
       this.tickMs = nowMs;
+      // The backlog may not have shrunk while the loop was stalled again.
+      this.untilMs += Math.max(0, lateMs);
       if (lateMs < this.lateMs && nowMs < this.untilMs) return;
       this.lateMs = Math.max(0, lateMs);
       this.untilMs = nowMs + this.lateMs;

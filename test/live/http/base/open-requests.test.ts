@@ -3,6 +3,7 @@ import express, { type Response } from 'express';
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { mock } from 'node:test';
 import { arrivalMsOf, OpenRequests } from '../../../../live/http/base/open-requests.ts';
 import { until } from '../../support/pilot.ts';
 
@@ -56,4 +57,23 @@ describe('open requests', () => {
     release();
     await asked;
   });
+});
+
+describe('the estimated wait after a pause of 1.5 s', () => {
+  afterEach(() => mock.reset());
+
+  for (const turnMs of [50, 500])
+    it(`lasts until the backlog can have cleared, if the timer then fires every ${turnMs} ms`, () => {
+      let nowMs = 0;
+      mock.method(performance, 'now', () => nowMs);
+      mock.timers.enable({ apis: ['setInterval'] });
+      const open = new OpenRequests();
+      const waits = [1_550, ...Array(30).fill(turnMs)].map((ms) => {
+        nowMs += ms;
+        mock.timers.tick(50);
+        return open.waitedMs;
+      });
+      open.close();
+      expect(waits).to.deep.equal([...Array(30).fill(1_500), turnMs - 50]);
+    });
 });
