@@ -287,7 +287,8 @@ class LiveFederation implements Federation {
     this.log.info({ node: member.spec.name, process: child.pid }, 'started');
     member.isKilled = false;
     void child.exited.then((inOrder) => {
-      this.recorder.onState(place, 'down');
+      // The recording ends with the nodes' last state, and not with an outage.
+      if (!this.isStopping) this.recorder.onState(place, 'down');
       member.report = null;
       if (this.isStopping || member.isKilled || !child.wasReady) return;
       const reason = child.reason ?? (inOrder ? 'it was told to stop' : 'its process ended');

@@ -41,6 +41,8 @@ export class LiveRecorder {
   private readonly downs = new Set<number>();
   private turns: Omit<MemberChange, 'timeUs'>[] = [];
   private readonly steps = new Map<string, TraceStep[]>();
+  /** The requests that have ended and still wait for notes, with the index of their gateway. */
+  private readonly ended = new Map<EndedTrace, number>();
   private readonly storyDelayMs: number;
   private readonly timer: NodeJS.Timeout;
   private traffic = new Map<string, [number, number, number, number]>();
@@ -99,8 +101,11 @@ export class LiveRecorder {
     this.views[node] = null;
   }
 
+  /** Records the last requests at once. Playback ends at the last frame, so that frame must follow them. */
   close(): void {
     clearInterval(this.timer);
+    for (const [story, node] of this.ended) this.finishStory(node, story);
+    if (Object.keys(this.outcomes).length > 0) this.takeFrame();
   }
 
   private takeState(node: number, state: NodeState): void {
@@ -139,10 +144,12 @@ export class LiveRecorder {
     if (story.servedBy !== null) this.served[story.servedBy]++;
     // The last report may still count this request as open.
     this.opens[node] = Math.max(0, this.opens[node]! - 1);
+    this.ended.set(story, node);
     setTimeout(() => this.finishStory(node, story), this.storyDelayMs).unref();
   }
 
   private finishStory(node: number, story: EndedTrace): void {
+    if (!this.ended.delete(story)) return;
     const { name, cluster } = this.source.header.nodes[node]!;
     const steps = this.steps.get(story.request) ?? [];
     this.steps.delete(story.request);

@@ -27,6 +27,19 @@ function reportOf(opinions: MemberStatus[], pods: NodeView['pods'] = null): Node
 describe('the live recorder', function () {
   this.timeout(10_000);
 
+  it('records a request that ends just before it closes, once', () => {
+    const recorder = new LiveRecorder(HEADER, NAMES);
+    const story = {
+      ...{ request: 'ann/1/1', askedWallUs: recorder.startedWallUs, endedWallUs: recorder.startedWallUs },
+      ...{ model: 'near', outcome: 'OK', servedBy: null, server: 'france/a', detail: '' },
+    } as const;
+    recorder.onMessage(0, { type: 'ended', story, priority: 0, computedUs: 0 });
+    recorder.close();
+    recorder.close();
+    expect(recorder.source.stories.map(({ id }) => id)).to.deep.equal(['france/a/1/1']);
+    expect(recorder.source.frames.map(({ outcomes }) => outcomes)).to.deep.equal([{ OK: 1 }]);
+  });
+
   it('records the majority view of each member, changes to that view, and pod counts', async () => {
     const recorder = new LiveRecorder(HEADER, NAMES);
     const { frames } = recorder.source;

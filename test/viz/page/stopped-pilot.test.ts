@@ -42,6 +42,9 @@ describe('a stopped pilot @browser', function () {
       writeFileSync(join(folder, 'entry.txt'), PROMPT);
       await must(`pod create ${POD} --home eu/fr --encrypt ${asAnn}`);
       await must(`pod write ${POD} ~/entry.txt ${asAnn}`);
+      const { frames } = federation.source;
+      await until(() => frames.at(-1)?.pods?.[0]?.[1] === 1 && frames.at(-1)!.isPriced === true);
+      // The pilot stops directly after these requests, usually before its next frame is due.
       await must(`ask "${PROMPT}" --model near --region eu ${asAnn}`);
       // A key file's name starts with the id of its pod.
       const pods = readdirSync(join(federation.nodes[0]!.folder, 'keys')).flatMap(
@@ -50,9 +53,6 @@ describe('a stopped pilot @browser', function () {
       expect(pods).not.to.have.length(0);
       identifiers.push(...[id, ...pods].map((one) => one.slice(0, 8)));
       await runCommandLine(`ask "${PROMPT}" --model ${POD} --region eu ${asAnn}`, folder);
-      const { source } = federation;
-      const isRecorded = () => source.stories.length >= 2 && source.frames.at(-1)?.pods?.[0]?.[1] === 1;
-      expect(await until(isRecorded, 20_000)).to.equal(true);
     } finally {
       await federation.stop();
     }
