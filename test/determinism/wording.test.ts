@@ -22,7 +22,9 @@ function observe(name: string): { digest: string; bytes: number; english: string
   return { ...seen, digest: simulation.world.digest() };
 }
 
-describe('the wording of reasons', () => {
+describe('the wording of reasons', function () {
+  // A timeout cannot interrupt a synchronous simulation. It could only fail a correct run on a slow machine.
+  this.timeout(0);
   const original = { ...WORDINGS };
   afterEach(() => Object.assign(WORDINGS, original));
 

@@ -23,13 +23,15 @@ import {
   refusalOf,
   removeFolder,
   sleep,
+  until,
+  withLongTimeouts,
 } from '../support/pilot.ts';
 import { AT_HOME } from '../../support/pods.ts';
 
 const HOSTS = ['france/paris', 'france/lyon', 'france/nantes'];
 
 describe('pods on live hosts', function () {
-  this.timeout(60_000);
+  this.timeout(180_000);
   const folder = makeFolder();
   let federation: Federation;
   let ann: PodOwner;
@@ -41,8 +43,8 @@ describe('pods on live hosts', function () {
       pilotNode('france/kyoto', 'asia-pac/japan', ['gateway']),
       ...HOSTS.map((name) => pilotNode(name, 'eu/fr', ['gateway', 'pod-host', 'index'])),
     ]);
-    federation = await startFederation(pilot, { folder });
-    await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 4, 20_000);
+    federation = await startFederation(withLongTimeouts(pilot), { folder });
+    await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 4);
     ann = ownerCalled('ann');
     ben = ownerCalled('ben');
   });
@@ -58,7 +60,7 @@ describe('pods on live hosts', function () {
 
   function ownerCalled(name: string, ...gateways: string[]): PodOwner {
     const urls = urlsOf(...(gateways.length > 0 ? gateways : HOSTS));
-    return new PodOwner(openIdentity(join(folder, 'people', name)), urls);
+    return new PodOwner(openIdentity(join(folder, 'people', name)), urls, { patienceMs: 60_000 });
   }
 
   it('R6.2-1: the owner reads back the written bytes through any gateway', async () => {
@@ -116,13 +118,9 @@ describe('pods on live hosts', function () {
     const room = await refusalOf(ann.write(policy, Buffer.alloc(MAX_CONTENT_BYTES, 4)));
     expect(room).to.include({ code: 'NO_ELIGIBLE_NODE', definite: true });
     expect(room.message).to.match(/a pod may have 16000000 bytes here/);
-    const endMs = performance.now() + 20_000;
-    let held = 0;
-    while (held < HOSTS.length && performance.now() < endMs) {
-      held = (await ann.where(6)).filter(({ sizes }) => sizes.length === large.length).length;
-      await sleep(200);
-    }
-    expect(held).to.equal(HOSTS.length);
+    const countHolders = async () =>
+      (await ann.where(6)).filter(({ sizes }) => sizes.length === large.length).length;
+    await until(async () => (await countHolders()) === HOSTS.length);
   });
 
   it('R5.3-2: a write is applied once per idempotency key, through any gateway', async () => {

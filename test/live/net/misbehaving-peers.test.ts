@@ -33,6 +33,7 @@ import {
   readMetric,
   removeFolder,
   until,
+  withLongTimeouts,
 } from '../support/pilot.ts';
 import { openLegacySocket, signed, type LegacySocket } from '../support/legacy-client.ts';
 import { freePort } from '../../support/free-port.ts';
@@ -57,7 +58,7 @@ const LOAD = {
 
 /** Two misbehaving peers use the protocol: an outsider, and a peer with a member's stolen key. */
 describe('a live cluster among misbehaving peers', function () {
-  this.timeout(60_000);
+  this.timeout(180_000);
   const folder = makeFolder();
   const lost: string[] = [];
   const voices: Pick<LegacySocket, 'socket'>[] = [];
@@ -77,14 +78,17 @@ describe('a live cluster among misbehaving peers', function () {
       pilotNode('france/compute', 'eu/fr', ['compute'], ['near']),
       pilotNode('france/careless', 'eu/fr', ['bridge']),
     ]);
-    federation = await startFederation(pilot, { folder, onLost: (name) => lost.push(name) });
+    federation = await startFederation(withLongTimeouts(pilot), {
+      folder,
+      onLost: (name) => lost.push(name),
+    });
     const careless = federation.nodes[2]!;
     [front, compute] = [federation.nodes[0]!, federation.nodes[1]!];
     ids = new LiveIds([]);
     configOf = (node) => readNodeConfig(configIn(node.folder).node, ids);
     stolen = openIdentity(careless.folder);
     outsider = openIdentity(join(folder, 'outsider'));
-    await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 3, 20_000);
+    await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 3);
     await askUntil(front.url, QUESTION, ({ status }) => status === 200);
   });
 
@@ -135,12 +139,12 @@ describe('a live cluster among misbehaving peers', function () {
       );
     const isSo = (now: Record<string, number>): boolean =>
       Object.entries(rise).every(([reason, count]) => (risen(now)[reason] ?? 0) >= count);
-    const [last] = await metricsWhen([node], metric, isSo, 10_000);
+    const [last] = await metricsWhen([node], metric, isSo);
     expect(risen(last!), `${metric} of ${node.name}`).to.deep.equal(rise);
   }
 
   async function expectUnharmed(): Promise<void> {
-    const seen = await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 3, 10_000);
+    const seen = await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 3);
     expect(seen.map(({ alive, dead }) => [alive, dead])).to.deep.equal(seen.map(() => [3, 0]));
     expect((await ask(front.url, QUESTION)).body['servedBy']).to.equal('france/compute');
   }
@@ -219,7 +223,7 @@ describe('a live cluster among misbehaving peers', function () {
     voice.socket.emit('envelope', ...signed(voice, bytesOf(outsider, compute, RUN, run), outsider, [prompt]));
     const approve = { ticket: 'any', signature: signHash(outsider, 'any') };
     voice.socket.emit('envelope', ...signed(voice, bytesOf(outsider, compute, APPROVE, approve), outsider));
-    expect(await until(() => refusals.length === 2, 5_000)).to.equal(true);
+    expect(await until(() => refusals.length === 2)).to.equal(true);
     // The order of the replies depends on the node's queue.
     expect(refusals).to.have.members([
       'only cluster members may send this message',

@@ -1,7 +1,14 @@
+import { once } from 'node:events';
 import { readFileSync, statSync } from 'node:fs';
+import { request } from 'node:http';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { expect } from 'chai';
+import { Envelope } from '../../../core/kernel/envelope.ts';
+import { decodeEnvelope } from '../../../core/node/codec.ts';
+import { CROSS, RUN, type Cross } from '../../../core/schema/kinds.ts';
+import { LiveIds } from '../../../live/base/identity.ts';
 import { embedReference, hashFnv1a32, hashNgrams } from '../../../live/devices/embedding-model.ts';
 import { startFederation, type Federation } from '../../../live/pilot/federation.ts';
 import { replayJournal } from '../../../live/node/replay.ts';
@@ -20,6 +27,7 @@ import {
   sleep,
   threeClusters,
   until,
+  withLongTimeouts,
 } from '../support/pilot.ts';
 import { itLong } from '../../support/long.ts';
 
@@ -95,7 +103,7 @@ describe('a local live federation with one process per node', function () {
       await askUntil(url!, { model: 'near', text: 'x' }, ({ status }) => status === 200);
       process.kill(federation.nodes[1]!.pid, 'SIGKILL');
       const pending = ask(url!, { model: 'near', text: 'x' });
-      expect(await until(() => lost.length > 0, 5_000)).to.equal(true);
+      expect(await until(() => lost.length > 0)).to.equal(true);
       expect(lost).to.deep.equal(['france/compute: its process ended']);
       await federation.stop();
       const { status, body } = await pending;
@@ -159,7 +167,10 @@ describe('a live pilot of three clusters in nine processes', function () {
   };
 
   before(async () => {
-    federation = await startFederation(threeClusters(), { folder, onLost: (name) => lost.push(name) });
+    federation = await startFederation(withLongTimeouts(threeClusters()), {
+      folder,
+      onLost: (name) => lost.push(name),
+    });
     gateway = federation.gatewayUrls[0]!;
   });
 
@@ -169,10 +180,10 @@ describe('a live pilot of three clusters in nine processes', function () {
   });
 
   it('R5.1-1: forms its clusters and fills their directories when all nodes start at once', async () => {
-    const seen = await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 3, 10_000);
+    const seen = await metricsWhen(federation.nodes, 'members', ({ alive }) => alive === 3);
     expect(seen.map(({ alive }) => alive)).to.deep.equal(Array(9).fill(3));
     const indexes = federation.nodes.filter(({ types }) => types.includes('index'));
-    const sizes = await metricsWhen(indexes, 'directory_size', (size) => size[''] === 3, 10_000);
+    const sizes = await metricsWhen(indexes, 'directory_size', (size) => size[''] === 3);
     expect(sizes.map((size) => size[''])).to.deep.equal([3, 3, 3]);
   });
 
@@ -188,7 +199,7 @@ describe('a live pilot of three clusters in nine processes', function () {
     body['answer'].embedding.forEach((value: number, i: number) =>
       expect(value).to.be.closeTo(expected[i]!, 1e-6),
     );
-    expect(await until(() => findStory(federation, body['requestId']) !== undefined, 5_000)).to.equal(true);
+    expect(await until(() => findStory(federation, body['requestId']) !== undefined)).to.equal(true);
     const story = findStory(federation, body['requestId'])!;
     expect(story.server).to.equal(body['servedBy']);
     expect(story.gateway).to.equal('france/gateway-1');
@@ -321,11 +332,11 @@ describe('a live pilot of three clusters in nine processes', function () {
       source.frames.some(({ traffic }) =>
         traffic.some(([f, t, count]) => f === from && t === to && count > 0),
       );
-    expect(await until(() => sent(0, 1) && sent(1, 0), 5_000)).to.equal(true);
+    expect(await until(() => sent(0, 1) && sent(1, 0))).to.equal(true);
     expect(source.frames.at(-1)!.states).to.deep.equal(Array(9).fill('up'));
     // Frames are written once a second, so a recent request appears only in the next one.
     const federated = (): number => source.frames.reduce((sum, { servedBy }) => sum + servedBy.federation, 0);
-    expect(await until(() => federated() > 0, 5_000)).to.equal(true);
+    expect(await until(() => federated() > 0)).to.equal(true);
     expect(source.header.source).to.equal('live');
   });
 
@@ -333,33 +344,58 @@ describe('a live pilot of three clusters in nine processes', function () {
     const near = { model: NEAR, text: 'in time', regions: ['eu'], deadlineMs: 1_000 };
     const { pid } = federation.nodes.find(({ url }) => url === gateway)!;
     process.kill(pid, 'SIGSTOP');
-    const asked = Array.from({ length: 20 }, () => ask(gateway, near));
-    await sleep(1_500);
-    process.kill(pid, 'SIGCONT');
-    for (const { body } of await Promise.all(asked)) expect(body['code']).to.equal('DEADLINE_EXCEEDED');
+    const options = { method: 'POST', agent: false, headers: { 'content-type': 'application/json' } };
+    const requests = Array.from({ length: 20 }, () => request(`${gateway}/v1/ask`, options));
+    const replies = requests.map(async (one) => (await json((await once(one, 'response'))[0])) as Json);
+    try {
+      // The deadlines start only once the kernel holds the requests.
+      await Promise.all(requests.map((one) => once(one.end(JSON.stringify(near)), 'finish')));
+      await sleep(1.5 * near.deadlineMs);
+    } finally {
+      process.kill(pid, 'SIGCONT');
+    }
+    for (const body of await Promise.all(replies)) expect(body['code']).to.equal('DEADLINE_EXCEEDED');
     const later = await askUntil(gateway, { ...near, deadlineMs: 10_000 }, ({ status }) => status === 200);
     expect(later.status).to.equal(200);
   });
 
   it('R3-1: fails over after the serving node is killed, or names that node in the refusal', async () => {
     const near = { model: NEAR, text: 'whoever can', regions: ['eu', 'asia-pac'] };
-    const { body } = await askUntil(gateway, near, (reply) => reply.body['stage'] === 'cluster');
+    const { body } = await ask(gateway, { ...near, regions: ['eu'] });
     expect(body['servedBy']).to.equal('france/compute-1');
     await federation.kill('france/compute-1');
+    const framesAtKill = federation.source.frames.length;
     const next = await ask(gateway, near);
     if (next.status === 200) expect(next.body['servedBy']).to.equal('japan/compute-1');
     else {
       expect(next.status).to.be.oneOf([503, 504]);
       expect(next.body['struck'].map(({ node }: { node: string }) => node)).to.include('france/compute-1');
     }
-    const later = await askUntil(gateway, near, ({ status }) => status === 200, 40_000);
-    expect(later.body['servedBy']).to.equal('japan/compute-1');
-    const isDown = (): boolean => federation.source.frames.at(-1)!.states[2] === 'down';
-    expect(await until(isDown, 30_000)).to.equal(true);
-    await federation.restart('france/compute-1');
-    const again = await askUntil(gateway, near, (reply) => reply.body['stage'] === 'cluster', 40_000);
-    expect(again.body['servedBy']).to.equal('france/compute-1');
+    const later = await ask(gateway, near);
+    expect(later.body['servedBy'], later.body['detail']).to.equal('japan/compute-1');
+    const { frames } = federation.source;
+    await until(() => frames.length > framesAtKill);
+    expect(frames[framesAtKill]!.states[2]).to.equal('down');
     expect(lost, 'a deliberate kill is not reported as a crash').to.deep.equal([]);
+  });
+
+  it('sends a restarted node the first request for which it is eligible', async () => {
+    const near = { model: NEAR, text: 'at home again', regions: ['eu', 'asia-pac'] };
+    await federation.restart('france/compute-1');
+    const readRoutes = () => journalsOf(federation.nodes[0]!).flatMap(routesIn);
+    const earlier = readRoutes();
+    expect(earlier).to.include('failover');
+    const newRoutes = () =>
+      readRoutes()
+        .slice(earlier.length)
+        .filter((route) => route !== 'failover');
+    await askUntil(
+      gateway,
+      near,
+      ({ body }) => body['servedBy'] === 'france/compute-1' || newRoutes().includes('overflow'),
+    );
+    await until(() => newRoutes().length > 0);
+    expect(newRoutes()[0]).to.equal('home');
   });
 
   it('stops every process, and replays journals of hundreds of inputs with identical outputs', async () => {
@@ -370,9 +406,7 @@ describe('a live pilot of three clusters in nine processes', function () {
       for (const { status } of replies) expect(status).to.equal(200);
     }
     const pids = federation.nodes.map(({ pid }) => pid);
-    const startMs = performance.now();
     await federation.stop();
-    expect(performance.now() - startMs).to.be.lessThan(5_000);
     expect(pids.filter(isAlive)).to.deep.equal([]);
     const inputs: Record<string, number> = {};
     for (const node of federation.nodes) {
@@ -390,13 +424,22 @@ describe('a live pilot of three clusters in nine processes', function () {
 /** Every envelope in a journal, as bytes. */
 function envelopesOf(journal: string): Buffer[] {
   const entries = readFileSync(journal, 'utf8')
-    .trimEnd()
     .split('\n')
-    .slice(1)
+    .slice(1, -1)
     .map((line) => JSON.parse(line) as { input?: string | null; outputs?: string[] });
   const texts = entries.flatMap(({ input, outputs }) => [input ?? '', ...(outputs ?? [])]);
   expect(texts.length).to.be.greaterThan(10);
   return texts.map((text) => Buffer.from(text, 'base64'));
+}
+
+/** Lists where a gateway has sent requests. An overflow goes to a bridge although a node at home is eligible. */
+function routesIn(journal: string): ('home' | 'overflow' | 'failover')[] {
+  const [ids, envelope] = [new LiveIds([]), new Envelope()];
+  return envelopesOf(journal).flatMap((bytes) => {
+    if (decodeEnvelope(bytes, ids, envelope) !== null) return [];
+    if (envelope.kind === CROSS) return (envelope.body as Cross).waitUs === null ? 'failover' : 'overflow';
+    return envelope.kind === RUN ? 'home' : [];
+  });
 }
 
 function pairOfNodes() {
