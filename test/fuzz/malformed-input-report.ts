@@ -24,7 +24,7 @@ const STATES = [
   'waiting for an index node',
   'holding cached outcomes',
 ];
-/** A generous bound on the mean time per input, which catches steps that scan a large structure. */
+/** A generous bound on the mean CPU time per input, which catches steps that scan a large structure. */
 const MAX_MEAN_US = 5_000;
 
 /** Asserts that a run covered every rejection reason, message kind and node state. */

@@ -1,4 +1,3 @@
-import { performance } from 'node:perf_hooks';
 import { expect } from 'chai';
 import { decodeEnvelope, Encoder } from '../../core/node/codec.ts';
 import { Envelope, Outbox } from '../../core/kernel/envelope.ts';
@@ -38,9 +37,9 @@ export interface MalformedInputReport {
  */
 export function fuzzMalformedInput(seed: number, inputs: number): MalformedInputReport {
   const storm = new BorderStorm(seed);
-  const startMs = performance.now();
+  const start = process.cpuUsage();
   for (let i = 0; i < inputs; i++) storm.bring(i);
-  const meanUs = ((performance.now() - startMs) * 1_000) / inputs;
+  const meanUs = process.cpuUsage(start).user / inputs;
   const { refused, receivedOfKind, taken, counted } = storm;
   return { inputs, refused, receivedOfKind, taken, counted, meanUs };
 }
