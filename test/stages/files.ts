@@ -21,12 +21,16 @@ export function expandBraces(pattern: string): string[] {
   return group[1].split(',').flatMap((choice) => expandBraces(pattern.replace(group[0], choice)));
 }
 
+const GLOB_TOKENS: Readonly<Record<string, string>> = { '**/': '(.*/)?', '*': '[^/]*', '.': '\\.' };
+const compiled = new Map<string, RegExp>();
+
 /** Matches a glob pattern. Node 20 has only an experimental function for this. */
 export function matchesPattern(file: string, pattern: string): boolean {
-  const regexes: Record<string, string> = { '**/': '(.*/)?', '*': '[^/]*', '.': '\\.' };
-  return expandBraces(pattern).some((one) =>
-    new RegExp(`^${one.replace(/\*\*\/|[*.]/g, (token) => regexes[token])}$`).test(file),
-  );
+  if (!compiled.has(pattern)) {
+    const source = pattern.replace(/\*\*\/|[*.]/g, (token) => GLOB_TOKENS[token]);
+    compiled.set(pattern, new RegExp(`^(${expandBraces(source).join('|')})$`));
+  }
+  return compiled.get(pattern)!.test(file);
 }
 
 function isListed(file: string, { patterns }: Stage): boolean {

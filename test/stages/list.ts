@@ -53,7 +53,11 @@ export const STAGES: readonly Stage[] = [
   {
     name: 'digests',
     isUntimed: true,
-    patterns: ['scenarios/shipped-scenarios.test.ts', 'docs/quickstart.test.ts'],
+    patterns: [
+      'scenarios/shipped-scenarios.test.ts',
+      'determinism/digests.test.ts',
+      'docs/quickstart.test.ts',
+    ],
   },
   {
     name: 'browser',
@@ -71,11 +75,13 @@ export const STAGES: readonly Stage[] = [
       'cli/simulation/{checks,fast,own-data,profile,report}.test.ts',
       'conformance/{compliance,timeouts}.test.ts',
       'core/{economy/*/properties,node/reachable-state-properties,requests/outcome-properties}.test.ts',
+      'core/{economy/settlement/settlement,governance/councils/council,models/relay}.test.ts',
       'determinism/{checkpoint,compare,part-threads,partition,wording}.test.ts',
       'docs/{residency-study,serving-examples,studies}.test.ts',
       'docs/{api-reference,tutorial}.long.ts',
       '{fuzz,scenarios}/*.test.ts',
       'sim/{aggregate,checks,conform,extensions,faults,fuzz,generators,invariants}/**/*.test.ts',
+      'sim/{devices/queueing,record/council-figures}.test.ts',
       'sim/{malice,people,protocols,run,study}/**/*.test.ts',
       'sim/{scenario/data/*,scenario/fit-profile,world/fast-mode,world/irrelevant-changes}.test.ts',
       'viz/{brief-traces,explorer/*,figures/*,pair/*,why/*}.test.ts',
