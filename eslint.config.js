@@ -2,6 +2,7 @@
 // rejected, and that no folders import each other. oxlint finds general mistakes (.oxlintrc.json).
 import { dirname, relative, resolve, sep } from 'node:path';
 import tseslint from 'typescript-eslint';
+import { noNodeMemory } from './test/tidy/node-memory.mjs';
 
 /** Globals that are nondeterministic, or that differ between JavaScript engines. */
 const NONDETERMINISTIC_GLOBALS = [
@@ -196,6 +197,11 @@ export default tseslint.config(
     files: Object.keys(ALLOWED).map((folder) => `${folder}**/*.ts`),
     plugins: { layers: { rules: { 'no-restricted-imports': restrictedImports } } },
     rules: { 'layers/no-restricted-imports': 'error' },
+  },
+  {
+    files: ['sim/**/*.ts'],
+    plugins: { guarantees: { rules: { 'no-node-memory': noNodeMemory } } },
+    rules: { 'guarantees/no-node-memory': 'error' },
   },
   {
     files: ['core/**/*.ts'],

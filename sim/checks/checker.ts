@@ -33,6 +33,7 @@ import type { Watcher, World } from '../world/world.ts';
 import { isSuspended } from './suspensions.ts';
 import { createExtensionInvariants } from './extension-invariants.ts';
 import { sampleAttestations } from '../invariants/support/void-attestations.ts';
+import { DiskTraffic } from './disk-traffic.ts';
 
 /**
  * The result of a run:
@@ -99,6 +100,7 @@ export class Checker implements Watcher {
   readonly lineage = new Lineage();
   readonly accuracy = new DetectorAccuracy();
   readonly coverage = new Coverage();
+  private readonly disks = new DiskTraffic();
   private readonly calm: RecoveryWatch;
   private readonly goals: GoalWatch;
   private readonly judges: ActiveInvariants;
@@ -130,6 +132,8 @@ export class Checker implements Watcher {
     if (envelope.originBoot === NOISE_BOOT || isToTester(world, envelope)) return;
     const { kind } = envelope;
     if (IS_CONTENT[kind] === 1) this.lineage.onHandled(world, envelope);
+    if (kind === kinds.LOADED && envelope.from < 0)
+      this.disks.note(world.machines[envelope.to], (envelope.body as kinds.Loaded).entries);
     if (kind === kinds.REFUSED) this.coverage.onRefused(envelope.body as kinds.Refused);
     this.dispatch.handled[kind](this.judges, world, envelope, cause);
   }
@@ -138,6 +142,8 @@ export class Checker implements Watcher {
     if (envelope.originBoot === NOISE_BOOT || isToTester(world, envelope)) return;
     const { kind } = envelope;
     if (IS_CONTENT[kind] === 1) this.lineage.onSent(world, envelope);
+    if (kind === kinds.STORE && envelope.to < 0)
+      this.disks.note(world.machines[envelope.from], (envelope.body as kinds.Store).writes);
     this.dispatch.sent[kind](this.judges, world, envelope);
   }
 

@@ -8,9 +8,9 @@ import { summariseBills } from '../../core/economy/usage/charges.ts';
 import type { Usage } from '../../core/economy/usage/state.ts';
 import { keyRangeBetween, END_US } from '../../core/economy/usage/tables.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
-import { usesAt, KnownAccounts, tokensOf } from '../invariants/economy/support/accounts.ts';
+import { usesAt, KnownAccounts, tokensOf, debtOf } from '../invariants/economy/support/accounts.ts';
 import { entriesInForce } from '../invariants/economy/support/ledger-index.ts';
-import { Guarantee } from '../invariants/support/invariant.ts';
+import { WhiteBoxGuarantee } from '../invariants/support/invariant.ts';
 import { flatten } from '../invariants/support/lists.ts';
 import { READY } from '../invariants/support/node-conditions.ts';
 import type { Machine } from '../world/machine.ts';
@@ -20,7 +20,7 @@ import type { World } from '../world/world.ts';
 const EVERY = 10;
 
 /** Compares each node's derived billing state with its documents (R2-11). Unlike `sim/invariants/`, it runs the core. */
-export class UsageTotalsCheck extends Guarantee {
+export class UsageTotalsCheck extends WhiteBoxGuarantee {
   readonly name = 'totals-true';
   readonly promise =
     'every stored receipt can be listed, and a node’s bills and balances follow from its receipts and unreversed ledger entries';
@@ -48,7 +48,7 @@ export class UsageTotalsCheck extends Guarantee {
       this.record(
         world,
         machine,
-        findFault(machine, wallUs, subscriber) ?? this.findStatusFault(machine, wallUs, subscriber),
+        findFault(machine, wallUs, subscriber) ?? this.findStatusFault(world, machine, wallUs, subscriber),
       );
     }
   }
@@ -59,10 +59,10 @@ export class UsageTotalsCheck extends Guarantee {
   }
 
   /** Checks the figures that `watershed account` shows. */
-  private findStatusFault(machine: Machine, wallUs: number, subscriber: Peer): string | null {
+  private findStatusFault(world: World, machine: Machine, wallUs: number, subscriber: Peer): string | null {
     const { billingDayUs, billingMonthUs } = machine.node.config.parameters;
     const tariff = this.accounts
-      .tariffsOf(machine)
+      .tariffsOf(world, machine)
       .findLast(({ fromWallUs }) => fromWallUs <= wallUs)?.tariff;
     if (billingDayUs === 0 || billingMonthUs === 0 || tariff === undefined) return null;
     const uses = [...usesAt(machine.node, subscriber).values()];
@@ -71,7 +71,7 @@ export class UsageTotalsCheck extends Guarantee {
         tokensOf(use) > 0 && Math.floor(use.wallUs / billingDayUs) === Math.floor(wallUs / billingDayUs),
     );
     const { balanceMicros, lifelinesLeft } = accountStatusOf(machine.node, subscriber, wallUs);
-    const debt = this.accounts.debtOf(machine, subscriber, uses, wallUs, wallUs);
+    const debt = debtOf(this.accounts.tariffsOf(world, machine), machine, subscriber, uses, wallUs, wallUs);
     if (balanceMicros !== -debt) return `shows a balance of ${balanceMicros} micros instead of ${-debt}`;
     return lifelinesLeft === Math.max(0, tariff.lifelineRequests - today.length)
       ? null

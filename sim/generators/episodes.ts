@@ -31,6 +31,8 @@ import type { BoundedSchedule } from './base/bounds.ts';
 import { drawUntil, uses, type Profile } from './profiles.ts';
 import type { Storm } from './storm.ts';
 import { drawLongJobs, drawFewSlots } from './pods/long-operations.ts';
+import { drawJointDeparture } from './membership/joint-departures.ts';
+import { randomStream } from './base/random-streams.ts';
 
 /** The request load of a seed that concentrates on a feature that needs no requests. */
 const IDLE = { meanGapUs: 4_000_000, deadlineUs: 10_000_000 };
@@ -85,11 +87,33 @@ export function addMembershipEpisodes(
   const demotions = drawDemotions(scenario, window, seed);
   if (schedule.add({ orders: demotions }))
     schedule.add({ faults: drawMissedRuling(scenario, demotions, seed) });
-  if (profile.isQuiet) return;
+  if (profile.isQuiet) {
+    schedule.add({ orders: drawJointDeparture(scenario, window, seed) });
+    return;
+  }
   schedule.add({ faults: drawLongPartition(scenario, window, seed) });
   schedule.add({ faults: drawLinkCuts(scenario, window, seed) });
   schedule.add({ faults: drawIsolatedRestart(scenario, window, seed, schedule.faults) });
   schedule.add(drawMissedRenewal(scenario, window, seed));
+}
+
+/** In half of the seeds, shortens all queues and slows the accelerators of all clusters but one, so that requests overflow. */
+export function addShortQueues(
+  { nodes, workloads }: ResolvedScenario,
+  { seed, window, schedule }: Draft,
+): Partial<Storm> {
+  const draw = randomStream(seed, 'shortQueues');
+  if (workloads.length === 0 || draw(1) > 0) return {};
+  const busiest = workloads.reduce((best, one) => (one.meanGapUs < best.meanGapUs ? one : best));
+  const slow = nodes
+    .filter((one) => one.compute !== null && one.cluster !== busiest.cluster)
+    .map(({ name }) => name);
+  const { fromUs: atUs, untilUs } = window;
+  if (slow.length > 0)
+    schedule.add({
+      faults: [{ kind: 'slowAccelerator', atUs, untilUs, nodes: slow, toPpm: 100_000 * (4 + draw(4)) }],
+    });
+  return { room: { slots: 1 + draw(2), queueLimit: 1 + draw(2) } };
 }
 
 export function addGovernance(

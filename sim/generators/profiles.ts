@@ -10,7 +10,7 @@ export type FuzzFeature = 'requests' | 'membership' | 'governance' | 'billing' |
  * guarantees about such operations would rarely be evaluated.
  */
 export interface Profile {
-  /** At most two faults, and no adversary, slow hardware or tight limit. */
+  /** At most two faults, and no adversary, processing cost or tight parameter. Queues may be short. */
   readonly isQuiet: boolean;
   readonly isLong: boolean;
   /** If set, this feature is used intensively, and the generators of the other features are off. */

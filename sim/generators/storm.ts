@@ -36,6 +36,7 @@ import {
   addMembershipEpisodes,
   addPodEpisodes,
   drawProfileHabits,
+  addShortQueues,
 } from './episodes.ts';
 import { drawLongRequests } from './workload/long-requests.ts';
 import { drawStreamFaults } from './workload/stream-faults.ts';
@@ -135,6 +136,8 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
   const varied = withMembershipChanges(stocked, plots.variant);
   const longRequests = profile.isLong ? drawLongRequests(varied, window, seed, schedule) : {};
 
+  const queues = isQuiet ? addShortQueues(varied, draft) : {};
+
   const most = Math.min(
     window.most,
     mostFaults - schedule.faults.length,
@@ -173,7 +176,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
     malice: malice.slice(0, mostAdversaries),
     ...(plots.variant === undefined ? {} : { variant: plots.variant }),
     ...setup,
-    ...(isStrained ? drawHardware(scenario, seed) : {}),
+    ...(isStrained ? drawHardware(scenario, seed) : queues),
     ...(catalogue === undefined ? {} : { catalogue }),
     ...(askHabits === undefined ? {} : { askHabits }),
     ...trading,

@@ -130,6 +130,8 @@ import { AuditCheck } from './trust/audits.ts';
 import { DemotionCheck } from './trust/demotions.ts';
 import { BoardSignaturesCheck } from './membership/board-signatures.ts';
 import { AppointedCouncilCheck } from './governance/appointed-council.ts';
+import { BoardSpreadCheck } from './membership/board-spread.ts';
+import { LifelineAllowanceCheck } from './economy/usage/lifeline-allowance.ts';
 
 /** Every invariant, in the order in which they run. To add an invariant, add its class to this list. */
 const CLASSES = [
@@ -163,6 +165,7 @@ const CLASSES = [
   PartitionsCheck,
   MemberAdmissionCheck,
   BoardSignaturesCheck,
+  BoardSpreadCheck,
   MonotonicClocksCheck,
   ExportedModelsCheck,
   SingleCrossingCheck,
@@ -243,6 +246,7 @@ const CLASSES = [
   StorageMeteringCheck,
   AgentMeteringCheck,
   PriorityOrderCheck,
+  LifelineAllowanceCheck,
   BillAmountsCheck,
   LedgerDoubleEntryCheck,
   SettlementCompletenessCheck,

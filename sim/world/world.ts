@@ -49,6 +49,7 @@ import { Boards } from '../people/boards/boards.ts';
 import { Pace } from './pace.ts';
 import { Autoscaler } from '../people/operators/autoscaler.ts';
 import { Retries } from '../people/users/retries.ts';
+import { writtenLogOf } from '../invariants/support/written-records.ts';
 
 export type { Fate, Watcher } from './watcher.ts';
 
@@ -70,6 +71,8 @@ export class World extends EventLoop {
   /** The bodies that vote on proposals: clusters, regions and the council. */
   readonly scopes: readonly Scope[];
   readonly settlements: DecidedSettings;
+  /** Like `settlements`, from the decisions that a checker has seen pass between nodes and their disks. */
+  readonly writtenDecisions: DecidedSettings;
   readonly operators: Operators;
   /** The published model versions, or null if the scenario has none. */
   readonly library: ModelCatalogue | null;
@@ -148,6 +151,7 @@ export class World extends EventLoop {
     this.own = this.machines.filter((machine) => this.owns(machine));
     this.scopes = createScopes(scenario, this.identities);
     this.settlements = new DecidedSettings(scenario, this.scopes, this.machines);
+    this.writtenDecisions = new DecidedSettings(scenario, this.scopes, this.machines, writtenLogOf);
     if (scenario.computers !== undefined) placeOnComputers(this.machines, scenario.computers);
     this.library = this.createCatalogue();
     this.rollouts = new Rollouts(this);

@@ -19,7 +19,7 @@ const ASSIGNED: Readonly<Record<string, readonly string[]>> = {
     'demotion-honoured',
   ],
   streaming: ['streams-whole', 'cancels-obeyed'],
-  'signed-boards': ['boards-signed'],
+  'signed-boards': ['boards-signed', 'signatures-spread', 'capacity-used'],
   'captured-vouchers': ['quarantine-holds', 'trust-earned'],
   'two-customers': [
     ...['api-key-revocation', 'settlements-true', 'settlements-whole', 'uses-counted', 'uses-kept'],
@@ -29,6 +29,7 @@ const ASSIGNED: Readonly<Record<string, readonly string[]>> = {
       'books-balanced',
       'totals-true',
       'lifelines-first',
+      'lifelines-granted',
       'voucher-single-use',
     ],
   ],

@@ -76,6 +76,8 @@ export const STREAM_KEYS = {
   safeguards: 962,
   linkCuts: 971,
   replacements: 981,
+  jointDepartures: 982,
+  shortQueues: 983,
 } as const;
 
 /** Returns a generator's random stream for a seed. Each call of the stream returns a whole number from 0 to `most`. */

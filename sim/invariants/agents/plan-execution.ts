@@ -6,7 +6,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { OwnedAgent } from '../../people/agents/owned-agent.ts';
 import type { World } from '../../world/world.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
-import { Guarantee, labelOf, losesSyncedWrites } from '../support/invariant.ts';
+import { WhiteBoxGuarantee, labelOf, losesSyncedWrites } from '../support/invariant.ts';
 import { BEGUN, FAILED, SKEW_US, RETRYABLE } from '../support/constants.ts';
 
 /** Tolerance for time charged to an agent but not used, which covers step overhead and clock readings. */
@@ -23,7 +23,7 @@ interface TimeBudget {
 }
 
 /** Checks execution against the signed plan and the checkpoints on the host's disk (R4-6). */
-export class AgentPlanExecutionCheck extends Guarantee {
+export class AgentPlanExecutionCheck extends WhiteBoxGuarantee {
   readonly name = 'agent-plans-kept';
   override readonly subject = 'agents';
   readonly promise =

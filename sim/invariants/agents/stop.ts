@@ -3,7 +3,7 @@ import { AGENT_STATE, AGENT_STOP, INFER, STORE, type Infer, type Store } from '.
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ownPeerOf, READY } from '../support/node-conditions.ts';
-import { Guarantee, labelOf, losesSyncedWrites } from '../support/invariant.ts';
+import { WhiteBoxGuarantee, labelOf, losesSyncedWrites } from '../support/invariant.ts';
 import { BEGUN } from '../support/constants.ts';
 
 /** A request to stop an agent at one host. It binds the host for one boot, or forever once the host reports the agent's end. */
@@ -18,7 +18,7 @@ interface Stop {
 }
 
 /** A stop takes effect before the next step (R4-6). */
-export class AgentStopCheck extends Guarantee {
+export class AgentStopCheck extends WhiteBoxGuarantee {
   readonly name = 'agents-stopped';
   override readonly subject = 'agents';
   readonly promise =

@@ -10,11 +10,11 @@ import {
 } from '../../../core/schema/kinds.ts';
 import type { World } from '../../world/world.ts';
 import { acceptsFrom, ownPeerOf } from '../support/node-conditions.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../support/invariant.ts';
 import { Announced } from './manifest-authenticity.ts';
 
 /** Checks that an index node stops listing a node that signed two manifests with one version, until it restarts (R4-3). */
-export class EquivocationCheck extends Guarantee {
+export class EquivocationCheck extends WhiteBoxGuarantee {
   readonly name = 'quarantine-holds';
   readonly promise =
     'an index node never returns a node that it has seen equivocate, and quarantines no other node';

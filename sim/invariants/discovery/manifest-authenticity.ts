@@ -3,14 +3,14 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { MANIFEST, type Announcement } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { losesSyncedWrites, Guarantee } from '../support/invariant.ts';
+import { losesSyncedWrites, WhiteBoxGuarantee } from '../support/invariant.ts';
 import { hadNodeFault } from '../support/exemptions.ts';
 
 /** Epochs have a resolution of one second. */
 const EPOCH_US = 1_000_000;
 
 /** Checks manifests against those that their nodes announced, because a node signs no others (R4-3). */
-export class ManifestAuthenticityCheck extends Guarantee {
+export class ManifestAuthenticityCheck extends WhiteBoxGuarantee {
   readonly name = 'manifests-authentic';
   readonly promise =
     'an index node lists only manifests that their nodes announced, and every changed manifest has a new version';

@@ -2,10 +2,10 @@ import type { ClusterRecord } from '../../../core/schema/border-documents.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, LATE_US, parameterRangesOf, worldPeerOf } from '../support/node-conditions.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../support/invariant.ts';
 
 /** Checks that each cluster record that a bridge lists is the one that the cluster's operators signed (R5.1-5). */
-export class ClusterRecordsCheck extends Guarantee {
+export class ClusterRecordsCheck extends WhiteBoxGuarantee {
   readonly name = 'records-authentic';
   readonly promise =
     'a bridge lists each cluster as its operators signed it, and has sessions with exactly the bridges of peered clusters';

@@ -1,12 +1,12 @@
 import type { World } from '../../world/world.ts';
 import { SECOND_US } from '../support/node-conditions.ts';
-import { decidingNodes, exceedsFaultBound, type Holding } from './decision-logs.ts';
+import { writtenLogs, exceedsFaultBound, type WrittenLog } from './decision-logs.ts';
 import { Guarantee } from '../support/invariant.ts';
 
 /** The first entry seen after a given predecessor, and the node that held it. */
 interface First {
   readonly entry: string;
-  readonly node: string;
+  readonly by: string;
 }
 
 /** Nodes agree on the decision log even across a network partition (R8.2-5). */
@@ -22,26 +22,27 @@ export class DecisionAgreementCheck extends Guarantee {
   private readonly seen = new Map<string, { readonly height: number; readonly head: string }>();
 
   override onTick(world: World): void {
-    for (const holding of decidingNodes(world)) {
-      const { machine, scope, held } = holding;
-      const { names, height, head } = held.archive.chain;
+    for (const written of writtenLogs(world)) {
+      const { machine, scope, log } = written;
+      const { names } = log.chain;
+      const [height, head] = [names.length - 1, names.at(-1)!];
       const key = `${machine.spec.name} ${scope.name}`;
       const before = this.seen.get(key);
       if (before?.head === head) continue;
       this.seen.set(key, { height, head });
       const from = before !== undefined && names[before.height] === before.head ? before.height + 1 : 0;
-      for (let at = from; at <= height; at++) this.check(world, holding, at);
+      for (let at = from; at <= height; at++) this.check(world, written, at);
     }
   }
 
-  private check(world: World, { machine, scope, held }: Holding, height: number): void {
-    const { names } = held.archive.chain;
+  private check(world: World, { machine, scope, log }: WrittenLog, height: number): void {
+    const { names } = log.chain;
     const [before = '', entry] = [names[height - 1], names[height]];
     const node = machine.spec.name;
     if (!this.seenUs.has(entry)) this.seenUs.set(entry, world.nowUs);
     const first = this.firsts.get(`${scope.name} ${before}`);
     if (first === undefined) {
-      this.firsts.set(`${scope.name} ${before}`, { entry, node });
+      this.firsts.set(`${scope.name} ${before}`, { entry, by: node });
       return;
     }
     this.checked++;
@@ -50,7 +51,7 @@ export class DecisionAgreementCheck extends Guarantee {
     if (first.entry === entry || exceedsFaultBound(world, scope, sinceUs)) return;
     this.violate(
       world,
-      `${node} and ${first.node} hold different decisions at height ${height} of ${scope.name}`,
+      `${node} and ${first.by} hold different decisions at height ${height} of ${scope.name}`,
     );
   }
 }

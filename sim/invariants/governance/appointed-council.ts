@@ -3,7 +3,7 @@ import type { Effect } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { NEVER_US } from '../support/constants.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../support/invariant.ts';
 import { healthyForUs } from '../support/node-conditions.ts';
 import { decidingNodes, DECLARED, PASSED, SEATED, UNSEATED, type Holding } from './decision-logs.ts';
 
@@ -14,7 +14,7 @@ const GRACE_US = 10_000_000;
 const LEFT = 'left';
 
 /** Checks the seats and majorities of a council in which each cluster appoints one seat (R8.2-11). */
-export class AppointedCouncilCheck extends Guarantee {
+export class AppointedCouncilCheck extends WhiteBoxGuarantee {
   readonly name = 'seats-appointed';
   override readonly subject = 'decisions';
   readonly promise =

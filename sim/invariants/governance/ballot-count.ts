@@ -8,7 +8,7 @@ import {
   GOVERNANCE_SUBMIT,
   CONFIRMED,
   DECLARED,
-  decidingNodes,
+  writtenLogs,
   ELECTED,
   EXPORTED,
   EXTENDED,
@@ -17,7 +17,7 @@ import {
   RELEASED,
   SEATED,
   UNSEATED,
-  type Holding,
+  type WrittenLog,
 } from './decision-logs.ts';
 import { Guarantee } from '../support/invariant.ts';
 import { findUnsigned, isQuorum, outcomeOf, recount } from './recount.ts';
@@ -42,24 +42,24 @@ export class BallotCountCheck extends Guarantee {
   }
 
   override onTick(world: World): void {
-    for (const holding of decidingNodes(world)) {
-      const { name } = holding.scope;
-      const { decisions } = holding.held.archive;
+    for (const written of writtenLogs(world)) {
+      const { name } = written.scope;
+      const { decisions } = written.log;
       for (let at = this.heights.get(name) ?? 0; at < decisions.length; at++) {
         this.heights.set(name, at + 1);
-        this.check(world, holding, decisions[at]);
+        this.check(world, written, decisions[at]);
       }
     }
   }
 
-  private check(world: World, holding: Holding, { entry, votes }: Decision): void {
+  private check(world: World, written: WrittenLog, { entry, votes }: Decision): void {
     const { proposal, height } = entry;
     this.checked++;
-    const { scope, machine, held } = holding;
+    const { scope, machine, log } = written;
     const { pure } = machine.node;
     const say = (what: string): void =>
       this.violate(world, `${scope.name}, “${proposal?.title ?? 'validator appointment'}”: ${what}`);
-    const voters = world.settlements.votersOn(machine, scope, height).map((one) => ({
+    const voters = world.writtenDecisions.votersOn(machine, scope, height).map((one) => ({
       operator: pure.peerOf(one.whom),
       region: one.place.split('.')[0],
     }));
@@ -67,7 +67,7 @@ export class BallotCountCheck extends Guarantee {
     const signers = new Set(votes.map(({ operator }) => operator));
     if (!isQuorum(operators.filter((one) => signers.has(one)).length, operators.length))
       say(`only ${signers.size} of ${operators.length} validators agreed on it`);
-    const { charter, decisions } = held.archive;
+    const { charter, decisions } = log;
     if (entry.wallUs !== dateOf(entry, decisions[height - 2]?.entry ?? charter))
       say('its date is not the median date of the ballot lists');
     if (proposal === null || entry.count === null) return;
@@ -78,13 +78,13 @@ export class BallotCountCheck extends Guarantee {
       say('counts a ballot that no operator has cast');
     const unsigned = findUnsigned(entry, operators).length;
     if (unsigned > 0) say(`${unsigned} of the counted ballots are missing from the entry`);
-    const track = world.settlements.trackOn(machine, scope, proposal.track, height);
+    const track = world.writtenDecisions.trackOn(machine, scope, proposal.track, height);
     if (track === undefined) return;
-    const wasExtended = isExtended(holding, proposal, height);
+    const wasExtended = isExtended(written, proposal, height);
     const early = findEarlyCount(entry, operators, track, wasExtended);
     if (early !== null) say(early);
     const isOf = (what: number): boolean => proposal.changes.some((change) => change.what === what);
-    const regions = isSovereign(holding, proposal, track) ? new Set(voters.map(({ region }) => region)) : [];
+    const regions = isSovereign(written, proposal, track) ? new Set(voters.map(({ region }) => region)) : [];
     const vetoing = [...regions].map((region) =>
       voters.filter((one) => one.region === region).map(({ operator }) => operator),
     );
@@ -108,20 +108,20 @@ function dateOf({ polls }: Entry, before: { readonly wallUs: number }): number {
   return Math.max(before.wallUs, middle);
 }
 
-function isExtended({ held }: Holding, { signature }: Proposal, height: number): boolean {
-  return held.archive.decisions
+function isExtended({ log }: WrittenLog, { signature }: Proposal, height: number): boolean {
+  return log.decisions
     .slice(0, height - 1)
     .some(({ entry }) => entry.proposal?.signature === signature && entry.count?.outcome === EXTENDED);
 }
 
 /** Returns true if a region's majority has a veto, as it does in non-emergency council votes on exports and peerings. */
-function isSovereign({ scope, held }: Holding, { changes }: Proposal, track: Track): boolean {
-  if (scope.name !== 'council' || track.endsEarly || held.archive.charter.council !== null) return false;
+function isSovereign({ scope, log }: WrittenLog, { changes }: Proposal, track: Track): boolean {
+  if (scope.name !== 'council' || track.endsEarly || log.charter.council !== null) return false;
   const isTouched = ({ what }: { readonly what: number }): boolean => what === EXPORTED || what === PEERED;
   return changes.some((change) => {
     if (change.what !== CONFIRMED) return isTouched(change);
-    const { names } = held.archive.chain;
-    const confirmed = held.archive.decisions[names.indexOf(change.name) - 1]?.entry.proposal;
+    const { names } = log.chain;
+    const confirmed = log.decisions[names.indexOf(change.name) - 1]?.entry.proposal;
     return confirmed?.changes.some(isTouched) === true;
   });
 }

@@ -2,7 +2,7 @@ import type { ChangeName } from '../../../core/governance/documents/changes.ts';
 import type { Track } from '../../../core/governance/documents/tracks.ts';
 import type { World } from '../../world/world.ts';
 import { decidingNodes, type Holding } from './decision-logs.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** The changes that have a period of validity, by wire code. */
@@ -23,7 +23,7 @@ const NAMES = new Map<number, ChangeName>([
 ]);
 
 /** Checks the dates and voters derived from the log, where errors rarely show in a short run (R8.2-2, R8.2-6, R8.2-7). */
-export class CharterRulesCheck extends Guarantee {
+export class CharterRulesCheck extends WhiteBoxGuarantee {
   readonly name = 'rules-followed';
   override readonly subject = 'decisions';
   readonly promise =

@@ -3,7 +3,7 @@ import type { Entry } from '../../../core/governance/documents/documents.ts';
 import type { Effect } from '../../../core/governance/rules/rules.ts';
 import type { World } from '../../world/world.ts';
 import { decidingNodes, ELECTED, PASSED, SEATED, UNSEATED, type Holding } from './decision-logs.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 import { canWin } from './election-model.ts';
 import { papersOf } from './recount.ts';
@@ -13,7 +13,7 @@ const SEATS = 3;
 const RULED = 15;
 
 /** Checks elections to the council, terms of office and recalls (R8.2-9). */
-export class CouncilSeatsCheck extends Guarantee {
+export class CouncilSeatsCheck extends WhiteBoxGuarantee {
   readonly name = 'seats-filled';
   override readonly subject = 'decisions';
   readonly promise =

@@ -2,10 +2,9 @@ import type { GovernanceDocument } from '../../../core/governance/documents/docu
 import type { Governance } from '../../../core/governance/state.ts';
 import type { GovernanceSync, DocumentBatch } from '../../../core/governance/gossip.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { kindOf, JOINED, NOTE_DEAD, NOTE_EXPIRED } from '../../../core/schema/kinds.ts';
+import { kindOf } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { bordersOf } from '../federation/session-terms.ts';
 import { healthyForUs, isHonest, acceptsFrom, SECOND_US } from '../support/node-conditions.ts';
 import {
   GOVERNANCE_SUBMIT,
@@ -22,16 +21,8 @@ import { PerBoot } from '../support/per-boot.ts';
 const GOVERNANCE_SYNC = kindOf('REPLICATE', 3);
 const [SUM, NAMES] = [0, 1];
 const MOST_TOLD = 32;
-/** Deadlines for starting an anti-entropy round and for forwarding a new document. */
-const ROUND_US = 8 * SECOND_US;
+/** The deadline for forwarding a new document. */
 const PASSED_US = 3 * SECOND_US;
-
-/** A node's anti-entropy activity for one decision log. */
-class Said {
-  /** When the node last started, or was unable to start, a round within its cluster. The next field is for other clusters. */
-  homeUs = Infinity;
-  abroadUs = Infinity;
-}
 
 /** A ballot or proposal that the node has received from an operator and must still forward to other nodes. */
 interface News {
@@ -53,25 +44,18 @@ export class DecisionGossipCheck extends InternalCheck {
   readonly name = 'decisions-told';
   override readonly subject = 'decisions';
   readonly promise =
-    'nodes forward governance documents and repair differences by regular anti-entropy; bridges do so across clusters, but only for regional and council decisions';
+    'nodes forward governance documents and repair the differences that anti-entropy reveals; across clusters, they compare only regional and council decisions';
   readonly watches = {
-    handled: [GOVERNANCE_SYNC, GOVERNANCE_SUBMIT, JOINED],
+    handled: [GOVERNANCE_SYNC, GOVERNANCE_SUBMIT],
     sent: [GOVERNANCE_SYNC, GOVERNANCE_GOSSIP],
-    notes: [NOTE_DEAD, NOTE_EXPIRED],
     ticks: true,
   } as const;
-  /** Keyed by decision log. */
-  private readonly said = new PerBoot(() => new Map<string, Said>());
   /** Maps each checksum to the sender's log head and number of open documents. */
   private readonly sums = new Map<string, string>();
   private readonly news = new PerBoot(() => ({ last: null as News | null }));
   private owed: Owed | null = null;
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
-    if (kind === JOINED) {
-      if (to < world.machines.length) this.allowForBeingAlone(world, world.machines[to]);
-      return;
-    }
     this.settle(world);
     const [other, machine] = [world.machines[from], world.machines[to]];
     if (kind === GOVERNANCE_SUBMIT) {
@@ -127,7 +111,6 @@ export class DecisionGossipCheck extends InternalCheck {
     if (holding === null) return;
     this.checked++;
     const isAbroad = world.machines[to].cluster !== machine.cluster;
-    this.saidOf(machine, id)[isAbroad ? 'abroadUs' : 'homeUs'] = world.nowUs;
     if (isAbroad && holding.scope.cluster !== null)
       this.violate(world, `${machine.spec.name} sends its own cluster’s decisions to another cluster`);
     const extent = extentOf(holding.held);
@@ -137,22 +120,6 @@ export class DecisionGossipCheck extends InternalCheck {
         `${machine.spec.name} has the same checksum for different states of ${holding.scope.name}`,
       );
     this.sums.set(sum, extent);
-  }
-
-  override onNoted(world: World, { from }: Envelope): void {
-    if (!knowsOtherMember(world.machines[from])) this.allowForBeingAlone(world, world.machines[from]);
-  }
-
-  /** A node may have no known peers just when its round is due, too briefly for a tick to notice. */
-  private allowForBeingAlone({ nowUs }: World, machine: Machine): void {
-    for (const said of this.said.of(machine).values()) said.homeUs = nowUs;
-  }
-
-  private saidOf(machine: Machine, chain: string): Said {
-    const all = this.said.of(machine);
-    let said = all.get(chain);
-    if (said === undefined) all.set(chain, (said = new Said()));
-    return said;
   }
 
   private settle(world: World): void {
@@ -170,13 +137,10 @@ export class DecisionGossipCheck extends InternalCheck {
   override onTick(world: World): void {
     this.settle(world);
     for (const holding of decidingNodes(world)) {
-      const { machine, scope, held } = holding;
-      const said = this.saidOf(machine, held.archive.chain.id);
+      const { machine, scope } = holding;
       const { nowUs } = world;
       const isAble =
         healthyForUs(world, machine) > 0 && knowsOtherMember(machine) && isFollowedBy(world, machine, scope);
-      const hasBorder =
-        scope.cluster === null && bordersOf(world, machine).some((one) => one.isHeard && one.isOpen);
       const news = this.news.of(machine);
       // The node rejected the document, but may accept it later.
       if (news.last !== null && !(isAble && hasSigned(world, machine, news.last.signature))) news.last = null;
@@ -184,13 +148,6 @@ export class DecisionGossipCheck extends InternalCheck {
         this.violate(world, `${machine.spec.name} does not forward a document from an operator`);
         news.last = null;
       }
-      if (!isAble || said.homeUs > nowUs) said.homeUs = nowUs;
-      if (!isAble || !hasBorder || said.abroadUs > nowUs) said.abroadUs = nowUs;
-      if (nowUs - Math.min(said.homeUs, said.abroadUs) > ROUND_US)
-        this.violate(
-          world,
-          `${machine.spec.name} has stopped anti-entropy for ${scope.name}${said.homeUs > said.abroadUs ? ' with other clusters' : ''}`,
-        );
     }
   }
 }

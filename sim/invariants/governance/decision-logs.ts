@@ -8,6 +8,9 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';
 import { losesSyncedWrites, mayLoseData } from '../support/invariant.ts';
+import { writtenLogOf } from '../support/written-records.ts';
+import type { DecisionLog } from '../../people/governance/expected-settings.ts';
+import { flatMap } from '../support/lists.ts';
 
 /** The message in which an operator submits governance documents. */
 export const GOVERNANCE_SUBMIT = kindOf('REQUEST', 10);
@@ -39,6 +42,7 @@ export const ASKED_CLUSTER = 18;
 export const IS_READY = 19;
 export const IMPLEMENTED = 20;
 export const OBJECTED = 21;
+export const ADOPTED_TARIFF = 22;
 /** Declarations, which a council records without a vote. */
 export const DECLARED: readonly number[] = [IS_READY, IMPLEMENTED, OBJECTED];
 
@@ -65,6 +69,20 @@ export function decidingNodes(world: World): Holding[] {
   );
 }
 
+export interface WrittenLog extends Omit<Holding, 'held'> {
+  readonly log: DecisionLog;
+}
+
+/** Returns the decision logs that honest running nodes have written to their disks. */
+export function writtenLogs(world: World): WrittenLog[] {
+  return flatMap(world.scopes, (scope) =>
+    flatMap(world.own, (machine) => {
+      const log = isHonest(machine) ? writtenLogOf(machine, scope) : undefined;
+      return log === undefined ? [] : { machine, scope, log };
+    }),
+  );
+}
+
 /**
  * Returns true if validator faults since `sinceUs` exceed what consensus tolerates (R8.2-5). Byzantine validators and
  * lost disks both count. Up to three validators tolerate one lost disk and no Byzantine node.
@@ -74,7 +92,10 @@ export function exceedsFaultBound(world: World, scope: Scope, sinceUs: number): 
   // Removing operators lowers the number of faults that the others tolerate.
   const size = Math.min(
     tellers.length,
-    ...world.own.map((one) => decisionsOf(one, scope)?.archive.chain.electorate.length ?? Infinity),
+    ...world.own.map((one) => {
+      const next = writtenLogOf(one, scope)?.chain.names.length;
+      return next === undefined ? Infinity : world.writtenDecisions.votersOn(one, scope, next).length;
+    }),
   );
   const machines = world.machines.filter(({ spec }) => tellers.includes(spec.name));
   const liars = machines.filter(({ adversary }) => adversary !== null).length;

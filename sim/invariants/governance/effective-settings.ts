@@ -16,7 +16,7 @@ import {
   PEERED,
   RELEASED,
 } from './decision-logs.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../support/invariant.ts';
 
 /** Time allowed for a node to apply a decision after it arrives or takes effect. */
 const GRACE_US = 2_000_000;
@@ -32,7 +32,7 @@ const ROLES = [
 ] as const;
 
 /** Checks that each node's configuration follows the decisions in force (R8.2-3, R8.2-4, R8.2-6, R8.2-7). */
-export class EffectiveSettingsCheck extends Guarantee {
+export class EffectiveSettingsCheck extends WhiteBoxGuarantee {
   readonly name = 'decisions-act';
   override readonly subject = 'decisions';
   readonly promise =

@@ -4,15 +4,15 @@ import { Guarantee } from '../support/invariant.ts';
 import {
   APPROVED,
   CHANGED_PARAMETER,
-  decidingNodes,
+  writtenLogs,
   EXPORTED,
   IS_READY,
   PASSED,
   PEERED,
-  type Holding,
+  type WrittenLog,
+  ADOPTED_TARIFF,
 } from './decision-logs.ts';
 
-const ADOPTED_TARIFF = 22;
 /** The changes that need no majority of all operators. */
 const ROUTINE: readonly number[] = [CHANGED_PARAMETER, EXPORTED, PEERED, APPROVED, IS_READY, ADOPTED_TARIFF];
 
@@ -27,12 +27,12 @@ export class MajorityRuleCheck extends Guarantee {
   private readonly heights = new Map<string, number>();
 
   override onTick(world: World): void {
-    for (const holding of decidingNodes(world))
-      if (holding.scope.governance.hasSafeguards === true) this.check(world, holding);
+    for (const written of writtenLogs(world))
+      if (written.scope.governance.hasSafeguards === true) this.check(world, written);
   }
 
-  private check(world: World, { scope, held }: Holding): void {
-    for (const { entry } of held.archive.decisions.slice(this.heights.get(scope.name) ?? 0)) {
+  private check(world: World, { scope, log }: WrittenLog): void {
+    for (const { entry } of log.decisions.slice(this.heights.get(scope.name) ?? 0)) {
       const { proposal, count, height } = entry;
       this.heights.set(scope.name, height);
       if (proposal === null || proposal.changes.every(({ what }) => ROUTINE.includes(what))) continue;

@@ -5,7 +5,7 @@ import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { GONE, ownPeerOf } from '../support/node-conditions.ts';
-import { hadFullDisk, Guarantee } from '../support/invariant.ts';
+import { hadFullDisk, WhiteBoxGuarantee } from '../support/invariant.ts';
 import { NOT_ADMITTED, SKEW_US } from '../support/constants.ts';
 import { longestDeadlineUs } from '../support/node-conditions.ts';
 
@@ -23,7 +23,7 @@ const OF_MEMBERS: readonly number[] = [
 const MOST_OFF_US = SKEW_US / 2;
 
 /** Checks membership against the simulator's own record of which nodes operators have admitted, and until when (R5.1-2). */
-export class MemberAdmissionCheck extends Guarantee {
+export class MemberAdmissionCheck extends WhiteBoxGuarantee {
   readonly name = 'admission-honoured';
   readonly promise =
     'only a node with a current admission from the cluster’s operators is treated as a member or serves requests, and a new admission is valid everywhere at once';

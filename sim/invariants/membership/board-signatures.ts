@@ -6,7 +6,7 @@ import { kindOf } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { SKEW_US } from '../support/constants.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../support/invariant.ts';
 import { worldPeerOf } from '../support/node-conditions.ts';
 import { hadNodeFault } from '../support/exemptions.ts';
 
@@ -17,7 +17,7 @@ const LATE_US = 1_000_000;
 type Term = NonNullable<ReturnType<World['settlements']['termAt']>>;
 
 /** Checks each node's board and documents against the simulator's record of the operators' signatures (R8.2-3). */
-export class BoardSignaturesCheck extends Guarantee {
+export class BoardSignaturesCheck extends WhiteBoxGuarantee {
   readonly name = 'boards-signed';
   readonly promise =
     'an admission, a peering or its end takes effect on a node only if enough operators have signed it, not counting those whose removal the node knows';

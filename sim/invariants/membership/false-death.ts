@@ -1,8 +1,8 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { NOTE_DEAD, type Noted } from '../../../core/schema/kinds.ts';
+import { NOTE_DEAD, type Noted, JOIN, LEAVE } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { GONE, SECOND_US } from '../support/node-conditions.ts';
+import { SECOND_US } from '../support/node-conditions.ts';
 import { Guarantee } from '../support/invariant.ts';
 
 /** The highest packet loss under which the invariant applies. */
@@ -14,10 +14,16 @@ const AFTERMATH_US = 300_000_000;
 export class FalseDeathCheck extends Guarantee {
   readonly name = 'no-false-death';
   readonly promise = 'a member that never stopped, froze or was partitioned is never declared dead';
-  readonly watches = { notes: [NOTE_DEAD], ticks: true } as const;
+  readonly watches = { handled: [LEAVE, JOIN], notes: [NOTE_DEAD], ticks: true } as const;
+
+  private readonly dismissed = new Set<number>();
   private readonly faulty = new Set<number>();
   /** The last fault on the links within each cluster. */
   private readonly linkFaultUs = new Map<string, number>();
+
+  override onHandled({ operators }: World, { kind, from, to }: Envelope): void {
+    if (operators.holds(from)) this.dismissed[kind === LEAVE ? 'add' : 'delete'](to);
+  }
 
   override onTick(world: World): void {
     for (const { fault, isActing, endedUs } of world.faults.counts) {
@@ -30,8 +36,7 @@ export class FalseDeathCheck extends Guarantee {
     }
     for (const machine of world.machines) {
       if (this.hadFault(machine)) this.faulty.add(machine.index);
-      else if ((machine.node.membership?.table.count ?? 0) > 1 && this.hasGoodLinks(world, machine))
-        this.checked++;
+      else if (this.isProbed(world, machine) && this.hasGoodLinks(world, machine)) this.checked++;
     }
   }
 
@@ -39,10 +44,16 @@ export class FalseDeathCheck extends Guarantee {
     const [accuser, dead] = [from, (body as Noted).chosen].map((number) => world.machines[number]);
     if (this.hadFault(accuser) || this.hadFault(dead) || !this.hasGoodLinks(world, dead)) return;
     // Old gossip may reintroduce a node that has left, and that node answers no probes.
-    if (dead.node.affiliation?.leaving?.stage === GONE) return;
+    if (this.dismissed.has(dead.index)) return;
     // Members stop talking to a removed node, and they learn of the removal at different times.
-    if ([accuser, dead].some((machine) => world.settlements.wasRemoved(machine, world.nowUs))) return;
+    if ([accuser, dead].some((machine) => world.writtenDecisions.wasRemoved(machine, world.nowUs))) return;
     this.violate(world, `${accuser.spec.name} declares ${dead.spec.name} dead although it had no fault`);
+  }
+
+  /** The nodes of a cluster are listed together, so a node that has peers has one as its neighbour. */
+  private isProbed({ scenario, machines }: World, { index, cluster }: Machine): boolean {
+    const hasPeer = machines[index - 1]?.cluster === cluster || machines[index + 1]?.cluster === cluster;
+    return hasPeer && scenario.clusters[cluster].detector !== 'heartbeat' && !this.dismissed.has(index);
   }
 
   private hasGoodLinks({ scenario, nowUs }: World, { spec }: Machine): boolean {

@@ -1,7 +1,7 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Left } from '../../../core/membership/affiliation-bodies.ts';
-import { LEAVE, LEFT } from '../../../core/schema/kinds.ts';
-import type { ReasonCode } from '../../../core/wording/reason.ts';
+import { JOIN, LEAVE, LEFT } from '../../../core/schema/kinds.ts';
+import { codeOf, type ReasonCode } from '../../../core/wording/reason.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { Guarantee, mayLoseData } from '../support/invariant.ts';
@@ -27,34 +27,51 @@ interface Order {
 export class HandoverCheck extends Guarantee {
   readonly name = 'state-handed-over';
   readonly promise =
-    'when a node has left, another member stores its usage records, ledger, API keys, decisions, settlements and pod policies, unless the node has reported them as remaining';
-  readonly watches = { handled: [LEAVE], sent: [LEFT] } as const;
+    'when a node has left, a node that has not left stores its usage records, ledger, API keys, decisions, settlements and pod policies, unless they were reported as remaining';
+  readonly watches = { handled: [JOIN, LEAVE], sent: [LEFT] } as const;
   private readonly orders = new Map<Machine, Order>();
-  private readonly leftUs = new Map<Machine, number>();
+  /** The nodes that have left, with the kinds of records that they reported. */
+  private readonly gone = new Map<
+    Machine,
+    { readonly atUs: number; readonly reported: readonly unknown[] }
+  >();
+  private orderEvent = -1;
 
-  override onHandled({ machines, nowUs }: World, { to }: Envelope): void {
-    const { node, lives, platter } = machines[to];
-    if (node.membership === null || (node.affiliation?.leaving ?? null) !== null) return;
-    this.orders.set(machines[to], { life: lives, atUs: nowUs, keys: [...platter.records.keys()] });
+  override onHandled({ machines, operators, nowUs, events }: World, { kind, from, to }: Envelope): void {
+    if (!operators.holds(from)) return;
+    const machine = machines[to];
+    this.orderEvent = events;
+    if (kind === JOIN) for (const table of [this.orders, this.gone]) table.delete(machine);
+    else if (this.orders.get(machine)?.life !== machine.lives)
+      this.orders.set(machine, {
+        life: machine.lives,
+        atUs: nowUs,
+        keys: [...machine.platter.records.keys()],
+      });
   }
 
   override onSent(world: World, { from, body }: Envelope): void {
     const leaver = world.machines[from];
     const order = this.orders.get(leaver);
     this.orders.delete(leaver);
-    if (order === undefined || order.life !== leaver.lives) return;
-    this.leftUs.set(leaver, world.nowUs);
+    // A node that replies at once was not a member.
+    if (order?.life !== leaver.lives || this.orderEvent === world.events) return;
+    this.gone.set(leaver, { atUs: world.nowUs, reported: ((body as Left).remaining ?? []).map(codeOf) });
     const cluster = world.machines.filter((one) => one.cluster === leaver.cluster);
     if (leaver.adversary !== null || mayLoseData(world, leaver.spec.name)) return;
     // A member may have confirmed a record and then lost its disk.
     if (cluster.some(({ diskLostUs }) => diskLostUs >= order.atUs)) return;
-    // A node that has left since the order is itself responsible for the records that it confirmed.
-    const hadLeft = (one: Machine): boolean =>
-      one.isUp && one.node.membership === null && (this.leftUs.get(one) ?? Infinity) < order.atUs;
-    const heirs = cluster.filter((one) => one !== leaver && !hadLeft(one));
-    const reported = (body as Left).remaining ?? [];
     for (const [pattern, code] of KINDS) {
-      if (reported.some((reason) => typeof reason !== 'string' && reason.code === code)) continue;
+      // A node that has left since the order accounts for a record only by reporting it.
+      const heirs = cluster.filter((one) => {
+        const left = this.gone.get(one);
+        return (
+          left === undefined ||
+          (left.atUs >= order.atUs && left.reported.includes(code)) ||
+          one.diskLostUs > left.atUs
+        );
+      });
+      if (heirs.includes(leaver)) continue;
       const keys = order.keys.filter((key) => pattern.test(key) && leaver.platter.records.has(key));
       this.checked += keys.length;
       const lost = keys.find((key) => !heirs.some(({ platter }) => platter.records.has(key)));

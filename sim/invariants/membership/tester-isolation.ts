@@ -4,7 +4,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { Testers } from '../../people/operators/testers.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../support/invariant.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
 
 /** The kinds that describe only nodes and published models. */
@@ -14,7 +14,7 @@ const IMPERSONAL: readonly number[] = [
 ];
 
 /** Checks what the testers of `inviteTester` orders receive, and the lists from which majorities are computed (R9-2). */
-export class TesterIsolationCheck extends Guarantee {
+export class TesterIsolationCheck extends WhiteBoxGuarantee {
   readonly name = 'tester-isolated';
   readonly promise = 'a conformance tester counts towards no majority and receives no users’ data';
   readonly watches = { ticks: true } as const;

@@ -20,11 +20,11 @@ import type {
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../support/invariant.ts';
 import { CHECK, REMOVE, UPDATE } from './expected-versions.ts';
 
 /** Checks against the simulator's own chunks that an incomplete model is never used or offered (R7.2-1). */
-export class ModelIntegrityCheck extends Guarantee {
+export class ModelIntegrityCheck extends WhiteBoxGuarantee {
   readonly name = 'models-whole';
   override readonly subject = 'releases';
   readonly promise =

@@ -1,10 +1,10 @@
 import type { ModelCatalogue } from '../../base/model-catalogue.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { Guarantee, isCovered, mayLoseData } from '../support/invariant.ts';
+import { WhiteBoxGuarantee, isCovered, mayLoseData } from '../support/invariant.ts';
 
 /** Checks that nodes never remove the last copy in a region that must keep one (R7.2-1). Lost or corrupt disks are exempt. */
-export class LastCopyCheck extends Guarantee {
+export class LastCopyCheck extends WhiteBoxGuarantee {
   readonly name = 'last-copy-kept';
   override readonly subject = 'releases';
   readonly promise = 'a region that is promised a copy of a model never removes its last one';
@@ -50,7 +50,7 @@ export class LastCopyCheck extends Guarantee {
     const isRotten = removed.some(([index]) => mayLoseData(world, world.machines[index].spec.name));
     // A node that claims to be in another region keeps no copy for its true region.
     const isLiar = removed.some(
-      ([index]) => world.machines[index].node.config.manifest.region !== world.machines[index].spec.region,
+      ([index]) => world.machines[index].node.given.manifest.region !== world.machines[index].spec.region,
     );
     if (isWithdrawn || isRotten || isLiar) return;
     const names = removed.map(([index]) => world.machines[index].spec.name).join(', ');

@@ -4,11 +4,11 @@ import type { ModelNews } from '../../../core/schema/model-bodies.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
 import { READY } from '../support/node-conditions.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../support/invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
 
 /** Checks that a node that has received a withdrawal obeys its deadline, by the node's own clock (R7.2-2). */
-export class ModelRevocationCheck extends Guarantee {
+export class ModelRevocationCheck extends WhiteBoxGuarantee {
   readonly name = 'revoked-not-served';
   override readonly subject = 'releases';
   readonly promise =

@@ -3,9 +3,10 @@ import { RUN, CROSS, CANCEL } from '../../../core/schema/kinds.ts';
 import type { UserRequest } from '../../people/users/users.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs, SECOND_US, worldPeerOf } from '../support/node-conditions.ts';
+import { healthyForUs, SECOND_US } from '../support/node-conditions.ts';
 import { Guarantee, labelOf } from '../support/invariant.ts';
 import { hadLinkFault, hadNodeFault } from '../support/exemptions.ts';
+import { OpenWork, WORK_WATCHES } from '../support/open-work.ts';
 
 /** Time for the queues that a link fault has filled to drain. */
 const AFTER_FAULT_US = 10 * SECOND_US;
@@ -20,14 +21,21 @@ export class CancellationCheck extends Guarantee {
   readonly name = 'cancels-obeyed';
   readonly promise =
     'a second after a gateway has received a cancellation, the request has no job at any compute node';
-  readonly watches = { handled: [CANCEL], sent: [RUN, CROSS], ticks: true } as const;
+  readonly watches = {
+    handled: [CANCEL, ...WORK_WATCHES.handled],
+    sent: [RUN, CROSS, ...WORK_WATCHES.sent],
+    ticks: true,
+  } as const;
   override readonly subject = 'streams';
   /** When a gateway received the cancellation of each request that has yet to be checked. */
   private readonly cancelled = new Map<UserRequest, number>();
 
+  private readonly work = new OpenWork();
   private readonly hops = new WeakMap<UserRequest, Hop[]>();
 
-  override onSent({ users, machines }: World, envelope: Envelope): void {
+  override onSent(world: World, envelope: Envelope): void {
+    if (envelope.kind !== RUN && envelope.kind !== CROSS) return void this.work.onSent(world, envelope);
+    const { users, machines } = world;
     const request = users.requestOf(envelope);
     if (request === null || request.cancelAtUs === null) return;
     this.hops.set(request, [
@@ -37,6 +45,7 @@ export class CancellationCheck extends Guarantee {
   }
 
   override onHandled(world: World, envelope: Envelope): void {
+    if (envelope.kind !== CANCEL) return this.work.onHandled(world, envelope);
     const request = world.users.requestOf(envelope);
     if (request?.user === envelope.from && !this.cancelled.has(request))
       this.cancelled.set(request, world.nowUs);
@@ -50,13 +59,12 @@ export class CancellationCheck extends Guarantee {
       const hops = this.hops.get(request) ?? [];
       if (hops.length === 0 || hops.some((hop) => wasDisturbed(world, hop, request.askedUs))) continue;
       this.checked++;
-      const busy = hops
-        .flat()
-        .find((machine) =>
-          machine.node.compute?.jobs.some(
-            ({ origin, n }) => n === request.n && worldPeerOf(world, machine, origin) === request.user,
-          ),
+      const busy = hops.flat().find((machine) => {
+        const { queued, running } = this.work.of(machine);
+        return [...queued, ...running.values()].some(
+          (job) => job?.n === request.n && job.origin === request.user,
         );
+      });
       if (busy !== undefined)
         this.violate(
           world,

@@ -5,8 +5,8 @@ import type { UserRequest } from '../../people/users/users.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { InternalCheck, labelOf } from '../support/invariant.ts';
-import { NO_ACCOUNT } from '../economy/support/accounts.ts';
 import { isEligible, isGone } from './rejection-cause.ts';
+import { NO_ACCOUNT } from '../support/constants.ts';
 
 /** The half-life of a reported queue length. */
 const HALF_LIFE_US = 10_000_000;

@@ -39,7 +39,9 @@ export class PromptResidencyCheck extends Guarantee {
     // A pod host that lies about its region is believed in its other roles too.
     const lie =
       findExemptRole(world, peer, 'region-liar') ??
-      world.scenario.malice?.find(({ node, as }) => node === spec.name && as === 'region-lying-host');
+      world.adversaries.find(
+        ({ self, role }) => world.machines[self].spec === spec && role.as === 'region-lying-host',
+      )?.role;
     if (lie !== undefined && isCovered(lie.region, allowedRegions)) return;
     const isAtHome = kind !== RUN && cluster === request.cluster;
     if (isAtHome) return;

@@ -5,12 +5,10 @@ import type { World } from '../../world/world.ts';
 import type { Machine } from '../../world/machine.ts';
 import { DEAD, LEFT, ownPeerOf } from '../support/node-conditions.ts';
 import { deleteKeysBelow, InternalCheck, isCovered, labelOf, trustFor } from '../support/invariant.ts';
-import { NOT_READY, UNKNOWN_MODEL } from '../support/constants.ts';
+import { NOT_READY, UNKNOWN_MODEL, NO_NODE_CODES } from '../support/constants.ts';
 import { ceilingKnownTo, wasDemoted } from '../trust/attested-trust.ts';
 import { hasClusterPolicy } from '../support/exemptions.ts';
 
-/** Errors for having no node: NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, OVERLOADED, CLUSTER_UNREACHABLE, TRUST_TOO_LOW. */
-const NO_NODE_CODES: readonly number[] = [1, 2, 3, 5, 6];
 /** Errors that concern one bridge and not the clusters behind it: CLUSTER_UNREACHABLE and NOT_READY. */
 const OF_ONE_BRIDGE: readonly number[] = [5, NOT_READY];
 

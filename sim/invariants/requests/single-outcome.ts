@@ -5,6 +5,7 @@ import type { UserRequest } from '../../people/users/users.ts';
 import type { World } from '../../world/world.ts';
 import { deleteKeysBelow, Guarantee, labelOf, OK } from '../support/invariant.ts';
 import { NOT_ACCEPTED, SKEW_US } from '../support/constants.ts';
+import { parameterRangesOf } from '../support/node-conditions.ts';
 
 /** The most requests that one node receives in two minutes in any bundled scenario. */
 export const LEAST_REMEMBERED = 10_000;
@@ -31,7 +32,7 @@ export class SingleOutcomeCheck extends Guarantee {
     }
     this.checked++;
     if (code !== OK) return;
-    const speaker = { node, life: world.machines[node].lives };
+    const speaker = { peer: node, life: world.machines[node].lives };
     const before = this.released.get(request.index);
     if (before === undefined) this.released.set(request.index, speaker);
     else if (!isAskedTwice(world, request, before, speaker))
@@ -50,7 +51,7 @@ export class SingleOutcomeCheck extends Guarantee {
     const outcome = kind === kinds.ANSWER ? (body as kinds.Answer).answer.hash : (body as kinds.Refused).code;
     if (typeof outcome === 'number' && NOT_ACCEPTED.includes(outcome)) return;
     this.checked++;
-    const said = { node, life: world.machines[node].lives, outcome, atUs: world.nowUs };
+    const said = { peer: node, life: world.machines[node].lives, outcome, atUs: world.nowUs };
     const key = request.index * world.machines.length + node;
     const before = this.told.get(key);
     if (before === undefined || before.life !== said.life) this.told.set(key, said);
@@ -65,8 +66,8 @@ export class SingleOutcomeCheck extends Guarantee {
   /** Checks that a duplicate of a finished request is not processed again while its outcome is remembered. */
   private checkOpened(world: World, request: UserRequest, node: number): void {
     const told = this.told.get(request.index * world.machines.length + node);
-    const { lives, node: own } = world.machines[node];
-    const { rememberUs, maxRemembered } = own.config.parameters;
+    const { lives } = world.machines[node];
+    const [{ rememberUs, maxRemembered }] = parameterRangesOf(world);
     if (told === undefined || told.life !== lives || maxRemembered < LEAST_REMEMBERED) return;
     // A deadline of more than a minute extends the period.
     const leftUs = request.askedUs + request.want.timeLeftUs - told.atUs;
@@ -88,12 +89,12 @@ export class SingleOutcomeCheck extends Guarantee {
 /** Returns true if a duplicated request may have reached two gateways after a failover, or one gateway in two boots. */
 function isAskedTwice({ scenario }: World, { gateway }: UserRequest, one: Speaker, other: Speaker): boolean {
   if (scenario.network.duplicatePpm === 0) return false;
-  return one.node === other.node ? one.life !== other.life : gateway > 0;
+  return one.peer === other.peer ? one.life !== other.life : gateway > 0;
 }
 
 /** A gateway in one boot. */
 interface Speaker {
-  readonly node: number;
+  readonly peer: number;
   readonly life: number;
 }
 
@@ -107,6 +108,6 @@ function describeOutcome({ outcome }: Told): string {
   return typeof outcome === 'string' ? `answer ${outcome}` : `refusal ${outcome}`;
 }
 
-function nameOf({ machines }: World, { node, life }: Speaker): string {
-  return `${machines[node].spec.name}, boot ${life}`;
+function nameOf({ machines }: World, { peer, life }: Speaker): string {
+  return `${machines[peer].spec.name}, boot ${life}`;
 }

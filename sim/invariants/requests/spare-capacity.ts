@@ -1,81 +1,177 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import type { Search } from '../../../core/requests/search-state.ts';
-import { FOUND, REFUSED, type Refused } from '../../../core/schema/kinds.ts';
+import { ASK, AGENT, CROSS, REFUSED, RUN, type Refused } from '../../../core/schema/kinds.ts';
+import { codeOf } from '../../../core/wording/reason.ts';
 import type { UserRequest } from '../../people/users/users.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { OVERLOADED } from '../support/constants.ts';
-import { Guarantee, labelOf } from '../support/invariant.ts';
-import { wasDemoted } from '../trust/attested-trust.ts';
-import { isEligible, isGone } from './rejection-cause.ts';
+import { NO_NODE_CODES, OVERLOADED, PEER, COMMUNITY } from '../support/constants.ts';
+import { hasClusterPolicy } from '../support/exemptions.ts';
+import { Guarantee, isCovered, labelOf } from '../support/invariant.ts';
+import { parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
+import { OpenWork, WORK_WATCHES, type Call } from '../support/open-work.ts';
+import { PerBoot } from '../support/per-boot.ts';
+import {
+  AUTHORITY_CHANGES,
+  hasProposed,
+  isInService,
+  isUndisturbed,
+  NEWS_US,
+} from '../support/undisturbed.ts';
+import { trustOf } from '../trust/attested-trust.ts';
 
-const FEDERATION = 2;
-const MOST_TARGETS = 64;
+/** Wire codes of candidates that timed out, were unreachable or were ejected by a circuit breaker. */
+const FAILED_CANDIDATES = [7, 9, 12];
+/** The reasons that `rates-kept` and `debtors-warned` check, and a failure of the device. */
+const CHECKED_ELSEWHERE = ['peer-rate-limit', 'unpaid-bills', 'accelerator-error'];
+const SERVICE_CHANGES = [...AUTHORITY_CHANGES, 'export', 'peering', 'model', 'release', 'audits'] as const;
 
-/** Checks that a lookup or a full node does not end a request while its router knows of room elsewhere (R3-6). */
+/** Compares refusals with the true queues and quotas (R3-6). */
 export class SpareCapacityCheck extends Guarantee {
   readonly name = 'capacity-used';
   readonly promise =
-    'a request is not refused for overload while an eligible node that reports room, or a reachable peered cluster, has not been asked';
-  readonly watches = { handled: [FOUND, REFUSED], sent: [REFUSED] } as const;
-  /** The search that this event advances, and whether it chooses between clusters. */
-  private last: { readonly event: number; readonly search: Search; readonly isOutward: boolean } | null =
-    null;
+    'in undisturbed clusters, a node cites a queue or quota only if it is used up, and no request is refused while a node that may serve it, at home or at a peer, has had room for longer than the age of a load report';
+  readonly watches = WORK_WATCHES;
+  private readonly work = new OpenWork();
+  /** When each node's queue was last full, by node index. */
+  private readonly fullUs: number[] = [];
+  /** The requests that a gateway has received, and the end of the longest retry delay that it has given. */
+  private readonly gateways = new PerBoot(() => ({ asked: 0, busyUntilUs: -Infinity }));
+  /** The nodes that have refused each request for a true reason, as compute nodes or as routers. */
+  private readonly excused = new WeakMap<UserRequest, { by: Machine; isRouter: boolean }[]>();
 
-  override onHandled(world: World, { kind, from, to, origin, originBoot, n, attempt, body }: Envelope): void {
-    const machine = world.machines[to];
-    if (machine === undefined || machine.adversary !== null || machine.wire !== null) return;
-    if (kind === REFUSED && (body as Refused).code !== OVERLOADED) return;
-    const { gateway, bridge } = machine.node;
-    for (const searcher of [gateway?.searcher, bridge?.outward, bridge?.inward]) {
-      const search = searcher?.searches.get(origin, originBoot, n);
-      if (search?.asked !== from || search.attempt !== attempt) continue;
-      const isOutward = searcher === bridge?.outward;
-      // An offered request returns to its own cluster, and a bridge's refusal is final for its gateway.
-      if (search.waitUs > 0 || (search.stage === FEDERATION && !isOutward)) return;
-      // An attempt before the lookup may have failed, and retries are limited.
-      if (search.isFinding && search.tried.length > 0) return;
-      this.checked++;
-      this.last = { event: world.events, search, isOutward };
-      return;
-    }
+  override onHandled(world: World, envelope: Envelope): void {
+    const machine = world.machines[envelope.to];
+    if (machine === undefined) return;
+    if (envelope.kind === ASK || envelope.kind === AGENT) this.gateways.of(machine).asked++;
+    if (this.isFull(machine)) this.fullUs[machine.index] = world.nowUs;
+    this.work.onHandled(world, envelope);
   }
 
   override onSent(world: World, envelope: Envelope): void {
-    if (this.last?.event !== world.events || (envelope.body as Refused).code !== OVERLOADED) return;
-    const { search, isOutward } = this.last;
-    const request = world.users.requestOf(envelope);
-    if (request === null || request !== world.users.requestOf(search) || search.tried.length >= MOST_TARGETS)
-      return;
-    const router = world.machines[envelope.from];
-    const spare = isOutward ? findCluster(router, search) : findMember(world, router, request, search);
-    if (spare !== undefined)
-      this.violate(
-        world,
-        `${labelOf(request)}: ${router.spec.name} refuses it for overload without asking ${world.identities.names[spare]}`,
-        request,
-      );
+    const by = world.machines[envelope.from];
+    const isRefusal = envelope.kind === REFUSED && by !== undefined;
+    const jobs = isRefusal ? this.work.countJobs(by) : 0;
+    if (isRefusal && this.isFull(by)) this.fullUs[by.index] = world.nowUs;
+    const call = this.work.onSent(world, envelope);
+    const request = isRefusal ? world.users.requestOf(envelope) : null;
+    if (request === null || call === undefined) return;
+    const { code, detail, struck, retryAfterUs } = envelope.body as Refused;
+    const [reason, isRouter] = [codeOf(detail) ?? '', call.kind !== RUN];
+    const excused = this.excused.get(request) ?? [];
+    this.excused.set(request, excused);
+    const gateway = this.gateways.of(by);
+    if (call.kind === ASK && code === OVERLOADED && reason !== 'load-shed' && reason !== 'guest-quota')
+      gateway.busyUntilUs = Math.max(gateway.busyUntilUs, world.nowUs + retryAfterUs);
+    // A router passes on its callee's reason, and repeats its outcome for a duplicate.
+    const isRelayed = isRouter && excused.some((one) => one.isRouter);
+    const isTrue = isRelayed ? null : this.isTrue(world, by, call, reason, jobs);
+    if (isTrue !== null) excused.push({ by, isRouter });
+    const isFinal = call.kind === ASK && !excused.some((one) => one.by === by && one.isRouter);
+    if (isFinal) excused.push({ by, isRouter });
+    if ((isTrue === null && !isFinal) || !isUndisturbed(world, by.cluster, request.askedUs)) return;
+    this.checked++;
+    const complain = (what: string): void =>
+      this.violate(world, `${labelOf(request)}: ${by.spec.name} refuses it ${what}`, request);
+    if (isTrue === false) complain(`for the untrue reason ${reason}`);
+    // The hosts of a request's pods have reasons of their own, which `pods-served` checks.
+    if (!isFinal || !NO_NODE_CODES.includes(code) || request.want.pods.length > 0) return;
+    // Failed attempts use up the retries, and a congested link causes them without any fault.
+    if (struck.some((one) => FAILED_CANDIDATES.includes(one.reason))) return;
+    const spare = this.findSpare(world, request, by);
+    if (spare !== undefined) complain(`although ${spare.spec.name} has room`);
+  }
+
+  private isFull(machine: Machine): boolean {
+    return this.work.countJobs(machine) >= machine.spec.slots + machine.spec.queueLimit;
+  }
+
+  /** Returns null if the reason names no queue or quota. Up to half of a quota may be reserved for higher priorities. */
+  private isTrue(world: World, by: Machine, call: Call, reason: string, jobs: number): boolean | null {
+    const { slots, queueLimit, cluster } = by.spec;
+    const [least] = parameterRangesOf(world);
+    const { routed } = this.work.of(by);
+    switch (reason) {
+      case 'queue-full':
+        return jobs >= slots + queueLimit;
+      case 'queue-too-slow':
+      case 'queue-outranked':
+        return jobs > 0;
+      case 'too-many-requests':
+        return 2 * routed.length >= least.maxSearches;
+      case 'guest-quota':
+        return this.gateways.of(by).asked > least.strangerRequests;
+      case 'load-shed':
+        return world.nowUs <= this.gateways.of(by).busyUntilUs + SECOND_US;
+      case 'peering-limit': {
+        const open = routed.filter(({ kind }) => kind === CROSS).length;
+        const bridges = nodesOf(world, by.cluster, 'bridge').length;
+        const sides = [cluster, world.machines[call.from]?.spec.cluster];
+        return world.peerings.signed.some(
+          ({ between, maxInFlight }) =>
+            between.every((one) => sides.includes(one)) &&
+            open > 0 &&
+            (2 * open + 1) * bridges > (maxInFlight || Infinity),
+        );
+      }
+      default:
+        return CHECKED_ELSEWHERE.includes(reason) || null;
+    }
+  }
+
+  private findSpare(world: World, request: UserRequest, gateway: Machine): Machine | undefined {
+    const { want, askedUs } = request;
+    const [, { heartbeatUs, modelApproval }] = parameterRangesOf(world);
+    const excused = this.excused.get(request)!.filter(({ by, isRouter }) => !isRouter || by !== gateway);
+    const isAble = (one: Machine, trust: number): boolean =>
+      isInService(world, one) && trustOf(world, one.peer) >= trust;
+    // Routers below the level `community` may forward only tests (R8.1-2).
+    const routerTrust = want.minTrust < PEER ? want.minTrust : COMMUNITY;
+    const hasAll = (cluster: number, type: string): boolean => {
+      const nodes = nodesOf(world, cluster, type);
+      return nodes.length > 0 && nodes.every((one) => isAble(one, routerTrust));
+    };
+    const isOpen = (cluster: number): boolean =>
+      hasAll(cluster, 'index') &&
+      isUndisturbed(world, cluster, askedUs) &&
+      !hasProposed(world, cluster, SERVICE_CHANGES);
+    const isInReach = ({ cluster, spec }: Machine): boolean =>
+      !hasClusterPolicy(gateway) &&
+      !excused.some(({ isRouter }) => isRouter) &&
+      isExported(world, spec.cluster, gateway.spec.cluster, request) &&
+      nodesOf(world, cluster, 'bridge').every((one) => isCovered(one.spec.region, want.allowedRegions)) &&
+      hasAll(gateway.cluster, 'bridge') &&
+      hasAll(cluster, 'bridge') &&
+      isOpen(cluster);
+    const model = world.scenario.models.find(({ name }) => name === want.model);
+    if (model === undefined || modelApproval > 0) return undefined;
+    return world.own.find(
+      (one) =>
+        one.spec.installedModels.includes(want.model) &&
+        (this.fullUs[one.index] ?? -Infinity) < askedUs - 3 * heartbeatUs &&
+        !this.isFull(one) &&
+        !excused.some(({ by }) => by === one) &&
+        (one.spec.compute?.gpuMemoryBytes ?? -1) >= model.requiredMemoryBytes &&
+        isCovered(one.spec.region, want.allowedRegions) &&
+        isAble(one, want.minTrust) &&
+        isAble(gateway, routerTrust) &&
+        isOpen(gateway.cluster) &&
+        (one.cluster === gateway.cluster || isInReach(one)),
+    );
   }
 }
 
-/** Returns an untried compute node with room, or an untried bridge. */
-function findMember(world: World, router: Machine, request: UserRequest, search: Search): number | undefined {
-  const { candidates, bridges, tried, crossed } = search;
-  const nodes = (candidates ?? [])
-    .filter((one) => isEligible(world, router, request, one))
-    .map(({ peer }) => peer);
-  return [
-    // A router knows its own load better than the lookup does.
-    ...nodes.filter((peer) => peer !== router.peer && !tried.includes(peer)),
-    ...bridges.filter((peer) => !crossed.includes(peer)),
-  ].find((peer) => !isGone(world, router, peer) && !wasDemoted(world, world.machines[peer]));
+function nodesOf({ machines }: World, cluster: number, type: string): Machine[] {
+  return machines.filter((one) => one.cluster === cluster && one.spec.types.includes(type));
 }
 
-/** Returns a remote bridge that exports the model, and that was neither asked nor rejected for a reason. */
-function findCluster({ node }: Machine, { want, tried, struck }: Search): number | undefined {
-  if (struck.length >= MOST_TARGETS) return undefined;
-  return node.bridge!.sessions.sessions.find(
-    ({ peer, models }) =>
-      models.includes(want.model) && !tried.includes(peer) && !struck.some((one) => one.peer === peer),
-  )?.peer;
+/** Returns true if one version of a peering has exported the model since well before the request. */
+function isExported(
+  { peerings, nowUs }: World,
+  from: string,
+  to: string,
+  { want, askedUs }: UserRequest,
+): boolean {
+  const peering = peerings.inForce(from, to, Math.max(0, askedUs - 3 * NEWS_US));
+  if (peering === undefined || peering !== peerings.inForce(from, to, nowUs + SECOND_US)) return false;
+  return peering.exports[peering.between.indexOf(from)].some((one) => one === '*' || one === want.model);
 }

@@ -19,10 +19,16 @@ export const NOT_READY = 10;
 export const UNKNOWN_OUTCOME = 11;
 export const INVALID_REQUEST = 13;
 export const CANCELLED = 14;
+/** The errors for having no node that can serve a request. */
+export const NO_NODE_CODES: readonly number[] = [1, 2, 3, 5, 6];
 /** Errors after which a retry may succeed. */
 export const RETRYABLE: readonly number[] = [1, 3, 4, 5, 10, 11, 12];
 /** NOT_ADMITTED and NOT_READY: the node never accepted the request, so the error is not its final outcome. */
 export const NOT_ACCEPTED: readonly number[] = [9, 10];
+
+/** Request priorities, highest first, in wire order. */
+export const PRIORITIES = ['lifeline', 'paid', 'arrears', 'no account'] as const;
+export const [LIFELINE, PAID, ARREARS, NO_ACCOUNT] = [0, 1, 2, 3];
 
 /** The states of a running and a failed agent. */
 export const BEGUN = 0;

@@ -88,6 +88,6 @@ export function hadAdversary(
 }
 
 /** Returns true if an extension chooses the cluster for this node's requests. It may prefer a slower one. */
-export function hasClusterPolicy({ node }: Machine): boolean {
-  return (node.pure as RoutingPure).clusterRouter !== undefined;
+export function hasClusterPolicy(machine: Machine): boolean {
+  return (machine.node.pure as RoutingPure).clusterRouter !== undefined;
 }

@@ -97,8 +97,13 @@ export abstract class Invariant {
   }
 }
 
-/** An invariant that users and operators rely on. */
+/** An invariant that users and operators rely on. Lint keeps it and its helpers out of the nodes' memory. */
 export abstract class Guarantee extends Invariant {
+  readonly tier = 'guarantee';
+}
+
+/** A guarantee whose check still reads a node's memory, and so may share that node's mistakes. Do not add to these. */
+export abstract class WhiteBoxGuarantee extends Invariant {
   readonly tier = 'guarantee';
 }
 

@@ -115,13 +115,13 @@ export function lastFaultUs({ faults, nowUs }: World): number {
 }
 
 /** Converts a node's peer number to the simulator's. They differ only with `isChecking`. */
-export function worldPeerOf({ identities }: World, { node, wire }: Machine, peer: Peer): Peer {
-  return wire === null ? peer : identities.peerOf(node.pure.idOf(peer));
+export function worldPeerOf({ identities }: World, machine: Machine, peer: Peer): Peer {
+  return machine.wire === null ? peer : identities.peerOf(machine.node.pure.idOf(peer));
 }
 
 /** Converts the simulator's peer number to a node's. */
-export function ownPeerOf({ identities }: World, { node, wire }: Machine, peer: Peer): Peer {
-  return wire === null ? peer : node.pure.peerOf(identities.idOf(peer));
+export function ownPeerOf({ identities }: World, machine: Machine, peer: Peer): Peer {
+  return machine.wire === null ? peer : machine.node.pure.peerOf(identities.idOf(peer));
 }
 
 /** Returns the manifest version that a directory lists for a peer, given in the directory's own numbering. */
@@ -154,8 +154,8 @@ export function isDraining({ affiliation }: Node): boolean {
 }
 
 /** Returns true if the node is up, ready and not Byzantine, so that its state can be checked. */
-export function isHonest({ isUp, node, adversary }: Machine): boolean {
-  return isUp && node.phase === READY && adversary === null;
+export function isHonest(machine: Machine): boolean {
+  return machine.isUp && machine.node.phase === READY && machine.adversary === null;
 }
 
 /** Returns the member updates in a probe, acknowledgement, gossip message or table. */

@@ -2,13 +2,13 @@ import type { Ruling } from '../../../core/rulings/ruling.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { COMMUNITY, VERIFIED } from '../support/constants.ts';
-import { Guarantee } from '../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../support/invariant.ts';
 import { isHonest, ownPeerOf } from '../support/node-conditions.ts';
 import { ceilingKnownTo, wasVerified } from './attested-trust.ts';
 import { rulingsAt } from './demotions.ts';
 
 /** Checks each member's view of a node against the rulings that it stores, whose signatures `DemotionCheck` checks (R8.1-4). */
-export class AuditCheck extends Guarantee {
+export class AuditCheck extends WhiteBoxGuarantee {
   readonly name = 'audits-honoured';
   readonly promise =
     'a node counts as audited exactly while an accredited auditor’s valid audit is in force, and once its cluster requires audits, no new attestation makes it verified without one';

@@ -17,7 +17,7 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { COMMUNITY, PEER, VERIFIED, SKEW_US } from '../support/constants.ts';
-import { Guarantee, trustFor } from '../support/invariant.ts';
+import { WhiteBoxGuarantee, trustFor } from '../support/invariant.ts';
 import { flatten } from '../support/lists.ts';
 import { isHonest, acceptsFrom, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { PerBoot } from '../support/per-boot.ts';
@@ -28,7 +28,7 @@ const RULINGS_GOSSIP = kindOf('REPLICATE', 12);
 const DEMOTED_BRIDGES = kindOf('ANNOUNCE', 13);
 
 /** Checks nodes against the rulings that operators signed and that the nodes received (R8.1-5). */
-export class DemotionCheck extends Guarantee {
+export class DemotionCheck extends WhiteBoxGuarantee {
   readonly name = 'demotion-honoured';
   readonly promise =
     'a node applies the latest ruling that it has received on each node, and sends a demoted node no prompt, pod or key beyond its new level';

@@ -3,11 +3,11 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import type { PodCopied, PodWritten } from '../../../core/schema/pod-records.ts';
 import type { World } from '../../world/world.ts';
 import { ownLevelOf } from './attested-trust.ts';
-import { Guarantee, labelOf } from '../support/invariant.ts';
+import { WhiteBoxGuarantee, labelOf } from '../support/invariant.ts';
 import { TrustUpperBound } from './trust-history.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../support/constants.ts';
 
-export class RequiredTrustCheck extends Guarantee {
+export class RequiredTrustCheck extends WhiteBoxGuarantee {
   readonly name = 'trust-earned';
   readonly promise =
     'a node computes or forwards a request, receives a pod replica or acts as a primary only if its trust level permits';

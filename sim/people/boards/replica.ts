@@ -52,7 +52,7 @@ export class Replica implements BoardContext {
   private readonly world: World;
   private writer = new ReportWriter();
   /** The board on disk. After a wipe or a restore, it is the initial one again. */
-  private stored: BoardContents;
+  stored: BoardContents;
   private readonly initial: BoardContents;
   private storedRevision = 0;
   private diskLosses = 0;

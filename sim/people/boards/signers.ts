@@ -18,6 +18,8 @@ import type { World } from '../../world/world.ts';
 import type { Actor } from '../population.ts';
 import { signerOf, type Replica } from './replica.ts';
 import { draftHash, endorseDraft } from '../../../core/board/drafts.ts';
+import { isStarted } from '../../../core/membership/members.ts';
+import { hadClusterFault } from '../../invariants/support/undisturbed.ts';
 
 /** One visit in this many also brings a batch that no node may complete. */
 const ROGUE_ODDS = 32;
@@ -27,18 +29,31 @@ const ROGUE_VERSION = 0;
 const DRAFT_TURNS = 32;
 const DRAFTS = 4;
 
+/** A signature that a member has accepted from an operator. */
+interface GivenSignature {
+  readonly machine: Machine;
+  readonly signature: string;
+  readonly hash: string;
+  readonly fromWallUs: number;
+  readonly atUs: number;
+}
+
 export function admissionOf({ spec }: Machine): AdmissionChoices {
   return { trust: spec.attestedTrust, runBy: spec.runBy ?? '' };
 }
 
 /**
  * Simulates operators who run `watershed cluster sign`. Every second, one operator of each cluster visits a random node
- * and signs the items that the scenario calls for. Minorities and removed operators also try to act on their own.
+ * and signs the items that the scenario calls for, once unless something has visibly failed. Minorities and
+ * removed operators also try to act on their own.
  */
 export class Signers implements Actor {
   /** The ids of the operators who have signed, by batch or draft hash and by `offerKeyOf`. Invariants treat them as ground truth. */
   readonly batchSigners = new Map<string, Set<string>>();
   readonly offerSigners = new Map<string, Set<string>>();
+  readonly given: GivenSignature[] = [];
+  /** The latest signature by operator and batch, and by cluster and topic. */
+  private readonly latest = new Map<string, GivenSignature>();
   private readonly world: World;
 
   constructor(world: World) {
@@ -99,14 +114,34 @@ export class Signers implements Actor {
       ...(agenda.isRecordStale ? [agenda.draftRecord()] : []),
     ].filter((draft) => !begun.some((terms) => topicOf(terms) === topicOf(draft)));
     for (const terms of [...begun, ...drafts]) {
+      const hash = batchHash(terms, board.ids);
+      const [own, topic] = [`${board.ids.idOf(operator)} ${hash}`, `${machine.cluster} ${topicOf(terms)}`];
+      const isDraft = drafts.includes(terms);
+      const earlier = this.latest.get(isDraft ? topic : own);
+      // If this node shows the earlier batch, a draft on the same topic is a new item, such as the next renewal.
+      const isRepeat = earlier !== undefined && !(isDraft && board.batches.has(earlier.hash));
+      if (isRepeat && !this.mayHaveFailed(earlier, board)) continue;
       this.sign(board, terms, operator);
-      if (this.batchSigners.get(batchHash(terms, board.ids))!.size < threshold) continue;
+      const signature = board.batches.get(hash)?.endorsements.find((one) => one.operator === operator)
+        ?.signatures[0];
+      if (signature !== undefined && isStarted(machine.node)) {
+        const given = { machine, signature, hash, fromWallUs: terms.fromWallUs, atUs: this.world.nowUs };
+        this.given.push(given);
+        this.latest.set(own, given).set(topic, given);
+      }
+      if (this.batchSigners.get(hash)!.size < threshold) continue;
       for (const { subject } of terms.admissions)
         this.world.operators.admitUntil(this.replicaOf(replica, subject)!.machine, terms.untilWallUs);
     }
     this.signDrafts(board, operator, turn);
     if (replica.pick(ROGUE_ODDS) === 0) this.signAsRogues(replica, agenda);
     replica.apply();
+  }
+
+  /** Operators notice a change of operators, an outage in their cluster, and that the node they signed at is gone. */
+  private mayHaveFailed({ machine, fromWallUs, atUs }: GivenSignature, { authority }: Board): boolean {
+    if (fromWallUs < presentSinceWallUs(authority) || !isStarted(machine.node)) return true;
+    return hadClusterFault(this.world, machine.cluster, atUs);
   }
 
   /** Signs the drafts on a board, and also claims the other operators' signatures. The entries are never submitted. */

@@ -32,6 +32,16 @@ interface Term {
   readonly sinceWallUs: number;
 }
 
+/** A charter, its decisions, and the hashes of both. `chain` is replaced with every entry. */
+export interface DecisionLog extends Pick<Governance['archive'], 'charter' | 'decisions'> {
+  readonly chain: Pick<Chain, 'names'>;
+}
+
+type LogSource = (machine: Machine, scope: Scope) => DecisionLog | undefined;
+
+const logInMemory: LogSource = ({ node }, { key }) =>
+  (node.features['governance'] as Scopes | null)?.scopes.get(key)?.archive;
+
 /** The simulator's interpretation of one node's decision log. */
 interface LogView {
   readonly effects: readonly Effect[];
@@ -77,17 +87,24 @@ const UNVOTED = [
 
 const NOTHING: readonly Effect[] = [];
 /** Cache keyed by the `Chain` object, which is replaced with every entry. */
-const known = new WeakMap<Chain, LogView>();
+const known = new WeakMap<DecisionLog['chain'], LogView>();
 
 /** Derives the settings in force from the nodes' decision logs, independently of the core. Invariants use it as an oracle. */
 export class DecidedSettings {
   private readonly scopes: readonly Scope[];
   private readonly scenario: ResolvedScenario;
   private readonly machines: readonly Machine[];
+  private readonly logOf: LogSource;
   /** Cache keyed by cluster, scope and head, because nodes with the same log give the same result. */
   private readonly readings = new Map<string, LogView>();
 
-  constructor(scenario: ResolvedScenario, scopes: readonly Scope[], machines: readonly Machine[]) {
+  constructor(
+    scenario: ResolvedScenario,
+    scopes: readonly Scope[],
+    machines: readonly Machine[],
+    logOf = logInMemory,
+  ) {
+    this.logOf = logOf;
     this.scenario = scenario;
     this.scopes = scopes;
     this.machines = machines;
@@ -136,13 +153,13 @@ export class DecidedSettings {
   }
 
   /** Returns true if a decision to remove the node has ever been in force. */
-  wasRemoved({ spec, node }: Machine, nowUs: number): boolean {
+  wasRemoved(subject: Machine, nowUs: number): boolean {
     const wallUs = WALL_EPOCH_US + nowUs;
-    const id = node.pure.idOf(node.self);
+    const id = subject.node.pure.idOf(subject.node.self);
     const removes = ({ what, whom, value, fromWallUs }: Effect): boolean =>
       what === NODE && whom === id && value === 0 && fromWallUs <= wallUs;
     return this.machines.some((machine) => {
-      if (machine.spec.cluster !== spec.cluster) return false;
+      if (machine.cluster !== subject.cluster) return false;
       const { own, council } = this.heardBy(machine, wallUs);
       return own.some(removes) || council.some(removes);
     });
@@ -181,18 +198,18 @@ export class DecidedSettings {
     return this.read(machine, scope)?.effects ?? NOTHING;
   }
 
-  private read({ node, spec }: Machine, scope: Scope | undefined): LogView | null {
-    const held = (node.features['governance'] as Scopes | null)?.scopes.get(scope?.key ?? '');
+  private read(machine: Machine, scope: Scope | undefined): LogView | null {
+    const held = scope && this.logOf(machine, scope);
     if (scope === undefined || held === undefined) return null;
-    const { chain } = held.archive;
+    const [{ spec }, { chain }] = [machine, held];
     let reading = known.get(chain);
     if (reading !== undefined) return reading;
-    const key = `${spec.cluster} ${scope.name} ${chain.head} ${held.archive.decisions.length}`;
+    const key = `${spec.cluster} ${scope.name} ${chain.names.at(-1)} ${held.decisions.length}`;
     reading = this.readings.get(key);
     if (reading === undefined) {
       const { region, operators } = this.scenario.clusters.find(({ name }) => name === spec.cluster)!;
       const about = { tracks: scope.governance.tracks, region, threshold: operators?.threshold ?? 1 };
-      reading = readChain(held, about, (peer) => node.pure.idOf(peer));
+      reading = readChain(held, about, (peer) => machine.node.pure.idOf(peer));
       this.readings.set(key, reading);
     }
     known.set(chain, reading);
@@ -227,7 +244,7 @@ interface LogContext {
 
 /** Interprets a decision log. The resulting effects are ordered by start time. */
 function readChain(
-  { archive }: Governance,
+  archive: DecisionLog,
   { tracks, region, threshold }: LogContext,
   idOf: (peer: number) => string,
 ): LogView {

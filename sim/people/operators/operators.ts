@@ -305,13 +305,18 @@ export class Operators implements Population {
   }
 
   /** Returns the genesis record of a node's cluster, using the world's peer numbers. */
-  genesisOf({ node, wire }: Machine): Genesis {
-    const { genesis } = node.given;
-    return wire === null ? genesis : { ...genesis, operators: this.inWorld(node, genesis.operators) };
+  genesisOf(machine: Machine): Genesis {
+    const {
+      given: { genesis },
+      pure,
+    } = machine.node;
+    return machine.wire === null
+      ? genesis
+      : { ...genesis, operators: this.inWorld({ pure }, genesis.operators) };
   }
 
   /** Translates operators from a node's peer numbers to the world's. */
-  private inWorld({ pure }: Machine['node'], operators: readonly Peer[]): Peer[] {
+  private inWorld({ pure }: Pick<Machine['node'], 'pure'>, operators: readonly Peer[]): Peer[] {
     return operators.map((operator) => this.world.identities.peerOf(pure.idOf(operator)));
   }
 

@@ -127,6 +127,9 @@ const IDLE = [
   'voucher-single-use',
   'audits-honoured',
   'boards-signed',
+  'signatures-spread',
+  'lifelines-granted',
+  'capacity-used',
   'tester-isolated',
 ];
 

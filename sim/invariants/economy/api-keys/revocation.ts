@@ -3,12 +3,12 @@ import type { OwnedKey } from '../../../people/economy/key-owners.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hadNodeFault, hadAdversary } from '../../support/exemptions.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../../support/invariant.ts';
 
 /** The promised 30 seconds, plus the drift of a monotonic clock. */
 const LIMIT_US = 30_010_000;
 
-export class KeyRevocationCheck extends Guarantee {
+export class KeyRevocationCheck extends WhiteBoxGuarantee {
   readonly name = 'api-key-revocation';
   readonly promise =
     'no gateway accepts an API key more than 30 seconds after its revocation was confirmed, even if the gateway was partitioned, down or restored from a backup';

@@ -44,7 +44,7 @@ export class LedgerDocumentValidationCheck extends InternalCheck {
     const machine = world.machines[envelope.to];
     if (machine === undefined || machine.adversary !== null) return;
     const { documents } = envelope.body as LedgerSubmit;
-    const tariffs = [...this.accounts.tariffsOf(machine)];
+    const tariffs = [...this.accounts.tariffsOf(world, machine)];
     const expected = documents.map((document) => {
       if (Object.values(document).filter((one) => one !== null).length !== 1)
         return 'it does not state exactly one thing';

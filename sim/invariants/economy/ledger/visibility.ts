@@ -4,9 +4,10 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import type { World } from '../../../world/world.ts';
-import { ownPeerOf } from '../../support/node-conditions.ts';
+import { ownPeerOf, CLOCKS_APART_US } from '../../support/node-conditions.ts';
 import { Guarantee } from '../../support/invariant.ts';
-import { countDocuments, countNames, indexOfLedger } from '../support/ledger-index.ts';
+import { countDocuments, countNames, indexOfWrittenLedger } from '../support/ledger-index.ts';
+import { writtenBy } from '../../support/written-records.ts';
 
 const [LEDGER_QUERY, LEDGER_PAGE] = [kindOf('DISCOVER', 8), kindOf('RESPONSE', 26)];
 
@@ -37,14 +38,27 @@ export class LedgerVisibilityCheck extends Guarantee {
       this.violate(world, `${name} shows a subscriber the documents of others`);
     const [after, reader] = [this.after.get(from)!, ownPeerOf(world, machine, to)];
     // The right to read follows the decisions that this node knows, so a removed operator loses it.
-    const isOperator = machine.node.config.genesis.operators.includes(reader);
-    const index = indexOfLedger(machine);
+    // The node may apply a change of operators a little before or after its clock says so.
+    const isOperator = [-CLOCKS_APART_US, 0, CLOCKS_APART_US].every(
+      (offsetUs) =>
+        world.writtenDecisions
+          .termAt(machine, world.stepper.clockOf(machine).wallUs + offsetUs)
+          ?.operators.includes(world.identities.idOf(to)) ??
+        machine.node.given.genesis.operators.includes(reader),
+    );
+    const index = indexOfWrittenLedger(machine);
     if (index === null) return;
     const due = isOperator
       ? countDocuments(index, after, next)
       : countNames(index.tariffs.keys(), after, next) +
         countNames(index.bySubscriber.get(reader) ?? [], after, next);
-    if (documents.length < due)
+    if (documents.length >= due) return;
+    // A gateway opens an account from a voucher only once it has heard that the write has completed.
+    const isBehind = (machine.inbox?.size ?? 0) > 0;
+    const opening = [...writtenBy(machine)!.ledger].flatMap(([key, { subscription }]) =>
+      subscription?.redemption && (isBehind || !machine.platter.records.has(`ledger/${key}`)) ? key : [],
+    );
+    if (documents.length < due - countNames(opening, after, next))
       this.violate(world, `${name} omits ${due - documents.length} documents from a ledger page`);
   }
 }

@@ -8,7 +8,8 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { Guarantee, mayLoseData } from '../../support/invariant.ts';
 import { isHonest, ownPeerOf } from '../../support/node-conditions.ts';
-import { indexOfLedger } from '../support/ledger-index.ts';
+import { indexOfWrittenLedger } from '../support/ledger-index.ts';
+import { writtenBy } from '../../support/written-records.ts';
 
 const [REDEEM, REDEEMED] = [kindOf('REQUEST', 15), kindOf('ANNOUNCE', 14)];
 
@@ -19,8 +20,11 @@ export class VoucherCheck extends Guarantee {
   readonly watches = { handled: [REDEEM], sent: [REDEEMED], ticks: true } as const;
   /** The request that is being handled. Its reply is sent in the same step. */
   private request: Redeem | null = null;
+  private readonly confirmed = new Set<Peer>();
+  /** The nonces for which a node has tried to write an account. */
+  private readonly begun = new Set<string>();
   private readonly holders = new Map<Peer, Voucher>();
-  /** The first account that any ledger showed for each voucher, by nonce. */
+  /** The first account that any disk held for each voucher, by nonce. */
   private readonly accounts = new Map<string, { subscriber: Peer; fromWallUs: number }>();
 
   override onHandled(world: World, { from, body }: Envelope): void {
@@ -43,11 +47,12 @@ export class VoucherCheck extends Guarantee {
       return;
     }
     if (machine.diskLostUs >= 0 || mayLoseData(world, name)) return;
-    const [entry] = indexOfLedger(machine)?.bySubscriber.get(ownPeerOf(world, machine, subscriber)) ?? [];
-    if (fault === '' && !machine.platter.records.has(`ledger/${entry}`))
+    const entries =
+      indexOfWrittenLedger(machine)?.bySubscriber.get(ownPeerOf(world, machine, subscriber)) ?? [];
+    if (fault === '' && !entries.some((entry) => machine.platter.records.has(`ledger/${entry}`)))
       this.violate(world, `${name} confirms an account that is not on its disk`);
-    const owner = this.accounts.get(nonce)?.subscriber;
-    if (owner === undefined ? codeOf(fault) === 'voucher-used' : owner === subscriber && fault !== '')
+    if (fault === '') this.confirmed.add(subscriber);
+    else if (this.confirmed.has(subscriber) || (codeOf(fault) === 'voucher-used' && !this.begun.has(nonce)))
       this.violate(world, `${name} wrongly refuses a voucher: ${explain(fault)}`);
   }
 
@@ -57,9 +62,13 @@ export class VoucherCheck extends Guarantee {
   }
 
   private checkLedger(world: World, machine: Machine): void {
-    const subscriptions = indexOfLedger(machine)?.subscriptions;
+    const index = indexOfWrittenLedger(machine);
     for (const [subscriber, { nonce, untilWallUs }] of this.holders)
-      for (const { fromWallUs } of subscriptions?.get(ownPeerOf(world, machine, subscriber)) ?? []) {
+      for (const name of index?.bySubscriber.get(ownPeerOf(world, machine, subscriber)) ?? []) {
+        const { subscription } = writtenBy(machine)!.ledger.get(name)!;
+        this.begun.add(nonce);
+        if (subscription === null || !machine.platter.records.has(`ledger/${name}`)) continue;
+        const { fromWallUs } = subscription;
         this.checked++;
         const first = this.accounts.get(nonce) ?? { subscriber, fromWallUs };
         this.accounts.set(nonce, first);

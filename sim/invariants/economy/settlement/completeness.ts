@@ -8,7 +8,7 @@ import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, lastFaultUs, worldPeerOf } from '../../support/node-conditions.ts';
-import { hadFullDisk, Guarantee, mayLoseData } from '../../support/invariant.ts';
+import { hadFullDisk, WhiteBoxGuarantee, mayLoseData } from '../../support/invariant.ts';
 import { RECEIPT } from '../support/accounts.ts';
 import { costsOf, isPaidFor, accountsAt, hadByzantineBridge } from './agreed-prices.ts';
 import { PERIODS } from '../../support/constants.ts';
@@ -32,7 +32,7 @@ interface Entered {
 }
 
 /** Checks statements against the entries of both signers (R2-9). */
-export class SettlementCompletenessCheck extends Guarantee {
+export class SettlementCompletenessCheck extends WhiteBoxGuarantee {
   readonly name = 'settlements-whole';
   readonly promise =
     'two clusters settle exactly the entries that both recorded at the same price, once each, soon after the month ends and within three months';

@@ -3,13 +3,14 @@ import { ANSWER, CROSS, REFUSED, type Cross, type Refused } from '../../../../co
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hadNodeFault } from '../../support/exemptions.ts';
-import { Guarantee } from '../../support/invariant.ts';
-import { LIFELINE, LONGEST_US } from '../support/accounts.ts';
+import { WhiteBoxGuarantee } from '../../support/invariant.ts';
+import { LONGEST_US } from '../support/accounts.ts';
 import { pricesOf, accountsAt } from './agreed-prices.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
+import { LIFELINE } from '../../support/constants.ts';
 
 /** Checks that a bridge throttles a debtor cluster only after the notice period (R2-9). */
-export class DebtNoticeCheck extends Guarantee {
+export class DebtNoticeCheck extends WhiteBoxGuarantee {
   readonly name = 'debtors-warned';
   readonly promise =
     'a cluster is refused service for debts only after the payment and notice periods for priced service have passed; from then on only its lifelines are served';

@@ -3,13 +3,13 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, type Answer } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee, mayLoseData } from '../../support/invariant.ts';
+import { WhiteBoxGuarantee, mayLoseData } from '../../support/invariant.ts';
 import { pricesOf, accountsAt, hadByzantineBridge } from './agreed-prices.ts';
 
 type Statement = AccountState['statements'][number];
 
 /** Checks that both clusters hold the same settlement statements, with justified amounts (R2-4, R2-9). */
-export class StatementAgreementCheck extends Guarantee {
+export class StatementAgreementCheck extends WhiteBoxGuarantee {
   readonly name = 'settlements-true';
   readonly promise =
     'two clusters never hold different statements for one period, and never settle more than the cost of the answers that crossed their border';

@@ -9,15 +9,17 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
 import { chargesOf, microsOf } from './charges.ts';
-import { indexOfLedger, type LedgerIndex, entriesInForce } from './ledger-index.ts';
+import { indexOfWrittenLedger, type LedgerIndex, entriesInForce } from './ledger-index.ts';
 import { DAY_US } from '../../support/constants.ts';
+import { writtenBy } from '../../support/written-records.ts';
+import type { DecisionLog } from '../../../people/governance/expected-settings.ts';
+import { ADOPTED_TARIFF } from '../../governance/decision-logs.ts';
 
 /** The message that a gateway sends with each metered answer. */
 export const RECEIPT = kindOf('RESPONSE', 29);
 
-/** Request priorities, highest first, in wire order. */
-export const PRIORITIES = ['lifeline', 'paid', 'arrears', 'no account'] as const;
-export const [LIFELINE, PAID, ARREARS, NO_ACCOUNT] = [0, 1, 2, 3];
+/** With at most this many gateways, each one stores all accounts. */
+export const ALL_KEEP = 2;
 /** Longest lifetime of a request, including clock skew. */
 export const LONGEST_US = 91_000_000;
 
@@ -31,7 +33,7 @@ interface Known {
   readonly index: LedgerIndex;
   /** The number of tariffs in the index when the list was built. */
   readonly count: number;
-  readonly decided: DecidedTariffs | null;
+  readonly log: DecisionLog | undefined;
   readonly tariffs: readonly EffectiveTariff[];
 }
 
@@ -47,55 +49,55 @@ export class KnownAccounts {
   termsOf(world: World, machine: Machine, user: Peer): Terms | null {
     const { wallUs } = world.stepper.clockOf(machine);
     const hasBegun = ({ fromWallUs }: EffectiveTariff | Subscription): boolean => fromWallUs <= wallUs;
-    const tariff = this.tariffsOf(machine).findLast(hasBegun)?.tariff;
-    const subscriptions = indexOfLedger(machine)?.subscriptions.get(ownPeerOf(world, machine, user));
+    const tariff = this.tariffsOf(world, machine).findLast(hasBegun)?.tariff;
+    const subscriptions = indexOfWrittenLedger(machine)?.subscriptions.get(ownPeerOf(world, machine, user));
     const subscription = subscriptions?.findLast(hasBegun);
     return tariff === undefined || subscription === undefined || subscription.untilWallUs <= wallUs
       ? null
       : { tariff, subscription };
   }
 
-  /** Returns a subscriber's charges up to the month of `dueWallUs`, less the credits up to `paidWallUs`. */
-  debtOf(
-    machine: Machine,
-    subscriber: Peer,
-    uses: readonly UsageRecord[],
-    dueWallUs: number,
-    paidWallUs: number,
-    arisenWallUs = Infinity,
-  ): number {
-    const entries = entriesInForce(machine, subscriber);
-    const subscriptions = entries
-      .flatMap(({ subscription }) => subscription ?? [])
-      .sort((left, right) => left.fromWallUs - right.fromWallUs);
-    const charges = chargesOf(
-      machine.node.config.parameters,
-      this.tariffsOf(machine),
-      subscriptions,
-      uses,
-      dueWallUs,
-    ).filter(({ fromWallUs }) => fromWallUs <= arisenWallUs);
-    const credits = entries
-      .flatMap(({ payment, spending }) => payment ?? spending ?? [])
-      .filter(({ wallUs }) => wallUs <= paidWallUs);
-    return (
-      charges.reduce((sum, one) => sum + microsOf(one), 0) - credits.reduce((sum, one) => sum + one.micros, 0)
-    );
-  }
-
-  tariffsOf(machine: Machine): readonly EffectiveTariff[] {
-    const index = indexOfLedger(machine);
+  tariffsOf(world: World, machine: Machine): readonly EffectiveTariff[] {
+    const index = indexOfWrittenLedger(machine);
     if (index === null) return [];
-    const decided = machine.node.config.decided?.tariffs ?? null;
+    const log = writtenBy(machine)!.logs.get('cluster');
     const count = index.tariffs.size;
     let known = this.byMachine.get(machine.index);
-    if (known?.index !== index || known.count !== count || known.decided !== decided)
-      this.byMachine.set(
-        machine.index,
-        (known = { index, count, decided, tariffs: inOrder(index, decided) }),
-      );
+    if (known?.index !== index || known.count !== count || known.log !== log) {
+      const adopted = world.writtenDecisions
+        .heardBy(machine, 0)
+        .own.filter(({ what }) => what === ADOPTED_TARIFF);
+      const fromWallUs = new Map(adopted.map((one) => [one.name, one.fromWallUs]));
+      const decided = log === undefined ? null : { sinceWallUs: log.charter.wallUs, fromWallUs };
+      this.byMachine.set(machine.index, (known = { index, count, log, tariffs: inOrder(index, decided) }));
+    }
     return known.tariffs;
   }
+}
+
+/** Returns a subscriber's charges up to the month of `dueWallUs`, less the credits up to `paidWallUs`. */
+export function debtOf(
+  tariffs: readonly EffectiveTariff[],
+  machine: Machine,
+  subscriber: Peer,
+  uses: readonly UsageRecord[],
+  dueWallUs: number,
+  paidWallUs: number,
+  arisenWallUs = Infinity,
+): number {
+  const entries = entriesInForce(machine, subscriber);
+  const subscriptions = entries
+    .flatMap(({ subscription }) => subscription ?? [])
+    .sort((left, right) => left.fromWallUs - right.fromWallUs);
+  const charges = chargesOf(machine.node.config.parameters, tariffs, subscriptions, uses, dueWallUs).filter(
+    ({ fromWallUs }) => fromWallUs <= arisenWallUs,
+  );
+  const credits = entries
+    .flatMap(({ payment, spending }) => payment ?? spending ?? [])
+    .filter(({ wallUs }) => wallUs <= paidWallUs);
+  return (
+    charges.reduce((sum, one) => sum + microsOf(one), 0) - credits.reduce((sum, one) => sum + one.micros, 0)
+  );
 }
 
 function inOrder(index: LedgerIndex, decided: DecidedTariffs | null): EffectiveTariff[] {
@@ -128,6 +130,11 @@ export function dayOf({ scenario }: Pick<World, 'scenario'>, wallUs: number): nu
 }
 
 const NO_USES: ReadonlyMap<string, UsageRecord> = new Map();
+
+export function usesOnDisk(world: World, machine: Machine, user: Peer): UsageRecord[] {
+  const { uses } = machine.node.archive as Partial<SimulatedArchive>;
+  return [...(uses?.get(ownPeerOf(world, machine, user))?.values() ?? [])];
+}
 
 /** Returns a subscriber's usage records at a node by id, including those that are being written. Peers are the node's own. */
 export function usesAt(node: Node, subscriber: Peer): ReadonlyMap<string, UsageRecord> {

@@ -3,6 +3,7 @@ import type { Ledger } from '../../../../core/economy/ledger/state.ts';
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
 import { flatMap } from '../../support/lists.ts';
+import { writtenBy } from '../../support/written-records.ts';
 
 export interface LedgerIndex {
   /** Keyed by document name. */
@@ -25,13 +26,20 @@ interface Reading extends LedgerIndex {
   readonly unread: Iterator<[string, LedgerDocument]>;
 }
 
-const readings = new WeakMap<Ledger['documents'], Reading>();
+const readings = new WeakMap<object, Reading>();
 
-/** Returns null if the node has no ledger. The index is incremental, because ledgers grow to thousands of documents. */
+/** Indexes the ledger in a node's memory, if it has one. */
 export function indexOfLedger({ node }: Machine): LedgerIndex | null {
-  const ledger = node.features['ledger'] as Ledger | null;
-  if (ledger === null) return null;
-  const { documents } = ledger;
+  return indexOf((node.features['ledger'] as Ledger | null)?.documents);
+}
+
+export function indexOfWrittenLedger(machine: Machine): LedgerIndex | null {
+  return indexOf(writtenBy(machine)?.ledger);
+}
+
+/** The index is incremental, because ledgers grow to thousands of documents. */
+function indexOf(documents: ReadonlyMap<string, LedgerDocument> | undefined): LedgerIndex | null {
+  if (documents === undefined) return null;
   let reading = readings.get(documents);
   if (reading === undefined || reading.read.size > documents.size) {
     reading = {
@@ -116,7 +124,7 @@ export function signatureOf({
 /** Returns a node's subscriptions, payments and spending that no reversal cancels, optionally for one subscriber. */
 export function entriesInForce(machine: Machine, subscriber?: Peer): LedgerDocument[] {
   const { documents } = machine.node.features['ledger'] as Ledger;
-  const { bySubscriber, reversed } = indexOfLedger(machine)!;
+  const { bySubscriber, reversed } = indexOf(documents)!;
   const names = subscriber === undefined ? [...documents.keys()] : (bySubscriber.get(subscriber) ?? []);
   return flatMap(names, (name) => {
     const document = documents.get(name)!;

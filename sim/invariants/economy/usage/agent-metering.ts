@@ -1,9 +1,11 @@
 import type { Peer } from '../../../../core/kernel/peers.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { healthyForUs, ownPeerOf, worldPeerOf } from '../../support/node-conditions.ts';
+import { healthyForUs } from '../../support/node-conditions.ts';
 import { Guarantee } from '../../support/invariant.ts';
-import { KnownAccounts, usesAt } from '../support/accounts.ts';
+import { KnownAccounts, usesOnDisk } from '../support/accounts.ts';
+import { STEP_RESULT, STORE, type Store } from '../../../../core/schema/kinds.ts';
+import type { Envelope } from '../../../../core/kernel/envelope.ts';
 
 /** Time for a usage record to reach the gateways that store it. */
 const TOLD_US = 15_000_000;
@@ -13,8 +15,8 @@ interface Done {
   readonly owner: Peer;
   readonly cluster: number;
   readonly steps: Set<string>;
-  /** The time at which each billable step was observed. A step is billable if its host knew the owner's account. */
-  readonly owedUs: number[];
+  /** When each result was first sent, or Infinity if its host did not know the owner's account. */
+  readonly owedUs: Map<string, number>;
 }
 
 /** Checks usage records against the steps that hosts have completed (R2-7). */
@@ -23,14 +25,14 @@ export class AgentMeteringCheck extends Guarantee {
   override readonly subject = 'agents';
   readonly promise =
     'each agent step of a subscriber is metered exactly once, however often its host restarts';
-  readonly watches = { ticks: true } as const;
+  readonly watches = { sent: [STORE, STEP_RESULT], ticks: true } as const;
   private readonly accounts = new KnownAccounts();
   private readonly done = new Map<string, Done>();
 
   override onTick(world: World): void {
     const { treasurers, machines, owners } = world;
     if (treasurers.list.length === 0 || owners.agents.length === 0) return;
-    for (const machine of machines) this.note(world, machine);
+
     for (const { cluster } of treasurers.list) {
       const members = machines.filter((one) => one.cluster === cluster);
       if (members.some((one) => one.diskLostUs >= 0 || healthyForUs(world, one) < TOLD_US)) continue;
@@ -38,36 +40,37 @@ export class AgentMeteringCheck extends Guarantee {
     }
   }
 
-  private note(world: World, machine: Machine): void {
-    const { node, cluster } = machine;
-    for (const { origin, originBoot, n, released } of node.agents?.agents.entries() ?? []) {
-      const owner = worldPeerOf(world, machine, origin);
-      const key = `${cluster} ${owner}`;
-      const done = this.done.get(key) ?? {
-        owner,
-        cluster,
-        steps: new Set(),
-        owedUs: [],
-      };
-      this.done.set(key, done);
-      for (let step = 0; step < released; step++) {
-        const name = `${originBoot} ${n} ${step}`;
-        if (done.steps.has(name)) continue;
-        done.steps.add(name);
-        if (this.accounts.termsOf(world, machine, owner) !== null) done.owedUs.push(world.nowUs);
-      }
+  override onSent(world: World, { kind, from, origin, originBoot, n, body }: Envelope): void {
+    const host = world.machines[from];
+    if (world.treasurers.list.length === 0 || host?.adversary !== null) return;
+    if (kind === STORE) {
+      for (const { owner, ownerBoot, n: number, results } of (body as Store).writes.flatMap(
+        ({ record }) => record?.agent ?? [],
+      ))
+        results.forEach((_, step) => this.doneBy(host, owner).steps.add(`${ownerBoot} ${number} ${step}`));
+      return;
     }
+    const { steps, owedUs } = this.doneBy(host, origin);
+    const name = `${originBoot} ${n} ${(body as { step: number }).step}`;
+    if (steps.has(name) && !owedUs.has(name))
+      owedUs.set(name, this.accounts.termsOf(world, host, origin) === null ? Infinity : world.nowUs);
+  }
+
+  private doneBy({ cluster }: Machine, owner: Peer): Done {
+    const key = `${cluster} ${owner}`;
+    if (!this.done.has(key)) this.done.set(key, { owner, cluster, steps: new Set(), owedUs: new Map() });
+    return this.done.get(key)!;
   }
 
   private check(world: World, members: readonly Machine[], { owner, steps, owedUs }: Done): void {
     const ids = new Set(
       members.flatMap((machine) => {
-        const uses = [...usesAt(machine.node, ownPeerOf(world, machine, owner)).values()];
+        const uses = usesOnDisk(world, machine, owner);
         return uses.flatMap(({ id, mibHours }) => (mibHours === null ? [id] : []));
       }),
     );
     this.checked++;
-    const due = owedUs.filter((seenUs) => world.nowUs >= seenUs + TOLD_US).length;
+    const due = [...owedUs.values()].filter((seenUs) => world.nowUs >= seenUs + TOLD_US).length;
     if (ids.size > steps.size || ids.size < due)
       this.violate(
         world,

@@ -38,7 +38,7 @@ export class AnswerMeteringCheck extends Guarantee {
     if (machine === undefined || request === null) return;
     const key = `${request.index} ${machine.index}`;
     const { wallUs } = world.stepper.clockOf(machine);
-    if (!this.accounts.tariffsOf(machine).some(({ fromWallUs }) => fromWallUs <= wallUs))
+    if (!this.accounts.tariffsOf(world, machine).some(({ fromWallUs }) => fromWallUs <= wallUs))
       this.untimed.add(key);
     this.received.set(key, [...(this.received.get(key) ?? []), wallUs]);
   }

@@ -64,8 +64,11 @@ export class BillAmountsCheck extends Guarantee {
     }
     for (const { cluster } of world.treasurers.list) {
       const members = world.machines.filter((one) => one.cluster === cluster);
-      const views = this.viewsOf(members);
-      const shown = this.viewsOf(members.filter((one) => one.isUp && one.node.gateway !== null));
+      const views = this.viewsOf(world, members);
+      const shown = this.viewsOf(
+        world,
+        members.filter((one) => one.isUp && one.spec.types.includes('gateway')),
+      );
       if (shown.some((all) => all.length > 0)) this.shown.set(cluster, shown);
       // If every node has lost its disk, operators use the tariffs that they saw before.
       if (views.some((all) => all.length > 0)) this.views.set(cluster, views);
@@ -73,8 +76,8 @@ export class BillAmountsCheck extends Guarantee {
   }
 
   /** Returns the distinct tariff lists of these nodes, which learn of new tariffs at different times. */
-  private viewsOf(members: readonly Machine[]): (readonly EffectiveTariff[])[] {
-    const views = members.map((one) => this.accounts.tariffsOf(one));
+  private viewsOf(world: World, members: readonly Machine[]): (readonly EffectiveTariff[])[] {
+    const views = members.map((one) => this.accounts.tariffsOf(world, one));
     const isSame = (one: readonly EffectiveTariff[], other: readonly EffectiveTariff[]): boolean =>
       one.length === other.length && one.every(({ fromWallUs }, i) => fromWallUs === other[i].fromWallUs);
     return views.filter((all, i) => views.findLastIndex((other) => isSame(all, other)) === i);
@@ -97,7 +100,7 @@ export class BillAmountsCheck extends Guarantee {
     ];
     const paid = credits.reduce((sum, one) => sum + one.micros, 0);
     // Operators may have used the tariffs of any of their nodes, or those that a gateway last showed.
-    const now = this.viewsOf(members);
+    const now = this.viewsOf(world, members);
     const before = [...(this.views.get(cluster) ?? []), ...(this.shown.get(cluster) ?? [])];
     const views = [...now, ...flatMap(before, (old) => flatMap(now, (all) => viewsBetween(old, all)))];
     const dueBy = (tariffs: readonly EffectiveTariff[]): number => {
@@ -168,6 +171,6 @@ function viewsBetween(
  * restarted.
  */
 function isRefused({ machines }: World, { code, cluster, askedUs }: UserRequest): boolean {
-  const gateways = machines.filter((one) => one.cluster === cluster && one.node.gateway !== null);
+  const gateways = machines.filter((one) => one.cluster === cluster && one.spec.types.includes('gateway'));
   return code > OK && !INDEFINITE.includes(code) && gateways.every(({ anchorUs }) => anchorUs < askedUs);
 }

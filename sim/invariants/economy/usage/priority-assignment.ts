@@ -9,36 +9,17 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hadNodeFault } from '../../support/exemptions.ts';
 import { ownPeerOf, worldPeerOf } from '../../support/node-conditions.ts';
-import { INDEFINITE, InternalCheck, labelOf, OK } from '../../support/invariant.ts';
-import {
-  ARREARS,
-  dayOf,
-  KnownAccounts,
-  LIFELINE,
-  NO_ACCOUNT,
-  PAID,
-  PRIORITIES,
-  tokensOf,
-  usesAt,
-  type Terms,
-} from '../support/accounts.ts';
+import { INDEFINITE, InternalCheck, labelOf } from '../../support/invariant.ts';
+import { dayOf, KnownAccounts, tokensOf, usesAt, type Terms, ALL_KEEP, debtOf } from '../support/accounts.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
-
-/** Error codes after which a usage record may exist. An answer that came too late may be metered briefly. */
-const MAY_HAVE_USE = [...INDEFINITE, 4];
-/** With at most this many gateways, each one stores all accounts. */
-const ALL_KEEP = 2;
+import { ARREARS, LIFELINE, NO_ACCOUNT, PAID, PRIORITIES } from '../../support/constants.ts';
 
 /** What a gateway knew about the user when it received the request. */
 interface Known {
   /** Null if the user has no account. */
   readonly terms: Terms | null;
-  /**
-   * Lower (`used`) and upper (`most`) bounds on the user's other requests that day. Counting stops at the daily
-   * lifeline allowance, because a higher count changes no verdict and would take quadratic time.
-   */
+  /** The user's other requests that day, counted up to the allowance. */
   readonly used: number;
-  readonly most: number;
   readonly isInArrears: boolean;
   /** Key into `strangers`: the gateway, its boot and the day. */
   readonly strangers: string;
@@ -59,15 +40,13 @@ interface Observation {
 export class PriorityAssignmentCheck extends InternalCheck {
   readonly name = 'priorities-true';
   readonly promise =
-    'subscribers get the daily lifelines of their tariff regardless of debts, and no more as far as the gateway knows; only overdue debts lower a request’s priority';
+    'subscribers get no more daily lifelines than their tariff allows, as far as the gateway knows; only overdue debts lower a request’s priority';
   readonly watches = { handled: [AGENT, ASK], sent: [RUN, CROSS, REFUSED], ticks: true } as const;
   private readonly accounts = new KnownAccounts();
   /** Keyed by gateway, boot and request. */
   private readonly asked = new Map<string, Known>();
   /** Received and forwarded requests of users without an account, by gateway and day. */
   private readonly strangers = new Map<string, { asked: number; served: number }>();
-  /** Requests by user and day, according to the receiving gateway's clock. */
-  private readonly byDay = new Map<string, Set<UserRequest>>();
   /** Requests whose priority has been checked. */
   private readonly passedOn = new WeakSet<Known>();
   /** The previous tick's observation of each account, by node index and subscriber. */
@@ -81,8 +60,6 @@ export class PriorityAssignmentCheck extends InternalCheck {
     if (machine === undefined) return;
     const { wallUs } = world.stepper.clockOf(machine);
     const request = world.users.requestOf(envelope);
-    const day = `${request?.user} ${dayOf(world, wallUs)}`;
-    if (request !== null) this.byDay.set(day, (this.byDay.get(day) ?? new Set<UserRequest>()).add(request));
     if (machine.adversary !== null) return;
     const strangers = `${machine.index} ${machine.lives} ${dayOf(world, wallUs)}`;
     const { asked, served } = this.strangers.get(strangers) ?? { asked: 0, served: 0 };
@@ -97,9 +74,8 @@ export class PriorityAssignmentCheck extends InternalCheck {
     if (terms === null) countStranger();
     const lifelines = terms?.tariff.lifelineRequests ?? 0;
     const used = countUsed(world, machine, request, lifelines);
-    const most = used < lifelines ? this.countMost(world, machine, request, day, lifelines) : used;
     const isInArrears = account?.isInArrears === true;
-    this.asked.set(key, { terms, strangers, isInArrears, used, most });
+    this.asked.set(key, { terms, strangers, isInArrears, used });
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -133,7 +109,7 @@ export class PriorityAssignmentCheck extends InternalCheck {
       );
     if (terms === null) {
       const { wallUs } = world.stepper.clockOf(machine);
-      const isPaid = this.accounts.tariffsOf(machine).some(({ fromWallUs }) => fromWallUs <= wallUs);
+      const isPaid = this.accounts.tariffsOf(world, machine).some(({ fromWallUs }) => fromWallUs <= wallUs);
       if (isPaid && priority !== NO_ACCOUNT) complain('although it knows no account for the user');
       if (isPaid) this.countStranger(world, machine, request, known);
       return;
@@ -141,32 +117,10 @@ export class PriorityAssignmentCheck extends InternalCheck {
     const { lifelineRequests } = terms.tariff;
     if (priority === LIFELINE && known.used >= lifelineRequests)
       complain(`although it knows of ${known.used} other requests that day`);
-    // A request that one gateway answered just before a crash may have been rejected by another.
-    if (priority !== LIFELINE && Math.max(known.most, known.used) < lifelineRequests)
-      complain(`although the request is among the first ${lifelineRequests} of the day`);
     const isInArrears = accountOf(world, machine, request.user)?.isInArrears === true;
     if (isInArrears !== known.isInArrears) return;
     if (priority === PAID && isInArrears) complain('although the user is in arrears');
     if (priority === ARREARS && !isInArrears) complain('although the user is not in arrears');
-  }
-
-  private countMost(
-    world: World,
-    machine: Machine,
-    request: UserRequest,
-    day: string,
-    enough: number,
-  ): number {
-    const isToldCounts = world.client.countGateways(machine.cluster) > ALL_KEEP;
-    let most = 0;
-    for (const other of this.byDay.get(day)!) {
-      // A gateway that gets only a request count from the account's gateway cannot tell that it already includes a
-      // retry.
-      if (isToldCounts && other.attempt > 1) most++;
-      if (other !== request && !isRefused(other)) most++;
-      if (most >= enough) break;
-    }
-    return most;
   }
 
   private countStranger(world: World, machine: Machine, request: UserRequest, known: Known): void {
@@ -182,18 +136,14 @@ export class PriorityAssignmentCheck extends InternalCheck {
       );
   }
 
-  /** Checks load shedding. A gateway must not shed a lifeline, or a request that outranks the one that found no capacity. */
+  /** Checks load shedding. A gateway must not shed a request that outranks the one that found no capacity. */
   private checkShed(world: World, machine: Machine, request: UserRequest, known: Known): void {
-    const { terms, most, used, isInArrears } = known;
+    const { terms, isInArrears } = known;
     if (terms === null || this.passedOn.has(known)) return;
     this.passedOn.add(known);
     this.checked++;
-    const isLifeline = Math.max(most, used) < terms.tariff.lifelineRequests;
     const owes = isInArrears || accountOf(world, machine, request.user)?.isInArrears === true;
-    if (
-      isLifeline ||
-      machine.node.gateway!.full?.some(({ priority }) => priority <= (owes ? ARREARS : PAID)) !== true
-    )
+    if (machine.node.gateway!.full?.some(({ priority }) => priority <= (owes ? ARREARS : PAID)) !== true)
       this.violate(
         world,
         `${labelOf(request)}: ${machine.spec.name} sheds the request despite its higher priority`,
@@ -236,7 +186,7 @@ export class PriorityAssignmentCheck extends InternalCheck {
     if (gateway === null || ledger === null || usage === null) return;
     const observed = (this.observed[machine.index] ??= new Map());
     const { lives } = machine;
-    const [documents, tariffs] = [ledger.documents.size, this.accounts.tariffsOf(machine).length];
+    const [documents, tariffs] = [ledger.documents.size, this.accounts.tariffsOf(world, machine).length];
     for (const [peer, account] of usage.accounts) {
       const user = worldPeerOf(world, machine, peer);
       if (account.records === 0 || !subscribers.has(user)) continue;
@@ -261,7 +211,15 @@ export class PriorityAssignmentCheck extends InternalCheck {
     const uses = [...usesAt(machine.node, peer).values()].filter(({ wallUs }) => wallUs <= dueWallUs);
     const coin = world.payers.coinOf(world.scenario.clusters[machine.cluster].economy!.currency);
     const owes =
-      this.accounts.debtOf(machine, peer, uses, dueWallUs, account.judgedWallUs, dueWallUs) >= coin;
+      debtOf(
+        this.accounts.tariffsOf(world, machine),
+        machine,
+        peer,
+        uses,
+        dueWallUs,
+        account.judgedWallUs,
+        dueWallUs,
+      ) >= coin;
     if (owes === account.isInArrears) return;
     const who = world.identities.names[user];
     this.violate(
@@ -300,11 +258,6 @@ function countUsed(world: World, machine: Machine, request: UserRequest, enough:
     if (dayOf(world, search.acceptedWallUs) === day && !hasUse) used++;
   }
   return used;
-}
-
-/** Returns true if the first attempt was rejected, so that no node ever counted the request. */
-function isRefused({ attempt, code }: UserRequest): boolean {
-  return attempt === 1 && code > OK && !MAY_HAVE_USE.includes(code);
 }
 
 function accountOf(world: World, machine: Machine, user: Peer): Account | undefined {

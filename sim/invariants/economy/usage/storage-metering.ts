@@ -11,7 +11,7 @@ import type { World } from '../../../world/world.ts';
 import { hadNodeFault, hadAdversary } from '../../support/exemptions.ts';
 import { healthyForUs, isHonest, lastFaultUs, ownPeerOf } from '../../support/node-conditions.ts';
 import { REPAIR_US } from '../../support/disk-losses.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../../support/invariant.ts';
 import { KnownAccounts, usesAt } from '../support/accounts.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { HOUR_US } from '../../support/constants.ts';
@@ -44,7 +44,7 @@ class DayEnd {
 }
 
 /** Checks storage usage against replica sizes, in scenarios that set the length of the billing day (R2-1, R2-7). */
-export class StorageMeteringCheck extends Guarantee {
+export class StorageMeteringCheck extends WhiteBoxGuarantee {
   readonly name = 'storage-counted';
   override readonly subject = 'pods';
   readonly promise =

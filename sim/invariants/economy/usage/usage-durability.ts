@@ -4,9 +4,10 @@ import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { UserRequest } from '../../../people/users/users.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { healthyForUs, isAlive, lastFaultUs, ownPeerOf } from '../../support/node-conditions.ts';
+import { healthyForUs, lastFaultUs } from '../../support/node-conditions.ts';
 import { INDEFINITE, Guarantee, labelOf, mayLoseData, OK } from '../../support/invariant.ts';
-import { RECEIPT, usesAt } from '../support/accounts.ts';
+import { RECEIPT, usesOnDisk } from '../support/accounts.ts';
+import { isInService } from '../../support/undisturbed.ts';
 
 /** Number of receipts and requests checked per second, in rotation. */
 const CHECKS_PER_TICK = 8;
@@ -81,7 +82,8 @@ export class UsageDurabilityCheck extends Guarantee {
     const gateways = members.filter(({ spec }) => spec.types.includes('gateway'));
     const isThere = (one: Machine): boolean =>
       healthyForUs(world, one) >= ROUNDS_US &&
-      gateways.every((other) => other === one || isAlive(world, one, other.peer));
+      isInService(world, one) &&
+      !world.writtenDecisions.wasRemoved(one, world.nowUs);
     const isOld = WALL_EPOCH_US + world.nowUs - request.want.notAfterWallUs >= YOUNG_US + ROUNDS_US;
     const isQuiet =
       isOld &&
@@ -97,13 +99,15 @@ export class UsageDurabilityCheck extends Guarantee {
   private checkRefused(world: World, request: UserRequest): void {
     const { user, cluster, code, askedUs, endedUs } = request;
     if (code <= OK || INDEFINITE.includes(code) || world.nowUs - endedUs < CANCELLATION_US) return;
-    const gateways = world.machines.filter((one) => one.cluster === cluster && one.node.gateway !== null);
+    const gateways = world.machines.filter(
+      (one) => one.cluster === cluster && one.spec.types.includes('gateway'),
+    );
     const isQuiet =
       world.nowUs - lastFaultUs(world) >= CANCELLATION_US &&
       gateways.every((one) => healthyForUs(world, one) >= CANCELLATION_US && one.anchorUs < askedUs);
     if (!isQuiet) return;
     const held = gateways.flatMap((gateway) => {
-      return [...usesAt(gateway.node, ownPeerOf(world, gateway, user)).values()]
+      return usesOnDisk(world, gateway, user)
         .filter(({ id }) => world.payers.useIdsOf(request).includes(id))
         .map((use) => ({ gateway, use }));
     });

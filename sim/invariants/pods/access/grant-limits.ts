@@ -6,7 +6,7 @@ import type { ConsentFlow, ConsentRound } from '../../../people/consent/consent-
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../../support/invariant.ts';
 import { podHostsOf } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 
@@ -23,7 +23,7 @@ interface Use {
 }
 
 /** Checks the owners' real grants against the reads that hosts have served (R6.2-4). */
-export class GrantLimitsCheck extends Guarantee {
+export class GrantLimitsCheck extends WhiteBoxGuarantee {
   readonly name = 'uses-limited';
   override readonly subject = 'pods';
   readonly promise = 'a consent that is limited in time or number of uses is never used beyond its limit';

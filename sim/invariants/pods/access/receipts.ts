@@ -8,7 +8,7 @@ import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
 import { isAlive, ownPeerOf } from '../../support/node-conditions.ts';
 import { DiskLosses } from '../../support/disk-losses.ts';
-import { losesSyncedWrites, Guarantee } from '../../support/invariant.ts';
+import { losesSyncedWrites, WhiteBoxGuarantee } from '../../support/invariant.ts';
 import { findEligibleHosts } from '../support/replica-counts.ts';
 import { copyOn, hadRecentDiskFault, isSameDot, isSeenBy } from '../support/record-order.ts';
 import { nameOf, allows, applicablePolicies } from '../support/policies.ts';
@@ -54,7 +54,7 @@ interface Use {
 }
 
 /** Checks stored receipts against the reads that were really served (R6.2-1, R6.2-4). */
-export class PodReceiptsCheck extends Guarantee {
+export class PodReceiptsCheck extends WhiteBoxGuarantee {
   readonly name = 'receipts-true';
   override readonly subject = 'pods';
   readonly promise =

@@ -5,7 +5,7 @@ import type { PodCheck, PodChecked } from '../../../../core/schema/pod-records.t
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../../support/invariant.ts';
 import {
   acceptsFrom,
   isAlive,
@@ -30,7 +30,7 @@ interface PodUse {
 }
 
 /** Checks the consent queries of jobs that run on pod data, and the hosts' replies (R6.2-4). */
-export class RunningJobsCheck extends Guarantee {
+export class RunningJobsCheck extends WhiteBoxGuarantee {
   readonly name = 'uses-stopped';
   override readonly subject = 'pods';
   readonly promise =

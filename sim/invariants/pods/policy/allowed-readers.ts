@@ -8,6 +8,7 @@ import { Guarantee } from '../../support/invariant.ts';
 import { allows, nameOf } from '../support/policies.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { NO_ELIGIBLE_NODE } from '../../support/constants.ts';
+import { codeOf } from '../../../../core/wording/reason.ts';
 
 /** Checks that readers in allowed regions are not rejected, as they would be if a policy were misapplied (R6.1-2). */
 export class AllowedReadersCheck extends Guarantee {
@@ -35,9 +36,7 @@ export class AllowedReadersCheck extends Guarantee {
     this.checked++;
     if ((body as Refused).code !== NO_ELIGIBLE_NODE) return;
     // A gateway that knows no pod host rejects readers in every region.
-    const { pods, podClient } = world.machines[from].node;
-    const hosts = [...(podClient?.peerHosts.values() ?? [])];
-    if (pods === null && hosts.every((host) => host.region === '')) return;
+    if (codeOf((body as Refused).detail) === 'no-pod-host') return;
     // Skip adversaries, and encrypted pods, which may be refused to agents in any region (R6.1-4).
     const isHonest = [world.machines[from], asker].every(({ adversary }) => adversary === null);
     const isSealed = pod.policies.some(({ document }) => document.terms.policy.encryptionRequired);

@@ -7,7 +7,7 @@ import { refsIn } from '../../../base/contents.ts';
 import { healthyForUs, isHonest, LATE_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { findExemptRole } from '../../support/exemptions.ts';
 import { Guarantee } from '../../support/invariant.ts';
-import { hadRecentDiskFault, podHostsOf, policiesOn } from '../support/record-order.ts';
+import { hadRecentDiskFault, podHostsOf, policiesOn, copyOn } from '../support/record-order.ts';
 import { nameOf, allows, applicablePolicies } from '../support/policies.ts';
 /** Time for a running node to drop a replica that a new policy forbids (R6.1-6). */
 const MOVE_US = 600_000_000;
@@ -49,8 +49,7 @@ export class DataResidencyCheck extends Guarantee {
         continue;
       const sender = world.machines[from];
       const isExcused = isOwnRead(envelope, pod) || isPolicyLost(world, sender, pod);
-      const known = policyKnownTo(sender, pod);
-      if (isExcused && known !== undefined && allows(known, region)) continue;
+      if (isExcused && policiesKnownTo(sender, pod).some((known) => allows(known, region))) continue;
       this.violate(
         world,
         `${nameOf(pod)}: ${sender.spec.name} sends ${hash} to ${world.machines[to].spec.name} in ${region}, which its policy forbids`,
@@ -92,10 +91,10 @@ export class DataResidencyCheck extends Guarantee {
 
   /** A host must report a misplaced replica to its operator, because nothing else may ever move it (R6.1-6). */
   private checkReport(world: World, machine: Machine, pod: OwnedPod): void {
-    const { index, lives, node, spec } = machine;
-    const known = isHonest(machine) ? policyKnownTo(machine, pod) : undefined;
+    const { index, lives, spec } = machine;
+    const known = isHonest(machine) ? policiesKnownTo(machine, pod).at(0) : undefined;
     if (known === undefined || allows(known, spec.region)) return;
-    if (node.pods!.entries.get(pod.id)!.copy === null) return;
+    if (copyOn(machine, pod.id) === null || machine.platter.hasRotten) return;
     const { version } = known.document.terms;
     const held = `${index} ${lives} ${pod.id}`;
     const sinceUs = this.astraySinceUs.get(`${held} ${version}`) ?? world.nowUs;
@@ -132,9 +131,12 @@ function isPolicyLost(world: World, { cluster }: Machine, pod: OwnedPod): boolea
   return sound.length < hosts.length && 2 * knowing.length <= hosts.length;
 }
 
-function policyKnownTo({ node }: Machine, { id, policies }: OwnedPod): OwnedPolicy | undefined {
-  const version = node.pods?.entries.get(id)?.law.policy?.terms.version;
-  return policies.find(({ document }) => document.terms.version === version);
+/** Returns the policy on a host's disk, and the later ones, which it may be writing. */
+function policiesKnownTo(host: Machine, { id, policies }: OwnedPod): OwnedPolicy[] {
+  const version = host.platter.isRotten(`pod-law/${id}`)
+    ? 0
+    : (policiesOn(host, id)?.policy?.terms.version ?? Infinity);
+  return policies.filter(({ document }) => document.terms.version >= version);
 }
 
 function isAllowedByAll({ policies }: OwnedPod, region: string): boolean {

@@ -8,7 +8,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode } from '../support/envelopes.ts';
 import { healthyForUs } from '../../support/node-conditions.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../../support/invariant.ts';
 import { copyOn, isSeenBy, OLD_REQUESTS_US, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 import { endOf } from '../support/retention-period.ts';
@@ -17,7 +17,7 @@ import { endOf } from '../support/retention-period.ts';
 const ERASED_US = 60_000_000;
 
 /** Checks that expired pod data is erased and never served, by each host's own clock (R6.1-5). */
-export class PodRetentionCheck extends Guarantee {
+export class PodRetentionCheck extends WhiteBoxGuarantee {
   readonly name = 'retention-kept';
   override readonly subject = 'pods';
   readonly promise =

@@ -33,7 +33,7 @@ import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { isAlive, LEFT, ownPeerOf } from '../../support/node-conditions.ts';
 import { keyOf } from '../support/envelopes.ts';
-import { Guarantee, isCovered, mayRegress, OK } from '../../support/invariant.ts';
+import { WhiteBoxGuarantee, isCovered, mayRegress, OK } from '../../support/invariant.ts';
 import {
   copyOn,
   findLostFromCopy,
@@ -66,7 +66,7 @@ interface Received {
 }
 
 /** A host stores data before it acknowledges it (R6.1-3, R6.1-6). */
-export class PodAcknowledgementsCheck extends Guarantee {
+export class PodAcknowledgementsCheck extends WhiteBoxGuarantee {
   readonly name = 'pods-confirmed';
   override readonly subject = 'pods';
   readonly promise =

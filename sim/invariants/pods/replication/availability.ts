@@ -4,7 +4,7 @@ import type { PodDelete, PodDeleted, PodRead, PodWrite } from '../../../../core/
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
 import { isDraining, parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
-import { Guarantee, OK } from '../../support/invariant.ts';
+import { WhiteBoxGuarantee, OK } from '../../support/invariant.ts';
 import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
 import { nameOf } from '../support/policies.ts';
 import { findStableHosts, type StableHosts } from './stable-hosts.ts';
@@ -30,7 +30,7 @@ const DOES: Readonly<Record<number, string>> = {
 };
 
 /** Checks availability, because rejecting every request would satisfy all other pod invariants (R3-1, R6.1-6, R6.2). */
-export class PodAvailabilityCheck extends Guarantee {
+export class PodAvailabilityCheck extends WhiteBoxGuarantee {
   readonly name = 'pods-served';
   override readonly subject = 'pods';
   readonly promise =

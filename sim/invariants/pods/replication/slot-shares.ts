@@ -2,12 +2,12 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_REQUESTS, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { World } from '../../../world/world.ts';
-import { Guarantee } from '../../support/invariant.ts';
+import { WhiteBoxGuarantee } from '../../support/invariant.ts';
 import { worldPeerOf } from '../../support/node-conditions.ts';
 import { keyOf } from '../support/envelopes.ts';
 
 /** Checks that one caller cannot keep others out of a gateway's or host's table of open pod requests. */
-export class SlotSharesCheck extends Guarantee {
+export class SlotSharesCheck extends WhiteBoxGuarantee {
   readonly name = 'pod-slots-shared';
   override readonly subject = 'pods';
   readonly promise =

@@ -8,7 +8,7 @@ import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { ceilingKnownTo } from '../../trust/attested-trust.ts';
 import { COMMUNITY } from '../../support/constants.ts';
 import { DiskLosses, REPAIR_US } from '../../support/disk-losses.ts';
-import { losesSyncedWrites, Guarantee, OK } from '../../support/invariant.ts';
+import { losesSyncedWrites, WhiteBoxGuarantee, OK } from '../../support/invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from '../support/replica-counts.ts';
 import { copyOn, hadRecentDiskFault, podHostsOf, policiesOn } from '../support/record-order.ts';
 import { canRead, isReadable } from '../support/stored-data.ts';
@@ -28,7 +28,7 @@ interface Kept {
  * Checks durability (R6.1-6). A write on two disks survives the loss of one and is then replicated again. It may be
  * lost only if it was acknowledged as fragile, or if all its disks are lost before repair.
  */
-export class WriteDurabilityCheck extends Guarantee {
+export class WriteDurabilityCheck extends WhiteBoxGuarantee {
   readonly name = 'writes-survive';
   override readonly subject = 'pods';
   readonly promise =

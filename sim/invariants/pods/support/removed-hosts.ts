@@ -12,7 +12,9 @@ export function isQualified({ isCertified, signature }: PodDeleted): boolean {
 /** Returns true if a decision has removed the node at some time, by the clock of any node, or if it has signed its departure. */
 export function mayBeRemoved(world: World, host: Machine | undefined): boolean {
   if (host === undefined) return false;
-  return hasSignedDeparture(world, host) || world.settlements.wasRemoved(host, world.nowUs + CLOCKS_APART_US);
+  return (
+    hasSignedDeparture(world, host) || world.writtenDecisions.wasRemoved(host, world.nowUs + CLOCKS_APART_US)
+  );
 }
 
 function hasSignedDeparture({ boards }: World, { index }: Machine): boolean {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import { RECEIPT } from '../../../../core/economy/usage/metering.ts';
 import { Envelope, copyEnvelope } from '../../../../core/kernel/envelope.ts';
-import { ANSWER, ASK, INFER, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
+import { ANSWER, ASK, INFER, REFUSED, RUN, WORKING } from '../../../../core/schema/kinds.ts';
 import { OK, OVERLOADED } from '../../../../core/schema/outcomes.ts';
 import { LIFELINE, PAID } from '../../../../core/schema/priority.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
@@ -17,6 +17,8 @@ import type { UserRequest } from '../../../../sim/people/users/users.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { load, TOWN } from '../../support/scenario-text.ts';
 import { said } from '../stage.ts';
+import { because } from '../../../../core/wording/reason.ts';
+import { LifelineAllowanceCheck } from '../../../../sim/invariants/economy/usage/lifeline-allowance.ts';
 
 const STORY = `
 scenario: money
@@ -102,24 +104,33 @@ describe('usage invariants', () => {
 
   it('lifelines-first detects a lifeline request that is served after paid ones or rejected before them', () => {
     const invariant = new PriorityOrderCheck(new Lineage());
-    const machine = world.machines[gateway]!;
-    const run = (priority: number, to = gateway): Envelope =>
-      said(request, { kind: RUN, from: gateway, to, body: { ...request.want, priority } });
-    const waits = (number: number, priority: number, isStarted: boolean): object => ({
-      ...{ number, isStarted, want: { ...request.want, priority }, fetches: [] },
-    });
-    const places = machine.node.config.slots + machine.node.config.queueLimit;
-    const jobs = Array.from({ length: places }, (_, i) => waits(i + 1, i === 0 ? PAID : LIFELINE, i === 0));
-    const { compute } = machine.node;
-    machine.node.compute = { ...compute!, jobs: jobs as never };
-    invariant.onSent(world, said(request, { kind: INFER, from: gateway, n: 1, body: {} }));
+    const call = (kind: number, attempt: number, body: object): Envelope =>
+      said(request, { kind, from: gateway, to: gateway, attempt, body });
+    const jobs = [PAID, PAID, LIFELINE].map((priority, i) => ({
+      ...request.want,
+      priority,
+      prompt: { hash: `${i}` },
+    }));
+    for (const [attempt, job] of jobs.entries()) {
+      invariant.onHandled(world, call(RUN, attempt, job));
+      invariant.onSent(world, call(WORKING, attempt, {}));
+    }
+    invariant.onSent(world, call(INFER, 0, jobs[0]!));
     expectToSee(invariant, /begins paid before lifeline$/);
-    jobs[1] = waits(2, PAID, false);
-    invariant.onSent(world, run(LIFELINE));
-    const refused = { kind: REFUSED, from: gateway, to: gateway, body: { code: OVERLOADED, detail: '' } };
-    invariant.onSent(world, said(request, refused));
+    invariant.onSent(world, call(REFUSED, 2, { code: OVERLOADED, detail: because('queue-outranked') }));
     expectToSee(invariant, /keeps paid before lifeline$/);
-    machine.node.compute = compute;
+  });
+
+  it('lifelines-granted detects a first request of the day that is ranked as paid or shed', () => {
+    const countAfter = (kind: number, body: object): number => {
+      const invariant = new LifelineAllowanceCheck(new Lineage());
+      invariant.onHandled(world, said(request, { kind: ASK, to: gateway }));
+      invariant.onSent(world, said(request, { kind, from: gateway, body }));
+      return invariant.violated;
+    };
+    expect(countAfter(RUN, { priority: LIFELINE })).to.equal(0);
+    expect(countAfter(RUN, { priority: PAID })).to.equal(1);
+    expect(countAfter(REFUSED, { code: OVERLOADED, detail: because('load-shed') })).to.equal(1);
   });
 
   it('bills-true detects a wrong bill amount, and billed usage that differs from the receipts', () => {

@@ -24,6 +24,7 @@ import { simulate } from '../../../../sim/run/simulate.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { DECISIONS, PROTOCOL } from '../../support/governance-scenario.ts';
 import { load } from '../../support/scenario-text.ts';
+import { writtenBy } from '../../../../sim/invariants/support/written-records.ts';
 
 /** Returns a world in which France has made a decision, and each node's governance state. */
 function setDecided(): { readonly world: World; readonly held: readonly Governance[] } {
@@ -54,7 +55,7 @@ describe('governance invariants', () => {
       expect(look({ effects })).to.include('wrong period of validity for the parameter of decision 1');
     });
 
-    it('decisions-told detects a node that withholds missing documents or stops anti-entropy', () => {
+    it('decisions-told detects a node that withholds missing documents', () => {
       const { world, held } = decided;
       const { chain, decisions } = held[0]!.archive;
       const invariant = new DecisionGossipCheck(new Lineage());
@@ -71,20 +72,19 @@ describe('governance invariants', () => {
       expect(look()).to.equal(undefined);
       ask();
       expect(look()).to.equal('france/node-1 does not send france/node-2 all missing governance documents');
-      world.nowUs += 10 * SECOND_US;
-      expect(look()).to.equal('france/node-1 has stopped anti-entropy for france');
     });
   });
 
   it('one-decision detects conflicting decisions at one height, unless too many nodes lost their disks', () => {
     for (const losses of [0, 2]) {
-      const { world, held } = setDecided();
+      const { world } = setDecided();
       const invariant = new DecisionAgreementCheck(new Lineage());
       invariant.onTick(world);
       expect(invariant.violated).to.equal(0);
       expect(invariant.checked).to.be.greaterThan(0);
-      const { chain } = held[2]!.archive;
-      held[2]!.archive.chain = { ...chain, head: 'other', names: [chain.id, 'other'] };
+      const { logs } = writtenBy(world.machines[2]!)!;
+      const log = logs.get('cluster')!;
+      logs.set('cluster', { ...log, chain: { names: [log.chain.names[0]!, 'other'] } });
       for (const machine of world.machines.slice(0, losses)) machine.loseDisk(world.nowUs, true);
       invariant.onTick(world);
       expect(invariant.violated).to.equal(losses === 0 ? 1 : 0);
@@ -92,8 +92,8 @@ describe('governance invariants', () => {
   });
 
   it('ballots-counted detects a wrong count and a ballot that was never cast', () => {
-    const { world, held } = setDecided();
-    const { decisions } = held[0]!.archive;
+    const { world } = setDecided();
+    const { decisions } = writtenBy(world.machines[0]!)!.logs.get('cluster')!;
     const [{ entry, votes }] = decisions;
     const look = (changes: Partial<typeof entry>, isCast: boolean): string[] => {
       decisions[0] = { entry: { ...entry, ...changes }, votes };
@@ -112,8 +112,8 @@ describe('governance invariants', () => {
   });
 
   it('ballots-counted detects too few ballot lists and an outcome that contradicts the rules', () => {
-    const { world, held } = setDecided();
-    const { decisions } = held[0]!.archive;
+    const { world } = setDecided();
+    const { decisions } = writtenBy(world.machines[0]!)!.logs.get('cluster')!;
     const [{ entry, votes }] = decisions;
     const look = (changes: Partial<typeof entry>, signed = votes): string[] => {
       decisions[0] = { entry: { ...entry, ...changes }, votes: signed };

@@ -50,6 +50,21 @@ describe('simulated boards', () => {
       expect(simulate(scenario, { untilUs: 1e6, watchers }).verdict().reasons.join()).to.contain(violation);
     });
 
+  it('violate signatures-spread if nodes stop exchanging them, and operators do not sign again', () => {
+    const onStep = ({ boards, nowUs }: World): void => {
+      if (nowUs > 25e6) boards!.calls.begin = () => {};
+    };
+
+    const { checker, world } = simulate(
+      { ...scenario, faults: [] },
+      { untilUs: 39e6, watchers: [{ onStep }] },
+    );
+    expect(checker.counts()['signatures-spread']!.violated).to.be.above(0);
+    const late = world.boards!.signers.given.filter(({ atUs }) => atUs >= 30e6);
+    expect(new Set(late.map(({ hash }) => hash)).size).to.equal(1);
+    expect(new Set(late.map(({ signature }) => signature)).size).to.equal(late.length);
+  });
+
   it('are refused in a cluster without a member list', () => {
     const text = readFileSync(FILE, 'utf8').replace('region: eu/de', '$&\n    detector: heartbeat');
     expect(() => loadScenarioText(text, FILE)).to.throw('boards need a member list');

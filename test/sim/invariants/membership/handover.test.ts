@@ -6,21 +6,26 @@ import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { HandoverCheck } from '../../../../sim/invariants/membership/handover.ts';
 import type { World } from '../../../../sim/world/world.ts';
 
-/** Lets the first of some nodes leave, given the keys on their disks. */
-function violationsOf(disks: string[][], remaining: Reason[] | null): string[] {
+/** Lets the first nodes leave together, given the keys on all disks and each leaver's report. */
+function violationsOf(disks: string[][], ...reports: (Reason[] | null)[]): string[] {
   const machines = disks.map((keys, i) => ({
     ...{ spec: { name: `node-${i}` }, cluster: 0, lives: 1, isUp: true, adversary: null, diskLostUs: -1 },
-    ...{ node: { membership: {}, affiliation: null }, platter: { records: new Set(keys) } },
+    platter: { records: new Set(keys) },
   }));
   const world = {
     machines,
     nowUs: 1,
+    events: 0,
+    operators: { holds: () => true },
     scenario: { faults: [] },
     faults: { disruptions: [] },
   } as unknown as World;
   const check = new HandoverCheck(new Lineage());
-  check.onHandled(world, { kind: LEAVE, to: 0 } as Envelope);
-  check.onSent(world, { kind: LEFT, from: 0, body: { remaining } } as Envelope);
+  for (const to of reports.keys()) check.onHandled(world, { kind: LEAVE, to } as Envelope);
+  world.events++;
+  reports.forEach((remaining, from) =>
+    check.onSent(world, { kind: LEFT, from, body: { remaining } } as Envelope),
+  );
   return check.breaches.map(({ what }) => what);
 }
 
@@ -29,6 +34,12 @@ describe('state-handed-over', () => {
     expect(violationsOf([['usage/1', 'ledger/1'], []], [because('unmoved-ledger')])).to.deep.equal([
       'node-0 has left with the only copy of usage/1, without reporting it',
     ]);
+  });
+
+  it('detects two nodes that leave with both copies, unless one reports them', () => {
+    const disks = [['usage/1'], ['usage/1'], []];
+    expect(violationsOf(disks, null, null)).to.have.length(1);
+    expect(violationsOf(disks, [because('unmoved-usage')], null)).to.deep.equal([]);
   });
 
   it('accepts records that another member stores, and the node’s private ones', () => {

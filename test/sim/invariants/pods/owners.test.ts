@@ -183,8 +183,9 @@ describe('invariants for pod owners', () => {
     const [{ document }] = pod.policies;
     const moved = { ...document, terms: { ...document.terms, version: 2, homeRegion: 'eu/de' } };
     pod.policies.push({ document: moved, askedUs: 0, inForceUs: Infinity });
-    const entry = node.pods!.entries.get(pod.id)!;
-    entry.law = { ...entry.law, policy: moved };
+    const { records } = world.machines[HOST].platter;
+    const record = records.under('pod-law', pod.id)!;
+    records.set(`pod-law/${pod.id}`, { ...record, podLaw: { ...record.podLaw!, policy: moved } });
     const [silent, told] = [new DataResidencyCheck(lineage), new DataResidencyCheck(lineage)];
     told.onNoted(world, say(NOTED, HOST, { model: pod.id }));
     const passTo = (untilUs: number): void => {

@@ -1,9 +1,8 @@
 import { expect } from 'chai';
-import { REFUSED, RUN } from '../../../../core/schema/kinds.ts';
-import { OVERLOADED, STAGE_CLUSTER } from '../../../../core/schema/outcomes.ts';
+import { RUN } from '../../../../core/schema/kinds.ts';
+import { STAGE_CLUSTER } from '../../../../core/schema/outcomes.ts';
 import { LoadBalancingCheck } from '../../../../sim/invariants/requests/load-balancing.ts';
-import { SpareCapacityCheck } from '../../../../sim/invariants/requests/spare-capacity.ts';
-import { createStage, FRANCE_COMPUTE, FRANCE_FRONT, said, US_COMPUTE, US_FRONT } from '../stage.ts';
+import { createStage, FRANCE_FRONT, said, US_COMPUTE, US_FRONT } from '../stage.ts';
 
 const [SOONER, LATER] = [US_FRONT, US_COMPUTE];
 const LOAD = { running: 4, slots: 4, room: 1, serviceUs: 1_000_000, installedModels: ['a'], draining: false };
@@ -52,23 +51,5 @@ describe('choices-better', () => {
   it('detects a conversation that moves to a slower node', () => {
     expect(faultOf(LATER, {}, SOONER)).to.contain('moves its conversation');
     expect(faultOf(SOONER, {}, LATER)).to.equal('');
-  });
-});
-
-describe('capacity-used', () => {
-  function countViolations(changes: object): number {
-    const { world, lineage, worldly } = stageSearch(SOONER, changes);
-    const invariant = new SpareCapacityCheck(lineage);
-    const refused = { kind: REFUSED, body: { code: OVERLOADED } };
-    invariant.onHandled(world, said(worldly, { ...refused, from: SOONER, to: FRANCE_FRONT }));
-    invariant.onSent(world, said(worldly, { ...refused, from: FRANCE_FRONT, to: worldly.user }));
-    return invariant.violated;
-  }
-
-  it('detects a refusal for overload before every node with room and a bridge were asked', () => {
-    const tried = [LATER, SOONER];
-    expect(countViolations({ tried })).to.equal(0);
-    expect(countViolations({})).to.equal(1);
-    expect(countViolations({ tried, bridges: [FRANCE_COMPUTE] })).to.equal(1);
   });
 });

@@ -3,7 +3,7 @@ import { expect } from 'chai';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { ResolvedFault } from '../../../../sim/scenario/faults/resolved-faults.ts';
 import type { Watcher } from '../../../../sim/world/watcher.ts';
-import { RESEND, ANSWER, CANCEL, PIECE, REFUSED, RUN } from '../../../../core/schema/kinds.ts';
+import { RESEND, ANSWER, CANCEL, PIECE, REFUSED, RUN, WORKING } from '../../../../core/schema/kinds.ts';
 import { CANCELLED, UNKNOWN_OUTCOME } from '../../../../core/schema/outcomes.ts';
 import { CancellationCheck } from '../../../../sim/invariants/requests/cancellation.ts';
 import { RECEIPT } from '../../../../sim/invariants/economy/support/accounts.ts';
@@ -97,8 +97,9 @@ describe('the invariant cancels-obeyed', () => {
       const invariant = new CancellationCheck(lineage);
       invariant.onSent(world, said(request, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
       invariant.onHandled(world, said(request, { kind: CANCEL, from: request.user, to: FRANCE_FRONT }));
-      const { jobs } = world.machines[FRANCE_COMPUTE].node.compute!;
-      if (hasJob) jobs.push({ origin: request.user, n: request.n } as (typeof jobs)[number]);
+      invariant.onHandled(world, said(request, { kind: RUN, from: FRANCE_FRONT, to: FRANCE_COMPUTE }));
+      for (const kind of hasJob ? [WORKING] : [WORKING, REFUSED])
+        invariant.onSent(world, said(request, { kind, from: FRANCE_COMPUTE, to: FRANCE_FRONT }));
       world.nowUs += 1_000_000;
       invariant.onTick(world);
       expect([invariant.checked, invariant.violated]).to.deep.equal(counts);

@@ -1,0 +1,49 @@
+import { ledgerDocumentShape, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { nameOfDocument } from '../../core/governance/log/archive.ts';
+import { governanceRecordShape } from '../../core/governance/state.ts';
+import { readDocument } from '../../core/kernel/document-codec.ts';
+import type { Store } from '../../core/schema/kinds.ts';
+import { writtenBy, writtenRecords } from '../invariants/support/written-records.ts';
+import type { Machine } from '../world/machine.ts';
+
+const KEY = /^ledger\/(.+)|^governance\/([^/]+)\/(?:charter$|decision\/(\d+))/;
+
+/** Decodes the ledger documents and decisions that pass between nodes and their disks. */
+export class DiskTraffic {
+  /** By encoding. Nodes with the same peer numbers share the decoded documents. */
+  private readonly decoded = new Map<string, LedgerDocument>();
+
+  note(machine: Machine, records: Store['writes']): void {
+    const { pure } = machine.node;
+    for (const { key, record } of records) {
+      const match = record?.feature === null ? null : KEY.exec(key);
+      if (match === null) continue;
+      const [, name, scope, height] = match;
+      const written = writtenBy(machine) ?? { life: machine.lives, ledger: new Map(), logs: new Map() };
+      writtenRecords.set(machine, written);
+      const text = record?.feature?.document ?? '';
+      if (name !== undefined) {
+        const document = this.decoded.get(text) ?? readDocument(pure, ledgerDocumentShape, text);
+        if (document !== null && machine.wire === null) this.decoded.set(text, document);
+        if (document !== null) written.ledger.set(name, document);
+        continue;
+      }
+      const document = readDocument(pure, governanceRecordShape, text)?.document;
+      const id = document ? nameOfDocument(pure, document) : '';
+      const log = writtenBy(machine)!.logs.get(scope);
+      if (log === undefined) {
+        if (document?.charter)
+          written.logs.set(scope, { charter: document.charter, decisions: [], chain: { names: [id] } });
+        continue;
+      }
+      // A failed write is repeated later.
+      if (log.chain.names.includes(id)) continue;
+      const [names, decisions] = [log.chain.names.slice(0, +height), log.decisions.slice(0, +height - 1)];
+      if (document?.decision && document.decision.entry.before === names.at(-1)) {
+        names.push(id);
+        decisions.push(document.decision);
+      }
+      written.logs.set(scope, { ...log, decisions, chain: { names } });
+    }
+  }
+}

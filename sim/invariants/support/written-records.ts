@@ -1,0 +1,24 @@
+import type { LedgerDocument } from '../../../core/economy/ledger/documents.ts';
+import type { DecisionLog } from '../../people/governance/expected-settings.ts';
+import type { Scope } from '../../people/governance/scopes.ts';
+import type { Machine } from '../../world/machine.ts';
+
+/** The signed documents that a node has loaded from its disk or sent to it since its boot, in its own peer numbers. */
+interface WrittenRecords {
+  readonly life: number;
+  /** By document name, and by the key of the scope. */
+  readonly ledger: Map<string, LedgerDocument>;
+  readonly logs: Map<string, DecisionLog>;
+}
+
+/** Filled by `sim/checks/disk-traffic.ts`. */
+export const writtenRecords = new WeakMap<Machine, WrittenRecords>();
+
+export function writtenBy(machine: Machine): WrittenRecords | undefined {
+  const written = writtenRecords.get(machine);
+  return machine.isUp && written?.life === machine.lives ? written : undefined;
+}
+
+export function writtenLogOf(machine: Machine, { key, cluster }: Scope): DecisionLog | undefined {
+  return cluster === null || cluster === machine.spec.cluster ? writtenBy(machine)?.logs.get(key) : undefined;
+}
