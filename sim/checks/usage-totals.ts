@@ -100,6 +100,9 @@ function findFault({ node }: Machine, wallUs: number, subscriber: Peer): string 
   const listed = history.list(keyRangeBetween(0, END_US));
   if (listed.length !== uses.length || listed.some(({ signature }, i) => signature !== uses[i].signature))
     return `lists ${listed.length} receipts of an account, which differ from its ${uses.length} usage records`;
+  const { requests } = history.totals(0, END_US);
+  const answered = uses.filter((use) => tokensOf(use) > 0).length;
+  if (requests !== answered) return `counts ${requests} requests of an account, but has ${answered} records`;
   const records = { ...recordsOf(node), uses: new Map([[subscriber, uses]]) };
   const { parameters } = node.config;
   const summed = amountsOf(summariseBills(history, records, parameters, wallUs));
