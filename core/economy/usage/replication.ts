@@ -214,8 +214,11 @@ export function receiveUses(step: UsageStep, { uses }: UsesPush, from: Peer): vo
     if (!pure.verify(use.gateway, nameOf(pure, 'use', use), use.signature)) continue;
     // The sender may be leaving, so its earlier acknowledgement must not let this node delete the record.
     const fresh = usage.fresh.get(use.id);
-    if (fresh !== undefined && !isKeeper(step, use.subscriber))
+    if (fresh?.heldBy.includes(from) === true && !isKeeper(step, use.subscriber)) {
       fresh.heldBy = fresh.heldBy.filter((holder) => holder !== from);
+      // The sender's daily count already includes the record.
+      fresh.isResent = true;
+    }
     const isNew = usage.unstored.size < config.parameters.maxUses && insertUse(step, use, from);
     if (!isNew && isOnDisk(step, use)) stored.push(use);
   }

@@ -46,8 +46,7 @@ orders: [${orders}]
     return { ledger: [...new Set(keys.filter((key) => key.startsWith('ledger/')))], answers };
   }
 
-  // Seed 1 still fails: a gateway that a leaver hands its own records back to counts them twice for a few seconds.
-  for (const seed of [2, 3])
+  for (const seed of SEEDS)
     it(`the one with a graceful departure loses no record or lifeline (seed ${seed})`, () => {
       const steady = runBilled(seed, '');
       const changed = runBilled(seed, `{ at: 30s, leave: town/gateway-${seed} }`);
