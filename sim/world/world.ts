@@ -34,7 +34,7 @@ import { Client } from '../people/client.ts';
 import { POPULATIONS, type Actor, type Population } from '../people/population.ts';
 import { PodOwners } from '../people/pods/pod-owners.ts';
 import { createScopes, type Scope } from '../people/governance/scopes.ts';
-import { DecidedSettings } from '../people/governance/expected-settings.ts';
+import type { DecidedSettings } from '../people/governance/expected-settings.ts';
 import { Rollouts } from '../people/operators/rollouts.ts';
 import { Treasurers } from '../people/economy/treasurers.ts';
 import { Users } from '../people/users/users.ts';
@@ -49,7 +49,7 @@ import { Boards } from '../people/boards/boards.ts';
 import { Pace } from './pace.ts';
 import { Autoscaler } from '../people/operators/autoscaler.ts';
 import { Retries } from '../people/users/retries.ts';
-import { writtenLogOf } from '../invariants/support/written-records.ts';
+import { DecisionsInMemory, WrittenDecisions } from './decision-sources.ts';
 
 export type { Fate, Watcher } from './watcher.ts';
 
@@ -150,8 +150,8 @@ export class World extends EventLoop {
     this.machines = createMachines(scenario, this.identities, addPeer, this.rows, isChecking, this);
     this.own = this.machines.filter((machine) => this.owns(machine));
     this.scopes = createScopes(scenario, this.identities);
-    this.settlements = new DecidedSettings(scenario, this.scopes, this.machines);
-    this.writtenDecisions = new DecidedSettings(scenario, this.scopes, this.machines, writtenLogOf);
+    this.settlements = new DecisionsInMemory(scenario, this.scopes, this.machines);
+    this.writtenDecisions = new WrittenDecisions(scenario, this.scopes, this.machines);
     if (scenario.computers !== undefined) placeOnComputers(this.machines, scenario.computers);
     this.library = this.createCatalogue();
     this.rollouts = new Rollouts(this);

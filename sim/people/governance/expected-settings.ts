@@ -1,7 +1,7 @@
 import type { Chain } from '../../../core/governance/log/chain.ts';
 import { numberOfChange, type Change } from '../../../core/governance/documents/changes.ts';
 import { PASSED } from '../../../core/governance/documents/documents.ts';
-import type { Governance, Scopes } from '../../../core/governance/state.ts';
+import type { Governance } from '../../../core/governance/state.ts';
 import type { Track } from '../../../core/governance/documents/tracks.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import { MAX_OPERATORS } from '../../../core/schema/admission-documents.ts';
@@ -36,11 +36,6 @@ interface Term {
 export interface DecisionLog extends Pick<Governance['archive'], 'charter' | 'decisions'> {
   readonly chain: Pick<Chain, 'names'>;
 }
-
-type LogSource = (machine: Machine, scope: Scope) => DecisionLog | undefined;
-
-const logInMemory: LogSource = ({ node }, { key }) =>
-  (node.features['governance'] as Scopes | null)?.scopes.get(key)?.archive;
 
 /** The simulator's interpretation of one node's decision log. */
 interface LogView {
@@ -90,21 +85,14 @@ const NOTHING: readonly Effect[] = [];
 const known = new WeakMap<DecisionLog['chain'], LogView>();
 
 /** Derives the settings in force from the nodes' decision logs, independently of the core. Invariants use it as an oracle. */
-export class DecidedSettings {
+export abstract class DecidedSettings {
   private readonly scopes: readonly Scope[];
   private readonly scenario: ResolvedScenario;
   private readonly machines: readonly Machine[];
-  private readonly logOf: LogSource;
   /** Cache keyed by cluster, scope and head, because nodes with the same log give the same result. */
   private readonly readings = new Map<string, LogView>();
 
-  constructor(
-    scenario: ResolvedScenario,
-    scopes: readonly Scope[],
-    machines: readonly Machine[],
-    logOf = logInMemory,
-  ) {
-    this.logOf = logOf;
+  constructor(scenario: ResolvedScenario, scopes: readonly Scope[], machines: readonly Machine[]) {
     this.scenario = scenario;
     this.scopes = scopes;
     this.machines = machines;
@@ -197,6 +185,8 @@ export class DecidedSettings {
   effectsOf(machine: Machine, scope: Scope | undefined): readonly Effect[] {
     return this.read(machine, scope)?.effects ?? NOTHING;
   }
+
+  protected abstract logOf(machine: Machine, scope: Scope): DecisionLog | undefined;
 
   private read(machine: Machine, scope: Scope | undefined): LogView | null {
     const held = scope && this.logOf(machine, scope);
