@@ -1,4 +1,3 @@
-import { assert } from '../../core/kernel/assert.ts';
 import { Digest, hexWord } from '../../core/kernel/digest.ts';
 import {
   INFERRED,
@@ -17,6 +16,7 @@ import { drawKeyed } from '../engine/seeds.ts';
 import type { World } from '../world/world.ts';
 import type { DeviceAnswer } from './device-answer.ts';
 import { because, type Reason } from '../../core/wording/reason.ts';
+import { ratesOf } from './model-rates.ts';
 
 /** A prompt whose hash starts with this is too long for every model. */
 export const OVERLONG_PROMPT_PREFIX = 'overlong';
@@ -60,8 +60,7 @@ export function infer(world: World, machine: Machine, n: number, body: Infer): D
   if (error !== '') return answer(failed(error), FAILURE_US);
   if (roomTokens < 1 || prompt.hash.startsWith(OVERLONG_PROMPT_PREFIX))
     return answer({ ...failed(because('prompt-too-long')), failure: FAILURE_INVALID }, FAILURE_US);
-  const rates = world.scenario.models.find(({ name }) => name === model);
-  assert(rates !== undefined, 'an accelerator runs models of the scenario');
+  const rates = ratesOf(world.scenario, model);
   const version = world.library?.find(body.version);
   if (
     version !== undefined &&

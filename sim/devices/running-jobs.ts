@@ -1,8 +1,8 @@
 import type { Infer, Inferred, Piece } from '../../core/schema/kinds.ts';
 import { FAILURE_TIMED_OUT } from '../../core/schema/infer-failures.ts';
 import { MAX_STREAM_US } from '../../core/schema/request-spec.ts';
-import type { ResolvedModel } from '../scenario/resolved.ts';
 import { because } from '../../core/wording/reason.ts';
+import type { ModelRates } from './model-rates.ts';
 
 /** A stream that has begun sends an empty piece after this long without a token. */
 const KEEP_ALIVE_US = 5_000_000;
@@ -34,7 +34,7 @@ export class RunningJob {
   private sentTokens = 0;
   private lastPieceUs = 0;
 
-  constructor(infer: Infer, whole: Inferred, model: ResolvedModel, startedUs: number) {
+  constructor(infer: Infer, whole: Inferred, model: ModelRates, startedUs: number) {
     const readingUs = (model.requestUs ?? 0) + (infer.contextTokens * 1e6) / model.readTokensPerSecond;
     const writingUs = (whole.generatedTokens * 1e6) / model.writeTokensPerSecond;
     this.infer = infer;

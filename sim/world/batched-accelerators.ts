@@ -10,6 +10,7 @@ import { speedOf } from '../devices/accelerator.ts';
 import { Batch, Sequence } from '../devices/batch.ts';
 import { RunningJob } from '../devices/running-jobs.ts';
 import { PrefixCache, type CacheablePrompt } from '../devices/prefix-cache.ts';
+import { ratesOf } from '../devices/model-rates.ts';
 
 /** Event kind: a node's batch needs attention. */
 export const BATCH = 14;
@@ -92,7 +93,7 @@ export class BatchedAccelerators {
     this.devices.set(machine.index, device);
     const speedPpm = speedOf(machine, false);
     if (device.jobs.size === 0) device.setSpeed(world.nowUs, speedPpm);
-    const model = world.scenario.models.find(({ name }) => name === infer.model)!;
+    const model = ratesOf(world.scenario, infer.model);
     const slowPpm = world.library?.find(infer.version)?.slowPpm ?? 1_000_000;
     const joinsUs = atUs + Math.ceil(((model.requestUs ?? 0) * slowPpm) / speedPpm);
     const reply = copyEnvelope(request, new Envelope());

@@ -4,6 +4,7 @@ import { RunningJob, type Progress } from '../devices/running-jobs.ts';
 import type { Machine } from './machine.ts';
 import { ARRIVE } from './transport.ts';
 import type { World } from './world.ts';
+import { ratesOf } from '../devices/model-rates.ts';
 
 interface Scheduled {
   readonly job: RunningJob;
@@ -32,7 +33,7 @@ export class UnbatchedAccelerators {
     const { world } = this;
     const { n, body } = world.transport.pool.at(slot);
     const whole = body as Inferred;
-    const model = world.scenario.models.find(({ name }) => name === infer.model)!;
+    const model = ratesOf(world.scenario, infer.model);
     if (!this.running.has(machine)) this.running.set(machine, new Map());
     this.running
       .get(machine)!
