@@ -31,6 +31,7 @@ function verdictOf(expectations: Partial<ResolvedExpectations>, changes: Partial
  */
 const IDLE = [
   ...['streams-whole', 'streams-relayed', 'cancels-obeyed'],
+  'canary-evidence',
   'levels-earned',
   ...['api-key-limits', 'remittances-merged'],
   'agents-consented',
