@@ -141,7 +141,9 @@ for (const previous of [RELEASE_0_2, RELEASE_0_3])
       const { out: link } = await CURRENT.must('ledger invite Ann', pilot.at(nodes[2]));
       trustCertificates(readFileSync(join(pilot.cwd, 'berlin/users-cert.pem'), 'utf8'), nodes[2].url);
       await redeemVoucher(openIdentity(join(pilot.cwd, 'ann')), nodes[2].url, link);
-      await eventually('the bill', () => previous.must('bill --owner ann', pilot.at(nodes[0])));
+      // Ann's random key decides which two gateways keep her account. At least one of them did not open it.
+      const billAt = (node: PilotNode) => previous.must('bill --owner ann', pilot.at(node));
+      await eventually('the bill', () => billAt(nodes[0]).catch(() => billAt(nodes[1])));
       await previous.must('ledger', pilot.at(nodes[0]));
     });
 
