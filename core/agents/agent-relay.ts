@@ -33,9 +33,11 @@ function askAll(step: Step, envelope: Envelope): void {
   reply(step, envelope, AGENTS_FOUND, { by: step.node.self, asked, agents: [] });
 }
 
-/** Forwards a host's message to the agent's owner. Returns false if the sender is not a compute node. */
+/** Forwards a host's message to the agent's owner. Returns false if the sender or the owner is invalid. */
 export function relayToOwner(step: Step, envelope: Envelope): boolean {
   if (!hasMemberType(step.node, envelope.from, 'compute')) return false;
+  // A gateway that also computes would relay such a message to itself forever.
+  if (envelope.origin === step.node.self) return false;
   forward(step, envelope, envelope.origin);
   return true;
 }
