@@ -31,8 +31,11 @@ function runStage(stage: Stage, options: readonly string[]): number {
 
   const files = filesOf(stage).filter((file) => !IMPORTED.test(file));
   const words = [
-    ...['node_modules/mocha/bin/mocha.js', '--exit', '--fail-zero', '--forbid-only'],
-    ...(stage.isUntimed ? ['--parallel', '--jobs', '2', '--require', './test/stages/hang-limit.ts'] : []),
+    ...['node_modules/mocha/bin/mocha.js', '--exit', '--forbid-only'],
+    // In parallel mode, --fail-zero applies to each file, and would fail one that has only long tests.
+    ...(stage.isUntimed
+      ? ['--parallel', '--jobs', '2', '--require', './test/stages/hang-limit.ts']
+      : ['--fail-zero']),
     ...options,
     ...files.map((file) => `test/${file}`),
   ];
