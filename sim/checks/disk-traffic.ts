@@ -1,14 +1,20 @@
 import { ledgerDocumentShape, type LedgerDocument } from '../../core/economy/ledger/documents.ts';
+import { settlementRecordShape } from '../../core/economy/settlement/state.ts';
 import { nameOfDocument } from '../../core/governance/log/archive.ts';
 import { governanceRecordShape } from '../../core/governance/state.ts';
 import { readDocument } from '../../core/kernel/document-codec.ts';
+import type { Shape } from '../../core/kernel/shape.ts';
+import { rulingsRecordShape } from '../../core/rulings/state.ts';
 import type { Store } from '../../core/schema/kinds.ts';
+import { settings } from '../../core/settings/settings.ts';
 import { writtenBy, writtenRecords } from '../invariants/support/written-records.ts';
 import type { Machine } from '../world/machine.ts';
 
-const KEY = /^ledger\/(.+)|^governance\/([^/]+)\/(?:charter$|decision\/(\d+))/;
+const KEY =
+  /^ledger\/(.+)|^governance\/([^/]+)\/(?:charter$|decision\/(\d+))|^(rulings|settlement|settings)\//;
+const SHAPES = { rulings: rulingsRecordShape, settlement: settlementRecordShape, settings: settings.disk };
 
-/** Decodes the ledger documents and decisions that pass between nodes and their disks. */
+/** Decodes the ledger documents, decisions and other records that pass between nodes and their disks. */
 export class DiskTraffic {
   /** By encoding. Nodes with the same peer numbers share the decoded documents. */
   private readonly decoded = new Map<string, LedgerDocument>();
@@ -18,10 +24,20 @@ export class DiskTraffic {
     for (const { key, record } of records) {
       const match = record?.feature === null ? null : KEY.exec(key);
       if (match === null) continue;
-      const [, name, scope, height] = match;
-      const written = writtenBy(machine) ?? { life: machine.lives, ledger: new Map(), logs: new Map() };
+      const [, name, scope, height, feature] = match;
+      const written = writtenBy(machine) ?? {
+        ...{ life: machine.lives, ledger: new Map(), logs: new Map() },
+        ...{ rulings: new Map(), settlement: new Map(), settings: new Map() },
+      };
       writtenRecords.set(machine, written);
       const text = record?.feature?.document ?? '';
+      if (feature !== undefined) {
+        const table: Map<string, unknown> = written[feature as keyof typeof SHAPES];
+        const value = record && readDocument(pure, SHAPES[feature as keyof typeof SHAPES] as Shape, text);
+        if (value === null) table.delete(key);
+        else table.set(key, value);
+        continue;
+      }
       if (name !== undefined) {
         const document = this.decoded.get(text) ?? readDocument(pure, ledgerDocumentShape, text);
         if (document !== null && machine.wire === null) this.decoded.set(text, document);

@@ -1,5 +1,5 @@
 import { COMMUNITY } from '../invariants/support/constants.ts';
-import { latestVouchesOf, ceilingKnownTo } from '../invariants/trust/attested-trust.ts';
+import { latestVouchesOf, ceilingAppliedBy } from '../invariants/trust/attested-trust.ts';
 import { ownPeerOf, worldPeerOf } from '../invariants/support/node-conditions.ts';
 import { rulingsAt } from '../invariants/trust/demotions.ts';
 import { auditsOf } from '../invariants/trust/trust-history.ts';
@@ -105,7 +105,7 @@ export function missingRulings(world: World, machines: readonly Machine[]): stri
       const other = world.machines[worldPeerOf(world, machine, peer)];
       if (!members.includes(other) || other.node.config.ruled?.has(other.node.self) !== true) return [];
       const isReported = rulingsAt(machine)?.reports.get(peer)?.demoted.includes(peer);
-      const isRight = isReported === ceilingKnownTo(world, other, other.peer) < COMMUNITY;
+      const isRight = isReported === ceilingAppliedBy(world, other, other.peer) < COMMUNITY;
       return isRight || !arePeered(world, spec.cluster, other.spec.cluster)
         ? []
         : `${spec.name} lacks the latest trust report of ${other.spec.name}`;

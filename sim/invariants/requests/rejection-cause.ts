@@ -6,7 +6,7 @@ import type { Machine } from '../../world/machine.ts';
 import { DEAD, LEFT, ownPeerOf } from '../support/node-conditions.ts';
 import { deleteKeysBelow, InternalCheck, isCovered, labelOf, trustFor } from '../support/invariant.ts';
 import { NOT_READY, UNKNOWN_MODEL, NO_NODE_CODES } from '../support/constants.ts';
-import { ceilingKnownTo, wasDemoted } from '../trust/attested-trust.ts';
+import { ceilingAppliedBy, wasDemoted } from '../trust/attested-trust.ts';
 import { hasClusterPolicy } from '../support/exemptions.ts';
 
 /** Errors that concern one bridge and not the clusters behind it: CLUSTER_UNREACHABLE and NOT_READY. */
@@ -334,7 +334,7 @@ export function isEligible(
   return (
     model !== undefined &&
     isCovered(region, want.allowedRegions) &&
-    Math.min(trust, ceilingKnownTo(world, router, candidate.peer)) >= trustFor(want) &&
+    Math.min(trust, ceilingAppliedBy(world, router, candidate.peer)) >= trustFor(want) &&
     gpuMemoryBytes >= model.requiredMemoryBytes &&
     isOffered &&
     !load.draining &&

@@ -24,7 +24,7 @@ export function sampleAttestations(world: World): void {
 }
 
 function isLapsing(world: World, machine: Machine): boolean {
-  const { attestations } = machine.node.config;
+  const { attestations } = world.boards!.replicas[machine.index];
   const nextTickUs = world.stepper.clockOf(machine).wallUs + SECOND_US;
   if (attestations.length === 0 || attestations.some(({ untilWallUs }) => untilWallUs > nextTickUs))
     return false;
@@ -46,10 +46,11 @@ function maySpread(world: World, lastUs: number | undefined): boolean {
 }
 
 function dependsOnRemoved(world: World, machine: Machine): boolean {
-  const { given, config } = machine.node;
+  const { given } = machine.node;
+  const { attestations } = world.boards!.replicas[machine.index];
   const removed = proposedRemovals(world, machine, Infinity);
   const staying = given.genesis.operators.filter((_, i) => !removed.includes(i + 1));
-  return !config.attestations.some(({ issuer }) => staying.includes(issuer));
+  return !attestations.some(({ issuer }) => staying.includes(issuer));
 }
 
 /** Returns the numbers, from 1, of the cluster's operators whose removal is proposed by the given time. */

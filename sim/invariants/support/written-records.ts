@@ -1,14 +1,21 @@
 import type { LedgerDocument } from '../../../core/economy/ledger/documents.ts';
+import type { SettlementRecord } from '../../../core/economy/settlement/state.ts';
+import type { RulingsRecord } from '../../../core/rulings/state.ts';
+import type { Settings } from '../../../core/settings/settings.ts';
 import type { DecisionLog } from '../../people/governance/expected-settings.ts';
 import type { Scope } from '../../people/governance/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 
-/** The signed documents that a node has loaded from its disk or sent to it since its boot, in its own peer numbers. */
+/** The records that a node has loaded from its disk or sent to it since its boot, in its own peer numbers. */
 interface WrittenRecords {
   readonly life: number;
   /** By document name, and by the key of the scope. */
   readonly ledger: Map<string, LedgerDocument>;
   readonly logs: Map<string, DecisionLog>;
+  /** By disk key. */
+  readonly rulings: Map<string, RulingsRecord>;
+  readonly settlement: Map<string, SettlementRecord>;
+  readonly settings: Map<string, Settings>;
 }
 
 /** Filled by `sim/checks/disk-traffic.ts`. */

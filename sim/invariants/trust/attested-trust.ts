@@ -51,7 +51,7 @@ export function trustOf({ machines }: World, peer: number): number {
 /** Returns the trust level that a node must assume for itself: a valid level from an index node, or else the attested level. */
 export function ownLevelOf(world: World, machine: Machine): number {
   const { toldLevel, toldUntilUs } = machine.node.presence;
-  const ceiling = ceilingKnownTo(world, machine, machine.peer);
+  const ceiling = ceilingAppliedBy(world, machine, machine.peer);
   if (world.stepper.clockOf(machine).monoUs >= toldUntilUs) {
     if (mayHaveRisen(world, machine) && world.operators.isVerifiedAt(machine, machine)) return VERIFIED;
     return isAttested(world, machine) ? Math.min(trustOf(world, machine.peer), ceiling) : 1;
@@ -59,8 +59,8 @@ export function ownLevelOf(world: World, machine: Machine): number {
   return Math.min(Math.max(1, machine.spec.claimedTrust), toldLevel, ceiling);
 }
 
-/** Returns the highest level that the demotions known to a node allow a peer. */
-export function ceilingKnownTo(world: World, machine: Machine, peer: number): number {
+/** Returns the trust ceiling that a node has in memory for a peer. Guarantees use `ceilingKnownTo`. */
+export function ceilingAppliedBy(world: World, machine: Machine, peer: number): number {
   return machine.node.config.ruled?.get(ownPeerOf(world, machine, peer))?.ceiling ?? VERIFIED;
 }
 
@@ -99,3 +99,5 @@ export function mayHaveRisen(world: World, machine: Machine): boolean {
   const { attestedTrust, claimedTrust } = machine.spec;
   return attestedTrust < VERIFIED && claimedTrust === VERIFIED && wasVerified(world, machine);
 }
+
+export { ceilingKnownTo } from './written-rulings.ts';

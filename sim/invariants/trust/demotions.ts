@@ -21,7 +21,7 @@ import { WhiteBoxGuarantee, trustFor } from '../support/invariant.ts';
 import { flatten } from '../support/lists.ts';
 import { isHonest, acceptsFrom, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { PerBoot } from '../support/per-boot.ts';
-import { ceilingKnownTo } from './attested-trust.ts';
+import { ceilingAppliedBy } from './attested-trust.ts';
 
 const RULE = kindOf('REQUEST', 29);
 const RULINGS_GOSSIP = kindOf('REPLICATE', 12);
@@ -79,7 +79,7 @@ export class DemotionCheck extends WhiteBoxGuarantee {
     for (const { subject } of received) {
       this.checked++;
       const [applied, ruled] = [
-        ceilingKnownTo(world, machine, subject),
+        ceilingAppliedBy(world, machine, subject),
         ceilingBy(world, machine, received, subject),
       ];
       if (applied !== ruled)
@@ -97,7 +97,9 @@ export class DemotionCheck extends WhiteBoxGuarantee {
     if (sender === receiver || rulingsAt(sender) === null) return;
     if (envelope.kind === DEMOTED_BRIDGES)
       return this.checkReport(world, sender, envelope.body as BridgeReport);
-    const ceiling = isReported(world, sender, receiver) ? PEER : ceilingKnownTo(world, sender, receiver.peer);
+    const ceiling = isReported(world, sender, receiver)
+      ? PEER
+      : ceilingAppliedBy(world, sender, receiver.peer);
     if (ceiling === VERIFIED) return;
     this.checked++;
     const needed = levelFor(envelope);
@@ -112,7 +114,7 @@ export class DemotionCheck extends WhiteBoxGuarantee {
     const { directory, agreements } = reporter.node.bridge!;
     for (const { peer } of directory.entries.get(agreements.own)?.record.bridges ?? []) {
       const bridge = worldPeerOf(world, reporter, peer);
-      if (demoted.includes(bridge) !== ceilingKnownTo(world, reporter, bridge) < COMMUNITY)
+      if (demoted.includes(bridge) !== ceilingAppliedBy(world, reporter, bridge) < COMMUNITY)
         this.violate(
           world,
           `${reporter.spec.name} misreports whether ${world.identities.names[bridge]} is demoted`,

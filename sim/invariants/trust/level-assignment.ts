@@ -13,7 +13,13 @@ import type { LevelReport } from '../../../core/schema/standing-documents.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { ceilingKnownTo, mayHaveRisen, wasDemoted, wasVerified, latestVouchesOf } from './attested-trust.ts';
+import {
+  ceilingAppliedBy,
+  mayHaveRisen,
+  wasDemoted,
+  wasVerified,
+  latestVouchesOf,
+} from './attested-trust.ts';
 import { isHonest, acceptsFrom } from '../support/node-conditions.ts';
 import { InternalCheck } from '../support/invariant.ts';
 import { PendingReplies } from '../support/pending-replies.ts';
@@ -52,7 +58,7 @@ export class LevelAssignmentCheck extends InternalCheck {
       const isTest = (body as Find).minTrust < PEER;
       const isWorth =
         isTest ||
-        (Math.min(worthOf(world, index, from, wallUs), ceilingKnownTo(world, machine, from)) >= COMMUNITY &&
+        (Math.min(worthOf(world, index, from, wallUs), ceilingAppliedBy(world, machine, from)) >= COMMUNITY &&
           !index.evidence.has(from));
       if (isWorth) this.owed.add(world, machine, FOUND, from, 'does not answer the lookup of');
       else this.owed.add(world, machine, REFUSED, from, 'does not reject the lookup of the untrusted node');
@@ -96,7 +102,7 @@ export class LevelAssignmentCheck extends InternalCheck {
     } else
       for (const { peer, trust } of (body as Found).candidates)
         if (
-          trust !== Math.min(worthOf(world, index, peer, wallUs), ceilingKnownTo(world, machine, peer)) &&
+          trust !== Math.min(worthOf(world, index, peer, wallUs), ceilingAppliedBy(world, machine, peer)) &&
           !(trust === VERIFIED && mayHaveRisen(world, world.machines[peer]))
         )
           names(peer, `trust level ${trust}, which differs from its records`);
@@ -196,7 +202,7 @@ function levelOf(world: World, machine: Machine, peer: number, wallUs: number): 
     const { attestedTrust, runBy = '' } = world.machines[voucher].spec;
     if (vouch === undefined || !isInForce(vouch, wallUs) || voucher === peer) continue;
     if (!attestations.some((one) => isInForce(one, wallUs))) continue;
-    if (Math.min(attestedTrust, ceilingKnownTo(world, machine, voucher)) < COMMUNITY || isGuilty(voucher))
+    if (Math.min(attestedTrust, ceilingAppliedBy(world, machine, voucher)) < COMMUNITY || isGuilty(voucher))
       continue;
     if (vouch.level >= PEER) backers++;
     if (vouch.level >= COMMUNITY) organisations.push(runBy);

@@ -18,6 +18,7 @@ import { READY } from '../../../core/node/node-state.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
 import type { Certificate, Genesis, Seed } from '../../../core/schema/admission-documents.ts';
 import { JOIN } from '../../../core/schema/kinds.ts';
+import type { Attestation } from '../../../core/schema/manifest.ts';
 import { activeFaults } from '../../base/active-faults.ts';
 import { renumber } from '../../base/wire.ts';
 import { drawKeyed } from '../../engine/seeds.ts';
@@ -53,6 +54,8 @@ export class Replica implements BoardContext {
   private writer = new ReportWriter();
   /** The board on disk. After a wipe or a restore, it is the initial one again. */
   stored: BoardContents;
+  /** The attestations that the node was last given. */
+  attestations: readonly Attestation[];
   private readonly initial: BoardContents;
   private storedRevision = 0;
   private diskLosses = 0;
@@ -66,6 +69,7 @@ export class Replica implements BoardContext {
     this.world = world;
     this.machine = machine;
     const isFounder = machine.node.given.certificate !== null;
+    this.attestations = machine.node.given.attestations;
     this.wantedUs = isFounder ? 0 : null;
     this.stored = this.initial = isFounder ? this.translate(boardShape, founded) : EMPTY_BOARD;
     this.board = new Board(machine.node.pure, this);
@@ -138,6 +142,7 @@ export class Replica implements BoardContext {
       this.applied = supplyKeyOf(board, node, hasLeft);
       const supplied = suppliedDocumentsOf(board, node.given);
       this.certificate = supplied.certificate;
+      this.attestations = supplied.overrides.attestations;
       this.order(DOCUMENTS, {
         ...supplied,
         certificate: certificateOf(node) === null ? null : supplied.certificate,

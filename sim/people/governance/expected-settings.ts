@@ -26,7 +26,7 @@ export interface Effect {
 }
 
 /** The operators who can admit nodes, the number of signatures needed, and since when. */
-interface Term {
+export interface Term {
   readonly operators: readonly string[];
   readonly threshold: number;
   readonly sinceWallUs: number;
@@ -136,8 +136,9 @@ export abstract class DecidedSettings {
     return (values.get(`${model}@sha256:${id}`) ?? (isOtherApproved ? 0 : 1)) === 1;
   }
 
-  isRemoved({ spec, node }: Machine, nowUs: number): boolean {
-    return this.scopes.length > 0 && this.isOff(spec.cluster, NODE, node.pure.idOf(node.self), nowUs);
+  isRemoved(subject: Machine, nowUs: number): boolean {
+    const { pure, self } = subject.node;
+    return this.scopes.length > 0 && this.isOff(subject.spec.cluster, NODE, pure.idOf(self), nowUs);
   }
 
   /** Returns true if a decision to remove the node has ever been in force. */

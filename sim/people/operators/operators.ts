@@ -77,11 +77,18 @@ export class Operators implements Population {
 
   /** Returns true if the node is admitted, was not told to leave, and has really joined (a lost join order is not retried). */
   isMember(machine: Machine): boolean {
-    const { index, node } = machine;
-    if (!this.isAdmitted(machine) || this.dismissed.has(index)) return false;
-    if (this.world.settlements.isRemoved(machine, this.world.nowUs)) return false;
-    const isFounder = machine.spec.joinsUs === undefined && !this.called.has(index);
-    return isFounder || node.membership !== null;
+    if (!this.isWanted(machine) || this.world.settlements.isRemoved(machine, this.world.nowUs)) return false;
+    return this.isFounder(machine) || machine.node.membership !== null;
+  }
+
+  /** Returns true if the node is admitted and was not told to leave. */
+  isWanted(machine: Machine): boolean {
+    return this.isAdmitted(machine) && !this.dismissed.has(machine.index);
+  }
+
+  /** Returns true if the node was a member from the start and has never been told to rejoin. */
+  isFounder({ spec, index }: Machine): boolean {
+    return spec.joinsUs === undefined && !this.called.has(index);
   }
 
   /** Returns true if a member would accept the subject's claim to be verified. */

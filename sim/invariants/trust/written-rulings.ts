@@ -1,0 +1,37 @@
+import type { Ruling } from '../../../core/rulings/ruling.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { VERIFIED } from '../support/constants.ts';
+import { flatMap } from '../support/lists.ts';
+import { ownPeerOf } from '../support/node-conditions.ts';
+import { termAt } from '../support/written-membership.ts';
+import { writtenBy } from '../support/written-records.ts';
+
+/** Returns the rulings and audits that a node has written, in its own peer numbers. */
+export function writtenRulings(machine: Machine): Ruling[] {
+  return flatMap([...(writtenBy(machine)?.rulings.values() ?? [])], ({ ruling }) => ruling ?? []);
+}
+
+/** Returns the highest level that the demotions written by a node allow a peer, by default at the node's current time. */
+export function ceilingKnownTo(world: World, machine: Machine, peer: number, wallUs?: number): number {
+  if (!writtenBy(machine)?.rulings.size) return VERIFIED;
+  const subject = ownPeerOf(world, machine, peer);
+  const rulings = writtenRulings(machine).filter((one) => one.subject === subject);
+  return rulings.length === 0 ? VERIFIED : ceilingBy(world, machine, rulings, wallUs);
+}
+
+/** The latest ruling of an operator in office applies. A former operator's last ruling can only lower the ceiling. */
+export function ceilingBy(
+  world: World,
+  machine: Machine,
+  rulings: readonly Ruling[],
+  wallUs = world.stepper.clockOf(machine).wallUs,
+): number {
+  const { operators } = termAt(world, machine, wallUs);
+  const latestFirst = rulings
+    .filter(({ audit }) => !audit)
+    .sort((left, right) => right.wallUs - left.wallUs || left.ceiling - right.ceiling)
+    .filter((one, i, all) => all.findIndex(({ issuer }) => issuer === one.issuer) === i);
+  const end = latestFirst.findIndex(({ issuer }) => operators.includes(machine.node.pure.idOf(issuer)));
+  return Math.min(VERIFIED, ...latestFirst.slice(0, end + 1 || Infinity).map(({ ceiling }) => ceiling));
+}
