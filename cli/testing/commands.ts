@@ -15,9 +15,9 @@ export function addTestingCommands(program: CliCommand): void {
     .add(
       'fuzz',
       'Run scenarios with random faults',
-      'Each seed generates a different fault schedule. Each distinct failure is reported once.',
+      'Each seed generates a different fault schedule. Without a file, it also generates a small federation. Each distinct failure is reported once.',
     )
-    .argument('<file...>', 'scenarios in YAML')
+    .argument('[file...]', 'scenarios in YAML (default: a generated federation for each seed)')
     .option('--seeds <range>', 'seeds to run, e.g. 1..10000', '1..200')
     .option('--jobs <n>', JOBS_HELP, positiveNumber)
     .option('--redis <url>', REDIS_HELP)
@@ -33,6 +33,7 @@ export function addTestingCommands(program: CliCommand): void {
       ),
     )
     .examples(
+      'fuzz --seeds 1..100',
       'fuzz scenarios/small-world.yaml --seeds 1..100',
       'fuzz scenarios/small-world.yaml --seeds 1..100000 --minutes 10',
     )
@@ -47,7 +48,7 @@ export function addTestingCommands(program: CliCommand): void {
       'Minimise a failing scenario',
       'The result is the smallest scenario found that fails in the same way.',
     )
-    .argument('<file>', 'scenario in YAML')
+    .argument('[file]', 'scenario in YAML (default: the federation that `fuzz` generates for --seed)')
     .option(
       '--seed <n>',
       "failing seed that `fuzz` reported; without it, the scenario's own faults are used",
@@ -60,10 +61,12 @@ export function addTestingCommands(program: CliCommand): void {
     .addOption(checksOption())
     .option('--keep-federation', 'keep all clusters, nodes and links; shrink the faults, load and duration')
     .option('--out <file>', 'output file (default: runs/found-<scenario>-<seed>.yaml and .json)')
-    .examples('shrink scenarios/small-world.yaml --seed 17')
-    .action(async (file: string, options: object) => {
-      const { shrinkFinding } = await import('./shrink.ts');
-      process.exitCode = await shrinkFinding(file, options);
+    .examples('shrink scenarios/small-world.yaml --seed 17', 'shrink --seed 17')
+    .action(async (file: string | undefined, options: object) => {
+      const { shrinkFinding, shrinkFederation } = await import('./shrink.ts');
+      process.exitCode = await (file === undefined
+        ? shrinkFederation(options)
+        : shrinkFinding(file, options));
     });
 
   program

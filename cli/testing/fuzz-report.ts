@@ -10,6 +10,9 @@ import { extensionFlags } from '../terminal/extensions.ts';
 import { COLUMNS, counted, printLine, quoteForShell } from '../terminal/lines.ts';
 import { outsideDataFlag } from '../terminal/outside-data.ts';
 
+/** The `file` of a campaign on generated federations. */
+export const GENERATED = '(generated federations)';
+
 /** The result of one campaign, as `--json` prints it. */
 export interface FuzzReport extends Pick<
   Campaign,
@@ -92,7 +95,7 @@ function printFinding(
   console.log();
   printLine(`  ${failure}${tier === undefined ? '' : TIER_LABELS[tier]}`);
   printLine(`    ${count} of ${seeds} seeds; first, seed ${seed}: ${reasons[0]}`);
-  const run = `${quoteForShell(file)} --seed ${seed}`;
+  const run = `${file === GENERATED ? '' : `${quoteForShell(file)} `}--seed ${seed}`;
   const command = failure.startsWith(DEVIATION_PREFIX) ? `run ${run} --random-faults` : `shrink ${run}`;
   const flags = `${checks === 'all' ? '' : ` --checks ${checks}`}${extensionFlags()}${outsideDataFlag()}`;
   // Commands are not wrapped, so that they can be pasted.

@@ -1,12 +1,14 @@
 import { availableParallelism } from 'node:os';
 import { Campaign, type SeedResult } from '../../sim/fuzz/fuzz.ts';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
+import { loadFederation } from '../../sim/fuzz/federations.ts';
 import { runSeeds } from '../../sim/fuzz/pool.ts';
 import { MIN_BASELINE_RUNS, type Baseline } from '../../sim/fuzz/baseline.ts';
 import { fuzzOnWorkers } from '../../sim/queue/runs.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';
 import { loadToRun } from '../terminal/load-scenario.ts';
+import { cliExtensions } from '../terminal/extensions.ts';
 import { Interrupt } from '../terminal/interrupt.ts';
 import { printError, printLine } from '../terminal/lines.ts';
 import { parseQueueOption, reportQueueError } from '../experiments/redis.ts';
@@ -14,7 +16,7 @@ import { parseSeeds } from '../experiments/seed-range.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { readBaseline, campaignFingerprint, baselinePath, writeBaseline } from './baseline-file.ts';
 import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
-import { createReport, printCoverage, printReport, type FuzzReport } from './fuzz-report.ts';
+import { GENERATED, createReport, printCoverage, printReport, type FuzzReport } from './fuzz-report.ts';
 import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
 import { withFastMode } from '../../sim/base/fast-mode.ts';
 
@@ -31,7 +33,7 @@ export interface FuzzOptions {
   readonly verbose?: boolean;
 }
 
-/** `watershed fuzz`. Returns the exit code of the worst campaign's verdict. */
+/** `watershed fuzz`. Without files, it fuzzes generated federations. Returns the exit code of the worst verdict. */
 export async function fuzzScenarios(files: readonly string[], options: FuzzOptions): Promise<number> {
   const seeds = parseSeeds(options.seeds ?? '1..200');
   if (seeds === null) {
@@ -40,7 +42,21 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
   }
   const exchange = parseQueueOption(options);
   if (typeof exchange === 'number') return exchange;
-  const scenarios = files.map((file) => ({ file, scenario: loadToRun(file) }));
+  const isGenerated = files.length === 0;
+  if (isGenerated && options.keep === true) {
+    printError(
+      '--save-baseline needs a scenario file, because generated federations differ from seed to seed',
+    );
+    return USAGE;
+  }
+  const prepare = (loaded: ResolvedScenario): ResolvedScenario =>
+    withChecks(withFastMode(loaded, false), options.checks ?? 'all');
+  const generate = (seed: number): ResolvedScenario =>
+    prepare(loadFederation(seed, { extensions: cliExtensions() }));
+  // Generated federations all have the same expectations, so the first one represents them in the report.
+  const scenarios = isGenerated
+    ? [{ file: GENERATED, scenario: generate(seeds.from) }]
+    : files.map((file) => ({ file, scenario: loadToRun(file) }));
   if (scenarios.some(({ scenario }) => scenario === null || refusesAggregate('fuzz', scenario))) return USAGE;
   const stop = new Stop(options.minutes);
   const jobs = options.jobs ?? availableParallelism();
@@ -48,7 +64,8 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
   const campaigns: (FuzzReport & { readonly usual: string })[] = [];
   for (const [i, { file, scenario: loaded }] of scenarios.entries()) {
     if (exit !== null) break;
-    const scenario = withChecks(withFastMode(loaded!, false), options.checks ?? 'all');
+    const scenario = prepare(loaded!);
+    const subject = isGenerated ? generate : scenario;
     stop.share(scenarios.length - i);
     const campaign = new Campaign(file);
     const startMs = performance.now();
@@ -60,8 +77,8 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
     let done: number;
     try {
       done = await (exchange === null
-        ? runSeeds(scenario, seeds, jobs, add, shouldStop)
-        : fuzzOnWorkers(exchange, scenario, seeds, add, shouldStop));
+        ? runSeeds(subject, seeds, jobs, add, shouldStop)
+        : fuzzOnWorkers(exchange, subject, seeds, add, shouldStop));
     } catch (error) {
       exit = reportQueueError(error);
       done = campaign.seeds;
@@ -69,7 +86,9 @@ export async function fuzzScenarios(files: readonly string[], options: FuzzOptio
     }
     clearProgressLine();
     const completed = done === 0 ? null : `${seeds.from}..${seeds.from + done - 1}`;
-    const [baseline, usual] = compareWithBaseline(file, scenario, campaign, options.keep === true);
+    const [baseline, usual] = isGenerated
+      ? [null, 'generated federations have no baseline']
+      : compareWithBaseline(file, scenario, campaign, options.keep === true);
     const report = createReport(campaign, scenario, completed);
     campaigns.push({ ...report, usual });
     if (options.json === true) continue;

@@ -1,11 +1,12 @@
 import { inlineData } from '../../sim/scenario/inline-data.ts';
 import { outsideDataFlag } from '../terminal/outside-data.ts';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { EXIT_CODES } from '../../sim/checks/checker.ts';
 import { withChecks, type Checks } from '../../sim/checks/suspensions.ts';
 import { listUnchecked } from '../../sim/run/expectations.ts';
 import { expectationsUnderFaults } from '../../sim/generators/base/expectations.ts';
 import { noteUnchecked } from '../terminal/unchecked.ts';
+import { federationFileOf, writeFederation } from '../../sim/fuzz/federations.ts';
 import { findFailure } from '../../sim/fuzz/first-failure.ts';
 import { shrinkScenario, type SmallestScenario } from '../../sim/fuzz/shrinking/shrink-scenario.ts';
 import { writeFaultSections, writeUnderStorm } from '../../sim/fuzz/shrinking/write-storm.ts';
@@ -17,7 +18,7 @@ import { readRawScenario, type RawScenario } from '../../sim/scenario/raw-scenar
 import { shrinkStorm, shrinkWhile } from '../../sim/fuzz/shrinking/shrink-storm.ts';
 import { refusesAggregate } from '../aggregate/refusal.ts';
 import { loadToRun } from '../terminal/load-scenario.ts';
-import { counted, printLine } from '../terminal/lines.ts';
+import { counted, printError, printLine, quoteForShell } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { cliExtensions, extensionFlags } from '../terminal/extensions.ts';
 import { clearProgressLine, showProgressLine } from '../terminal/progress-line.ts';
@@ -33,10 +34,33 @@ export interface ShrinkFindingOptions {
   readonly checks?: Checks;
 }
 
+/** `watershed shrink` without a file: saves the seed's generated federation beside the output, and shrinks that file. */
+export async function shrinkFederation(options: ShrinkFindingOptions): Promise<number> {
+  const { seed, out } = options;
+  if (seed === undefined) {
+    printError(
+      'nothing to shrink: name a scenario file, or pass the --seed that `fuzz` reported for a generated federation',
+    );
+    return USAGE;
+  }
+  const file = join(out === undefined ? 'runs' : dirname(out), federationFileOf(seed));
+  const faults = options.storm === false ? '' : ' --random-faults';
+  const command = `npx watershed run ${quoteForShell(file)} --seed ${seed}${faults}${flagsOf(options)}`;
+  writeFederation(seed, file, command);
+  printLine(`saved the federation of seed ${seed}; to run it at its full size:`);
+  console.log(`  ${command}`);
+  return shrinkFinding(file, options);
+}
+
+/** Returns the flags that a printed command needs to check a run as this command does. */
+function flagsOf({ checks = 'all' }: ShrinkFindingOptions): string {
+  return `${checks === 'all' ? '' : ` --checks ${checks}`}${extensionFlags()}`;
+}
+
 /** `watershed shrink`: finds the smallest scenario with the same failure, and writes it to a file for `run`. */
 export async function shrinkFinding(file: string, options: ShrinkFindingOptions): Promise<number> {
   const { seed, storm = true, keepFederation = false, checks = 'all' } = options;
-  const flags = `${checks === 'all' ? '' : ` --checks ${checks}`}${extensionFlags()}`;
+  const flags = flagsOf(options);
   const isStormy = seed !== undefined && storm;
   const scenario = loadToRun(file, isStormy ? undefined : seed);
   if (scenario === null || refusesAggregate('shrink', scenario)) return USAGE;

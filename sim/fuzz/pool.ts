@@ -30,23 +30,29 @@ export interface SeedTask {
   readonly steps: Int32Array;
 }
 
+/** One scenario for all seeds, or a function that returns each seed's scenario. */
+export type FuzzSubject = ResolvedScenario | ((seed: number) => ResolvedScenario);
+
 /**
  * Runs a range of seeds on worker threads, starting them in order. When `shouldStop` returns true, the started seeds
  * finish and no others start. A seed that exceeds the limits counts as failed, and the others continue.
  * @returns the number of seeds run, which are always a prefix of the range
  */
 export async function runSeeds(
-  scenario: ResolvedScenario,
+  subject: FuzzSubject,
   seeds: { readonly from: number; readonly to: number },
   jobs: number,
   onResult: (result: SeedResult) => void,
   shouldStop: () => boolean,
   limits: SeedLimits = LIMITS,
 ): Promise<number> {
-  const pool = openSeedPool(jobs, scenario, limits);
+  const isShared = typeof subject !== 'function';
+  const pool = openSeedPool(jobs, isShared ? subject : null, limits);
+  const taskOf = (seed: number): Omit<SeedTask, 'steps'> =>
+    isShared ? { seed } : { seed, scenario: subject(seed) };
   let next = seeds.from;
   const work = async (): Promise<void> => {
-    while (next <= seeds.to && !shouldStop()) onResult(await runOne(pool, { seed: next++ }, jobs, limits));
+    while (next <= seeds.to && !shouldStop()) onResult(await runOne(pool, taskOf(next++), jobs, limits));
   };
   try {
     await Promise.all(Array.from({ length: jobs }, work));

@@ -1,5 +1,5 @@
 import type { SeedResult } from '../fuzz/fuzz.ts';
-import type { ResolvedScenario } from '../scenario/resolved.ts';
+import type { FuzzSubject } from '../fuzz/pool.ts';
 import { Batches, type Batch, type BatchResult, type RunExecutor } from '../study/batches.ts';
 import type { Seeds } from '../study/variant.ts';
 import { submitRuns, type QueueConnection } from './submit.ts';
@@ -36,12 +36,13 @@ export function runOnWorkers(exchange: QueueConnection): RunExecutor {
 /** Fuzzes seeds on remote workers and returns the number completed. Results come in seed order, so they form a prefix. */
 export async function fuzzOnWorkers(
   exchange: QueueConnection,
-  scenario: ResolvedScenario,
+  subject: FuzzSubject,
   seeds: Seeds,
   onResult: (result: SeedResult) => void,
   shouldStop: () => boolean,
 ): Promise<number> {
-  const packed = pack(scenario);
+  const shared = typeof subject === 'function' ? null : pack(subject);
+  const packedOf = (seed: number): string => (typeof subject === 'function' ? pack(subject(seed)) : shared!);
   const early = new Map<number, SeedResult>();
   let done = 0;
   await submitRuns(
@@ -49,7 +50,7 @@ export async function fuzzOnWorkers(
     {
       has: (at) => seeds.from + at <= seeds.to,
       nameOf: (at) => `seed ${seeds.from + at}`,
-      runAt: (at) => ({ kind: 'storm', seed: seeds.from + at, scenario: packed }),
+      runAt: (at) => ({ kind: 'storm', seed: seeds.from + at, scenario: packedOf(seeds.from + at) }),
       onResult: (at, result) => {
         early.set(at, result as SeedResult);
         for (let next; (next = early.get(done)) !== undefined; done++) {

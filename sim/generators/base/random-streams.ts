@@ -2,6 +2,7 @@ import { createIntegerSampler, createRoots } from '../../engine/seeds.ts';
 
 /** The key of each generator's random stream. Keys must be unique, or two generators would be correlated. */
 export const STREAM_KEYS = {
+  federations: 551,
   habits: 501,
   agents: 502,
   asks: 503,

@@ -6,12 +6,12 @@ export interface Sampler extends Pick<ResolvedSwarm, 'fromUs' | 'untilUs'> {
   readonly draw: (most: number) => number;
 }
 
-export function drawOne<T>({ draw }: Sampler, items: readonly T[]): T {
+export function drawOne<T>({ draw }: Pick<Sampler, 'draw'>, items: readonly T[]): T {
   return items[draw(items.length - 1)];
 }
 
 /** Samples `count` items without replacement, or all of them if there are fewer. */
-export function drawSome<T>({ draw }: Sampler, items: readonly T[], count: number): T[] {
+export function drawSome<T>({ draw }: Pick<Sampler, 'draw'>, items: readonly T[], count: number): T[] {
   const left = [...items];
   return Array.from({ length: Math.min(count, left.length) }, () => left.splice(draw(left.length - 1), 1)[0]);
 }
