@@ -13,6 +13,7 @@ import { expelBackdated, isOwnAdmitted, renewOwn } from '../membership/expiry.ts
 import { hasLeft } from '../membership/affiliation.ts';
 import { startDetector } from '../membership/detector.ts';
 import { isStarted, liveMembersOf } from '../membership/members.ts';
+import { resumeJoining } from '../membership/push-pull.ts';
 import { replaceAgreements } from '../peering/border.ts';
 import { certificateShape, MAX_SEEDS, seedShape } from '../schema/admission-documents.ts';
 import { clusterRecordShape, peeringShape, revocationShape } from '../schema/border-documents.ts';
@@ -100,6 +101,7 @@ function onDocuments(step: Step<State>, body: SuppliedDocuments): void {
     if (!isStarted(node) && !hasLeft(node) && isOwnAdmitted(node, now)) startDetector(step);
   }
   expelBackdated(step);
+  resumeJoining(step);
   node.presence.valid = validMask(node, node.config.manifest, node.config.attestations);
   for (const index of liveMembersOf(node, 'index')) {
     announceTo(step, index);

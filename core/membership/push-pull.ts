@@ -49,6 +49,13 @@ export function joinCluster(step: Step, membership: Membership): void {
   membership.joinTries++;
 }
 
+/** Resumes the search for members on a node that had no contacts, and has been given seeds since. */
+export function resumeJoining({ node, now }: Step): void {
+  const { membership } = node;
+  if (membership?.nextSyncUs === NEVER_US && !membership.isLeaving && knownContactsOf(node).length > 0)
+    membership.nextSyncUs = now.monoUs;
+}
+
 /** Returns the configured seeds and the members remembered from the previous boot. */
 export function knownContactsOf(node: Node): Peer[] {
   const peers: Peer[] = [];

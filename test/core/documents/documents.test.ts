@@ -70,6 +70,16 @@ describe('documents that an owner supplies at run time', () => {
     expect(kindsSent(true)).to.include.members(usual);
   });
 
+  it('a node that booted without contacts finds its cluster through supplied seeds', () => {
+    const rig = new Rig(FEDERATION.map((spec) => ({ ...spec, seeds: [] }))).start();
+    const liveCount = (): number => rig.node('compute-1').membership!.table.liveCount;
+    rig.advance(5 * SECOND_US);
+    expect(liveCount()).to.equal(1);
+    supply(rig, 'compute-1', { seeds: [{ peer: rig.peer('front'), address: 'front' }] });
+    rig.advance(5 * SECOND_US);
+    expect(liveCount()).to.equal(2);
+  });
+
   it('R5.2-4: a supplied peering takes effect, and a supplied revocation ends it', () => {
     const rig = new Rig(UNPEERED).start();
     const peering = peeringFor(rig.cast, UNPEERED, 'france', 'brazil');
