@@ -70,7 +70,12 @@ class ScenarioExport {
         `The cluster ${name} and its peers, exported on ${now.toISOString().slice(0, 16).replace('T', ' at ')} UTC. Values are measured or read from the nodes, unless a comment says "assumed" or "estimated". The file contains aggregates only.`,
         'Not exported: pods, agents, billing, governance, and the requests that peered clusters send to this one.',
       ),
-      [`scenario: ${name}-export`, `duration: ${this.minutes + extraMinutes}min`, 'start: settled'],
+      [
+        `scenario: ${name}-export`,
+        `duration: ${this.minutes + extraMinutes}min`,
+        'start: settled',
+        'boards: true',
+      ],
       this.whatIf(file),
       this.clusters(),
       this.peerings(),
