@@ -18,8 +18,7 @@ export function withAudits(
 ): Storm {
   const draw = randomStream(seed, 'audits');
   const voting = clusters.filter(({ name }) => storm.deciding?.[name] !== undefined);
-  // With boards, a renewal would demote every unaudited pod host.
-  if (voting.length === 0 || storm.hasBoards === true || draw(1) > 0) return storm;
+  if (voting.length === 0 || draw(1) > 0) return storm;
   const pick = <T>(items: readonly T[]): T => items[draw(items.length - 1)];
   const { name, operators } = pick(voting);
   const governance = storm.deciding![name];

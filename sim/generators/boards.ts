@@ -4,6 +4,7 @@ import { randomStream } from './base/random-streams.ts';
 import { drawMoment, drawOne, drawUs, type Sampler } from './base/sampling.ts';
 import { withProposals } from './governance/authority.ts';
 import { mergePlots, type ClusterChange, type Plot } from './membership/variants.ts';
+import { uses, type Profile } from './profiles.ts';
 import type { Storm } from './storm.ts';
 
 /** Every node verifies every admission, so boards would dominate the CPU time of larger scenarios. */
@@ -11,18 +12,22 @@ const MAX_NODES = 64;
 const TERM_US = 3_600 * SECOND_US;
 
 /**
- * Turns boards on in an eighth of the seeds. With boards, it adds frequent renewals, and in half of the clusters that
- * vote, the removal of an operator. The rest of the fault schedule is unchanged.
+ * Turns boards on in two thirds of the seeds. The others test admission by ticket. A third of the seeds with boards
+ * that use membership or governance also get frequent renewals and, in half of the clusters that vote, the removal of an
+ * operator. The rest of the fault schedule is unchanged.
  */
 export function withBoards(
   scenario: ResolvedScenario,
   { fromUs, untilUs }: ResolvedSwarm,
+  profile: Profile,
   storm: Storm,
 ): Storm {
   const { clusters, nodes, hasBoards, seed } = scenario;
   const chance = { fromUs, untilUs, draw: randomStream(seed, 'boards') };
   const fits = nodes.length <= MAX_NODES && clusters.every(({ detector = 'swim' }) => detector === 'swim');
-  if (hasBoards !== true && (!fits || chance.draw(7) > 0)) return storm;
+  if (hasBoards !== true && (!fits || chance.draw(2) === 0)) return storm;
+  const isBusy = uses(profile, 'membership', 'governance') && (hasBoards === true || chance.draw(2) === 0);
+  if (!isBusy) return { ...storm, hasBoards: true };
   const deciding = { ...storm.deciding };
   let plot: Plot = storm;
   for (const cluster of clusters) {

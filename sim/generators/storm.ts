@@ -199,9 +199,8 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
   const hasStreams = scenario.workloads.some(({ streaming }) => streaming !== undefined);
   if (isStrained && (hasStreams || (feature !== null && storm.streaming !== undefined)))
     schedule.add({ faults: drawStreamFaults(varied, window, seed) });
-  const whole = uses(profile, 'membership', 'governance')
-    ? withAudits(voters, window, withBoards(voters, window, storm))
-    : storm;
+  const boarded = withBoards(voters, window, profile, storm);
+  const whole = uses(profile, 'membership', 'governance') ? withAudits(voters, window, boarded) : boarded;
   schedule.add(whole);
   return {
     ...whole,

@@ -3,7 +3,7 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { COMMUNITY, VERIFIED } from '../support/constants.ts';
 import { WhiteBoxGuarantee } from '../support/invariant.ts';
-import { isHonest, ownPeerOf } from '../support/node-conditions.ts';
+import { isHonest, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { ceilingKnownTo, wasVerified } from './attested-trust.ts';
 import { rulingsAt } from './demotions.ts';
 
@@ -49,16 +49,22 @@ export class AuditCheck extends WhiteBoxGuarantee {
       shown.some((one) => one.fromWallUs <= wallUs && wallUs < one.untilWallUs),
       isAudited,
     );
-    // Boards replace the scenario's attestations, which otherwise predate every decision.
-    if (world.boards !== null) return;
     const [latest] = rulings
       .filter(({ audit, issuer }) => !audit && genesis.operators.includes(issuer))
       .sort((left, right) => right.wallUs - left.wallUs);
-    const isGranted =
-      latest?.level === VERIFIED &&
-      wallUs < latest.untilWallUs &&
-      latest.wallUs < (decided?.auditsSinceWallUs ?? Infinity);
-    const isEarned = isGranted || subject.spec.attestedTrust >= (isAudited ? COMMUNITY : VERIFIED);
+    const attestors = [...member.node.config.attestors, ...genesis.operators];
+    const attested = subject.node.config.attestations.filter(
+      ({ issuer, fromWallUs }) =>
+        fromWallUs <= wallUs &&
+        attestors.includes(ownPeerOf(world, member, worldPeerOf(world, subject, issuer))),
+    );
+    const isEarned = [...attested, ...(latest ? [{ ...latest, fromWallUs: latest.wallUs }] : [])].some(
+      ({ level, fromWallUs, untilWallUs }) =>
+        wallUs < untilWallUs &&
+        (isAudited
+          ? level >= COMMUNITY
+          : level === VERIFIED && fromWallUs < (decided?.auditsSinceWallUs ?? Infinity)),
+    );
     const isAllowed = ceilingKnownTo(world, member, subject.peer) === VERIFIED;
     compare('verified', world.operators.isVerifiedAt(member, subject), isEarned && isAllowed);
   }
