@@ -2,10 +2,11 @@ import { join } from 'node:path';
 import { build, type Plugin } from 'esbuild';
 import type { Piscina } from 'piscina';
 import { loadScenario } from '../../sim/run/load.ts';
+import { loadFederation } from '../../sim/fuzz/federations.ts';
 import { openSeedPool, runOne } from '../../sim/fuzz/pool.ts';
 import type { ResolvedScenario } from '../../sim/scenario/resolved.ts';
 import { ROOT } from '../support/repository.ts';
-import type { Bug } from './bugs.ts';
+import { GENERATED, type Bug } from './bugs.ts';
 import type { Outcome } from './catalogue.ts';
 import { combineBugs, isSwitchable, mutateSources } from './schemata.ts';
 import type { BugTask, CheckedSeed } from './seed-worker.ts';
@@ -43,17 +44,17 @@ export class BugRunner {
 
   /** Searches for a seed that fails with the bug and passes without it. Throws if the bug cannot be tested. */
   async run(bug: Bug, { seconds, firstSeed, without }: Search): Promise<Outcome> {
-    const scenario = loadScenario(join(ROOT, 'scenarios', bug.scenario));
+    const first =
+      bug.scenario === GENERATED ? loadFederation(1) : loadScenario(join(ROOT, 'scenarios', bug.scenario));
     const isShared = this.switchable.some(({ id }) => id === bug.id);
-    const pool = await (isShared
-      ? this.shared(scenario)
-      : this.openPool(scenario, mutateSources(bug.mutations)));
+    const pool = await (isShared ? this.shared(first) : this.openPool(first, mutateSources(bug.mutations)));
     const warnings: string[] = [];
     let [count, usedSeconds] = [0, 0];
     const effort = (): string => `seeds run: ${count}, CPU: ${usedSeconds.toFixed(1)} s`;
     try {
       for (const seed of seedOrder(firstSeed)) {
         const start = process.cpuUsage();
+        const scenario = bug.scenario === GENERATED ? loadFederation(seed) : first;
         const task: BugTask = { seed, scenario, activeBug: bug.id };
         const result: CheckedSeed = await runOne(pool, task, 1);
         const { user, system } = process.cpuUsage(start);

@@ -4,14 +4,17 @@ import { PageError, parseMutation, type Mutation } from './patch.ts';
 export interface Bug {
   readonly id: string;
   readonly name: string;
-  /** The file in `scenarios/` to fuzz. */
+  /** The file in `scenarios/` to fuzz, or `GENERATED`. */
   readonly scenario: string;
   /** The patches, which are applied together. */
   readonly mutations: readonly Mutation[];
 }
 
+/** Stands for the federations that `fuzz` generates without a file. */
+export const GENERATED = 'generated';
+
 const HEADING = /^### (\S+) (.+)$/;
-const SCENARIO = /^Scenario: `([\w-]+\.yaml)`$/;
+const SCENARIO = /^Scenario: `([\w-]+\.yaml|generated)`$/;
 
 /** Parses a page of bugs. Each has a heading, a description, a `Scenario:` line and at least one `diff` block. */
 export function parseBugs(page: string): Bug[] {

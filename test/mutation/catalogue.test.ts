@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { ROOT } from '../support/repository.ts';
 import { mutateSources } from './schemata.ts';
-import { parseBugs } from './bugs.ts';
+import { GENERATED, parseBugs } from './bugs.ts';
 import { readCatalogue, selectMutants } from './catalogue.ts';
 import { readDetections } from './detections.ts';
 
@@ -17,7 +17,9 @@ describe('the mutation catalogue', () => {
   });
 
   it('names only shipped scenarios', () => {
-    expect(bugs.filter(({ scenario }) => !existsSync(join(ROOT, 'scenarios', scenario)))).to.deep.equal([]);
+    expect(
+      bugs.filter(({ scenario }) => scenario !== GENERATED && !existsSync(join(ROOT, 'scenarios', scenario))),
+    ).to.deep.equal([]);
   });
 
   it('has only bugs that apply to the current source', () => {

@@ -3,6 +3,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { printLine } from '../../cli/terminal/lines.ts';
+import { GENERATED } from './bugs.ts';
 import { readBugPage, readCatalogue, selectMutants, type Mutant, type Outcome } from './catalogue.ts';
 import { recordDetection } from './detections.ts';
 import type { Task } from './job.ts';
@@ -14,6 +15,7 @@ interface Options {
   readonly seconds: number;
   readonly jobs: number;
   readonly fresh?: true;
+  readonly generated?: true;
   readonly record?: true;
   readonly list?: true;
 }
@@ -38,7 +40,8 @@ const command: Command = new Command('npm run test:mutation --')
   .option('--seconds <n>', 'CPU seconds per bug; 0 runs one seed', integerFrom(0), 90)
   .option('--jobs <n>', 'mutants to run at once', integerFrom(1), availableParallelism())
   .option('--fresh', 'start each bug at seed 1 in a new worker, as fuzz does')
-  .addOption(new Option('--record', 'update detections.tsv').conflicts(['page', 'without']))
+  .option('--generated', "fuzz generated federations instead of each bug's scenario")
+  .addOption(new Option('--record', 'update detections.tsv').conflicts(['page', 'without', 'generated']))
   .option('--list', 'list the selected mutants without running them')
   .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE))
   .parse();
@@ -49,7 +52,10 @@ function select(): Mutant[] {
     const all = options.page === undefined ? readCatalogue() : readBugPage(options.page);
     const selected = selectMutants(all, command.args, options.check ?? []);
     if (selected.length === 0) throw new Error('no mutant matches; see --list');
-    return selected;
+    if (options.generated !== true) return selected;
+    return selected.map((one) =>
+      'bug' in one ? Object.assign({}, one, { bug: { ...one.bug, scenario: GENERATED } }) : one,
+    );
   } catch (error) {
     command.error(`error: ${(error as Error).message}`);
   }
@@ -57,7 +63,7 @@ function select(): Mutant[] {
 
 function runIn(job: ChildProcess, mutant: Mutant, shared: Task['shared']): Promise<Outcome> {
   const { seconds, without = [] } = options;
-  const firstSeed = options.fresh ? undefined : mutant.recorded?.seed;
+  const firstSeed = options.fresh || options.generated ? undefined : mutant.recorded?.seed;
   return new Promise((resolve) => {
     const onCrash = (): void => resolve({ status: 'error', details: ['the test process crashed'] });
     job.once('disconnect', onCrash).once('message', (outcome: Outcome) => {

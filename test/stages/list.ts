@@ -48,7 +48,7 @@ export const STAGES: readonly Stage[] = [
     name: 'fuzz',
     isUntimed: true,
     hasAllCases: true,
-    patterns: ['fuzz/{regressions.test,guarantees.long}.ts', 'cli/testing/fuzz-report.test.ts'],
+    patterns: ['fuzz/{regressions.test,guarantees.long}.ts', 'cli/testing/fuzz-{report,generated}.test.ts'],
   },
   {
     name: 'digests',

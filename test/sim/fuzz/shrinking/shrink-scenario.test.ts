@@ -2,6 +2,8 @@ import { expect } from 'chai';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { planRecoveryPhase } from '../../../../sim/generators/base/recovery-phase.ts';
+import { drawFederation } from '../../../../sim/generators/federations/federation.ts';
+import { loadFederation } from '../../../../sim/fuzz/federations.ts';
 import { findFailure } from '../../../../sim/fuzz/first-failure.ts';
 import { shrinkScenario } from '../../../../sim/fuzz/shrinking/shrink-scenario.ts';
 import { writeUnderStorm } from '../../../../sim/fuzz/shrinking/write-storm.ts';
@@ -76,6 +78,16 @@ function inOrder(value: object): string {
   );
 }
 
+function expectEquivalent(written: RawScenario, scenario: ResolvedScenario, file: string): void {
+  const { seed } = scenario;
+  const storm = drawStorm(scenario, seed);
+  const story = resolveWritten(writeUnderStorm(written, scenario, storm), file);
+  expect(story, `seed ${seed} can be read`).not.to.equal(null);
+  expect(essence(planRecoveryPhase(story!)), `seed ${seed}`).to.deep.equal(
+    essence(underStorm(scenario, storm)),
+  );
+}
+
 describe('a scenario with a random fault schedule', () => {
   for (const name of [
     'pilot-three-clusters',
@@ -98,16 +110,13 @@ describe('a scenario with a random fault schedule', () => {
       const file = `scenarios/${name}.yaml`;
       const scenario = loadScenario(file);
       const written = readRawScenario(file)!;
-      for (const seed of SEEDS) {
-        const seeded = { ...scenario, seed };
-        const storm = drawStorm(scenario, seed);
-        const story = resolveWritten(writeUnderStorm(written, seeded, storm), file);
-        expect(story, `seed ${seed} can be read`).not.to.equal(null);
-        expect(essence(planRecoveryPhase(story!)), `seed ${seed}`).to.deep.equal(
-          essence(underStorm(seeded, storm)),
-        );
-      }
+      for (const seed of SEEDS) expectEquivalent(written, { ...scenario, seed }, file);
     }).timeout(30_000);
+
+  it('is equivalent after being written and reloaded: generated federations', () => {
+    for (let seed = 1; seed <= caseCount(200); seed++)
+      expectEquivalent(drawFederation(seed), loadFederation(seed), FILE);
+  }).timeout(120_000);
 });
 
 describe('shrinking a scenario', () => {
