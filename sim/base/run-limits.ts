@@ -21,5 +21,8 @@ export class BudgetExceeded extends Error {
   override readonly name = 'BudgetExceeded';
 }
 
+/** The time that the final audit and every started operation get. The slowest repair, of usage records, needs four minutes. */
+export const RECOVERY_DEADLINE_US = 300_000_000;
+
 /** The longest that a run continues past its scenario's duration while it waits for recovery. */
-export const MAX_OVERRUN_US = 120_000_000;
+export const MAX_OVERRUN_US = RECOVERY_DEADLINE_US + 60_000_000;

@@ -19,6 +19,7 @@ import { resolveAlias } from '../invariants/aliases.ts';
 import { createInvariants } from '../invariants/all.ts';
 import { AssertedInvariant } from '../invariants/support/asserted.ts';
 import type { Violation, Invariant, Tier } from '../invariants/support/invariant.ts';
+import { FinalAuditCheck } from '../invariants/runtime/final-audit.ts';
 import { sampleHealth } from '../invariants/support/node-conditions.ts';
 import { Lineage } from './lineage.ts';
 import { UsageTotalsCheck } from './usage-totals.ts';
@@ -102,6 +103,7 @@ export class Checker implements Watcher {
   readonly coverage = new Coverage();
   private readonly disks = new DiskTraffic();
   private readonly calm: RecoveryWatch;
+  private readonly audit: FinalAuditCheck | undefined;
   private readonly goals: GoalWatch;
   private readonly judges: ActiveInvariants;
   private readonly dispatch: Dispatch;
@@ -117,6 +119,7 @@ export class Checker implements Watcher {
     this.invariants = invariants.filter((one) => !isSuspended(scenario, one));
     for (const one of this.invariants) if (one instanceof AssertedInvariant) this.asserted.set(one.name, one);
     this.calm = new RecoveryWatch(scenario);
+    this.audit = this.invariants.find((one) => one instanceof FinalAuditCheck);
     this.goals = new GoalWatch(scenario.expectations.eventually ?? []);
     this.judges = selectInvariants(invariants, scenario, isChecking);
     this.dispatch = dispatchOf(invariants);
@@ -187,9 +190,10 @@ export class Checker implements Watcher {
     for (const one of this.invariants) one.onReleased?.(users.log.released, machines.length);
   }
 
-  /** True if the run should continue because a recovery condition is unmet and not yet overdue. */
+  /** True if the run should continue because the final audit or a recovery condition is pending, and nothing has failed. */
   get isWaiting(): boolean {
-    return this.calm.isWaiting;
+    if (this.calm.late().length > 0) return false;
+    return this.calm.isWaiting || (this.audit?.isWaiting === true && !this.isBreached);
   }
 
   /** True once any invariant is violated. The verdict and its first reason can no longer change. */

@@ -5,6 +5,7 @@ import { GONE } from '../../core/membership/affiliation.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { readClock } from '../base/clocks.ts';
+import { RECOVERY_DEADLINE_US } from '../base/run-limits.ts';
 import { isAlive } from '../invariants/support/node-conditions.ts';
 import type { Machine } from '../world/machine.ts';
 import { NamesOfNode } from '../base/names.ts';
@@ -104,8 +105,7 @@ function seesAll(world: World, machine: Machine): boolean {
 
 function listModelWork(world: World, machine: Machine, monoUs: number, add: Add): void {
   const { node, cluster } = machine;
-  const { models, config } = node;
-  const { pullWaitMostUs, chunkUs } = config.parameters;
+  const { models } = node;
   if (models === null) return;
   const { pull, stocking, removal, signing, loads, waiting, passing } = models;
   // A non-member cannot pull models and backs off. A bridge that pulls for another cluster uses only sources in its
@@ -120,16 +120,8 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
     ) &&
     isWithinReach(world, cluster, id);
   const isInVain = pull !== null && !canPull(pull.id);
-  if (pull !== null && !isInVain) {
-    // Bridges on both sides fetch one version at a time, so the limit grows with their queues.
-    const turnsOf = (isHere: boolean): number[] =>
-      world.machines.map((one) =>
-        (one.cluster === cluster) === isHere ? (one.node.models?.passing.size ?? 0) : 0,
-      );
-    const isAbroad = !hasCompleteCopy(world, pull.id, cluster);
-    const turns = Math.max(1, ...turnsOf(true)) + (isAbroad ? Math.max(1, ...turnsOf(false)) - 1 : 0);
-    add(`pulls ${pull.id}, ${describePull(world, machine, pull.id)}`, turns * pullWaitMostUs + 2 * chunkUs);
-  }
+  if (pull !== null && !isInVain)
+    add(`pulls ${pull.id}, ${describePull(world, machine, pull.id)}`, RECOVERY_DEADLINE_US);
   for (const { id, page, n } of stocking)
     add(`is still storing page ${page} of ${id} (STORE ${n})`, DEVICE_US);
   if (removal !== null && monoUs > removal.untilUs) add(`removes ${removal.id}`, LATE_US);
@@ -137,7 +129,8 @@ function listModelWork(world: World, machine: Machine, monoUs: number, add: Add)
   for (const { id, state, lastUsedUs } of loads)
     if (state !== 1) add(`is still loading or unloading ${id} (last used at ${lastUsedUs} µs)`, 12 * LATE_US);
   if (!isInVain)
-    for (const { owed, name } of waiting) add(`has not completed order ${owed.n} for ${name}`, 40 * LATE_US);
+    for (const { owed, name } of waiting)
+      add(`has not completed order ${owed.n} for ${name}`, RECOVERY_DEADLINE_US);
   for (const [id, { untilUs }] of passing)
     if (monoUs > untilUs) add(`still holds ${id} for forwarding`, LATE_US);
 }

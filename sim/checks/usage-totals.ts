@@ -10,7 +10,7 @@ import { keyRangeBetween, END_US } from '../../core/economy/usage/tables.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import { usesAt, KnownAccounts, tokensOf, debtOf } from '../invariants/economy/support/accounts.ts';
 import { entriesInForce } from '../invariants/economy/support/ledger-index.ts';
-import { WhiteBoxGuarantee } from '../invariants/support/invariant.ts';
+import { InternalCheck } from '../invariants/support/invariant.ts';
 import { flatten } from '../invariants/support/lists.ts';
 import { READY } from '../invariants/support/node-conditions.ts';
 import type { Machine } from '../world/machine.ts';
@@ -20,7 +20,7 @@ import type { World } from '../world/world.ts';
 const EVERY = 10;
 
 /** Compares each node's derived billing state with its documents (R2-11). Unlike `sim/invariants/`, it runs the core. */
-export class UsageTotalsCheck extends WhiteBoxGuarantee {
+export class UsageTotalsCheck extends InternalCheck {
   readonly name = 'totals-true';
   readonly promise =
     'every stored receipt can be listed, and a node’s bills and balances follow from its receipts and unreversed ledger entries';

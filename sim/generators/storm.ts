@@ -1,5 +1,6 @@
 import { isTraced } from '../base/trace-rows.ts';
 import type { Parameters } from '../../core/schema/parameters.ts';
+import { SECOND_US } from '../../core/kernel/time.ts';
 import { planRecoveryPhase } from './base/recovery-phase.ts';
 import { expectationsUnderFaults } from './base/expectations.ts';
 import { drawRunSetup, type RunSetup } from './run-length.ts';
@@ -22,7 +23,13 @@ import {
   type MaliciousRole,
   type ResolvedMalice,
 } from '../scenario/malice/resolved-malice.ts';
-import type { ResolvedCalm, ResolvedModel, ResolvedOrder, ResolvedScenario } from '../scenario/resolved.ts';
+import type {
+  ResolvedCalm,
+  ResolvedModel,
+  ResolvedOrder,
+  ResolvedScenario,
+  ResolvedSwarm,
+} from '../scenario/resolved.ts';
 import { withMembershipChanges, type MembershipChanges } from './membership/variants.ts';
 import { drawExtraPods, withExtraPods, type ExtraPods } from './pods/extra-pods.ts';
 import { BoundedSchedule, namedBounds, withoutSwarm } from './base/bounds.ts';
@@ -110,7 +117,8 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
       )
     : {};
   const shortened = withGateways({ ...withExtraPods(scenario, morePods), ...setup }, keepers.gateways);
-  const window = isWindowed ? swarmOf(loaded) : { ...swarmOf(shortened), ...bounds };
+  const recoveryUs = scenario.calm?.fromUs ?? Infinity;
+  const window = endedBy(isWindowed ? swarmOf(loaded) : { ...swarmOf(shortened), ...bounds }, recoveryUs);
   const draft = { seed, profile, window, schedule };
 
   const { catalogue, askHabits, ...releases }: ReturnType<typeof drawReleases> = uses(profile, 'models')
@@ -204,9 +212,15 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
   schedule.add(whole);
   return {
     ...whole,
-    faults: byTime(limitClockFaults(schedule.faults)),
+    faults: byTime(limitClockFaults(schedule.faults)).filter(({ atUs }) => atUs < recoveryUs),
     orders: byTime([...(varied.orders ?? []), ...schedule.orders]),
   };
+}
+
+/** Moves a window before a recovery phase whose time the scenario sets. */
+function endedBy(window: ResolvedSwarm, untilUs: number): ResolvedSwarm {
+  if (window.untilUs <= untilUs || untilUs < SECOND_US) return window;
+  return { ...window, fromUs: Math.min(window.fromUs, Math.floor(untilUs / 2)), untilUs };
 }
 
 export function byTime<T extends { readonly atUs: number }>(items: readonly T[]): T[] {

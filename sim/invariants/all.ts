@@ -16,6 +16,7 @@ import { MonotonicClocksCheck } from './runtime/monotonic-clocks.ts';
 import { ContentReferencesCheck } from './runtime/content-references.ts';
 import { ReplicaRepairCheck } from './pods/replication/replica-repair.ts';
 import { ModelResidencyCheck } from './models/model-residency.ts';
+import { FinalAuditCheck } from './runtime/final-audit.ts';
 import { PartitionsCheck } from './runtime/partitions.ts';
 import { DeadlinesCheck } from './requests/deadlines.ts';
 import { DeletionCertificatesCheck } from './pods/policy/deletion-certificates.ts';
@@ -264,6 +265,7 @@ const CLASSES = [
   AuditCheck,
   RemittancesCheck,
   TesterIsolationCheck,
+  FinalAuditCheck,
   ContentReferencesCheck,
 ] as const;
 

@@ -48,6 +48,7 @@ import { upgradeScenario } from '../scenario/upgrade.ts';
 import { Boards } from '../people/boards/boards.ts';
 import { Pace } from './pace.ts';
 import { Autoscaler } from '../people/operators/autoscaler.ts';
+import { FinalAudit } from '../people/final-audit.ts';
 import { Retries } from '../people/users/retries.ts';
 import { DecisionsInMemory, WrittenDecisions } from './decision-sources.ts';
 
@@ -99,6 +100,8 @@ export class World extends EventLoop {
   readonly creditors: Creditors;
   /** The nodes' boards, or null unless the scenario has `boards: true`. */
   readonly boards: Boards | null;
+  /** Acts as the users after a recovery phase that heals every node. */
+  readonly finalAudit: FinalAudit;
   /** Everything outside the nodes that schedules its own actions, in start order. */
   readonly actors: readonly Actor[];
   /** All peerings between clusters. */
@@ -171,6 +174,7 @@ export class World extends EventLoop {
     this.creditors = new Creditors(this);
     this.boards = scenario.hasBoards === true ? new Boards(this) : null;
     const ofBoards = this.boards === null ? [] : [this.boards, this.boards.calls, this.boards.signers];
+    this.finalAudit = new FinalAudit(this);
     this.actors = [
       ...this.populations,
       this.consentFlows,
@@ -180,6 +184,7 @@ export class World extends EventLoop {
       ...ofBoards,
       this.retries,
       this.autoscaler,
+      this.finalAudit,
     ];
     this.faults = new Faults(this);
     this.adversaries = (scenario.malice ?? []).map((role) => {

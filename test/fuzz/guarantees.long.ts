@@ -27,7 +27,6 @@ const ASSIGNED: Readonly<Record<string, readonly string[]>> = {
       'ledger-shown',
       'bills-true',
       'books-balanced',
-      'totals-true',
       'lifelines-first',
       'lifelines-granted',
       'voucher-single-use',

@@ -24,6 +24,8 @@ const MIN_WITHIN_US = 44_000_000;
 const PROBES = 3;
 
 const EARLIEST_PERCENT = 45;
+/** The time that a late fault gets to take effect, if it lasts that long. */
+const LATE_FAULT_US = 10_000_000;
 
 /** Returns the earliest time at which the recovery phase can start, whatever the seed. */
 export function earliestRecoveryUs({ calm, durationUs }: ResolvedScenario): number {
@@ -45,8 +47,9 @@ export function planRecoveryPhase(scenario: ResolvedScenario, mayBeWhole = false
   const { durationUs } = scenario;
   const root = createRoots(scenario.seed).nemesis;
   const drawn = EARLIEST_PERCENT + (drawKeyed(root, WHEN, 0) % 15);
-  const fromUs = calm.fromUs ?? Math.floor((durationUs * drawn) / 100);
-  const leftUs = Math.max(durationUs - fromUs, mayBeWhole ? MIN_WITHIN_US : 0);
+  const drawnUs = Math.floor((durationUs * drawn) / 100);
+  const fromUs = calm.fromUs ?? afterLastFault(scenario, drawnUs);
+  const leftUs = Math.max(durationUs - drawnUs, mayBeWhole ? MIN_WITHIN_US : 0);
   const withinUs = calm.fromUs === null ? Math.min(calm.withinUs, leftUs) : calm.withinUs;
   const adversaries = new Set(scenario.malice?.map(({ node }) => node));
   const honest = scenario.nodes.filter(({ name }) => !adversaries.has(name));
@@ -72,6 +75,17 @@ export function planRecoveryPhase(scenario: ResolvedScenario, mayBeWhole = false
       settled: { core: nodes.map(({ name }) => name), probes: probes.map((_, i) => first + i) },
     },
   });
+}
+
+/** Postpones the recovery phase until every fault has begun. It must still start before the end of the scenario. */
+function afterLastFault({ faults, durationUs }: ResolvedScenario, drawnUs: number): number {
+  const endsUs = faults
+    .filter(({ atUs }) => atUs >= drawnUs)
+    .map((fault) => {
+      const lastsUs = 'untilUs' in fault ? (fault.untilUs ?? Infinity) - fault.atUs : 1;
+      return fault.atUs + Math.min(lastsUs, LATE_FAULT_US);
+    });
+  return Math.min(Math.max(drawnUs, ...endsUs), durationUs - 1);
 }
 
 /** Samples a majority of the clusters, preferring those without an adversary. */

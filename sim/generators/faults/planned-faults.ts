@@ -15,7 +15,7 @@ export function drawPlannedFaults(
 ): Pick<Storm, 'faults' | 'malice'> {
   const draw = randomStream(seed, 'ownHarm');
   if (draw(1) === 0) return { faults: [], malice: [] };
-  // A planned fault need not fire here, because the recovery phase may start first.
+  // A planned fault need not fire here, because the run may be shortened, or other faults may leave it nothing to affect.
   const faults = planned.map((fault) => without(fault, 'mustFire'));
   const alwaysAttacks = draw(1) === 0;
   return { faults, malice: alwaysAttacks ? malice.map((one) => ({ ...one, sharePpm: ALL_PPM })) : malice };

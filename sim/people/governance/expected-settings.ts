@@ -122,6 +122,11 @@ export abstract class DecidedSettings {
     return this.isOff(cluster, PEERING, other, nowUs);
   }
 
+  /** Returns true if any node of `cluster` has a decision that stops the export of a model. */
+  isWithheld(cluster: string, model: string, nowUs: number): boolean {
+    return this.isOff(cluster, numberOfChange('export'), model, nowUs);
+  }
+
   /** Returns true if a node may run a model version. Once any version is approved, only approved versions may run. */
   mayRun(machine: Machine, model: string, id: string, nowUs: number): boolean {
     if (this.scopes.length === 0) return true;

@@ -39,6 +39,8 @@ export interface PodRequest {
   askedOf: Peer[];
   attempt: number;
   isFragile: boolean;
+  /** The hashes of the versions that a read returned. */
+  found: readonly string[];
   /** −1 while the request is open. */
   code: number;
   endedUs: number;
@@ -112,6 +114,7 @@ const REQUEST_DEFAULTS = {
   gateway: 0,
   attempt: 0,
   isFragile: false,
+  found: [],
   code: -1,
   endedUs: 0,
 } as const;

@@ -182,6 +182,7 @@ export class PodOwners implements Population {
       this.end(request, OK);
     } else if (kind === kinds.POD_FOUND && request.act === 'read') {
       const { copy } = body as PodFound;
+      request.found = copy.versions.map(({ content }) => content.hash);
       if (request.person === pod.owner)
         pod.contexts[request.device] = vectorOf(this.world.identities, copy.versions);
       this.end(request, OK);
@@ -277,6 +278,16 @@ export class PodOwners implements Population {
     return true;
   }
 
+  /** Reads a pod as its owner, through the gateway at this offset. */
+  read(pod: OwnedPod, gateway: number): PodRequest {
+    const { open } = pod;
+    this.ask(pod, 'read', pod.owner, true, null, gateway);
+    const request = pod.open!;
+    // The read does not hold up a deletion or a policy change.
+    pod.open = open;
+    return request;
+  }
+
   private addPolicy(pod: OwnedPod, policy: DataLocationPolicy): void {
     const { homeRegion, ageUs } = this.groups[pod.group].pods;
     const document = signPolicy(this.world, pod, pod.policies.length + 1, homeRegion, policy, ageUs);
@@ -290,6 +301,7 @@ export class PodOwners implements Population {
     person: Peer,
     isConsented: boolean,
     flow: ConsentFlow | null = null,
+    gateway?: number,
   ): void {
     const { nowUs } = this.world;
     const group = this.groups[pod.group];
@@ -315,7 +327,7 @@ export class PodOwners implements Population {
       dueUs: nowUs + POD_TIMEOUT_US,
     });
     const known = pod.policies.filter(({ inForceUs }) => inForceUs <= nowUs);
-    request.gateway = firstGatewayOf(request);
+    request.gateway = gateway ?? firstGatewayOf(request);
     const isUnderNext = aim === 'rule' && act !== 'read';
     const { document } = isUnderNext ? pod.policies[pod.policies.length - 1] : known[known.length - 1];
     request.policyVersion = document.terms.version;

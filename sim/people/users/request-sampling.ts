@@ -25,6 +25,8 @@ export const CANCELLED = 103;
 export const CANCEL_AFTER = 104;
 const CONVERSATION = 105;
 
+const PROBE_DEADLINE_US = 30_000_000;
+
 /** The users of one workload. */
 export interface Group {
   readonly workload: ResolvedWorkload;
@@ -81,6 +83,23 @@ export function sampleRequest(
       : null,
   };
   return { want, podsAsked };
+}
+
+/** Returns the smallest request for a model. `n` makes its prompt unique. */
+export function createProbe({ nowUs }: World, ask: ResolvedAsk, n: number): RequestSpec {
+  return {
+    model: ask.model,
+    prompt: { hash: `probe-${n}${LENGTH_MARK}1`, sizeBytes: 4, keyId: 0 },
+    contextTokens: 1,
+    maxTokens: 0,
+    minTrust: ask.minTrust,
+    allowedRegions: ask.allowedRegions as string[],
+    pods: [],
+    timeLeftUs: PROBE_DEADLINE_US,
+    notAfterWallUs: WALL_EPOCH_US + nowUs + PROBE_DEADLINE_US,
+    isStreamed: null,
+    conversation: null,
+  };
 }
 
 export function isDrawn(draw: (what: number) => number, what: number, ppm: number): boolean {

@@ -15,6 +15,7 @@ import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import { LENGTH_MARK, outputTokensOf } from '../../devices/accelerator.ts';
 import type { ConsentFlow } from '../consent/consent-flow.ts';
 import { CONSENT_FLOW_BOOT } from '../consent/consent-requests.ts';
+import type { ResolvedAsk } from '../../scenario/resolved.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { Population } from '../population.ts';
 import type { RequestId } from '../../base/names.ts';
@@ -28,6 +29,7 @@ import { RequestLog } from './request-log.ts';
 import {
   CANCEL_AFTER,
   CANCELLED,
+  createProbe,
   GAP,
   isDrawn,
   POD,
@@ -263,6 +265,14 @@ export class Users implements Population {
     this.scheduleArrival(group, i, n + 1, this.world.nowUs);
   }
 
+  /** Sends a one-token request through the gateway at this offset, outside the user's workload. */
+  probe(user: Peer, ask: ResolvedAsk, gateway: number): UserRequest {
+    const workload = this.groups[user - this.firstPeer];
+    const want = createProbe(this.world, ask, this.sent);
+    const plain = { cacheable: undefined, consentFlows: [], cancelAtUs: null, first: null, retries: 0 };
+    return this.begin({ user, workload, want, ...plain }, gateway);
+  }
+
   /** Sends a failed request again, with a new id and deadline. */
   repeat(failed: UserRequest): void {
     const { nowUs } = this.world;
@@ -280,16 +290,8 @@ export class Users implements Population {
     this.begin({ ...first, want, cancelAtUs, first, retries });
   }
 
-  private begin({
-    user,
-    workload,
-    want,
-    cacheable,
-    consentFlows,
-    cancelAtUs,
-    first,
-    retries,
-  }: Attempt): void {
+  private begin(attempt: Attempt, gateway = 0): UserRequest {
+    const { user, workload, want, cacheable, consentFlows, cancelAtUs, first, retries } = attempt;
     const group = this.workloads[workload];
     const request: UserRequest = {
       index: this.sent,
@@ -305,7 +307,7 @@ export class Users implements Population {
       first,
       retries,
       askedUs: this.world.nowUs,
-      gateway: 0,
+      gateway,
       attempt: 0,
       lastHeardUs: this.world.nowUs,
       isHeld: false,
@@ -326,6 +328,7 @@ export class Users implements Population {
     this.send(request);
     this.scheduleLook(request);
     if (cancelAtUs !== null) this.world.schedulePlan(this, cancelAtUs, user, 2 * request.index + 1);
+    return request;
   }
 
   /** Samples non-empty pods and returns the consent flows of those that the user may read. Requests consent for the others. */

@@ -132,6 +132,7 @@ const IDLE = [
   'lifelines-granted',
   'capacity-used',
   'tester-isolated',
+  'final-audit',
 ];
 
 describe('the checker', () => {
@@ -366,6 +367,12 @@ describe('the recovery phase', () => {
     expect(planRecoveryPhase(base)).to.equal(base);
   });
 
+  it('starts after the last fault has begun, unless the scenario sets its time', () => {
+    const late = { ...crash(['france/compute']), atUs: 40 * SECOND_US, untilUs: 44 * SECOND_US };
+    const planned = planRecoveryPhase(stormy([late], { calm: { ...calm, fromUs: null } }));
+    expect([planned.calm!.fromUs, planned.faults]).to.deep.equal([44 * SECOND_US, [late]]);
+  });
+
   it('samples a majority of clusters and of each node type from the seed', () => {
     const extra = ['c2', 'c3'].map((name) => node(`france/${name}`, 'france', 'eu/fr'));
     const far = { ...base.clusters[1], name: 'japan' };
@@ -514,7 +521,7 @@ describe('expectations in a scenario', () => {
       ['expect: { levels: [{ phase: during }] }', 'this service level has no target'],
       ['expect: { levels: [{ where: asia, ok: 1% }] }', 'there is no cluster region "asia"'],
       ['calm: { core: [spain] }', 'there is no cluster "spain"'],
-      ['calm: { at: 90s, within: 3min }', 'calm from 1.5min for 3min, and the scenario ends at 2min'],
+      ['calm: { at: 90s, within: 7min }', 'calm from 1.5min for 7min, and the scenario ends at 2min'],
       ['calm: { at: 2min }', 'calm from 2min for 1min, and the scenario ends at 2min'],
     ]) {
       const [problem, ...others] = problemLinesOf(smallScenarioWith(EXPECT, text));

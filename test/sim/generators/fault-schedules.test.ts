@@ -15,6 +15,7 @@ import { drawExtraPods } from '../../../sim/generators/pods/extra-pods.ts';
 import { drawTargetedPodFaults } from '../../../sim/generators/pods/targeted-faults.ts';
 import { findPolicyFault } from '../../../core/schema/location-policy.ts';
 import { podScenario } from '../support/pod-scenario.ts';
+import { loadScenario } from '../../../sim/run/load.ts';
 import { itLong } from '../../support/long.ts';
 
 const SEEDS = Array.from({ length: 200 }, (_, i) => i + 1);
@@ -24,6 +25,22 @@ describe('the nemesis', () => {
     const storms = SEEDS.map((seed) => JSON.stringify(drawStorm(tinyScenario(), seed)));
     expect(SEEDS.map((seed) => JSON.stringify(drawStorm(tinyScenario(), seed)))).to.deep.equal(storms);
     expect(new Set(storms).size).to.be.greaterThan(150);
+  });
+
+  it('starts every generated fault before the recovery phase, whether or not the scenario sets its time', () => {
+    const calm = { fromUs: 12_000_000, withinUs: 30_000_000, clusters: null, settled: null };
+    const shipped = ['own-data', 'billed-once', 'split-decision'].map((name) =>
+      loadScenario(`scenarios/${name}.yaml`),
+    );
+    for (const scenario of [...shipped, tinyScenario({ calm })])
+      for (const seed of SEEDS.slice(0, 40)) {
+        const storm = drawStorm(scenario, seed);
+        const { faults } = underStorm({ ...scenario, seed }, storm);
+        const dropped = storm.faults.filter(
+          ({ kind, atUs }) => !faults.some((one) => one.kind === kind && one.atUs === atUs),
+        );
+        expect(dropped, `${scenario.name}, seed ${seed}`).to.deep.equal([]);
+      }
   });
 
   it('uses a distinct random stream for each part of a schedule', () => {

@@ -25,7 +25,7 @@ export class AnswerMeteringCheck extends Guarantee {
   /** Answered requests, keyed by request, gateway and boot. A gateway resends the answer on every retry. */
   private readonly answered = new Set<string>();
   private readonly requests = new Map<string, UserRequest>();
-  private readonly ids = new Map<UserRequest, string>();
+  private readonly ids = new Map<string, string>();
   /** By request and gateway: the gateway's wall clock each time that it received the request. */
   private readonly received = new Map<string, number[]>();
   /** The keys of `received` for which the gateway knew of no tariff yet, and so did not record the time. */
@@ -90,11 +90,13 @@ export class AnswerMeteringCheck extends Guarantee {
     if (subscriber !== request.user || !isWhenAccepted)
       complain('meters the request for the wrong user or time');
     const known = this.requests.get(id) ?? request;
-    const before = this.ids.get(request) ?? id;
+    // A stream that reaches a second gateway is a new use there (R5.3-5).
+    const useKey = request.want.isStreamed === true ? key : `${request.index}`;
+    const before = this.ids.get(useKey) ?? id;
     if (known !== request || before !== id)
       complain('meters the request under a second id or under the id of another request');
     this.requests.set(id, request);
-    this.ids.set(request, id);
+    this.ids.set(useKey, id);
     if (!isOnDisk(world, machine, id, request.askedUs))
       complain('answered before the usage record was on any disk');
   }

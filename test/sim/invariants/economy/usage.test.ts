@@ -76,6 +76,20 @@ describe('usage invariants', () => {
     expect(other.breaches[0]!.what).to.match(/tokens for an answer of/);
   });
 
+  it('uses-counted accepts a second usage record at another gateway only for a stream', () => {
+    const complaintsAbout = (isStreamed: true | null): string[] => {
+      const invariant = new AnswerMeteringCheck(new Lineage());
+      const repeated = { ...request, want: { ...request.want, isStreamed } };
+      const stage = { ...world, users: { requestOf: () => repeated } } as unknown as World;
+      invariant.onSent(stage, receipt);
+      const body = { ...(receipt.body as UsageRecord), id: 'another' };
+      invariant.onSent(stage, Object.assign(new Envelope(), receipt, { from: gateway + 1, body }));
+      return invariant.breaches.map(({ what }) => what).filter((what) => what.includes('second id'));
+    };
+    expect(complaintsAbout(null)).to.have.length(1);
+    expect(complaintsAbout(true)).to.deep.equal([]);
+  });
+
   it('uses-kept detects a usage record that is lost, unreplicated or for a rejected request', () => {
     const lateUs = world.nowUs + 1e9;
     const judge = (): Invariant => {

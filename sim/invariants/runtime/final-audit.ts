@@ -1,0 +1,149 @@
+import type { CodedReason } from '../../../core/wording/reason.ts';
+import type { BillTask, ModelTask, PodTask } from '../../people/final-audit.ts';
+import type { Machine } from '../../world/machine.ts';
+import type { World } from '../../world/world.ts';
+import { allows, applicablePolicies } from '../pods/support/policies.ts';
+import { mayBeExpired } from '../pods/support/retention-period.ts';
+import { canRead } from '../pods/support/stored-data.ts';
+import { COMMUNITY, PEER } from '../support/constants.ts';
+import { Guarantee, isCovered, OK } from '../support/invariant.ts';
+import { isMemberOnDisk } from '../support/written-membership.ts';
+import { hasFixedTrust, trustOf } from '../trust/attested-trust.ts';
+
+/** Judges the final audit. A task is excused only if the disks and the nodes still in service cannot fulfil it. */
+export class FinalAuditCheck extends Guarantee {
+  readonly name = 'final-audit';
+  readonly promise =
+    'within five minutes after every fault has ended, each gateway serves every model and pod that it may, and the gateways that keep an account list all its receipts';
+  readonly watches = { ticks: true } as const;
+  /** True until every task is done or excused, or the deadline has passed. */
+  isWaiting = false;
+  private isOver = false;
+
+  override onTick(world: World): void {
+    const { fromUs, untilUs, models, pods, bills } = world.finalAudit;
+    this.isWaiting = fromUs < Infinity && !this.isOver;
+    if (!this.isWaiting || world.nowUs < fromUs) return;
+    const faults = [
+      ...models.map((task) => findModelFault(world, task)),
+      ...pods.map((task) => findPodFault(world, task)),
+      ...bills.map((task) => findBillFault(world, task)),
+    ];
+    const open = faults.filter((fault) => typeof fault === 'string');
+    if (open.length > 0 && world.nowUs < untilUs) return;
+    [this.isOver, this.isWaiting] = [true, false];
+    this.checked += faults.filter((fault) => fault !== undefined).length;
+    for (const fault of open) this.violate(world, fault);
+  }
+}
+
+/** A description of the failure, null if the task succeeded, or undefined if it is excused. */
+type Fault = string | null | undefined;
+
+function isAble(world: World, machine: Machine, trust: number): boolean {
+  return (
+    machine.isUp &&
+    isMemberOnDisk(world, machine) &&
+    !isDrained(world, machine) &&
+    (trust <= 1 || (hasFixedTrust(world, machine.peer) && trustOf(world, machine.peer) >= trust))
+  );
+}
+
+/** Only a restart ends a drain. */
+function isDrained({ scenario }: World, { spec, anchorUs }: Machine): boolean {
+  return (scenario.orders ?? []).some(
+    (order) => order.kind === 'drain' && order.atUs >= anchorUs && order.nodes.includes(spec.name),
+  );
+}
+
+function findModelFault(world: World, task: ModelTask): Fault {
+  const { gateway, ask, last } = task;
+  if (last?.code === OK) return null;
+  const server = world.machines.find((one) => hasModel(world, one, ask.model) && mayServe(world, task, one));
+  // `debtors-warned` judges whether a refusal for debts is justified.
+  if (server === undefined || citesDebts(last?.refused?.reason)) return undefined;
+  const outcome = last?.refused?.detail ?? 'no answer';
+  return `${gateway.spec.name} does not serve model ${ask.model}, although ${server.spec.name} can run it (${outcome})`;
+}
+
+function citesDebts(reason: CodedReason['args'][number] | undefined): boolean {
+  return typeof reason === 'object' && (reason.code === 'unpaid-bills' || reason.args.some(citesDebts));
+}
+
+/** A distributed model may have been withdrawn or removed, so it counts only where it has answered the audit. */
+function hasModel({ scenario, finalAudit }: World, { spec, peer }: Machine, model: string): boolean {
+  const { moves, requiredMemoryBytes = Infinity } = scenario.models.find(({ name }) => name === model) ?? {};
+  if (moves !== undefined)
+    return finalAudit.models.some(({ ask, last }) => ask.model === model && last?.answer?.servedBy === peer);
+  return spec.installedModels.includes(model) && (spec.compute?.gpuMemoryBytes ?? -1) >= requiredMemoryBytes;
+}
+
+function mayServe(world: World, { gateway, ask }: ModelTask, server: Machine): boolean {
+  const { machines, peerings, writtenDecisions, nowUs } = world;
+  const { model, minTrust, allowedRegions } = ask;
+  const { region, cluster } = server.spec;
+  // Routers below the level `community` may forward only tests (R8.1-2).
+  const routerTrust = minTrust < PEER ? minTrust : COMMUNITY;
+  const has = (of: Machine, type: 'index' | 'bridge', regions?: readonly string[]): boolean =>
+    machines.some(
+      (one) =>
+        one.cluster === of.cluster &&
+        one.spec.types.includes(type) &&
+        (regions === undefined || isCovered(one.spec.region, regions)) &&
+        isAble(world, one, routerTrust),
+    );
+  if (!isCovered(region, allowedRegions) || !isAble(world, server, minTrust)) return false;
+  if (!isAble(world, gateway, routerTrust) || !has(gateway, 'index')) return false;
+  if (server.cluster === gateway.cluster) return true;
+  const home = gateway.spec.cluster;
+  const peering = peerings.inForce(home, cluster, nowUs);
+  return (
+    peering?.exports[peering.between.indexOf(cluster)].some((one) => one === '*' || one === model) === true &&
+    !writtenDecisions.isWithheld(cluster, model, nowUs) &&
+    !writtenDecisions.isSuspended(home, cluster, nowUs) &&
+    !writtenDecisions.isSuspended(cluster, home, nowUs) &&
+    has(gateway, 'bridge') &&
+    has(server, 'bridge', allowedRegions) &&
+    has(server, 'index')
+  );
+}
+
+function findPodFault(world: World, { gateway, pod, last }: PodTask): Fault {
+  const through = `through ${gateway.spec.name}`;
+  if (last !== null && last.askedUs > pod.certifiedUs && last.code >= OK)
+    return last.found.length === 0 ? null : `pod ${pod.name} is read ${through} after its certified deletion`;
+  const writes = world.finalAudit.latestWrites(pod);
+  if (pod.deletedUs < Infinity || mayBeExpired(world, pod) || writes.length === 0) return undefined;
+  if (writes.some((hash) => last?.found.includes(hash))) return null;
+  const mayHandle = (one: Machine): boolean =>
+    isAble(world, one, COMMUNITY) &&
+    applicablePolicies(world, pod).every((policy) => allows(policy, one.spec.region));
+  // `writes-survive` judges whether the loss of every replica was acceptable.
+  const holder = world.machines.find(
+    (one) =>
+      mayHandle(one) &&
+      !one.platter.isRotten(`pod/${pod.id}`) &&
+      writes.some((hash) => canRead(world, one, hash)),
+  );
+  if (holder === undefined || !mayHandle(gateway)) return undefined;
+  const outcome = last?.code === OK ? 'an older version' : `error ${last?.code}`;
+  return `pod ${pod.name} cannot be read ${through}, although ${holder.spec.name} has its last write (${outcome})`;
+}
+
+function findBillFault(world: World, { gateway, user, missing, isKeeper }: BillTask): Fault {
+  if (!isAble(world, gateway, 1)) return undefined;
+  const who = world.identities.names[user];
+  if (isKeeper === null) return `${gateway.spec.name} does not send ${who} a bill`;
+  // `uses-kept` judges whether the loss of every copy was acceptable.
+  const stored = [...missing].filter((id) =>
+    world.machines.some(
+      (one) =>
+        one.cluster === gateway.cluster &&
+        one.platter.records.has(`usage/${id}`) &&
+        !one.platter.isRotten(`usage/${id}`) &&
+        isAble(world, one, 1),
+    ),
+  );
+  if (!isKeeper || stored.length === 0) return null;
+  return `${gateway.spec.name} keeps the account of ${who}, but its bill lacks ${stored.length} receipts`;
+}

@@ -1,0 +1,169 @@
+/**
+ * The final audit. Once every node has healed and the workload has stopped, the simulated people read every pod, fetch
+ * every bill and ask for every model. They repeat whatever failed. The guarantee `final-audit` judges what they got.
+ */
+import type { UsageRecord } from '../../core/economy/ledger/documents.ts';
+import { RECEIPT } from '../../core/economy/usage/metering.ts';
+import { USES_PAGE, USES_QUERY, type UsesPage, type UsesQuery } from '../../core/economy/usage/queries.ts';
+import type { Envelope } from '../../core/kernel/envelope.ts';
+import type { Peer } from '../../core/kernel/peers.ts';
+import { SECOND_US } from '../../core/kernel/time.ts';
+import { OK } from '../../core/schema/outcomes.ts';
+import { RECOVERY_DEADLINE_US } from '../base/run-limits.ts';
+import type { ResolvedAsk, ResolvedScenario } from '../scenario/resolved.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
+import type { OwnedPod, PodRequest } from './pods/owned-pod.ts';
+import type { Actor } from './population.ts';
+import type { UserRequest } from './users/users.ts';
+
+/** The least time between the end of the faults and the audit. Earlier attempts would mostly have to be repeated. */
+const SETTLE_US = 15 * SECOND_US;
+/** Bounds of the interval between rounds, which grows with the time since the first. */
+const [MIN_GAP_US, MAX_GAP_US] = [4 * SECOND_US, 20 * SECOND_US];
+/** Requests are numbered from 1, so a reply with this number cannot be mistaken for the reply to one. */
+const NO_REQUEST = 0;
+
+interface Task {
+  readonly gateway: Machine;
+  /** The gateway, as an offset from the person's default gateway. */
+  readonly offset: number;
+}
+
+export interface ModelTask extends Task {
+  readonly user: Peer;
+  readonly ask: ResolvedAsk;
+  last: UserRequest | null;
+}
+
+export interface PodTask extends Task {
+  readonly pod: OwnedPod;
+  last: PodRequest | null;
+}
+
+export interface BillTask extends Task {
+  readonly user: Peer;
+  /** The ids of the receipts that the subscriber holds and this gateway has not listed. */
+  readonly missing: Set<string>;
+  /** Whether the gateway names itself as a keeper of the account. Null until it has sent a last page. */
+  isKeeper: boolean | null;
+}
+
+export class FinalAudit implements Actor {
+  /** Infinity unless the recovery phase heals every node. */
+  readonly fromUs: number;
+  readonly untilUs: number;
+  readonly models: ModelTask[] = [];
+  readonly pods: PodTask[] = [];
+  readonly bills: BillTask[] = [];
+  private readonly world: World;
+  private readonly receipts = new Map<Peer, Set<string>>();
+
+  constructor(world: World) {
+    const { calm, nodes, durationUs } = world.scenario;
+    const isWhole = calm?.settled?.core.length === nodes.length;
+    this.world = world;
+    this.fromUs = isWhole ? Math.max(durationUs + 1, calm.fromUs! + SETTLE_US) : Infinity;
+    this.untilUs = this.fromUs + RECOVERY_DEADLINE_US;
+  }
+
+  start(): void {
+    if (this.fromUs < Infinity) this.planRound(this.fromUs);
+  }
+
+  act(): void {
+    const { nowUs, users, podOwners } = this.world;
+    if (nowUs === this.fromUs) this.listTasks();
+    for (const task of this.models)
+      if (task.last === null || task.last.code > OK)
+        task.last = users.probe(task.user, task.ask, task.offset);
+    for (const task of this.pods)
+      if (!this.isRead(task) && task.last?.code !== -1) task.last = podOwners.read(task.pod, task.offset);
+    for (const task of this.bills)
+      if (task.isKeeper === null || task.missing.size > 0) this.fetchPage(task, null);
+    const gapUs = Math.min(Math.max(MIN_GAP_US, Math.floor((nowUs - this.fromUs) / 2)), MAX_GAP_US);
+    if (nowUs + gapUs < this.untilUs) this.planRound(nowUs + gapUs);
+  }
+
+  /** Observes a message to a person. */
+  hear({ kind, from, to, body }: Envelope): void {
+    if (this.fromUs === Infinity) return;
+    if (kind === RECEIPT)
+      this.receipts.set(to, (this.receipts.get(to) ?? new Set<string>()).add((body as UsageRecord).id));
+    const task =
+      kind === USES_PAGE && this.bills.find(({ user, gateway }) => user === to && gateway.peer === from);
+    if (!task) return;
+    const { uses, next, keepers } = body as UsesPage;
+    for (const { id } of uses) task.missing.delete(id);
+    if (next === null) task.isKeeper = keepers.includes(from);
+    else this.fetchPage(task, next);
+  }
+
+  /** Returns the hashes of the last write that was acknowledged as safe, and of the writes that the owner sent after it. */
+  latestWrites({ requests }: OwnedPod): string[] {
+    const writes = requests.filter(({ act }) => act === 'write');
+    const last = writes.findLastIndex(({ code, isFragile }) => code === OK && !isFragile);
+    return last < 0 ? [] : writes.slice(last).map(({ content }) => content!.hash);
+  }
+
+  /** Returns true if the owner has read one of the pod's latest writes, or expects none. */
+  private isRead({ pod, last }: PodTask): boolean {
+    if (last === null || last.code < 0) return false;
+    const writes = this.latestWrites(pod);
+    return (
+      pod.deletedUs < Infinity || writes.length === 0 || writes.some((hash) => last.found.includes(hash))
+    );
+  }
+
+  private planRound(atUs: number): void {
+    this.world.schedulePlan(this, atUs, this.world.operators.operatorOf(this.world.machines[0]), 0);
+  }
+
+  private fetchPage({ gateway, user }: BillTask, after: UsesQuery['after']): void {
+    this.world.client.sendTo(gateway, user, USES_QUERY, NO_REQUEST, { subscriber: user, after });
+  }
+
+  /** Every task is done once through each gateway of the person's cluster. */
+  private listTasks(): void {
+    const { scenario, users, payers, podOwners, client } = this.world;
+    const routesOf = (person: Peer, cluster: number): Task[] =>
+      Array.from({ length: client.countGateways(cluster) }, (_, offset) => ({
+        gateway: client.gatewayOf(person, cluster, offset),
+        offset,
+      }));
+    scenario.clusters.forEach(({ name }, cluster) => {
+      const user = users.in(cluster).find((one) => !payers.mayLackAccount(one, cluster));
+      if (user === undefined) return;
+      for (const ask of listAsks(scenario, name))
+        for (const route of routesOf(user, cluster)) this.models.push({ ...route, user, ask, last: null });
+    });
+    for (const pod of podOwners.pods.filter(({ requests }) => requests.length > 0))
+      for (const route of routesOf(pod.owner, podOwners.clusterOf(pod.owner)))
+        this.pods.push({ ...route, pod, last: null });
+    for (const [user, ids] of this.receipts)
+      for (const route of routesOf(user, this.world.people(user).clusterOf(user)))
+        this.bills.push({ ...route, user, missing: new Set(ids), isKeeper: null });
+  }
+}
+
+/** Returns what a cluster's users ask for, and a test request for each other model that is installed within their reach. */
+function listAsks({ workloads, nodes, peerings, regions }: ResolvedScenario, cluster: string): ResolvedAsk[] {
+  const asked = workloads.flatMap((workload) => (workload.cluster === cluster ? workload.asks : []));
+  const isExported = (model: string, from: string): boolean =>
+    peerings.some(
+      ({ between, exports }) =>
+        between.includes(cluster) &&
+        exports[between.indexOf(from)]?.some((one) => one === '*' || one === model),
+    );
+  const allowedRegions = [...new Set(regions.map(({ path }) => path.split('/')[0]))];
+  const others = nodes
+    .flatMap(({ cluster: from, installedModels, wantedModels = [] }) =>
+      [...installedModels, ...wantedModels].filter((model) => from === cluster || isExported(model, from)),
+    )
+    .filter((model) => asked.every((ask) => ask.model !== model))
+    .map((model) => ({ model, weight: 1, minTrust: 1, allowedRegions }));
+  const byTerms = [...asked, ...others].map(
+    (ask) => [[ask.model, ask.minTrust, ...ask.allowedRegions].join(), ask] as const,
+  );
+  return [...new Map(byTerms).values()];
+}

@@ -1,0 +1,82 @@
+import { expect } from 'chai';
+import { planRecoveryPhase } from '../../../../sim/generators/base/recovery-phase.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
+import type { ResolvedFault, ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
+import { podScenario } from '../../support/pod-scenario.ts';
+import { load, TOWN } from '../../support/scenario-text.ts';
+
+const SECOND_US = 1_000_000;
+
+const town = (more = ''): ResolvedScenario =>
+  load(`
+scenario: audit
+duration: 30s
+${TOWN}users: [{ in: france, people: 2, rate: 30/min, until: 20s, deadline: 5s, demand: steady, asks: [{ model: lifeos/a-v1 }] }]
+${more}`);
+
+/** Heals every node after 5 s. The recovery phase does not know of `hidden`, so those faults act like protocol bugs. */
+function audit(scenario: ResolvedScenario, ...hidden: ResolvedFault[]) {
+  const calm = { fromUs: 5 * SECOND_US, withinUs: 20 * SECOND_US, clusters: null, settled: null };
+  const planned = planRecoveryPhase({ ...scenario, calm: { ...calm, isWhole: true } });
+  const simulation = simulate({ ...planned, faults: [...planned.faults, ...hidden] });
+  const { checked, breaches } = simulation.checker.invariants.find(({ name }) => name === 'final-audit')!;
+  return { world: simulation.world, checked, faults: breaches.map(({ what }) => what) };
+}
+
+function lose(only: string[], fromS: number, untilS: number | null = null): ResolvedFault {
+  const times = { atUs: fromS * SECOND_US, untilUs: untilS === null ? null : untilS * SECOND_US };
+  return { kind: 'cut', from: ['france'], to: ['france'], bothWays: true, only, ...times };
+}
+
+describe('final-audit', () => {
+  it('asks for each model and bill at every gateway, and ends the run within seconds if all succeed', () => {
+    const { world, checked, faults } = audit(town('economy: { lifeline: 20 }'));
+    expect(faults).to.deep.equal([]);
+    expect(world.finalAudit.models.map(({ last }) => world.users.gatewayOf(last!).index)).to.have.members([
+      0, 1, 2,
+    ]);
+    expect(world.finalAudit.bills.length).to.be.at.least(6);
+    expect(checked).to.equal(3 + world.finalAudit.bills.length);
+    expect(world.nowUs).to.be.below(35 * SECOND_US);
+  });
+
+  it('does not run unless every node has healed', () => {
+    const { world, checker } = simulate(
+      town('calm: { at: 5s, core: [france], within: 20s }\nmalice: [{ node: france/node-1, as: forger }]'),
+    );
+    expect([world.finalAudit.models, checker.counts()['final-audit']!.checked]).to.deep.equal([[], 0]);
+  });
+
+  it('detects a gateway that never serves a model again, and waits for one that recovers late', () => {
+    const base = town();
+    const [gateway, ...others] = base.nodes;
+    const router = { ...gateway!, types: ['gateway' as const], compute: null, installedModels: [] };
+    const scenario = { ...base, nodes: [router, ...others] };
+    expect(audit(scenario, lose(['REQUEST/run'], 30, 200)).faults).to.deep.equal([]);
+    expect(audit(scenario, lose(['REQUEST/run'], 30)).faults.join()).to.match(
+      /node-1 does not serve model lifeos\/a-v1, although france\/node-2 can run it/,
+    );
+  });
+
+  it('detects a pod that its owner cannot read', () => {
+    const healthy = audit(podScenario());
+    expect([healthy.checked, healthy.faults]).to.deep.equal([2, []]);
+    const { faults } = audit(podScenario(), lose(['REQUEST/pod-read'], 60));
+    expect(faults).to.have.length(2);
+    expect(faults[0]).to.match(/cannot be read through france\/front, although \S+ has its last write/);
+  });
+
+  it('detects a keeper whose bill stays incomplete after it has lost its disk', () => {
+    const scenario = town('economy: { lifeline: 20 }');
+    const wipe: ResolvedFault = {
+      kind: 'wipe',
+      atUs: 25 * SECOND_US,
+      untilUs: 26 * SECOND_US,
+      nodes: ['france/node-1'],
+    };
+    expect(audit(scenario, wipe).faults).to.deep.equal([]);
+    expect(audit(scenario, wipe, lose(['REPLICATE/uses'], 25)).faults.join()).to.match(
+      /node-1 keeps the account of user .* but its bill lacks \d+ receipts/,
+    );
+  });
+});
