@@ -19,7 +19,7 @@ import type { Actor } from '../population.ts';
 import { signerOf, type Replica } from './replica.ts';
 import { draftHash, endorseDraft } from '../../../core/board/drafts.ts';
 import { isStarted } from '../../../core/membership/members.ts';
-import { hadClusterFault } from '../../invariants/support/undisturbed.ts';
+import { hadLinkFault, hadNodeFault } from '../../invariants/support/exemptions.ts';
 
 /** One visit in this many also brings a batch that no node may complete. */
 const ROGUE_ODDS = 32;
@@ -29,13 +29,17 @@ const ROGUE_VERSION = 0;
 const DRAFT_TURNS = 32;
 const DRAFTS = 4;
 
-/** A signature that a member has accepted from an operator. */
-interface GivenSignature {
+/** An operator's action at a node. `fromWallUs` is the date of its document. */
+interface Action {
   readonly machine: Machine;
-  readonly signature: string;
-  readonly hash: string;
   readonly fromWallUs: number;
   readonly atUs: number;
+}
+
+/** A signature that a member has accepted from an operator. */
+interface GivenSignature extends Action {
+  readonly signature: string;
+  readonly hash: string;
 }
 
 export function admissionOf({ spec }: Machine): AdmissionChoices {
@@ -54,6 +58,8 @@ export class Signers implements Actor {
   readonly given: GivenSignature[] = [];
   /** The latest signature by operator and batch, and by cluster and topic. */
   private readonly latest = new Map<string, GivenSignature>();
+  /** The signatures of drafts by operator and draft, and the introductions by pair of clusters. */
+  private readonly done = new Map<string, readonly Action[]>();
   private readonly world: World;
 
   constructor(world: World) {
@@ -133,19 +139,30 @@ export class Signers implements Actor {
       for (const { subject } of terms.admissions)
         this.world.operators.admitUntil(this.replicaOf(replica, subject)!.machine, terms.untilWallUs);
     }
-    this.signDrafts(board, operator, turn);
+    this.signDrafts(replica, operator, turn);
     if (replica.pick(ROGUE_ODDS) === 0) this.signAsRogues(replica, agenda);
     replica.apply();
   }
 
-  /** Operators notice a change of operators, an outage in their cluster, and that the node they signed at is gone. */
-  private mayHaveFailed({ machine, fromWallUs, atUs }: GivenSignature, { authority }: Board): boolean {
+  /** Operators notice a change of operators, and that the node they used has had a fault or is no longer a member. */
+  private mayHaveFailed({ machine, fromWallUs, atUs }: Action, { authority }: Board): boolean {
+    const { world } = this;
     if (fromWallUs < presentSinceWallUs(authority) || !isStarted(machine.node)) return true;
-    return hadClusterFault(this.world, machine.cluster, atUs);
+    const wasCutOff = (other: Machine): boolean =>
+      hadLinkFault(world, machine, other, undefined, atUs) ||
+      hadLinkFault(world, other, machine, undefined, atUs);
+    return (
+      hadNodeFault(world, machine.spec.name, undefined, atUs) ||
+      world.machines.some((other) => other.cluster === machine.cluster && wasCutOff(other))
+    );
+  }
+
+  private isDone(key: string, board: Board): boolean {
+    return this.done.get(key)?.every((action) => !this.mayHaveFailed(action, board)) === true;
   }
 
   /** Signs the drafts on a board, and also claims the other operators' signatures. The entries are never submitted. */
-  private signDrafts(board: Board, operator: Peer, turn: number): void {
+  private signDrafts({ board, machine }: Replica, operator: Peer, turn: number): void {
     const { ids, genesis, wallUs, drafts, authority } = board;
     const unsigned = [...drafts.values()]
       .filter(({ endorsements }) => endorsements.every((one) => one.operator !== operator))
@@ -156,7 +173,11 @@ export class Signers implements Actor {
       unsigned.push({ draftedWallUs: wallUs, basis: '', charter: null, entry });
     }
     for (const terms of unsigned) {
-      addTo(this.batchSigners, draftHash(terms, ids), ids.idOf(operator));
+      const hash = draftHash(terms, ids);
+      const key = `${ids.idOf(operator)} ${hash}`;
+      if (this.isDone(key, board)) continue;
+      this.done.set(key, [{ machine, fromWallUs: terms.draftedWallUs, atUs: this.world.nowUs }]);
+      addTo(this.batchSigners, hash, ids.idOf(operator));
       const [{ signatures }] = endorseDraft(terms, signerOf(this.world, ids, operator)).endorsements;
       board.mergeDraft({
         terms,
@@ -210,7 +231,14 @@ export class Signers implements Actor {
     return [...world.peerings.latestOf(own, world.nowUs)].flatMap(([other, wanted]) => {
       const relation = relations.find(({ name }) => name === other);
       if (relation === undefined) {
-        introduce(at, other, open);
+        const key = `${own} ${other}`;
+        const bridges = this.isDone(key, at.board) ? [] : introduce(at, other, open);
+        const when = { fromWallUs: at.board.wallUs, atUs: world.nowUs };
+        if (bridges.length > 0)
+          this.done.set(
+            key,
+            bridges.map(({ machine }) => ({ machine, ...when })),
+          );
         return [];
       }
       if (world.nowUs >= wanted.withdrawnUs) {
@@ -270,19 +298,20 @@ function topicOf({ admissions, peerings, revocations }: BatchTerms): string {
   return [admissions.map(({ name }) => name), peerings.map(offerKeyOf), revocations].join(' ');
 }
 
-/** Exchanges the first reports between a bridge of each cluster, as an invitation to peer does. */
-function introduce(at: Replica, other: string, open: readonly Replica[]): void {
+/** Exchanges the first reports between a bridge of each cluster, as an invitation to peer does. Returns the bridges. */
+function introduce(at: Replica, other: string, open: readonly Replica[]): Replica[] {
   const pair = [at.machine.spec.cluster, other].flatMap((name) => {
     const bridges = open.filter(
       ({ board, machine }) => machine.spec.cluster === name && isListedBridge(board, machine.node.self),
     );
     return bridges.length === 0 ? [] : [bridges[at.pick(bridges.length)]];
   });
-  if (pair.length < 2) return;
+  if (pair.length < 2) return [];
   for (const [from, to] of [pair, pair.toReversed()]) {
     to.board.tryReport(
       to.translate(reportShape, from.translate(reportShape, from.reportFor(to.board.genesis))),
     );
     to.apply();
   }
+  return pair;
 }

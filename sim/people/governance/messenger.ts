@@ -8,6 +8,8 @@ import {
 } from '../../../core/governance/governance.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
+import type { Machine } from '../../world/machine.ts';
+import { isStanding, receiptFrom, type Receipt } from '../receipt.ts';
 import type { DecisionReader } from './decision-reader.ts';
 import type { SignedDocument } from './signed-governance.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
@@ -15,7 +17,7 @@ import { codeOf } from '../../../core/wording/reason.ts';
 /** Timeout after which an operator tries another node. */
 const FAILOVER_US = 5 * SECOND_US;
 
-/** A document that an operator resubmits until the cluster has it. */
+/** A document that an operator submits. It is submitted again only after an error, a timeout or a crash of the node. */
 export interface Delivery {
   readonly paper: SignedDocument;
   /** When to submit the document next, and when to give up. */
@@ -42,6 +44,8 @@ export class Messenger {
   private readonly chain: string | null;
   private readonly everyUs: number;
   private deliveries: Delivery[] = [];
+  /** The accepted submissions, by document name. */
+  private readonly receipts = new Map<string, Receipt>();
   private lookUs: number;
   private n = 0;
   private place = 0;
@@ -61,9 +65,15 @@ export class Messenger {
     this.deliveries.push({ paper, dueUs, untilUs, aside, n: 0 });
   }
 
-  /** Returns true if the last read lacked a document, and it is not being submitted. */
+  /** Returns true if the last read lacked a document, it is not being submitted, and no running node has accepted it. */
   isMissing(document: SignedDocument): boolean {
-    return !this.isIn(document) && this.deliveries.every(({ paper }) => paper.name !== document.name);
+    if (this.isIn(document) || this.isAccepted(document.name)) return false;
+    return this.deliveries.every(({ paper }) => paper.name !== document.name);
+  }
+
+  /** Returns true if a node has accepted the document, and has not crashed since. */
+  isAccepted(name: string): boolean {
+    return isStanding(this.receipts.get(name));
   }
 
   /** The time at which `speak` should be called next. */
@@ -80,8 +90,9 @@ export class Messenger {
     const said: OutgoingMessage[] = [];
     for (const delivery of this.deliveries) {
       if (nowUs < delivery.dueUs) continue;
-      delivery.n = ++this.n;
       delivery.dueUs = nowUs + this.everyUs + FAILOVER_US;
+      if (this.isAccepted(delivery.paper.name)) continue;
+      delivery.n = ++this.n;
       const body = { documents: [delivery.paper.document] };
       said.push({ kind: GOVERNANCE_SUBMIT, n: delivery.n, place: this.place + delivery.aside, body });
     }
@@ -100,16 +111,16 @@ export class Messenger {
   }
 
   /** Handles a reply. Returns the next page request, true if the log has been read to the end, or otherwise false. */
-  hear({ kind, n, body }: Envelope, nowUs: number): OutgoingMessage | boolean {
+  hear({ kind, n, body }: Envelope, from: Machine, nowUs: number): OutgoingMessage | boolean {
     if (kind === GOVERNANCE_SUBMITTED) {
       this.waitsSinceUs = null;
       const [fault] = (body as GovernanceSubmitted).faults;
+      const delivery = this.deliveries.find((one) => one.n === n);
+      if (delivery === undefined) return false;
+      if (fault === '' || codeOf(fault) === 'already-recorded')
+        this.receipts.set(delivery.paper.name, receiptFrom(from));
       // The node may lack a document that this one depends on, so try another node.
-      const isRefused =
-        fault !== '' &&
-        codeOf(fault) !== 'already-recorded' &&
-        this.deliveries.some((delivery) => delivery.n === n);
-      if (isRefused) this.turnToNext(nowUs);
+      else this.turnToNext(nowUs);
       return false;
     }
     if (kind !== GOVERNANCE_PAGE || n !== this.askedN) return false;
@@ -135,6 +146,7 @@ export class Messenger {
   turnToNext(nowUs: number): void {
     this.place++;
     this.waitsSinceUs = null;
+    this.receipts.clear();
     for (const delivery of this.deliveries)
       if (delivery.n > 0) delivery.dueUs = Math.min(delivery.dueUs, nowUs + SECOND_US);
   }

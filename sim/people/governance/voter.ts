@@ -31,7 +31,7 @@ const IN_TIME = 0.8;
 const LAST = 0.02;
 const MIN_MARGIN_US = 2 * SECOND_US;
 
-/** Number of polling intervals after which a seat claim is repeated. */
+/** Number of polling intervals after which an operator gives up submitting a comment or a seat claim. */
 const PATIENCE = 4;
 
 /** Simulates one operator in one voting body. It reads the open proposals, decides, and submits signed documents. */
@@ -55,8 +55,8 @@ export class Voter {
   private appointments = 0;
   private moves = 0;
   private delegations = 0;
-  /** When each seat claim may be repeated, by seat name. */
-  private readonly seatings = new Map<string, number>();
+  /** The latest claim for each seat: its proposal's hash, and the end of its submission. */
+  private readonly seatings = new Map<string, { readonly name: string; readonly untilUs: number }>();
 
   constructor(
     voters: Voters,
@@ -106,7 +106,8 @@ export class Voter {
   }
 
   receive(envelope: Envelope): void {
-    const answer = this.messenger.hear(envelope, this.voters.world.nowUs);
+    const { machines, nowUs } = this.voters.world;
+    const answer = this.messenger.hear(envelope, machines[envelope.from], nowUs);
     if (answer === true) this.think();
     this.say(typeof answer === 'object' ? [answer] : []);
   }
@@ -130,10 +131,17 @@ export class Voter {
     const region = this.voters.elsewhere(this, `region ${home}`)?.read.chain ?? null;
     if (this.deciding.scope.name !== 'council' || region === null) return;
     for (const change of findSeatChanges(this.read.chain!, region, this.operator)) {
-      if (nowUs < (this.seatings.get(change.name) ?? 0)) continue;
+      const last = this.seatings.get(change.name) ?? { name: '', untilUs: 0 };
+      if (nowUs < last.untilUs || (this.messenger.isAccepted(last.name) && !this.read.isDecided(last.name)))
+        continue;
       const untilUs = nowUs + PATIENCE * this.deciding.scope.governance.lookUs;
-      this.seatings.set(change.name, untilUs);
-      this.voters.bringProposal(this, { track: SEATS_TRACK, name: change.name }, [change], untilUs);
+      const name = this.voters.bringProposal(
+        this,
+        { track: SEATS_TRACK, name: change.name },
+        [change],
+        untilUs,
+      );
+      this.seatings.set(change.name, { name, untilUs });
     }
   }
 

@@ -218,12 +218,13 @@ export class Voters implements Population {
     else this.schedule(voter, world.nowUs + scope.governance.lookUs, task);
   }
 
+  /** Returns the proposal's hash. */
   bringProposal(
     voter: Voter,
     { track, name }: Pick<ResolvedProposal, 'track' | 'name'>,
     changes: readonly Change[],
     untilUs: number,
-  ): void {
+  ): string {
     const { identities, nowUs } = this.world;
     const paper = signProposal(identities, {
       chain: voter.deciding.charter!.name,
@@ -235,6 +236,7 @@ export class Voters implements Population {
     });
     voter.messenger.bring(paper, nowUs, untilUs);
     voter.plan();
+    return paper.name;
   }
 
   /** Converts a planned change to document form. Returns null if it refers to an entry that does not exist yet. */

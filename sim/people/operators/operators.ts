@@ -9,12 +9,14 @@ import { attestedTrust, VERIFIED } from '../../../core/trust/attestation.ts';
 import type { Machine } from '../../world/machine.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Population } from '../population.ts';
+import { hadNodeFault } from '../../invariants/support/exemptions.ts';
 import type { World } from '../../world/world.ts';
 import { measureEnvelope } from '../../base/body-sizes.ts';
 
 const YEAR_US = 365 * 24 * 3_600 * 1_000_000;
 /** Retry interval for renewing or restoring an admission. */
 const RETRY_US = 10_000_000;
+const DISK_FAULTS = ['wipe', 'restore', 'fullDisk', 'lostWrite', 'tornWrite', 'bitRot'] as const;
 
 /** Tasks, each with one schedule slot per node. Model rollouts use the slots after these. */
 const TO_JOIN = 0;
@@ -193,11 +195,12 @@ export class Operators implements Population {
     this.planRenewal(machine);
   }
 
-  /** A wiped node has lost its renewed certificate, so schedule a new join order. */
+  /** A disk fault can cost a node its renewed certificate, so schedule a new join order. */
   onReady(name: string): void {
     const machine = this.world.machines[this.world.identities.find(name) ?? -1];
     if (this.world.boards !== null) return this.world.boards.replicas[machine.index].open();
     const isInForce = machine !== undefined && this.heldUntilUs.has(machine.index);
+    if (!hadNodeFault(this.world, name, DISK_FAULTS)) return;
     if (isInForce && machine.spec.isRenewed !== false && machine.node.membership === null)
       this.plan(this.world.nowUs + RETRY_US, machine, TO_RESTORE);
   }

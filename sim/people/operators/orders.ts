@@ -13,22 +13,23 @@ import type { World } from '../../world/world.ts';
 import { TEST_US, testersOf } from './testers.ts';
 import { Invitees, REDEEMING_US } from '../economy/invitees.ts';
 import { demote, verify } from './rulings.ts';
-import { lacksDocuments, supplyDocuments } from './supplied-documents.ts';
-import { submitVouch } from './vouchers.ts';
-import type { ResolvedVouch } from '../../scenario/trust/resolved-vouches.ts';
+import { supplyDocuments } from './supplied-documents.ts';
+import { VouchSubmitter } from './vouchers.ts';
+import { isStanding, receiptFrom, type Receipt } from '../receipt.ts';
+import { READY } from '../../../core/node/node-state.ts';
 
 /** Retry delay if an owner still has an open request. */
 const BUSY_US = 1_000_000;
 /** Delay after which another operator submits the previous peering version, which is stale by then. */
 const STALE_US = 5_000_000;
-/** Interval at which operators check that their bridges have the peering, because a restart loses it. */
+/** Bridges neither acknowledge nor store a peering. Operators check at this interval, until they have seen it once per boot. */
 const POLL_US = 10_000_000;
 
 /** An order, restricted to one cluster or one pod. */
 interface Task {
   readonly order:
     | ResolvedOrder
-    | { readonly kind: 'vouch'; readonly atUs: number; readonly vouch: ResolvedVouch };
+    | { readonly kind: 'vouch'; readonly atUs: number; readonly submitter: VouchSubmitter };
   readonly cluster: number;
   readonly pod: number;
 }
@@ -41,6 +42,8 @@ export class Orders implements Actor {
   private readonly tasks: readonly Task[];
   /** The holders of each task's vouchers. */
   private readonly invitees: readonly Invitees[][];
+  /** The supplied documents and peerings that have reached a node. */
+  private readonly receipts = new Map<string, Receipt>();
 
   constructor(world: World) {
     this.world = world;
@@ -50,7 +53,8 @@ export class Orders implements Actor {
       .filter(({ isSubmitted }) => isSubmitted)
       .map((vouch): Task => {
         const { cluster } = world.machines.find(({ spec }) => spec.name === vouch.by)!;
-        return { order: { kind: 'vouch', atUs: vouch.fromUs, vouch }, cluster, pod: -1 };
+        const submitter = new VouchSubmitter(world, vouch);
+        return { order: { kind: 'vouch', atUs: vouch.fromUs, submitter }, cluster, pod: -1 };
       });
     this.tasks = [...orders.flatMap((order) => this.tasksOf(order)), ...submitted];
     this.invitees = this.tasks.map(({ order, cluster }, slot) =>
@@ -72,7 +76,7 @@ export class Orders implements Actor {
     const { world } = this;
     const { order, cluster, pod } = this.tasks[slot];
     const { owners, podOwners, consentFlows, operators, rollouts } = world;
-    if (order.kind === 'vouch') return this.schedule(slot, submitVouch(world, order.vouch));
+    if (order.kind === 'vouch') return this.schedule(slot, order.submitter.submit());
     const isFirst = world.nowUs === order.atUs;
     if (isFirst) this.counts.set(order.kind, (this.counts.get(order.kind) ?? 0) + 1);
     switch (order.kind) {
@@ -88,8 +92,13 @@ export class Orders implements Actor {
       case 'supplyDocuments':
         // A node with a board always has its documents.
         if (world.boards !== null) return;
-        for (const machine of this.among(order.nodes, cluster))
-          if (isFirst || lacksDocuments(machine)) supplyDocuments(world, machine, registrarOf(world));
+        // A node does not store its documents, so its owner supplies them once after each boot.
+        for (const machine of this.among(order.nodes, cluster)) {
+          const key = `${slot} ${machine.index}`;
+          if (!machine.isUp || machine.node.phase !== READY || isStanding(this.receipts.get(key))) continue;
+          this.receipts.set(key, receiptFrom(machine));
+          supplyDocuments(world, machine, registrarOf(world));
+        }
         this.schedule(slot, world.nowUs + BUSY_US);
         return;
       case 'set': {
@@ -220,9 +229,11 @@ export class Orders implements Actor {
     for (const machine of world.machines) {
       const { bridge } = machine.node;
       if (machine.cluster !== cluster || !machine.isUp || bridge === null) continue;
-      const isKnown = [...bridge.agreements.held.values()].some((held) =>
-        isHeld(held, last, documents.revocation !== null),
-      );
+      const isRevoked = documents.revocation !== null;
+      const key = `${machine.index} ${other} ${last.version} ${isRevoked}`;
+      if ([...bridge.agreements.held.values()].some((held) => isHeld(held, last, isRevoked)))
+        this.receipts.set(key, receiptFrom(machine));
+      const isKnown = isStanding(this.receipts.get(key));
       if (isStale || !isKnown) world.operators.order(machine, PEERING, documents, null);
       if (!isKnown && machine.node.config.hasSuppliedDocuments === true)
         supplyDocuments(world, machine, registrarOf(world));

@@ -31,13 +31,7 @@ export function supplyDocuments(world: World, machine: Machine, registrar: Regis
       (name) => givenTo(machines.find(({ spec }) => spec.cluster === name)!).record ?? [],
     ),
   };
-  operators.order(machine, DOCUMENTS, body, null);
-}
-
-/** Returns true if a running node needs its documents again. It does not store them, so each restart loses them. */
-export function lacksDocuments({ isUp, node }: Machine): boolean {
-  const state = node.features['documents'] as { readonly overrides: object | null } | null;
-  return isUp && (state?.overrides ?? null) === null;
+  operators.orderLocally(machine, DOCUMENTS, body);
 }
 
 /** Returns a node's boot configuration in the world's peer numbers. Renumbering is its own inverse. */
