@@ -179,6 +179,7 @@ export class Checker implements Watcher {
   onTick(world: World): void {
     sampleHealth(world);
     sampleAttestations(world);
+    world.orders.keyOwners.tryRevoked();
     this.dispatch.tick(this.judges, world);
     this.goals.onTick(world);
     this.calm.onTick(world);

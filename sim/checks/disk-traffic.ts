@@ -3,16 +3,27 @@ import { settlementRecordShape } from '../../core/economy/settlement/state.ts';
 import { nameOfDocument } from '../../core/governance/log/archive.ts';
 import { governanceRecordShape } from '../../core/governance/state.ts';
 import { readDocument } from '../../core/kernel/document-codec.ts';
-import type { Shape } from '../../core/kernel/shape.ts';
 import { rulingsRecordShape } from '../../core/rulings/state.ts';
 import type { Store } from '../../core/schema/kinds.ts';
-import { settings } from '../../core/settings/settings.ts';
-import { writtenBy, writtenRecords } from '../invariants/support/written-records.ts';
+import { writtenBy, writtenRecords, type WrittenRecords } from '../invariants/support/written-records.ts';
 import type { Machine } from '../world/machine.ts';
 
 const KEY =
-  /^ledger\/(.+)|^governance\/([^/]+)\/(?:charter$|decision\/(\d+))|^(rulings|settlement|settings)\//;
-const SHAPES = { rulings: rulingsRecordShape, settlement: settlementRecordShape, settings: settings.disk };
+  /^ledger\/(.+)|^governance\/([^/]+)\/(?:charter$|decision\/(\d+)|(open)\/)|^(rulings|settlement)\//;
+
+function recordsOf(machine: Machine): WrittenRecords {
+  const written = writtenBy(machine) ?? {
+    ...{ life: machine.lives, ledger: new Map(), logs: new Map(), rulings: new Map() },
+    ...{ settlement: new Map(), proposals: new Map(), settlementWrites: 0, affiliation: null },
+  };
+  writtenRecords.set(machine, written);
+  return written;
+}
+
+function put<T>(table: Map<string, T>, key: string, value: T | null | undefined): void {
+  if (value) table.set(key, value);
+  else table.delete(key);
+}
 
 /** Decodes the ledger documents, decisions and other records that pass between nodes and their disks. */
 export class DiskTraffic {
@@ -22,22 +33,25 @@ export class DiskTraffic {
   note(machine: Machine, records: Store['writes']): void {
     const { pure } = machine.node;
     for (const { key, record } of records) {
+      if (record?.affiliation) recordsOf(machine).affiliation = record.affiliation;
       const match = record?.feature === null ? null : KEY.exec(key);
       if (match === null) continue;
-      const [, name, scope, height, feature] = match;
-      const written = writtenBy(machine) ?? {
-        ...{ life: machine.lives, ledger: new Map(), logs: new Map() },
-        ...{ rulings: new Map(), settlement: new Map(), settings: new Map() },
-      };
-      writtenRecords.set(machine, written);
+      const [, name, scope, height, open, feature] = match;
+      const written = recordsOf(machine);
       const text = record?.feature?.document ?? '';
-      if (feature !== undefined) {
-        const table: Map<string, unknown> = written[feature as keyof typeof SHAPES];
-        const value = record && readDocument(pure, SHAPES[feature as keyof typeof SHAPES] as Shape, text);
-        if (value === null) table.delete(key);
-        else table.set(key, value);
-        continue;
+      if (feature === 'rulings')
+        put(written.rulings, key, record && readDocument(pure, rulingsRecordShape, text));
+      if (feature === 'settlement') {
+        put(written.settlement, key, record && readDocument(pure, settlementRecordShape, text));
+        written.settlementWrites++;
       }
+      if (open !== undefined && written.logs.get(scope)?.charter.council)
+        put(
+          written.proposals,
+          key,
+          record && readDocument(pure, governanceRecordShape, text)?.document?.proposal,
+        );
+      if (feature !== undefined || open !== undefined) continue;
       if (name !== undefined) {
         const document = this.decoded.get(text) ?? readDocument(pure, ledgerDocumentShape, text);
         if (document !== null && machine.wire === null) this.decoded.set(text, document);
@@ -46,7 +60,7 @@ export class DiskTraffic {
       }
       const document = readDocument(pure, governanceRecordShape, text)?.document;
       const id = document ? nameOfDocument(pure, document) : '';
-      const log = writtenBy(machine)!.logs.get(scope);
+      const log = written.logs.get(scope);
       if (log === undefined) {
         if (document?.charter)
           written.logs.set(scope, { charter: document.charter, decisions: [], chain: { names: [id] } });

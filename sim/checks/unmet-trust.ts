@@ -1,7 +1,7 @@
 import { COMMUNITY } from '../invariants/support/constants.ts';
 import { latestVouchesOf, ceilingAppliedBy } from '../invariants/trust/attested-trust.ts';
 import { ownPeerOf, worldPeerOf } from '../invariants/support/node-conditions.ts';
-import { rulingsAt } from '../invariants/trust/demotions.ts';
+import { rulingsAt } from '../invariants/trust/applied-trust.ts';
 import { auditsOf } from '../invariants/trust/trust-history.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';

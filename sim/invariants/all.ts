@@ -127,6 +127,8 @@ import { TesterIsolationCheck } from './membership/tester-isolation.ts';
 import { LedgerPersistenceCheck } from './economy/ledger/persistence.ts';
 import { PriorityAssignmentCheck } from './economy/usage/priority-assignment.ts';
 import { VoucherCheck } from './economy/ledger/vouchers.ts';
+import { AppliedTrustCheck } from './trust/applied-trust.ts';
+import { AppliedSettingsCheck } from './governance/applied-settings.ts';
 import { AuditCheck } from './trust/audits.ts';
 import { DemotionCheck } from './trust/demotions.ts';
 import { BoardSignaturesCheck } from './membership/board-signatures.ts';
@@ -144,6 +146,7 @@ const CLASSES = [
   RequestedTrustCheck,
   RequiredTrustCheck,
   DemotionCheck,
+  AppliedTrustCheck,
   LevelEvidenceCheck,
   LevelAssignmentCheck,
   PromptResidencyCheck,
@@ -240,6 +243,7 @@ const CLASSES = [
   CharterRulesCheck,
   CouncilSeatsCheck,
   EffectiveSettingsCheck,
+  AppliedSettingsCheck,
   StatementAgreementCheck,
   DebtNoticeCheck,
   AnswerMeteringCheck,

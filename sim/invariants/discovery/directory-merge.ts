@@ -19,8 +19,13 @@ import { InternalCheck } from '../support/invariant.ts';
 export class DirectoryMergeCheck extends InternalCheck {
   readonly name = 'directories-joined';
   readonly promise =
-    'an index node lists every received announcement in that version or a later one, keeps last-heard times accurate, and requests the manifest of an unknown sender';
-  readonly watches = { handled: [BEAT, MANIFEST, ROWS], sent: [MANIFEST_WANTED], steps: true } as const;
+    'an index node lists every received announcement in that version or a later one, keeps last-heard times accurate, requests the manifest of an unknown sender, and quarantines exactly the nodes against which it has proof';
+  readonly watches = {
+    handled: [BEAT, MANIFEST, ROWS],
+    sent: [MANIFEST_WANTED],
+    steps: true,
+    ticks: true,
+  } as const;
   /** The announcements that the current step must merge. */
   private brought: readonly Announcement[] | null = null;
   /** True if the announcement is new and comes directly from the node that it describes, so other index nodes may lack it. */
@@ -29,6 +34,25 @@ export class DirectoryMergeCheck extends InternalCheck {
   private readonly latestUs = new Map<Peer, number>();
   /** A node whose manifest the index node `by` must request during `event`. */
   private unknown: { readonly event: number; readonly by: Machine; readonly peer: Peer } | null = null;
+
+  /** An equivocator must stay quarantined even after a long absence or a new manifest. */
+  override onTick(world: World): void {
+    for (const { node, spec, adversary, wire } of world.machines) {
+      if (node.index === null || node.index.evidence.size === 0 || adversary !== null) continue;
+      const { directory, evidence } = node.index;
+      // With a full evidence table, an index node may quarantine a node without storing the proof.
+      if (evidence.size < node.config.parameters.maxEvidence)
+        for (const slot of directory.slots())
+          if (directory.isQuarantinedAt(slot) && !evidence.has(directory.peerAt(slot)))
+            this.violate(world, `${spec.name} quarantines a node without proof`);
+      for (const culprit of evidence.keys()) {
+        this.checked++;
+        if (directory.get(culprit)?.isQuarantined !== false) continue;
+        const name = wire === null ? world.machines[culprit].spec.name : node.pure.idOf(culprit);
+        this.violate(world, `${spec.name} does not quarantine ${name} despite proof of equivocation`);
+      }
+    }
+  }
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
     const [sender, machine] = [world.machines[from], world.machines[to]];

@@ -1,115 +1,99 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { EvidenceFound, Rows } from '../../../core/schema/registry-bodies.ts';
-import {
-  EVIDENCE,
-  FOUND,
-  MANIFEST,
-  ROWS,
-  type Announcement,
-  type Found,
-} from '../../../core/schema/kinds.ts';
+import * as kinds from '../../../core/schema/kinds.ts';
+import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { acceptsFrom, ownPeerOf } from '../support/node-conditions.ts';
-import { WhiteBoxGuarantee } from '../support/invariant.ts';
+import { Guarantee } from '../support/invariant.ts';
+import { PerBoot } from '../support/per-boot.ts';
+import { isMemberOnDisk } from '../support/written-membership.ts';
 import { Announced } from './manifest-authenticity.ts';
 
-/** Checks that an index node stops listing a node that signed two manifests with one version, until it restarts (R4-3). */
-export class EquivocationCheck extends WhiteBoxGuarantee {
+/** Checks that an index node stops listing a node that signed two manifests with one version (R4-3). */
+export class EquivocationCheck extends Guarantee {
   readonly name = 'quarantine-holds';
   readonly promise =
     'an index node never returns a node that it has seen equivocate, and quarantines no other node';
-  readonly watches = { sent: [MANIFEST, FOUND], handled: [MANIFEST, ROWS, EVIDENCE], ticks: true } as const;
+  readonly watches = {
+    sent: [kinds.MANIFEST, kinds.FOUND],
+    handled: [kinds.MANIFEST, kinds.ROWS, kinds.EVIDENCE],
+    notes: [kinds.NOTE_JOINED, kinds.NOTE_REMOVED, kinds.NOTE_QUARANTINED],
+  } as const;
+  /** The adversaries' manifests, and the latest version of each. */
   private readonly said = new Announced();
-  /** Known equivocators, keyed by index node and boot. */
-  private readonly guilty = new Map<string, Set<number>>();
+  private readonly versions = new Map<number, string>();
+  /** For each index node: the nodes that it lists, each with the last manifest received of the latest version. */
+  private readonly listed = new PerBoot(() => new Map<number, kinds.Announcement | null>());
+  private readonly guilty = new PerBoot(() => new Set<number>());
 
-  override onSent(world: World, { kind, from, body }: Envelope): void {
-    if (kind === MANIFEST) {
-      const { manifest, version } = body as Announcement;
-      if (from === manifest.id) this.said.add(manifest, version);
+  override onNoted(world: World, { from, body }: Envelope): void {
+    const [index, { note, chosen }] = [world.machines[from], body as kinds.Noted];
+    if (note !== kinds.NOTE_QUARANTINED) {
+      if (world.adversaries.length === 0) return;
+      if (note === kinds.NOTE_JOINED) this.listed.of(index).set(chosen, null);
+      else this.listed.of(index).delete(chosen);
       return;
     }
-    const guilty = this.guilty.get(keyOf(world, from));
-    if (guilty === undefined) return;
-    const { candidates, bridges } = body as Found;
     this.checked++;
-    for (const peer of [...candidates.map((candidate) => candidate.peer), ...bridges]) {
-      if (!guilty.has(peer)) continue;
-      const [index, offered] = [from, peer].map((number) => world.machines[number].spec.name);
-      this.violate(world, `${index} offers ${offered}, which it has seen equivocate`);
-    }
+    this.guilty.of(index).add(chosen);
+    const { adversary, spec } = world.machines[chosen] ?? {};
+    if (adversary === null && index.adversary === null)
+      this.violate(world, `${index.spec.name} quarantines ${spec.name}, which has not equivocated`);
   }
 
-  /** An equivocator must stay quarantined even after a long absence or a new manifest. */
-  override onTick(world: World): void {
-    for (const { node, spec, adversary, wire } of world.machines) {
-      if (node.index === null || node.index.evidence.size === 0 || adversary !== null) continue;
-      const { directory, evidence } = node.index;
-      // With a full evidence table, an index node may quarantine a node without storing the proof.
-      if (evidence.size < node.config.parameters.maxEvidence)
-        for (const slot of directory.slots())
-          if (directory.isQuarantinedAt(slot) && !evidence.has(directory.peerAt(slot)))
-            this.violate(world, `${spec.name} quarantines a node without proof`);
-      for (const culprit of evidence.keys()) {
-        this.checked++;
-        const subject = wire === null ? world.machines[culprit] : undefined;
-        if (subject?.adversary === null)
-          this.violate(
-            world,
-            `${spec.name} holds evidence against ${subject.spec.name}, which has not equivocated`,
-          );
-        if (directory.get(culprit)?.isQuarantined !== false) continue;
-        const name = wire === null ? world.machines[culprit].spec.name : node.pure.idOf(culprit);
-        this.violate(world, `${spec.name} does not quarantine ${name} despite proof of equivocation`);
-      }
+  override onSent(world: World, { kind, from, body }: Envelope): void {
+    if (world.adversaries.length === 0) return;
+    const sender = world.machines[from];
+    if (kind === kinds.MANIFEST) {
+      const { manifest, version } = body as kinds.Announcement;
+      if (from !== manifest.id || sender.adversary === null) return;
+      this.said.add(manifest, version);
+      this.versions.set(from, JSON.stringify(version));
+      return;
     }
+    const guilty = this.guilty.of(sender);
+    if (guilty.size > 0) this.checked++;
+    const { candidates, bridges } = body as kinds.Found;
+    for (const peer of [...candidates.map((candidate) => candidate.peer), ...bridges])
+      if (guilty.has(peer) || (this.versions.has(peer) && hasProofOnDisk(world, sender, peer)))
+        this.violate(
+          world,
+          `${sender.spec.name} offers ${world.identities.names[peer]}, which it has seen equivocate`,
+        );
   }
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
-    const machine = world.machines[to];
-    if (machine === undefined || machine.node.index === null || !acceptsFrom(world, machine, from)) return;
-    if (kind === MANIFEST) this.compare(world, to, body as Announcement);
-    else if (kind === ROWS)
-      for (const { announced } of (body as Rows).rows) this.compare(world, to, announced);
-    else {
+    const index = world.machines[to];
+    if (this.versions.size === 0 || index === undefined) return;
+    // An index node accepts messages from the members that it lists, and always stores evidence against them.
+    const listed = this.listed.of(index);
+    if (!listed.has(from) || !isMemberOnDisk(world, index)) return;
+    if (kind === kinds.EVIDENCE) {
       const { first, second } = (body as EvidenceFound).evidence;
-      const isProof =
-        first.manifest.id === second.manifest.id &&
-        JSON.stringify(first.manifest) !== JSON.stringify(second.manifest);
-      const areSaid = [first, second].every(({ manifest }) => this.said.has(manifest, first.version));
-      if (isProof && areSaid && this.isKept(world, to, first.manifest.id))
-        this.note(world, to, first.manifest.id);
+      if (listed.has(first.manifest.id)) this.compare(index, first, second);
+      return;
+    }
+    const all =
+      kind === kinds.ROWS ? (body as Rows).rows.map((row) => row.announced) : [body as kinds.Announcement];
+    for (const announced of all) {
+      const { id } = announced.manifest;
+      const before = listed.get(id);
+      if (before === undefined || this.versions.get(id) !== JSON.stringify(announced.version)) continue;
+      if (before !== null) this.compare(index, before, announced);
+      listed.set(id, announced);
     }
   }
 
-  /** Evidence against members is always stored. Evidence against other nodes depends on free space and is not checked. */
-  private isKept(world: World, to: number, subject: number): boolean {
-    return this.listed(world, to, subject) !== undefined;
-  }
-
-  private compare(world: World, to: number, { manifest, version }: Announcement): void {
-    const listed = this.listed(world, to, manifest.id);
-    if (listed === undefined || !this.said.has(manifest, version)) return;
-    const isSameVersion =
-      listed.version.epoch === version.epoch && listed.version.version === version.version;
-    const isSameBody = JSON.stringify({ ...listed.manifest, id: manifest.id }) === JSON.stringify(manifest);
-    if (isSameVersion && !isSameBody) this.note(world, to, manifest.id);
-  }
-
-  private listed(world: World, to: number, subject: number) {
-    const machine = world.machines[to];
-    return machine.node.index!.directory.get(ownPeerOf(world, machine, subject));
-  }
-
-  private note(world: World, to: number, subject: number): void {
-    const key = keyOf(world, to);
-    const guilty = this.guilty.get(key);
-    if (guilty === undefined) this.guilty.set(key, new Set([subject]));
-    else guilty.add(subject);
+  private compare(index: Machine, first: kinds.Announcement, second: kinds.Announcement): void {
+    const isProof =
+      first.manifest.id === second.manifest.id &&
+      JSON.stringify(first.version) === JSON.stringify(second.version) &&
+      JSON.stringify(first.manifest) !== JSON.stringify(second.manifest) &&
+      [first, second].every(({ manifest, version }) => this.said.has(manifest, version));
+    if (isProof) this.guilty.of(index).add(first.manifest.id);
   }
 }
 
-/** The key includes the boot, because an index node loses its evidence in a crash. */
-function keyOf({ machines }: World, peer: number): string {
-  return `${peer} ${machines[peer].lives}`;
+function hasProofOnDisk({ identities }: World, { platter, adversary }: Machine, culprit: number): boolean {
+  const key = `evidence/${identities.idOf(culprit)}`;
+  return adversary === null && platter.records.get(key) !== undefined && !platter.isRotten(key);
 }

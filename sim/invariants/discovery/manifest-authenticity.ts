@@ -1,22 +1,22 @@
 import type { Manifest, ManifestVersion } from '../../../core/schema/manifest.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { MANIFEST, type Announcement } from '../../../core/schema/kinds.ts';
+import { FOUND, MANIFEST, ROWS, type Announcement, type Found } from '../../../core/schema/kinds.ts';
+import type { Rows } from '../../../core/schema/registry-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { losesSyncedWrites, WhiteBoxGuarantee } from '../support/invariant.ts';
+import { losesSyncedWrites, Guarantee } from '../support/invariant.ts';
 import { hadNodeFault } from '../support/exemptions.ts';
 
 /** Epochs have a resolution of one second. */
 const EPOCH_US = 1_000_000;
 
 /** Checks manifests against those that their nodes announced, because a node signs no others (R4-3). */
-export class ManifestAuthenticityCheck extends WhiteBoxGuarantee {
+export class ManifestAuthenticityCheck extends Guarantee {
   readonly name = 'manifests-authentic';
   readonly promise =
-    'an index node lists only manifests that their nodes announced, and every changed manifest has a new version';
-  readonly watches = { sent: [MANIFEST], ticks: true } as const;
+    'an index node offers and passes on only manifests that their nodes announced, and every changed manifest has a new version';
+  readonly watches = { sent: [MANIFEST, ROWS, FOUND] } as const;
   private readonly said = new Announced();
-  private readonly known = new WeakSet<Manifest>();
   /** For each node: its highest version, the boot of that version, and the time of its first announcement in that boot. */
   private readonly last: (
     | { readonly life: number; readonly atUs: number; version: ManifestVersion }
@@ -28,6 +28,7 @@ export class ManifestAuthenticityCheck extends WhiteBoxGuarantee {
   )[] = [];
 
   override onSent(world: World, envelope: Envelope): void {
+    if (envelope.kind !== MANIFEST) return this.checkListed(world, envelope);
     const { manifest, version } = envelope.body as Announcement;
     if (envelope.from !== manifest.id) return;
     const machine = world.machines[manifest.id];
@@ -71,25 +72,24 @@ export class ManifestAuthenticityCheck extends WhiteBoxGuarantee {
       );
   }
 
-  override onTick(world: World): void {
-    for (const machine of world.machines) if (machine.isUp) this.check(world, machine);
-  }
-
-  private check(world: World, { node, spec }: Machine): void {
-    if (node.index === null) return;
-    const { directory } = node.index;
-    for (const slot of directory.slots()) {
-      const { manifest, version } = directory.at(slot);
-      if (this.known.has(manifest)) continue;
+  private checkListed(world: World, { kind, from, body }: Envelope): void {
+    const { spec, adversary } = world.machines[from];
+    if (adversary !== null) return;
+    const check = (peer: number, isAnnounced: boolean): void => {
       this.checked++;
-      const subject = world.identities.peerOf(node.pure.idOf(manifest.id));
-      if (this.said.has({ ...manifest, id: subject }, version)) this.known.add(manifest);
-      else
+      if (!isAnnounced)
         this.violate(
           world,
-          `${spec.name} lists a manifest that ${world.machines[subject].spec.name} never announced`,
+          `${spec.name} lists a manifest that ${world.identities.names[peer]} never announced`,
         );
-    }
+    };
+    if (kind === FOUND)
+      for (const one of (body as Found).candidates) check(one.peer, this.said.describes(one));
+    else
+      for (const {
+        announced: { manifest, version },
+      } of (body as Rows).rows)
+        check(manifest.id, this.said.has(manifest, version));
   }
 }
 
@@ -100,6 +100,8 @@ function isAbove(left: ManifestVersion, right: ManifestVersion): boolean {
 /** The manifests that each node has announced, using the simulator's peer numbers. */
 export class Announced {
   private readonly bodies = new Map<string, Set<string>>();
+  /** By node, then by JSON. */
+  private readonly manifests: (Map<string, Manifest> | undefined)[] = [];
 
   /** Records a manifest and returns it as JSON. */
   add(manifest: Manifest, version: ManifestVersion): string {
@@ -108,7 +110,15 @@ export class Announced {
     const bodies = this.bodies.get(key);
     if (bodies === undefined) this.bodies.set(key, new Set([body]));
     else bodies.add(body);
+    (this.manifests[manifest.id] ??= new Map()).set(body, manifest);
     return body;
+  }
+
+  /** Returns true if one of the node's manifests has the candidate's region and memory. */
+  describes({ peer, region, gpuMemoryBytes }: Found['candidates'][number]): boolean {
+    for (const one of this.manifests[peer]?.values() ?? [])
+      if (one.region === region && one.compute?.gpuMemoryBytes === gpuMemoryBytes) return true;
+    return false;
   }
 
   has(manifest: Manifest, version: ManifestVersion): boolean {

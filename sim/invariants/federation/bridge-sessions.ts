@@ -6,7 +6,8 @@ import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { healthyForUs, LATE_US, READY, worldPeerOf } from '../support/node-conditions.ts';
 import { InternalCheck } from '../support/invariant.ts';
-import { PerBoot } from '../support/per-boot.ts';
+import { ConditionTimers, PerBoot } from '../support/per-boot.ts';
+import { findTableFault } from './session-table.ts';
 import { OVERLOADED } from '../support/constants.ts';
 
 /** The lowest hop count and latest origin time that a bridge has received for one version of a cluster record. */
@@ -23,7 +24,7 @@ interface Heard {
 export class BridgeSessionsCheck extends InternalCheck {
   readonly name = 'borders-told';
   readonly promise =
-    'bridges report the correct age and hop count of cluster records, track which sessions are up, use only live sessions, and enforce a peering’s concurrency limit exactly';
+    'bridges report the correct age and hop count of cluster records, keep exactly the records and sessions that their peerings need, track which are up, use only live sessions, and enforce a peering’s concurrency limit exactly';
   readonly watches = {
     handled: [kinds.CLUSTER_NEWS, kinds.SESSION, kinds.CROSS],
     sent: [kinds.CLUSTER_NEWS, kinds.CROSS, kinds.WORKING, kinds.REFUSED],
@@ -38,6 +39,7 @@ export class BridgeSessionsCheck extends InternalCheck {
   private newEvent = -1;
   /** True if the last request had a priority. Low priorities get less capacity. */
   private isRanked = false;
+  private readonly faults = new ConditionTimers();
 
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
@@ -85,6 +87,12 @@ export class BridgeSessionsCheck extends InternalCheck {
   }
 
   override onTick(world: World): void {
+    for (const machine of world.machines) {
+      if (machine.node.bridge === null) continue;
+      const fault = healthyForUs(world, machine) < LATE_US ? '' : findTableFault(world, machine);
+      if (this.faults.lastUs(world, machine.spec.name, fault) > 0)
+        this.violate(world, `${machine.spec.name} ${fault}`);
+    }
     for (const [index, heard] of this.sessions) {
       const machine = world.machines[index];
       const { bridge, config } = machine.node;

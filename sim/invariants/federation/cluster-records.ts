@@ -1,73 +1,59 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { ClusterRecord } from '../../../core/schema/border-documents.ts';
+import { CLUSTER_NEWS, SESSION, type ClusterNews } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs, LATE_US, parameterRangesOf, worldPeerOf } from '../support/node-conditions.ts';
-import { WhiteBoxGuarantee } from '../support/invariant.ts';
+import { findInForce, PEERED } from '../governance/decision-logs.ts';
+import { Guarantee } from '../support/invariant.ts';
+import { LATE_US, parameterRangesOf } from '../support/node-conditions.ts';
+import { AUTHORITY_CHANGES, hasProposed, isInService, isUndisturbed } from '../support/undisturbed.ts';
+import { presentTimes } from '../trust/written-rulings.ts';
 
-/** Checks that each cluster record that a bridge lists is the one that the cluster's operators signed (R5.1-5). */
-export class ClusterRecordsCheck extends WhiteBoxGuarantee {
+/** Checks the cluster records and session heartbeats that bridges send against what operators signed (R5.1-5, R5.2-4). */
+export class ClusterRecordsCheck extends Guarantee {
   readonly name = 'records-authentic';
   readonly promise =
-    'a bridge lists each cluster as its operators signed it, and has sessions with exactly the bridges of peered clusters';
-  readonly watches = { ticks: true } as const;
+    'a bridge passes on each cluster’s record as its operators signed it, and has sessions with exactly the bridges of peered clusters';
+  readonly watches = { sent: [CLUSTER_NEWS, SESSION], handled: [SESSION] } as const;
   /** Records are immutable, so each is checked once. */
   private readonly judged = new WeakSet<ClusterRecord>();
-  /** Pairs of bridges whose session was missing or obsolete at the last tick. */
-  private missing = new Set<string>();
+  /** The time of the last heartbeat, by pair of bridges. */
+  private readonly beatUs = new Map<number, number>();
 
-  override onTick(world: World): void {
-    const missing = new Set<string>();
-    for (const machine of world.machines) {
-      if (!machine.isUp || machine.node.bridge === null || machine.adversary !== null) continue;
-      const { directory, sessions } = machine.node.bridge;
-      for (const { record } of directory.entries.values())
-        if (!this.judged.has(record)) this.checkRecord(world, machine, record);
-      for (const { peer, cluster } of sessions.sessions) this.checkSession(world, machine, peer, cluster);
-      if (healthyForUs(world, machine) < LATE_US) continue;
-      const { wallUs } = world.stepper.clockOf(machine);
-      this.checkMemory(world, machine);
-      for (const { peer, genesis } of sessions.sessions) {
-        if (isKept(machine, genesis, wallUs)) continue;
-        const pair = `${machine.index} ${peer} over`;
-        missing.add(pair);
-        if (this.missing.has(pair))
-          this.violate(world, `${machine.spec.name} keeps a session after its peering has ended`);
-      }
-      for (const peer of findUnmet(machine, wallUs)) {
-        const pair = `${machine.index} ${peer}`;
-        missing.add(pair);
-        if (!this.missing.has(pair)) continue;
-        const { name } = world.machines[worldPeerOf(world, machine, peer)].spec;
-        this.violate(
-          world,
-          `${machine.spec.name} has no session with ${name} although their clusters are peered`,
-        );
-      }
-    }
-    this.missing = missing;
+  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+    const machine = world.machines[from];
+    if (kind === SESSION) this.beatUs.set(from * world.machines.length + to, world.nowUs);
+    if (machine.adversary !== null) return;
+    if (kind === SESSION) return this.checkSession(world, machine, world.machines[to]);
+    for (const { record } of (body as ClusterNews).records)
+      if (!this.judged.has(record)) this.checkRecord(world, machine, record);
   }
 
-  /** A bridge forgets stale cluster records, except those of peered clusters, which its sessions depend on. */
-  private checkMemory(world: World, machine: Machine): void {
-    const { agreements, directory } = machine.node.bridge!;
-    for (const [key, { isProven }] of agreements.held)
-      if (isProven && !directory.entries.has(key))
-        this.violate(world, `${machine.spec.name} has forgotten a peered cluster`);
-    if (directory.entries.size <= agreements.held.size + 1) return;
-    const [, { clusterForgetUs, clusterRoundUs }] = parameterRangesOf(world);
-    const lastUs = world.stepper.clockOf(machine).monoUs - clusterForgetUs - clusterRoundUs - LATE_US;
-    for (const [key, { heardUs, ageUs, record }] of directory.entries)
-      if (key !== agreements.own && !agreements.held.has(key) && heardUs - ageUs < lastUs)
-        this.violate(
-          world,
-          `${machine.spec.name} still lists ${record.genesis.cluster} after its record has expired`,
-        );
+  /** While a cluster's first peering is undisturbed, a bridge must return the heartbeats of the other side. */
+  override onHandled(world: World, { from, to }: Envelope): void {
+    const { machines, peerings, nowUs } = world;
+    const sinceUs = nowUs - 3 * parameterRangesOf(world)[1].sessionUs - LATE_US;
+    if ((this.beatUs.get(to * machines.length + from) ?? 0) >= sinceUs) return;
+    const [sender, bridge] = [machines[from], machines[to]];
+    if (sender === undefined || bridge === undefined) return;
+    const isSteady = (one: Machine): boolean =>
+      isUndisturbed(world, one.cluster, sinceUs) &&
+      isInService(world, one) &&
+      !hasProposed(world, one.cluster, [...AUTHORITY_CHANGES, 'peering']);
+    const isPeered = [0, nowUs + LATE_US].every(
+      (atUs) => peerings.inForce(sender.spec.cluster, bridge.spec.cluster, atUs)?.version === 1,
+    );
+    if (isPeered && isSteady(sender) && isSteady(bridge))
+      this.violate(
+        world,
+        `${bridge.spec.name} has no session with ${sender.spec.name} although their clusters are peered`,
+      );
   }
 
-  private checkRecord(world: World, { node, spec }: Machine, record: ClusterRecord): void {
+  private checkRecord(world: World, { spec }: Machine, record: ClusterRecord): void {
     this.judged.add(record);
     const { names } = world.identities;
-    const nameOf = (peer: number): string => names[world.identities.peerOf(node.pure.idOf(peer))];
+    const nameOf = (peer: number): string => names[peer];
     const owners = new Set(record.genesis.operators.map((peer) => ownerOf(nameOf(peer))));
     const [owner] = owners;
     const cluster = world.scenario.clusters.find(({ name }) => name === owner);
@@ -86,46 +72,26 @@ export class ClusterRecordsCheck extends WhiteBoxGuarantee {
     else if (!isSame) this.violate(world, `${spec.name} lists ${cluster.name} with the wrong region or name`);
   }
 
-  private checkSession(world: World, machine: Machine, peer: number, cluster: string): void {
+  private checkSession(world: World, machine: Machine, other: Machine | undefined): void {
     this.checked++;
-    const { spec } = machine;
-    const other = world.machines[worldPeerOf(world, machine, peer)] as Machine | undefined;
-    const isBridge = other?.spec.cluster === cluster && other.spec.types.includes('bridge');
-    const arePeered = world.peerings.haveAgreed(cluster, spec.cluster, world.nowUs);
-    if (!isBridge || !arePeered)
-      this.violate(
-        world,
-        `${spec.name} has an invalid session with ${other?.spec.name ?? 'nobody'} for ${cluster}`,
-      );
+    const { name, cluster } = machine.spec;
+    const isBridge = other?.spec.types.includes('bridge') === true;
+    if (!isBridge || !world.peerings.haveAgreed(other.spec.cluster, cluster, Math.max(0, world.nowUs)))
+      this.violate(world, `${name} has an invalid session with ${other?.spec.name ?? 'nobody'}`);
+    else if (isSuspended(world, machine, other.spec.cluster))
+      this.violate(world, `${name} keeps a session with ${other.spec.name} after its peering was suspended`);
   }
 }
 
-/** Returns true if the bridge's peering with a cluster is in force. */
-function isKept({ node }: Machine, key: string, wallUs: number): boolean {
-  const held = node.bridge!.agreements.held.get(key);
-  if (held === undefined || !held.isProven || held.revocation !== null) return false;
-  const { fromWallUs, untilWallUs, left, right } = held.peering;
-  const { cluster } = left.genesis === key ? left : right;
-  return (
-    wallUs >= fromWallUs &&
-    wallUs < untilWallUs &&
-    node.config.decided?.suspendedClusters.includes(cluster) !== true
-  );
-}
-
-/** Returns the bridges of peered clusters with which this bridge has no session. */
-function findUnmet(machine: Machine, wallUs: number): number[] {
-  const { node } = machine;
-  const { agreements, directory, sessions } = node.bridge!;
-  const unmet: number[] = [];
-  for (const key of agreements.held.keys()) {
-    const record = directory.entries.get(key)?.record;
-    if (record === undefined || !isKept(machine, key, wallUs)) continue;
-    for (const { peer } of record.bridges)
-      if (peer !== node.self && !sessions.sessions.some((one) => one.peer === peer && one.genesis === key))
-        unmet.push(peer);
-  }
-  return unmet;
+/** Returns true if the decisions that a bridge has written suspend its peering with a cluster. */
+function isSuspended(world: World, machine: Machine, cluster: string): boolean {
+  if (world.scopes.length === 0) return false;
+  const isOff = (wallUs: number): boolean => {
+    const { own, council } = world.writtenDecisions.heardBy(machine, wallUs);
+    const valueIn = (effects: typeof own) => findInForce(effects, PEERED, cluster, wallUs)?.value;
+    return (valueIn(own) ?? valueIn(council)) === 0;
+  };
+  return isOff(world.stepper.clockOf(machine).wallUs) && presentTimes(world, machine).every(isOff);
 }
 
 /** Returns `brazil` for `operator 1 of brazil`, and '' for a name that is not an operator's. */

@@ -3,18 +3,17 @@ import type { Effect } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { NEVER_US } from '../support/constants.ts';
-import { WhiteBoxGuarantee } from '../support/invariant.ts';
+import { Guarantee } from '../support/invariant.ts';
 import { healthyForUs } from '../support/node-conditions.ts';
-import { decidingNodes, DECLARED, PASSED, SEATED, UNSEATED, type Holding } from './decision-logs.ts';
+import { writtenBy } from '../support/written-records.ts';
+import { DECLARED, JOINED, PASSED, SEATED, UNSEATED, writtenLogs, type WrittenLog } from './decision-logs.ts';
 
-/** Wire code of a decision to follow a log, or to stop following it. */
-const JOINED = 9;
 /** Time allowed for a healthy validator to report its cluster's decision. */
 const GRACE_US = 10_000_000;
 const LEFT = 'left';
 
 /** Checks the seats and majorities of a council in which each cluster appoints one seat (R8.2-11). */
-export class AppointedCouncilCheck extends WhiteBoxGuarantee {
+export class AppointedCouncilCheck extends Guarantee {
   readonly name = 'seats-appointed';
   override readonly subject = 'decisions';
   readonly promise =
@@ -36,21 +35,22 @@ export class AppointedCouncilCheck extends WhiteBoxGuarantee {
   }
 
   override onTick(world: World): void {
-    for (const holding of decidingNodes(world)) {
-      const { machine, held } = holding;
-      const { charter, decisions } = held.archive;
+    if (world.scenario.assemblies?.at(-1)?.council === undefined) return;
+    for (const written of writtenLogs(world)) {
+      const { machine, log } = written;
+      const { charter, decisions } = log;
       if (charter.council === null) continue;
       for (; this.height < decisions.length; this.height++)
         this.checkEntry(world, machine, decisions[this.height].entry);
       const sinceUs = this.owedSinceUs.get(machine.index) ?? world.nowUs;
       this.owedSinceUs.delete(machine.index);
-      if (healthyForUs(world, machine) < GRACE_US || !owesReport(world, holding)) continue;
+      if (healthyForUs(world, machine) < GRACE_US || !owesReport(world, written)) continue;
       if (world.nowUs < sinceUs + GRACE_US) this.owedSinceUs.set(machine.index, sinceUs);
       else this.violate(world, `${machine.spec.name} does not report its cluster’s decision to the council`);
     }
   }
 
-  private checkEntry(world: World, { node }: Machine, { proposal, count }: Entry): void {
+  private checkEntry(world: World, machine: Machine, { proposal, count }: Entry): void {
     if (proposal === null || count?.outcome !== PASSED) return;
     const [{ what, name, subject }] = proposal.changes;
     if (DECLARED.includes(what)) return;
@@ -58,36 +58,39 @@ export class AppointedCouncilCheck extends WhiteBoxGuarantee {
     if (what === SEATED || what === UNSEATED) {
       const [cluster] = name.split('@');
       const isVisible = world.own.some(({ spec }) => spec.cluster === cluster);
-      if (isVisible && !this.decided.has(`${cluster} ${subject === null ? LEFT : node.pure.idOf(subject)}`))
+      if (
+        isVisible &&
+        !this.decided.has(`${cluster} ${subject === null ? LEFT : machine.node.pure.idOf(subject)}`)
+      )
         this.violate(world, `the seat of ${cluster} changes without a decision of that cluster`);
     } else if (2 * count.yes <= count.electorate)
       this.violate(world, `“${proposal.title}” passed with ${count.yes} of ${count.electorate} seats`);
   }
 }
 
-function joinsOf({ settlements, scopes }: World, machine: Machine): Effect[] {
+function joinsOf({ writtenDecisions, scopes }: World, machine: Machine): Effect[] {
   const own = scopes.find(({ cluster }) => cluster === machine.spec.cluster);
-  return settlements
+  return writtenDecisions
     .effectsOf(machine, own)
     .filter(({ what, name }) => what === JOINED && name.startsWith('council '));
 }
 
 /** Returns true if this node validates for a seat that contradicts its cluster's latest decision, and has not said so. */
-function owesReport(world: World, { machine, held }: Holding): boolean {
-  const { self, pure } = machine.node;
-  const { chain, open, decisions } = held.archive;
-  const { seats } = chain.rules;
-  const seat = seats.find(({ teller }) => teller === self);
+function owesReport(world: World, { machine, scope, log: { decisions } }: WrittenLog): boolean {
+  const id = world.identities.idOf(machine.peer);
+  const seats = world.writtenDecisions.votersOn(machine, scope, decisions.length + 1);
+  const seat = seats.find(({ teller }) => teller === id);
   const last = joinsOf(world, machine).at(-1);
   if (seat === undefined || last === undefined || last.untilWallUs < NEVER_US) return false;
   if (world.stepper.clockOf(machine).wallUs < last.fromWallUs) return false;
-  const differs =
-    last.value === 0 ? seats.length > 1 : last.whom !== '' && last.whom !== pure.idOf(seat.operator);
+  const differs = last.value === 0 ? seats.length > 1 : last.whom !== '' && last.whom !== seat.whom;
   return (
     differs &&
-    ![...open.values(), ...decisions.map(({ entry }) => entry)].some(({ proposal }) => {
-      const [place, height] = proposal?.changes[0].name.split('@') ?? [];
-      return place === seat.place && Number(height) >= last.height;
-    })
+    ![...writtenBy(machine)!.proposals.values(), ...decisions.map(({ entry }) => entry.proposal)].some(
+      (proposal) => {
+        const [place, height] = proposal?.changes[0].name.split('@') ?? [];
+        return place === seat.place && Number(height) >= last.height;
+      },
+    )
   );
 }

@@ -1,8 +1,10 @@
 import type { ChangeName } from '../../../core/governance/documents/changes.ts';
 import type { Track } from '../../../core/governance/documents/tracks.ts';
+import type { Ids } from '../../../core/kernel/peers.ts';
+import type { DecidedSettings } from '../../people/governance/expected-settings.ts';
 import type { World } from '../../world/world.ts';
-import { decidingNodes, type Holding } from './decision-logs.ts';
-import { WhiteBoxGuarantee } from '../support/invariant.ts';
+import { newlyReadLogs, type ReadLog } from './decision-logs.ts';
+import { Guarantee } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
 
 /** The changes that have a period of validity, by wire code. */
@@ -22,39 +24,41 @@ const NAMES = new Map<number, ChangeName>([
   [22, 'tariff'],
 ]);
 
-/** Checks the dates and voters derived from the log, where errors rarely show in a short run (R8.2-2, R8.2-6, R8.2-7). */
-export class CharterRulesCheck extends WhiteBoxGuarantee {
+/**
+ * Checks the dates and voters that operators see when they read a log from the nodes, where errors rarely show in a short
+ * run (R8.2-2, R8.2-6, R8.2-7). `ballots-counted` and `decisions-act` check that nodes act on the same ones.
+ */
+export class CharterRulesCheck extends Guarantee {
   readonly name = 'rules-followed';
   override readonly subject = 'decisions';
   readonly promise =
     'the electorate, the validators, the voting rules and each decision’s period of validity follow from the charter and the decision log';
   readonly watches = { ticks: true } as const;
-  /** Log states already checked. The `chain` object is replaced on every entry and every restart. */
-  private readonly judged = new WeakSet<object>();
+  private readonly judged = new Set<string>();
 
   override onTick(world: World): void {
-    for (const holding of decidingNodes(world)) {
-      const { chain } = holding.held.archive;
-      if (this.judged.has(chain)) continue;
-      this.judged.add(chain);
+    for (const read of newlyReadLogs(world, this.judged)) {
       this.checked++;
-      const fault = findVoter(world, holding) ?? findTrack(world, holding) ?? findDate(world, holding);
-      if (fault !== null)
-        this.violate(
-          world,
-          `${holding.machine.spec.name}, after decision ${chain.height} of ${holding.scope.name}, ${fault}`,
-        );
+      const fault = findRulesFault(world.writtenDecisions, read, world.identities);
+      if (fault !== null) this.violate(world, `an operator, ${fault}`);
     }
   }
 }
 
-function findVoter({ settlements }: World, { machine, scope, held }: Holding): string | null {
-  const { electorate, height } = held.archive.chain;
-  const { pure } = machine.node;
-  const voters = settlements.votersOn(machine, scope, height + 1);
+type View = Omit<ReadLog, 'log'>;
+
+/** Describes how a chain differs from the simulator's reading of the node's log, or returns null. */
+export function findRulesFault(decisions: DecidedSettings, view: View, ids: Ids): string | null {
+  const fault = findVoter(decisions, view, ids) ?? findTrack(decisions, view) ?? findDate(decisions, view);
+  return fault && `after decision ${view.chain.height} of ${view.scope.name}, ${fault}`;
+}
+
+function findVoter(decisions: DecidedSettings, { machine, scope, chain }: View, ids: Ids): string | null {
+  const { electorate, height } = chain;
+  const voters = decisions.votersOn(machine, scope, height + 1);
   const isRight = electorate.every(({ operator, teller, place }) =>
     voters.some(
-      (one) => one.whom === pure.idOf(operator) && one.teller === pure.idOf(teller) && one.place === place,
+      (one) => one.whom === ids.idOf(operator) && one.teller === ids.idOf(teller) && one.place === place,
     ),
   );
   return isRight && electorate.length === voters.length
@@ -62,10 +66,10 @@ function findVoter({ settlements }: World, { machine, scope, held }: Holding): s
     : `has an electorate of ${electorate.length} that differs from the ${voters.length} eligible voters`;
 }
 
-function findTrack({ settlements }: World, { machine, scope, held }: Holding): string | null {
-  const { rules, height } = held.archive.chain;
+function findTrack(decisions: DecidedSettings, { machine, scope, chain }: View): string | null {
+  const { rules, height } = chain;
   for (const track of rules.tracks) {
-    const right = settlements.trackOn(machine, scope, track.name, height + 1)!;
+    const right = decisions.trackOn(machine, scope, track.name, height + 1)!;
     const field = (Object.keys(track) as (keyof Track)[]).find(
       (one) => one !== 'decides' && track[one] !== right[one],
     );
@@ -74,9 +78,9 @@ function findTrack({ settlements }: World, { machine, scope, held }: Holding): s
   return null;
 }
 
-function findDate({ settlements }: World, { machine, scope, held }: Holding): string | null {
-  const right = settlements.effectsOf(machine, scope).filter(({ what }) => NAMES.has(what));
-  const own = held.archive.chain.effects.filter(({ change }) => NAMES.has(change.what));
+function findDate(decisions: DecidedSettings, { machine, scope, chain }: View): string | null {
+  const right = decisions.effectsOf(machine, scope).filter(({ what }) => NAMES.has(what));
+  const own = chain.effects.filter(({ change }) => NAMES.has(change.what));
   for (const [i, one] of right.entries()) {
     const name = NAMES.get(one.what)!;
     // A tariff applies until the next one starts.

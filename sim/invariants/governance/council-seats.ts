@@ -2,9 +2,10 @@ import type { Change } from '../../../core/governance/documents/changes.ts';
 import type { Entry } from '../../../core/governance/documents/documents.ts';
 import type { Effect } from '../../../core/governance/rules/rules.ts';
 import type { World } from '../../world/world.ts';
-import { decidingNodes, ELECTED, PASSED, SEATED, UNSEATED, type Holding } from './decision-logs.ts';
-import { WhiteBoxGuarantee } from '../support/invariant.ts';
+import { ELECTED, newlyReadLogs, PASSED, SEATED, UNSEATED, type ReadLog } from './decision-logs.ts';
+import { Guarantee } from '../support/invariant.ts';
 import { NEVER_US } from '../support/constants.ts';
+import { ownPeerOf } from '../support/node-conditions.ts';
 import { canWin } from './election-model.ts';
 import { papersOf } from './recount.ts';
 
@@ -12,8 +13,8 @@ const SEATS = 3;
 /** Wire code of a change to the election rules. */
 const RULED = 15;
 
-/** Checks elections to the council, terms of office and recalls (R8.2-9). */
-export class CouncilSeatsCheck extends WhiteBoxGuarantee {
+/** Checks the seats, terms and recalls that operators see in a region's log against the ballots that nodes stored (R8.2-9). */
+export class CouncilSeatsCheck extends Guarantee {
   readonly name = 'seats-filled';
   override readonly subject = 'decisions';
   readonly promise =
@@ -21,44 +22,49 @@ export class CouncilSeatsCheck extends WhiteBoxGuarantee {
   readonly watches = { ticks: true } as const;
   /** Number of entries checked, by decision log. */
   private readonly heights = new Map<string, number>();
+  private readonly judged = new Set<string>();
 
   override onTick(world: World): void {
-    for (const holding of decidingNodes(world)) {
-      const { scope, held } = holding;
-      const { decisions } = held.archive;
-      const from = this.heights.get(scope.name) ?? 0;
-      if (!scope.name.startsWith('region ') || decisions.length <= from) continue;
-      this.heights.set(scope.name, decisions.length);
-      const { entry } = decisions[decisions.length - 1];
-      const { proposal, count } = entry;
-      const isAbout = proposal?.changes.some(({ what }) => what === ELECTED || what === UNSEATED) === true;
-      if (isAbout && count?.outcome === PASSED) this.check(world, holding, entry);
+    for (const read of newlyReadLogs(world, this.judged)) {
+      const { scope, log } = read;
+      if (!scope.name.startsWith('region ')) continue;
+      for (const { entry } of log.decisions.slice(this.heights.get(scope.name) ?? 0)) {
+        this.heights.set(scope.name, entry.height);
+        const isAbout = entry.proposal?.changes.some(({ what }) => what === ELECTED || what === UNSEATED);
+        if (isAbout === true && entry.count?.outcome === PASSED) this.check(world, read, entry);
+      }
     }
   }
 
-  private check(world: World, { machine, scope, held }: Holding, decided: Entry): void {
-    const { decisions, chain } = held.archive;
+  private check(world: World, { machine, scope, log, chain }: ReadLog, decided: Entry): void {
+    const decisions = log.decisions.slice(0, decided.height);
+    const effects = chain.effects
+      .filter(({ height }) => height <= decided.height)
+      .map(({ change, ...one }) => {
+        const subject = change.subject === null ? null : ownPeerOf(world, machine, change.subject);
+        return { ...one, change: { ...change, subject } };
+      });
     const passed = decisions.filter(({ entry }) => entry.count?.outcome === PASSED);
     const election = passed.findLast(({ entry }) => entry.proposal?.changes[0].what === ELECTED)?.entry;
     if (election === undefined) return;
     this.checked++;
-    const track = world.settlements.trackOn(machine, scope, decided.proposal!.track, chain.height);
-    const atWallUs = chain.wallUs + (track?.timelockUs ?? 0);
+    const track = world.writtenDecisions.trackOn(machine, scope, decided.proposal!.track, decided.height);
+    const atWallUs = decided.wallUs + (track?.timelockUs ?? 0);
     const before = sittingAt(
-      chain.effects.filter(({ height }) => height < decided.height),
+      effects.filter(({ height }) => height < decided.height),
       atWallUs,
     );
     // The recalled member's term had already ended, so the next election fills the seat.
     const isOver = ({ what, name }: Change): boolean =>
       what === UNSEATED && before.every((one) => placeOf(one) !== name);
     if (decided.proposal!.changes.some(isOver)) return;
-    const sitting = sittingAt(chain.effects, atWallUs);
+    const sitting = sittingAt(effects, atWallUs);
     const recalled = before.filter((one) =>
       decided.proposal!.changes.some(({ what, name }) => what === UNSEATED && name === placeOf(one)),
     );
     if (recalled.some(({ subject }) => sitting.some((one) => one.subject === subject)))
       this.violate(world, `${scope.name} seats a recalled member again`);
-    const seated = chain.effects.filter(
+    const seated = effects.filter(
       ({ height, change }) => height === decided.height && change.what === SEATED,
     );
     const isElection = decided === election;
@@ -70,7 +76,7 @@ export class CouncilSeatsCheck extends WhiteBoxGuarantee {
         return lastsUs === NEVER_US ? NEVER_US : atWallUs + Math.floor((lastsUs * (SEATS - order)) / SEATS);
       const isEnded = (one: Effect): boolean =>
         recalled.includes(one.change) && placeOf(one.change) === placeOf(change);
-      return chain.effects.find(isEnded)?.untilWallUs;
+      return effects.find(isEnded)?.untilWallUs;
     });
     if (
       seated.some(
@@ -86,11 +92,9 @@ export class CouncilSeatsCheck extends WhiteBoxGuarantee {
     if (before.some((one) => !recalled.includes(one) && !sitting.includes(one)))
       this.violate(world, `${scope.name} unseats a member whose term is not over`);
     const isGone = ({ subject }: Change): boolean =>
-      chain.effects.some(
+      effects.some(
         ({ change, height }) =>
-          change.what === UNSEATED &&
-          height > election.height &&
-          wasSeated(chain.effects, change, height, subject),
+          change.what === UNSEATED && height > election.height && wasSeated(effects, change, height, subject),
       );
     const able = standing(election).filter((one) => !isGone(one));
     const left = able.filter(({ subject }) => sitting.every((one) => one.subject !== subject));
@@ -102,7 +106,7 @@ export class CouncilSeatsCheck extends WhiteBoxGuarantee {
     if (!isElection) return;
     const { changes } = election.proposal!;
     const positionOf = ({ subject }: Change): number => changes.findIndex((one) => one.subject === subject);
-    const rule = world.settlements
+    const rule = world.writtenDecisions
       .effectsOf(machine, scope)
       .findLast(
         (one) =>
@@ -111,7 +115,7 @@ export class CouncilSeatsCheck extends WhiteBoxGuarantee {
           one.fromWallUs <= atWallUs &&
           atWallUs < one.untilWallUs,
       );
-    const voters = world.settlements
+    const voters = world.writtenDecisions
       .votersOn(machine, scope, election.height)
       .map(({ whom }) => machine.node.pure.peerOf(whom));
     const contest = {

@@ -4,12 +4,13 @@ import type { Governance, Scopes } from '../../../core/governance/state.ts';
 import { kindOf } from '../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Scope } from '../../people/governance/scopes.ts';
+import type { Voters } from '../../people/governance/voters.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isHonest } from '../support/node-conditions.ts';
 import { losesSyncedWrites, mayLoseData } from '../support/invariant.ts';
 import { writtenLogOf } from '../support/written-records.ts';
-import type { DecisionLog } from '../../people/governance/expected-settings.ts';
+import type { DecisionLog, Effect } from '../../people/governance/expected-settings.ts';
 import { flatMap } from '../support/lists.ts';
 
 /** The message in which an operator submits governance documents. */
@@ -29,6 +30,7 @@ export const EXPORTED = 5;
 export const PEERED = 6;
 export const APPROVED = 7;
 export const CONFIRMED = 8;
+export const JOINED = 9;
 export const LIMITED = 10;
 export const ELECTED = 12;
 export const SEATED = 13;
@@ -37,6 +39,7 @@ export const RELEASED = 16;
 export const NAMED_ATTESTOR = 23;
 export const NAMED_PUBLISHER = 24;
 export const NAMED_AUDITOR = 25;
+export const REQUIRED_AUDITS = 26;
 export const CHANGED_PROTOCOL = 17;
 export const ASKED_CLUSTER = 18;
 export const IS_READY = 19;
@@ -81,6 +84,38 @@ export function writtenLogs(world: World): WrittenLog[] {
       return log === undefined ? [] : { machine, scope, log };
     }),
   );
+}
+
+export interface ReadLog extends WrittenLog {
+  /** The rules, electorate and effects that an operator sees, in the world's peer numbers. */
+  readonly chain: Chain;
+}
+
+/** Returns the logs that operators have read and whose heads are not in `seen`, each with a node that has written it. */
+export function newlyReadLogs(world: World, seen: Set<string>): ReadLog[] {
+  const { list } = world.populations.find((one): one is Voters => 'deciding' in one)!;
+  return flatMap(list, ({ read: { chain }, deciding }) => {
+    if (chain === null || seen.has(chain.head)) return [];
+    const written = writtenLogs(world).find(
+      ({ scope, log }) => scope === deciding.scope && log.chain.names.at(-1) === chain.head,
+    );
+    if (written !== undefined) seen.add(chain.head);
+    return written === undefined ? [] : { ...written, chain };
+  });
+}
+
+export function isOn({ fromWallUs, untilWallUs }: Effect, wallUs: number): boolean {
+  return wallUs >= fromWallUs && wallUs < untilWallUs;
+}
+
+/** Returns the decision in force on a setting, which is identified by its name or by the id of its subject. */
+export function findInForce(
+  effects: readonly Effect[],
+  what: number,
+  name: string,
+  wallUs: number,
+): Effect | undefined {
+  return effects.findLast((one) => one.what === what && one.name + one.whom === name && isOn(one, wallUs));
 }
 
 /**

@@ -1,13 +1,15 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Join, Joined, Pending } from '../../../core/membership/affiliation-bodies.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
+import { codeOf } from '../../../core/wording/reason.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { GONE, ownPeerOf } from '../support/node-conditions.ts';
-import { hadFullDisk, WhiteBoxGuarantee } from '../support/invariant.ts';
+import { hadFullDisk, Guarantee } from '../support/invariant.ts';
 import { NOT_ADMITTED, SKEW_US } from '../support/constants.ts';
-import { longestDeadlineUs } from '../support/node-conditions.ts';
+import { longestDeadlineUs, parameterRangesOf } from '../support/node-conditions.ts';
+import { isMemberOnDisk } from '../support/written-membership.ts';
+import { writtenBy } from '../support/written-records.ts';
 
 /** Messages that only members exchange. */
 const OF_MEMBERS: readonly number[] = [
@@ -23,18 +25,20 @@ const OF_MEMBERS: readonly number[] = [
 const MOST_OFF_US = SKEW_US / 2;
 
 /** Checks membership against the simulator's own record of which nodes operators have admitted, and until when (R5.1-2). */
-export class MemberAdmissionCheck extends WhiteBoxGuarantee {
+export class MemberAdmissionCheck extends Guarantee {
   readonly name = 'admission-honoured';
   readonly promise =
     'only a node with a current admission from the cluster’s operators is treated as a member or serves requests, and a new admission is valid everywhere at once';
   readonly watches = {
     handled: [kinds.JOIN, kinds.ASK, kinds.CROSS, ...OF_MEMBERS],
-    sent: [kinds.ANSWER, kinds.JOINED, kinds.PENDING, kinds.REFUSED, ...OF_MEMBERS],
+    sent: [kinds.ANSWER, kinds.LEFT, kinds.JOINED, kinds.PENDING, kinds.REFUSED, ...OF_MEMBERS],
   };
   /** The address that each applicant last advertised, by node index. */
   private readonly advertised = new Map<number, string>();
   /** The boot in which each node last received a member list. */
   private readonly taught = new Map<number, number>();
+  /** The boot in which each node was ordered to join, until it reports that it has left. */
+  private readonly recalled = new Map<number, number>();
   /** The last event in which a node received a user's request, from the user or to cross a border. */
   private requestEvent = -1;
   private areSwim: readonly boolean[] | null = null;
@@ -46,6 +50,7 @@ export class MemberAdmissionCheck extends WhiteBoxGuarantee {
       if (world.users.requestOf(envelope) !== null) this.requestEvent = world.events;
       return;
     }
+    if (kind === kinds.JOIN && world.operators.holds(from)) this.recalled.set(to, world.machines[to].lives);
     if (from < 0 || from >= world.machines.length || to >= world.machines.length) return;
     const sender = world.machines[from];
     if (kind === kinds.JOIN) {
@@ -75,8 +80,11 @@ export class MemberAdmissionCheck extends WhiteBoxGuarantee {
       // A former member may finish requests that it accepted earlier.
       if (!world.operators.isAdmitted(machine, longestDeadlineUs(world) + SKEW_US))
         this.violate(world, `${machine.spec.name}, ${whyNot(world, machine)}, answers a request`);
+    } else if (kind === kinds.LEFT) {
+      this.recalled.delete(from);
     } else if (kind === kinds.REFUSED) {
-      if ((body as kinds.Refused).code === NOT_ADMITTED) this.checkNotAdmitted(world, machine, to);
+      const { code, detail } = body as kinds.Refused;
+      if (code === NOT_ADMITTED) this.checkNotAdmitted(world, machine, to, codeOf(detail) === 'members-only');
     } else if (kind === kinds.PENDING) {
       const { sponsor, terms } = body as Pending;
       // An applicant sends the same message to show the ticket to its operators.
@@ -110,7 +118,7 @@ export class MemberAdmissionCheck extends WhiteBoxGuarantee {
     this.checked++;
     const wallUs = WALL_EPOCH_US + world.nowUs;
     // Operators cannot sign an admission that starts before their term of office.
-    const sinceWallUs = world.settlements.termAt(machine, wallUs + MOST_OFF_US)?.sinceWallUs ?? 0;
+    const sinceWallUs = world.writtenDecisions.termAt(machine, wallUs + MOST_OFF_US)?.sinceWallUs ?? 0;
     if (fromWallUs > Math.max(sinceWallUs, wallUs - MOST_OFF_US))
       this.violate(world, `${spec.name} grants an admission that is not yet valid on slow clocks`);
   }
@@ -123,7 +131,8 @@ export class MemberAdmissionCheck extends WhiteBoxGuarantee {
     if (machine.adversary !== null) return;
     this.checked++;
     const { operators } = world.scenario.clusters[machine.cluster];
-    const threshold = world.settlements.termAt(machine, fromWallUs)?.threshold ?? operators?.threshold ?? 1;
+    const threshold =
+      world.writtenDecisions.termAt(machine, fromWallUs)?.threshold ?? operators?.threshold ?? 1;
     const signers = new Set(signatures.map(({ operator }) => operator)).size;
     if (signers < threshold)
       this.violate(
@@ -133,16 +142,19 @@ export class MemberAdmissionCheck extends WhiteBoxGuarantee {
   }
 
   /** Checks a NOT_ADMITTED error. A node that has just started and knows no members must not return it. */
-  private checkNotAdmitted(world: World, machine: Machine, to: number): void {
+  private checkNotAdmitted(world: World, machine: Machine, to: number, isStranger: boolean): void {
     const other = world.machines[to];
     const isOfCluster = other !== undefined && other.cluster === machine.cluster && other !== machine;
     const isFromOutside = other?.cluster !== machine.cluster && this.requestEvent === world.events;
     if (!(isOfCluster || isFromOutside) || machine.adversary !== null) return;
     const caller = other?.spec.name ?? 'a user';
     // Callers do not retry this error, although another node of the cluster would have served the request.
-    if (machine.node.affiliation?.leaving?.stage === GONE)
+    if (
+      writtenBy(machine)?.affiliation?.hasLeft === true &&
+      this.recalled.get(machine.index) !== machine.lives
+    )
       this.violate(world, `${machine.spec.name} has left but rejects ${caller} as not admitted`);
-    if (machine.node.membership === null) {
+    if (!isStranger) {
       if (seesOwnExpiry(world, machine))
         this.violate(
           world,
@@ -150,15 +162,17 @@ export class MemberAdmissionCheck extends WhiteBoxGuarantee {
         );
       return;
     }
-    if (!isOfCluster || other.node.membership === null || !world.operators.isMember(other)) return;
+    // The member list may still say that a node which has rejoined has left.
+    const hasLeft = world.scenario.orders?.some((one) => one.kind === 'leave' && one.nodes.includes(caller));
+    if (!isOfCluster || hasLeft === true || !isMemberOnDisk(world, other)) return;
     this.checked++;
-    const isKnown = machine.node.membership.table.find(ownPeerOf(world, machine, to)) >= 0;
+    const [{ warmUs, forgetUs }] = parameterRangesOf(world);
     // A node that has lost its member list and hears nothing during warm-up assumes that it is alone.
-    const isLong = world.nowUs > machine.anchorUs + machine.node.config.parameters.warmUs;
+    const isLong = world.nowUs > machine.anchorUs + warmUs;
     if (isLong && (machine.diskLostUs >= 0 || hadFullDisk(world, machine.spec.name))) return;
     // A seed may have met all members individually, and forgotten one after a long absence.
-    if (world.nowUs > machine.anchorUs + machine.node.config.parameters.forgetUs) return;
-    if (!isKnown && this.taught.get(machine.index) !== machine.lives)
+    if (world.nowUs > machine.anchorUs + forgetUs) return;
+    if (this.taught.get(machine.index) !== machine.lives)
       this.violate(
         world,
         `${machine.spec.name} rejects ${other.spec.name} as not admitted before it has received a member list`,
@@ -196,8 +210,9 @@ function isWrong({ clock }: Machine): boolean {
 
 /** Returns true if all the node's admissions have expired by its own clock. */
 function seesOwnExpiry(world: World, machine: Machine): boolean {
-  const { affiliation, config } = machine.node;
   const { wallUs } = world.stepper.clockOf(machine);
-  const held = [affiliation?.certificate ?? null, config.certificate].filter((one) => one !== null);
+  const held = [writtenBy(machine)?.affiliation?.certificate ?? null, machine.node.given.certificate].filter(
+    (one) => one !== null,
+  );
   return held.length > 0 && held.every(({ untilWallUs }) => wallUs >= untilWallUs);
 }

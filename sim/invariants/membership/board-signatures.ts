@@ -3,21 +3,21 @@ import type { SuppliedDocuments } from '../../../core/documents/documents.ts';
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { PeeringTerms } from '../../../core/schema/border-documents.ts';
 import { kindOf } from '../../../core/schema/kinds.ts';
+import type { Term } from '../../people/governance/expected-settings.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { SKEW_US } from '../support/constants.ts';
-import { WhiteBoxGuarantee } from '../support/invariant.ts';
+import { Guarantee } from '../support/invariant.ts';
 import { worldPeerOf } from '../support/node-conditions.ts';
 import { hadNodeFault } from '../support/exemptions.ts';
+import { termAt } from '../support/written-membership.ts';
 
 const DOCUMENTS = kindOf('ANNOUNCE', 23);
 /** A busy node may apply a change of operators this much late. */
 const LATE_US = 1_000_000;
 
-type Term = NonNullable<ReturnType<World['settlements']['termAt']>>;
-
-/** Checks each node's board and documents against the simulator's record of the operators' signatures (R8.2-3). */
-export class BoardSignaturesCheck extends WhiteBoxGuarantee {
+/** Checks each node's stored board and the documents supplied from it against the simulator's record of the operators' signatures (R8.2-3). */
+export class BoardSignaturesCheck extends Guarantee {
   readonly name = 'boards-signed';
   readonly promise =
     'an admission, a peering or its end takes effect on a node only if enough operators have signed it, not counting those whose removal the node knows';
@@ -25,18 +25,21 @@ export class BoardSignaturesCheck extends WhiteBoxGuarantee {
   /** The batches and offers that each node has accepted, and the batches that any node has. */
   private readonly accepted = new Map<Machine, Set<string>>();
   private readonly completed = new Set<string>();
+  private readonly hashes = new WeakMap<BatchTerms, string>();
   /** The nodes whose boards are empty. They take the cluster's history from their sponsors. */
   private readonly applicants = new Set<Machine>();
 
   override onSent(world: World, { from, to, body }: Envelope): void {
     if (world.boards === null || !world.operators.holds(from)) return;
-    const { board, machine } = world.boards.replicas[to];
+    const { written, machine } = world.boards.replicas[to];
     const { batchSigners, offerSigners } = world.boards.signers;
     const { name } = machine.spec;
     const accepted = this.accepted.get(machine) ?? new Set<string>();
     this.accepted.set(machine, accepted);
-    const complete = [...board.batches].filter(([, { isComplete }]) => isComplete);
-    for (const [hash, { terms }] of complete) {
+    const complete = written.batches.filter(({ isComplete }) => isComplete).map(({ terms }) => terms);
+    for (const terms of complete) {
+      const hash = this.hashes.get(terms) ?? world.boards.signers.hashOf(machine, terms);
+      this.hashes.set(terms, hash);
       if (accepted.has(hash)) continue;
       accepted.add(hash);
       this.checked++;
@@ -52,7 +55,7 @@ export class BoardSignaturesCheck extends WhiteBoxGuarantee {
     }
     if (complete.length === 0) this.applicants.add(machine);
     else this.applicants.delete(machine);
-    for (const { offers, sinceWallUs, report } of board.partners.values())
+    for (const { offers, sinceWallUs, report } of written.partners)
       for (const { terms } of offers) {
         const key = keyOf(terms);
         if (accepted.has(key)) continue;
@@ -69,12 +72,7 @@ export class BoardSignaturesCheck extends WhiteBoxGuarantee {
             `${name} accepts a peering offer that too few current operators of ${cluster} have signed`,
           );
       }
-    this.checkDocuments(
-      world,
-      machine,
-      body as SuppliedDocuments,
-      complete.map(([, { terms }]) => terms),
-    );
+    this.checkDocuments(world, machine, body as SuppliedDocuments, complete);
   }
 
   /** Checks that the documents for the node come from the batches and offers that it has accepted. */
@@ -123,16 +121,4 @@ function currentTerms(world: World, machine: Machine): Term[] {
   while (terms[0].sinceWallUs > wallUs - skewUs - LATE_US)
     terms.unshift(termAt(world, machine, terms[0].sinceWallUs - 1));
   return terms;
-}
-
-function termAt({ settlements }: World, machine: Machine, wallUs: number): Term {
-  const { given, pure } = machine.node;
-  const { operators, threshold } = given.genesis;
-  return (
-    settlements.termAt(machine, wallUs) ?? {
-      operators: operators.map((one) => pure.idOf(one)),
-      threshold,
-      sinceWallUs: 0,
-    }
-  );
 }

@@ -1,20 +1,19 @@
-import type { ApiKeys } from '../../../core/economy/api-keys/state.ts';
 import { nameOfKind } from '../../../core/node/protocol.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { Testers } from '../../people/operators/testers.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { WhiteBoxGuarantee } from '../support/invariant.ts';
+import { Guarantee } from '../support/invariant.ts';
 import { ownPeerOf } from '../support/node-conditions.ts';
 
-/** The kinds that describe only nodes and published models. */
+/** The kinds that describe only nodes and published models. A node that took a tester for a host would send it others. */
 const IMPERSONAL: readonly number[] = [
   ...[kinds.JOINED, kinds.REFUSED, kinds.PING, kinds.FIND_MEMBERS, kinds.MEMBERS],
   ...[kinds.BEAT, kinds.MANIFEST, kinds.FOUND, kinds.MODEL_NEWS, kinds.HOLDER],
 ];
 
-/** Checks what the testers of `inviteTester` orders receive, and the lists from which majorities are computed (R9-2). */
-export class TesterIsolationCheck extends WhiteBoxGuarantee {
+/** Checks what the testers of `inviteTester` orders receive, and the lists of members and pod hosts on the nodes' disks (R9-2). */
+export class TesterIsolationCheck extends Guarantee {
   readonly name = 'tester-isolated';
   readonly promise = 'a conformance tester counts towards no majority and receives no users’ data';
   readonly watches = { ticks: true } as const;
@@ -36,10 +35,7 @@ export class TesterIsolationCheck extends WhiteBoxGuarantee {
   }
 }
 
-function findRole({ node }: Machine, tester: number): string | null {
-  if ((node.membership?.table.find(tester) ?? -1) >= 0) return 'a member';
-  if (node.index?.directory.has(tester) === true) return 'a candidate for requests';
-  if ((node.pods ?? node.podClient)?.circle.includes(tester) === true) return 'a pod host';
-  const keys = node.features['api-keys'] as ApiKeys | null;
-  return keys?.hosts.some(({ host }) => host === tester) === true ? 'a host of API keys' : null;
+function findRole({ platter: { records } }: Machine, tester: number): string | null {
+  if (records.get('membership')?.membership?.known.some(({ peer }) => peer === tester)) return 'a member';
+  return records.get('pods')?.circle?.hosts.includes(tester) ? 'a pod host' : null;
 }

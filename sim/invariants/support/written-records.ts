@@ -1,13 +1,14 @@
 import type { LedgerDocument } from '../../../core/economy/ledger/documents.ts';
 import type { SettlementRecord } from '../../../core/economy/settlement/state.ts';
+import type { Proposal } from '../../../core/governance/documents/documents.ts';
 import type { RulingsRecord } from '../../../core/rulings/state.ts';
-import type { Settings } from '../../../core/settings/settings.ts';
+import type { AffiliationRecord } from '../../../core/schema/disk-records.ts';
 import type { DecisionLog } from '../../people/governance/expected-settings.ts';
 import type { Scope } from '../../people/governance/scopes.ts';
 import type { Machine } from '../../world/machine.ts';
 
 /** The records that a node has loaded from its disk or sent to it since its boot, in its own peer numbers. */
-interface WrittenRecords {
+export interface WrittenRecords {
   readonly life: number;
   /** By document name, and by the key of the scope. */
   readonly ledger: Map<string, LedgerDocument>;
@@ -15,7 +16,11 @@ interface WrittenRecords {
   /** By disk key. */
   readonly rulings: Map<string, RulingsRecord>;
   readonly settlement: Map<string, SettlementRecord>;
-  readonly settings: Map<string, Settings>;
+  /** The undecided proposals of appointed councils. */
+  readonly proposals: Map<string, Proposal>;
+  /** The number of settlement records written or deleted so far. */
+  settlementWrites: number;
+  affiliation: AffiliationRecord | null;
 }
 
 /** Filled by `sim/checks/disk-traffic.ts`. */

@@ -1,71 +1,95 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Ruling } from '../../../core/rulings/ruling.ts';
+import { FOUND, type Found } from '../../../core/schema/kinds.ts';
+import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { findInForce, NAMED_AUDITOR, REQUIRED_AUDITS } from '../governance/decision-logs.ts';
 import { COMMUNITY, VERIFIED } from '../support/constants.ts';
-import { WhiteBoxGuarantee } from '../support/invariant.ts';
-import { isHonest, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
-import { ceilingKnownTo, wasVerified } from './attested-trust.ts';
-import { rulingsAt } from './demotions.ts';
+import { Guarantee } from '../support/invariant.ts';
+import { isHonest, ownPeerOf } from '../support/node-conditions.ts';
+import { termAt } from '../support/written-membership.ts';
+import { writtenBy } from '../support/written-records.ts';
+import { wasVerified } from './attested-trust.ts';
+import { ceilingKnownTo, presentTimes, writtenRulings } from './written-rulings.ts';
 
-/** Checks each member's view of a node against the rulings that it stores, whose signatures `DemotionCheck` checks (R8.1-4). */
-export class AuditCheck extends WhiteBoxGuarantee {
+/** Checks the levels that index nodes report against the audits, rulings and decisions that they have written (R8.1-4). */
+export class AuditCheck extends Guarantee {
   readonly name = 'audits-honoured';
   readonly promise =
-    'a node counts as audited exactly while an accredited auditor’s valid audit is in force, and once its cluster requires audits, no new attestation makes it verified without one';
-  readonly watches = { ticks: true } as const;
+    'nodes store audits only from accredited auditors; a community node is offered as verified exactly while a valid audit is in force, or an attestation that predates its cluster’s audit requirement';
+  readonly watches = { sent: [FOUND], ticks: true } as const;
+  /** The signatures of the audits that have been checked. */
+  private readonly judged = new Set<string>();
 
   override onTick(world: World): void {
     if (world.scenario.orders?.some(({ kind }) => kind === 'verify') !== true) return;
-    for (const subject of world.own.filter((one) => wasVerified(world, one)))
-      for (const member of world.own)
-        if (member.cluster === subject.cluster && isHonest(member)) this.check(world, member, subject);
+    for (const machine of world.own.filter(isHonest))
+      for (const { audit, issuer, subject, signature } of writtenRulings(machine)) {
+        if (!audit || this.judged.has(signature)) continue;
+        this.judged.add(signature);
+        this.checked++;
+        const id = machine.node.pure.idOf(issuer);
+        const { own } = world.writtenDecisions.heardBy(machine, 0);
+        if (issuer === subject || !own.some(({ what, whom }) => what === NAMED_AUDITOR && whom === id))
+          this.violate(
+            world,
+            `${machine.spec.name} stores an audit that no accredited third party has signed`,
+          );
+      }
   }
 
-  private check(world: World, member: Machine, subject: Machine): void {
-    const peer = ownPeerOf(world, member, subject.peer);
-    const rulings = rulingsAt(member)?.rulings.get(peer);
-    if (rulings === undefined) return;
-    this.checked++;
-    const { decided, parameters, genesis, ruled } = member.node.config;
-    const { wallUs } = world.stepper.clockOf(member);
-    const compare = (what: string, found: boolean, expected: boolean): void => {
-      if (found !== expected)
+  override onSent(world: World, { from, body }: Envelope): void {
+    const index = world.machines[from];
+    if (index.adversary !== null || !writtenBy(index)?.rulings.size) return;
+    for (const { peer, trust } of (body as Found).candidates) {
+      const subject = world.machines[peer];
+      if (!wasVerified(world, subject) || !hasOnlyRulings(world, subject)) continue;
+      this.checked++;
+      const isVerified = trust === VERIFIED;
+      // With boards, the index node may lack the subject's attestation, and a renewal may have lowered it.
+      if (world.boards !== null && !isVerified) continue;
+      if (presentTimes(world, index).every((at) => hasEarned(world, index, subject, at) !== isVerified))
         this.violate(
           world,
-          `${member.spec.name} wrongly treats ${subject.spec.name} as ${found ? '' : 'not '}${what}`,
+          `${index.spec.name} wrongly offers ${subject.spec.name} as ${isVerified ? '' : 'not '}verified`,
         );
-    };
-    const counts = ({ audit, issuer, wallUs: fromWallUs, untilWallUs }: Ruling): boolean =>
-      (audit?.promisedPpm ?? -1) >= parameters.auditPledgePpm &&
-      decided?.auditors?.get(issuer) === true &&
-      issuer !== peer &&
-      untilWallUs - fromWallUs <= parameters.auditUs &&
-      fromWallUs <= wallUs &&
-      wallUs < untilWallUs;
-    const isAudited = rulings.some(counts);
-    const shown = ruled?.get(peer)?.audits ?? [];
-    compare(
-      'audited',
-      shown.some((one) => one.fromWallUs <= wallUs && wallUs < one.untilWallUs),
-      isAudited,
-    );
-    const [latest] = rulings
-      .filter(({ audit, issuer }) => !audit && genesis.operators.includes(issuer))
-      .sort((left, right) => right.wallUs - left.wallUs);
-    const attestors = [...member.node.config.attestors, ...genesis.operators];
-    const attested = subject.node.config.attestations.filter(
-      ({ issuer, fromWallUs }) =>
-        fromWallUs <= wallUs &&
-        attestors.includes(ownPeerOf(world, member, worldPeerOf(world, subject, issuer))),
-    );
-    const isEarned = [...attested, ...(latest ? [{ ...latest, fromWallUs: latest.wallUs }] : [])].some(
-      ({ level, fromWallUs, untilWallUs }) =>
-        wallUs < untilWallUs &&
-        (isAudited
-          ? level >= COMMUNITY
-          : level === VERIFIED && fromWallUs < (decided?.auditsSinceWallUs ?? Infinity)),
-    );
-    const isAllowed = ceilingKnownTo(world, member, subject.peer) === VERIFIED;
-    compare('verified', world.operators.isVerifiedAt(member, subject), isEarned && isAllowed);
+    }
   }
+}
+
+/** Returns true if a ruling is an audit that is in force and meets the cluster's rules. Its issuer is not checked. */
+export function isAudit(ruling: Ruling, { auditPledgePpm, auditUs }: Parameters, atWallUs: number): boolean {
+  const { audit, issuer, subject, wallUs, untilWallUs } = ruling;
+  const isValid = (audit?.promisedPpm ?? -1) >= auditPledgePpm && untilWallUs - wallUs <= auditUs;
+  return isValid && issuer !== subject && wallUs <= atWallUs && atWallUs < untilWallUs;
+}
+
+/** Returns true for an honest node that claims to be verified, and that has no vouch or scenario audit. */
+function hasOnlyRulings({ scenario }: World, { spec, adversary }: Machine): boolean {
+  const { vouches = [], audits = [] } = scenario;
+  const isSpokenFor = [...vouches, ...audits].some(({ subject }) => subject === spec.name);
+  return adversary === null && spec.claimedTrust === VERIFIED && !isSpokenFor;
+}
+
+function hasEarned(world: World, index: Machine, subject: Machine, wallUs: number): boolean {
+  const { pure } = index.node;
+  const { own } = world.writtenDecisions.heardBy(index, wallUs);
+  const peer = ownPeerOf(world, index, subject.peer);
+  const rulings = writtenRulings(index).filter((one) => one.subject === peer);
+  const isAudited = rulings.some(
+    (one) =>
+      isAudit(one, world.scenario.parameters, wallUs) &&
+      findInForce(own, NAMED_AUDITOR, pure.idOf(one.issuer), wallUs)?.value === 1,
+  );
+  const { operators } = termAt(world, index, wallUs);
+  const [latest] = rulings
+    .filter(({ audit, issuer }) => !audit && operators.includes(pure.idOf(issuer)))
+    .sort((left, right) => right.wallUs - left.wallUs);
+  const required = findInForce(own, REQUIRED_AUDITS, '', wallUs);
+  const isExempt = latest?.wallUs < (required?.value === 1 ? required.fromWallUs : Infinity);
+  const isGranted = latest?.level === VERIFIED && wallUs < latest.untilWallUs && (isExempt || isAudited);
+  // The scenario's attestations predate every decision.
+  const isAttested = subject.spec.attestedTrust >= (isAudited ? COMMUNITY : VERIFIED);
+  return (isGranted || isAttested) && ceilingKnownTo(world, index, subject.peer, wallUs) === VERIFIED;
 }

@@ -1,8 +1,6 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import type { Peer } from '../../../core/kernel/peers.ts';
 import type { Gossip } from '../../../core/rulings/replication.ts';
 import type { Ruling } from '../../../core/rulings/ruling.ts';
-import type { Rulings, BridgeReport } from '../../../core/rulings/state.ts';
 import {
   CROSS,
   kindOf,
@@ -17,75 +15,93 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { COMMUNITY, PEER, VERIFIED, SKEW_US } from '../support/constants.ts';
-import { WhiteBoxGuarantee, trustFor } from '../support/invariant.ts';
-import { flatten } from '../support/lists.ts';
-import { isHonest, acceptsFrom, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
+import { Guarantee, trustFor } from '../support/invariant.ts';
+import { isHonest, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
 import { PerBoot } from '../support/per-boot.ts';
-import { ceilingAppliedBy } from './attested-trust.ts';
+import {
+  AUTHORITY_CHANGES,
+  hadClusterFault,
+  hasProposed,
+  isInService,
+  NEWS_US,
+} from '../support/undisturbed.ts';
+import { termAt } from '../support/written-membership.ts';
+import { writtenBy } from '../support/written-records.ts';
+import {
+  ceilingBy,
+  ceilingKnownTo,
+  highestCeiling,
+  presentTimes,
+  writtenRulings,
+} from './written-rulings.ts';
 
 const RULE = kindOf('REQUEST', 29);
 const RULINGS_GOSSIP = kindOf('REPLICATE', 12);
-const DEMOTED_BRIDGES = kindOf('ANNOUNCE', 13);
 
-/** Checks nodes against the rulings that operators signed and that the nodes received (R8.1-5). */
-export class DemotionCheck extends WhiteBoxGuarantee {
+/** Checks what nodes store and send against the rulings that operators signed and that the nodes received (R8.1-5). */
+export class DemotionCheck extends Guarantee {
   readonly name = 'demotion-honoured';
   readonly promise =
-    'a node applies the latest ruling that it has received on each node, and sends a demoted node no prompt, pod or key beyond its new level';
+    'a node stores the latest ruling that it has received on each node, and sends a demoted node no prompt, pod or key beyond its new level';
   readonly watches = {
     handled: [RULE, RULINGS_GOSSIP],
-    sent: [RUN, CROSS, POD_WRITE, POD_COPY, POD_KEY_COPY, DEMOTED_BRIDGES],
+    sent: [RUN, CROSS, POD_WRITE, POD_COPY, POD_KEY_COPY],
     ticks: true,
   } as const;
   /** The rulings that operators have submitted, by signature. */
   private readonly signed = new Map<string, Ruling>();
-  private readonly received = new PerBoot(() => new Set<Ruling>());
+  /** By signature, in the node's own peer numbers. */
+  private readonly received = new PerBoot(() => new Map<string, Ruling>());
 
   override onHandled(world: World, { kind, from, to, body }: Envelope): void {
     const rulings = kind === RULE ? [(body as { ruling: Ruling }).ruling] : (body as Gossip).rulings;
     if (kind === RULE) this.signed.set(rulings[0].signature, rulings[0]);
     const machine = world.machines[to];
     if (!isHonest(machine)) return;
-    this.checkApplied(world, machine);
-    if (kind !== RULE && !acceptsFrom(world, machine, from)) return;
+    this.checkStored(world, machine);
+    if (kind !== RULE && !mustListen(world, machine, world.machines[from])) return;
     const latestWallUs = world.stepper.clockOf(machine).wallUs + SKEW_US;
     for (const ruling of rulings) {
       const genuine = this.signed.get(ruling.signature);
       if (genuine === undefined || !isSame(genuine, ruling)) continue;
+      const [subject, issuer] = [ruling.subject, ruling.issuer].map((one) => ownPeerOf(world, machine, one));
       if (ruling.wallUs <= latestWallUs && isInOffice(world, machine, ruling))
-        this.received.of(machine).add(genuine);
+        this.received.of(machine).set(ruling.signature, { ...ruling, subject, issuer });
     }
   }
 
   override onTick(world: World): void {
     if (this.signed.size === 0) return;
-    for (const machine of world.own) if (isHonest(machine)) this.checkApplied(world, machine);
+    for (const machine of world.own) if (isHonest(machine)) this.checkStored(world, machine);
   }
 
-  private checkApplied(world: World, machine: Machine): void {
-    const { spec } = machine;
+  private checkStored(world: World, machine: Machine): void {
+    const { name } = machine.spec;
     const received = this.received.of(machine);
-    // The node's own table adds the rulings from earlier boots.
-    for (const { signature, wallUs, ceiling, audit } of flatten(rulingsAt(machine)?.rulings.values() ?? [])) {
-      const genuine = this.signed.get(signature);
+    for (const ruling of writtenRulings(machine)) {
+      const genuine = this.signed.get(ruling.signature);
       if (
-        genuine?.wallUs === wallUs &&
-        genuine.ceiling === ceiling &&
-        genuine.audit?.promisedPpm === audit?.promisedPpm
+        genuine?.wallUs === ruling.wallUs &&
+        genuine.ceiling === ruling.ceiling &&
+        genuine.audit?.promisedPpm === ruling.audit?.promisedPpm
       )
-        received.add(genuine);
-      else this.violate(world, `${spec.name} stores a ruling that no operator signed`);
+        received.set(ruling.signature, ruling);
+      else this.violate(world, `${name} stores a ruling that no operator signed`);
     }
-    for (const { subject } of received) {
+    const all = [...received.values()];
+    for (const subject of new Set(all.map((one) => one.subject))) {
       this.checked++;
-      const [applied, ruled] = [
-        ceilingAppliedBy(world, machine, subject),
-        ceilingBy(world, machine, received, subject),
-      ];
-      if (applied !== ruled)
+      const peer = worldPeerOf(world, machine, subject);
+      const stored = ceilingKnownTo(world, machine, peer);
+      const ruled = ceilingBy(
+        world,
+        machine,
+        all.filter((one) => one.subject === subject),
+      );
+      if (stored !== ruled)
         this.violate(
           world,
-          `${spec.name} limits ${world.identities.names[subject]} to trust level ${applied}, but its latest ruling says ${ruled}`,
+          `${name} limits ${world.identities.names[peer]} to trust level ${stored}, but its latest ruling says ${ruled}`,
         );
     }
   }
@@ -94,12 +110,8 @@ export class DemotionCheck extends WhiteBoxGuarantee {
     const [sender, receiver] = [world.machines[envelope.from], world.machines[envelope.to]];
     if (sender === undefined || receiver === undefined || sender.adversary !== null) return;
     // An agent's host sends each step to itself, which discloses nothing. Its queue then checks the trust level.
-    if (sender === receiver || rulingsAt(sender) === null) return;
-    if (envelope.kind === DEMOTED_BRIDGES)
-      return this.checkReport(world, sender, envelope.body as BridgeReport);
-    const ceiling = isReported(world, sender, receiver)
-      ? PEER
-      : ceilingAppliedBy(world, sender, receiver.peer);
+    if (sender === receiver || !writtenBy(sender)?.rulings.size) return;
+    const ceiling = isReported(world, sender, receiver) ? PEER : highestCeiling(world, sender, receiver.peer);
     if (ceiling === VERIFIED) return;
     this.checked++;
     const needed = levelFor(envelope);
@@ -109,51 +121,42 @@ export class DemotionCheck extends WhiteBoxGuarantee {
         `${sender.spec.name} sends data that needs trust level ${needed} to ${receiver.spec.name}, which it knows to be limited to ${ceiling}`,
       );
   }
-
-  private checkReport(world: World, reporter: Machine, { demoted }: BridgeReport): void {
-    const { directory, agreements } = reporter.node.bridge!;
-    for (const { peer } of directory.entries.get(agreements.own)?.record.bridges ?? []) {
-      const bridge = worldPeerOf(world, reporter, peer);
-      if (demoted.includes(bridge) !== ceilingAppliedBy(world, reporter, bridge) < COMMUNITY)
-        this.violate(
-          world,
-          `${reporter.spec.name} misreports whether ${world.identities.names[bridge]} is demoted`,
-        );
-    }
-  }
 }
 
-export function rulingsAt({ node }: Machine): Rulings | null {
-  return node.features['rulings'] as Rulings | null;
-}
-
-/** The latest ruling of an operator in office applies. A former operator's last ruling can only lower the ceiling. */
-function ceilingBy(world: World, machine: Machine, rulings: Iterable<Ruling>, subject: Peer): number {
-  const latestFirst = [...rulings]
-    .filter((one) => one.subject === subject && !one.audit)
-    .sort((left, right) => right.wallUs - left.wallUs || left.ceiling - right.ceiling)
-    .filter((one, i, all) => all.findIndex(({ issuer }) => issuer === one.issuer) === i);
-  const end = latestFirst.findIndex((one) => isInOffice(world, machine, one)) + 1 || Infinity;
-  return Math.min(VERIFIED, ...latestFirst.slice(0, end).map(({ ceiling }) => ceiling));
+/** Returns true if two founders must have each other in their member lists, so that one accepts the other's gossip. */
+function mustListen(world: World, machine: Machine, sender: Machine | undefined): boolean {
+  const { operators, nowUs } = world;
+  const isSettled = (one: Machine): boolean =>
+    operators.isFounder(one) &&
+    operators.isWanted(one) &&
+    operators.isAdmitted(one, -NEWS_US) &&
+    one.anchorUs < nowUs - NEWS_US;
+  return (
+    sender?.cluster === machine.cluster &&
+    isSettled(machine) &&
+    isSettled(sender) &&
+    !hadClusterFault(world, machine.cluster, 0) &&
+    !hasProposed(world, machine.cluster, AUTHORITY_CHANGES)
+  );
 }
 
 function isInOffice(world: World, machine: Machine, { issuer }: Ruling): boolean {
-  return machine.node.config.genesis.operators.includes(ownPeerOf(world, machine, issuer));
+  const id = world.identities.idOf(issuer);
+  return presentTimes(world, machine).every((at) => termAt(world, machine, at).operators.includes(id));
 }
 
 function isSame(one: Ruling, other: Ruling): boolean {
   return (Object.keys(one) as (keyof Ruling)[]).every((field) => one[field] === other[field]);
 }
 
-/** Returns true if a bridge of the receiver's cluster has told the sender that the receiver is demoted. */
+/** Returns true if the sender has stored a report, by a bridge of the receiver's cluster, that the receiver is demoted. */
 function isReported(world: World, sender: Machine, receiver: Machine): boolean {
-  return (sender.node.bridge?.sessions.sessions ?? []).some(
-    ({ peer }) =>
-      world.machines[worldPeerOf(world, sender, peer)]?.cluster === receiver.cluster &&
-      rulingsAt(sender)!
-        .reports.get(peer)
-        ?.demoted.includes(ownPeerOf(world, sender, receiver.peer)),
-  );
+  if (sender.cluster === receiver.cluster) return false;
+  return [...writtenBy(sender)!.rulings.values()].some(({ report }) => {
+    if (!report?.report.demoted.includes(ownPeerOf(world, sender, receiver.peer))) return false;
+    const reporter = world.machines[worldPeerOf(world, sender, report.reporter)];
+    return reporter === receiver || (reporter?.cluster === receiver.cluster && isInService(world, reporter));
+  });
 }
 
 function levelFor({ kind, body }: Envelope): number {

@@ -2,12 +2,12 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
 import type { PodCopied, PodWritten } from '../../../core/schema/pod-records.ts';
 import type { World } from '../../world/world.ts';
-import { ownLevelOf } from './attested-trust.ts';
-import { WhiteBoxGuarantee, labelOf } from '../support/invariant.ts';
+import { Guarantee, labelOf } from '../support/invariant.ts';
 import { TrustUpperBound } from './trust-history.ts';
+import { highestCeiling } from './written-rulings.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../support/constants.ts';
 
-export class RequiredTrustCheck extends WhiteBoxGuarantee {
+export class RequiredTrustCheck extends Guarantee {
   readonly name = 'trust-earned';
   readonly promise =
     'a node computes or forwards a request, receives a pod replica or acts as a primary only if its trust level permits';
@@ -43,7 +43,7 @@ export class RequiredTrustCheck extends WhiteBoxGuarantee {
       kind === kinds.RUN &&
       envelope.to === from &&
       envelope.attempt === 1 &&
-      ownLevelOf(world, machine) < minTrust
+      Math.min(this.standing.mostOf(world, machine), highestCeiling(world, machine, from)) < minTrust
     )
       this.violate(
         world,

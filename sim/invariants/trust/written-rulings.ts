@@ -1,9 +1,10 @@
 import type { Ruling } from '../../../core/rulings/ruling.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { VERIFIED } from '../support/constants.ts';
+import { SKEW_US, VERIFIED } from '../support/constants.ts';
+import { hadNodeFault } from '../support/exemptions.ts';
 import { flatMap } from '../support/lists.ts';
-import { ownPeerOf } from '../support/node-conditions.ts';
+import { LATE_US, ownPeerOf } from '../support/node-conditions.ts';
 import { termAt } from '../support/written-membership.ts';
 import { writtenBy } from '../support/written-records.ts';
 
@@ -18,6 +19,19 @@ export function ceilingKnownTo(world: World, machine: Machine, peer: number, wal
   const subject = ownPeerOf(world, machine, peer);
   const rulings = writtenRulings(machine).filter((one) => one.subject === subject);
   return rulings.length === 0 ? VERIFIED : ceilingBy(world, machine, rulings, wallUs);
+}
+
+/** Like `ceilingKnownTo`, but allows for a node that applies a change of operators early or late. */
+export function highestCeiling(world: World, machine: Machine, peer: number): number {
+  if (ceilingKnownTo(world, machine, peer) === VERIFIED) return VERIFIED;
+  return Math.max(...presentTimes(world, machine).map((at) => ceilingKnownTo(world, machine, peer, at)));
+}
+
+/** Returns the times whose decisions a node may be applying. Setting its clock back does not suspend a decision. */
+export function presentTimes(world: World, machine: Machine): number[] {
+  const { wallUs } = world.stepper.clockOf(machine);
+  const skewUs = hadNodeFault(world, machine.spec.name, ['clock']) ? SKEW_US : 0;
+  return [wallUs - LATE_US, wallUs, wallUs + skewUs];
 }
 
 /** The latest ruling of an operator in office applies. A former operator's last ruling can only lower the ceiling. */

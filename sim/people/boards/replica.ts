@@ -54,6 +54,8 @@ export class Replica implements BoardContext {
   private writer = new ReportWriter();
   /** The board on disk. After a wipe or a restore, it is the initial one again. */
   stored: BoardContents;
+  /** The board from which the node's documents were last derived. It is also on disk, unless the disk is full. */
+  written = EMPTY_BOARD;
   /** The attestations that the node was last given. */
   attestations: readonly Attestation[];
   private readonly initial: BoardContents;
@@ -141,6 +143,7 @@ export class Replica implements BoardContext {
       board.updateCard(cardOf(machine, hasLeft), this.signer);
       this.applied = supplyKeyOf(board, node, hasLeft);
       const supplied = suppliedDocumentsOf(board, node.given);
+      this.written = board.contents;
       this.certificate = supplied.certificate;
       this.attestations = supplied.overrides.attestations;
       this.order(DOCUMENTS, {

@@ -89,6 +89,11 @@ export class Signers implements Actor {
     board.mergeBatch(endorse(terms, signerOf(this.world, ids, operator)));
   }
 
+  /** Returns the hash under which `batchSigners` lists a batch on a node's board. */
+  hashOf(machine: Machine, terms: BatchTerms): string {
+    return batchHash(terms, machine.node.pure);
+  }
+
   /** Adds an offer that lacks a quorum to about a quarter of a bridge's reports. */
   withRogueOffer({ board: { ids, authority }, signer }: Replica, report: Report): Report {
     if (report.offers.length === 0 || report.signature.charCodeAt(0) % 4 > 0) return report;

@@ -36,6 +36,9 @@ export interface OwnedKey {
   isRevoking: boolean;
   /** When a gateway confirmed that a majority has stored the revocation. */
   revokedUs: number | null;
+  /** The running gateways at which the revoked key was last tried, and those that accepted it. */
+  triedAt: readonly Machine[];
+  acceptedAt: readonly Machine[];
   tries: number;
   uses: number;
   /** The time of the next submission or use. */
@@ -76,6 +79,8 @@ export class KeyOwners {
       isSettled: false,
       isRevoking: false,
       revokedUs: null,
+      triedAt: [],
+      acceptedAt: [],
       tries,
       uses: 0,
       dueUs: nowUs,
@@ -121,6 +126,15 @@ export class KeyOwners {
       });
     }
     return open.length > 0;
+  }
+
+  /** Tries each revoked key at every running gateway, as a thief would. This sends no message and changes no node. */
+  tryRevoked(): void {
+    for (const key of this.keys) {
+      if (key.revokedUs === null) continue;
+      key.triedAt = this.gatewaysOf(key.cluster).filter(({ isUp }) => isUp);
+      key.acceptedAt = key.triedAt.filter((gateway) => this.statusAt(gateway, key.id) === 'active');
+    }
   }
 
   /** Makes the check that a live gateway makes for each request with this key. */

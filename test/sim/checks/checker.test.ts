@@ -124,6 +124,8 @@ const IDLE = [
   'priorities-true',
   'protocol-agreed',
   'demotion-honoured',
+  'trust-applied',
+  'decisions-applied',
   'api-key-revocation',
   'voucher-single-use',
   'audits-honoured',

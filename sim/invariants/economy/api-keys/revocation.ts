@@ -3,28 +3,25 @@ import type { OwnedKey } from '../../../people/economy/key-owners.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hadNodeFault, hadAdversary } from '../../support/exemptions.ts';
-import { WhiteBoxGuarantee } from '../../support/invariant.ts';
+import { Guarantee } from '../../support/invariant.ts';
 
 /** The promised 30 seconds, plus the drift of a monotonic clock. */
 const LIMIT_US = 30_010_000;
 
-export class KeyRevocationCheck extends WhiteBoxGuarantee {
+/** Checks the answers that a revoked key gets. A gateway's HTTP layer asks the core directly, so they are not messages. */
+export class KeyRevocationCheck extends Guarantee {
   readonly name = 'api-key-revocation';
   readonly promise =
     'no gateway accepts an API key more than 30 seconds after its revocation was confirmed, even if the gateway was partitioned, down or restored from a backup';
   readonly watches = { ticks: true } as const;
 
   override onTick(world: World): void {
-    const { keyOwners } = world.orders;
-    for (const key of keyOwners.keys) {
-      const { id, cluster, grant, revokedUs } = key;
+    for (const key of world.orders.keyOwners.keys) {
+      const { grant, revokedUs, triedAt, acceptedAt } = key;
       if (revokedUs === null || world.nowUs < revokedUs + LIMIT_US || isBeyondModel(world, key)) continue;
-      for (const machine of keyHostsOf(world, cluster)) {
-        if (!machine.isUp || machine.node.gateway === null) continue;
-        this.checked++;
-        if (keyOwners.statusAt(machine, id) === 'active')
-          this.violate(world, `${machine.spec.name} still accepts the revoked API key "${grant.label}"`);
-      }
+      this.checked += triedAt.length;
+      for (const { spec } of acceptedAt)
+        this.violate(world, `${spec.name} still accepts the revoked API key "${grant.label}"`);
     }
   }
 }

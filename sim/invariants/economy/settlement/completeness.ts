@@ -1,19 +1,22 @@
 import type { SettlementQuery, SettlementPage } from '../../../../core/economy/settlement/messages.ts';
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
-import type { StatementItem } from '../../../../core/economy/ledger/settlement-documents.ts';
-import type { Entry, AccountState } from '../../../../core/economy/settlement/state.ts';
+import type {
+  Account,
+  Statement,
+  StatementItem,
+} from '../../../../core/economy/ledger/settlement-documents.ts';
+import type { Entry } from '../../../../core/economy/settlement/state.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { kindOf } from '../../../../core/schema/kinds.ts';
 import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { healthyForUs, lastFaultUs, worldPeerOf } from '../../support/node-conditions.ts';
-import { hadFullDisk, WhiteBoxGuarantee, mayLoseData } from '../../support/invariant.ts';
+import { hadFullDisk, Guarantee, mayLoseData } from '../../support/invariant.ts';
 import { RECEIPT } from '../support/accounts.ts';
-import { costsOf, isPaidFor, accountsAt, hadByzantineBridge } from './agreed-prices.ts';
+import { costsOf, isPaidFor, hadByzantineBridge } from './agreed-prices.ts';
+import { writtenAccounts, type WrittenAccount } from './written-accounts.ts';
 import { PERIODS } from '../../support/constants.ts';
-
-type Statement = AccountState['statements'][number];
 
 /** The messages with which a bridge fetches another bridge's unsettled entries. */
 const SETTLEMENT_QUERY = kindOf('DISCOVER', 12);
@@ -32,7 +35,7 @@ interface Entered {
 }
 
 /** Checks statements against the entries of both signers (R2-9). */
-export class SettlementCompletenessCheck extends WhiteBoxGuarantee {
+export class SettlementCompletenessCheck extends Guarantee {
   readonly name = 'settlements-whole';
   readonly promise =
     'two clusters settle exactly the entries that both recorded at the same price, once each, soon after the month ends and within three months';
@@ -73,7 +76,7 @@ export class SettlementCompletenessCheck extends WhiteBoxGuarantee {
     const untilWallUs = this.untilWallUs.get(questionOf(envelope));
     if (number > 0 || machine === undefined || machine.adversary !== null || untilWallUs === undefined)
       return;
-    const held = accountsAt(machine).find((one) => nameOf(one.account) === nameOf(account));
+    const held = writtenAccounts(machine).find((one) => nameOf(one.account) === nameOf(account));
     const inTime = new Set(
       [...(held?.batches.values() ?? [])].flatMap((batch) =>
         batch.flatMap(({ id, wallUs }) => (wallUs <= untilWallUs ? [id] : [])),
@@ -86,12 +89,13 @@ export class SettlementCompletenessCheck extends WhiteBoxGuarantee {
 
   override onTick(world: World): void {
     if (!isPaidFor(world)) return;
-    for (const machine of world.own) for (const held of accountsAt(machine)) this.read(world, machine, held);
     for (const machine of world.own)
-      for (const held of accountsAt(machine)) this.checkNew(world, machine, held);
+      for (const held of writtenAccounts(machine)) this.read(world, machine, held);
+    for (const machine of world.own)
+      for (const held of writtenAccounts(machine)) this.checkNew(world, machine, held);
   }
 
-  private read({ nowUs }: World, machine: Machine, { account, batches }: AccountState): void {
+  private read({ nowUs }: World, machine: Machine, { account, batches }: WrittenAccount): void {
     const { entries, read } = this.enteredBy(machine, nameOf(account));
     for (const [name, batch] of batches) {
       const known = read.get(name) ?? 0;
@@ -114,13 +118,13 @@ export class SettlementCompletenessCheck extends WhiteBoxGuarantee {
   }
 
   /** Checks the statements that the left signer has stored since the last tick. */
-  private checkNew(world: World, machine: Machine, held: AccountState): void {
+  private checkNew(world: World, machine: Machine, held: WrittenAccount): void {
     const account = nameOf(held.account);
     let settled = this.settled.get(account);
     if (settled === undefined) this.settled.set(account, (settled = new Map()));
     for (const statement of held.statements.slice(-PERIODS)) {
       if (settled.has(`${statement.number}`)) continue;
-      const items = (held.settled.get(statement.number) ?? []).flat();
+      const items = held.settled.get(statement.number) ?? [];
       if (items.length === statement.count) this.check(world, machine, held, statement, items, settled);
     }
   }
@@ -128,7 +132,7 @@ export class SettlementCompletenessCheck extends WhiteBoxGuarantee {
   private check(
     world: World,
     machine: Machine,
-    held: AccountState,
+    held: WrittenAccount,
     statement: Statement,
     items: readonly StatementItem[],
     settled: Map<string, number>,
@@ -231,7 +235,7 @@ function questionOf({ origin, originBoot, n }: Envelope): string {
   return `${origin} ${originBoot} ${n}`;
 }
 
-function nameOf({ left, right, currency }: Statement | AccountState['account']): string {
+function nameOf({ left, right, currency }: Account): string {
   return `${left} ${right} ${currency}`;
 }
 

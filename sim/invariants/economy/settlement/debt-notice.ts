@@ -1,20 +1,31 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { ANSWER, CROSS, REFUSED, type Cross, type Refused } from '../../../../core/schema/kinds.ts';
+import {
+  ANSWER,
+  CROSS,
+  NOTE_LIMITED,
+  REFUSED,
+  type Cross,
+  type Noted,
+  type Refused,
+} from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { hadNodeFault } from '../../support/exemptions.ts';
-import { WhiteBoxGuarantee } from '../../support/invariant.ts';
+import { Guarantee } from '../../support/invariant.ts';
 import { LONGEST_US } from '../support/accounts.ts';
-import { pricesOf, accountsAt } from './agreed-prices.ts';
+import { parameterRangesOf } from '../../support/node-conditions.ts';
+import { PerBoot } from '../../support/per-boot.ts';
+import { writtenBy } from '../../support/written-records.ts';
+import { pricesOf } from './agreed-prices.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import { LIFELINE } from '../../support/constants.ts';
 
 /** Checks that a bridge throttles a debtor cluster only after the notice period (R2-9). */
-export class DebtNoticeCheck extends WhiteBoxGuarantee {
+export class DebtNoticeCheck extends Guarantee {
   readonly name = 'debtors-warned';
   readonly promise =
     'a cluster is refused service for debts only after the payment and notice periods for priced service have passed; from then on only its lifelines are served';
-  readonly watches = { handled: [CROSS], sent: [ANSWER, CROSS, REFUSED] } as const;
+  readonly watches = { handled: [CROSS], sent: [ANSWER, CROSS, REFUSED], notes: [NOTE_LIMITED] } as const;
   /** When one cluster first served another at a price. */
   private readonly servedUs = new Map<string, number>();
   /** The time at which each lifeline request was forwarded to another cluster. */
@@ -22,21 +33,21 @@ export class DebtNoticeCheck extends WhiteBoxGuarantee {
 
   /** For each incoming request: true if the bridge was throttling the sender's cluster every time that it arrived. */
   private readonly limited = new Map<string, boolean>();
-  private readonly everLimited = new Set<string>();
+  /** By cluster: the bridge's count of settlement writes when it last announced a limit. Any later write may lift it. */
+  private readonly announced = new PerBoot(() => new Map<string, number | undefined>());
 
-  override onHandled({ machines }: World, envelope: Envelope): void {
-    const [asker, bridge] = [machines[envelope.from], machines[envelope.to]];
-    if (
-      bridge === undefined ||
-      bridge.node.features['settlement'] === null ||
-      asker.cluster === bridge.cluster
-    )
-      return;
-    const isLimited = isLimiting(bridge, asker);
+  override onNoted({ machines }: World, { from, body }: Envelope): void {
+    this.announced.of(machines[from]).set((body as Noted).model, writtenBy(machines[from])?.settlementWrites);
+  }
+
+  override onHandled(world: World, envelope: Envelope): void {
+    const [asker, bridge] = [world.machines[envelope.from], world.machines[envelope.to]];
+    const writes = bridge && writtenBy(bridge)?.settlementWrites;
+    if (!writes || asker.cluster === bridge.cluster) return;
+    const isLimited = this.announced.of(bridge).get(asker.spec.cluster) === writes && isFixed(world, bridge);
     const key = requestAt(envelope.to, envelope);
     const isRefusable = isLimited && (envelope.body as Cross).priority !== LIFELINE;
     this.limited.set(key, isRefusable && this.limited.get(key) !== false);
-    if (isLimited) this.everLimited.add(key);
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -62,14 +73,14 @@ export class DebtNoticeCheck extends WhiteBoxGuarantee {
       else this.lifelines.delete(keyOf(to, from, envelope));
     } else if (codeOf((body as Refused).detail) === 'unpaid-bills' && speaker.adversary === null) {
       this.check(world, speaker, other, this.lifelines.get(keyOf(from, to, envelope)));
-      if (!isLimiting(speaker, hearer) && !this.everLimited.has(requestAt(from, envelope)))
+      if (!this.announced.of(speaker).has(other))
         this.violate(world, `${speaker.spec.name} rejects a request of ${other}, which is not in arrears`);
     }
   }
 
-  private check(world: World, { spec, node }: Machine, other: string, lifelineUs = -Infinity): void {
+  private check(world: World, { spec }: Machine, other: string, lifelineUs = -Infinity): void {
     this.checked++;
-    const { debtDueUs, debtNoticeUs } = node.config.parameters;
+    const [{ debtDueUs, debtNoticeUs }] = parameterRangesOf(world);
     const sinceUs = this.servedUs.get(`${spec.cluster} ${other}`) ?? Infinity;
     const isClockOdd = world.machines.some(
       (one) => one.spec.types.includes('bridge') && hadNodeFault(world, one.spec.name, ['clock']),
@@ -90,9 +101,9 @@ function keyOf(bridge: number, bringer: number, { origin, originBoot, n, attempt
   return `${bridge} ${bringer} ${origin} ${originBoot} ${n} ${attempt}`;
 }
 
-function isLimiting(bridge: Machine, { node }: Machine): boolean {
-  const debtor = node.bridge?.agreements.own;
-  return accountsAt(bridge).some(
-    ({ account, isLimited }) => isLimited && (account.left === debtor || account.right === debtor),
-  );
+/** Returns true if neither a clock fault nor a change of the rules can lift a limit. */
+function isFixed(world: World, { spec }: Machine): boolean {
+  const [least, most] = parameterRangesOf(world);
+  const rules = ['debtDueUs', 'debtNoticeUs', 'debtToleratedPpm', 'billingMonthUs'] as const;
+  return rules.every((one) => least[one] === most[one]) && !hadNodeFault(world, spec.name, ['clock']);
 }

@@ -1,15 +1,15 @@
-import type { AccountState } from '../../../../core/economy/settlement/state.ts';
+import type { Statement } from '../../../../core/economy/ledger/settlement-documents.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { ANSWER, type Answer } from '../../../../core/schema/kinds.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { WhiteBoxGuarantee, mayLoseData } from '../../support/invariant.ts';
-import { pricesOf, accountsAt, hadByzantineBridge } from './agreed-prices.ts';
-
-type Statement = AccountState['statements'][number];
+import { Guarantee, mayLoseData } from '../../support/invariant.ts';
+import { worldPeerOf } from '../../support/node-conditions.ts';
+import { pricesOf, hadByzantineBridge } from './agreed-prices.ts';
+import { writtenAccounts, type WrittenAccount } from './written-accounts.ts';
 
 /** Checks that both clusters hold the same settlement statements, with justified amounts (R2-4, R2-9). */
-export class StatementAgreementCheck extends WhiteBoxGuarantee {
+export class StatementAgreementCheck extends Guarantee {
   readonly name = 'settlements-true';
   readonly promise =
     'two clusters never hold different statements for one period, and never settle more than the cost of the answers that crossed their border';
@@ -38,20 +38,30 @@ export class StatementAgreementCheck extends WhiteBoxGuarantee {
   override onTick(world: World): void {
     if (this.served.size === 0) return;
     for (const machine of world.own)
-      for (const held of accountsAt(machine)) {
-        const names = sidesOf(world, held);
+      for (const held of writtenAccounts(machine)) {
+        const names = sidesOf(world, machine, held);
         // Byzantine bridges can agree on anything.
         if (names !== null && !hadByzantineBridge(world, names)) this.check(world, machine, held, names);
       }
   }
 
-  private check(world: World, machine: Machine, held: AccountState, names: readonly [string, string]): void {
+  private check(
+    world: World,
+    machine: Machine,
+    held: WrittenAccount,
+    names: readonly [string, string],
+  ): void {
     const { statements, account } = held;
     const of = `${names.join(' ')} ${account.currency}`;
     const key = `${machine.index} ${machine.lives} ${of}`;
     const last = statements.at(-1);
     // A statement is not published until it is on disk.
-    if (last === undefined || held.writing > 0 || this.judged.get(key) === last.number) return;
+    if (
+      last === undefined ||
+      machine.platter.records.get(held.lastKey) === undefined ||
+      this.judged.get(key) === last.number
+    )
+      return;
     this.judged.set(key, last.number);
     this.checked++;
     const { name } = machine.spec;
@@ -87,10 +97,14 @@ function isSame(one: Statement, other: Statement): boolean {
   );
 }
 
-/** Returns the names of an account's left and right clusters, or null if either is unknown. */
-function sidesOf({ machines }: World, { account }: AccountState): readonly [string, string] | null {
-  const nameOf = (genesis: string): string | undefined =>
-    machines.find(({ node }) => node.bridge?.agreements.own === genesis)?.spec.cluster;
-  const [left, right] = [nameOf(account.left), nameOf(account.right)];
+/** Returns the clusters of the last statement's left and right signers, or null if there is no statement. */
+function sidesOf(
+  world: World,
+  machine: Machine,
+  { statements }: WrittenAccount,
+): readonly [string, string] | null {
+  const [left, right] = (statements.at(-1)?.signatures ?? []).map(
+    ({ bridge }) => world.machines[worldPeerOf(world, machine, bridge)]?.spec.cluster,
+  );
   return left === undefined || right === undefined ? null : [left, right];
 }

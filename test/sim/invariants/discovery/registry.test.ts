@@ -1,8 +1,10 @@
 import { expect } from 'chai';
 import { Envelope } from '../../../../core/kernel/envelope.ts';
-import { EVIDENCE, FOUND, MANIFEST, ROWS, type Announcement } from '../../../../core/schema/kinds.ts';
+import { recordOf } from '../../../../core/schema/disk-records.ts';
+import { EVIDENCE, FOUND, MANIFEST, NOTE_JOINED, NOTE_QUARANTINED, NOTED, ROWS, type Announcement } from '../../../../core/schema/kinds.ts';
 import { ManifestAuthenticityCheck } from '../../../../sim/invariants/discovery/manifest-authenticity.ts';
 import { EquivocationCheck } from '../../../../sim/invariants/discovery/equivocation.ts';
+import { DirectoryMergeCheck } from '../../../../sim/invariants/discovery/directory-merge.ts';
 import { FIND_UNMET } from '../../../../sim/checks/unmet.ts';
 import { tinyNode, tinyScenario } from '../../support/tiny-scenario.ts';
 import { FRANCE_COMPUTE, FRANCE_FRONT, createStage, type Stage } from '../stage.ts';
@@ -29,16 +31,17 @@ describe('registry invariants', () => {
       };
       invariant.onSent(world, sent(MANIFEST, node.self, FRANCE_FRONT, body));
     }
-    invariant.onTick(world);
-    expect([invariant.checked, invariant.violated]).to.deep.equal([4, 0]);
-    const { node } = world.machines[FRANCE_FRONT];
-    const [, forged] = facesOf(stage);
+    const [genuine, forged] = facesOf(stage);
+    const { region, compute } = genuine.manifest;
+    const list = (announced: Announcement, offered: string): number => {
+      const candidates = [{ peer: FRANCE_COMPUTE, region: offered, gpuMemoryBytes: compute!.gpuMemoryBytes }];
+      invariant.onSent(world, sent(ROWS, FRANCE_FRONT, FRANCE_FRONT, { rows: [{ announced }] }));
+      invariant.onSent(world, sent(FOUND, FRANCE_FRONT, FRANCE_FRONT, { candidates }));
+      return invariant.violated;
+    };
     invariant.onSent(world, sent(MANIFEST, FRANCE_FRONT, FRANCE_FRONT, forged));
-    node.index!.directory.put(node.pure, forged, 'hash', 0, 0);
-    invariant.onTick(world);
-    expect(invariant.breaches.map(({ what }) => what)).to.deep.equal([
-      'france/front lists a manifest that france/compute never announced',
-    ]);
+    expect([list(genuine, region), list(forged, region), list(genuine, 'asia')]).to.deep.equal([0, 1, 2]);
+    expect(invariant.breaches[0].what).to.equal('france/front lists a manifest that france/compute never announced');
   });
 
   const ways: [string, (faces: [Announcement, Announcement]) => [number, unknown]][] = [
@@ -53,6 +56,10 @@ describe('registry invariants', () => {
       const invariant = new EquivocationCheck(lineage);
       const faces = facesOf(stage);
       const [kind, body] = tell(faces);
+      Object.assign(world, { adversaries: [{}] });
+      world.machines[FRANCE_COMPUTE].adversary = {} as never;
+      for (const chosen of [FRANCE_FRONT, FRANCE_COMPUTE])
+        invariant.onNoted(world, sent(NOTED, FRANCE_FRONT, -1, { note: NOTE_JOINED, chosen }));
       const offer = (): number => {
         const found = { candidates: [{ peer: FRANCE_COMPUTE }], bridges: [FRANCE_FRONT] };
         invariant.onSent(world, sent(FOUND, FRANCE_FRONT, FRANCE_FRONT, found));
@@ -61,33 +68,42 @@ describe('registry invariants', () => {
       invariant.onHandled(world, sent(kind, FRANCE_FRONT, FRANCE_FRONT, body));
       expect(offer(), 'the node has not sent both manifests').to.equal(0);
       for (const face of faces) invariant.onSent(world, sent(MANIFEST, FRANCE_COMPUTE, FRANCE_FRONT, face));
+      invariant.onHandled(world, sent(MANIFEST, FRANCE_COMPUTE, FRANCE_FRONT, faces[0]));
+      expect(offer(), 'the index node has one manifest').to.equal(0);
       invariant.onHandled(world, sent(kind, FRANCE_FRONT, FRANCE_FRONT, body));
       expect(offer()).to.equal(1);
       expect(invariant.breaches[0].what).to.equal(
         'france/front offers france/compute, which it has seen equivocate',
       );
       world.machines[FRANCE_FRONT].lives++;
-      expect(offer(), 'a crash clears the evidence').to.equal(1);
+      expect(offer(), 'a crash clears unstored evidence').to.equal(1);
+      const key = `evidence/${world.identities.idOf(FRANCE_COMPUTE)}`;
+      const evidence = { first: faces[0], second: faces[1] };
+      world.machines[FRANCE_FRONT].platter.records.set(key, recordOf({ evidence }));
+      expect(offer(), 'the evidence is on disk').to.equal(2);
     });
   }
 
-  it('quarantine-holds detects a node that is not quarantined despite evidence', () => {
+  it('quarantine-holds detects the quarantine of an honest node', () => {
     const { world, lineage } = createStage();
     const invariant = new EquivocationCheck(lineage);
+    invariant.onNoted(world, sent(NOTED, FRANCE_FRONT, -1, { note: NOTE_QUARANTINED, chosen: FRANCE_COMPUTE }));
+    expect(invariant.breaches[0].what).to.match(/quarantines france\/compute, which has not equivocated/);
+  });
+
+  it('directories-joined detects a node that is not quarantined despite evidence', () => {
+    const { world, lineage } = createStage();
+    const invariant = new DirectoryMergeCheck(lineage);
     const index = world.machines[FRANCE_FRONT].node.index!;
     index.evidence.set(FRANCE_COMPUTE, {} as never);
     invariant.onTick(world);
-    expect(invariant.breaches[0].what).to.match(
-      /holds evidence against france\/compute, which has not equivocated/,
-    );
-    expect(invariant.breaches[1].what).to.match(/does not quarantine france\/compute despite proof/);
-    world.machines[FRANCE_COMPUTE].adversary = {} as never;
+    expect(invariant.breaches[0].what).to.match(/does not quarantine france\/compute despite proof/);
     index.directory.quarantine(
       world.machines[FRANCE_FRONT].node.pure,
       index.directory.slotOf(FRANCE_COMPUTE),
     );
     invariant.onTick(world);
-    expect([invariant.checked, invariant.violated]).to.deep.equal([2, 2]);
+    expect([invariant.checked, invariant.violated]).to.deep.equal([2, 1]);
   });
 
   it('manifests-authentic detects a manifest version that does not increase after a restart', () => {

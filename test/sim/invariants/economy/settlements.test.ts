@@ -3,7 +3,7 @@ import { SETTLEMENT_QUERY, SETTLEMENT_PAGE } from '../../../../core/economy/sett
 import type { StatementItem, Remittance } from '../../../../core/economy/ledger/settlement-documents.ts';
 import type { Settlement } from '../../../../core/economy/settlement/state.ts';
 import { Envelope } from '../../../../core/kernel/envelope.ts';
-import { ANSWER, CROSS, REFUSED } from '../../../../core/schema/kinds.ts';
+import { ANSWER, CROSS, NOTED, REFUSED } from '../../../../core/schema/kinds.ts';
 import { LIFELINE, PAID } from '../../../../core/schema/priority.ts';
 import { unsettledMonths, unsignedMonths } from '../../../../sim/checks/unmet-money.ts';
 import { accountsAt } from '../../../../sim/invariants/economy/settlement/agreed-prices.ts';
@@ -13,14 +13,14 @@ import { SettlementCompletenessCheck } from '../../../../sim/invariants/economy/
 import { DebtNoticeCheck } from '../../../../sim/invariants/economy/settlement/debt-notice.ts';
 import { RemittancesCheck } from '../../../../sim/invariants/economy/settlement/remittances.ts';
 import { StatementAgreementCheck } from '../../../../sim/invariants/economy/settlement/statement-agreement.ts';
+import { writtenAccounts } from '../../../../sim/invariants/economy/settlement/written-accounts.ts';
+import { writtenBy } from '../../../../sim/invariants/support/written-records.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import type { World } from '../../../../sim/world/world.ts';
 import { pricedClusters } from '../../support/priced-clusters.ts';
 import { said } from '../stage.ts';
 import { because } from '../../../../core/wording/reason.ts';
-
-type Held = Settlement['accounts'] extends Map<string, infer T> ? T : never;
 
 describe('settlement invariants', () => {
   let world: World;
@@ -41,26 +41,27 @@ describe('settlement invariants', () => {
       return invariant.violated;
     };
     const refusal = { detail: because('unpaid-bills') };
-    const [held] = accountsAt(bridgeOf('brazil'));
-    held!.isLimited = true;
+    invariant.onNoted(world, said(request!, { kind: NOTED, from: brazil, body: { model: 'france' } }));
     expect(say(REFUSED, brazil, refusal), 'nothing was served').to.equal(1);
     say(ANSWER, brazil, {});
     expect(say(REFUSED, brazil, refusal), 'payment is not due yet').to.equal(2);
-    const { node } = bridgeOf('brazil');
-    const { config } = node;
-    node.config = {
-      ...config,
-      parameters: { ...config.parameters, debtDueUs: 0, debtNoticeUs: 0 },
-    };
+    const { nowUs, scenario } = world;
+    world.nowUs += scenario.parameters.debtDueUs + scenario.parameters.debtNoticeUs;
     say(CROSS, france, { priority: PAID });
     expect(say(REFUSED, brazil, refusal), 'payment is overdue').to.equal(2);
     say(CROSS, france, { priority: LIFELINE });
     expect(say(REFUSED, brazil, refusal)).to.equal(3);
     expect(invariant.checked).to.equal(4);
-    held!.isLimited = false;
-    say(CROSS, france, { priority: PAID });
-    expect(say(REFUSED, brazil, refusal), 'this cluster is not limited').to.equal(4);
-    node.config = config;
+    const serve = (): number => {
+      invariant.onHandled(world, said(request!, { kind: CROSS, from: france, to: brazil, body: { priority: PAID } }));
+      return say(ANSWER, brazil, {});
+    };
+    expect(serve(), 'the limit is in force').to.equal(4);
+    writtenBy(bridgeOf('brazil'))!.settlementWrites++;
+    expect(serve(), 'a payment may have lifted the limit').to.equal(4);
+    say(REFUSED, france, refusal);
+    expect(invariant.breaches.at(-1)!.what).to.match(/of brazil, which is not in arrears$/);
+    world.nowUs = nowUs;
   });
 
   it('remittances-merged detects a bridge that lowers a total without a new revision', () => {
@@ -102,11 +103,12 @@ describe('settlement invariants', () => {
     const told = invariant.breaches.map(({ what }) => what);
     expect(told).to.have.length(4);
     for (const what of told) expect(what).to.match(/are settled for work by brazil that cost 0$/);
-    const state = world.machines[1]!.node.features['settlement'] as Settlement;
-    for (const held of state.accounts.values())
-      held.statements = held.statements.map((statement) => ({ ...statement, items: 'others' }));
+    const { statements } = writtenAccounts(world.machines[1]!)[0]!;
+    const [genuine] = statements;
+    statements[0] = { ...genuine!, items: 'others' };
     judged.clear();
     invariant.onTick(world);
+    statements[0] = genuine!;
     const contradictions = invariant.breaches.filter(({ what }) =>
       what.includes('hold different statements'),
     );
@@ -114,25 +116,23 @@ describe('settlement invariants', () => {
   });
 
   it('settlements-whole detects duplicate, mispriced and omitted items', () => {
-    const state = (place: number): Settlement =>
-      world.machines[place]!.node.features['settlement'] as Settlement;
     const bridges = world.machines.flatMap(({ spec }, i) => (spec.types.includes('bridge') ? [i] : []));
-    const heldBy = (place: number): Held => [...state(place).accounts.values()][0]!;
+    const heldBy = (place: number) => writtenAccounts(world.machines[place]!)[0]!;
     const { statements, account } = heldBy(bridges[0]!);
     const statement = statements.at(-1)!;
     const signer = bridges.find((i) => world.machines[i]!.peer === statement.signatures[0]!.bridge)!;
     const held = heldBy(signer);
-    const pages = held.settled.get(statement.number)!;
+    const pages = [held.settled.get(statement.number)!];
     const judge = (changed: StatementItem[][]): string[] => {
       const invariant = new SettlementCompletenessCheck(new Lineage());
-      held.statements = [];
+      Object.assign(held, { statements: [] });
       invariant.onTick({ ...world, nowUs: world.nowUs } as World);
       const asked = { account, number: 0, untilWallUs: statement.wallUs, after: '' };
       const ask = { kind: SETTLEMENT_QUERY, from: signer, to: signer, body: asked };
       const later = { ...world, nowUs: world.nowUs + 1e6 } as World;
       invariant.onSent(later, Object.assign(new Envelope(), ask));
-      held.statements = [{ ...statement, count: changed.flat().length }];
-      held.settled.set(statement.number, changed);
+      held.statements.push({ ...statement, count: changed.flat().length });
+      held.settled.set(statement.number, changed.flat());
       invariant.onTick(later);
       expect(invariant.checked).to.equal(1);
       return invariant.breaches.map(({ what }) => what);
@@ -143,8 +143,8 @@ describe('settlement invariants', () => {
     expect(judge([[first!, first!, ...others]]).join()).to.match(/is already in statement \d+$/);
     expect(judge([[{ ...first!, micros: 1 }, ...others]]).join()).to.match(/at a different price/);
     expect(judge([[...others, first!, { ...first!, id: 'x' }]]).join()).to.match(/did not record$/);
-    held.statements = statements;
-    held.settled.set(statement.number, pages);
+    Object.assign(held, { statements });
+    held.settled.set(statement.number, pages[0]!);
   });
 
   it('settlements-whole detects a bridge that reports items from after the end of the period', () => {

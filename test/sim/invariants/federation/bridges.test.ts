@@ -1,12 +1,14 @@
 import { expect } from 'chai';
-import { CROSS, RUN } from '../../../../core/schema/kinds.ts';
+import { CLUSTER_NEWS, CROSS, RUN, SESSION } from '../../../../core/schema/kinds.ts';
+import type { ClusterRecord } from '../../../../core/schema/border-documents.ts';
+import { BridgeSessionsCheck } from '../../../../sim/invariants/federation/bridge-sessions.ts';
+import { envelopeOf } from '../../../support/rig.ts';
 import { ExportedModelsCheck } from '../../../../sim/invariants/federation/exported-models.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
 import { SingleCrossingCheck } from '../../../../sim/invariants/federation/single-crossing.ts';
 import { ClusterRecordsCheck } from '../../../../sim/invariants/federation/cluster-records.ts';
 import type { ResolvedPeering } from '../../../../sim/scenario/resolved.ts';
 import { Peerings } from '../../../../sim/base/peerings.ts';
-import type { World } from '../../../../sim/world/world.ts';
 import { peeringOf } from '../../support/tiny-scenario.ts';
 import {
   FRANCE_COMPUTE,
@@ -87,70 +89,59 @@ describe('one-crossing', () => {
 });
 
 describe('records-authentic', () => {
-  const judge = (world: World): Invariant => {
-    const invariant = new ClusterRecordsCheck(createStage().lineage);
-    invariant.onTick!(world);
-    return invariant;
-  };
-  /** Returns the French bridge's directory entry for us-east. */
-  function heard(world: World) {
+  /** Has the French bridge pass on a changed record of us-east, and returns the violations. */
+  function passOn({ world, lineage }: Stage, change: (record: ClusterRecord) => object): string[] {
     const { entries } = world.machines[FRANCE_FRONT].node.bridge!.directory;
-    return [...entries.values()].find(({ record }) => record.genesis.cluster === 'us-east')!;
+    const { record } = [...entries.values()].find((one) => one.record.genesis.cluster === 'us-east')!;
+    const records = [{ record: { ...record, ...change(record) } }];
+    const invariant = new ClusterRecordsCheck(lineage);
+    invariant.onSent(world, envelopeOf(CLUSTER_NEWS, FRANCE_FRONT, US_FRONT, { records }));
+    return told(invariant);
   }
 
   it('accepts operator-signed records, including those of newly founded clusters', () => {
-    const { world } = createStage();
-    const own = heard(world);
-    const operators = [world.machines[US_COMPUTE].peer];
-    const genesis = { ...own.record.genesis, operators };
-    const founded = { ...own, record: { ...own.record, genesis, bridges: [] } };
-    world.machines[FRANCE_FRONT].node.bridge!.directory.entries.set('another', founded);
-    const invariant = judge(world);
-    expect(invariant.checked).to.be.greaterThan(3);
-    expect(told(invariant)).to.deep.equal([]);
+    const stage = createStage();
+    expect(passOn(stage, () => ({}))).to.deep.equal([]);
+    const found = ({ genesis }: ClusterRecord) => ({ genesis: { ...genesis, operators: [US_COMPUTE] }, region: 'asia' });
+    expect(passOn(stage, found)).to.deep.equal([]);
   });
 
   it('detects a record with a false bridge or the wrong region', () => {
-    const bridge = { peer: US_COMPUTE, region: 'americas/us-east', address: '' };
-    const changes = [
-      [{ bridges: [bridge] }, /wrongly lists us-east\/compute as a bridge of us-east/],
-      [{ region: 'eu/fr' }, /lists us-east with the wrong region/],
-    ] as const;
-    for (const [change, what] of changes) {
-      const { world } = createStage();
-      const entry = heard(world);
-      entry.record = { ...entry.record, ...change } as typeof entry.record;
-      expect(told(judge(world))[0]).to.match(what);
-    }
+    const stage = createStage();
+    const bridges = [{ peer: US_COMPUTE, region: 'americas/us-east', address: '' }];
+    expect(passOn(stage, () => ({ bridges }))[0]).to.match(/wrongly lists us-east\/compute as a bridge of us-east/);
+    expect(passOn(stage, () => ({ region: 'eu/fr' }))[0]).to.match(/lists us-east with the wrong region/);
   });
 
-  it('detects a missing session between bridges of peered clusters', () => {
+  it('detects a missing session between bridges of peered clusters, as does borders-told', () => {
     const { world, lineage } = createStage();
-    const invariant = new ClusterRecordsCheck(lineage);
-    const { bridge } = world.machines[FRANCE_FRONT].node;
+    const [invariant, internal] = [new ClusterRecordsCheck(lineage), new BridgeSessionsCheck(lineage)];
     const pass = (): string[] => {
-      for (let i = 0; i < 5; i++) {
+      for (let i = 0; i < 2; i++) {
         world.nowUs += 1_000_000;
-        invariant.onTick(world);
+        internal.onTick(world);
       }
-      return told(invariant);
+      invariant.onHandled(world, envelopeOf(SESSION, US_FRONT, FRANCE_FRONT, {}));
+      return [...told(invariant), ...told(internal)];
     };
+    invariant.onSent(world, envelopeOf(SESSION, FRANCE_FRONT, US_FRONT, {}));
     expect(pass()).to.deep.equal([]);
-    bridge!.sessions.sessions = [];
-    expect(pass()[0]).to.equal(
-      'france/front has no session with us-east/front although their clusters are peered',
-    );
+    world.machines[FRANCE_FRONT].node.bridge!.sessions.sessions = [];
+    world.nowUs += 10_000_000;
+    const what = 'france/front has no session with us-east/front although their clusters are peered';
+    expect(pass()).to.deep.equal([what, what]);
   });
 
   it('detects a session with a non-bridge node or without a peering', () => {
-    const { world } = createStage();
-    const [session] = world.machines[FRANCE_FRONT].node.bridge!.sessions.sessions;
-    session.peer = US_COMPUTE;
-    expect(told(judge(world))[0]).to.equal(
-      'france/front has an invalid session with us-east/compute for us-east',
-    );
-    const other = createStage().world;
-    Object.assign(other, { peerings: new Peerings({ ...other.scenario, peerings: [] }) });
-    expect(judge(other).violated, 'from both sides').to.equal(2);
+    const { world, lineage } = createStage();
+    const invariant = new ClusterRecordsCheck(lineage);
+    const beat = (to: number): number => {
+      invariant.onSent(world, envelopeOf(SESSION, FRANCE_FRONT, to, {}));
+      return invariant.violated;
+    };
+    expect([beat(US_FRONT), beat(US_COMPUTE)]).to.deep.equal([0, 1]);
+    expect(told(invariant)[0]).to.equal('france/front has an invalid session with us-east/compute');
+    Object.assign(world, { peerings: new Peerings({ ...world.scenario, peerings: [] }) });
+    expect(beat(US_FRONT)).to.equal(2);
   });
 });

@@ -27,7 +27,7 @@ describe('an appointed council in a scenario', () => {
     expect(violations).to.deep.equal([0, 1, 1]);
   }).timeout(30_000);
 
-  it('decisions-act accepts a clock that is set back while a cluster joins the council', () => {
+  it('decisions-applied accepts a clock that is set back while a cluster joins the council', () => {
     expect(runSeed(load(TEXT), 15).failure).to.equal(null);
   }).timeout(30_000);
 

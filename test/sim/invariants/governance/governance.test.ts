@@ -4,7 +4,7 @@ import { beginHeight } from '../../../../core/governance/consensus/consensus.ts'
 import type { Decision, GovernanceDocument, Vote } from '../../../../core/governance/documents/documents.ts';
 import type { Governance } from '../../../../core/governance/state.ts';
 import { GOVERNANCE_SYNC, GOVERNANCE_GOSSIP } from '../../../../core/governance/gossip.ts';
-import { STORE } from '../../../../core/schema/kinds.ts';
+import { NOTED, STORE } from '../../../../core/schema/kinds.ts';
 import type { Seat } from '../../../../core/governance/rules/rules.ts';
 import { NEVER_US, SECOND_US } from '../../../../core/kernel/time.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
@@ -15,6 +15,11 @@ import { CouncilSeatsCheck } from '../../../../sim/invariants/governance/council
 import { ValidatorLivenessCheck } from '../../../../sim/invariants/governance/validator-liveness.ts';
 import { ValidatorSafetyCheck } from '../../../../sim/invariants/governance/validator-safety.ts';
 import { BallotCountCheck } from '../../../../sim/invariants/governance/ballot-count.ts';
+import { AppliedSettingsCheck } from '../../../../sim/invariants/governance/applied-settings.ts';
+import type { DecisionReader } from '../../../../sim/people/governance/decision-reader.ts';
+import { Voters } from '../../../../sim/people/governance/voters.ts';
+import { because } from '../../../../core/wording/reason.ts';
+import { envelopeOf } from '../../../support/rig.ts';
 import { EffectiveSettingsCheck } from '../../../../sim/invariants/governance/effective-settings.ts';
 import { decisionsOf } from '../../../../sim/invariants/governance/decision-logs.ts';
 import { ProtocolUpgradeCheck } from '../../../../sim/invariants/governance/protocol-upgrade.ts';
@@ -32,20 +37,29 @@ function setDecided(): { readonly world: World; readonly held: readonly Governan
   return { world, held: world.machines.map((machine) => decisionsOf(machine)!) };
 }
 
+/** Returns the first operator's copy of the log. */
+function readerOf({ populations }: World): DecisionReader {
+  return populations.find((one) => one instanceof Voters)!.list[0]!.read;
+}
+
 describe('governance invariants', () => {
   describe('in a shared world', () => {
     let decided: ReturnType<typeof setDecided>;
     before(() => (decided = setDecided()));
 
     it('rules-followed detects an electorate, rules or dates that do not follow from the chain', () => {
-      const { archive } = decided.held[0]!;
+      const [{ archive }, read] = [decided.held[0]!, readerOf(decided.world)];
       const { chain } = archive;
       const look = (changes: Partial<typeof chain>): string => {
-        archive.chain = { ...chain, ...changes };
-        const invariant = new CharterRulesCheck(new Lineage());
-        invariant.onTick(decided.world);
-        archive.chain = chain;
-        return invariant.breaches.map(({ what }) => what).join();
+        archive.chain = read.chain = { ...chain, ...changes };
+        const [shown, held] = [CharterRulesCheck, AppliedSettingsCheck].map((Check) => {
+          const invariant = new Check(new Lineage());
+          invariant.onTick(decided.world);
+          return invariant.breaches.map(({ what }) => what.replace(/^[^,]+/, '')).join();
+        });
+        archive.chain = read.chain = chain;
+        expect(held, 'decisions-applied').to.equal(shown);
+        return shown!;
       };
       expect(look({})).to.equal('');
       expect(look({ electorate: chain.electorate.slice(1) })).to.include('has an electorate of 3');
@@ -304,7 +318,7 @@ describe('governance invariants', () => {
     const ballots = operators.map((operator, i) => ({
       ...{ proposal: '', operator, signature: '', choice: i === 3 ? [0, 3] : [i] },
     }));
-    archive.decisions[0] = {
+    writtenBy(world.machines[0]!)!.logs.get('cluster')!.decisions[0] = {
       votes,
       entry: { ...entry, proposal: { ...entry.proposal!, changes }, ballots, polls: [] },
     };
@@ -314,7 +328,7 @@ describe('governance invariants', () => {
         ...{ decision: '', height: 1, fromWallUs, untilWallUs: NEVER_US, votesFromWallUs: 0 },
         change: { ...changes[place]!, what: 13, name: `eu.${i + 1}@1` },
       }));
-      for (const { archive: one } of held) one.chain = { ...archive.chain, effects };
+      readerOf(world).chain = { ...archive.chain, effects };
       const invariant = new CouncilSeatsCheck(new Lineage());
       invariant.onTick(world);
       return invariant.breaches.map(({ what }) => what.replace('region eu ', ''));
@@ -326,9 +340,27 @@ describe('governance invariants', () => {
     expect(look(0, 1, 2)).to.deep.equal(['fills a seat with the wrong term']);
   });
 
-  it('decisions-act detects a node whose settings differ from the decided values', () => {
+  it('decisions-act detects a node that reports no change or another value than the decided one', () => {
     const { world } = setDecided();
-    const invariant = new EffectiveSettingsCheck(new Lineage());
+    const [{ name, value }] = world.writtenDecisions.effectsOf(world.machines[0]!, world.scopes[0]);
+    const look = (reported: number | null): string[] => {
+      const invariant = new EffectiveSettingsCheck(new Lineage());
+      const why = because('setting-changed', because('instead-of', `${reported}`, '0'), '');
+      for (const { peer } of reported === null ? [] : world.machines)
+        invariant.onNoted(world, envelopeOf(NOTED, peer, -1, { model: name, why }));
+      invariant.onTick(world);
+      world.nowUs += 3_000_000;
+      invariant.onTick(world);
+      return invariant.breaches.map(({ what }) => what);
+    };
+    expect(look(value)).to.deep.equal([]);
+    expect(look(9)[0]).to.include(`reports ${name} = 9, but ${value} is in force`);
+    expect(look(null)[0]).to.include(`but ${value} is in force`);
+  });
+
+  it('decisions-applied detects a node whose settings differ from the decided values', () => {
+    const { world } = setDecided();
+    const invariant = new AppliedSettingsCheck(new Lineage());
     const look = (): number => {
       invariant.onTick(world);
       world.nowUs += 3_000_000;
@@ -344,9 +376,9 @@ describe('governance invariants', () => {
     expect(invariant.breaches.at(-1)!.what).to.include('outdated admission rule of 4 of 4 operators');
   });
 
-  it('decisions-act detects a node that ignores a setting from its operator', () => {
+  it('decisions-applied detects a node that ignores a setting from its operator', () => {
     const { world } = setDecided();
-    const invariant = new EffectiveSettingsCheck(new Lineage());
+    const invariant = new AppliedSettingsCheck(new Lineage());
     const { node } = world.machines[1]!;
     const look = (value: number): string[] => {
       node.features = { ...node.features, settings: { changed: [{ name: 'gossipNodes', value }] } };

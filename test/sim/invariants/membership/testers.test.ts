@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { recordOf } from '../../../../core/schema/disk-records.ts';
 import { majorityOf } from '../../../../core/economy/api-keys/hosts.ts';
 import { apiKeysIn } from '../../../../core/economy/api-keys/key-status.ts';
 import { EMPTY_REGION, testNodesOf } from '../../../../core/membership/testers.ts';
@@ -96,6 +97,8 @@ describe('conformance testers', function () {
     const peer = testersOf(world).testNodes[0]!;
     membership!.table.add(pure.rank(peer), { ...membership!.table.saidAt(0), peer });
     world.run(22 * SECOND_US);
+    const known = [{ peer, address: '' }];
+    world.machines[0]!.platter.records.set('membership', recordOf({ membership: { incarnation: 0, known } }));
     const check = new TesterIsolationCheck(new Lineage());
     check.onTick(world);
     const found = check.breaches.map(({ what }) => what).join('\n');

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { because } from '../../../../core/wording/reason.ts';
 import { affiliationOf, type Joining } from '../../../../core/membership/affiliation.ts';
 import {
   APPROVE,
@@ -181,18 +182,15 @@ describe('invariants for operator orders', () => {
     };
     expect([signBy(1, 2), signBy(1, 1)]).to.deep.equal([0, 1]);
     const turnAway = (): string[] => {
-      send(REFUSED, { code: 9 });
+      send(REFUSED, { code: 9, detail: because('members-only') });
       return told(invariant).filter((what) => what.includes('before it has received a member list'));
     };
-    expect(turnAway(), 'the peer is in the member table').to.have.length(0);
-    world.machines[FRANCE_FRONT].node.membership!.table.find = () => -1;
     expect(turnAway()).to.have.length(1);
     invariant.onHandled(world, envelopeOf(MEMBERS, FRANCE_COMPUTE, FRANCE_FRONT, {}));
     expect(turnAway()).to.have.length(1);
     const { node } = world.machines[FRANCE_FRONT];
-    node.membership = null;
     const before = send(REFUSED, { code: 9 });
-    node.config = { ...node.config, certificate: { ...node.config.certificate!, untilWallUs: 0 } };
+    Object.assign(node, { given: { ...node.given, certificate: { untilWallUs: 0 } } });
     expect(send(REFUSED, { code: 9 })).to.equal(before + 1);
     expect(told(invariant).at(-1)).to.match(/has an expired admission but rejects/);
   });
