@@ -69,6 +69,9 @@ function findFault(
   const isSkipped = ({ peer }: Bounds): boolean =>
     (searcher.targets.get(peer)?.ejections ?? 0) > 0 || (tried.length > 1 && isGone(world, router, peer));
   if (chosen === undefined || all.some(isSkipped)) return null;
+  // A small table may have made room for the chosen node, and forgotten the round trips that the choice was based on.
+  const isNew = searcher.targets.get(asked!)?.rttUs === 0;
+  if (isNew && router.node.config.parameters.maxTargets < world.machines.length) return null;
   const others = all.filter((one) => one !== chosen);
   const isNoSlower = ({ mostUs }: Bounds): boolean => mostUs + 1 < chosen.leastUs;
   const last =
