@@ -2,7 +2,7 @@ import { SECOND_US } from '../../core/kernel/time.ts';
 import type { ResolvedCluster, ResolvedScenario, ResolvedSwarm } from '../scenario/resolved.ts';
 import { randomStream } from './base/random-streams.ts';
 import { drawMoment, drawOne, drawUs, type Sampler } from './base/sampling.ts';
-import { withProposals } from './governance/authority.ts';
+import { withOperatorRemoved } from './governance/authority.ts';
 import { mergePlots, type ClusterChange, type Plot } from './membership/variants.ts';
 import { uses, type Profile } from './profiles.ts';
 import type { Storm } from './storm.ts';
@@ -35,18 +35,7 @@ export function withBoards(
     plot = mergePlots(plot, { variant: { clusters: { [name]: drawRenewals(cluster, chance) } } });
     if (!(name in deciding) || (operators?.count ?? 1) < 2 || chance.draw(1) === 0) continue;
     const atUs = Math.max(deciding[name].fromUs + SECOND_US, drawMoment(chance));
-    const change = {
-      what: 'remove-operator',
-      name: '',
-      value: null,
-      operator: 1 + chance.draw(operators!.count - 1),
-    } as const;
-    const wantedBy = Array.from({ length: operators!.count }, (_, i) => i + 1);
-    deciding[name] = withProposals(
-      deciding[name],
-      [{ atUs, name: 'signer-removed', change, wantedBy }],
-      untilUs,
-    );
+    deciding[name] = withOperatorRemoved(deciding[name], operators!.count, atUs, untilUs, chance.draw);
     if (atUs < untilUs) plot = mergePlots(plot, drawMissedPeering(scenario, name, atUs, chance));
   }
   return {

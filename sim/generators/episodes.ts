@@ -19,6 +19,7 @@ import { drawHostFailures } from './pods/host-failures.ts';
 import { drawFullDisks } from './economy/billing.ts';
 import { drawSettlementFaults } from './economy/settlement-faults.ts';
 import { drawTrade } from './economy/trade.ts';
+import { drawUnacknowledgedWrites } from './economy/unacknowledged-writes.ts';
 import { drawGatewayReplacement } from './economy/replacements.ts';
 import type { ResolvedOrder, ResolvedScenario, ResolvedSwarm } from '../scenario/resolved.ts';
 import { drawPodAbsences } from './pods/long-absences.ts';
@@ -72,6 +73,7 @@ export function addBillingEpisodes(
   const keys = drawApiKeys(scenario, window, seed);
   if (schedule.add({ orders: keys.orders })) schedule.add({ faults: keys.faults });
   schedule.add(drawGatewayReplacement(scenario, window, seed));
+  schedule.add({ faults: drawUnacknowledgedWrites(scenario, window, seed) });
   const vouchers = drawVouchers(scenario, window, seed);
   if (schedule.add({ orders: vouchers.orders })) schedule.add({ faults: vouchers.faults });
   return { ...trade, ...crowd };

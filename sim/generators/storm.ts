@@ -45,6 +45,8 @@ import {
   drawProfileHabits,
   addShortQueues,
 } from './episodes.ts';
+import { withOutdatedTicket } from './membership/outdated-tickets.ts';
+import { drawBacklog } from './workload/backlogs.ts';
 import { drawLongRequests } from './workload/long-requests.ts';
 import { drawStreamFaults } from './workload/stream-faults.ts';
 
@@ -178,6 +180,8 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
       )
     : (scripted ?? []);
   const isStrained = !isQuiet && uses(profile, 'requests');
+  const mayQueue = !isQuiet && !profile.isLong && uses(profile, 'requests', 'models');
+  const backlog = mayQueue ? drawBacklog(varied, window, seed, schedule) : {};
   const storm: Storm = {
     faults: [],
     orders: [],
@@ -191,6 +195,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
     morePods,
     ...drawProfileHabits(withExtraPods(scenario, morePods), draft),
     ...longRequests,
+    ...backlog,
     ...voting,
     ...money,
     parameters: {
@@ -208,7 +213,9 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
   if (isStrained && (hasStreams || (feature !== null && storm.streaming !== undefined)))
     schedule.add({ faults: drawStreamFaults(varied, window, seed) });
   const boarded = withBoards(voters, window, profile, storm);
-  const whole = uses(profile, 'membership', 'governance') ? withAudits(voters, window, boarded) : boarded;
+  const whole = uses(profile, 'membership', 'governance')
+    ? withAudits(voters, window, withOutdatedTicket(voters, window, boarded))
+    : boarded;
   schedule.add(whole);
   return {
     ...whole,

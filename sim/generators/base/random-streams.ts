@@ -79,6 +79,9 @@ export const STREAM_KEYS = {
   replacements: 981,
   jointDepartures: 982,
   shortQueues: 983,
+  backlogs: 991,
+  outdatedTickets: 992,
+  unacknowledgedWrites: 993,
 } as const;
 
 /** Returns a generator's random stream for a seed. Each call of the stream returns a whole number from 0 to `most`. */

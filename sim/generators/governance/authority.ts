@@ -66,6 +66,24 @@ function drawApprovals(
   });
 }
 
+/** Adds a proposal, which all operators favour, to remove a random one of them. */
+export function withOperatorRemoved(
+  governance: ResolvedGovernance,
+  operators: number,
+  atUs: number,
+  untilUs: number,
+  draw: Dice,
+): ResolvedGovernance {
+  const change = {
+    what: 'remove-operator',
+    name: '',
+    value: null,
+    operator: 1 + draw(operators - 1),
+  } as const;
+  const wantedBy = Array.from({ length: operators }, (_, i) => i + 1);
+  return withProposals(governance, [{ atUs, name: 'signer-removed', change, wantedBy }], untilUs);
+}
+
 /** Adds a proposal by the first operator for each change that is due before `untilUs` and that some track decides. */
 export function withProposals(
   governance: ResolvedGovernance,

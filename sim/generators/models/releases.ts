@@ -179,6 +179,12 @@ function drawFault({ nodes, followers, draw }: Stage, releasedUs: number): Resol
       const bridges = namesOf(own.filter(({ types }) => types.includes('bridge')));
       return bridges.length === 0 ? [] : [{ kind: 'restart', atUs: soonUs, nodes: bridges }];
     }
+    case 9:
+      // The node's first chunks rot during the download, and it restarts after it has switched to the version.
+      return [
+        { kind: 'bitRot', atUs: releasedUs + draw(SECOND_US), nodes: [name] },
+        { kind: 'restart', atUs: awhile.untilUs, nodes: [name] },
+      ];
     default:
       return [];
   }

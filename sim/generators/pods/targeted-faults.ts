@@ -119,6 +119,39 @@ function holdRequests(only: readonly string[]): TargetedFaultGenerator {
   });
 }
 
+/** A gateway leaves while its pod requests are held, so that their owners' retries reach a node that is no longer a member. */
+function leaveWithOpenRequests({ cluster, gateway, atUs, untilUs }: FaultWindow): Partial<TargetedFaults> {
+  const links = { from: [gateway], to: [cluster], bothWays: false };
+  return {
+    faults: [{ kind: 'hold', atUs, untilUs, ...links, only: ['REQUEST/pod-write', 'REQUEST/pod-read'] }],
+    orders: [
+      { kind: 'leave', atUs: atUs + SHORTEST_US / 2, nodes: [gateway] },
+      { kind: 'join', atUs: untilUs, nodes: [gateway] },
+    ],
+  };
+}
+
+/** Drops the pods' keys and one host's replies, so that a write is retried at a host that has its replica but not its key. */
+function withholdKeys({ cluster, nodes, atUs, untilUs }: FaultWindow): Partial<TargetedFaults> {
+  const links = { atUs, untilUs, to: [cluster], bothWays: false };
+  return {
+    faults: [
+      { kind: 'cut', ...links, from: [cluster], only: ['REPLICATE/pod-key'] },
+      { kind: 'cut', ...links, from: [nodes[0]], only: ['RESPONSE/pod-written', 'RESPONSE/working'] },
+    ],
+  };
+}
+
+/** Pauses agent hosts during slow steps, so that a step's timeout and its reply are due together. */
+function pauseHosts({ nodes, atUs, untilUs }: FaultWindow): Partial<TargetedFaults> {
+  return {
+    faults: [
+      { kind: 'slowAccelerator', atUs, untilUs, nodes: [...nodes], toPpm: 50_000 },
+      { kind: 'pause', atUs: Math.floor((atUs + untilUs) / 2), untilUs, nodes: [...nodes] },
+    ],
+  };
+}
+
 /** Owners query and then stop their agents while checkpoint writes are stalled. */
 function stallCheckpoints({ cluster, nodes, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   const soonUs = (): number => atUs + SHORTEST_US / 2 + draw(untilUs - atUs - SHORTEST_US / 2);
@@ -168,12 +201,15 @@ const POD_FAULTS: readonly TargetedFaultGenerator[] = [
   fillDisk,
   holdUpDeletions,
   rotDisk,
+  leaveWithOpenRequests,
+  withholdKeys,
   holdRequests(['REQUEST/pod-write', 'REQUEST/pod-read', 'REQUEST/pod-consent']),
 ];
 const AGENT_FAULTS: readonly TargetedFaultGenerator[] = [
   stallCheckpoints,
   refuseCheckpoints,
   restartHosts,
+  pauseHosts,
   garbleAgents,
   holdRequests(['REQUEST/agent']),
 ];

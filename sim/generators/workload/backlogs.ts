@@ -1,0 +1,53 @@
+import { MS_US, SECOND_US } from '../../../core/kernel/time.ts';
+import { VERIFIED } from '../../../core/trust/attestation.ts';
+import type { ResolvedScenario, ResolvedSwarm } from '../../scenario/resolved.ts';
+import type { BoundedSchedule, Episode } from '../base/bounds.ts';
+import { randomStream } from '../base/random-streams.ts';
+import { drawMoment, drawOne, drawUs } from '../base/sampling.ts';
+import type { Storm } from '../storm.ts';
+
+const DEADLINE_US = 8 * SECOND_US;
+const LASTS_US = 15 * SECOND_US;
+/** Each group of users gets a higher request rate, so many groups would make the run slow. */
+const MAX_GROUPS = 3;
+
+/**
+ * In a sixth of the seeds, a cluster's accelerators suddenly slow down, so that jobs queue up. While they wait, one node
+ * pauses until their deadlines have passed, is demoted, or loses its model. Returns the load and the queues that this needs.
+ */
+export function drawBacklog(
+  { nodes, workloads }: ResolvedScenario,
+  { fromUs, untilUs }: ResolvedSwarm,
+  seed: number,
+  schedule: BoundedSchedule,
+): Partial<Storm> {
+  const chance = { fromUs, untilUs, draw: randomStream(seed, 'backlogs') };
+  if (workloads.length === 0 || workloads.length > MAX_GROUPS || chance.draw(5) > 0) return {};
+  const { cluster } = drawOne(chance, workloads);
+  const own = nodes.filter((one) => one.cluster === cluster && one.compute !== null);
+  const atUs = drawMoment(chance);
+  const endUs = atUs + LASTS_US;
+  if (own.length === 0 || endUs > untilUs) return {};
+  const { name, wantedModels = [] } = drawOne(chance, own);
+  const hit = { atUs: atUs + drawUs(chance, 2, 4), nodes: [name] };
+  const back = { ...hit, atUs: endUs };
+  const { faults = [], orders = [] } = drawOne<Episode>(chance, [
+    { faults: [{ kind: 'pause', ...hit, untilUs: hit.atUs + DEADLINE_US }] },
+    {
+      orders: [
+        { kind: 'demote', ...hit, level: 1 },
+        { kind: 'demote', ...back, level: VERIFIED },
+      ],
+    },
+    ...wantedModels.map((model): Episode => ({
+      orders: [
+        { kind: 'remove', ...hit, model },
+        { kind: 'pull', ...back, model },
+      ],
+    })),
+  ]);
+  const slow = { atUs, untilUs: endUs, nodes: own.map((one) => one.name), toPpm: 20_000 };
+  if (!schedule.add({ faults: [{ kind: 'slowAccelerator', ...slow }, ...faults], orders })) return {};
+  const meanGapUs = Math.min(400 * MS_US, ...workloads.map((one) => one.meanGapUs));
+  return { room: { slots: 1, queueLimit: 4 }, askHabits: { meanGapUs, deadlineUs: DEADLINE_US } };
+}
