@@ -40,6 +40,8 @@ export class AdmissionProtocolCheck extends InternalCheck {
   private readonly tickets = new Map<string, Ticket>();
   /** The last ticket that each applicant showed to its operator. */
   private readonly shown = new Map<Peer, string>();
+  /** The address in the last application, by sponsor and applicant. */
+  private readonly addresses = new Map<string, string>();
   private approved: { readonly event: number; readonly by: Peer; readonly ticket: string } | null = null;
   /** For each node: when its own admission ends, and since when it has known that. */
   private readonly terms: { readonly untilWallUs: number; readonly sinceUs: number }[] = [];
@@ -59,11 +61,18 @@ export class AdmissionProtocolCheck extends InternalCheck {
     }
     if (kind === kinds.JOIN) this.hearApplication(world, from, to, body as Join);
     // A changed application gets a new ticket. An order to leave drops all tickets, even if it is reversed at once.
-    const isAnew =
-      kind === kinds.JOIN && (body as Join).application !== null && (body as Join).certificate !== null;
+    const isAnew = kind === kinds.JOIN && this.noteApplication(from, to, body as Join);
     for (const [ticket, { sponsor, subject }] of this.tickets)
       if (sponsor === to && (kind === kinds.LEAVE || (isAnew && subject === from)))
         this.tickets.delete(ticket);
+  }
+
+  /** Returns true if an application brings a certificate, or another address than the applicant's last one. */
+  private noteApplication(from: Peer, to: Peer, { application, certificate }: Join): boolean {
+    if (application === null) return false;
+    const before = this.addresses.get(`${to} ${from}`);
+    this.addresses.set(`${to} ${from}`, application.address);
+    return certificate !== null || before !== application.address;
   }
 
   private countSignature(world: World, operator: Peer, sponsor: Peer, name: string): void {

@@ -5,6 +5,7 @@ import {
   APPROVE,
   CROSS,
   EXPORTS,
+  JOIN,
   JOINED,
   LEAVE,
   MEMBERS,
@@ -60,6 +61,33 @@ describe('invariants for operator orders', () => {
     expect(invariant.violated).to.equal(1);
     ask(12, WORKING);
     expect(told(invariant)[1]).to.match(/serves a public request 2000000 µs before its rate limit allows/);
+  });
+
+  it('admissions-told expects a ticket to be kept only while the applicant keeps its address', () => {
+    const violationsAfter = (address: string): number => {
+      const { world, lineage } = createStage({});
+      const invariant = new AdmissionProtocolCheck(lineage);
+      const sponsor = world.machines[FRANCE_FRONT];
+      const operator = world.operators.operatorOf(sponsor);
+      const apply = (from: string): void =>
+        invariant.onHandled(
+          world,
+          envelopeOf(JOIN, FRANCE_COMPUTE, FRANCE_FRONT, {
+            application: { address: from },
+            certificate: null,
+          }),
+        );
+      const untilWallUs = world.stepper.clockOf(sponsor).wallUs + sponsor.node.config.parameters.admissionUs;
+      const body = { ticket: 't', sponsor: FRANCE_FRONT, terms: { subject: FRANCE_COMPUTE, untilWallUs } };
+      apply('first');
+      invariant.onSent(world, envelopeOf(PENDING, FRANCE_FRONT, FRANCE_COMPUTE, body));
+      apply(address);
+      world.events++;
+      invariant.onHandled(world, envelopeOf(APPROVE, operator, FRANCE_FRONT, { ticket: 't', signature: '' }));
+      invariant.onSent(world, envelopeOf(REFUSED, FRANCE_FRONT, operator, { code: 9 }));
+      return invariant.violated;
+    };
+    expect(['first', 'second'].map(violationsAfter)).to.deep.equal([1, 0]);
   });
 
   it('admissions-told detects a forgotten ticket and a member expired despite renewal', () => {
