@@ -285,17 +285,19 @@ export function underStorm(
         ),
       )
     : scenario.nodes;
-  const clusters = withBilling(scenario.clusters, economies);
+  const bodies =
+    deciding === undefined ? { clusters: scenario.clusters } : withVotingBodies(scenario, deciding);
   const applied = {
     ...scenario,
-    clusters,
+    ...bodies,
+    // Billing comes second, because a cluster that votes only in this seed must also propose its tariffs.
+    clusters: withBilling(bodies.clusters, economies),
     ...others,
     nodes,
     ...(reviewedModel === undefined ? {} : { models: [...scenario.models, reviewedModel] }),
     ...(duplicatePpm === undefined ? {} : { network: { ...scenario.network, duplicatePpm } }),
     ...(trade === undefined ? {} : { peerings: withTrade(scenario.peerings, trade) }),
     workloads: scenario.workloads.map((group) => (isTraced(group) ? group : { ...group, ...asking })),
-    ...(deciding === undefined ? {} : withVotingBodies({ ...scenario, clusters }, deciding)),
     ...(podHabits === undefined ? {} : { pods: scenario.pods!.map((group) => ({ ...group, ...podHabits })) }),
     ...(agentHabits === undefined
       ? {}

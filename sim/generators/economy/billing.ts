@@ -189,7 +189,7 @@ function drawEconomy(
     if (fromUs >= untilUs) break;
     tariffs.push({
       ...drawChange(last, draw),
-      name: `storm-${i}`,
+      name: `storm-tariff-${i}`,
       fromUs,
       announcedUs: fromUs - noticeUs - TARIFF_PROPAGATION_US,
     });
@@ -297,6 +297,7 @@ function withTariffs(governance: ResolvedGovernance, { tariffs }: ResolvedEconom
   }));
   return {
     ...governance,
-    proposals: [...known, ...added].sort((left, right) => left.atUs - right.atUs),
+    // At equal times, a scenario file has its own proposals before the automatic one to follow a council.
+    proposals: [...added, ...known].sort((left, right) => left.atUs - right.atUs),
   };
 }

@@ -85,11 +85,16 @@ export function withCatalogue(scenario: ResolvedScenario, catalogue?: Catalogue)
     const { compute, stockedModels = [], wantedModels, publishedModels } = node;
     const modelDiskBytes = disks[groupOf(node)];
     const fitting = models.filter((one) => one.requiredMemoryBytes <= (compute?.gpuMemoryBytes ?? 0));
+    // A node starts with the twin only if both models fit. Otherwise it downloads the twin.
+    const hasRoom = 2 * model.requiredMemoryBytes <= (compute?.gpuMemoryBytes ?? 0);
     return Object.assign(
       {},
       node,
       compute && { compute: { ...compute, supportedModels: fitting.map(({ name }) => name) } },
-      wantedModels && { stockedModels: withTwin(stockedModels), wantedModels: withTwin(wantedModels) },
+      wantedModels && {
+        stockedModels: hasRoom ? withTwin(stockedModels) : stockedModels,
+        wantedModels: withTwin(wantedModels),
+      },
       publishedModels && { publishedModels: withTwin(publishedModels) },
       modelDiskBytes === undefined ? null : { modelDiskBytes },
     );
