@@ -6,6 +6,12 @@
 #   docker compose exec watershed watershed node status node
 #
 # Add `--profile monitoring` to `docker compose` to start Prometheus too.
+#
+# Back up daily to storage on another machine, here /mnt/backups, which user 1000 must be able to write. Export
+# WATERSHED_PASSPHRASE first. Encrypted pods cannot be restored without node.keys.
+#
+#   docker compose run --rm --env WATERSHED_PASSPHRASE --volume /mnt/backups:/backups watershed \
+#     node backup node "/backups/node-$(date +%F-%H%M%S).backup" --pod-keys /backups/node.keys
 name: watershed
 
 services:

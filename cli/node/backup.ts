@@ -1,133 +1,256 @@
-/** `watershed node backup` and `watershed node restore`. Both return the exit code. */
-import { createReadStream, createWriteStream, existsSync, renameSync, rmSync, statSync } from 'node:fs';
-import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
+/** `watershed node backup`, `verify-backup` and `restore`. Each returns the exit code. */
+import { createReadStream, createWriteStream, existsSync, realpathSync } from 'node:fs';
+import { renameSync, rmSync, statSync } from 'node:fs';
+import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
 import { addAbortSignal } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { isFull, syncFolder } from '../../live/base/durable-file.ts';
 import { KeyError, readIdentity } from '../../live/base/identity.ts';
 import { UnknownFormat } from '../../live/devices/stored-format.ts';
-import { BackupError } from '../../live/host/backup-format.ts';
-import { backUp, checkRestorable, restore } from '../../live/host/backup.ts';
+import { UnstableCopy } from '../../live/devices/usage-database.ts';
+import { BackupError, kindOf } from '../../live/host/backup-format.ts';
+import { checkKeysOf, readKeyFile, updateKeyFile } from '../../live/host/backup-keys.ts';
+import { Backup } from '../../live/host/backup.ts';
+import { checkRestorable, restore, verify, type Opened, type Source } from '../../live/host/restore.ts';
 import { formatBytes, ProgressBar } from '../federation/models/progress.ts';
 import { checkOutput, describeFileFault } from '../terminal/files.ts';
-import { counted, printError, printLine } from '../terminal/lines.ts';
+import { counted, formatNumber, printError, printLine, printNote, quoteForShell } from '../terminal/lines.ts';
 import { USAGE, UsageError } from '../terminal/usage.ts';
+import { reportAssessment } from './backup-report.ts';
 import { readPassphrase } from './passphrase.ts';
 
 export interface BackupOptions {
+  readonly podKeys?: string;
   readonly passphraseFile?: string;
   readonly force?: boolean;
 }
 
 const STREAM = '-';
 const FAILED = 1;
+/** Some data cannot be restored. Without --pod-keys, `backup` and `restore` only warn, as scripts for earlier releases expect. */
+const INCOMPLETE = 3;
 const INTERRUPTED = 130;
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export function backup(folder: string, file: string, options: BackupOptions): Promise<number> {
   return reportErrors(async (abortOnSignals) => {
-    readIdentity(folder);
-    checkTarget(folder, file, options.force === true);
+    const { podKeys } = options;
+    const { id } = readIdentity(folder);
+    await checkTargets(folder, file, options);
     const passphrase = await readPassphrase(options.passphraseFile, true);
-    const progress = { files: 0, bytes: 0, totalBytes: 0, missing: 0 };
+    const isUpdate = podKeys !== undefined && existsSync(podKeys);
+    // Fail before the long copy if the key file cannot be updated.
+    if (isUpdate) checkKeysOf(id, await readKeyFile(podKeys, passphrase));
+    const job = new Backup(folder);
+    const { progress } = job;
     const bar = new ProgressBar('backing up');
-    const signal = abortOnSignals();
+    // A pipe or device leaves nothing to clean up, and may block forever, so signals simply end the process.
+    const isPipe = file === STREAM || (existsSync(file) && !statSync(file).isFile());
+    const signal = isPipe ? undefined : abortOnSignals();
     async function* chunks(): AsyncGenerator<Buffer> {
-      for await (const chunk of backUp(folder, passphrase, progress)) {
+      for await (const chunk of job.stream(passphrase, signal)) {
         bar.show(progress.bytes, Math.max(1, progress.bytes, progress.totalBytes));
         yield chunk;
       }
     }
-    const partial = `${file}.${process.pid}.partial`;
-    try {
-      // Pipes and devices are written directly.
-      if (file === STREAM) await pipeline(chunks, process.stdout, { signal, end: false });
-      else if (existsSync(file) && !statSync(file).isFile())
-        await pipeline(chunks, createWriteStream(file), { signal });
-      else {
-        await pipeline(chunks, createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true }), {
-          signal,
-        });
-        renameSync(partial, file);
-        syncFolder(dirname(file));
-      }
-    } finally {
-      bar.clear();
-      rmSync(partial, { force: true });
-    }
+    const saveKeys = async () =>
+      podKeys === undefined ? null : updateKeyFile(podKeys, passphrase, job.podKeys());
+    const writing = signal
+      ? writeArchive(file, chunks(), signal, saveKeys)
+      : pipeArchive(file, chunks()).then(saveKeys);
+    const saved = await writing.finally(() => bar.clear());
+
     const say = file === STREAM ? printError : printLine;
     say(
-      `Backed up ${counted(progress.files, 'file')} (${formatBytes(progress.bytes)}), including the node's key.`,
+      `Backed up ${counted(job.written.size, 'file')} (${formatBytes(progress.bytes)}), including the node's key.`,
     );
-    say(
-      'The keys of encrypted pods are left out, so that a deleted pod cannot be read from this backup. A restored node gets the keys from the other hosts.',
-    );
-    if (progress.missing > 0)
-      printError(`warning: the node's records refer to ${counted(progress.missing, 'missing data file')}`);
+    if (saved !== null) {
+      const count = [...saved.keys.values()].filter(({ key }) => key !== null).length;
+      say(
+        `${isUpdate ? 'Updated' : 'Created'} ${podKeys}, with ${counted(count, 'pod key')}. Keep only its newest version, on another machine.`,
+      );
+    }
+    if (job.links.size > 0) printNote(`symbolic links are not backed up: ${[...job.links].join(', ')}`);
+    const isWhole = reportAssessment(job.assess(saved), {
+      command: 'backup',
+      hasKeyFile: saved !== null,
+      say,
+    });
+    return isWhole || saved === null ? 0 : INCOMPLETE;
+  });
+}
+
+/** Calls `onComplete` once the archive is written, but before it gets its name, so a named archive always has its keys. */
+async function writeArchive<T>(
+  file: string,
+  chunks: AsyncIterable<Buffer>,
+  signal: AbortSignal,
+  onComplete: () => Promise<T>,
+): Promise<T> {
+  const partial = `${file}.${process.pid}.partial`;
+  try {
+    await pipeline(chunks, createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true }), { signal });
+    const result = await onComplete();
+    renameSync(partial, file);
+    syncFolder(dirname(file));
+    return result;
+  } finally {
+    rmSync(partial, { force: true });
+  }
+}
+
+async function pipeArchive(file: string, chunks: AsyncIterable<Buffer>): Promise<void> {
+  if (file !== STREAM) return pipeline(chunks, createWriteStream(file));
+  // `pipeline` does not wait for the last write to stdout, and would miss its failure.
+  for await (const chunk of chunks)
+    await new Promise<void>((resolve, reject) => {
+      process.stdout.write(chunk, (error) => (error ? reject(error) : resolve()));
+    });
+}
+
+export function verifyBackup(file: string, options: BackupOptions): Promise<number> {
+  return reportErrors(async (abortOnSignals) => {
+    if (isFolder(file)) throw new UsageError(`${file} is a folder; give the backup file`);
+    const opened = await openArchive(file, options, 'verifying', abortOnSignals, verify);
+    printLine(`Read the whole backup of ${describe(opened)}.`);
+    return report(opened, 'verify-backup', options) ? 0 : INCOMPLETE;
   });
 }
 
 export function restoreBackup(file: string, folder: string, options: BackupOptions): Promise<number> {
   return reportErrors(async (abortOnSignals) => {
-    const found = file === STREAM ? null : statSync(file);
-    if (found?.isDirectory() === true)
+    if (isFolder(file))
       throw new UsageError(`${file} is a folder; give the backup first, and then the folder to restore into`);
     checkRestorable(folder);
-    const passphrase = await readPassphrase(options.passphraseFile, false);
-    const input = addAbortSignal(abortOnSignals(), file === STREAM ? process.stdin : createReadStream(file));
-    const bar = new ProgressBar('restoring');
-    async function* chunks(): AsyncGenerator<Buffer> {
-      let bytes = 0;
-      for await (const chunk of input as AsyncIterable<Buffer>) {
-        bytes += chunk.length;
-        if (found !== null) bar.show(bytes, Math.max(bytes, found.size));
-        yield chunk;
-      }
-    }
-    const { id, createdMs } = await restore(chunks(), folder, passphrase).finally(() => {
-      bar.clear();
-      input.destroy();
-    });
-    printLine(`Restored the node ${id.slice(0, 12)} as it was at ${new Date(createdMs).toISOString()}.`);
-    printLine(
-      'Make sure that the original node no longer runs, and check the address in node.yaml. The node learns of later deletions before it serves any pod.',
+    const bar = new ProgressBar('restoring pod keys', formatNumber);
+    const opened = await openArchive(file, options, 'restoring', abortOnSignals, (source, signal) =>
+      restore(source, folder, (done, total) => {
+        signal.throwIfAborted();
+        bar.show(done, total);
+      }),
+    ).finally(() => bar.clear());
+    printLine(`Restored ${describe(opened)}.`);
+    const isWhole = report(opened, 'restore', options);
+    if (opened.hosts > 1)
+      printLine('The node asks the other pod hosts for later deletions before it serves any pod.');
+    else if (opened.hosts === 1)
+      printNote(
+        'this is the only pod host, so deletions, policies and withdrawn consents after the backup are undone, except for the deletions in a newer key file. Tell the owners.',
+      );
+    printNote(
+      'API keys from before the restore work only if other gateways confirm them. Otherwise their owners must create new ones.',
     );
-    console.log(`  watershed node start ${folder}`);
+    printLine('Make sure that the original node no longer runs, and check the address in node.yaml.');
+    console.log(`  watershed node start ${quoteForShell(folder)}`);
+    return isWhole || options.podKeys === undefined ? 0 : INCOMPLETE;
   });
 }
 
-function checkTarget(folder: string, file: string, isForced: boolean): void {
+async function openArchive(
+  file: string,
+  { podKeys, passphraseFile }: BackupOptions,
+  label: string,
+  abortOnSignals: () => AbortSignal,
+  read: (source: Source, signal: AbortSignal) => Promise<Opened>,
+): Promise<Opened> {
+  if (podKeys !== undefined && (podKeys === STREAM || isFolder(podKeys)))
+    throw new UsageError(`--pod-keys needs the key file, not ${podKeys === STREAM ? 'stdin' : 'a folder'}`);
+  const size = file === STREAM ? 0 : statSync(file).size;
+  const passphrase = await readPassphrase(passphraseFile, false);
+  const saved = podKeys === undefined ? null : await readKeyFile(podKeys, passphrase);
+  const signal = abortOnSignals();
+  const input = addAbortSignal(signal, file === STREAM ? process.stdin : createReadStream(file));
+  const bar = new ProgressBar(label);
+  async function* chunks(): AsyncGenerator<Buffer> {
+    let bytes = 0;
+    for await (const chunk of input as AsyncIterable<Buffer>) {
+      bytes += chunk.length;
+      bar.show(bytes, size === 0 ? null : Math.max(bytes, size));
+      yield chunk;
+    }
+  }
+  return read({ archive: chunks(), passphrase, saved }, signal).finally(() => {
+    bar.clear();
+    input.destroy();
+  });
+}
+
+function describe({ summary: { id, createdMs } }: Opened): string {
+  return `the node ${id.slice(0, 12)} as it was at ${new Date(createdMs).toISOString()}`;
+}
+
+/** Returns true if everything in the archive can be restored. */
+function report(opened: Opened, command: 'verify-backup' | 'restore', { podKeys }: BackupOptions): boolean {
+  if (!opened.hasNodeKey)
+    printError("warning: the backup lacks the node's key; the node needs its key.pem to start");
+  return (
+    reportAssessment(opened, { command, hasKeyFile: podKeys !== undefined, say: printLine }) &&
+    opened.hasNodeKey
+  );
+}
+
+function isFolder(file: string): boolean {
+  return file !== STREAM && statSync(file).isDirectory();
+}
+
+async function checkTargets(folder: string, file: string, { podKeys, force }: BackupOptions): Promise<void> {
+  if (podKeys !== undefined) {
+    if (
+      podKeys === STREAM ||
+      podKeys === '' ||
+      statSync(podKeys, { throwIfNoEntry: false })?.isFile() === false
+    )
+      throw new UsageError('--pod-keys needs a regular file, because each backup reads and replaces it');
+    if (locateOutside(folder, podKeys) === (file === STREAM ? null : locateOutside(folder, file)))
+      throw new UsageError('the backup and the key file need different names');
+  }
   if (file === STREAM) {
     if (process.stdout.isTTY)
       throw new UsageError('a backup is binary; give a file name, or redirect stdout');
     return;
   }
-  const path = relative(resolve(folder), resolve(file));
-  if (path.split(sep)[0] !== '..' && !isAbsolute(path))
-    throw new UsageError(`${file} is inside the node's folder; store the backup somewhere else`);
+  locateOutside(folder, file);
+  const isFile = statSync(file, { throwIfNoEntry: false })?.isFile() === true;
+  if (isFile && kindOf(await buffer(createReadStream(file, { end: 63 }))) === 'key file')
+    throw new UsageError(`${file} is a key file, which a backup must not overwrite; give it with --pod-keys`);
+  checkOutput(file, force === true);
+}
+
+/** Returns the real path of a file that will be written. Throws UsageError if it is inside the node's folder. */
+function locateOutside(folder: string, file: string): string {
   if (!existsSync(dirname(file))) throw new UsageError(`${dirname(file)}: no such folder; create it first`);
-  checkOutput(file, isForced);
+  const isFile = statSync(file, { throwIfNoEntry: false })?.isFile() === true;
+  const real = isFile ? realpathSync(file) : join(realpathSync(dirname(file)), basename(file));
+  const path = relative(realpathSync(folder), real);
+  if (path.split(sep)[0] !== '..' && !isAbsolute(path))
+    throw new UsageError(`${file} is inside the node's folder; store it somewhere else`);
+  return real;
 }
 
 /** `act` calls `abortOnSignals` after the passphrase prompt, so that a signal still ends the process there. */
-async function reportErrors(act: (abortOnSignals: () => AbortSignal) => Promise<void>): Promise<number> {
+async function reportErrors(act: (abortOnSignals: () => AbortSignal) => Promise<number>): Promise<number> {
   const controller = new AbortController();
   const abort = (): void => controller.abort();
   try {
-    await act(() => {
-      process.once('SIGINT', abort).once('SIGTERM', abort);
+    return await act(() => {
+      for (const signal of SIGNALS) process.once(signal, abort);
       return controller.signal;
     });
-    return 0;
   } catch (error) {
-    const { name, message, syscall } = error as NodeJS.ErrnoException;
+    const { name, message, syscall, code } = error as NodeJS.ErrnoException;
     if (name === 'AbortError') {
       printError('interrupted; the partial result was removed');
       return INTERRUPTED;
     }
+    if (code === 'EPIPE') {
+      printError('the reader closed the pipe, so the backup is incomplete; repeat it');
+      return FAILED;
+    }
     const isMisuse = error instanceof UsageError || error instanceof KeyError;
     if (
       !isMisuse &&
-      !(error instanceof BackupError || error instanceof UnknownFormat) &&
+      ![BackupError, UnknownFormat, UnstableCopy].some((type) => error instanceof type) &&
       syscall === undefined
     )
       throw error;
@@ -136,6 +259,6 @@ async function reportErrors(act: (abortOnSignals: () => AbortSignal) => Promise<
     );
     return isMisuse ? USAGE : FAILED;
   } finally {
-    process.off('SIGINT', abort).off('SIGTERM', abort);
+    for (const signal of SIGNALS) process.off(signal, abort);
   }
 }

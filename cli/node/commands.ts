@@ -6,6 +6,7 @@ import type { InitOptions } from './init.ts';
 import type { StartOptions } from './first-start.ts';
 
 const PASSPHRASE_HELP = 'file with the passphrase (default: WATERSHED_PASSPHRASE, or a prompt)';
+const NEWEST_KEYS_HELP = "the node's newest key file, for encrypted pods";
 
 /** Adds the options that describe a new node. */
 function withSettings(command: CliCommand, areRequired: boolean): CliCommand {
@@ -111,14 +112,19 @@ export function addNodeCommands(program: CliCommand): void {
     });
 
   node
-    .add('backup', "Write an encrypted backup of a node's folder", 'The node can keep running.')
+    .add(
+      'backup',
+      "Write an encrypted backup of a node's folder",
+      'The node can keep running. Encrypted pods also need their keys, which --pod-keys saves. Give the same key file every time: it opens all earlier backups, except for the pods that were deleted since. With --pod-keys, the exit code is 3 if some data cannot be restored.',
+    )
     .argument('<dir>', "the node's folder")
     .argument('<file>', 'file to write, or - for stdout')
+    .option('--pod-keys <file>', "the node's key file, to create or update")
     .option('--passphrase-file <file>', PASSPHRASE_HELP)
     .option('--force', FORCE_HELP)
     .examples(
-      'node backup ./paris paris.backup',
-      'node backup ./paris - --passphrase-file secret.txt > paris.backup',
+      'node backup ./paris monday.backup --pod-keys paris.keys',
+      'node backup ./paris - --pod-keys paris.keys > monday.backup',
     )
     .action(async (folder: string, file: string, options: BackupOptions) => {
       const { backup } = await import('./backup.ts');
@@ -126,11 +132,31 @@ export function addNodeCommands(program: CliCommand): void {
     });
 
   node
-    .add('restore', 'Restore a node from a backup', 'Pods that were deleted since the backup stay deleted.')
+    .add(
+      'verify-backup',
+      'Check that a backup can be restored',
+      'It reads the whole backup, writes nothing and needs no node. The exit code is 1 if a file cannot be opened, and 3 if some data cannot be restored.',
+    )
+    .argument('<file>', 'the backup, or - for stdin')
+    .option('--pod-keys <file>', NEWEST_KEYS_HELP)
+    .option('--passphrase-file <file>', PASSPHRASE_HELP)
+    .examples('node verify-backup monday.backup --pod-keys paris.keys')
+    .action(async (file: string, options: BackupOptions) => {
+      const { verifyBackup } = await import('./backup.ts');
+      process.exitCode = await verifyBackup(file, options);
+    });
+
+  node
+    .add(
+      'restore',
+      'Restore a node from a backup',
+      'A pod that was deleted since the backup stays deleted if the key file or another host knows of its deletion. With --pod-keys, the exit code is 3 if the node was restored without some of its data.',
+    )
     .argument('<file>', 'the backup, or - for stdin')
     .argument('<dir>', 'new or empty folder')
+    .option('--pod-keys <file>', NEWEST_KEYS_HELP)
     .option('--passphrase-file <file>', PASSPHRASE_HELP)
-    .examples('node restore paris.backup ./paris')
+    .examples('node restore monday.backup ./paris --pod-keys paris.keys')
     .action(async (file: string, folder: string, options: BackupOptions) => {
       const { restoreBackup } = await import('./backup.ts');
       process.exitCode = await restoreBackup(file, folder, options);

@@ -27,11 +27,10 @@ import { isFull, writeDurably } from '../base/durable-file.ts';
 import { parseJournalName } from './journal-ring.ts';
 import { findContentsInDamagedLogs, listDamagedLogs, type RecordLog } from './record-log.ts';
 import { withReserve } from './reserve.ts';
-import { BOOT_FILE, checkStoredFormat, STORED_FORMAT, USAGE_FILE } from './stored-format.ts';
+import { BOOT_FILE, checkStoredFormat, CONTENTS_FOLDER, STORED_FORMAT, USAGE_FILE } from './stored-format.ts';
 import { UsageDatabase } from './usage-database.ts';
 import { readAndMigrate } from './usage-migration.ts';
 
-const CONTENTS_FOLDER = 'contents';
 /**
  * Stored in `bootCount` to stop release 0.1.0, which ignores format numbers and would overwrite newer records. If `bootCount`
  * is not a number, 0.1.0 prints the value and exits before it opens the log. The real boot count is stored in `boots`.

@@ -1,11 +1,12 @@
 /**
- * Stores pods' data keys, one immutable file each, in a separate folder that backups can exclude. A key is destroyed by
+ * Stores pods' data keys, one immutable file each, in a separate folder that backup archives exclude. A key is destroyed by
  * overwriting its file with random bytes, syncing and deleting it. Copy-on-write file systems, data journals, snapshots
  * and flash wear levelling can keep older copies, so use full-disk encryption on those.
  */
 import { randomBytes } from 'node:crypto';
 import {
   closeSync,
+  existsSync,
   fsyncSync,
   openSync,
   readdirSync,
@@ -19,6 +20,8 @@ import { join } from 'node:path';
 import { makeFolderDurably, syncFolder, writeDurably } from '../base/durable-file.ts';
 import { KEY_BYTES, idOfKey } from './encryption.ts';
 
+/** A subfolder of the node's folder that holds only pod keys. */
+export const KEYS_FOLDER = 'keys';
 const FILE = /^([0-9a-f]{64})-([0-9a-f]{1,14})$/;
 const POD = /^[0-9a-f]{64}$/;
 
@@ -37,7 +40,7 @@ export class KeyFiles {
     this.folder = folder;
     makeFolderDurably(folder, 0o700);
     for (const file of readdirSync(folder)) {
-      const found = this.read(file);
+      const found = readKey(folder, file);
       if (found !== null) this.held.set(found.keyId, found);
       // A damaged key is not used, but it stays until its pod is deleted: it may be the last copy, with one bit flipped.
       else if (!FILE.test(file)) this.erase(file);
@@ -49,7 +52,7 @@ export class KeyFiles {
     if (!POD.test(pod)) throw new Error(`a pod id must be a SHA-256 hash, found ${pod}`);
     const keyId = idOfKey(key);
     if (this.held.has(keyId)) return keyId;
-    writeDurably(join(this.folder, fileOf(pod, keyId)), key, 0o600);
+    writeDurably(join(this.folder, keyFileName(pod, keyId)), key, 0o600);
     this.held.set(keyId, { pod, keyId, key: Buffer.from(key) });
     return keyId;
   }
@@ -62,14 +65,6 @@ export class KeyFiles {
       key.fill(0);
       this.held.delete(keyId);
     }
-  }
-
-  private read(file: string): HeldKey | null {
-    const [, pod, name] = FILE.exec(file) ?? [];
-    if (pod === undefined || name === undefined) return null;
-    const key = readFileSync(join(this.folder, file));
-    const keyId = parseInt(name, 16);
-    return key.length === KEY_BYTES && idOfKey(key) === keyId ? { pod, keyId, key } : null;
   }
 
   private erase(file: string): void {
@@ -91,6 +86,26 @@ export class KeyFiles {
   }
 }
 
-function fileOf(pod: string, keyId: number): string {
+/** Returns the intact keys in a node's folder. It changes nothing, so the node may be running. */
+export function readKeys(nodeFolder: string): HeldKey[] {
+  const folder = join(nodeFolder, KEYS_FOLDER);
+  return existsSync(folder) ? readdirSync(folder).flatMap((file) => readKey(folder, file) ?? []) : [];
+}
+
+/** Returns null if the file is no key, is damaged or has just been destroyed. */
+function readKey(folder: string, file: string): HeldKey | null {
+  const [, pod, name] = FILE.exec(file) ?? [];
+  if (pod === undefined || name === undefined) return null;
+  try {
+    const key = readFileSync(join(folder, file));
+    const keyId = parseInt(name, 16);
+    return key.length === KEY_BYTES && idOfKey(key) === keyId ? { pod, keyId, key } : null;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    throw error;
+  }
+}
+
+export function keyFileName(pod: string, keyId: number): string {
   return `${pod}-${keyId.toString(16)}`;
 }

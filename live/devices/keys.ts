@@ -6,7 +6,7 @@ import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';
 import { isFull } from '../base/durable-file.ts';
 import { hashBytes, signHash, type Identity } from '../base/identity.ts';
-import { KeyFiles } from './key-files.ts';
+import { KeyFiles, KEYS_FOLDER } from './key-files.ts';
 import {
   createAgreement,
   createKey,
@@ -22,9 +22,6 @@ import {
  * 2^−33. Nodes cannot see each other's counts, so each allows itself 1/256 of that per boot.
  */
 const MAX_ENCRYPTIONS_PER_KEY = 2 ** 24;
-
-/** A subfolder of the node's folder that holds only pod keys. */
-const KEYS_FOLDER = 'keys';
 
 /** The KEYS device. It uses the node's root key and the pod keys that the node holds, and never reveals them. */
 export class Keys implements Device {

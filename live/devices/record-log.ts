@@ -47,6 +47,8 @@ interface Held {
 interface ReadOptions {
   /** The file's contents, if the caller has already read them. */
   readonly bytes?: Buffer | null;
+  /** True if `bytes` come from a backup, so that `path` only names them and need not exist. */
+  readonly isSnapshot?: boolean;
   /** Receives each write of a usage record in a log of an older format. `records` omits them. */
   readonly onUsage?: (write: DiskWrite) => void;
 }
@@ -66,6 +68,8 @@ export class RecordLog {
   readonly isPutBack: boolean;
   /** True if the file still contains usage records. Compaction drops them, so `onUsage` must have saved them. */
   hasUsage = false;
+  /** The offset after the last intact line that the constructor read, or 0 if the header is damaged. */
+  intactBytes = 0;
   private readonly onUsage: ReadOptions['onUsage'];
   private readonly path: string;
   private readonly encoder: Encoder;
@@ -80,12 +84,17 @@ export class RecordLog {
   private damagedBytes: Buffer | null = null;
 
   /** Writes nothing. Throws if the file cannot be read, and UnknownFormat if a later release wrote it. */
-  constructor(path: string, ids: Ids, { bytes = readIfThere(path), onUsage }: ReadOptions = {}) {
+  constructor(
+    path: string,
+    ids: Ids,
+    { bytes = readIfThere(path), isSnapshot = false, onUsage }: ReadOptions = {},
+  ) {
     this.path = path;
     this.onUsage = onUsage;
     this.encoder = new Encoder(ids);
     this.isPutBack =
-      bytes !== null && readIfThere(markerPathOf(path))?.includes(fingerprintOf(path)) !== true;
+      isSnapshot ||
+      (bytes !== null && readIfThere(markerPathOf(path))?.includes(fingerprintOf(path)) !== true);
     this.isOwn = bytes !== null && !this.isPutBack;
     if (bytes === null) this.isSound = false;
     else this.readLines(bytes, ids);
@@ -130,9 +139,10 @@ export class RecordLog {
     this.hasOlderHeader = OLDER_HEADERS.some((header) => start.startsWith(`${header}\n`));
     if (!start.startsWith(`${HEADER}\n`) && !this.hasOlderHeader) return this.damage(bytes);
     let at = start.indexOf('\n') + 1;
+    this.intactBytes = at;
     for (let number = 2, end; (end = bytes.indexOf(NEWLINE, at)) >= 0; number++, at = end + 1) {
-      if (this.read(bytes.toString('latin1', at, end), number, ids)) continue;
-      if (end + 1 < bytes.length) this.damage(bytes);
+      if (this.read(bytes.toString('latin1', at, end), number, ids)) this.intactBytes = end + 1;
+      else if (end + 1 < bytes.length) this.damage(bytes);
       // A garbled last line is usually an unacknowledged write, but could be later corruption, so preserve the file.
       else [this.isSound, this.damagedBytes] = [false, bytes];
     }

@@ -9,6 +9,8 @@ export const STORED_FORMAT = 4;
 export const RECORDS_FILE = 'records.log';
 /** Holds the usage records, which formats 1 to 3 stored in the record log. */
 export const USAGE_FILE = 'usage.mdb';
+/** Holds the blobs that records refer to. Each file is named by its SHA-256 hash. */
+export const CONTENTS_FOLDER = 'contents';
 export const BOOT_FILE = 'boot-count.json';
 /** The first line of the record log is this text and the format. */
 export const LOG_HEADER = 'watershed records ';

@@ -4,9 +4,18 @@
  * LMDB does not overwrite the pages that it frees. Pod data and keys must be erasable, so they are never stored here.
  */
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, existsSync, renameSync, rmSync, statSync, truncateSync } from 'node:fs';
+import {
+  appendFileSync,
+  createReadStream,
+  existsSync,
+  renameSync,
+  rmSync,
+  statSync,
+  truncateSync,
+} from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
+import type { Readable } from 'node:stream';
 import { crc32 } from 'node:zlib';
 import type * as Lmdb from 'lmdb';
 import { applyUsageWrites } from '../../core/economy/usage/tables.ts';
@@ -33,6 +42,8 @@ export class UsageDatabase implements WritableTables {
   private readonly path: string;
   private readonly isDurable: boolean;
   private readonly cached = new Map<string, string>();
+  /** Ends each copy that is in progress. */
+  private readonly copies = new Set<() => void>();
   private database: Database | null = null;
 
   /** The file is opened on first use, and created by the first write. A draft is not durable until `publishDraft`. */
@@ -76,6 +87,8 @@ export class UsageDatabase implements WritableTables {
     if (this.database === null && !existsSync(this.path)) this.create();
     const database = this.open();
     try {
+      // A process that was killed while it read the file would stop LMDB from ever reusing a page.
+      database.readerCheck();
       database.transactionSync(() => {
         applyUsageWrites(this, ids, writes);
         for (const [name, value] of this.cached) this.putRow(name, value);
@@ -90,7 +103,20 @@ export class UsageDatabase implements WritableTables {
     this.cached.clear();
   }
 
+  /** Streams a consistent copy of the file. Writes continue, but reuse no pages until the stream ends or is destroyed. */
+  copy(): Readable {
+    const transaction = holdPages(this.open());
+    const stream = createReadStream(this.path);
+    const end = (): void => {
+      if (this.copies.delete(end)) transaction.done();
+      stream.destroy();
+    };
+    this.copies.add(end);
+    return stream.once('close', end);
+  }
+
   close(): void {
+    for (const end of this.copies) end();
     // Closing is synchronous, because all transactions are.
     void this.database?.close();
     this.database = null;
@@ -218,19 +244,38 @@ export function publishDraft(path: string): void {
 }
 
 /**
- * Runs `copy` while no writer may reuse a page of the database. A copy of the file that is read from start to end is then
- * consistent, even if the node is running. LMDB's own backup works in the same way, but needs space for a second file.
+ * Stops writers from reusing pages until the transaction is done. A copy of the file that is read from start to end is then
+ * consistent. LMDB's own backup works in the same way, but needs space for a second file.
  */
+function holdPages(database: Database): Lmdb.Transaction {
+  const transaction = database.useReadTransaction();
+  // The library takes its snapshot at the first read.
+  database.get(Buffer.from('n/'), { transaction });
+  return transaction;
+}
+
+/** The database could not be copied consistently. */
+export class UnstableCopy extends Error {
+  override readonly name = 'UnstableCopy';
+}
+
+/** Runs `copy` while no writer may reuse a page. Use it only if no running node can serve `UsageDatabase.copy`. */
 export function* withStablePages<T>(path: string, copy: () => Iterable<T>): Generator<T> {
-  // A database without a lock file is not open. Creating that file as another user would lock out the node.
-  const database = existsSync(lockOf(path)) ? openFile(path, { readOnly: true }) : null;
-  const transaction = database?.useReadTransaction();
+  let database: Database | undefined;
+  let transaction: Lmdb.Transaction | undefined;
   try {
-    // The library takes its snapshot at the first read.
-    database?.get(Buffer.from('n/'), { transaction: transaction! });
+    try {
+      // A database without a lock file is not open. Creating that file as another user would lock out the node.
+      if (existsSync(lockOf(path))) database = openFile(path, { readOnly: true });
+      transaction = database && holdPages(database);
+    } catch (error) {
+      throw new UnstableCopy(
+        `${path} cannot be read (${(error as Error).message}); stop the node, and repeat the backup`,
+      );
+    }
     yield* copy();
-    if (database === null && existsSync(lockOf(path)))
-      throw new Error(`${path}: the node started during the backup; repeat the backup`);
+    if (database === undefined && existsSync(lockOf(path)))
+      throw new UnstableCopy(`${path}: the node started during the backup; repeat the backup`);
   } finally {
     transaction?.done();
     void database?.close();

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
-import { createServer, type RequestListener } from 'node:http';
+import { createServer, type IncomingMessage, type RequestListener } from 'node:http';
 import { join, relative, resolve } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { sendRequest } from '../base/http-client.ts';
@@ -61,16 +61,8 @@ export async function callAdmin<T>(
   waitMs = CALL_MS,
 ): Promise<T> {
   const signal = AbortSignal.timeout(waitMs);
-  let release = (): void => undefined;
   try {
-    const socket = locate(folder);
-    ({ release } = socket);
-    const headers = { 'content-type': 'application/json' };
-    const options = { socketPath: socket.path, method, path: route, headers, signal, agent: false };
-    const response = await sendRequest(new URL('http://localhost'), {
-      ...options,
-      body: JSON.stringify(body),
-    });
+    const response = await sendAdmin(folder, { method, path: route, signal, body: JSON.stringify(body) });
     const reply = await json(response);
     if (response.statusCode! >= 400) throw new AdminError((reply as { error: string }).error);
     return reply as T;
@@ -82,9 +74,34 @@ export async function callAdmin<T>(
       throw new AdminError(`${folder} belongs to another user; run this command as the node's user`);
     const cause = signal.aborted ? `did not reply within ${waitMs / 1_000} s` : `did not reply (${message})`;
     throw new AdminError(`the node in ${folder} ${cause}; check its log`);
-  } finally {
-    release();
   }
+}
+
+/** Returns the body of a GET as a stream, which the caller must consume or destroy. Returns null if no node serves the route. */
+export async function streamAdmin(
+  folder: string,
+  route: string,
+  stop?: AbortSignal,
+): Promise<IncomingMessage | null> {
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), CALL_MS);
+  const signal = AbortSignal.any([late.signal, ...(stop ? [stop] : [])]);
+  const response = await sendAdmin(folder, { method: 'GET', path: route, signal }).catch(() => null);
+  clearTimeout(timer);
+  if (response?.statusCode === 200) return response;
+  response?.destroy();
+  return null;
+}
+
+async function sendAdmin(
+  folder: string,
+  options: Parameters<typeof sendRequest>[1],
+): Promise<IncomingMessage> {
+  const { path: socketPath, release } = locate(folder);
+  const headers = { 'content-type': 'application/json' };
+  return sendRequest(new URL('http://localhost'), { ...options, socketPath, headers, agent: false }).finally(
+    release,
+  );
 }
 
 /** Returns a name of the socket that is short enough for the system. It is valid until `release` is called. */

@@ -1,4 +1,5 @@
 /** The routes of the admin socket. Only the owner of the node's folder can reach them, so they need no further authentication. */
+import { pipeline } from 'node:stream';
 import express, { type ErrorRequestHandler, type Express } from 'express';
 import { routeClusterAdmin } from './cluster-routes.ts';
 import { AdminError } from '../folder/admin-socket.ts';
@@ -6,6 +7,9 @@ import { runtimeOf, type AdminHost } from './admin-host.ts';
 import { routeOrders } from './order-routes.ts';
 import { reportRunning } from './node-report.ts';
 import { vouch } from './vouching.ts';
+
+/** The usage database grows quickly while it is being copied, so a backup that stalls for this long is disconnected. */
+const STALLED_COPY_MS = 120_000;
 
 export function createAdminApp(host: AdminHost): Express {
   const app = express();
@@ -15,6 +19,13 @@ export function createAdminApp(host: AdminHost): Express {
     '/money',
     async (_request, response) => void response.json(await runtimeOf(host).operations.feed.readMoney()),
   );
+  app.get('/usage-database', (_request, response) => {
+    const copy = runtimeOf(host).live.disk.usage.copy();
+    response.setTimeout(STALLED_COPY_MS, () => response.destroy());
+    pipeline(copy, response, (error) => {
+      if (error) host.log.warn({ reason: error.message }, 'a backup was interrupted');
+    });
+  });
   app.post('/vouch', async ({ body }, response) => void response.json(await vouch(runtimeOf(host), body)));
   app.post('/update-model', async ({ body }, response) => {
     if (runtimeOf(host).live.config.launch !== undefined)

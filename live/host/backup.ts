@@ -1,199 +1,183 @@
 /**
- * Backs up a node's folder, also while the node runs, and restores it.
+ * Backs up a node's folder, also while the node runs.
  *
- * A backup is a sequence of encrypted messages (backup-format.ts): a summary, and then for each file its name and its data. It
- * omits the data keys of pods, so deleting an encrypted pod also makes its replicas in all backups unreadable.
+ * An archive is a sequence of encrypted messages (backup-format.ts): a summary, and then for each file its name and its data. It
+ * omits the keys of pods, which go into a separate file (backup-keys.ts).
  */
-import { chmodSync, closeSync, existsSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
-import { renameSync, rmdirSync, rmSync, statSync } from 'node:fs';
-import { open, type FileHandle } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
+import { join, posix } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
-import { makeFolderDurably, syncFolder } from '../base/durable-file.ts';
-import { LiveIds, readIdentity } from '../base/identity.ts';
-import { refsOf } from '../devices/content-files.ts';
-import { RecordLog } from '../devices/record-log.ts';
-import { checkStoredFormat, RECORDS_FILE, USAGE_FILE } from '../devices/stored-format.ts';
+import { KEY_FILE, readIdentity } from '../base/identity.ts';
+import { readKeys } from '../devices/key-files.ts';
+import { checkStoredFormat, CONTENTS_FOLDER, RECORDS_FILE, USAGE_FILE } from '../devices/stored-format.ts';
 import { withStablePages } from '../devices/usage-database.ts';
-import { BackupError, decrypt, encrypt, MAX_MESSAGE_BYTES } from './backup-format.ts';
+import { streamAdmin } from '../folder/admin-socket.ts';
+import { SETTINGS_FILE } from '../folder/settings.ts';
 import { packReplayTable, REPLAY_FILE } from '../http/access/replay-guard.ts';
+import { BackupError, DATA, encrypt, MAX_MESSAGE_BYTES, messageOf, NAME, SUMMARY } from './backup-format.ts';
+import type { BackupSummary } from './backup-format.ts';
+import { IntactBlobs, LogSnapshot, NOTHING_STORED, type Assessment } from './backup-inventory.ts';
+import type { PodKeys, SavedKey } from './backup-keys.ts';
 
-const CONTENTS = 'contents';
 /**
- * The top-level names that a backup omits: data keys, journals, logs, dashboard recordings, models, and the files of a
+ * The top-level names that an archive omits: pod keys, journals, logs, dashboard recordings, models, and the files of a
  * running process. Without the record log's marker (`.here`), the node recognises that it was restored.
  */
 const OMITTED =
   /^(dashboard|keys|loaded|models|lock|pid|reserve|admin\.sock|lost\+found|\..*|journal-.*|(node|stderr)\.log|.*\.here)$/;
 /** Files that are being written. */
 const TEMPORARY = /\.(new|(mdb-|new-)?lock|erasing)$/;
-const STAGING = '.restoring';
+/** A restore needs these, so they are copied even if they are symbolic links. */
+const ESSENTIAL = [KEY_FILE, SETTINGS_FILE, RECORDS_FILE, USAGE_FILE, CONTENTS_FOLDER];
 const MAX_ROUNDS = 50;
 /** The most content files that are held open at once. */
 const MAX_OPEN = 256;
-const [SUMMARY, NAME, DATA] = [1, 2, 3];
 
-export interface BackupSummary {
-  readonly id: string;
-  readonly release: string;
-  readonly createdMs: number;
-}
+/** One backup of a folder. `podKeys` and `assess` describe the archive once `stream` has ended. */
+export class Backup {
+  /** The bytes copied so far, and the size of the files when the backup began. */
+  readonly progress = { bytes: 0, totalBytes: 0 };
+  /** The names in the archive, and the symbolic links that were left out. */
+  readonly written = new Set<string>();
+  readonly links = new Set<string>();
+  private readonly folder: string;
+  private readonly summary: BackupSummary;
+  private readonly blobs = new IntactBlobs();
+  private readonly keys = new Map<number, SavedKey>();
+  private snapshot: LogSnapshot | null = null;
 
-export interface BackupProgress {
-  files: number;
-  bytes: number;
-  /** The size of the files when the backup began. */
-  totalBytes: number;
-  /** The number of blobs that records refer to but the folder lacks. A restored node fetches them from other hosts. */
-  missing: number;
-}
+  /** Throws KeyError or UnknownFormat. */
+  constructor(folder: string) {
+    this.folder = folder;
+    this.summary = { id: readIdentity(folder).id, release: VERSION, createdMs: Date.now() };
+    checkStoredFormat(folder);
+  }
 
-/** Returns the encrypted backup as a stream, and updates `progress` as it is read. Throws BackupError or KeyError. */
-export function backUp(folder: string, passphrase: string, progress: BackupProgress): AsyncGenerator<Buffer> {
-  const summary: BackupSummary = { id: readIdentity(folder).id, release: VERSION, createdMs: Date.now() };
-  checkStoredFormat(folder);
-  const written = new Set<string>();
+  /** Yields the encrypted archive. Throws BackupError, UnstableCopy or a file system error. */
+  stream(passphrase: string, signal?: AbortSignal): AsyncGenerator<Buffer> {
+    return encrypt(this.messages(signal), passphrase);
+  }
 
-  function* fileOf(name: string, source: number | Buffer | null): Generator<Buffer> {
-    if (source === null) return;
-    yield messageOf(NAME, Buffer.from(name));
-    for (let at = 0; ;) {
-      const piece = pieceOf(source, at);
-      if (piece.length === 0) break;
-      at += piece.length;
-      progress.bytes += piece.length;
-      yield messageOf(DATA, piece);
+  /** Returns the node's keys and tombstones, for its key file. */
+  podKeys(): PodKeys {
+    const keys = new Map(this.keys);
+    const { pods, hosts } = this.assess(null);
+    for (const { pod, keyIds } of hosts > 1 ? pods : [])
+      for (const keyId of keyIds) if (!keys.has(keyId)) keys.set(keyId, { pod, keyId, key: null });
+    return { summary: this.summary, keys, tombstones: this.snapshot?.tombstones ?? new Map() };
+  }
+
+  assess(saved: PodKeys | null): Assessment {
+    return this.snapshot?.assess(this.blobs, saved) ?? NOTHING_STORED;
+  }
+
+  private async *messages(signal: AbortSignal | undefined): AsyncGenerator<Buffer> {
+    const { folder, progress, written } = this;
+    const names = this.list('').filter((name) => name !== REPLAY_FILE);
+    const replayTable = packReplayTable(folder, Date.now());
+    progress.totalBytes += replayTable?.length ?? 0;
+    for (const name of names)
+      progress.totalBytes += statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0;
+    yield messageOf(SUMMARY, Buffer.from(JSON.stringify(this.summary)));
+    yield* this.fileOf(REPLAY_FILE, replayTable);
+    this.collectKeys();
+    if (names.includes(RECORDS_FILE)) yield* this.records();
+    // The database follows the log, because a migration moves records from the log to the database.
+    if (existsSync(join(folder, USAGE_FILE))) yield* this.usage(signal);
+    for (const name of names)
+      if (!written.has(name) && !name.startsWith(`${CONTENTS_FOLDER}/`)) yield* this.filesOf([name]);
+  }
+
+  /** Blobs are immutable and written before their records, so a log snapshot is consistent once its blobs are copied. */
+  private *records(): Generator<Buffer> {
+    const path = join(this.folder, RECORDS_FILE);
+    const unwritten = (): string[] => this.list(CONTENTS_FOLDER).filter((name) => !this.written.has(name));
+    let missedBefore = new Set<string>();
+    for (let round = 0; round < MAX_ROUNDS; round++) {
+      for (const name of unwritten()) yield* this.filesOf([name]);
+      const bytes = readFileSync(path);
+      yield* this.filesOf(unwritten().slice(0, MAX_OPEN));
+      const snapshot = new LogSnapshot(path, bytes);
+      const copied = new Set([...this.written].map((name) => posix.basename(name)));
+      const missed = snapshot.blobs.map(({ hash }) => hash).filter((hash) => !copied.has(hash));
+      // If a blob is missing for two successive log snapshots, it is lost. It was not just replaced during the backup.
+      if (missed.every((hash) => missedBefore.has(hash))) {
+        this.snapshot = snapshot;
+        this.collectKeys();
+        return yield* this.fileOf(RECORDS_FILE, bytes);
+      }
+      missedBefore = new Set(missed);
     }
-    written.add(name);
-    progress.files++;
+    throw new BackupError('the node replaces its data faster than it can be copied; retry, or stop the node');
+  }
+
+  /** The node may create and destroy keys at any time, so they are read both before and after the log. */
+  private collectKeys(): void {
+    for (const held of readKeys(this.folder)) this.keys.set(held.keyId, held);
+  }
+
+  /** A running node sends the database itself, so that it can release its snapshot if this process dies or stalls. */
+  private async *usage(signal: AbortSignal | undefined): AsyncGenerator<Buffer> {
+    const copy = await streamAdmin(this.folder, '/usage-database', signal);
+    signal?.throwIfAborted();
+    if (copy === null)
+      return yield* withStablePages(join(this.folder, USAGE_FILE), () => this.filesOf([USAGE_FILE]));
+    try {
+      yield this.begin(USAGE_FILE);
+      for await (const chunk of copy as AsyncIterable<Buffer>) yield* this.dataOf(chunk);
+    } catch {
+      signal?.throwIfAborted();
+      throw new BackupError(
+        `the node stopped sending ${USAGE_FILE}, because it restarted or the backup stalled for minutes; repeat the backup`,
+      );
+    } finally {
+      copy.destroy();
+    }
   }
 
   /** Opens all the files first, so that each stays readable if the node deletes or replaces it. */
-  function* filesOf(names: readonly string[]): Generator<Buffer> {
-    const handles = names.map((name) => openIfThere(join(folder, name)));
+  private *filesOf(names: readonly string[]): Generator<Buffer> {
+    const handles = names.map((name) => openIfThere(join(this.folder, name)));
     try {
-      for (const [i, name] of names.entries()) yield* fileOf(name, handles[i]!);
+      for (const [i, name] of names.entries()) yield* this.fileOf(name, handles[i]!);
     } finally {
       for (const handle of handles) if (handle !== null) closeSync(handle);
     }
   }
 
-  /** Blobs are immutable and written before their records, so a log snapshot is consistent once its blobs are copied. */
-  function* recordsOf(): Generator<Buffer> {
-    const path = join(folder, RECORDS_FILE);
-    const unwritten = (): string[] => listFiles(folder, CONTENTS).filter((name) => !written.has(name));
-    let missedBefore: string[] = [];
-    for (let round = 0; round < MAX_ROUNDS; round++) {
-      for (const name of unwritten()) yield* filesOf([name]);
-      const bytes = readFileSync(path);
-      yield* filesOf(unwritten().slice(0, MAX_OPEN));
-      const { records } = new RecordLog(path, new LiveIds([]), { bytes });
-      const named = [...records.values()].flatMap(({ record }) => refsOf(record));
-      const missed = named.map(({ hash }) => `${CONTENTS}/${hash}`).filter((name) => !written.has(name));
-      // If a blob is missing for two successive log snapshots, it is lost. It was not just replaced during the backup.
-      if (missed.every((name) => missedBefore.includes(name))) {
-        progress.missing = new Set(missed).size;
-        return yield* fileOf(RECORDS_FILE, bytes);
-      }
-      missedBefore = missed;
+  private *fileOf(name: string, source: number | Buffer | null): Generator<Buffer> {
+    if (source === null) return;
+    yield this.begin(name);
+    yield* this.dataOf(source);
+    this.blobs.end();
+  }
+
+  private begin(name: string): Buffer {
+    this.written.add(name);
+    this.blobs.begin(name);
+    return messageOf(NAME, Buffer.from(name));
+  }
+
+  private *dataOf(source: number | Buffer): Generator<Buffer> {
+    for (let at = 0, piece; (piece = pieceOf(source, at)).length > 0; at += piece.length) {
+      this.progress.bytes += piece.length;
+      this.blobs.add(piece);
+      yield messageOf(DATA, piece);
     }
-    throw new BackupError('the node replaces its data faster than it can be copied; retry, or stop the node');
   }
 
-  async function* messages(): AsyncGenerator<Buffer> {
-    const names = listFiles(folder, '').filter((name) => name !== REPLAY_FILE);
-    const replayTable = packReplayTable(folder, Date.now());
-    progress.totalBytes += replayTable?.length ?? 0;
-    for (const name of names)
-      progress.totalBytes += statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0;
-    yield messageOf(SUMMARY, Buffer.from(JSON.stringify(summary)));
-    yield* fileOf(REPLAY_FILE, replayTable);
-    if (names.includes(RECORDS_FILE)) yield* recordsOf();
-    // The database follows the log, because a migration moves records from the log to the database.
-    const usage = join(folder, USAGE_FILE);
-    if (existsSync(usage)) yield* withStablePages(usage, () => filesOf([USAGE_FILE]));
-    for (const name of names)
-      if (!written.has(name) && !name.startsWith(`${CONTENTS}/`)) yield* filesOf([name]);
+  /** Lists the files below `under` that belong in an archive, relative to the node's folder. */
+  private list(under: string): string[] {
+    const path = join(this.folder, under);
+    if (!existsSync(path)) return [];
+    return readdirSync(path, { withFileTypes: true }).flatMap((entry) => {
+      if (TEMPORARY.test(entry.name) || (under === '' && OMITTED.test(entry.name))) return [];
+      const name = under === '' ? entry.name : `${under}/${entry.name}`;
+      const type = ESSENTIAL.includes(name) ? statSync(join(this.folder, name)) : entry;
+      if (type.isSymbolicLink()) this.links.add(name);
+      return type.isDirectory() ? this.list(name) : type.isFile() ? [name] : [];
+    });
   }
-
-  return encrypt(messages(), passphrase);
-}
-
-/** Unpacks a backup into a new or empty folder. If it throws, the folder is as it was. */
-export async function restore(
-  input: AsyncIterable<Buffer>,
-  folder: string,
-  passphrase: string,
-): Promise<BackupSummary> {
-  checkRestorable(folder);
-  const isNew = !existsSync(folder);
-  // The staging folder is inside the target, which may be a mount point.
-  const staging = join(folder, STAGING);
-  rmSync(staging, { recursive: true, force: true });
-  makeFolderDurably(staging, 0o700);
-  try {
-    const summary = await unpack(decrypt(input, passphrase), staging);
-    checkStoredFormat(staging);
-    chmodSync(folder, 0o700);
-    // Move the key last, so that the node cannot start from a partial restore.
-    const names = readdirSync(staging).sort((left, right) => +(left === 'key.pem') - +(right === 'key.pem'));
-    for (const name of names) renameSync(join(staging, name), join(folder, name));
-    rmdirSync(staging);
-    syncFolder(folder);
-    return summary;
-  } catch (error) {
-    rmSync(isNew ? folder : staging, { recursive: true, force: true });
-    throw error;
-  }
-}
-
-/** Throws BackupError unless the folder is new or empty. */
-export function checkRestorable(folder: string): void {
-  if (existsSync(folder) && readdirSync(folder).some((name) => !/^(\..*|lost\+found)$/.test(name)))
-    throw new BackupError(`${folder} is not empty; restore into a new folder, or move this one away first`);
-}
-
-async function unpack(messages: AsyncIterable<Buffer>, folder: string): Promise<BackupSummary> {
-  const invalid = new BackupError('the backup decrypts, but its contents are invalid; use another one');
-  const folders = new Set([folder]);
-  let summary: BackupSummary | null = null;
-  let file: FileHandle | undefined;
-  try {
-    for await (const message of messages) {
-      const body = message.subarray(1);
-      if (message[0] === SUMMARY) summary = JSON.parse(body.toString()) as BackupSummary;
-      else if (message[0] === DATA && file !== undefined) await file.writeFile(body);
-      else if (message[0] === NAME && isInside(body.toString())) {
-        await file?.sync();
-        await file?.close();
-        const path = join(folder, body.toString());
-        makeFolderDurably(dirname(path), 0o700);
-        folders.add(dirname(path));
-        file = await open(path, 'wx', 0o600);
-      } else throw invalid;
-    }
-    await file?.sync();
-  } finally {
-    await file?.close();
-  }
-  for (const one of folders) syncFolder(one);
-  if (summary === null) throw invalid;
-  return summary;
-}
-
-function isInside(name: string): boolean {
-  const forbidden = process.platform === 'win32' ? /^\.{0,2}$|[\\:\0]/ : /^\.{0,2}$|\0/;
-  return !name.split('/').some((part) => forbidden.test(part));
-}
-
-/** Lists the regular files below `folder/under` that belong in a backup, relative to `folder`. Links are not followed. */
-function listFiles(folder: string, under: string): string[] {
-  if (!existsSync(join(folder, under))) return [];
-  return readdirSync(join(folder, under), { withFileTypes: true }).flatMap((entry) => {
-    if (TEMPORARY.test(entry.name) || (under === '' && OMITTED.test(entry.name))) return [];
-    const name = under === '' ? entry.name : `${under}/${entry.name}`;
-    return entry.isDirectory() ? listFiles(folder, name) : entry.isFile() ? [name] : [];
-  });
 }
 
 function openIfThere(path: string): number | null {
@@ -211,8 +195,4 @@ const scratch = Buffer.allocUnsafe(MAX_MESSAGE_BYTES - 1);
 function pieceOf(source: number | Buffer, at: number): Buffer {
   if (typeof source !== 'number') return source.subarray(at, at + scratch.length);
   return scratch.subarray(0, readSync(source, scratch, 0, scratch.length, at));
-}
-
-function messageOf(type: number, body: Buffer): Buffer {
-  return Buffer.concat([Buffer.of(type), body]);
 }

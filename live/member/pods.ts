@@ -217,6 +217,9 @@ function showCertificate(state: PodDeletionState, reload: () => void): HTMLEleme
       : problem(
           `The file is deleted, but these computers left the service and may still have a copy: ${missing}.`,
         ),
+    paragraph(
+      'The certificate does not cover backups. The file becomes unreadable in them once each computer has made its next backup.',
+    ),
     row('Certified by', state.by),
     row('Date', formatDate(state.atWallUs)),
     action('Save certificate', () => download('deletion-certificate.json', JSON.stringify(state, null, 1))),

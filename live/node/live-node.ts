@@ -87,6 +87,7 @@ export class LiveNode {
   /** Identifies this boot in request ids. It is unique even if the disk was lost. */
   readonly bootNumber: number;
   readonly journal: JournalRing;
+  readonly disk: Disk;
   readonly room: DiskSpace;
   /** By the model's name in the federation. */
   readonly upstreams: ReadonlyMap<string, Upstream>;
@@ -111,7 +112,6 @@ export class LiveNode {
   private readonly boot: Boot;
   private readonly events: LiveNodeEvents;
   private readonly podContexts: PodContexts;
-  private readonly disk: Disk;
   private readonly keys: Device;
   private readonly network: Device;
   private readonly acceleratorDevice: Device;

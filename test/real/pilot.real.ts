@@ -3,7 +3,7 @@
  * the guide's next command. The test itself only carries lines of text between the machines, causes faults, and checks.
  */
 import { spawnSync } from 'node:child_process';
-import { cpSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
@@ -219,7 +219,8 @@ describe("the operator's guide", function () {
 
   it('backs up a host, and erases a pod afterwards', async () => {
     writeFileSync(machines.path('Host B', 'passphrase.txt'), 'a passphrase for the pilot\n');
-    await steps('node backup', 'pod delete');
+    mkdirSync(machines.path('Host B', 'backups'));
+    await steps('export ARCHIVE', 'node backup', 'node verify-backup', 'pod delete');
     await until(take('pod certificate'), /deleted from every pod host/);
     for (const name of nodes.keys()) expect(hasOnDisk(name, secrets['recipes']!), name).to.equal(false);
   });

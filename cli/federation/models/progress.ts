@@ -13,19 +13,25 @@ export function formatBytes(bytes: number): string {
 
 export class ProgressBar {
   private readonly label: string;
+  private readonly format: (amount: number) => string;
   private shownMs = performance.now();
   private isDrawn = false;
 
-  constructor(label: string) {
+  constructor(label: string, format = formatBytes) {
+    this.format = format;
     this.label = label;
   }
 
-  readonly show = (doneBytes: number, totalBytes: number): void => {
+  /** `total` is null if it is unknown, as for a pipe. */
+  readonly show = (done: number, total: number | null): void => {
     const { isTTY, columns } = process.stderr;
     if (performance.now() - this.shownMs < (isTTY ? REDRAW_MS : LOG_MS)) return;
     this.shownMs = performance.now();
-    const share = doneBytes / totalBytes;
-    const figures = `${Math.floor(100 * share)}%  ${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}`;
+    const share = total === null ? 0 : done / total;
+    const figures =
+      total === null
+        ? this.format(done)
+        : `${Math.floor(100 * share)}%  ${this.format(done)} of ${this.format(total)}`;
     if (!isTTY) return console.error(`${this.label} ${figures}`);
     const bar = '#'.repeat(Math.floor(BAR_COLUMNS * share)).padEnd(BAR_COLUMNS, '-');
     process.stderr.write(`\r${`${this.label} [${bar}] ${figures}`.slice(0, (columns || COLUMNS) - 1)}\x1b[K`);

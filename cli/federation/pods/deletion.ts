@@ -6,9 +6,12 @@ import type { PodRecords, RecordedPod } from '../../../live/client/pod-records.t
 import { dateOf } from './access-log.ts';
 import { findExpiry } from './policy-options.ts';
 import { checkPodIsKnown } from '../../connection/owner.ts';
+import { printNote } from '../../terminal/lines.ts';
 import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
 
 const REFUSED = 1;
+const BACKUP_LIMIT =
+  "the certificate does not cover operators' backups. An encrypted pod becomes unreadable in them once each host has made its next backup.";
 
 /** Deletes a pod. Repeating the command is safe, and reports the progress of the deletion. */
 export async function deletePod(
@@ -34,6 +37,7 @@ async function sendDeletion(
   if (isCertified) {
     console.log(`${name} is deleted from every pod host`);
     console.log(`certified by ${by}, ${dateOf(atWallUs)}`);
+    printNote(BACKUP_LIMIT);
     return 0;
   }
   if (isQualified) {
@@ -41,6 +45,7 @@ async function sendDeletion(
     console.log('These former hosts did not confirm, and may still hold a copy:');
     for (const host of missing) console.log(`  ${host}`);
     console.log(`qualified certificate by ${by}, ${dateOf(atWallUs)}`);
+    printNote(BACKUP_LIMIT);
     return 0;
   }
   console.log(`${name} is deleted; not certified yet: ${missing.join(', ')} has not confirmed`);

@@ -1,5 +1,8 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { expect } from 'chai';
 import { keyRangeBetween, END_US, keyOfUse, UsageTables } from '../../../core/economy/usage/tables.ts';
 import type { Tables } from '../../../core/feature/archive.ts';
@@ -64,6 +67,57 @@ describe('the usage database', () => {
     database.close();
     database = new UsageDatabase(join(folder, 'copy.mdb'));
     expect(listIn(database)).to.deep.equal(before);
+  });
+
+  it('streams a consistent copy while it is being changed, and still reads its newest records', async () => {
+    database.write(cast, writes);
+    const before = listIn(database);
+    const pieces: Buffer[] = [];
+    for await (const piece of database.copy())
+      if (pieces.push(piece as Buffer) === 1)
+        for (const { key } of writes.slice(0, 30)) database.write(cast, [{ key, record: null }]);
+    expect([pieces.length > 1, listIn(database).length]).to.deep.equal([true, before.length - 30]);
+    writeFileSync(join(folder, 'copy.mdb'), Buffer.concat(pieces));
+    database.close();
+    database = new UsageDatabase(join(folder, 'copy.mdb'));
+    expect(listIn(database)).to.deep.equal(before);
+  });
+
+  it('fails a copy if it is closed, because its next user would reuse pages', async () => {
+    database.write(cast, writes);
+    const copy = database.copy();
+    database.close();
+    expect(await buffer(copy).catch(() => 'failed')).to.equal('failed');
+  });
+
+  /** Returns by how many bytes the file grows in 100 commits that add no data. */
+  function measureGrowth(): number {
+    const before = statSync(path).size;
+    for (let i = 0; i < 100; i++)
+      database.write(cast, [i % 2 ? writes[0]! : { key: writes[0]!.key, record: null }]);
+    return statSync(path).size - before;
+  }
+
+  it('reuses its pages again once a copy is abandoned', async () => {
+    database.write(cast, writes);
+    const copy = database.copy();
+    const held = measureGrowth();
+    await once(copy.destroy(), 'close');
+    expect(measureGrowth()).to.be.below(held / 10);
+  });
+
+  it('reuses its pages again once another process is killed while it reads the file', async () => {
+    database.write(cast, writes);
+    const script = `const database = require('lmdb').open({ path: process.argv[1], noSubdir: true, readOnly: true });
+      database.get('n/', { transaction: (globalThis.held = database.useReadTransaction()) });
+      console.log('reading');
+      process.stdin.resume();`;
+    const reader = spawn(process.execPath, ['--input-type=commonjs', '-e', script, path]);
+    await once(reader.stdout, 'data');
+    const held = measureGrowth();
+    reader.kill('SIGKILL');
+    await once(reader, 'exit');
+    expect(measureGrowth()).to.be.below(held / 10);
   });
 
   for (const [damage, change] of Object.entries({

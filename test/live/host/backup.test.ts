@@ -8,6 +8,7 @@ import { hashBytes, LiveIds, openIdentity } from '../../../live/base/identity.ts
 import { recordOf } from '../../../core/schema/disk-records.ts';
 import { RecordLog } from '../../../live/devices/record-log.ts';
 import { encrypt } from '../../../live/host/backup-format.ts';
+import { samplePath, VERSIONS } from '../../compat/samples.ts';
 import { makeFolder, removeFolder } from '../support/pilot.ts';
 import { runCommandLine } from '../support/terminal.ts';
 import { ReplayGuard } from '../../../live/http/access/replay-guard.ts';
@@ -15,7 +16,7 @@ import { ReplayGuard } from '../../../live/http/access/replay-guard.ts';
 const PASSPHRASE = 'crème brûlée by the river';
 
 describe('node backup and node restore', function () {
-  this.timeout(60_000);
+  this.timeout(300_000);
   const folder = makeFolder();
   const at = (...names: string[]) => join(folder, ...names);
   const large = randomBytes(2_500_000);
@@ -69,6 +70,21 @@ describe('node backup and node restore', function () {
     expect((await restore('small')).code).to.equal(0);
     expect([take('restored'), take('restored')]).to.deep.equal(['heard', 'heard']);
   });
+
+  for (const commit of ['aedcc328', 'b23ea472'] as const)
+    it(`opens the backup of release ${VERSIONS[commit]}, and warns of its encrypted pod`, async () => {
+      const [file, secret] = ['lyon.backup', 'passphrase.txt'].map((name) =>
+        samplePath(commit, `kept/${name}`),
+      );
+      for (const [line, expected] of [
+        [`verify-backup "${file}"`, 3],
+        [`restore "${file}" ~/restored`, 0],
+      ] as const) {
+        const { code, said } = await runCommandLine(`node ${line} --passphrase-file "${secret}"`, folder);
+        expect(code).to.equal(expected);
+        expect(said).to.contain('2 of 3 pods').and.contain('warning: 1 encrypted pod cannot be restored');
+      }
+    });
 
   const flipped = () => Buffer.from(backup).fill(backup[2e6]! ^ 1, 2e6, 2e6 + 1);
   const escaping = () => {

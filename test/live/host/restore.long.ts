@@ -54,7 +54,10 @@ describe('a pod host that is restored from its backup', function () {
     isWriting = false;
     await writing;
     expect(backup.code, backup.said).to.equal(0);
-    expect(backup.said).not.to.contain('warning');
+    expect(backup.said.match(/warning: [^.]*/g)).to.deep.equal([
+      'warning: 2 encrypted pods cannot be restored: no pod keys were saved',
+    ]);
+    expect(backup.said).to.contain('only from another host');
 
     for (const number of [1, 2]) await ann.remove(number, 20_000);
     await federation.kill(paris!.name);

@@ -1,0 +1,120 @@
+/**
+ * The key file that accompanies a node's backup archives (R6.1-10). Archives contain no pod keys, so once this one file has
+ * lost a pod's keys, no archive of that pod is readable.
+ *
+ * Each backup merges the node's keys and tombstones into the file, and only a tombstone removes a key. A node that has lost
+ * its keys therefore cannot take them out of the file. The tombstones stay in the file, so that a node that was restored from
+ * an old archive cannot put a deleted key back.
+ */
+import { createReadStream, existsSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { writeDurably } from '../base/durable-file.ts';
+import { withLock } from '../base/file-lock.ts';
+import { BackupError, decrypt, encrypt, messageOf, SUMMARY, type BackupSummary } from './backup-format.ts';
+
+/** After the summary, each message is one of these types, a pod's id and the entry's data. */
+const [KEY, TOMBSTONE] = [2, 3];
+const POD_BYTES = 32;
+const KEY_ID_BYTES = 8;
+
+export interface SavedKey {
+  readonly pod: string;
+  readonly keyId: number;
+  /** Null if the node stored the pod without this key, and knew other hosts. Hosts with a low trust level get no keys. */
+  readonly key: Buffer | null;
+}
+
+export interface PodKeys {
+  readonly summary: BackupSummary;
+  /** By key id. */
+  readonly keys: ReadonlyMap<number, SavedKey>;
+  /** The owners' signed deletions, encoded, by pod. */
+  readonly tombstones: ReadonlyMap<string, Buffer>;
+}
+
+/** Throws BackupError, which names the file, or a file system error. */
+export function readKeyFile(path: string, passphrase: string): Promise<PodKeys> {
+  return decode(path, createReadStream(path), passphrase);
+}
+
+/** Throws BackupError unless the key file belongs to the node. */
+export function checkKeysOf(id: string, { summary }: PodKeys): void {
+  if (summary.id !== id)
+    throw new BackupError(
+      `the key file belongs to the node ${summary.id.slice(0, 12)}, not to ${id.slice(0, 12)}; each node needs its own`,
+    );
+}
+
+/** Returns the union of the keys and tombstones, without the keys of deleted pods. */
+export function mergeKeys(saved: PodKeys | null, current: PodKeys): PodKeys {
+  if (saved !== null) checkKeysOf(current.summary.id, saved);
+  const tombstones = new Map([...current.tombstones, ...(saved?.tombstones ?? [])]);
+  const keys = new Map<number, SavedKey>();
+  for (const one of [...(saved?.keys.values() ?? []), ...current.keys.values()])
+    if (!tombstones.has(one.pod) && !keys.get(one.keyId)?.key) keys.set(one.keyId, one);
+  return { summary: current.summary, keys, tombstones };
+}
+
+/** Merges `current` into the key file, or creates it, and returns its new contents. If it throws, the file is unchanged. */
+export async function updateKeyFile(file: string, passphrase: string, current: PodKeys): Promise<PodKeys> {
+  // Replacing a symbolic link would leave the deleted keys in its target.
+  const path = existsSync(file) ? realpathSync(file) : file;
+  const read = (): Buffer | null => (existsSync(path) ? readFileSync(path) : null);
+  for (;;) {
+    const before = read();
+    const merged = mergeKeys(before && (await decode(file, Readable.from([before]), passphrase)), current);
+    const bytes = await buffer(encrypt(messagesOf(merged), passphrase, 'key file'));
+    const isReplaced = withLock(`${path}.lock`, () => {
+      // If another backup has replaced the file meanwhile, merge again.
+      const now = read();
+      if (now !== null && before?.equals(now) !== true) return false;
+      removeDrafts(path);
+      writeDurably(path, bytes, 0o600);
+      return true;
+    });
+    if (isReplaced) return merged;
+  }
+}
+
+/** Removes the temporary files of killed backups, which may contain the keys of deleted pods. */
+function removeDrafts(path: string): void {
+  const own = basename(path);
+  for (const name of readdirSync(dirname(path)))
+    if (name.startsWith(own) && /^\.\d+-\d+\.new$/.test(name.slice(own.length)))
+      rmSync(join(dirname(path), name), { force: true });
+}
+
+function* messagesOf({ summary, keys, tombstones }: PodKeys): Generator<Buffer> {
+  yield messageOf(SUMMARY, Buffer.from(JSON.stringify(summary)));
+  for (const { pod, keyId, key } of keys.values()) {
+    const id = Buffer.alloc(KEY_ID_BYTES);
+    id.writeBigUInt64BE(BigInt(keyId));
+    yield messageOf(KEY, Buffer.from(pod, 'hex'), id, key ?? Buffer.alloc(0));
+  }
+  for (const [pod, deletion] of tombstones) yield messageOf(TOMBSTONE, Buffer.from(pod, 'hex'), deletion);
+}
+
+async function decode(path: string, input: Readable, passphrase: string): Promise<PodKeys> {
+  const invalid = new BackupError('the key file decrypts, but its contents are invalid; use another copy');
+  const [keys, tombstones] = [new Map<number, SavedKey>(), new Map<string, Buffer>()];
+  let summary: BackupSummary | null = null;
+  try {
+    for await (const message of decrypt(input, passphrase, 'key file')) {
+      const [pod, data] = [message.toString('hex', 1, 1 + POD_BYTES), message.subarray(1 + POD_BYTES)];
+      if (message[0] === SUMMARY) summary = JSON.parse(message.toString('utf8', 1)) as BackupSummary;
+      else if (message[0] === TOMBSTONE) tombstones.set(pod, data);
+      else if (message[0] === KEY && data.length >= KEY_ID_BYTES) {
+        const keyId = Number(data.readBigUInt64BE());
+        keys.set(keyId, { pod, keyId, key: data.length > KEY_ID_BYTES ? data.subarray(KEY_ID_BYTES) : null });
+      } else throw invalid;
+    }
+    if (summary === null) throw invalid;
+    return { summary, keys, tombstones };
+  } catch (error) {
+    throw error instanceof BackupError ? new BackupError(`${path}: ${error.message}`) : error;
+  } finally {
+    input.destroy();
+  }
+}

@@ -1,0 +1,218 @@
+import { appendFileSync, cpSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
+import { recordOf, type DiskRecord } from '../../../core/schema/disk-records.ts';
+import { EMPTY_COPY, KNOWN_HOSTS_KEY, metadataKey, podKey } from '../../../core/schema/pod-records.ts';
+import { hashBytes, LiveIds, openIdentity } from '../../../live/base/identity.ts';
+import { createKey } from '../../../live/devices/encryption.ts';
+import { KeyFiles, readKeys } from '../../../live/devices/key-files.ts';
+import { RecordLog } from '../../../live/devices/record-log.ts';
+import { readKeyFile, updateKeyFile } from '../../../live/host/backup-keys.ts';
+import { makeFolder, removeFolder } from '../support/pilot.ts';
+import { runCommandLine } from '../support/terminal.ts';
+
+const PASSPHRASE = 'a passphrase for the keys';
+const KEYS = '--pod-keys ~/node.keys';
+const [DIARY, PHOTO] = [hashBytes('diary'), hashBytes('photo')];
+
+describe("a node's key file (R6.1-10)", function () {
+  this.timeout(300_000);
+  const ids = new LiveIds([]);
+  const self = ids.peerOf(hashBytes('self'));
+  let folder: string;
+  const at = (...names: string[]) => join(folder, ...names);
+  const run = (line: string, secret = 'secret') =>
+    runCommandLine(`node ${line} --passphrase-file ~/${secret}`, folder);
+  const logOf = (node: string) => new RecordLog(at(node, 'records.log'), ids);
+  const store = (key: string, record: Partial<DiskRecord> | null) =>
+    logOf('node').append([{ key, record: record && recordOf(record) }]);
+  const knowHosts = (...hosts: number[]) =>
+    store(KNOWN_HOSTS_KEY, { circle: { hosts, seenWallUs: 1, removals: null } });
+  const podsWithKeys = (node: string) => readKeys(at(node)).map(({ pod }) => pod);
+  const savedPods = async () =>
+    [...(await readKeyFile(at('node.keys'), PASSPHRASE)).keys.values()].map(({ pod }) => pod);
+  const blobOf = (pod: string) => at('node', 'contents', hashBytes(`data of ${pod}`));
+
+  async function must(line: string): Promise<string> {
+    const { code, said } = await run(line);
+    expect(code, said).to.equal(0);
+    return said;
+  }
+
+  function addPod(pod: string): void {
+    const keyId = new KeyFiles(at('node', 'keys')).add(pod, createKey());
+    const data = `data of ${pod}`;
+    writeFileSync(blobOf(pod), data);
+    const content = { hash: hashBytes(data), sizeBytes: data.length, keyId };
+    const dot = { host: self, epoch: 1, n: 1 };
+    const version = { content, dot, context: [], writer: self, writerBoot: 1, n: 1, wallUs: 1 };
+    store(podKey(pod), { pod: { pod, copy: { ...EMPTY_COPY, versions: [version] } } });
+  }
+
+  function deletePod(pod: string): void {
+    const deletion = { owner: self, number: 1, signature: 'signed' };
+    store(metadataKey(pod), { podLaw: { pod, policy: null, deletion, book: EMPTY_CONSENT_LOG as never } });
+    new KeyFiles(at('node', 'keys')).destroy(pod);
+    store(podKey(pod), null);
+  }
+
+  beforeEach(() => {
+    folder = makeFolder();
+    writeFileSync(at('secret'), `\ufeff${PASSPHRASE}\r\n`);
+    openIdentity(at('node'));
+    mkdirSync(at('node', 'contents'));
+    knowHosts(self);
+    [DIARY, PHOTO].forEach(addPod);
+  });
+  afterEach(() => removeFolder(folder));
+
+  it('opens an older archive, except for the pods that were deleted since', async () => {
+    // A snapshot may end in a line that the node was still writing.
+    appendFileSync(at('node', 'records.log'), '0123456789abcdef torn');
+    expect(await must(`backup ~/node ~/monday ${KEYS}`)).to.contain('2 of 2 pods can be restored');
+    expect(statSync(at('node.keys')).mode & 0o777).to.equal(0o600);
+    for (const { key } of readKeys(at('node')))
+      expect(readFileSync(at('node.keys')).includes(key)).to.equal(false);
+    deletePod(DIARY);
+    await must(`backup ~/node ~/tuesday ${KEYS}`);
+    expect(await savedPods()).to.deep.equal([PHOTO]);
+    expect(await must(`restore ~/monday ~/restored ${KEYS}`)).to.match(
+      /1 of 1 pod restored.*deleted them: 1 pod/,
+    );
+    expect(readKeys(at('restored'))).to.deep.equal(readKeys(at('node')));
+    const log = logOf('restored');
+    expect([log.isPutBack, log.corrupt.size]).to.deep.equal([true, 0]);
+    expect(log.records.get(metadataKey(DIARY))?.record.podLaw?.deletion).to.include({
+      owner: self,
+      number: 1,
+    });
+  });
+
+  it('keeps the keys that a node has lost, and never takes back a deleted key', async () => {
+    cpSync(at('node'), at('stale'), { recursive: true });
+    deletePod(DIARY);
+    await must(`backup ~/node ~/first ${KEYS}`);
+    for (const name of ['keys', 'contents', 'records.log']) rmSync(at('node', name), { recursive: true });
+    await must(`backup ~/node ~/wiped ${KEYS}`);
+    expect(await savedPods()).to.deep.equal([PHOTO]);
+    await must(`backup ~/stale ~/rolled-back ${KEYS}`);
+    expect(await savedPods()).to.deep.equal([PHOTO]);
+  });
+
+  it('is not overwritten by a wrong passphrase, another node, an archive or a failed backup', async () => {
+    await must(`backup ~/node ~/first ${KEYS}`);
+    const before = readFileSync(at('node.keys'));
+    openIdentity(at('other'));
+    writeFileSync(at('wrong'), 'not the right passphrase');
+    deletePod(DIARY);
+    cpSync(at('node'), at('broken'), { recursive: true });
+    symlinkSync(at('nowhere'), at('broken', 'node.yaml'));
+    const files = readdirSync(folder);
+    for (const [line, expected, secret] of [
+      [`backup ~/node ~/second ${KEYS}`, 'node.keys: the passphrase is wrong', 'wrong'],
+      [`backup ~/other ~/second ${KEYS}`, 'each node needs its own'],
+      [`backup ~/broken ~/second ${KEYS}`, 'node.yaml: no such file'],
+      ['backup ~/node ~/node.keys --force', 'is a key file'],
+      ['backup ~/node ~/second --pod-keys ~/first', 'this is a backup, not a key file'],
+      ['backup ~/node ~/second --pod-keys ~/second', 'need different names'],
+      ['backup ~/node ~/second --pod-keys ~/node/my.keys', "inside the node's folder"],
+      ['backup ~/node ~/second --pod-keys -', 'needs a regular file'],
+      ['restore ~/node.keys ~/restored', 'this is a key file, not a backup'],
+    ]) {
+      const { code, said } = await run(line, secret);
+      expect(code, line).to.be.oneOf([1, 64]);
+      expect(said).to.contain(expected);
+    }
+    expect([readFileSync(at('node.keys')), readdirSync(folder)]).to.deep.equal([before, files]);
+  });
+
+  it("refuses to restore with a damaged key file or another node's", async () => {
+    await must(`backup ~/node ~/first ${KEYS}`);
+    openIdentity(at('other'));
+    await must('backup ~/other ~/second --pod-keys ~/other.keys');
+    writeFileSync(at('cut.keys'), readFileSync(at('node.keys')).subarray(0, -20));
+    for (const [name, expected] of [
+      ['other', 'each node needs its own'],
+      ['cut', 'the key file is incomplete'],
+    ]) {
+      const { code, said } = await run(`restore ~/first ~/restored --pod-keys ~/${name}.keys`);
+      expect([code, existsSync(at('restored'))]).to.deep.equal([1, false]);
+      expect(said).to.contain(expected);
+    }
+  });
+
+  it('is optional, but every command then counts the pods that it cannot restore', async () => {
+    const warning = 'warning: 2 encrypted pods cannot be restored';
+    expect(await must('backup ~/node ~/first'))
+      .to.contain(warning)
+      .and.contain('no other pod host');
+    expect(await must('restore ~/first ~/restored')).to.contain(warning);
+    expect(podsWithKeys('restored')).to.deep.equal([]);
+    expect((await run('verify-backup ~/first')).code).to.equal(3);
+    expect((await run(`backup ~/restored ~/second ${KEYS}`)).code).to.equal(3);
+  });
+
+  it('names a pod whose key is newer than the key file, and one whose data is damaged', async () => {
+    await must(`backup ~/node ~/first ${KEYS}`);
+    cpSync(at('node.keys'), at('old.keys'));
+    const letter = hashBytes('letter');
+    addPod(letter);
+    writeFileSync(blobOf(PHOTO), readFileSync(blobOf(PHOTO)).fill('x', 0, 1));
+    const damaged = new RegExp(`missing or damaged.* pod ${PHOTO.slice(0, 12)}`);
+    const backup = await run(`backup ~/node ~/second ${KEYS}`);
+    expect(backup.code).to.equal(3);
+    expect(backup.said).to.contain('2 of 3 pods').and.match(damaged);
+    for (const line of ['verify-backup ~/second', 'restore ~/second ~/restored']) {
+      const { code, said } = await run(`${line} --pod-keys ~/old.keys`);
+      expect(code).to.equal(3);
+      expect(said).to.contain('1 of 3 pods').and.match(damaged);
+      expect(said).to.match(new RegExp(`lacks the key.* pod ${letter.slice(0, 12)}`));
+    }
+    expect(podsWithKeys('restored')).to.have.members([DIARY, PHOTO]);
+  });
+
+  it('reports a damaged record log', async () => {
+    const path = at('node', 'records.log');
+    writeFileSync(path, readFileSync(path).fill('!', 30, 31));
+    const { code, said } = await run(`backup ~/node ~/first ${KEYS}`);
+    expect([code, said.includes('record log was damaged')]).to.deep.equal([3, true]);
+  });
+
+  it('notes the pods that a host stores without their keys, and takes a key once the host has it', async () => {
+    knowHosts(self, ids.peerOf(hashBytes('another host')));
+    renameSync(at('node', 'keys'), at('withheld'));
+    expect(await must(`backup ~/node ~/first ${KEYS}`)).to.contain('had no key for 2 encrypted pods');
+    expect(await must(`verify-backup ~/first ${KEYS}`)).to.contain('0 of 2 pods');
+    renameSync(at('withheld'), at('node', 'keys'));
+    await must(`backup ~/node ~/second ${KEYS}`);
+    expect(await must(`verify-backup ~/first ${KEYS}`)).to.contain('2 of 2 pods');
+  });
+
+  it('loses no key to concurrent backups, and leaves no older version behind a link or in a draft', async () => {
+    const summary = { id: hashBytes('self'), release: '', createdMs: 0 };
+    const update = (keys: ReturnType<typeof readKeys>) =>
+      updateKeyFile(at('node.keys'), PASSPHRASE, {
+        summary,
+        keys: new Map(keys.map((one) => [one.keyId, one])),
+        tombstones: new Map(),
+      });
+    await update([]);
+    renameSync(at('node.keys'), at('real.keys'));
+    symlinkSync(at('real.keys'), at('node.keys'));
+    writeFileSync(at('real.keys.77-0.new'), 'left by a killed backup');
+    await Promise.all(readKeys(at('node')).map((one) => update([one])));
+    expect(await savedPods()).to.have.members([DIARY, PHOTO]);
+    expect(lstatSync(at('node.keys')).isSymbolicLink()).to.equal(true);
+    expect(readdirSync(folder)).to.have.members(['node', 'node.keys', 'real.keys', 'secret']);
+  });
+
+  it("follows a link to the node's key, and names the links that it skips", async () => {
+    renameSync(at('node', 'key.pem'), at('key.pem'));
+    for (const name of ['key.pem', 'users-key.pem']) symlinkSync(at('key.pem'), at('node', name));
+    expect(await must(`backup ~/node ~/first ${KEYS}`)).to.contain('not backed up: users-key.pem');
+    await must(`restore ~/first ~/restored ${KEYS}`);
+    expect(readFileSync(at('restored', 'key.pem'))).to.deep.equal(readFileSync(at('key.pem')));
+  });
+});
