@@ -17,7 +17,7 @@ const PASSPHRASE = 'a passphrase for the keys';
 const KEYS = '--pod-keys ~/node.keys';
 const [DIARY, PHOTO] = [hashBytes('diary'), hashBytes('photo')];
 
-describe("a node's key file (R6.1-10)", function () {
+describe("a node's key file", function () {
   this.timeout(300_000);
   const ids = new LiveIds([]);
   const self = ids.peerOf(hashBytes('self'));
@@ -68,7 +68,7 @@ describe("a node's key file (R6.1-10)", function () {
   });
   afterEach(() => removeFolder(folder));
 
-  it('opens an older archive, except for the pods that were deleted since', async () => {
+  it('R6.1-10: opens an older archive, except for the pods that were deleted since', async () => {
     // A snapshot may end in a line that the node was still writing.
     appendFileSync(at('node', 'records.log'), '0123456789abcdef torn');
     expect(await must(`backup ~/node ~/monday ${KEYS}`)).to.contain('2 of 2 pods can be restored');

@@ -11,7 +11,7 @@ import { AgedGateway } from '../support/aged-gateway.ts';
 
 const WAIT_MS = 300_000;
 
-describe("a sole host whose operator follows the guide's backup routine (R6.1-10)", function () {
+describe("a sole host whose operator follows the guide's backup routine", function () {
   this.timeout(600_000).bail(true);
   const files = { photo: randomBytes(3_000_000), diary: randomBytes(100), letter: randomBytes(100) };
   const lines = new Guide().remaining.map(({ line }) => line);
