@@ -48,7 +48,7 @@ export function checkKeysOf(id: string, { summary }: PodKeys): void {
 }
 
 /** Returns the union of the keys and tombstones, without the keys of deleted pods. */
-export function mergeKeys(saved: PodKeys | null, current: PodKeys): PodKeys {
+function mergeKeys(saved: PodKeys | null, current: PodKeys): PodKeys {
   if (saved !== null) checkKeysOf(current.summary.id, saved);
   const tombstones = new Map([...current.tombstones, ...(saved?.tombstones ?? [])]);
   const keys = new Map<number, SavedKey>();
