@@ -36,8 +36,12 @@ export class DebtNoticeCheck extends Guarantee {
   /** By cluster: the bridge's count of settlement writes when it last announced a limit. Any later write may lift it. */
   private readonly announced = new PerBoot(() => new Map<string, number | undefined>());
 
-  override onNoted({ machines }: World, { from, body }: Envelope): void {
-    this.announced.of(machines[from]).set((body as Noted).model, writtenBy(machines[from])?.settlementWrites);
+  override onNoted({ machines, scenario }: World, { from, body }: Envelope): void {
+    const [announced, { model: debtor }] = [this.announced.of(machines[from]), body as Noted];
+    if (scenario.clusters.some(({ name }) => name === debtor))
+      announced.set(debtor, writtenBy(machines[from])?.settlementWrites);
+    // A bridge that has just booted lacks the debtor's record, and so cannot name it.
+    else for (const { name } of scenario.clusters) announced.set(name, announced.get(name));
   }
 
   override onHandled(world: World, envelope: Envelope): void {
