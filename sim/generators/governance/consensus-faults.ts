@@ -140,9 +140,13 @@ function drawFault(
     return to.length === 0 ? [] : [{ kind: what === 0 ? 'cut' : 'hold', ...times, from, to, bothWays: true }];
   }
   const awhile = { atUs: endUs - SECOND_US, untilUs: endUs + (5 + draw(25)) * SECOND_US };
-  const within = allLinksOf(clusters);
-  if (what === 2) return [{ kind: 'delay', addUs: [0, (1 + draw(40)) * 100 * MS_US], ...awhile, ...within }];
-  if (what === 3) return [{ kind: 'loss', ppm: (2 + draw(4)) * 100_000, ...awhile, ...within }];
+  if (what === 2 || what === 3) {
+    const effect =
+      what === 2
+        ? { kind: 'delay' as const, addUs: [0, (1 + draw(40)) * 100 * MS_US] }
+        : { kind: 'loss' as const, ppm: (2 + draw(4)) * 100_000 };
+    return allLinksOf(clusters).map((links) => Object.assign(links, effect, awhile));
+  }
   if (what === 4) {
     // One node receives no messages about a proposal for the whole vote.
     const missing = [nodes[draw(nodes.length - 1)].name];

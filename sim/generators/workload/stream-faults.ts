@@ -16,11 +16,13 @@ export function drawStreamFaults(
   if (untilUs <= fromUs || draw(1) === 0) return [];
   const all = clusters.map(({ name }) => name);
   const only = ['RESPONSE/piece', ...(draw(1) === 0 ? ['REQUEST/cancel'] : [])];
-  const links = { atUs: fromUs, untilUs, ...allLinksOf(all), only };
   const drawPpm = (): number => (5 + draw(25)) * 10_000;
-  return [
-    { kind: 'reorder', ...links, ppm: drawPpm(), byUs: (100 + draw(1_400)) * 1_000 },
-    { kind: 'duplicate', ...links, ppm: drawPpm() },
-    { kind: 'loss', ...links, ppm: drawPpm() },
-  ];
+  const effects = [
+    { kind: 'reorder', ppm: drawPpm(), byUs: (100 + draw(1_400)) * 1_000 },
+    { kind: 'duplicate', ppm: drawPpm() },
+    { kind: 'loss', ppm: drawPpm() },
+  ] as const;
+  return effects.flatMap((effect) =>
+    allLinksOf(all).map((links) => Object.assign({ atUs: fromUs, untilUs, only }, effect, links)),
+  );
 }

@@ -11,6 +11,7 @@ import { drawStorm, underStorm } from '../../../../sim/generators/storm.ts';
 import { formatScenarioYaml, rebaseIncludes } from '../../../../sim/scenario/format-yaml.ts';
 import { canonicalJson } from '../../../../sim/scenario/hash.ts';
 import { loadScenario, loadScenarioText, resolveWritten } from '../../../../sim/run/load.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
 import type { ResolvedScenario } from '../../../../sim/scenario/resolved.ts';
 import { readRawScenario, type RawScenario } from '../../../../sim/scenario/raw-scenario.ts';
 import { parseSource } from '../../../../formats/source.ts';
@@ -116,6 +117,21 @@ describe('a scenario with a random fault schedule', () => {
   it('is equivalent after being written and reloaded: generated federations', () => {
     for (let seed = 1; seed <= caseCount(200); seed++)
       expectEquivalent(drawFederation(seed), loadFederation(seed), FILE);
+  }).timeout(120_000);
+
+  it('repeats the same run from the file, with faults on all links of several clusters', () => {
+    const seed = Array.from({ length: 200 }, (_, i) => i + 1).find((one) => {
+      const scenario = loadFederation(one);
+      const { faults } = drawStorm(scenario, one);
+      return (
+        scenario.clusters.length === 2 &&
+        faults.some((fault) => 'only' in fault && fault.only?.[0] === 'RESPONSE/piece')
+      );
+    })!;
+    const scenario = loadFederation(seed);
+    const storm = drawStorm(scenario, seed);
+    const written = resolveWritten(writeUnderStorm(drawFederation(seed), scenario, storm), FILE)!;
+    expect(simulate(written).world.digest()).to.equal(simulate(underStorm(scenario, storm)).world.digest());
   }).timeout(120_000);
 });
 
