@@ -128,6 +128,7 @@ function leaveWithOpenRequests({ cluster, gateway, atUs, untilUs }: FaultWindow)
       { kind: 'leave', atUs: atUs + SHORTEST_US / 2, nodes: [gateway] },
       { kind: 'join', atUs: untilUs, nodes: [gateway] },
     ],
+    parameters: { drainUs: SECOND_US / 10 },
   };
 }
 
@@ -142,13 +143,15 @@ function withholdKeys({ cluster, nodes, atUs, untilUs }: FaultWindow): Partial<T
   };
 }
 
-/** Pauses agent hosts during slow steps, so that a step's timeout and its reply are due together. */
-function pauseHosts({ nodes, atUs, untilUs }: FaultWindow): Partial<TargetedFaults> {
+/** Pauses agent hosts during slow steps while owners stop their agents, so that a step's reply arrives after the stop. */
+function pauseHosts({ cluster, nodes, atUs, untilUs }: FaultWindow): Partial<TargetedFaults> {
+  const pausedUs = untilUs - SHORTEST_US / 2;
   return {
     faults: [
-      { kind: 'slowAccelerator', atUs, untilUs, nodes: [...nodes], toPpm: 50_000 },
-      { kind: 'pause', atUs: Math.floor((atUs + untilUs) / 2), untilUs, nodes: [...nodes] },
+      { kind: 'slowAccelerator', atUs, untilUs, nodes: [...nodes], toPpm: 200_000 },
+      { kind: 'pause', atUs: pausedUs, untilUs, nodes: [...nodes] },
     ],
+    orders: [{ kind: 'stopAgents', atUs: untilUs - SECOND_US / 2, clusters: [cluster] }],
   };
 }
 
