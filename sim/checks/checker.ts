@@ -35,6 +35,7 @@ import { isSuspended } from './suspensions.ts';
 import { createExtensionInvariants } from './extension-invariants.ts';
 import { sampleAttestations } from '../invariants/support/void-attestations.ts';
 import { DiskTraffic } from './disk-traffic.ts';
+import { hostViews } from '../invariants/pods/support/host-views.ts';
 
 /**
  * The result of a run:
@@ -138,6 +139,7 @@ export class Checker implements Watcher {
     if (kind === kinds.LOADED && envelope.from < 0)
       this.disks.note(world.machines[envelope.to], (envelope.body as kinds.Loaded).entries);
     if (kind === kinds.REFUSED) this.coverage.onRefused(envelope.body as kinds.Refused);
+    if (world.scenario.pods !== undefined) hostViews.onHandled(world, envelope);
     this.dispatch.handled[kind](this.judges, world, envelope, cause);
   }
 
@@ -147,6 +149,7 @@ export class Checker implements Watcher {
     if (IS_CONTENT[kind] === 1) this.lineage.onSent(world, envelope);
     if (kind === kinds.STORE && envelope.to < 0)
       this.disks.note(world.machines[envelope.from], (envelope.body as kinds.Store).writes);
+    if (world.scenario.pods !== undefined) hostViews.onSent(world, envelope);
     this.dispatch.sent[kind](this.judges, world, envelope);
   }
 
@@ -168,6 +171,7 @@ export class Checker implements Watcher {
     this.noteCounts[note]++;
     this.coverage.onNoted(envelope.body as kinds.Noted);
     this.accuracy.onNoted(world, envelope);
+    if (world.scenario.pods !== undefined) hostViews.onNoted(world, envelope);
     this.dispatch.noted[note](this.judges, world, envelope);
   }
 

@@ -114,6 +114,7 @@ import { BillAmountsCheck } from './economy/usage/bills.ts';
 import { LedgerDoubleEntryCheck } from './economy/ledger/double-entry.ts';
 import { AnswerMeteringCheck } from './economy/usage/answer-metering.ts';
 import { AgentMeteringCheck } from './economy/usage/agent-metering.ts';
+import { HostMeteringCheck } from './economy/usage/host-metering.ts';
 import { StorageMeteringCheck } from './economy/usage/storage-metering.ts';
 import { UsageDurabilityCheck } from './economy/usage/usage-durability.ts';
 import { PriorityOrderCheck } from './economy/usage/priority-order.ts';
@@ -249,6 +250,7 @@ const CLASSES = [
   AnswerMeteringCheck,
   UsageDurabilityCheck,
   StorageMeteringCheck,
+  HostMeteringCheck,
   AgentMeteringCheck,
   PriorityOrderCheck,
   LifelineAllowanceCheck,

@@ -1,11 +1,11 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
-import { AGENT, REFUSED, STORE, type Refused, type Store } from '../../../core/schema/kinds.ts';
+import { AGENT, REFUSED, RUN, STORE, type Refused, type Store } from '../../../core/schema/kinds.ts';
 import type { OwnedAgent } from '../../people/agents/owned-agent.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { keyOf, recordOn } from './plan-execution.ts';
 import { mayHaveEnded } from './status-reports.ts';
-import { isHonest, SECOND_US } from '../support/node-conditions.ts';
+import { isHonest, ownPeerOf, SECOND_US } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered, labelOf } from '../support/invariant.ts';
 import {
   BEGUN,
@@ -16,23 +16,26 @@ import {
   OVERLOADED,
   SKEW_US,
 } from '../support/constants.ts';
+import { PerBoot } from '../support/per-boot.ts';
 
 /** Once a host may forget a finished agent, it must do so within this time. */
 const FORGOTTEN_US = 180 * SECOND_US;
 
-/** Checks agent admission against the plan that the owner made (R4-6). */
+/** Checks agent admission against the plan that the owner made, and the host's table of agents (R4-6). */
 export class AgentAdmissionCheck extends InternalCheck {
   readonly name = 'agents-admitted';
   override readonly subject = 'agents';
   readonly promise =
-    'a host admits an agent unless consent, deadline, region, models or capacity prevent it, and keeps a timer for each agent';
-  readonly watches = { handled: [AGENT], sent: [REFUSED, STORE], ticks: true } as const;
+    'a host admits an agent unless consent, deadline, region, models or capacity prevent it, keeps a timer and an attempt count for each agent, and drops its queued step when it ends';
+  readonly watches = { handled: [AGENT], sent: [REFUSED, RUN, STORE], ticks: true } as const;
   /** The request for a new agent in the current event, with the error codes that would justify rejecting it. */
   private asked: {
     readonly event: number;
     readonly agent: OwnedAgent;
     readonly causes: readonly number[];
   } | null = null;
+  /** Number of runs, keyed by agent and step. */
+  private readonly runs = new PerBoot(() => new Map<string, number>());
 
   override onHandled(world: World, envelope: Envelope): void {
     const [asker, host] = [world.machines[envelope.from], world.machines[envelope.to]];
@@ -42,10 +45,14 @@ export class AgentAdmissionCheck extends InternalCheck {
       this.asked = { event: world.events, agent, causes: causesOf(world, host, agent) };
   }
 
-  override onSent(world: World, { kind, from, body }: Envelope): void {
-    if (this.asked?.event !== world.events) return;
-    const { agent, causes } = this.asked;
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, from, to, body } = envelope;
     const host = world.machines[from];
+    if (host?.adversary !== null) return;
+    if (kind === RUN && from === to) this.checkAttempts(world, host, world.owners.agentOf(envelope));
+    if (kind === STORE) this.checkQueue(world, host, body as Store);
+    if (kind === RUN || this.asked?.event !== world.events) return;
+    const { agent, causes } = this.asked;
     const say = (what: string): void =>
       this.violate(world, `${labelOf(agent.asked)}: ${host.spec.name} ${what}`);
     this.checked++;
@@ -62,6 +69,32 @@ export class AgentAdmissionCheck extends InternalCheck {
     const isOfHost = code <= DEADLINE_EXCEEDED || code === CONSENT_REQUIRED;
     if (isOfHost && !isDoubtful && !causes.includes(code))
       say(`rejects the agent with error ${code} without cause`);
+  }
+
+  private checkAttempts(world: World, host: Machine, agent: OwnedAgent | null): void {
+    if (agent === null) return;
+    const run = `${agent.index} ${recordOn(host, keyOf(world, agent))?.results.length}`;
+    const runs = (this.runs.of(host).get(run) ?? 0) + 1;
+    this.runs.of(host).set(run, runs);
+    const tries = host.node.agents?.agents.get(ownPeerOf(world, host, agent.owner), 0, agent.n)?.tries;
+    if (tries !== runs)
+      this.violate(
+        world,
+        `${labelOf(agent.asked)}: ${host.spec.name} counts ${tries} attempts for a step that it ran ${runs} times`,
+      );
+  }
+
+  private checkQueue(world: World, host: Machine, { writes }: Store): void {
+    for (const { record } of writes) {
+      if (!record?.agent || record.agent.state === BEGUN) continue;
+      const { owner, ownerBoot, n } = record.agent;
+      const origin = ownPeerOf(world, host, owner);
+      const isWaiting = host.node.compute?.jobs.some(
+        (job) => !job.isStarted && job.n === n && job.origin === origin && job.originBoot === ownerBoot,
+      );
+      if (isWaiting === true)
+        this.violate(world, `a step is still queued at ${host.spec.name} after the agent has ended`);
+    }
   }
 
   override onTick(world: World): void {

@@ -5,8 +5,8 @@ import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { OwnedAgent } from '../../people/agents/owned-agent.ts';
 import type { World } from '../../world/world.ts';
-import { ownPeerOf } from '../support/node-conditions.ts';
-import { WhiteBoxGuarantee, labelOf, losesSyncedWrites } from '../support/invariant.ts';
+import { parameterRangesOf } from '../support/node-conditions.ts';
+import { Guarantee, labelOf, losesSyncedWrites } from '../support/invariant.ts';
 import { BEGUN, FAILED, SKEW_US, RETRYABLE } from '../support/constants.ts';
 
 /** Tolerance for time charged to an agent but not used, which covers step overhead and clock readings. */
@@ -23,7 +23,7 @@ interface TimeBudget {
 }
 
 /** Checks execution against the signed plan and the checkpoints on the host's disk (R4-6). */
-export class AgentPlanExecutionCheck extends WhiteBoxGuarantee {
+export class AgentPlanExecutionCheck extends Guarantee {
   readonly name = 'agent-plans-kept';
   override readonly subject = 'agents';
   readonly promise =
@@ -37,7 +37,7 @@ export class AgentPlanExecutionCheck extends WhiteBoxGuarantee {
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
-    if (machine === undefined || machine.adversary !== null || machine.node.agents === null) return;
+    if (machine === undefined || machine.adversary !== null || machine.spec.compute === null) return;
     if (kind === STORE) {
       for (const { key, record } of (body as Store).writes)
         if (key.startsWith(AGENT)) this.checkRecord(world, machine, key, record?.agent ?? null);
@@ -63,10 +63,7 @@ export class AgentPlanExecutionCheck extends WhiteBoxGuarantee {
     const step = results.length;
     const planned = steps[step];
     const run = `${machine.index} ${machine.lives} ${key} ${step}`;
-    const runs = (this.runs.get(run) ?? 0) + 1;
-    this.runs.set(run, runs);
-    const tries = machine.node.agents?.agents.get(ownPeerOf(world, machine, agent.owner), 0, agent.n)?.tries;
-    if (tries !== runs) say(`counts ${tries} attempts for a step that it ran ${runs} times`);
+    this.runs.set(run, (this.runs.get(run) ?? 0) + 1);
     const prompt = step === 0 ? planned.prompt : results[step - 1].answer;
     if (prompt?.hash !== spec.prompt.hash || !isAsPlanned(spec, agent.plan.plan, step)) {
       say(`runs a request that differs from step ${step + 1} of the plan`);
@@ -124,12 +121,6 @@ export class AgentPlanExecutionCheck extends WhiteBoxGuarantee {
         );
       return;
     }
-    const { maxAgents } = machine.node.config.parameters;
-    if (before === null && machine.node.agents!.agents.size > maxAgents)
-      this.violate(
-        world,
-        `${label}: ${machine.spec.name} starts the agent although it already has ${maxAgents} others`,
-      );
     const spent = spentBy(known);
     if (known.spentTokens !== spent)
       this.violate(
@@ -147,7 +138,7 @@ export class AgentPlanExecutionCheck extends WhiteBoxGuarantee {
       this.violate(world, `${label}: ${machine.spec.name} charges the agent for time that it did not use`);
     const runs = this.runs.get(`${machine.index} ${machine.lives} ${key} ${record.results.length}`) ?? 0;
     const isGivenUp = record.state === FAILED && before?.state === BEGUN && RETRYABLE.includes(record.code);
-    if (isGivenUp && runs <= machine.node.config.parameters.retries)
+    if (isGivenUp && runs <= parameterRangesOf(world)[0].retries)
       this.violate(
         world,
         `${label}: ${machine.spec.name} fails the agent after only ${runs} attempts at a step`,

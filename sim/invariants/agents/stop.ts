@@ -2,15 +2,15 @@ import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { AGENT_STATE, AGENT_STOP, INFER, STORE, type Infer, type Store } from '../../../core/schema/kinds.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { ownPeerOf, READY } from '../support/node-conditions.ts';
-import { WhiteBoxGuarantee, labelOf, losesSyncedWrites } from '../support/invariant.ts';
+import { Guarantee, labelOf, losesSyncedWrites } from '../support/invariant.ts';
 import { BEGUN } from '../support/constants.ts';
+import { hadAdversary } from '../support/exemptions.ts';
+import { isInService, isUndisturbed } from '../support/undisturbed.ts';
+import { keyOf, recordOn } from './plan-execution.ts';
 
 /** A request to stop an agent at one host. It binds the host for one boot, or forever once the host reports the agent's end. */
 interface Stop {
   life: number;
-  /** The host's rejection count when the request arrived. A newly started host may reject a stop from an unknown gateway. */
-  refused: number;
   isSaid: boolean;
   /** The boot and the event in which the host began to write the agent's final state. */
   endedLife: number;
@@ -18,11 +18,11 @@ interface Stop {
 }
 
 /** A stop takes effect before the next step (R4-6). */
-export class AgentStopCheck extends WhiteBoxGuarantee {
+export class AgentStopCheck extends Guarantee {
   readonly name = 'agents-stopped';
   override readonly subject = 'agents';
   readonly promise =
-    'no step of an agent starts or stays queued after its host has accepted a stop request or reported the agent’s end';
+    'no step of an agent starts after its host has accepted a stop request or reported the agent’s end';
   readonly watches = { handled: [AGENT_STOP], sent: [AGENT_STATE, INFER, STORE] };
   /** Keyed by agent and node. */
   private readonly stops = new Map<number, Stop>();
@@ -32,11 +32,15 @@ export class AgentStopCheck extends WhiteBoxGuarantee {
     const machine = world.machines[envelope.to];
     // Ignore the hop from the owner to the gateway, which runs no agents.
     if (agent === null || machine === undefined || envelope.from >= world.machines.length) return;
-    // A node that is still starting rejects the stop.
-    if (machine.node.phase !== READY) return;
-    const stop = this.stopOf(agent.index * world.machines.length + envelope.to);
-    stop.life = machine.lives;
-    stop.refused = refusedBy(machine);
+    // A host rejects a stop from a node that it does not know as a member. Otherwise its next checkpoint shows acceptance.
+    const isAccepted =
+      recordOn(machine, keyOf(world, agent)) !== null &&
+      isUndisturbed(world, machine.cluster, world.nowUs) &&
+      [machine, world.machines[envelope.from]].every(
+        (one) => isInService(world, one) && one.cluster === machine.cluster,
+      ) &&
+      !hadAdversary(world, () => true);
+    if (isAccepted) this.stopOf(agent.index * world.machines.length + envelope.to).life = machine.lives;
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -44,7 +48,7 @@ export class AgentStopCheck extends WhiteBoxGuarantee {
     const machine = world.machines[from];
     if (machine === undefined || machine.adversary !== null) return;
     if (kind === STORE) {
-      this.checkEnds(world, machine, body as Store);
+      this.noteEnds(world, machine, body as Store);
       return;
     }
     if (kind === AGENT_STATE) {
@@ -53,7 +57,6 @@ export class AgentStopCheck extends WhiteBoxGuarantee {
       if (agent === null || host !== from || state === BEGUN) return;
       const stop = this.stopOf(agent.index * world.machines.length + from);
       stop.life = machine.lives;
-      stop.refused = refusedBy(machine);
       // After a crash, a disk that loses synced writes may forget that the agent ended.
       stop.isSaid = !losesSyncedWrites(world, machine.spec.name);
       return;
@@ -64,15 +67,14 @@ export class AgentStopCheck extends WhiteBoxGuarantee {
       if (stop === undefined) continue;
       this.checked++;
       // A crash may lose a stop that was accepted but neither stored nor confirmed.
-      const isStopped = stop.life === machine.lives && stop.refused === refusedBy(machine);
+      const isStopped = stop.life === machine.lives;
       const hasEnded = stop.endedLife === machine.lives && stop.endedIn < world.events;
       if (stop.isSaid || isStopped || hasEnded)
         this.violate(world, `${labelOf(asked)}: ${machine.spec.name} runs a step after the agent has ended`);
     }
   }
 
-  /** Checks that a finished agent has no queued step, which would otherwise still start. */
-  private checkEnds(world: World, machine: Machine, { writes }: Store): void {
+  private noteEnds(world: World, machine: Machine, { writes }: Store): void {
     for (const { record } of writes) {
       const agent = record?.agent ?? null;
       if (agent === null || agent.state === BEGUN) continue;
@@ -83,26 +85,13 @@ export class AgentStopCheck extends WhiteBoxGuarantee {
       stop.endedLife = machine.lives;
       stop.endedIn = world.events;
       this.checked++;
-      const own = ownPeerOf(world, machine, origin);
-      const isWaiting = machine.node.compute?.jobs.some(
-        (job) => !job.isStarted && job.n === n && job.origin === own && job.originBoot === originBoot,
-      );
-      if (isWaiting === true)
-        this.violate(
-          world,
-          `${labelOf(owned.asked)}: a step is still queued at ${machine.spec.name} after the agent has ended`,
-        );
     }
   }
 
   private stopOf(key: number): Stop {
     let stop = this.stops.get(key);
     if (stop === undefined)
-      this.stops.set(key, (stop = { life: -1, refused: 0, isSaid: false, endedLife: -1, endedIn: 0 }));
+      this.stops.set(key, (stop = { life: -1, isSaid: false, endedLife: -1, endedIn: 0 }));
     return stop;
   }
-}
-
-function refusedBy({ node }: Machine): number {
-  return node.refusals.reduce((sum, count) => sum + count, 0);
 }

@@ -7,8 +7,12 @@ import {
   LOAD_MODEL,
   MODEL,
   MODEL_STATE,
+  NOTE_LIED,
   PAGE_WANTED,
+  STORE,
   type Infer,
+  type Noted,
+  type Store,
 } from '../../../core/schema/kinds.ts';
 import type {
   ChunkReply,
@@ -19,23 +23,27 @@ import type {
 } from '../../../core/schema/model-bodies.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { ownPeerOf } from '../support/node-conditions.ts';
-import { WhiteBoxGuarantee } from '../support/invariant.ts';
+import { parameterRangesOf } from '../support/node-conditions.ts';
+import { Guarantee } from '../support/invariant.ts';
 import { CHECK, REMOVE, UPDATE } from './expected-versions.ts';
 
 /** Checks against the simulator's own chunks that an incomplete model is never used or offered (R7.2-1). */
-export class ModelIntegrityCheck extends WhiteBoxGuarantee {
+export class ModelIntegrityCheck extends Guarantee {
   readonly name = 'models-whole';
   override readonly subject = 'releases';
   readonly promise =
     'a model version is loaded or offered only with every signed chunk on disk, unsigned chunks are never kept or run, and a node that sends one is not asked again';
   readonly watches = {
     handled: [CHUNK, MODEL],
-    sent: [CHUNK, CHUNK_WANTED, HOLDER, INFER, LOAD_MODEL, MODEL_STATE, PAGE_WANTED],
-    steps: true,
+    sent: [CHUNK, CHUNK_WANTED, HOLDER, INFER, LOAD_MODEL, MODEL_STATE, PAGE_WANTED, STORE],
+    notes: [NOTE_LIED],
   } as const;
-  /** An invalid chunk received in the current step. */
-  private false: ChunkReply | null = null;
+  /** The last invalid chunk, and the event in which it arrived. */
+  private false: { readonly event: number; readonly reply: ChunkReply } | null = null;
+  /** When each request for a chunk was sent to an adversary, keyed by node, boot and number. */
+  private readonly askedUs = new Map<string, number>();
+  /** When a sender's first invalid chunk arrived in time. Same keys as `liars`. */
+  private readonly liedUs = new Map<string, number>();
   /** Versions that were complete when loaded, keyed by node, boot and id. */
   private readonly loaded = new Set<string>();
   /** Senders of invalid chunks, keyed by receiver, boot and sender. */
@@ -49,28 +57,40 @@ export class ModelIntegrityCheck extends WhiteBoxGuarantee {
       this.orders.set(keyOf(machine, `${origin}/${n}`), (body as ModelOrder).order);
       return;
     }
-    const brought = body as ChunkReply;
-    if (!isFalse(world, brought)) return;
-    const wanted = machine.node.models?.pull?.wanted ?? [];
-    const holder = ownPeerOf(world, machine, from);
-    if (wanted.some((one) => one.n === n && one.holder === holder && one.storing === 0))
-      this.liars.add(keyOf(machine, `${from}`));
-    // Another holder may already have delivered the valid chunk.
-    if (!hasChunk(machine, brought)) this.false = brought;
+    if (!isFalse(world, body as ChunkReply)) return;
+    this.checked++;
+    this.false = { event: world.events, reply: body as ChunkReply };
+    const [key, askedUs] = [keyOf(machine, `${from}`), this.askedUs.get(keyOf(machine, `${n}`)) ?? -Infinity];
+    if (world.nowUs - askedUs > parameterRangesOf(world)[0].chunkUs / 2) return;
+    // A node that has just cancelled its download ignores the chunk, so without a report it gets a second chance.
+    if (!this.liedUs.has(key)) this.liedUs.set(key, world.nowUs);
+    else if (askedUs > this.liedUs.get(key)!) this.liars.add(key);
   }
 
-  override onStep(world: World, machine: Machine): void {
-    if (this.false === null) return;
-    const isKept = hasChunk(machine, this.false);
-    this.false = null;
-    this.checked++;
-    if (isKept) this.violate(world, `${machine.spec.name} keeps a chunk that its publisher has not signed`);
+  override onNoted({ machines }: World, { from, body }: Envelope): void {
+    this.liars.add(keyOf(machines[from], `${(body as Noted).chosen}`));
+  }
+
+  /** Checks a write that an invalid chunk has caused. Another holder may already have delivered the valid chunk. */
+  private checkStore(world: World, machine: Machine, { writes }: Store): void {
+    const { id, page, place, chunk } = this.false!.reply;
+    const signed = world.library!.find(id)!.pages[page].hashes[place];
+    const held = writes.find(({ key }) => key === `model/held/${id}/${page}`)?.record?.model?.held;
+    if (
+      !machine.platter.holds(signed) &&
+      held?.chunks.some(({ hash }) => hash === signed || hash === chunk.hash)
+    )
+      this.violate(world, `${machine.spec.name} keeps a chunk that its publisher has not signed`);
   }
 
   override onSent(world: World, { kind, from, to, origin, n, body }: Envelope): void {
     const machine = world.machines[from];
     const { name } = machine.spec;
-    if (kind === LOAD_MODEL) this.checkLoad(world, machine, body as LoadModel);
+    if (kind === CHUNK_WANTED && world.machines[to].adversary !== null)
+      this.askedUs.set(keyOf(machine, `${n}`), world.nowUs);
+    if (kind === STORE) {
+      if (this.false?.event === world.events) this.checkStore(world, machine, body as Store);
+    } else if (kind === LOAD_MODEL) this.checkLoad(world, machine, body as LoadModel);
     else if (kind === INFER) this.checkRun(world, machine, body as Infer);
     else if (machine.adversary !== null) return;
     else if (kind === HOLDER) {
@@ -151,10 +171,6 @@ export class ModelIntegrityCheck extends WhiteBoxGuarantee {
 function isFalse({ library }: World, { id, page, place, chunk }: ChunkReply): boolean {
   const hashes = library?.find(id)?.pages[page]?.hashes;
   return hashes !== undefined && hashes[place] !== chunk.hash;
-}
-
-function hasChunk({ node }: Machine, { id, page, place }: ChunkReply): boolean {
-  return node.models?.held.get(id)?.pages[page]?.have[place] === true;
 }
 
 function keyOf({ index, lives }: Machine, id: string): string {

@@ -1,16 +1,26 @@
+import type { Envelope } from '../../../core/kernel/envelope.ts';
+import { FIND_HOLDERS } from '../../../core/schema/kinds.ts';
+import type { FindHolders } from '../../../core/schema/model-bodies.ts';
 import type { ModelCatalogue } from '../../base/model-catalogue.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { WhiteBoxGuarantee, isCovered, mayLoseData } from '../support/invariant.ts';
+import { Guarantee, isCovered, mayLoseData } from '../support/invariant.ts';
 
 /** Checks that nodes never remove the last copy in a region that must keep one (R7.2-1). Lost or corrupt disks are exempt. */
-export class LastCopyCheck extends WhiteBoxGuarantee {
+export class LastCopyCheck extends Guarantee {
   readonly name = 'last-copy-kept';
   override readonly subject = 'releases';
   readonly promise = 'a region that is promised a copy of a model never removes its last one';
-  readonly watches = { ticks: true } as const;
+  readonly watches = { handled: [FIND_HOLDERS], ticks: true } as const;
   /** By model and region: the nodes with a complete copy at the last tick, and their disk loss counts. */
   private readonly holders = new Map<string, ReadonlyMap<number, number>>();
+  /** The versions that a bridge was asked to fetch for other nodes, by node and id. */
+  private readonly relayed = new Set<string>();
+
+  override onHandled(_: World, { to, body }: Envelope): void {
+    const { id, isToPass } = body as FindHolders;
+    if (isToPass) this.relayed.add(`${to} ${id}`);
+  }
 
   override onTick(world: World): void {
     const { library, scenario } = world;
@@ -38,8 +48,11 @@ export class LastCopyCheck extends WhiteBoxGuarantee {
         if (world.rollouts.withdrawn.has(published.id) || !isWholeOn(machine, published)) continue;
         isThere = true;
         // A bridge's cached copy expires regardless of other copies.
-        if (machine.node.models?.passing.has(published.id) !== true)
-          now.set(machine.index, machine.diskLosses);
+        const isCached =
+          machine.spec.types.includes('bridge') &&
+          (this.relayed.has(`${machine.index} ${published.id}`) ||
+            (machine.lives > 1 && machine.spec.compute === null));
+        if (!isCached) now.set(machine.index, machine.diskLosses);
       }
     }
     this.holders.set(key, now);
@@ -58,7 +71,10 @@ export class LastCopyCheck extends WhiteBoxGuarantee {
   }
 }
 
-function isWholeOn({ platter }: Machine, { id, pages }: { id: string; pages: readonly unknown[] }): boolean {
+export function isWholeOn(
+  { platter }: Machine,
+  { id, pages }: { id: string; pages: readonly unknown[] },
+): boolean {
   return pages.every((_, page) => {
     const held = platter.records.get(`model/held/${id}/${page}`)?.model?.held;
     return held !== undefined && held !== null && held.chunks.length === held.hashes.hashes.length;

@@ -4,11 +4,12 @@ import type { ModelNews } from '../../../core/schema/model-bodies.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import type { World } from '../../world/world.ts';
 import { READY } from '../support/node-conditions.ts';
-import { WhiteBoxGuarantee } from '../support/invariant.ts';
+import { Guarantee } from '../support/invariant.ts';
 import { PerBoot } from '../support/per-boot.ts';
+import { isWholeOn } from './last-copy.ts';
 
 /** Checks that a node that has received a withdrawal obeys its deadline, by the node's own clock (R7.2-2). */
-export class ModelRevocationCheck extends WhiteBoxGuarantee {
+export class ModelRevocationCheck extends Guarantee {
   readonly name = 'revoked-not-served';
   override readonly subject = 'releases';
   readonly promise =
@@ -43,13 +44,23 @@ export class ModelRevocationCheck extends WhiteBoxGuarantee {
   /** Checks a heartbeat, because a node that offers a model would run it on request. */
   private checkOffer(world: World, node: number, { load }: Beat): void {
     if (world.rollouts.withdrawn.size === 0) return;
-    const { spec, clock, adversary, node: state } = world.machines[node];
-    if (state.models === null || adversary !== null) return;
+    const machine = world.machines[node];
+    const { spec, clock, adversary } = machine;
+    if (adversary !== null) return;
     const isOver = (id: string): boolean => world.nowUs + clock.wallOffsetUs >= this.boundOf(world, node, id);
-    for (const [model, { id, previous }] of state.models.currents) {
-      if (!load.installedModels.includes(model) || spec.installedModels.includes(model)) continue;
+    for (const { name: model, moves } of world.scenario.models) {
+      if (
+        moves === undefined ||
+        !load.installedModels.includes(model) ||
+        spec.installedModels.includes(model)
+      )
+        continue;
       this.checked++;
-      if (isOver(id) && (previous === '' || isOver(previous)))
+      const versions = moves.versions.map((_, i) => world.library!.versionOf(model, i + 1));
+      if (
+        versions.some(({ id }) => isOver(id)) &&
+        versions.every((one) => isOver(one.id) || !isWholeOn(machine, one))
+      )
         this.violate(
           world,
           `${spec.name} offers ${model} although it knows that all its versions are withdrawn`,

@@ -1,5 +1,6 @@
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { isLeaving } from '../pods/support/host-views.ts';
 
 /** Time after the last fault by which a lost disk's data has been repaired from other replicas. */
 export const REPAIR_US = 60_000_000;
@@ -21,7 +22,7 @@ export class DiskLosses {
     let lostUs = -1;
     for (const machine of machines) {
       lostUs = Math.max(lostUs, machine.diskLostUs);
-      if ((machine.node.affiliation?.leaving ?? null) !== null) this.leftUs.set(machine, nowUs);
+      if (isLeaving(machine)) this.leftUs.set(machine, nowUs);
     }
     const isTime = nowUs - Math.max(lostUs, this.blockedUs) >= REPAIR_US;
     this.isMadeGood = isTime && lostUs >= 0;

@@ -109,6 +109,7 @@ const IDLE = [
   'uses-counted',
   'uses-kept',
   'storage-counted',
+  'replicas-metered',
   'steps-counted',
   'lifelines-first',
   'bills-true',

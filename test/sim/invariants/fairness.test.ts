@@ -83,14 +83,27 @@ describe('fairness invariants', () => {
   it('pod-slots-shared detects a refusal while another caller holds most slots', () => {
     const { world } = simulate(podScenario({ people: 3 }));
     const [ann, ben] = new Set(world.podOwners.pods.map(({ owner }) => owner));
-    const { pods, config } = world.machines[1].node;
-    for (let n = 0; n < config.parameters.maxPodRequests; n++)
-      pods!.works.add({ key: pods!.works.takeKey(), origin: ann, originBoot: 99, n } as never, 0);
     const refuse = (origin: number) => {
       const invariant = new SlotSharesCheck(new Lineage());
+      const ask = (origin: number, n: number) =>
+        invariant.onHandled(
+          world,
+          Object.assign(new Envelope(), {
+            kind: POD_READ,
+            from: 0,
+            to: 1,
+            origin,
+            n,
+            body: { timeLeftUs: 1 },
+          }),
+        );
+      for (let n = world.scenario.parameters.maxPodRequests; n > 0; n--) ask(ann, n);
       const body = { detail: because('host-request-limit') };
-      invariant.onHandled(world, Object.assign(new Envelope(), { kind: POD_READ, to: 1, origin }));
-      invariant.onSent(world, Object.assign(new Envelope(), { kind: REFUSED, from: 1, origin, body }));
+      ask(origin, 0);
+      invariant.onSent(
+        world,
+        Object.assign(new Envelope(), { kind: REFUSED, from: 1, to: 0, origin, n: 0, body }),
+      );
       return invariant.violated;
     };
     expect([refuse(ann), refuse(ben)]).to.deep.equal([0, 1]);

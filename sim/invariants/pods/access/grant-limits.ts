@@ -1,14 +1,17 @@
-import { LEFT } from '../../support/node-conditions.ts';
+import { lastFaultUs } from '../../support/node-conditions.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
-import type { PodRead } from '../../../../core/schema/pod-records.ts';
+import type { PodFound, PodRead } from '../../../../core/schema/pod-records.ts';
 import type { ConsentFlow, ConsentRound } from '../../../people/consent/consent-flow.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
-import { WhiteBoxGuarantee } from '../../support/invariant.ts';
-import { podHostsOf } from '../support/record-order.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { podHostsOf, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
+import { circleOn } from '../support/host-views.ts';
+import { hasSignedDeparture } from '../support/removed-hosts.ts';
+import { REPAIR_US } from '../../support/disk-losses.ts';
 
 /** The consent on which a read relies. */
 interface UsedConsent {
@@ -23,7 +26,7 @@ interface Use {
 }
 
 /** Checks the owners' real grants against the reads that hosts have served (R6.2-4). */
-export class GrantLimitsCheck extends WhiteBoxGuarantee {
+export class GrantLimitsCheck extends Guarantee {
   readonly name = 'uses-limited';
   override readonly subject = 'pods';
   readonly promise = 'a consent that is limited in time or number of uses is never used beyond its limit';
@@ -37,11 +40,12 @@ export class GrantLimitsCheck extends WhiteBoxGuarantee {
   /** How each host divided the uses when a read first arrived, keyed by host and request. */
   private readonly divisions = new Map<string, string>();
 
-  override onHandled({ machines }: World, envelope: Envelope): void {
-    const [host, ground] = [machines[envelope.to], this.grounds.get(keyOf(envelope))];
+  override onHandled(world: World, envelope: Envelope): void {
+    const [host, ground] = [world.machines[envelope.to], this.grounds.get(keyOf(envelope))];
     const use = `${envelope.to} ${keyOf(envelope)}`;
-    if (ground === undefined || usesOf(ground) === 0 || host.node.pods === null) return;
-    if (!this.divisions.has(use)) this.divisions.set(use, divisionAt(host, ground));
+    if (ground === undefined || usesOf(ground) === 0 || host.spec.podStorage === null) return;
+    const version = policiesOn(host, ground.flow.pod.id)?.policy?.terms.version;
+    if (!this.divisions.has(use)) this.divisions.set(use, divisionAt(world, host, version));
   }
 
   override onSent(world: World, envelope: Envelope): void {
@@ -61,7 +65,10 @@ export class GrantLimitsCheck extends WhiteBoxGuarantee {
     if (usesOf(ground) > 0 || ground.flow.lastsUs < Infinity) this.checked++;
     this.checkEnd(world, host, ground);
     if (usesOf(ground) === 0) return;
-    const [use, division] = [`${from} ${key}`, divisionAt(host, ground)];
+    const [use, division] = [
+      `${from} ${key}`,
+      divisionAt(world, host, (body as PodFound).policy.terms.version),
+    ];
     // A host counts a use before it replicates the receipt. If the division changes meanwhile, either may have applied.
     const shares = (this.divisions.get(use) ?? division) === division ? division : use;
     this.checkCount(world, host, ground, use, shares);
@@ -71,9 +78,7 @@ export class GrantLimitsCheck extends WhiteBoxGuarantee {
   /** Hosts cannot always coordinate, so uses are divided among them in advance. At most n hosts may serve a grant of n uses. */
   private checkShare(world: World, host: Machine, ground: UsedConsent, shares: string): void {
     const [{ pod }, uses] = [ground.flow, usesOf(ground)];
-    const hosts = podHostsOf(world, host.cluster);
-    const knowsAll = host.node.pods?.circle.length === hosts.length;
-    if (!knowsAll) return;
+    if (circleOn(host).length !== podHostsOf(world, host.cluster).length) return;
     const key = `${pod.index} ${shares} ${uses}`;
     const givers = this.givers.get(key) ?? new Set();
     this.givers.set(key, givers.add(host.index));
@@ -121,20 +126,17 @@ function usesOf({ flow, round }: UsedConsent): number {
   return round.proposal.terms.uses || (flow.pattern?.terms.uses ?? 0);
 }
 
-/** Identifies the inputs from which a host divides a grant's uses. */
-function divisionAt(host: Machine, { flow }: UsedConsent): string {
-  const { entries, circle } = host.node.pods!;
-  return `${entries.get(flow.pod.id)?.law.policy?.terms.version} ${circle.length} ${departedAt(host)}`;
-}
-
-/** Names the hosts that have left, as far as this host knows. Their shares go to the others. */
-function departedAt({ node }: Machine): string {
-  const { membership, config, pods, pure, self } = node;
-  const gone = pods!.circle.filter((peer) => {
-    const row = membership?.table.find(peer) ?? -1;
-    return (
-      peer !== self && config.departed?.includes(peer) && (row < 0 || membership!.table.stateAt(row) === LEFT)
-    );
-  });
-  return gone.map((peer) => pure.idOf(peer)).join();
+/** Identifies the inputs from which a host divides a grant's uses. The shares of a host that has left go to the others. */
+function divisionAt(world: World, host: Machine, version: number | undefined): string {
+  const { machines, scenario, nowUs } = world;
+  const circle = circleOn(host);
+  if (!circle.some((peer) => hasSignedDeparture(world, machines[peer]))) return `${version} ${circle.length}`;
+  const changes = [
+    ...machines.map(({ spec }) => spec.leavesUs ?? 0),
+    ...(scenario.orders ?? []).map(({ kind, atUs }) => (kind === 'leave' || kind === 'join' ? atUs : 0)),
+  ];
+  const changedUs = Math.max(0, ...changes.filter((atUs) => atUs <= nowUs));
+  // Until the news has spread, each host may have its own division.
+  const isSpread = nowUs > Math.max(changedUs, lastFaultUs(world)) + REPAIR_US;
+  return `${version} ${circle.length} ${changedUs} ${isSpread ? '' : host.index}`;
 }

@@ -6,14 +6,15 @@ import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
-import { isAlive, ownPeerOf } from '../../support/node-conditions.ts';
+import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { DiskLosses } from '../../support/disk-losses.ts';
-import { losesSyncedWrites, WhiteBoxGuarantee } from '../../support/invariant.ts';
+import { losesSyncedWrites, Guarantee } from '../../support/invariant.ts';
 import { findEligibleHosts } from '../support/replica-counts.ts';
 import { copyOn, hadRecentDiskFault, isSameDot, isSeenBy } from '../support/record-order.ts';
 import { nameOf, allows, applicablePolicies } from '../support/policies.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { OVERLOADED } from '../../support/constants.ts';
+import { isLeaving, knowsAlive, viewOf } from '../support/host-views.ts';
 
 const [EXPLICIT, EMERGENCY] = [0, 3];
 /** Maximum receipts per reader. If a host has fewer receipts than this in total, they cannot explain an overload error. */
@@ -54,7 +55,7 @@ interface Use {
 }
 
 /** Checks stored receipts against the reads that were really served (R6.2-1, R6.2-4). */
-export class PodReceiptsCheck extends WhiteBoxGuarantee {
+export class PodReceiptsCheck extends Guarantee {
   readonly name = 'receipts-true';
   override readonly subject = 'pods';
   readonly promise =
@@ -179,8 +180,8 @@ export class PodReceiptsCheck extends WhiteBoxGuarantee {
         one.adversary === null &&
         !this.doubted.has(one.index) &&
         !joinsOrLeaves(one.spec) &&
-        (one.node.affiliation?.leaving ?? null) === null &&
-        !world.settlements.wasRemoved(one, world.nowUs),
+        !isLeaving(one) &&
+        !world.writtenDecisions.wasRemoved(one, world.nowUs),
     );
     if (!isCalm || pod.policies.length > 1) return false;
     return hosts.some(({ index, platter }) => {
@@ -199,18 +200,17 @@ export class PodReceiptsCheck extends WhiteBoxGuarantee {
     if (hosts.some((other) => isSeenBy(copyOn(other, pod.id)?.taken ?? [], dot))) return false;
     if (applicablePolicies(world, pod).length > 1 || hadRecentDiskFault(world, hosts)) return false;
     const told = this.offered.get(`${host.index} ${pod.id}`);
-    const isTold = ({ peer, adversary }: Machine): boolean =>
-      world.nowUs - (told?.get(peer) ?? -Infinity) < TOLD_US &&
-      adversary === null &&
-      host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.isLeaving !== true &&
-      host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.isQuarantined !== true;
-    const others = hosts.filter((other) => other !== host);
-    const awaited = [...others.filter(isTold), ...findEligibleHosts(world, host, pod, others)];
     // After a partition, a host may send pod messages before it has renewed the lease that makes it a holder again.
-    const sinceUs = world.stepper.clockOf(host).monoUs - host.node.config.parameters.podRepairAfterUs;
-    const isHeard = (peer: number): boolean =>
-      (host.node.pods?.peerHosts.get(ownPeerOf(world, host, peer))?.heardUs ?? 0) > sinceUs;
-    return awaited.some(({ peer }) => isAlive(world, host, peer) && isHeard(peer));
+    const sinceUs = world.stepper.clockOf(host).monoUs - parameterRangesOf(world)[0].podRepairAfterUs;
+    const isTold = ({ peer, adversary }: Machine): boolean => {
+      const { reply, heardUs } = viewOf(host, peer);
+      if (world.nowUs - (told?.get(peer) ?? -Infinity) >= TOLD_US || adversary !== null) return false;
+      return (
+        knowsAlive(host, peer) && heardUs > sinceUs && !reply!.isLeaving && reply!.isQuarantined !== true
+      );
+    };
+    const others = hosts.filter((other) => other !== host);
+    return others.some(isTold) || findEligibleHosts(world, host, pod, others).length > 0;
   }
 
   override onTick(world: World): void {

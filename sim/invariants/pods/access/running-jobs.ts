@@ -1,24 +1,28 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { CANCEL, INFER, INFERRED, POD_CHECK, POD_CHECKED, REFUSED } from '../../../../core/schema/kinds.ts';
+import {
+  CANCEL,
+  INFER,
+  INFERRED,
+  POD_CHECK,
+  POD_CHECKED,
+  REFUSED,
+  RUN,
+  type Infer,
+} from '../../../../core/schema/kinds.ts';
 import type { Refused } from '../../../../core/schema/request-bodies.ts';
 import type { PodCheck, PodChecked } from '../../../../core/schema/pod-records.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { WhiteBoxGuarantee } from '../../support/invariant.ts';
-import {
-  acceptsFrom,
-  isAlive,
-  LATE_US,
-  parameterRangesOf,
-  isHonest,
-  SECOND_US,
-} from '../../support/node-conditions.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { LATE_US, parameterRangesOf, isHonest, SECOND_US } from '../../support/node-conditions.ts';
 import { PerBoot } from '../../support/per-boot.ts';
 import { nameOf } from '../support/policies.ts';
 import { podHostsOf, policiesOn } from '../support/record-order.ts';
 import { endOf, mayBeExpired } from '../support/retention-period.ts';
 import { storesWithdrawal } from './consent.ts';
+import { knowsAlive } from '../support/host-views.ts';
+import type { Run } from '../../../../core/schema/request-spec.ts';
 
 /** When the consent for one pod of a running job was last queried and confirmed, on the node's monotonic clock. */
 interface PodUse {
@@ -30,71 +34,78 @@ interface PodUse {
 }
 
 /** Checks the consent queries of jobs that run on pod data, and the hosts' replies (R6.2-4). */
-export class RunningJobsCheck extends WhiteBoxGuarantee {
+export class RunningJobsCheck extends Guarantee {
   readonly name = 'uses-stopped';
   override readonly subject = 'pods';
   readonly promise =
     'a job that runs on pod data stops if its consent has ended, its pod is gone, or no host has confirmed the consent for one lease; valid consent is never reported as ended';
   readonly watches = {
     sent: [INFER, CANCEL, REFUSED, POD_CHECK, POD_CHECKED],
-    handled: [INFERRED, POD_CHECK, POD_CHECKED],
+    handled: [RUN, INFERRED, POD_CHECK, POD_CHECKED],
     ticks: true,
   } as const;
-  /** The pods of each running job, by job number. */
-  private readonly jobs = new PerBoot(() => new Map<number, PodUse[]>());
+  /** The pods of each running job, by boot number and job number. */
+  private readonly jobs = new PerBoot(() => new Map<string, PodUse[]>());
+  /** The number of pods of each job that has more than one, by prompt. */
+  private readonly podCounts = new Map<string, number>();
   /** The query that a host is answering. */
   private query: PodCheck | null = null;
   private stopped: { readonly event: number; readonly uses: readonly PodUse[] } | null = null;
 
   override onHandled(world: World, { kind, from, to, originBoot, n, attempt, body }: Envelope): void {
     if (world.podOwners.pods.length === 0) return;
+    if (kind === RUN) {
+      const { prompt, pods } = body as Run;
+      if (pods.length > 1) this.podCounts.set(prompt.hash, pods.length);
+      return;
+    }
     if (kind === POD_CHECK) {
       this.query = world.machines[from]?.adversary === null ? (body as PodCheck) : null;
       return;
     }
     const machine = world.machines[to];
-    if (originBoot !== machine.node.bootCount) return;
     const jobs = this.jobs.of(machine);
-    const uses = jobs.get(n);
+    const job = `${originBoot} ${n}`;
+    const uses = jobs.get(job);
     if (uses === undefined) return;
     if (kind === INFERRED) {
       this.checkRunning(world, machine, uses);
-      jobs.delete(n);
+      jobs.delete(job);
       return;
     }
     const use = uses.at(attempt);
     if (use === undefined) return;
-    const isAccepted = isAlive(world, machine, from) && acceptsFrom(world, machine, from);
-    if ((body as PodChecked).refusal !== null) use.isRefused ||= isAccepted;
+    if ((body as PodChecked).refusal !== null) use.isRefused ||= knowsAlive(machine, from);
     else {
       use.confirmedUs = world.stepper.clockOf(machine).monoUs;
-      if (isAccepted) use.acceptedUs = use.confirmedUs;
+      if (knowsAlive(machine, from)) use.acceptedUs = use.confirmedUs;
     }
   }
 
-  override onSent(world: World, { kind, from, to, n, attempt, body }: Envelope): void {
+  override onSent(world: World, { kind, from, to, originBoot, n, attempt, body }: Envelope): void {
     const { events, machines, podOwners } = world;
     const machine = machines[from];
     if (podOwners.pods.length === 0 || machine?.adversary !== null) return;
     const jobs = this.jobs.of(machine);
-    const uses = jobs.get(n);
+    const job = `${originBoot} ${n}`;
+    const uses = jobs.get(job);
     const { monoUs } = world.stepper.clockOf(machine);
     if (kind === POD_CHECKED) this.checkReply(world, machine, body as PodChecked);
     else if (kind === REFUSED) this.checkTimeout(world, machine, body as Refused);
     else if (kind === INFER) {
-      const pods = machine.node.compute?.jobs.find(({ number }) => number === n)?.want.pods ?? [];
+      const { prompt, contexts } = body as Infer;
+      if (contexts.length === 0) return;
       const fresh = { askedUs: monoUs, confirmedUs: monoUs, acceptedUs: monoUs, isRefused: false };
-      if (pods.length > 0)
-        jobs.set(
-          n,
-          pods.map(() => ({ ...fresh })),
-        );
+      jobs.set(
+        job,
+        Array.from({ length: this.podCounts.get(prompt.hash) ?? 1 }, () => ({ ...fresh })),
+      );
     } else if (kind === POD_CHECK) {
       if (uses?.[attempt] !== undefined) uses[attempt].askedUs = monoUs;
     } else if (to < 0 && uses !== undefined) {
       // A CANCEL to a device (a negative peer number) stops the job.
       this.stopped = { event: events, uses };
-      jobs.delete(n);
+      jobs.delete(job);
     }
   }
 
@@ -109,12 +120,15 @@ export class RunningJobsCheck extends WhiteBoxGuarantee {
     const [, { podLeaseUs, silenceUs }] = parameterRangesOf(world);
     const report = (what: string): void =>
       this.violate(world, `${machine.spec.name} keeps running a job on pod data ${what}`);
-    const knowsHost = podHostsOf(world, machine.cluster).some(({ peer }) => isAlive(world, machine, peer));
+    const knowsHost = podHostsOf(world, machine.cluster).some(({ peer }) => knowsAlive(machine, peer));
+    // A paused or busy node has not run its timers yet.
+    const isLate =
+      machine.alarmAtUs >= Number.MAX_SAFE_INTEGER ||
+      machine.alarmAtUs <= Math.max(world.nowUs + 1, machine.busyUntilUs);
     for (const use of uses) {
       if (!knowsHost) use.askedUs = monoUs;
       if (use.isRefused) report('after a host has refused the use');
-      // A paused or busy node has not run its timers yet.
-      if (!isHonest(machine) || machine.node.wakeAtUs <= monoUs) continue;
+      if (!isHonest(machine) || isLate) continue;
       if (monoUs > use.askedUs + LATE_US) report('without querying the consent');
       if (monoUs > use.confirmedUs + Math.max(podLeaseUs, silenceUs) + SECOND_US)
         report('although no host has confirmed the consent for a lease');

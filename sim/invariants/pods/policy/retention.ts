@@ -7,17 +7,18 @@ import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode } from '../support/envelopes.ts';
-import { healthyForUs } from '../../support/node-conditions.ts';
-import { WhiteBoxGuarantee } from '../../support/invariant.ts';
+import { healthyForUs, parameterRangesOf } from '../../support/node-conditions.ts';
+import { Guarantee } from '../../support/invariant.ts';
 import { copyOn, isSeenBy, OLD_REQUESTS_US, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 import { endOf } from '../support/retention-period.ts';
+import { circleOn, viewOf } from '../support/host-views.ts';
 
 /** A healthy host erases expired data within this time. */
 const ERASED_US = 60_000_000;
 
 /** Checks that expired pod data is erased and never served, by each host's own clock (R6.1-5). */
-export class PodRetentionCheck extends WhiteBoxGuarantee {
+export class PodRetentionCheck extends Guarantee {
   readonly name = 'retention-kept';
   override readonly subject = 'pods';
   readonly promise =
@@ -47,8 +48,8 @@ export class PodRetentionCheck extends WhiteBoxGuarantee {
 
   override onTick(world: World): void {
     for (const machine of world.machines) {
-      const { pods } = machine.node;
-      if (pods !== null && (pods.isQuarantined || (pods.unconfirmedUs ?? 0) > 0))
+      const absence = machine.spec.podStorage && machine.platter.records.get('pods-absence')?.podAbsence;
+      if (absence && (absence.isQuarantined || absence.unconfirmedUs > 0))
         this.waitedUs.set(machine, world.nowUs);
     }
     for (const pod of world.podOwners.pods) {
@@ -73,9 +74,9 @@ export class PodRetentionCheck extends WhiteBoxGuarantee {
   }
 
   /** A host without a lease waits in case a newer policy extends the retention. */
-  private mayWait({ nowUs }: World, machine: Machine, overUs: number): boolean {
-    const { podMoveUs } = machine.node.config.parameters;
-    const isUnleased = nowUs - (this.unleasedUs.get(machine) ?? -Infinity) < ERASED_US;
+  private mayWait(world: World, machine: Machine, overUs: number): boolean {
+    const [, { podMoveUs }] = parameterRangesOf(world);
+    const isUnleased = world.nowUs - (this.unleasedUs.get(machine) ?? -Infinity) < ERASED_US;
     return isUnleased && overUs < podMoveUs + OLD_REQUESTS_US + ERASED_US;
   }
 
@@ -112,10 +113,8 @@ function overSinceUs(world: World, machine: Machine, endUs: number): number {
 }
 
 /** Returns true if at most half the pod hosts have recently sent this host all their policies. */
-function mayLackLease({ stepper }: World, machine: Machine): boolean {
-  const { pods, config } = machine.node;
-  if (pods === null) return false;
-  const sinceUs = Math.max(0, stepper.clockOf(machine).monoUs - config.parameters.podLeaseUs);
-  const granters = [...pods.peerHosts.values()].filter(({ grantedUs }) => grantedUs > sinceUs);
-  return 2 * (granters.length + 1) <= pods.circle.length;
+function mayLackLease(world: World, machine: Machine): boolean {
+  const sinceUs = world.stepper.clockOf(machine).monoUs - parameterRangesOf(world)[0].podLeaseUs;
+  const circle = circleOn(machine);
+  return 2 * (circle.filter((host) => viewOf(machine, host).grantedUs > sinceUs).length + 1) <= circle.length;
 }

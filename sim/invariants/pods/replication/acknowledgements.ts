@@ -1,19 +1,5 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import {
-  POD_CONSENT,
-  POD_CONSENTED,
-  POD_COPY,
-  POD_KEPT,
-  POD_KEY_COPY,
-  POD_LAW,
-  POD_LAW_KEPT,
-  POD_OFFER,
-  POD_RULE,
-  POD_RULED,
-  POD_WRITTEN,
-  STORE,
-  type Store,
-} from '../../../../core/schema/kinds.ts';
+import * as kinds from '../../../../core/schema/kinds.ts';
 import type {
   PodConsent,
   PodCopied,
@@ -25,15 +11,16 @@ import type {
   PodOffer,
   PodRule,
   PodRuled,
+  PodWrite,
   PodWritten,
 } from '../../../../core/schema/pod-records.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
-import { isAlive, LEFT, ownPeerOf } from '../../support/node-conditions.ts';
+import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { keyOf } from '../support/envelopes.ts';
-import { WhiteBoxGuarantee, isCovered, mayRegress, OK } from '../../support/invariant.ts';
+import { Guarantee, isCovered, mayRegress, OK } from '../../support/invariant.ts';
 import {
   copyOn,
   findLostFromCopy,
@@ -41,15 +28,18 @@ import {
   holdsWrite,
   hadRecentDiskFault,
   isSameDot,
+  isSeenBy,
   podHostsOf,
   policiesOn,
 } from '../support/record-order.ts';
 import { findEligibleHosts } from '../support/replica-counts.ts';
 import { nameOf, applicablePolicies } from '../support/policies.ts';
-import { countedBy } from '../support/removed-hosts.ts';
+import { mayBeRemoved } from '../support/removed-hosts.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import { DRIFT_US, KEPT } from '../../support/constants.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
+import { circleOn, isLeaving, knowsGone, viewOf } from '../support/host-views.ts';
+import { PerBoot } from '../../support/per-boot.ts';
 
 /** Marks a withdrawal of all consents, which is identified by its time. Other withdrawals are identified by their target. */
 const EVERYTHING = 'everything';
@@ -66,14 +56,33 @@ interface Received {
 }
 
 /** A host stores data before it acknowledges it (R6.1-3, R6.1-6). */
-export class PodAcknowledgementsCheck extends WhiteBoxGuarantee {
+export class PodAcknowledgementsCheck extends Guarantee {
   readonly name = 'pods-confirmed';
   override readonly subject = 'pods';
   readonly promise =
     'a pod host acknowledges only what is on its disk, and tells an owner that a write is safe or a change is in force only once other hosts have stored it too';
   readonly watches = {
-    handled: [POD_COPY, POD_OFFER, POD_KEY_COPY, POD_LAW, POD_CONSENT, POD_RULE],
-    sent: [POD_OFFER, POD_COPY, POD_KEPT, POD_LAW_KEPT, POD_WRITTEN, POD_RULED, POD_CONSENTED, STORE],
+    handled: [
+      kinds.POD_COPY,
+      kinds.POD_OFFER,
+      kinds.POD_KEY_COPY,
+      kinds.POD_LAW,
+      kinds.POD_CONSENT,
+      kinds.POD_RULE,
+      kinds.STORED,
+      kinds.KEYS_DESTROYED,
+    ],
+    sent: [
+      kinds.POD_OFFER,
+      kinds.POD_COPY,
+      kinds.POD_KEPT,
+      kinds.POD_LAW_KEPT,
+      kinds.POD_WRITTEN,
+      kinds.POD_RULED,
+      kinds.POD_CONSENTED,
+      kinds.STORE,
+      kinds.DESTROY_KEYS,
+    ],
     ticks: true,
   } as const;
   /** The sender's full replica, keyed by the body of an offer or a partial copy. */
@@ -84,26 +93,33 @@ export class PodAcknowledgementsCheck extends WhiteBoxGuarantee {
   private readonly said = new Map<string, number>();
   /** Versions by write request. Each host that accepts a write creates its own version. */
   private readonly versions = new Map<string, Version[]>();
+  /** The pod of each unanswered request to a device, by request number. `before` is the replica that a write replaces. */
+  private readonly pending = new PerBoot(() => new Map<number, { pod: string; before?: PodCopy | null }>());
 
   override onHandled(world: World, envelope: Envelope): void {
     const { kind, to, body } = envelope;
     if (world.machines[to]?.spec.types.includes('pod-host') !== true) return;
+    if (kind === kinds.STORED || kind === kinds.KEYS_DESTROYED) {
+      this.pending.of(world.machines[to]).delete(envelope.n);
+      return;
+    }
     const key = toldKeyOf(to, envelope);
     // Boot numbers restart after a disk wipe, so a key may recur. The latest message counts.
     this.told.delete(key);
     let copy: PodCopy | null = null;
     let policies: PodMetadata | null = null;
     // If the receiver's disk may lose data, its acknowledgement covers only the part of the replica that was sent.
-    if (kind === POD_COPY)
+    if (kind === kinds.POD_COPY)
       copy =
         (mayRegress(world, world.machines[to].spec.name) ? undefined : this.offered.get(body as object)) ??
         (body as PodCopied).copy;
-    else if (kind === POD_OFFER) copy = this.offered.get(body as object) ?? null;
-    else if (kind === POD_LAW) policies = (body as PodMetadataUpdate).law;
-    else if (kind === POD_CONSENT)
+    else if (kind === kinds.POD_OFFER) copy = this.offered.get(body as object) ?? null;
+    else if (kind === kinds.POD_LAW) policies = (body as PodMetadataUpdate).law;
+    else if (kind === kinds.POD_CONSENT)
       policies = { pod: '', policy: null, deletion: null, book: (body as PodConsent).told } as PodMetadata;
-    if (copy === null && policies === null && kind !== POD_RULE) return;
-    const said = kind === POD_RULE || kind === POD_CONSENT ? changeKeyOf(body as PodRule | PodConsent) : '';
+    if (copy === null && policies === null && kind !== kinds.POD_RULE) return;
+    const said =
+      kind === kinds.POD_RULE || kind === kinds.POD_CONSENT ? changeKeyOf(body as PodRule | PodConsent) : '';
     const sinceUs = this.said.get(said) ?? world.nowUs;
     if (said !== '') this.said.set(said, sinceUs);
     this.told.set(key, { atUs: world.nowUs, sinceUs, copy, policies });
@@ -114,36 +130,34 @@ export class PodAcknowledgementsCheck extends WhiteBoxGuarantee {
     const machine = world.machines[from];
     if (machine === undefined || !machine.spec.types.includes('pod-host')) return;
     // Record adversaries' writes too, because honest hosts may acknowledge them.
-    if (kind === STORE) this.noteWrites(machine, body as Store);
+    if (kind === kinds.STORE) this.noteWrites(machine, envelope.n, body as kinds.Store);
     if (machine.adversary !== null) return;
     switch (kind) {
-      case POD_OFFER: {
-        const { pod } = body as PodOffer;
-        const copy = copyOn(machine, pod);
-        // During a write, the disk may be ahead of the offer.
-        if (copy !== null && machine.node.pods?.entries.get(pod)?.storing === 0)
-          this.offered.set(body as object, copy);
+      case kinds.DESTROY_KEYS:
+        this.pending.of(machine).set(envelope.n, { pod: (body as { pod: string }).pod });
         return;
-      }
-      case POD_COPY: {
+      case kinds.POD_OFFER:
+        this.noteOffer(machine, body as object, (body as PodOffer).pod);
+        return;
+      case kinds.POD_COPY:
         // A host that lacks only receipts is sent just those, and acknowledges the whole replica.
-        const { policy, revision } = body as PodCopied;
-        const entry = machine.node.pods?.entries.get(world.podOwners.findPod(policy.terms)?.id ?? '');
-        const copy = entry?.revision === revision && machine.wire === null ? entry.copy : null;
-        if (copy !== null) this.offered.set(body as object, copy);
+        this.noteOffer(
+          machine,
+          body as object,
+          world.podOwners.findPod((body as PodCopied).policy.terms)?.id ?? '',
+        );
         return;
-      }
-      case POD_KEPT:
+      case kinds.POD_KEPT:
         this.checkKept(world, machine, envelope);
         return;
-      case POD_LAW_KEPT:
+      case kinds.POD_LAW_KEPT:
         this.checkPolicies(world, machine, envelope);
         return;
-      case POD_WRITTEN:
+      case kinds.POD_WRITTEN:
         if (to < world.machines.length) this.checkWritten(world, machine, envelope);
         return;
-      case POD_RULED:
-      case POD_CONSENTED:
+      case kinds.POD_RULED:
+      case kinds.POD_CONSENTED:
         if (to < world.machines.length) this.checkInForce(world, machine, envelope);
     }
   }
@@ -155,10 +169,23 @@ export class PodAcknowledgementsCheck extends WhiteBoxGuarantee {
     }
   }
 
-  private noteWrites({ peer }: Machine, { writes }: Store): void {
-    for (const { record } of writes) {
+  /** A host offers the replica that its disk has confirmed. */
+  private noteOffer(machine: Machine, body: object, pod: string): void {
+    let copy = copyOn(machine, pod);
+    for (const { pod: id, before } of this.pending.of(machine).values())
+      if (id === pod && before !== undefined) copy = before;
+    if (copy !== null) this.offered.set(body, copy);
+  }
+
+  private noteWrites(machine: Machine, n: number, { writes }: kinds.Store): void {
+    for (const { key: name, record } of writes) {
+      if (!name.startsWith('pod/')) continue;
+      const pod = name.slice('pod/'.length);
+      this.pending
+        .of(machine)
+        .set(n, { pod, before: machine.platter.isRotten(name) ? null : copyOn(machine, pod) });
       for (const version of (record?.pod?.copy.versions ?? []) as readonly Version[]) {
-        if (version.dot.host !== peer) continue;
+        if (version.dot.host !== machine.peer) continue;
         const key = writeKeyOf(version);
         const known = this.versions.get(key);
         // A write that was lost from disk is encrypted again on retry, and may get the same number.
@@ -177,7 +204,9 @@ export class PodAcknowledgementsCheck extends WhiteBoxGuarantee {
     if (pod === undefined) return;
     const { name } = machine.spec;
     this.checked++;
-    const isDestroying = (machine.node.pods?.entries.get(id)?.destroying ?? 0) !== 0;
+    const isDestroying = [...this.pending.of(machine).values()].some(
+      (one) => one.pod === id && one.before === undefined,
+    );
     if (!isDestroying && keys.some((keyId) => machine.platter.keys.get(keyId) !== id))
       this.violate(world, `${nameOf(pod)}: ${name} acknowledges a key that is not on its disk`);
     if (keeping !== KEPT || told === undefined || told.copy === null) return;
@@ -227,30 +256,32 @@ export class PodAcknowledgementsCheck extends WhiteBoxGuarantee {
     const others = hosts.filter((host) => host !== machine);
     // A leaving host hands off its replicas at once, and this host learns of that only with its next lease.
     const isGoneUnheard = (host: Machine): boolean =>
-      (host.node.affiliation?.leaving ?? null) !== null &&
-      isAlive(world, machine, host.peer) &&
-      machine.node.pods?.peerHosts.get(ownPeerOf(world, machine, host.peer))?.isLeaving === false;
+      isLeaving(host) &&
+      viewOf(machine, host.peer).reply?.isLeaving === false &&
+      !knowsGone(machine, host.peer);
     const mayHaveHad = (host: Machine): boolean =>
       holders.includes(host) ||
       (host !== machine && (hadRecentDiskFault(world, [host]) || isGoneUnheard(host)));
     // An overwritten version no longer needs to be durable, even if its successor is still being written.
-    const own = (machine.node.pods?.entries.get(pod.id)?.wanted ?? copyOn(machine, pod.id))?.versions ?? [];
-    const isLast = own.some(({ dot }) => versions.some((version) => isSameDot(version.dot, dot)));
+    const isOverwritten = ({ dot }: Version): boolean =>
+      pod.requests.some(({ act, body }) => act === 'write' && isSeenBy((body as PodWrite).context, dot));
+    const isLast = copyOn(machine, pod.id)?.versions.some((own) =>
+      versions.some(({ dot }) => isSameDot(own.dot, dot)),
+    );
     if (
-      isLast &&
+      isLast === true &&
       !isFragile &&
       hosts.filter((host) => isDurableAt(world, pod, host) && mayHaveHad(host)).length < 2 &&
       pod.deletedUs === Infinity &&
-      !mayBeExpired(world, pod)
+      !mayBeExpired(world, pod) &&
+      !versions.some(isOverwritten)
     )
       this.violate(
         world,
         `${nameOf(pod)}: ${name} reports a write as safe with fewer than two durable replicas`,
       );
     const able = isFragile
-      ? findEligibleHosts(world, machine, pod, others).find(
-          (host) => isAlive(world, machine, host.peer) && !wasDemoted(world, host),
-        )
+      ? findEligibleHosts(world, machine, pod, others).find((host) => !wasDemoted(world, host))
       : undefined;
     if (able !== undefined)
       this.violate(
@@ -267,29 +298,26 @@ export class PodAcknowledgementsCheck extends WhiteBoxGuarantee {
     const asked = this.told.get(toldKeyOf(machine.peer, envelope));
     const told = asked?.policies ?? null;
     // A query that changes nothing confirms nothing.
-    if (envelope.kind === POD_CONSENTED && (told === null || saysNothing(told))) return;
+    if (envelope.kind === kinds.POD_CONSENTED && (told === null || saysNothing(told))) return;
     if (pod === undefined || hadRecentDiskFault(world, hosts)) return;
     this.checked++;
     const { wallUs } = world.stepper.clockOf(machine);
     const knows = (host: Machine): boolean => {
       const kept = policiesOn(host, id);
       if (kept === null || kept.deletion !== null) return kept !== null;
-      if (envelope.kind === POD_RULED)
+      if (envelope.kind === kinds.POD_RULED)
         return (kept.policy?.terms.version ?? 0) >= (envelope.body as PodRuled).version;
       return told === null || findLostFromPolicies(told, kept, wallUs) === null;
     };
-    const circle = machine.platter.records.get('pods')?.circle?.hosts ?? [];
-    if (envelope.kind === POD_RULED) {
+    const circle = circleOn(machine);
+    if (envelope.kind === kinds.POD_RULED) {
       const { missing } = envelope.body as PodRuled;
-      const table = machine.node.membership?.table;
-      const hasLeft = (host: Machine): boolean =>
-        table?.stateAt(table.find(ownPeerOf(world, machine, host.peer))) === LEFT;
       const untold = hosts.find(
         (host) =>
           circle.includes(host.peer) &&
           missing?.includes(host.peer) !== true &&
           !knows(host) &&
-          !hasLeft(host),
+          !knowsGone(machine, host.peer),
       );
       if (untold !== undefined)
         this.violate(
@@ -297,13 +325,13 @@ export class PodAcknowledgementsCheck extends WhiteBoxGuarantee {
           `${nameOf(pod)}: ${machine.spec.name} does not report that ${untold.spec.name} has yet to confirm a policy`,
         );
     }
-    const retired = machine.node.pods!.circle.length - countedBy(world, machine).length;
+    const retired = circle.filter((peer) => mayBeRemoved(world, world.machines[peer])).length;
     if (hosts.filter(knows).length * 2 < circle.length - retired)
       this.violate(
         world,
         `${nameOf(pod)}: ${machine.spec.name} confirms a change that too few pod hosts know`,
       );
-    const { podLeaseUs } = machine.node.config.parameters;
+    const [{ podLeaseUs }] = parameterRangesOf(world);
     const unaware = hosts.find(
       (host) => circle.includes(host.peer) && host.adversary === null && !knows(host),
     );

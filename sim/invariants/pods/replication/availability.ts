@@ -2,12 +2,12 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodDelete, PodDeleted, PodRead, PodWrite } from '../../../../core/schema/pod-records.ts';
 import type { World } from '../../../world/world.ts';
-import { isWithinNode, keyOf } from '../support/envelopes.ts';
-import { isDraining, parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
-import { WhiteBoxGuarantee, OK } from '../../support/invariant.ts';
+import { isWithinNode, keyOf, POD_REPLIES } from '../support/envelopes.ts';
+import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
+import { Guarantee, OK } from '../../support/invariant.ts';
 import { isDue, mayWaitForLeases, type PodOperation } from './expected-service.ts';
 import { nameOf } from '../support/policies.ts';
-import { findStableHosts, type StableHosts } from './stable-hosts.ts';
+import { canReachHosts, findStableHosts, type StableHosts } from './stable-hosts.ts';
 import { DEADLINE_EXCEEDED, OVERLOADED, TRUST_TOO_LOW, UNKNOWN_OUTCOME } from '../../support/constants.ts';
 import { wasDemoted } from '../../trust/attested-trust.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
@@ -30,23 +30,12 @@ const DOES: Readonly<Record<number, string>> = {
 };
 
 /** Checks availability, because rejecting every request would satisfy all other pod invariants (R3-1, R6.1-6, R6.2). */
-export class PodAvailabilityCheck extends WhiteBoxGuarantee {
+export class PodAvailabilityCheck extends Guarantee {
   readonly name = 'pods-served';
   override readonly subject = 'pods';
   readonly promise =
     'while a majority of pod hosts are up and connected, every pod request that policy, consent, trust levels and capacity allow succeeds, and promptly if all nodes are up';
-  readonly watches = {
-    handled: [kinds.POD_WRITE, kinds.POD_READ, kinds.POD_DELETE, kinds.POD_RULE, kinds.POD_CONSENT],
-    sent: [
-      kinds.POD_WRITTEN,
-      kinds.POD_FOUND,
-      kinds.POD_DELETED,
-      kinds.POD_RULED,
-      kinds.POD_CONSENTED,
-      kinds.REFUSED,
-    ],
-    ticks: true,
-  } as const;
+  readonly watches = { handled: kinds.POD_REQUESTS, sent: POD_REPLIES, ticks: true } as const;
   /** Keyed by cluster. */
   private readonly stable = new Map<number, StableHosts>();
   /** The last tick at which each cluster was examined. Several owner groups may share a cluster. */
@@ -78,7 +67,8 @@ export class PodAvailabilityCheck extends WhiteBoxGuarantee {
           ? (body as PodWrite).policy.terms
           : (body as PodRead);
     const pod = world.podOwners.findPod(named);
-    if (pod === undefined || (body as PodRead).timeLeftUs < ENOUGH_US) return;
+    if (pod === undefined || (body as PodRead).timeLeftUs < ENOUGH_US || !canReachHosts(world, gateway))
+      return;
     this.operations.set(key, { gateway, pod, kind, origin, body, atUs: world.nowUs });
   }
 
@@ -101,8 +91,7 @@ export class PodAvailabilityCheck extends WhiteBoxGuarantee {
     const tookUs = world.nowUs - operation.atUs;
     const stable = this.stable.get(operation.gateway.cluster);
     if ((code === OK && tookUs < PROMPT_US) || stable === undefined) return;
-    // The gateway may rejoin before the next tick sees that it is leaving.
-    if (isDraining(operation.gateway.node)) return;
+    if (!canReachHosts(world, operation.gateway)) return;
     if (isExcused(world, operation, stable, code) || !isDue(world, operation, stable)) return;
     const what =
       code === OK

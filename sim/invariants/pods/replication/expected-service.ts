@@ -10,7 +10,7 @@ import { CLOCKS_APART_US, parameterRangesOf } from '../../support/node-condition
 import { OK } from '../../support/invariant.ts';
 import { bytesOf, isDurable, isKnown, mayFillUp, mayBePrimary } from '../support/replica-counts.ts';
 import { copyOn, isSeenBy, policiesOn } from '../support/record-order.ts';
-import { allows, applicablePolicies } from '../support/policies.ts';
+import { allows, isHold, applicablePolicies } from '../support/policies.ts';
 import { mayBeExpired } from '../support/retention-period.ts';
 import type { StableHosts } from './stable-hosts.ts';
 import { COMMUNITY } from '../../support/constants.ts';
@@ -64,10 +64,6 @@ function isWrittenSince({ requests }: OwnedPod, sinceUs: number): boolean {
 
 function isSealed({ document }: OwnedPolicy): boolean {
   return document.terms.policy.encryptionRequired;
-}
-
-function isHold({ document }: OwnedPolicy): boolean {
-  return document.terms.policy.retention.legalHold;
 }
 
 /** Returns true if a replica on this host counts towards acknowledging a write. */

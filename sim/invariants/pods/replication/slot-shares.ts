@@ -1,50 +1,59 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
-import { POD_REQUESTS, REFUSED, type Refused } from '../../../../core/schema/kinds.ts';
+import * as kinds from '../../../../core/schema/kinds.ts';
+import type { PodRead } from '../../../../core/schema/pod-records.ts';
 import { codeOf } from '../../../../core/wording/reason.ts';
 import type { World } from '../../../world/world.ts';
-import { WhiteBoxGuarantee } from '../../support/invariant.ts';
-import { worldPeerOf } from '../../support/node-conditions.ts';
-import { keyOf } from '../support/envelopes.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { isHonest, parameterRangesOf } from '../../support/node-conditions.ts';
+import { PerBoot } from '../../support/per-boot.ts';
+import { isWithinNode, keyOf, POD_REPLIES } from '../support/envelopes.ts';
+
+/** Unanswered requests, by key. */
+type Slots = Map<string, { readonly origin: number; readonly untilUs: number }>;
 
 /** Checks that one caller cannot keep others out of a gateway's or host's table of open pod requests. */
-export class SlotSharesCheck extends WhiteBoxGuarantee {
+export class SlotSharesCheck extends Guarantee {
   readonly name = 'pod-slots-shared';
   override readonly subject = 'pods';
   readonly promise =
     'a pod request is not refused for lack of a slot while another caller holds more than half of the slots';
-  readonly watches = { handled: POD_REQUESTS, sent: [REFUSED] } as const;
-  /** The request being handled, and the refusals that would be unfair to it. */
-  private current = { event: -1, key: '', unfair: [] as string[] };
+  readonly watches = { handled: kinds.POD_REQUESTS, sent: POD_REPLIES } as const;
+  private readonly slots = new PerBoot<Record<'gateway' | 'host', Slots>>(() => ({
+    gateway: new Map(),
+    host: new Map(),
+  }));
 
   override onHandled(world: World, envelope: Envelope): void {
-    const machine = world.machines[envelope.to];
-    if (machine === undefined || machine.adversary !== null) return;
-    const { podClient, pods, config } = machine.node;
-    const tables = { 'gateway-pod-request-limit': podClient?.pending, 'host-request-limit': pods?.works };
-    const unfair: string[] = [];
-    for (const [code, table] of Object.entries(tables)) {
-      const { maxPodRequests } = config.parameters;
-      if (table === undefined || maxPodRequests < 2 || table.size < maxPodRequests) continue;
-      this.checked++;
-      // A value that fills more than half of a sorted list is its median.
-      const callers = table
-        .entries()
-        .map(({ origin }) => origin)
-        .sort((left, right) => left - right);
-      const median = callers[callers.length >> 1];
-      const isDominant = 2 * callers.filter((one) => one === median).length > callers.length;
-      if (isDominant && worldPeerOf(world, machine, median) !== envelope.origin) unfair.push(code);
-    }
-    this.current = { event: world.events, key: keyOf(envelope), unfair };
+    const { from, to, origin, body } = envelope;
+    if (to >= world.machines.length || !isHonest(world.machines[to])) return;
+    const slots = this.slotsFor(world, to, from, envelope);
+    for (const [key, { untilUs }] of slots) if (untilUs < world.nowUs) slots.delete(key);
+    if (slots.size >= parameterRangesOf(world)[0].maxPodRequests) this.checked++;
+    const key = keyOf(envelope);
+    if (!slots.has(key)) slots.set(key, { origin, untilUs: world.nowUs + (body as PodRead).timeLeftUs });
   }
 
   override onSent(world: World, envelope: Envelope): void {
-    const { event, key, unfair } = this.current;
-    if (event !== world.events || key !== keyOf(envelope)) return;
-    if (unfair.some((code) => code === codeOf((envelope.body as Refused).detail)))
+    const { kind, from, to, origin, body } = envelope;
+    if (from >= world.machines.length) return;
+    const slots = this.slotsFor(world, from, to, envelope);
+    if (slots.size === 0 || !slots.delete(keyOf(envelope)) || kind !== kinds.REFUSED) return;
+    const reason = codeOf((body as kinds.Refused).detail);
+    if (reason !== 'gateway-pod-request-limit' && reason !== 'host-request-limit') return;
+    // If more requests are unanswered than fit, some hold no slot, and it is unknown which.
+    if (slots.size < 2 || slots.size !== parameterRangesOf(world)[0].maxPodRequests) return;
+    // A value that fills more than half of a sorted list is its median.
+    const callers = [...slots.values()].map((one) => one.origin).sort((left, right) => left - right);
+    const median = callers[callers.length >> 1];
+    if (median !== origin && 2 * callers.filter((one) => one === median).length > callers.length)
       this.violate(
         world,
-        `${world.machines[envelope.from].spec.name} refuses a pod request while another caller holds most of its slots`,
+        `${world.machines[from].spec.name} refuses a pod request while another caller holds most of its slots`,
       );
+  }
+
+  private slotsFor({ machines }: World, node: number, caller: number, envelope: Envelope): Slots {
+    const { gateway, host } = this.slots.of(machines[node]);
+    return caller >= machines.length || isWithinNode(envelope) ? gateway : host;
   }
 }

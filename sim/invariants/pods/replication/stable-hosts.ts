@@ -1,7 +1,9 @@
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { healthyForUs, isAlive, ownPeerOf, READY } from '../../support/node-conditions.ts';
+import { healthyForUs, parameterRangesOf, READY } from '../../support/node-conditions.ts';
 import { hadAdversary } from '../../support/exemptions.ts';
+import { isInService, isUndisturbed } from '../../support/undisturbed.ts';
+import { isLeaving, knowsAlive, refusesRequests, viewOf } from '../support/host-views.ts';
 
 /** Faults that do not affect pod service. */
 const HARMLESS: readonly string[] = [
@@ -20,8 +22,8 @@ export interface StableHosts {
 }
 
 /**
- * Returns null unless a majority of pod hosts are healthy, hold each other's leases, and agree with the gateways on
- * which hosts are up. Call it every tick with the previous result.
+ * Returns null unless a majority of pod hosts are healthy, hold each other's leases, and know which hosts are up.
+ * Call it every tick with the previous result.
  */
 export function findStableHosts(
   world: World,
@@ -43,31 +45,42 @@ export function findStableHosts(
   const hosts = own.filter(({ spec }) => spec.podStorage !== null);
   const up = hosts.filter(({ isUp }) => isUp);
   if (2 * up.length <= hosts.length) return null;
-  for (const machine of own) {
-    const { podStorage, types } = machine.spec;
-    const hasPart = podStorage !== null || types.includes('gateway') || types.includes('compute');
-    if (machine.isUp && hasPart && !isInTouch(world, machine, hosts)) return null;
-  }
+  if (!up.every((host) => isInTouch(world, host, hosts))) return null;
   const isSame = before?.up.length === up.length && up.every((host) => before.up.includes(host));
-  return { up, isWhole: own.every(isThere), sinceUs: isSame ? sinceUs : world.nowUs };
+  const isWhole = own.every((machine) => machine.isUp && !isLeaving(machine));
+  // A host warms up after it has received the policies.
+  return { up, isWhole, sinceUs: isSame ? sinceUs : world.nowUs + parameterRangesOf(world)[1].podWarmUs };
 }
 
-function isThere({ isUp, node }: Machine): boolean {
-  return isUp && (node.affiliation?.leaving ?? null) === null;
+/** Returns true if the gateway is healthy and knows which pod hosts are up, or has had the time to find out. */
+export function canReachHosts(world: World, gateway: Machine): boolean {
+  if (!isServing(world, gateway)) return false;
+  const hosts = world.machines.filter(
+    (one) => one.cluster === gateway.cluster && one.spec.podStorage !== null,
+  );
+  if (hosts.every((host) => knowsState(gateway, host))) return true;
+  return (
+    isUndisturbed(world, gateway.cluster, world.nowUs) &&
+    [gateway, ...hosts].every((one) => isInService(world, one) && viewOf(gateway, one.peer).doubt === null)
+  );
+}
+
+function isServing(world: World, machine: Machine): boolean {
+  return machine.node.phase === READY && !refusesRequests(machine) && healthyForUs(world, machine) > 0;
+}
+
+function knowsState(machine: Machine, host: Machine): boolean {
+  if (host === machine) return true;
+  return host.isUp ? knowsAlive(machine, host.peer) : viewOf(machine, host.peer).doubt !== null;
 }
 
 function isInTouch(world: World, machine: Machine, hosts: readonly Machine[]): boolean {
-  const { phase, affiliation, pods, config } = machine.node;
-  if (phase !== READY || (affiliation?.leaving ?? null) !== null || healthyForUs(world, machine) === 0)
-    return false;
-  const { monoUs } = world.stepper.clockOf(machine);
-  if (pods !== null && (monoUs < pods.readyUs || pods.isQuarantined)) return false;
-  return hosts.every((host) => {
-    if (host === machine) return true;
-    if (isAlive(world, machine, host.peer) !== host.isUp) return false;
-    if (!host.isUp) return true;
-    if (!isAlive(world, host, machine.peer)) return false;
-    const grantedUs = pods?.peerHosts.get(ownPeerOf(world, machine, host.peer))?.grantedUs ?? -1;
-    return pods === null || (grantedUs >= 0 && monoUs < grantedUs + 2 * config.parameters.podRenewUs);
-  });
+  const absence = machine.platter.records.get('pods-absence')?.podAbsence;
+  if (!isServing(world, machine) || absence?.isQuarantined === true) return false;
+  const sinceUs = world.stepper.clockOf(machine).monoUs - 2 * parameterRangesOf(world)[0].podRenewUs;
+  return hosts.every(
+    (host) =>
+      knowsState(machine, host) &&
+      (host === machine || !host.isUp || viewOf(machine, host.peer).grantedUs > sinceUs),
+  );
 }

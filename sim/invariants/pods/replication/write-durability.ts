@@ -2,18 +2,20 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import { POD_DELETE, STORE, type Store } from '../../../../core/schema/kinds.ts';
 import type { PodDelete } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
-import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/pods/owned-pod.ts';
+import type { OwnedPod, PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { ceilingKnownTo } from '../../trust/attested-trust.ts';
 import { COMMUNITY } from '../../support/constants.ts';
 import { DiskLosses, REPAIR_US } from '../../support/disk-losses.ts';
-import { losesSyncedWrites, WhiteBoxGuarantee, OK } from '../../support/invariant.ts';
+import { losesSyncedWrites, Guarantee, OK } from '../../support/invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from '../support/replica-counts.ts';
 import { copyOn, hadRecentDiskFault, podHostsOf, policiesOn } from '../support/record-order.ts';
 import { canRead, isReadable } from '../support/stored-data.ts';
-import { allows, nameOf, applicablePolicies } from '../support/policies.ts';
+import { allows, isHold, nameOf, applicablePolicies } from '../support/policies.ts';
 import { endOf, isErasedEarly, mayBeExpired } from '../support/retention-period.ts';
+import { isLeaving } from '../support/host-views.ts';
+import { isMemberOnDisk } from '../../support/written-membership.ts';
 
 const COPY = 'pod/';
 
@@ -28,7 +30,7 @@ interface Kept {
  * Checks durability (R6.1-6). A write on two disks survives the loss of one and is then replicated again. It may be
  * lost only if it was acknowledged as fragile, or if all its disks are lost before repair.
  */
-export class WriteDurabilityCheck extends WhiteBoxGuarantee {
+export class WriteDurabilityCheck extends Guarantee {
   readonly name = 'writes-survive';
   override readonly subject = 'pods';
   readonly promise =
@@ -45,11 +47,15 @@ export class WriteDurabilityCheck extends WhiteBoxGuarantee {
   private readonly unguarded = new Set<OwnedPod>();
 
   override onHandled({ machines, podOwners }: World, { from, to, body }: Envelope): void {
-    const { pods } = machines[to].node;
+    const host = machines[to];
     const pod = podOwners.findPod((body as PodDelete).deletion);
-    if (from >= machines.length || pods === null || pod === undefined) return;
-    const { policy = null, deletion = null } = pods.entries.get(pod.id)?.law ?? {};
-    if (deletion === null && policy?.terms.policy.retention.legalHold !== true) this.unguarded.add(pod);
+    if (from >= machines.length || host.spec.podStorage === null || pod === undefined) return;
+    const { policy = null, deletion = null } = host.platter.isRotten(`pod-law/${pod.id}`)
+      ? {}
+      : (policiesOn(host, pod.id) ?? {});
+    // The host may know of policies that it has not stored yet.
+    const known = pod.policies.slice((policy?.terms.version ?? 1) - 1);
+    if (deletion === null && (policy === null || !known.every(isHold))) this.unguarded.add(pod);
   }
 
   override onSent(world: World, { from, body }: Envelope): void {
@@ -105,13 +111,13 @@ export class WriteDurabilityCheck extends WhiteBoxGuarantee {
 
   /** Tracks changes in the set of hosts, after which replica counts need time to recover. */
   private noteHosts(world: World): void {
-    const { machines, operators, nowUs, scenario } = world;
+    const { machines, nowUs, scenario } = world;
     const hosts = machines.filter(
       (machine) =>
         machine.spec.podStorage !== null &&
-        operators.isMember(machine) &&
+        isMemberOnDisk(world, machine) &&
         ceilingKnownTo(world, machine, machine.peer) >= COMMUNITY &&
-        (machine.node.affiliation?.leaving ?? null) === null,
+        !isLeaving(machine),
     );
     const isSame = hosts.length === this.hosts.length && hosts.every((host, i) => host === this.hosts[i]);
     // A host may leave and rejoin between two ticks.
@@ -201,7 +207,6 @@ function hasSound(world: World, host: Machine, { id }: OwnedPod, hash: string): 
 
 /** Returns the safe writes that were overwritten under a legal hold that is still in force (R6.1-5). */
 function heldWrites({ policies, requests }: OwnedPod): PodRequest[] {
-  const isHold = ({ document }: OwnedPolicy): boolean => document.terms.policy.retention.legalHold;
   const free = policies.findLastIndex((policy) => !isHold(policy));
   const sinceUs = policies[free + 1]?.inForceUs ?? Infinity;
   const writes = requests.filter((request) => request.act === 'write' && !isRefused(request));

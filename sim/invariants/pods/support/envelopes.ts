@@ -1,4 +1,14 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
+import * as kinds from '../../../../core/schema/kinds.ts';
+
+export const POD_REPLIES = [
+  kinds.POD_WRITTEN,
+  kinds.POD_FOUND,
+  kinds.POD_DELETED,
+  kinds.POD_RULED,
+  kinds.POD_CONSENTED,
+  kinds.REFUSED,
+];
 
 /** Returns true for a message between a compute node and its own gateway role, which involves no pod host. */
 export function isWithinNode({ from, to, attempt }: Pick<Envelope, 'from' | 'to' | 'attempt'>): boolean {

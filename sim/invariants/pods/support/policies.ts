@@ -35,6 +35,10 @@ export function allows({ document }: OwnedPolicy, region: string): boolean {
   return isCovered(region, [policy.requiredRegion ?? homeRegion]);
 }
 
+export function isHold({ document }: OwnedPolicy): boolean {
+  return document.terms.policy.retention.legalHold;
+}
+
 export function nameOf({ name }: OwnedPod): string {
   return `pod ${name}`;
 }

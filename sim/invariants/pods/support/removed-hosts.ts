@@ -17,7 +17,7 @@ export function mayBeRemoved(world: World, host: Machine | undefined): boolean {
   );
 }
 
-function hasSignedDeparture({ boards }: World, { index }: Machine): boolean {
+export function hasSignedDeparture({ boards }: World, { index }: Machine): boolean {
   return boards?.replicas[index].hasEverLeft === true;
 }
 

@@ -6,13 +6,14 @@ import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod, OwnedPolicy, PodRequest } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { ceilingKnownTo, wasDemoted, hasFixedTrust, trustOf } from '../../trust/attested-trust.ts';
-import { acceptsFrom, ownPeerOf, parameterRangesOf } from '../../support/node-conditions.ts';
+import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { isCovered, OK } from '../../support/invariant.ts';
 import { copyOn, isSameDot } from './record-order.ts';
 import { canRead } from './stored-data.ts';
 import { allows, applicablePolicies } from './policies.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../../support/constants.ts';
+import { knowsAlive, viewOf } from './host-views.ts';
 
 const FEW_VERSIONS = 4;
 /** The largest share of a host's space that one owner can use. */
@@ -101,15 +102,14 @@ export function countCopies(
   return { holders: holders.length, least: Math.min(podCopies - keyless, eligible), unfit };
 }
 
-/** Returns the hosts that this host has recently heard from and that may hold a replica. Returns none during a policy change. */
+/** Returns the live hosts that this host has recently heard from and that may hold a replica; none during a policy change. */
 export function findEligibleHosts(
   world: World,
   machine: Machine,
   pod: OwnedPod,
   others: readonly Machine[],
 ): Machine[] {
-  const { node } = machine;
-  const sinceUs = world.stepper.clockOf(machine).monoUs - 2 * node.config.parameters.podRenewUs;
+  const sinceUs = world.stepper.clockOf(machine).monoUs - 2 * parameterRangesOf(world)[0].podRenewUs;
   const [policy, ...doubtful] = applicablePolicies(world, pod);
   if (doubtful.length > 0) return [];
   const sizeBytes = bytesOf(world, pod);
@@ -118,16 +118,16 @@ export function findEligibleHosts(
     const isTrusted = Math.min(spec.claimedTrust, spec.attestedTrust) >= COMMUNITY;
     const { encryption, maxPodBytes } = spec.podStorage!;
     const isFit = isTrusted && allows(policy, spec.region) && encryption && maxPodBytes >= sizeBytes;
-    const peerHost = node.pods?.peerHosts.get(ownPeerOf(world, machine, peer));
-    const isThere = isUp && pauses === 0 && acceptsFrom(world, machine, peer);
+    const { reply, heardUs } = viewOf(machine, peer);
+    const isThere = isUp && pauses === 0 && knowsAlive(machine, peer);
     // An adversary may claim another region, and loses trust once it is detected.
     const isKnown =
-      peerHost?.isLeaving === false &&
-      peerHost.isQuarantined !== true &&
-      peerHost.heardUs > sinceUs &&
-      allows(policy, peerHost.region) &&
+      reply?.isLeaving === false &&
+      reply.isQuarantined !== true &&
+      heardUs > sinceUs &&
+      allows(policy, reply.region) &&
       ceilingKnownTo(world, machine, peer) >= COMMUNITY &&
-      ((adversary === null && !wasDemoted(world, other)) || peerHost.trust >= COMMUNITY);
+      ((adversary === null && !wasDemoted(world, other)) || reply.trust >= COMMUNITY);
     return isThere && isFit && isKnown && !mayFillUp(world, other);
   });
 }

@@ -4,7 +4,7 @@ import { WALL_EPOCH_US } from '../../../base/clocks.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { CLOCKS_APART_US } from '../../support/node-conditions.ts';
+import { CLOCKS_APART_US, parameterRangesOf } from '../../support/node-conditions.ts';
 import { DAY_US } from '../../support/constants.ts';
 import { hadNodeFault } from '../../support/exemptions.ts';
 
@@ -28,5 +28,5 @@ export function isErasedEarly(world: World, machine: Machine, pod: OwnedPod, kno
   const { monoUs, wallUs } = world.stepper.clockOf(machine);
   const { document } = pod.policies.findLast(({ inForceUs }) => inForceUs <= world.nowUs)!;
   const isProlonged = document.terms.version > known.terms.version && wallUs < endOf(document);
-  return isProlonged && Math.min(wallUs - endOf(known), monoUs) < machine.node.config.parameters.podMoveUs;
+  return isProlonged && Math.min(wallUs - endOf(known), monoUs) < parameterRangesOf(world)[0].podMoveUs;
 }

@@ -101,27 +101,29 @@ describe('agent invariants', () => {
     expect(invariant.violated).to.equal(2);
   });
 
-  it('agents-stopped detects a step that stays queued or starts after its agent has ended', () => {
+  it('agents-stopped and agents-admitted detect a step that starts or stays queued after its agent has ended', () => {
     const { world, lineage, asked, said, infer } = setAgents();
     const invariant = new AgentStopCheck(lineage);
+    const queues = new AgentAdmissionCheck(lineage);
     const { node } = world.machines[FRANCE_COMPUTE];
     const store = (state: number): number => {
       const agent = { owner: asked.owner, ownerBoot: 0, n: asked.n, state } as never;
       const body = { writes: [{ key: 'agent/', record: recordOf({ agent }) }] };
-      invariant.onSent(world, said(asked, { kind: STORE, from: FRANCE_COMPUTE, to: DISK, body }));
-      return invariant.violated;
+      for (const one of [invariant, queues])
+        one.onSent(world, said(asked, { kind: STORE, from: FRANCE_COMPUTE, to: DISK, body }));
+      return queues.violated;
     };
     const job = { isStarted: false, origin: asked.owner, originBoot: 0, n: asked.n };
     node.compute = { jobs: [job] } as never;
     expect([store(0), store(3)]).to.deep.equal([0, 1]);
-    expect(invariant.breaches[0].what).to.match(
+    expect(queues.breaches[0].what).to.match(
       /a step is still queued at france\/compute after the agent has ended/,
     );
     invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
-    expect(invariant.violated, 'in the same step').to.equal(1);
+    expect(invariant.violated, 'in the same step').to.equal(0);
     world.events++;
     invariant.onSent(world, infer(asked, FRANCE_COMPUTE));
-    expect(invariant.violated).to.equal(2);
+    expect(invariant.violated).to.equal(1);
   });
 
   it('agent-steps-once detects conflicting results, a second host and a result not derived from the task', () => {
@@ -161,10 +163,8 @@ describe('agent invariants', () => {
     const { minTrust, allowedRegions } = asked.plan.plan;
     const spec = { ...step, minTrust, allowedRegions, timeLeftUs: SECOND_US };
     const invariant = new AgentPlanExecutionCheck(lineage);
-    const agent = host.node.agents!.agents.get(asked.owner, 0, asked.n)!;
-    const run = (changes: object = {}, tries = agent.tries + 1): string => {
+    const run = (changes: object = {}): string => {
       const before = invariant.violated;
-      agent.tries = tries;
       const body = { ...spec, ...changes };
       invariant.onSent(world, said(asked, { kind: RUN, from: host.index, to: host.index, body }));
       return invariant.violated === before ? '' : invariant.breaches.at(-1)!.what;
@@ -178,8 +178,13 @@ describe('agent invariants', () => {
     };
     put({});
     expect(run()).to.equal('');
-    expect(run({}, 4)).to.match(/counts 4 attempts for a step that it ran 2 times/);
-    agent.tries = 2;
+    const attempts = new AgentAdmissionCheck(lineage);
+    host.node.agents!.agents.get(asked.owner, 0, asked.n)!.tries = 1;
+    for (const body of [spec, spec])
+      attempts.onSent(world, said(asked, { kind: RUN, from: host.index, to: host.index, body }));
+    expect(attempts.breaches.map(({ what }) => what).join()).to.match(
+      /^[^,]*counts 1 attempts for a step that it ran 2 times$/,
+    );
     expect(run({ model: 'b' })).to.match(/differs from step 1/);
     expect(run({ allowedRegions: ['americas'] })).to.match(/differs from step 1/);
     Object.assign(asked.plan.plan, { budgetTokens: 1 });

@@ -11,6 +11,7 @@ import {
   MODEL,
   MODEL_NEWS,
   MODEL_STATE,
+  STORE,
 } from '../../../../core/schema/kinds.ts';
 import { refOfChunk } from '../../../../core/models/local-copies.ts';
 import type { ModelNews } from '../../../../core/schema/model-bodies.ts';
@@ -158,13 +159,15 @@ describe('models-whole for received chunks', () => {
     const world = createModelWorld();
     const invariant = new ModelIntegrityCheck(new Lineage());
     const { id, pages } = world.library!.versionOf('m', 1);
-    const { have } = world.machines[FIRST].node.models!.held.get(id)!.pages[0]!;
+    const { platter } = world.machines[FIRST];
+    const key = `model/held/${id}/0`;
+    const writes = [{ key, record: platter.records.get(key) }];
     const bring = (hash: string, wasThere = false): number => {
       const body = { id, page: 0, place: 0, chunk: { hash, sizeBytes: 1_000, keyId: 0 } };
-      have[0] = wasThere;
+      world.events++;
+      platter.holds = () => wasThere;
       invariant.onHandled(world, said({ kind: CHUNK, from: SECOND, to: FIRST, body }));
-      have[0] = true;
-      invariant.onStep(world, world.machines[FIRST]);
+      invariant.onSent(world, said({ kind: STORE, from: FIRST, body: { writes } }));
       return invariant.violated;
     };
     expect([bring(pages[0].hashes[0]), bring('lie', true), bring('lie')]).to.deep.equal([0, 0, 1]);
@@ -195,10 +198,12 @@ describe('models-whole for served chunks', () => {
       expect(told).to.match(/confirms an order for m that it has not completed/);
     const ask = (): string => say(CHUNK_WANTED, { id: two.id, page: 0, place: 0 });
     expect(ask()).to.equal('');
-    const wanted = [{ holder: SECOND, n: 5, storing: 0 }];
-    Object.assign(world.machines[FIRST].node.models!, { pull: { wanted } });
-    const body = { ...chunk('lie'), id: two.id };
-    invariant.onHandled(world, said({ kind: CHUNK, from: SECOND, to: FIRST, n: 5, body }));
+    world.machines[SECOND].adversary = { tickUs: 0, letsIn: () => true, letsOut: () => true, tick: () => {} };
+    for (const body of [1, 2].map(() => ({ ...chunk('lie'), id: two.id }))) {
+      world.nowUs++;
+      expect(ask()).to.equal('');
+      invariant.onHandled(world, said({ kind: CHUNK, from: SECOND, to: FIRST, body }));
+    }
     expect(ask()).to.match(/from france\/second, which has sent an invalid chunk/);
   });
 });
@@ -290,8 +295,12 @@ describe('revoked-not-served', () => {
     expect(told(invariant)[1]).to.match(
       /france\/first offers m although it knows that all its versions are withdrawn/,
     );
-    world.machines[FIRST].node.models!.currents.get('m')!.previous = 'another';
-    expect(offer(['m']), 'the previous version may still run').to.equal(2);
+    const { records } = world.machines[FIRST].platter;
+    const [one, two] = [1, 2].map((version) => world.library!.versionOf('m', version));
+    two.pages.forEach((_, page) =>
+      records.set(`model/held/${two.id}/${page}`, records.get(`model/held/${one.id}/0`)!),
+    );
+    expect(offer(['m']), 'another version on its disk may still run').to.equal(2);
   });
 });
 

@@ -33,6 +33,7 @@ import { RevocationDelayCheck } from '../../../../sim/invariants/pods/access/rev
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { podScenario } from '../../support/pod-scenario.ts';
+import { viewOf } from '../../../../sim/invariants/pods/support/host-views.ts';
 
 const FRONT = 0;
 const HOSTS = [1, 2, 3];
@@ -262,10 +263,11 @@ describe('local invariants of pod hosts', () => {
       acknowledge(true);
       return invariant.violated - before;
     };
-    const heard = world.machines[primary].node.pods!.peerHosts;
-    for (const host of heard.values()) host.trust = 1;
+    const heard = HOSTS.filter((host) => host !== primary);
+    for (const view of heard.map((host) => viewOf(world.machines[primary], host)))
+      view.reply = { ...view.reply!, trust: 1 };
     expect(fragile(), 'an honest host has its attested trust level').to.equal(1);
-    for (const host of heard.keys())
+    for (const host of heard)
       world.machines[host].adversary = { tickUs: 0, letsIn: () => true, letsOut: () => true, tick: () => {} };
     expect(fragile(), 'a detected adversary is not trusted').to.equal(0);
   });

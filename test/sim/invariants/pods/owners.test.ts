@@ -23,6 +23,7 @@ import { WALL_EPOCH_US } from '../../../../sim/base/clocks.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { ALWAYS_CONSENTING, podScenario } from '../../support/pod-scenario.ts';
+import { viewOf } from '../../../../sim/invariants/pods/support/host-views.ts';
 
 const FRONT = 0;
 const HOST = 1;
@@ -71,7 +72,7 @@ describe('invariants for pod owners', () => {
     const invariant = new GrantLimitsCheck(new Lineage());
     const give = (n: number): number => {
       invariant.onSent(world, say(POD_READ, other.owner, { permission }, n));
-      invariant.onSent(world, say(POD_FOUND, other.owner, {}, n));
+      invariant.onSent(world, say(POD_FOUND, other.owner, { policy: pod.policies[0].document }, n));
       return invariant.violated;
     };
     expect([give(1), give(1), give(2)], 'a duplicate read counts once').to.deep.equal([0, 0, 0]);
@@ -170,7 +171,10 @@ describe('invariants for pod owners', () => {
         wanted,
       );
       invariant.onSent(world, say(POD_READ, other.owner, { permission: rounds[0] }, n));
-      invariant.onSent(world, Object.assign(say(POD_FOUND, other.owner, {}, n), { from }));
+      invariant.onSent(
+        world,
+        Object.assign(say(POD_FOUND, other.owner, { policy: pod.policies[0].document }, n), { from }),
+      );
       return invariant.violated;
     };
     expect([give(HOST, 1), give(HOST, 2), give(HOST + 1, 3)]).to.deep.equal([0, 0, 1]);
@@ -257,7 +261,8 @@ describe('invariants for pod owners', () => {
       const invariant = new PodRetentionCheck(new Lineage());
       invariant.onSent(world, say(POD_FOUND, pod.owner, { policy: document }));
       for (const host of podHostsOf(world, 0))
-        for (const other of host.node.pods!.peerHosts.values()) other.grantedUs = hasLease ? Infinity : -1;
+        for (const other of podHostsOf(world, 0))
+          if (other !== host) viewOf(host, other.peer).grantedUs = hasLease ? Infinity : -1;
       for (let i = 0; i < seconds; i++, world.nowUs += 1_000_000) invariant.onTick(world);
       return invariant.breaches.map(({ what }) => what).join('\n');
     };

@@ -30,6 +30,7 @@ import type { PodRequest } from '../../../../sim/people/pods/owned-pod.ts';
 import type { ResolvedPods } from '../../../../sim/scenario/pods/resolved-pods.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import { ALWAYS_CONSENTING, HOME, podScenario } from '../../support/pod-scenario.ts';
+import { viewOf } from '../../../../sim/invariants/pods/support/host-views.ts';
 
 const FRONT = 0;
 const HOST_1 = 1;
@@ -184,7 +185,7 @@ describe('pod invariants', () => {
       return invariant.violated > violated;
     };
     expect(isSeenAfterDeletion(), 'by a host that knows of the hold').to.equal(true);
-    world.machines[HOST_1].node.pods!.entries.delete(pod.id);
+    world.machines[HOST_1].platter.records.delete(`pod-law/${pod.id}`);
     expect(isSeenAfterDeletion(), 'by a host that is unaware of the hold').to.equal(false);
   });
 
@@ -345,10 +346,10 @@ describe('pod invariants', () => {
     expect(told().breaches[0].what, 'the host has just sent an offer').to.match(
       /with the receipt on only one disk/,
     );
-    const other = world.machines[HOST_1].node.pods!.peerHosts.get(HOST_2)!;
-    other.isLeaving = true;
+    const other = viewOf(world.machines[HOST_1], HOST_2);
+    other.reply = { ...other.reply!, isLeaving: true };
     expect(told().breaches, 'a leaving host does not count').to.deep.equal([]);
-    other.isLeaving = false;
+    other.reply = { ...other.reply, isLeaving: false };
     for (const host of [HOST_2, HOST_3]) world.machines[host].isUp = true;
     keep(whole);
     const invariant = give();

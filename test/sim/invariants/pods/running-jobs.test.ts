@@ -11,6 +11,7 @@ import { RunningJobsCheck } from '../../../../sim/invariants/pods/access/running
 import { DAY_US } from '../../../../sim/invariants/support/constants.ts';
 import type { ConsentFlow } from '../../../../sim/people/consent/consent-flow.ts';
 import type { World } from '../../../../sim/world/world.ts';
+import { hostViews } from '../../../../sim/invariants/pods/support/host-views.ts';
 
 const [HOST, WORKER] = [1, 6];
 const say = (kind: number, from: number, to: number, body: object = {}): Envelope =>
@@ -25,11 +26,11 @@ describe('invariants for jobs that use pods', () => {
   });
 
   it('uses-stopped detects a job that continues after a refusal or without confirmations', () => {
-    world.machines[WORKER].node.compute = { jobs: [{ number: 3, want: { pods: [{}] } }] } as never;
-    world.machines[WORKER].node.wakeAtUs = Number.MAX_SAFE_INTEGER;
+    world.machines[WORKER].alarmAtUs = 2 * DAY_US;
+    hostViews.onSent(world, say(kinds.LEASE, WORKER, HOST));
     const run = (forUs: number, refusal: object | null, isStopped = false): string => {
       const invariant = new RunningJobsCheck(new Lineage());
-      invariant.onSent(world, say(kinds.INFER, WORKER, ACCELERATOR));
+      invariant.onSent(world, say(kinds.INFER, WORKER, ACCELERATOR, { prompt: {}, contexts: [{}] }));
       invariant.onHandled(world, say(kinds.POD_CHECKED, HOST, WORKER, { refusal }));
       if (isStopped) invariant.onSent(world, say(kinds.CANCEL, WORKER, ACCELERATOR));
       world.nowUs += forUs;
