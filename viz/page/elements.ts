@@ -69,11 +69,11 @@ export function redraw(parent: Element, content: readonly Node[]): void {
   if (focused !== null) findReplacement(parent, focused)?.focus({ preventScroll: true });
 }
 
-/** Finds the element that replaced `element` in a redraw, by matching data attributes. */
+/** Finds the element that replaced `element` in a redraw, by matching its tag and data attributes. */
 export function findReplacement(within: ParentNode, element: Element): HTMLElement | null {
   const keys = ['id', 'subject', 'name', 'at'].flatMap((key) => {
     const value = element.getAttribute(`data-${key}`);
     return value === null ? [] : [`[data-${key}="${CSS.escape(value)}"]`];
   });
-  return keys.length === 0 ? null : within.querySelector<HTMLElement>(keys.join(''));
+  return keys.length === 0 ? null : within.querySelector<HTMLElement>(element.localName + keys.join(''));
 }

@@ -74,6 +74,7 @@ describe('dashboard layout and navigation @browser', function () {
   it('fits screens from phone to desktop, even with long names', async () => {
     for (const view of ['requests', 'map']) {
       await page.click(at(`view-${view}`));
+      await page.waitForSelector(at(view === 'map' ? 'request' : 'request-row'));
       for (const [width, height] of [
         [360, 740],
         [720, 450],
@@ -82,7 +83,10 @@ describe('dashboard layout and navigation @browser', function () {
         [1440, 900],
       ]) {
         await page.setViewportSize({ width, height });
-        await page.waitForTimeout(100);
+        // The charts are redrawn at the end of the next frame.
+        await page.evaluate(
+          'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))',
+        );
         expect(await page.evaluate(FIND_MISFITS), `${view}, ${width} × ${height}`).to.deep.equal([]);
       }
     }

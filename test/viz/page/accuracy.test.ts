@@ -164,6 +164,19 @@ describe('dashboard accuracy @browser', function () {
     await page.waitForSelector(`${at('verdict')}[data-value="live"]`);
   });
 
+  it('a live dashboard whose socket has never connected is shown as disconnected', async () => {
+    const source = new MemoryFrameSource({ ...headerOf(tinyScenario()), source: 'live', faults: [] });
+    const view = await serveView({ source, port: 0, pageFolder });
+    served.push(view);
+    const page = await browser.browser.newPage();
+    pages.push(page);
+    await page.route(/socket\.io/, (route) => route.abort());
+    await page.goto(view.url);
+    await page.waitForSelector(`${at('verdict')}[data-value="interrupted"]`);
+    await page.unrouteAll();
+    await page.waitForSelector(`${at('verdict')}[data-value="live"]`);
+  });
+
   it('the running request count never exceeds the total, even if a node dies with open requests', async () => {
     const header = { ...headerOf(tinyScenario()), source: 'live' as const, faults: [] };
     const source = new MemoryFrameSource(header);

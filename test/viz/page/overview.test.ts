@@ -181,9 +181,9 @@ describe('the opening screen of a run @browser', function () {
     await page.click(at('tab-pods'));
     const row = page.locator(`${at('entry-pod')}[data-state="kept"]`).first();
     await row.click();
-    const pod = await page.textContent(`${at('reasons')} h2`);
     const marked = page.locator(`${at('node')}[data-replica="stored"]`);
     await marked.first().waitFor();
+    const pod = await page.textContent(`${at('reasons')} h2`);
     const { pods } = await page.evaluate<{
       pods: { name: string; hosts: { node: string; has: boolean }[] }[];
     }>(`fetch('api/affairs').then((response) => response.json())`);

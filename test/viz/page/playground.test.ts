@@ -98,6 +98,7 @@ describe('the playground @browser', function () {
     await page.keyboard.press('Home');
     for (let i = 0; i < 4; i++) await page.keyboard.press('Shift+ArrowRight');
     await page.click('[data-node="us-east/compute-1"]');
+    await page.waitForSelector('.fault-bar');
     const node = (await page.locator('[data-node="us-east/compute-1"]').boundingBox())!;
     const bar = (await page.locator('.fault-bar').boundingBox())!;
     expect(bar.y - node.y).to.be.within(node.height, 100);

@@ -16,6 +16,8 @@ import { recordRun } from '../support/recorded-run.ts';
 
 const SECOND_US = 1_000_000;
 const at = (name: string): string => `[data-test="${name}"]`;
+/** Browser script that delays animation frames for longer than the pause between URL updates. */
+const DELAY_FRAMES = 'void (window.requestAnimationFrame = (draw) => setTimeout(draw, 600))';
 
 describe('dashboard views @browser', function () {
   this.timeout(60_000);
@@ -42,9 +44,10 @@ describe('dashboard views @browser', function () {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  async function openPage(url: string): Promise<Page> {
+  async function openPage(url: string, script?: string): Promise<Page> {
     const page = await browser.browser.newPage({ viewport: { width: 1280, height: 720 } });
     pages.push(page);
+    if (script !== undefined) await page.addInitScript(script);
     await page.goto(url);
     await page.waitForSelector('html[data-ready]');
     return page;
@@ -73,6 +76,24 @@ describe('dashboard views @browser', function () {
     const other = await openPage(copied);
     await other.waitForSelector(`tr[data-id="${id}"][data-selected]`);
     expect(await other.getAttribute(at('clock'), 'data-us')).to.equal('30000000');
+  });
+
+  it('the page is marked as ready only once it shows what the URL names', async () => {
+    const page = await openPage(`${served.url}#view=map&t=30`, DELAY_FRAMES);
+    expect(await page.getAttribute(at('clock'), 'data-us')).to.equal('30000000');
+  });
+
+  it('a view gets its own history entry, even if the URL is updated before the view is drawn', async () => {
+    const page = await openPage(`${served.url}#view=requests`);
+    await page.evaluate(`(async () => {
+      document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 'Home', bubbles: true }));
+      await new Promise(requestAnimationFrame);
+      ${DELAY_FRAMES};
+      document.querySelector('${at('view-map')}').click();
+    })()`);
+    await page.waitForSelector(`${at('view-map')}[aria-selected="true"]`);
+    await page.goBack();
+    expect(page.url()).to.include('view=requests');
   });
 
   it('URLs from earlier releases, which name no view, still work', async () => {
@@ -118,6 +139,16 @@ describe('dashboard views @browser', function () {
     await page.waitForSelector(`${at('story')}:has-text("${second}")`);
     await page.keyboard.press('Escape');
     await page.waitForSelector(`${at('request-row')}[data-id="${second}"]:focus`);
+  });
+
+  it('a row keeps the focus when the table is redrawn', async () => {
+    const { id, outcome } = await slowest();
+    const page = await openPage(`${served.url}#view=requests`);
+    const row = await page.waitForSelector(`${at('request-row')}[data-id="${id}"]`);
+    await row.focus();
+    await page.evaluate(`location.hash = '#view=requests&outcome=${outcome}'`);
+    await row.waitForElementState('hidden');
+    expect(await page.evaluate('document.activeElement.dataset.id')).to.equal(id);
   });
 
   it('the selected tab is the tab stop, even if the URL selected it', async () => {

@@ -13,5 +13,7 @@ export async function showFullPage(source: Source | Promise<Source>): Promise<vo
   if (variant !== null) showVariant(dashboard.root, variant);
   document.title = `${variant === null ? name : `${name}, ${variant}`} – Watershed`;
   await syncWithUrl(dashboard);
+  // The store's changes are drawn in the next frame.
+  await new Promise(requestAnimationFrame);
   document.documentElement.dataset['ready'] = 'true';
 }

@@ -22,15 +22,19 @@ export async function syncWithUrl(dashboard: Dashboard): Promise<void> {
   history.replaceState(null, '', hashOf(store));
   let timer: ReturnType<typeof setTimeout> | undefined;
   let opened = pageOf(store);
+  /** Adds a history entry, so that the browser's Back button restores the previous view and selection. */
+  const pushIfNew = (): void => {
+    if (pageOf(store) === opened) return;
+    opened = pageOf(store);
+    if (opened !== pageIn(location.hash, store.view)) history.pushState(null, '', hashOf(store));
+  };
   store.onChange((changed) => {
-    if (pageOf(store) !== opened) {
-      opened = pageOf(store);
-      // Add a history entry, so that the browser's Back button restores the previous view and selection.
-      if (opened !== pageIn(location.hash, store.view)) history.pushState(null, '', hashOf(store));
-    }
+    pushIfNew();
     if (!changed.has('position') && !changed.has('options') && !changed.has('window')) return;
     timer ??= setTimeout(() => {
       timer = undefined;
+      // The store may have a new view or selection that it has not announced yet.
+      pushIfNew();
       history.replaceState(null, '', hashOf(store));
     }, PAUSE_MS);
   });

@@ -51,6 +51,8 @@ async function showPair(main: HTMLElement): Promise<void> {
   // The effects of the difference appear in the next frame.
   if (atUs !== null && !isTimeNamed && clock.positionUs === openedUs)
     clock.moveTo(a.store.frames.find(({ timeUs }) => timeUs > atUs)?.timeUs ?? atUs);
+  // The stores' changes are drawn in the next frame.
+  await new Promise(requestAnimationFrame);
   document.documentElement.dataset['ready'] = 'true';
 }
 

@@ -15,6 +15,8 @@ export function followSelection(store: Store, root: HTMLElement): void {
     if (isOpen && !wasOpen) opener = document.activeElement;
     side.classList.toggle('has-subject', isOpen);
     back.hidden = !isOpen;
+    // The Ask view selects a trace whenever it arrives, which must not interrupt typing.
+    if (document.activeElement?.matches('input, textarea') === true) return;
     if (isOpen) {
       back.focus({ preventScroll: true });
       revealSide(root);

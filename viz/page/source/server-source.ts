@@ -42,6 +42,8 @@ class HttpTransport implements Transport {
     socket.on('connect_error', (error) => {
       // The session on a node has ended. Reloading clears the data and shows how to log in.
       if ((error as { description?: unknown }).description === 401) location.reload();
+      // A socket that has never connected gets no `disconnect` event.
+      else handlers.line(false);
     });
     socket.on('frame', (frame: Frame) => handlers.frame(frame));
     socket.on('requests', () => handlers.requests());
