@@ -28,17 +28,19 @@ async function send(page: Page, values: Record<string, string> = {}): Promise<st
 }
 
 async function expectNotStored(page: Page, folder: string, mark: string, secrets: string[]): Promise<void> {
-  const list = () =>
-    readdirSync(folder, { recursive: true, withFileTypes: true }).flatMap((one) =>
-      one.isFile() ? [join(one.parentPath, one.name)] : [],
-    );
-  // Wait until the dashboard's recording has the request, which `mark` identifies.
-  const isRecorded = (path: string) => path.endsWith('requests.jsonl') && readFileSync(path).includes(mark);
-  await eventually('the recording', async () => list().some(isRecorded));
+  // Wait until the dashboard's recording has the request, which `mark` identifies. A running node may also rename a
+  // file between the listing and the read.
+  const files = await eventually('the recording', () => {
+    const all = readdirSync(folder, { recursive: true, withFileTypes: true })
+      .flatMap((one) => (one.isFile() ? [join(one.parentPath, one.name)] : []))
+      .map((path) => ({ path, bytes: readFileSync(path) }));
+    if (all.some(({ path, bytes }) => path.endsWith('requests.jsonl') && bytes.includes(mark))) return all;
+    throw new Error('it lacks the request');
+  });
   const inBrowser = JSON.stringify([page.url(), await page.context().storageState()]);
   for (const secret of secrets) {
     expect(inBrowser).not.to.contain(secret);
-    for (const path of list()) expect(readFileSync(path).includes(secret), path).to.equal(false);
+    for (const { path, bytes } of files) expect(bytes.includes(secret), path).to.equal(false);
   }
 }
 
@@ -93,12 +95,14 @@ describe('the prompt box @browser', function () {
       };
       const status = send(page);
       await page.getByText(MARKUP).waitFor();
+      await page.focus(field('prompt'));
       finish();
       expect(await status).to.match(/^germany\/all in eu\/de generated .* Nobody is billed\.$/);
       expect(await page.textContent(field('answer'))).to.equal(`${MARKUP} and the rest`);
       expect(await page.locator(`img, ${field('answer')} *`).count()).to.equal(0);
       await page.waitForSelector('[data-test="story-outcome"][data-outcome="OK"]');
       expect(await page.textContent('[data-test="story"]')).to.contain('germany');
+      expect(await page.getAttribute(':focus', 'data-test'), 'the focus').to.equal('ask-prompt');
       await expectAccessible(page);
       await expectNotStored(page, folder, 'firstTokenUs', ['diagnosis', 'onerror']);
     });

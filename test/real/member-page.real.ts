@@ -23,10 +23,13 @@ const NAME = 'my diary é.txt';
 const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
 const see = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor();
 const unfold = (page: Page, title: string) => page.locator('summary', { hasText: title }).click();
+const waitUntilLoaded = (page: Page) => page.getByText('Loading…').first().waitFor({ state: 'detached' });
 
+/** Opens a tab and waits for all its parts, because one that arrives during a click moves the target away. */
 async function visit(page: Page, name: string): Promise<void> {
   await page.getByRole('link', { name }).click();
   await page.locator('[aria-current]', { hasText: name }).waitFor();
+  await waitUntilLoaded(page);
 }
 
 async function download(page: Page, button: string): Promise<string> {
@@ -45,7 +48,7 @@ async function say(page: Page, text: string): Promise<void> {
 }
 
 async function checkScreen(page: Page, name: string): Promise<void> {
-  await page.getByText('Loading…').first().waitFor({ state: 'detached' });
+  await waitUntilLoaded(page);
   await expectAccessible(page);
   expect(await page.evaluate('document.documentElement.scrollWidth'), name).to.equal(360);
   const folder = process.env['SCREENSHOTS'];
@@ -100,6 +103,8 @@ describe('the member page @browser', function () {
       if (new URL(request.url()).origin !== new URL(url).origin) faults.push(request.url());
       sent.push(JSON.stringify([request.url(), request.headers(), request.postData()]));
     });
+    // The default of 250 entries is too small to list the page's code if a gateway relays the account's requests.
+    await page.addInitScript('performance.setResourceTimingBufferSize(10_000)');
     await page.goto(url);
     return page;
   }
