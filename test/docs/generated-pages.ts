@@ -13,7 +13,6 @@ import { TABLES } from '../../sim/tables/all.ts';
 import { describeApi } from './api-reference.ts';
 import { explain, countArgs, WORDINGS, type ReasonCode } from '../../core/wording/reason.ts';
 import { readFields, type DeclaredInterface } from './declared-fields.ts';
-import { WhiteBoxGuarantee } from '../../sim/invariants/support/invariant.ts';
 
 const ROOT = new URL('../../', import.meta.url);
 const pathOf = (file: string): string => fileURLToPath(new URL(file, ROOT));
@@ -82,9 +81,7 @@ function describeMessages(type: string): string {
 
 /** The invariants of one tier. The folder of an invariant's source file is its feature. */
 function listInvariants(tier: string): string {
-  const invariants = createInvariants(new Lineage(), true).filter(
-    (one) => (one instanceof WhiteBoxGuarantee ? 'whitebox' : one.tier) === tier,
-  );
+  const invariants = createInvariants(new Lineage(), true).filter((one) => one.tier === tier);
   const files = readdirSync(pathOf('sim/invariants'), { recursive: true, encoding: 'utf8' });
   const rows = files.sort().flatMap((file) => {
     const source = file.endsWith('.ts') ? readFileSync(pathOf(`sim/invariants/${file}`), 'utf8') : '';

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { ESLint } from 'eslint';
 import { createInvariants } from '../../sim/invariants/all.ts';
-import { Guarantee, WhiteBoxGuarantee } from '../../sim/invariants/support/invariant.ts';
+import { Guarantee } from '../../sim/invariants/support/invariant.ts';
 import { Lineage } from '../../sim/checks/lineage.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -49,14 +49,12 @@ describe('the rule that keeps guarantees out of a node’s memory', () => {
   });
 
   // ESLint's cache does not notice that a helper of an unchanged file has changed.
-  it('holds for every guarantee that is not listed as white-box', async () => {
+  it('holds for every guarantee', async () => {
     const sources = readdirSync(FOLDER, { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.ts'))
       .map((file) => ({ file, code: readFileSync(join(FOLDER, file), 'utf8') }));
     const guarantees = createInvariants(new Lineage(), true).filter(({ tier }) => tier === 'guarantee');
-    const whiteBox = guarantees.filter((one) => one instanceof WhiteBoxGuarantee);
-    expect(whiteBox.length, 'white-box guarantees may only become fewer').to.be.at.most(31);
-    for (const { constructor } of guarantees.filter((one) => !(one instanceof WhiteBoxGuarantee))) {
+    for (const { constructor } of guarantees) {
       expect(Object.getPrototypeOf(constructor), constructor.name).to.equal(Guarantee);
       const { file, code } = sources.find((one) =>
         one.code.includes(`class ${constructor.name} extends Guarantee`),

@@ -102,11 +102,6 @@ export abstract class Guarantee extends Invariant {
   readonly tier = 'guarantee';
 }
 
-/** A guarantee whose check still reads a node's memory, and so may share that node's mistakes. Do not add to these. */
-export abstract class WhiteBoxGuarantee extends Invariant {
-  readonly tier = 'guarantee';
-}
-
 /** An invariant that tests a mechanism of this implementation, and so finds bugs closer to their cause. */
 export abstract class InternalCheck extends Invariant {
   readonly tier = 'internal';
