@@ -48,7 +48,10 @@ export const STAGES: readonly Stage[] = [
     name: 'fuzz',
     isUntimed: true,
     hasAllCases: true,
-    patterns: ['fuzz/{regressions.test,guarantees.long}.ts', 'cli/testing/fuzz-{report,generated}.test.ts'],
+    patterns: [
+      'fuzz/{regressions.test,guarantees.long,marks.long}.ts',
+      'cli/testing/fuzz-{report,generated}.test.ts',
+    ],
   },
   {
     name: 'digests',
