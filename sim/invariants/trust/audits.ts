@@ -1,6 +1,6 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import type { Ruling } from '../../../core/rulings/ruling.ts';
-import { FOUND, type Found } from '../../../core/schema/kinds.ts';
+import { FOUND, kindOf, type Found } from '../../../core/schema/kinds.ts';
 import type { Parameters } from '../../../core/schema/parameters.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -13,14 +13,21 @@ import { writtenBy } from '../support/written-records.ts';
 import { wasVerified } from './attested-trust.ts';
 import { ceilingKnownTo, presentTimes, writtenRulings } from './written-rulings.ts';
 
+const RULE = kindOf('REQUEST', 29);
+
 /** Checks the levels that index nodes report against the audits, rulings and decisions that they have written (R8.1-4). */
 export class AuditCheck extends Guarantee {
   readonly name = 'audits-honoured';
   readonly promise =
     'nodes store audits only from accredited auditors; a community node is offered as verified exactly while a valid audit is in force, or an attestation that predates its cluster’s audit requirement';
-  readonly watches = { sent: [FOUND], ticks: true } as const;
+  readonly watches = { handled: [RULE], sent: [FOUND], ticks: true } as const;
   /** The signatures of the audits that have been checked. */
   private readonly judged = new Set<string>();
+
+  /** Each submitted audit is an opportunity for a violation, including those that a node must reject. */
+  override onHandled(_: World, { body }: Envelope): void {
+    if ((body as { ruling: Ruling }).ruling.audit) this.checked++;
+  }
 
   override onTick(world: World): void {
     if (world.scenario.orders?.some(({ kind }) => kind === 'verify') !== true) return;
@@ -28,7 +35,6 @@ export class AuditCheck extends Guarantee {
       for (const { audit, issuer, subject, signature } of writtenRulings(machine)) {
         if (!audit || this.judged.has(signature)) continue;
         this.judged.add(signature);
-        this.checked++;
         const id = machine.node.pure.idOf(issuer);
         const { own } = world.writtenDecisions.heardBy(machine, 0);
         if (issuer === subject || !own.some(({ what, whom }) => what === NAMED_AUDITOR && whom === id))
