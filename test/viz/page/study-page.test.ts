@@ -188,6 +188,7 @@ describe('the page of a study @browser', function () {
     // The statistics do not fit above the lists in this window.
     await page.setViewportSize({ width: 1280, height: 520 });
     await page.click(at('view-map'));
+    await page.waitForSelector('.tabs');
     const [tabs, side] = await Promise.all(['.tabs', '.side'].map((one) => page.locator(one).boundingBox()));
     expect(await page.evaluate(`document.querySelector('.counters').scrollHeight`)).to.be.above(
       tabs!.y - side!.y + 20,
