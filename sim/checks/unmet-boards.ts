@@ -52,10 +52,12 @@ function missingItems({ board, machine: { node, spec } }: Replica, others: reado
         countSignatures(board, hash) < countSignatures(other.board, hash)
       )
         lines.add(`${spec.name} lacks signatures of the batch dated ${terms.fromWallUs} µs`);
-  const untilWallUs = certificateOf(node)?.untilWallUs ?? 0;
+  // Concurrent renewals can have the same date, and any of them will do.
+  const { fromWallUs = -1, untilWallUs = 0 } = certificateOf(node) ?? {};
   for (const { terms, isComplete } of board.batches.values())
     if (
       isComplete &&
+      terms.fromWallUs > fromWallUs &&
       terms.untilWallUs > untilWallUs &&
       terms.admissions.some(({ subject }) => subject === node.self)
     )
