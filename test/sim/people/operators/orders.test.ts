@@ -123,7 +123,10 @@ describe('orders', () => {
     };
     const nodes = story.nodes.map(({ name }) => name);
     const orders = [{ kind: 'set' as const, atUs: 12e6, nodes, parameters }];
-    const stormy = underStorm(story, { ...drawStorm(story, 6), malice: [], orders });
+    // A node misses the order if a fault hits it first, and forgets it with its disk.
+    const storm = drawStorm(story, 6);
+    const faults = storm.faults.filter((fault) => fault.atUs > 13e6 && !('nodes' in fault));
+    const stormy = underStorm(story, { ...storm, faults, malice: [], orders });
     const { world, checker } = simulate(stormy, { untilUs: 60e6 });
     for (const { node } of world.machines) expect(node.config.parameters).to.include(parameters);
     const violated = Object.entries(checker.counts()).filter(([, counts]) => counts.violated > 0);
