@@ -61,9 +61,12 @@ export class Signers implements Actor {
   /** The signatures of drafts by operator and draft, and the introductions by pair of clusters. */
   private readonly done = new Map<string, readonly Action[]>();
   private readonly world: World;
+  /** Every change of a board costs all nodes CPU time, so drafts and rogue batches occur only where admissions have a term. */
+  private readonly isBusy: boolean;
 
   constructor(world: World) {
     this.world = world;
+    this.isBusy = world.scenario.clusters.some(({ operators }) => operators?.termUs !== undefined);
   }
 
   start(): void {
@@ -144,8 +147,10 @@ export class Signers implements Actor {
       for (const { subject } of terms.admissions)
         this.world.operators.admitUntil(this.replicaOf(replica, subject)!.machine, terms.untilWallUs);
     }
-    this.signDrafts(replica, operator, turn);
-    if (replica.pick(ROGUE_ODDS) === 0) this.signAsRogues(replica, agenda);
+    if (this.isBusy) {
+      this.signDrafts(replica, operator, turn);
+      if (replica.pick(ROGUE_ODDS) === 0) this.signAsRogues(replica, agenda);
+    }
     replica.apply();
   }
 
