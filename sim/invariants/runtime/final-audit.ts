@@ -66,8 +66,10 @@ function findModelFault(world: World, task: ModelTask): Fault {
   return `${gateway.spec.name} does not serve model ${ask.model}, although ${server.spec.name} can run it (${outcome})`;
 }
 
+const DEBTS = ['unpaid-bills', 'rejected-debt'];
+
 function citesDebts(reason: CodedReason['args'][number] | undefined): boolean {
-  return typeof reason === 'object' && (reason.code === 'unpaid-bills' || reason.args.some(citesDebts));
+  return typeof reason === 'object' && (DEBTS.includes(reason.code) || reason.args.some(citesDebts));
 }
 
 /** A distributed model may have been withdrawn or removed, so it counts only where it has answered the audit. */
