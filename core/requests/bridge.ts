@@ -2,6 +2,7 @@ import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { hasLeft, drainReasonOf } from '../membership/affiliation.ts';
 import { agreementsShape, agreementWith, createAgreements, peeredKeys } from '../peering/agreements.ts';
+import { sideOf } from '../peering/peering.ts';
 import { onBorderAlarm, startBorder } from '../peering/border.ts';
 import { clusterDirectoryShape, createClusterDirectory, recordOf } from '../peering/cluster-directory.ts';
 import { indexNodesOf } from '../membership/members.ts';
@@ -215,7 +216,10 @@ export function endCrossing(
   if (outcome.answer === null) return;
   cacheOutcome(bridge.answered, step.now, step.node.config.parameters, search, search.asker, outcome);
   const isServed = searcher === bridge.inward;
-  const cluster = findClusterOf(bridge, isServed ? search.asker : by);
+  // A leaving bridge finishes its open requests after its cluster has stopped listing it.
+  const cluster =
+    findClusterOf(bridge, isServed ? search.asker : by) ??
+    findPeeredNamed(bridge, isServed ? search.path[0] : outcome.answer.cluster);
   if (cluster !== null) step.node.hooks.onCrossed(step, search, outcome.answer, { cluster, isServed });
 }
 
@@ -234,6 +238,12 @@ function findClusterOf({ sessions, agreements, directory }: Bridge, peer: Peer):
   const listsSender = (key: string): boolean =>
     recordOf(directory, key)?.bridges.some((bridge) => bridge.peer === peer) === true;
   return peeredKeys(agreements).find(listsSender) ?? null;
+}
+
+/** Returns the genesis hash of the peered cluster with this name, or null. */
+function findPeeredNamed({ agreements }: Bridge, name: string | undefined): string | null {
+  const isNamed = (key: string): boolean => sideOf(agreements.held.get(key)!.peering, key)!.cluster === name;
+  return peeredKeys(agreements).find(isNamed) ?? null;
 }
 
 export function onOffered(step: Step, bridge: Bridge, envelope: Envelope): void {
