@@ -27,6 +27,7 @@ export function hasFixedTrust(world: World, peer: number): boolean {
     !spoken.has(world.machines[peer].spec.name) &&
     !wasDemoted(world, world.machines[peer]) &&
     !mayHaveRisen(world, world.machines[peer]) &&
+    !mayNeedAudit(world, world.machines[peer]) &&
     !mayLackAttestations(world, world.machines[peer])
   );
 }
@@ -98,6 +99,18 @@ export function wasVerified({ scenario, nowUs }: World, { spec }: Machine): bool
 export function mayHaveRisen(world: World, machine: Machine): boolean {
   const { attestedTrust, claimedTrust } = machine.spec;
   return attestedTrust < VERIFIED && claimedTrust === VERIFIED && wasVerified(world, machine);
+}
+
+/**
+ * Returns true if a verified node's cluster may require audits. Its next attestation from the board then grants only
+ * community trust (R8.1-4). `AuditCheck` checks that step.
+ */
+function mayNeedAudit({ boards, scenario, nowUs }: World, { spec, cluster }: Machine): boolean {
+  if (boards === null || spec.attestedTrust < VERIFIED) return false;
+  return (scenario.clusters[cluster].governance?.proposals ?? []).some(
+    ({ atUs, changes }) =>
+      atUs <= nowUs && changes.some(({ what, value }) => what === 'audits' && value === 1),
+  );
 }
 
 export { ceilingKnownTo } from './written-rulings.ts';

@@ -1,0 +1,28 @@
+import { expect } from 'chai';
+import { loadScenarioText } from '../../../../sim/run/load.ts';
+import { simulate } from '../../../../sim/run/simulate.ts';
+import { hasFixedTrust } from '../../../../sim/invariants/trust/attested-trust.ts';
+
+function fixedAfter(hasBoards: boolean, requiresAudits: boolean): boolean[] {
+  const text = `
+scenario: audited
+duration: 20s
+boards: ${hasBoards}
+include: [regions.yaml, models.yaml, machines.yaml]
+clusters:
+  france:
+    region: eu/fr
+    nodes: { index: 1, helper: 1 }
+    governance: { ballot: 2s, proposals: [{ at: 12s, name: audits, requireAudits: ${requiresAudits} }] }
+`;
+  const { world } = simulate(loadScenarioText(text, 'audited.yaml'));
+  return world.machines.map(({ peer }) => hasFixedTrust(world, peer));
+}
+
+describe('the checks of trust levels', () => {
+  it('let a verified node lose its level only if its board renews it while audits are required', () => {
+    expect(fixedAfter(true, true)).to.deep.equal([false, true]);
+    expect(fixedAfter(true, false)).to.deep.equal([true, true]);
+    expect(fixedAfter(false, true)).to.deep.equal([true, true]);
+  }).timeout(30_000);
+});
