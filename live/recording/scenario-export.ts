@@ -70,12 +70,7 @@ class ScenarioExport {
         `The cluster ${name} and its peers, exported on ${now.toISOString().slice(0, 16).replace('T', ' at ')} UTC. Values are measured or read from the nodes, unless a comment says "assumed" or "estimated". The file contains aggregates only.`,
         'Not exported: pods, agents, billing, governance, and the requests that peered clusters send to this one.',
       ),
-      [
-        `scenario: ${name}-export`,
-        `duration: ${this.minutes + extraMinutes}min`,
-        'start: settled',
-        'boards: true',
-      ],
+      [`scenario: ${name}-export`, `duration: ${this.minutes + extraMinutes}min`, 'start: settled'],
       this.whatIf(file),
       this.clusters(),
       this.peerings(),

@@ -85,7 +85,6 @@ describe('an exported scenario', function () {
       );
     }
     expect(scenario.parameters.retries).to.equal(3);
-    expect(scenario.hasBoards).to.equal(true);
   });
 
   it('marks what is not measured, and has a what-if that is valid once uncommented', () => {
