@@ -59,7 +59,7 @@ import { STREAM_STALL_US, type RequestSpec } from '../schema/request-spec.ts';
 import { abandonAttempt, cancelled, repeatCancel } from './cancellation.ts';
 import { MODEL_RESTARTED, brokenStream, expiredStream, takePiece } from './streams.ts';
 import { boundGeneratedTokens, boundPromptTokens } from './token-bounds.ts';
-import { because, type Reason } from '../wording/reason.ts';
+import { because, codeOf, type Reason } from '../wording/reason.ts';
 import { check } from '../kernel/check.ts';
 import { assertBreaker, assertFailure } from './assertions.ts';
 
@@ -285,6 +285,8 @@ export function onRefused(
   // Index nodes do not know where upstream servers run, so a refusal over the upstream's region is a redirect too.
   const isOfUpstream = code === NO_ELIGIBLE_NODE && struck.some(({ reason }) => reason === REJECTED_UPSTREAM);
   search.isRedirected = code === OVERLOADED || isOfUpstream;
+  // A node that is draining refuses every request, which would use up the retry budget although nothing has failed.
+  if (codeOf(detail) === 'leaving' || codeOf(detail) === 'shutting-down') search.isRedirected = true;
   const own = {
     peer: envelope.from,
     cluster: clusterOf(node, envelope.from),

@@ -14,6 +14,7 @@ import {
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { UserRequest } from '../../people/users/users.ts';
+import { codeOf } from '../../../core/wording/reason.ts';
 import type { World } from '../../world/world.ts';
 import { OVERLOADED } from '../support/constants.ts';
 import { healthyForUs, LATE_US, parameterRangesOf } from '../support/node-conditions.ts';
@@ -27,6 +28,7 @@ const COMPUTING = 2;
 const ROLES = 3;
 /** After the first piece: ten minutes of streaming, and a minute to store the usage record. */
 const LONGEST_STREAM_US = 660_000_000;
+const DRAINING: readonly unknown[] = ['leaving', 'shutting-down'];
 
 const RELAYED_FIELDS = [
   'contextTokens',
@@ -55,7 +57,7 @@ interface Holding {
   readonly attempts: number[];
   /** The nodes called, with the role. A bridge that also computes may be called once in each role. */
   readonly asked: number[];
-  /** The attempts that ended in OVERLOADED, after which the next one is not a retry. */
+  /** The attempts that a full or draining node refused, after which the next one is not a retry. */
   readonly redirects: number[];
   saidUs: number;
 }
@@ -87,7 +89,8 @@ export class ForwardingCheck extends InternalCheck {
       return;
     }
     if (kind === REFUSED) {
-      if ((body as Refused).code !== OVERLOADED) return;
+      const { code, detail } = body as Refused;
+      if (code !== OVERLOADED && !DRAINING.includes(codeOf(detail))) return;
       for (const role of [SEARCHING, CROSSING]) {
         const { asked = [], redirects = [] } = this.holdings.get(keyOf(world, request, to, role)) ?? {};
         if (asked.at(-1)! >> 1 === from && !redirects.includes(asked.length)) redirects.push(asked.length);

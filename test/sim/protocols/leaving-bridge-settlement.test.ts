@@ -35,3 +35,12 @@ describe('a priced answer that crosses a leaving bridge', () => {
       expect(verdict, reasons.join('; ')).to.equal('pass');
     }).timeout(30_000);
 });
+
+describe('a cluster with a second bridge', () => {
+  for (const bridge of ['buyer/bridge-2', 'seller/bridge-1'])
+    it(`answers every request while ${bridge} leaves`, () => {
+      const text = scenarioWithout(bridge).replace('boards: true', '');
+      const { requests } = simulate(loadScenarioText(text, 'leaving-bridge.yaml')).world.users;
+      expect(requests.map(({ code }) => code)).to.deep.equal(Array(29).fill(0));
+    }).timeout(30_000);
+});
