@@ -19,7 +19,9 @@ import type { UserRequest } from './users/users.ts';
 
 /** The least time between the end of the faults and the audit. Earlier attempts would mostly have to be repeated. */
 const SETTLE_US = 15 * SECOND_US;
-/** Bounds of the interval between rounds, which grows with the time since the first. */
+/** The time between two tasks, so that they do not compete for a few slots. */
+const APART_US = 20_000;
+/** Bounds of the interval between a task's attempts, which grows with the time since the first. */
 const [MIN_GAP_US, MAX_GAP_US] = [4 * SECOND_US, 20 * SECOND_US];
 /** Requests are numbered from 1, so a reply with this number cannot be mistaken for the reply to one. */
 const NO_REQUEST = 0;
@@ -68,21 +70,36 @@ export class FinalAudit implements Actor {
   }
 
   start(): void {
-    if (this.fromUs < Infinity) this.planRound(this.fromUs);
+    if (this.fromUs < Infinity) this.plan(this.fromUs, 0);
   }
 
-  act(): void {
-    const { nowUs, users, podOwners } = this.world;
-    if (nowUs === this.fromUs) this.listTasks();
-    for (const task of this.models)
-      if (task.last === null || task.last.code > OK)
-        task.last = users.probe(task.user, task.ask, task.offset);
-    for (const task of this.pods)
-      if (!this.isRead(task) && task.last?.code !== -1) task.last = podOwners.read(task.pod, task.offset);
-    for (const task of this.bills)
-      if (task.isKeeper === null || task.missing.size > 0) this.fetchPage(task, null);
-    const gapUs = Math.min(Math.max(MIN_GAP_US, Math.floor((nowUs - this.fromUs) / 2)), MAX_GAP_US);
-    if (nowUs + gapUs < this.untilUs) this.planRound(nowUs + gapUs);
+  /** Slot 0 lists the tasks. The other slots each attempt one task, until it has succeeded. */
+  act(slot: number): void {
+    const { nowUs } = this.world;
+    if (slot === 0) this.listTasks();
+    const tasks = [...this.models, ...this.pods, ...this.bills];
+    if (slot === 0) {
+      const apartUs = Math.min(APART_US, Math.ceil(MIN_GAP_US / tasks.length));
+      for (let i = 1; i <= tasks.length; i++) this.plan(nowUs + i * apartUs, i);
+    } else if (this.attempt(tasks[slot - 1])) {
+      const gapUs = Math.min(Math.max(MIN_GAP_US, Math.floor((nowUs - this.fromUs) / 2)), MAX_GAP_US);
+      if (nowUs + gapUs < this.untilUs) this.plan(nowUs + gapUs, slot);
+    }
+  }
+
+  /** Starts the task, unless an attempt is still open. Returns false if it has already succeeded. */
+  private attempt(task: ModelTask | PodTask | BillTask): boolean {
+    const { users, podOwners } = this.world;
+    if ('missing' in task) {
+      if (task.isKeeper !== null && task.missing.size === 0) return false;
+      this.fetchPage(task, null);
+      return true;
+    }
+    if (task.last !== null && task.last.code < 0) return true;
+    if ('pod' in task ? this.isRead(task) : task.last?.code === OK) return false;
+    if ('pod' in task) task.last = podOwners.read(task.pod, task.offset);
+    else task.last = users.probe(task.user, task.ask, task.offset);
+    return true;
   }
 
   /** Observes a message to a person. */
@@ -108,15 +125,15 @@ export class FinalAudit implements Actor {
 
   /** Returns true if the owner has read one of the pod's latest writes, or expects none. */
   private isRead({ pod, last }: PodTask): boolean {
-    if (last === null || last.code < 0) return false;
+    if (last === null) return false;
     const writes = this.latestWrites(pod);
     return (
       pod.deletedUs < Infinity || writes.length === 0 || writes.some((hash) => last.found.includes(hash))
     );
   }
 
-  private planRound(atUs: number): void {
-    this.world.schedulePlan(this, atUs, this.world.operators.operatorOf(this.world.machines[0]), 0);
+  private plan(atUs: number, slot: number): void {
+    this.world.schedulePlan(this, atUs, this.world.operators.operatorOf(this.world.machines[0]), slot);
   }
 
   private fetchPage({ gateway, user }: BillTask, after: UsesQuery['after']): void {
