@@ -34,7 +34,9 @@ export function isPullStalled({ holders, wanted, tries, restUntilUs }: Pull, unt
 export function lacksDiskSpace(node: Node, host: ModelHost, id: string): boolean {
   const entry = entryOf(host, id);
   if (entry === null || host.held.has(id) || host.pull !== null || host.removal !== null) return false;
-  if ([...host.currents.values()].some(({ isTrial, previous }) => isTrial || previous !== '')) return false;
+  // A previous version is deleted only once another one runs, so it frees no space for a first installation.
+  if ([...host.currents.values()].some((one) => one.isTrial || (one.previous !== '' && one.id !== '')))
+    return false;
   if (host.passing.size > 0 || [...host.held.keys()].some((other) => isObsolete(host, other))) return false;
   return heldBytes(host) + entry.sizeBytes > node.config.modelDiskBytes;
 }

@@ -154,6 +154,21 @@ describe('rolling out a version', () => {
     expect(codeOf(order(rig, 'c3', ORDER_REMOVE, 15))).to.equal('NO_ELIGIBLE_NODE');
   });
 
+  it('refuses a pull if a bad version that it must keep leaves no room for another', () => {
+    const rig = createCluster(1, { modelDiskBytes: 8_000 });
+    const [first, second] = [1, 2].map((version) => release(rig, version, 5, { keptIn: ['eu'] }));
+    putOnDisk(rig, 'c1', first, true);
+    rig.start();
+    const verdict = { id: first.id, judge: rig.peer('c1'), isGood: false, signature: '' };
+    rig.node('c1').models!.registry.verdicts.set(first.id, verdict);
+    sendModelNews(rig, 'c1', {
+      entries: [second.entry],
+      channels: [pointChannelTo(rig, second, 2, first.id)],
+    });
+    rig.advance(5 * SECOND_US);
+    expect(order(rig, 'c1', ORDER_PULL)?.body).to.have.nested.property('detail.code', 'model-disk-space');
+  });
+
   it('R8.2-3: waits for approval of a new version if operators approved the previous one', () => {
     const cluster = start();
     const { rig, first, second } = cluster;
