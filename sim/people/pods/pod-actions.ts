@@ -5,7 +5,13 @@ import { EMPTY_CONSENT_LOG, READING_USE, type Permission } from '../../../core/s
 import type { DataLocationPolicy } from '../../../core/schema/location-policy.ts';
 import { deletionHash, gatewayKeyConsentHash, policyHash } from '../../../core/schema/pod-documents.ts';
 import type { PodPolicy } from '../../../core/schema/pod-terms.ts';
-import { NO_CAPABLE_NODE, OK, NO_ELIGIBLE_NODE, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
+import {
+  NO_CAPABLE_NODE,
+  NOT_ADMITTED,
+  OK,
+  NO_ELIGIBLE_NODE,
+  UNKNOWN_OUTCOME,
+} from '../../../core/schema/outcomes.ts';
 import { WALL_EPOCH_US } from '../../base/clocks.ts';
 import { forge } from './intruders.ts';
 import { permit, signProposal } from '../consent/signed-consent.ts';
@@ -77,19 +83,12 @@ export function nextPolicyStep({ policies, requests }: OwnedPod): 'read' | 'writ
   return last.act === 'read' ? 'write' : 'rule';
 }
 
-/** Returns the gateway to try first. Each earlier failure skips a gateway, which may be in a forbidden region or unreachable. */
+/** Returns the gateway to try first. Each earlier failure skips a gateway, which may be in a forbidden region, unreachable or removed. */
 export function firstGatewayOf({ pod: { requests }, act, toward }: PodRequest): number {
   if (toward > 0) return requests.filter((one) => one.toward === toward && one.code !== OK).length;
-  return act === 'write'
-    ? requests.filter((one) => one.act === act && one.code === NO_ELIGIBLE_NODE).length
-    : 0;
-}
-
-/** Returns the requests made for a policy version, or none if they only set the policy. */
-export function policyStepsOf({ requests }: OwnedPod, version: number): PodRequest[] {
-  if (version === 0) return [];
-  const steps = requests.filter(({ toward }) => toward === version);
-  return steps.some(({ act }) => act !== 'rule') ? steps : [];
+  if (act !== 'write' && act !== 'delete') return 0;
+  const refusal = act === 'write' ? NO_ELIGIBLE_NODE : NOT_ADMITTED;
+  return requests.filter((one) => one.act === act && one.code === refusal).length;
 }
 
 export function signPolicy(

@@ -35,7 +35,6 @@ import {
   CONSENT_US,
   KIND_OF_ACTION,
   signPolicy,
-  policyStepsOf,
   nextPolicyStep,
   POD_TIMEOUT_US,
   withDecryptConsent,
@@ -379,10 +378,10 @@ export class PodOwners implements Population {
       this.scheduleLook(request, RETRY_US);
       return;
     }
-    // Repeat a deletion until it is certified, and a policy change until it is in force. Only the latest step
-    // continues.
-    if ((policyStepsOf(pod, request.toward).at(-1) ?? request) !== request) return;
+    // Repeat a deletion until it is certified, and a policy change until it is in force. Only the latest request
+    // continues, because each is polled twice after its end and the repetitions would double.
     const aim = goalOf(request);
+    if (pod.requests.findLast((one) => goalOf(one) === aim) !== request) return;
     const isUnfinished =
       aim === 'delete'
         ? pod.certifiedUs === Infinity
