@@ -24,7 +24,7 @@ export function runTrial(scenario: ResolvedScenario, property: Property, failOn?
   let simulation: Simulation;
   try {
     simulation = simulate(
-      scenario,
+      failOn === undefined ? withoutAudit(scenario) : scenario,
       failOn === undefined ? {} : { checks: failOn, mostEvents: eventBudgetOf(scenario) },
     );
   } catch (cause) {
@@ -35,6 +35,15 @@ export function runTrial(scenario: ResolvedScenario, property: Property, failOn?
     (failOn === undefined ? null : findBuiltInFailure(simulation)) ??
     evaluateProperty(property, simulation)
   );
+}
+
+/** Only `failOn` would report the final audit's result, and its requests could surprise a property. */
+function withoutAudit(scenario: ResolvedScenario): ResolvedScenario {
+  const { expectations } = scenario;
+  return {
+    ...scenario,
+    expectations: { ...expectations, suspends: [...(expectations.suspends ?? []), 'final-audit'] },
+  };
 }
 
 /** Checks the invariants of the scenario's extensions, and `expect.neverUnderFaults`. */

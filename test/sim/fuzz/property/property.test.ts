@@ -128,6 +128,20 @@ describe('checkProperty', function () {
       expect(messageOf(town(), () => fc.pre(false), { replay })).to.contain('nothing was checked');
     });
 
+  it('runs the final audit only with failOn', () => {
+    const countAudited = (options: object): number => {
+      let audited = 0;
+      checkProperty(town(), ({ world }) => void (audited += world.finalAudit.models.length), {
+        runs: 4,
+        adversaries: 0,
+        ...options,
+      });
+      return audited;
+    };
+    expect(countAudited({})).to.equal(0);
+    expect(countAudited({ failOn: 'guarantees' })).to.be.above(0);
+  });
+
   it('fails on a built-in guarantee only with failOn, which a replay remembers', () => {
     const canary = loadScenario(join(import.meta.dirname, '../../../../scenarios/canary.yaml'));
     const options = { runs: 1, kinds: [] };
