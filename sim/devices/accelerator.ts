@@ -120,15 +120,18 @@ function answer(body: Inferred, delayUs: number): DeviceAnswer {
   return { kind: INFERRED, body, delayUs };
 }
 
+/** Returns true if a failing accelerator loses job `n`. The fault also hits the streams that began before it. */
+export function losesJob(machine: Machine, n: number): boolean {
+  return activeFaults(machine, 'failingAccelerator').some((fault) => strikes(fault, machine, n));
+}
+
 function failureOf(machine: Machine, n: number): Reason {
   const [exhausted] = activeFaults(machine, 'outOfMemory');
   if (exhausted !== undefined) {
     exhausted.affected++;
     return because('out-of-memory');
   }
-  return activeFaults(machine, 'failingAccelerator').some((fault) => strikes(fault, machine, n))
-    ? because('device-lost')
-    : '';
+  return losesJob(machine, n) ? because('device-lost') : '';
 }
 
 /** Samples whether a probabilistic fault hits this job, and counts it if so. */

@@ -28,6 +28,7 @@ export class RunningJob {
   /** True once the job has run to its end. */
   isComplete = false;
   private isStopped = false;
+  private isLost = false;
   private pieces = 0;
   /** A job's pieces have the same provenance, so they share one hash. Their indexes distinguish them. */
   private pieceHash: string | null = null;
@@ -47,6 +48,15 @@ export class RunningJob {
   /** Makes the job end the next time it is advanced, with the tokens that it has written by then. */
   stop(): void {
     this.isStopped = true;
+  }
+
+  /** Makes the job fail the next time it is advanced. */
+  lose(): void {
+    this.isLost = true;
+  }
+
+  get hasStreamed(): boolean {
+    return this.pieces > 0;
   }
 
   /** @param sharedLeftUs the work that is left if the job shares a processor, or null if it has its own accelerator */
@@ -72,7 +82,7 @@ export class RunningJob {
     return Math.max(1, Math.ceil(leftUs - this.writingUs * (1 - 1 / generatedTokens)));
   }
 
-  /** Returns the final result if the job is complete, stopped or late, and otherwise null. */
+  /** Returns the final result if the job is complete, stopped, lost or late, and otherwise null. */
   resultAt(nowUs: number, tokens: number, isComplete: boolean): Inferred | null {
     const computedUs = nowUs - this.startedUs;
     if (computedUs < 0) return null;
@@ -83,6 +93,14 @@ export class RunningJob {
       const answer = { hash, sizeBytes: this.bytesOf(tokens), keyId: 0 };
       return { ...this.whole, computedUs, answer, generatedTokens: tokens };
     }
+    if (this.isLost)
+      return {
+        ...this.whole,
+        computedUs,
+        answer: null,
+        generatedTokens: tokens,
+        error: because('device-lost'),
+      };
     if (nowUs < this.limitUs) return null;
     const failure = {
       answer: null,

@@ -26,6 +26,7 @@ import { drawPodAbsences } from './pods/long-absences.ts';
 import { drawTargetedPodFaults } from './pods/targeted-faults.ts';
 import { drawMaintenance } from './membership/maintenance.ts';
 import { drawMissedRenewal } from './membership/missed-renewals.ts';
+import { drawRestartLoop } from './membership/restart-loops.ts';
 import { drawTesters } from './membership/testers.ts';
 import { drawDemotions, drawMissedRuling } from './membership/demotions.ts';
 import type { BoundedSchedule } from './base/bounds.ts';
@@ -97,6 +98,7 @@ export function addMembershipEpisodes(
   schedule.add({ faults: drawLinkCuts(scenario, window, seed) });
   schedule.add({ faults: drawIsolatedRestart(scenario, window, seed, schedule.faults) });
   schedule.add(drawMissedRenewal(scenario, window, seed));
+  if (profile.feature === 'membership') schedule.add({ faults: drawRestartLoop(scenario, window, seed) });
 }
 
 /** In half of the seeds, shortens all queues and slows the accelerators of all clusters but one, so that requests overflow. */
@@ -113,9 +115,14 @@ export function addShortQueues(
   const { fromUs: atUs, untilUs } = window;
   if (slow.length > 0)
     schedule.add({
-      faults: [{ kind: 'slowAccelerator', atUs, untilUs, nodes: slow, toPpm: 100_000 * (4 + draw(4)) }],
+      faults: [{ kind: 'slowAccelerator', atUs, untilUs, nodes: slow, toPpm: 100_000 * (1 + draw(7)) }],
     });
   return { room: { slots: 1 + draw(2), queueLimit: 1 + draw(2) } };
+}
+
+/** Gateways shed load only under a tariff, so about half of the seeds with short queues get one. */
+export function needsTariff({ isQuiet, feature }: Profile, seed: number): boolean {
+  return feature === 'billing' || (isQuiet && randomStream(seed, 'shortQueues')(1) === 0 && seed % 2 === 1);
 }
 
 export function addGovernance(

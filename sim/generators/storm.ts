@@ -44,6 +44,7 @@ import {
   addPodEpisodes,
   drawProfileHabits,
   addShortQueues,
+  needsTariff,
 } from './episodes.ts';
 import { withOutdatedTicket } from './membership/outdated-tickets.ts';
 import { drawBacklog } from './workload/backlogs.ts';
@@ -136,7 +137,7 @@ export function drawStorm(loaded: ResolvedScenario, seed: number): Storm {
       ? drawUntil(
           seed,
           (one) => drawBilling(stocked, one),
-          ({ parameters }) => feature !== 'billing' || parameters !== undefined,
+          ({ parameters }) => !needsTariff(profile, seed) || parameters !== undefined,
         )
       : {};
   const plotted = uses(profile, 'membership')

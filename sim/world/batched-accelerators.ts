@@ -6,7 +6,7 @@ import type { ResolvedNode } from '../scenario/resolved.ts';
 import type { Machine } from './machine.ts';
 import { ARRIVE } from './transport.ts';
 import type { World } from './world.ts';
-import { speedOf } from '../devices/accelerator.ts';
+import { losesJob, speedOf } from '../devices/accelerator.ts';
 import { Batch, Sequence } from '../devices/batch.ts';
 import { RunningJob } from '../devices/running-jobs.ts';
 import { PrefixCache, type CacheablePrompt } from '../devices/prefix-cache.ts';
@@ -157,6 +157,7 @@ export class BatchedAccelerators {
         batch.join(sequence);
         job.joinsUs = Infinity;
       }
+      if (running.hasStreamed && losesJob(machine, n)) running.lose();
       const inferred = running.resultAt(nowUs, sequence.tokens, sequence.phase === 'done');
       if (inferred !== null) {
         batch.leave(sequence);

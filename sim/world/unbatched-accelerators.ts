@@ -1,5 +1,6 @@
 import { PIECE, INFERRED, type Infer, type Inferred, type Piece } from '../../core/schema/kinds.ts';
 import { measureEnvelope } from '../base/body-sizes.ts';
+import { losesJob } from '../devices/accelerator.ts';
 import { RunningJob, type Progress } from '../devices/running-jobs.ts';
 import type { Machine } from './machine.ts';
 import { ARRIVE } from './transport.ts';
@@ -67,6 +68,7 @@ export class UnbatchedAccelerators {
     const envelope = transport.pool.at(slot);
     const scheduled = this.running.get(machine)?.get(envelope.n);
     if (scheduled?.slot !== slot) return false;
+    if (scheduled.job.hasStreamed && losesJob(machine, envelope.n)) scheduled.job.lose();
     const { piece, inferred, nextUs } = this.advance(machine, envelope.n, scheduled, nowUs);
     if (inferred !== null) {
       envelope.body = inferred;

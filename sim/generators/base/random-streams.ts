@@ -82,6 +82,8 @@ export const STREAM_KEYS = {
   backlogs: 991,
   outdatedTickets: 992,
   unacknowledgedWrites: 993,
+  unreachedClusters: 995,
+  restartLoops: 996,
 } as const;
 
 /** Returns a generator's random stream for a seed. Each call of the stream returns a whole number from 0 to `most`. */

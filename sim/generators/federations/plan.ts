@@ -48,7 +48,7 @@ export const GEOGRAPHY: Entry = {
 };
 
 /** The first model is the one that the feature `distribution` releases in several versions. */
-export const MODELS = ['town/small-v1', 'town/large-v1'];
+const MODELS = ['town/small-v1', 'town/large-v1'];
 
 const NAMES = ['north', 'south', 'west'];
 

@@ -61,6 +61,7 @@ export function drawReleases(
     faults.push(...drawFault(stage, atUs));
     atUs += SECOND_US + draw(draw(1) === 0 ? 8 * SECOND_US : mostGapUs);
   }
+  faults.push(...drawUnreached(stage, orders, randomStream(seed, 'unreachedClusters')));
   const canRaiseLoad = models.length === 1 && workloads.every(({ meanGapUs }) => meanGapUs > BUSY.meanGapUs);
   return {
     ...(catalogue === undefined ? {} : { catalogue }),
@@ -130,6 +131,24 @@ function drawOrders(
     const again: ResolvedOrder = { ...order, kind: 'pull', atUs: order.atUs + 1 + draw(10 * SECOND_US) };
     return [{ kind: 'remove', ...order }, ...(draw(3) === 0 ? [] : [again])];
   });
+}
+
+/** In half of the seeds, keeps the withdrawals from one cluster's compute nodes, so that they must learn of them from its peers. */
+function drawUnreached(
+  { nodes, followers }: Stage,
+  orders: readonly ResolvedOrder[],
+  draw: Dice,
+): ResolvedFault[] {
+  if (followers.every(({ cluster }) => cluster === followers[0].cluster)) return [];
+  const { cluster } = oneOf(followers, draw);
+  const names = namesOf(nodes.filter((node) => node.cluster === cluster && node.compute !== null));
+  const recalls = draw(1) === 0 ? orders.filter(({ kind }) => kind === 'recall') : [];
+  return recalls.map(({ atUs }) => ({
+    kind: 'crash',
+    atUs: atUs - MS_US,
+    untilUs: atUs + MS_US,
+    nodes: names,
+  }));
 }
 
 /** Samples a fault for the nodes that download, serve or trial a version. */

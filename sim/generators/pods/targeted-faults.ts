@@ -30,6 +30,10 @@ const SECOND_US = 1_000_000;
 const FAULT_SHARE = 0.45;
 const [SHORTEST_US, LONGEST_US] = [8 * SECOND_US, 30 * SECOND_US];
 const MAX_PODS = 6;
+const AT_HOME = {
+  ...{ allowedRegions: [], requiredRegion: null, crossBorderAllowed: false, encryptionRequired: false },
+  retention: { maxDays: null, legalHold: false },
+};
 
 /** The messages of the pod protocol. Key messages are rare, so they are listed twice. */
 const MESSAGES = [
@@ -63,6 +67,33 @@ function missMessages({ cluster, nodes, atUs, untilUs, draw }: FaultWindow): Par
 function stallDisks({ nodes, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
   const byUs = SECOND_US / 2 + draw(4 * SECOND_US);
   return { faults: [{ kind: 'stalledDisk', atUs, untilUs, nodes: nodes.slice(0, 1 + draw(1)), byUs }] };
+}
+
+/** One host's disk or incoming messages lag by seconds, while owners change policies twice in a row and delete pods. */
+function outrunHost({ cluster, nodes, pods, atUs, untilUs, draw }: FaultWindow): Partial<TargetedFaults> {
+  const lagUs = SECOND_US + draw(2 * SECOND_US);
+  const links = { from: [cluster], to: [nodes[0]], bothWays: false, only: [...new Set(MESSAGES)] };
+  const drawPods = (): string[] => [
+    ...new Set(Array.from({ length: 2 * MAX_PODS }, () => pods[draw(pods.length - 1)])),
+  ];
+  const [changed, startUs] = [drawPods(), untilUs - SHORTEST_US];
+  const orders = [0, 1].map((i): ResolvedOrder => ({
+    kind: 'setPolicy',
+    atUs: startUs + i,
+    pods: changed,
+    policy: AT_HOME,
+  }));
+  return {
+    faults: [
+      draw(1) === 0
+        ? { kind: 'stalledDisk', atUs, untilUs, nodes: [nodes[0]], byUs: lagUs }
+        : { kind: 'delay', atUs, untilUs, ...links, addUs: lagUs },
+    ],
+    orders: [
+      ...orders,
+      { kind: 'deletePods', atUs: startUs + SHORTEST_US / 2, pods: draw(1) === 0 ? [...pods] : drawPods() },
+    ],
+  };
 }
 
 /** Fills a host's disk for long enough that other hosts take over, and shortens the repair delay. */
@@ -201,6 +232,9 @@ const POD_FAULTS: readonly TargetedFaultGenerator[] = [
   missMessages,
   missMessages,
   stallDisks,
+  outrunHost,
+  outrunHost,
+  outrunHost,
   fillDisk,
   holdUpDeletions,
   rotDisk,

@@ -5,10 +5,11 @@ import { randomStream } from '../base/random-streams.ts';
 
 /**
  * In half of the seeds, reorders, duplicates and loses the pieces of streams, and sometimes cancellations. Other
- * messages are unaffected, so the streams survive and have to be repaired.
+ * messages are unaffected, so the streams survive and have to be repaired. In half of those seeds, accelerators also
+ * fail in mid-stream.
  */
 export function drawStreamFaults(
-  { clusters }: ResolvedScenario,
+  { clusters, nodes }: ResolvedScenario,
   { fromUs, untilUs }: Pick<ResolvedSwarm, 'fromUs' | 'untilUs'>,
   seed: number,
 ): ResolvedFault[] {
@@ -22,7 +23,14 @@ export function drawStreamFaults(
     { kind: 'duplicate', ppm: drawPpm() },
     { kind: 'loss', ppm: drawPpm() },
   ] as const;
-  return effects.flatMap((effect) =>
+  const faults = effects.flatMap((effect) =>
     allLinksOf(all).map((links) => Object.assign({ atUs: fromUs, untilUs, only }, effect, links)),
   );
+  const hosts = nodes.filter(({ compute }) => compute !== null).map(({ name }) => name);
+  if (hosts.length === 0 || draw(1) === 0) return faults;
+  const flap = { onUs: [200_000, 500_000], offUs: [2_000_000, 6_000_000] };
+  return [
+    ...faults,
+    { kind: 'failingAccelerator', atUs: fromUs, untilUs, nodes: hosts, ppm: drawPpm(), flap },
+  ];
 }

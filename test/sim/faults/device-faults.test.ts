@@ -302,6 +302,23 @@ describe('accelerator faults', () => {
     expect(failed.length / inferred.length).to.be.within(0.15, 0.85);
   });
 
+  it('failingAccelerator: breaks a stream that began before the fault', () => {
+    const streaming = { streamedPpm: 1_000_000, cancelledPpm: 0, cancelWithinUs: 0, invalidPpm: 0 };
+    const flap = { onUs: [200_000, 200_000], offUs: [500_000, 500_000] };
+    const scenario = withFaults({ kind: 'failingAccelerator', ppm: 1_000_000, flap, ...at(10, 40) });
+    const workloads = scenario.workloads.map((users) => ({
+      ...users,
+      streaming,
+      generatedTokens: [200, 200],
+    }));
+    const { world } = inferredOf({ ...scenario, workloads });
+    const broken = world.users.requests.filter(
+      ({ firstTokenUs, code }) => firstTokenUs !== null && code > OK,
+    );
+    expect(broken.length).to.be.greaterThan(0);
+    for (const { refused } of broken) expect(refused?.reason?.code).to.equal('stream-broke');
+  });
+
   it('wrongAccelerator: wrong answers reach users, and only the simulator detects them', () => {
     const { world } = inferredOf(withFaults({ kind: 'wrongAccelerator', ppm: 400_000, ...at(10, 30) }));
     const answered = world.users.requests.filter(({ code }) => code === OK);
