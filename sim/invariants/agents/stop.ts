@@ -22,16 +22,19 @@ export class AgentStopCheck extends Guarantee {
   readonly name = 'agents-stopped';
   override readonly subject = 'agents';
   readonly promise =
-    'no step of an agent starts after its host has accepted a stop request or reported the agent’s end';
+    'a host never answers a stop request with a running agent, and no step starts after it has accepted the request or reported the agent’s end';
   readonly watches = { handled: [AGENT_STOP], sent: [AGENT_STATE, INFER, STORE] };
   /** Keyed by agent and node. */
   private readonly stops = new Map<number, Stop>();
+  /** The last event in which a host received a stop request. */
+  private askedIn = -1;
 
   override onHandled(world: World, envelope: Envelope): void {
     const agent = world.owners.agentOf(envelope);
     const machine = world.machines[envelope.to];
     // Ignore the hop from the owner to the gateway, which runs no agents.
     if (agent === null || machine === undefined || envelope.from >= world.machines.length) return;
+    this.askedIn = world.events;
     // A host rejects a stop from a node that it does not know as a member. Otherwise its next checkpoint shows acceptance.
     const isAccepted =
       recordOn(machine, keyOf(world, agent)) !== null &&
@@ -54,7 +57,13 @@ export class AgentStopCheck extends Guarantee {
     if (kind === AGENT_STATE) {
       const agent = world.owners.agentOf(envelope);
       const { host, state } = body as { readonly host: number; readonly state: number };
-      if (agent === null || host !== from || state === BEGUN) return;
+      if (agent === null || host !== from) return;
+      if (state === BEGUN && this.askedIn === world.events)
+        this.violate(
+          world,
+          `${labelOf(agent.asked)}: ${machine.spec.name} answers a stop request with a running agent`,
+        );
+      if (state === BEGUN) return;
       const stop = this.stopOf(agent.index * world.machines.length + from);
       stop.life = machine.lives;
       // After a crash, a disk that loses synced writes may forget that the agent ended.

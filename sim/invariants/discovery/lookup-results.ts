@@ -5,7 +5,7 @@ import type { Offered } from '../../../core/schema/border-bodies.ts';
 import { MAX_DRIFT_PPM } from '../../base/clocks.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { hasFixedTrust, trustOf } from '../trust/attested-trust.ts';
+import { hasFixedTrust, surelyHasTrust, trustOf } from '../trust/attested-trust.ts';
 import { acceptsFrom, ownPeerOf, versionListed } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered } from '../support/invariant.ts';
 import { COMMUNITY } from '../support/constants.ts';
@@ -173,6 +173,7 @@ export class LookupResultsCheck extends InternalCheck {
           `${machine.spec.name} returns ${world.machines[candidate.peer].spec.name} ${fault}`,
         );
     }
+    if (!candidates.some(({ isOffered }) => isOffered)) this.checkUnheard(world, machine, asked);
     const least = asked.minTrust > 1 ? COMMUNITY : 1;
     for (const bridge of bridges)
       if (hasFixedTrust(world, bridge) && trustOf(world, bridge) < least)
@@ -181,6 +182,20 @@ export class LookupResultsCheck extends InternalCheck {
           `${machine.spec.name} returns ${world.machines[bridge].spec.name} as a bridge although its trust level is too low`,
         );
     this.checkMissing(world, machine, asked, candidates, bridges);
+  }
+
+  /** A caller takes a result without offers as final, so a restarted index node must first hear from the nodes that it lists. */
+  private checkUnheard(world: World, machine: Machine, { model }: kinds.Find): void {
+    const { directory } = machine.node.index!;
+    const { warmUs, heartbeatUs } = machine.node.config.parameters;
+    if (world.nowUs > this.readyUs[machine.index] + warmUs + heartbeatUs / 2) return;
+    const holders = world.machines.filter(
+      ({ spec, cluster }) => cluster === machine.cluster && spec.installedModels.includes(model),
+    );
+    const listed = holders.flatMap(({ peer }) => directory.get(ownPeerOf(world, machine, peer)) ?? []);
+    const isPlain = !hadAdversary(world, () => true) && world.library === null;
+    if (isPlain && listed.length > 0 && listed.every(({ load }) => load === null))
+      this.violate(world, `${machine.spec.name} reports no offer of ${model} before its nodes have reported`);
   }
 
   private heardBy({ index, lives: life, node: { membership } }: Machine): HeartbeatLog {
@@ -277,8 +292,5 @@ function couldServe(
 
 /** Returns true if the node certainly has the trust level. Other invariants check levels that are earned during the run. */
 function hasLevel(world: World, peer: number, least: number): boolean {
-  return (
-    world.machines[peer].adversary === null &&
-    (least <= 1 || (hasFixedTrust(world, peer) && trustOf(world, peer) >= least))
-  );
+  return world.machines[peer].adversary === null && surelyHasTrust(world, peer, least);
 }

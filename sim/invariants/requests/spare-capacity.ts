@@ -17,13 +17,18 @@ import {
   isUndisturbed,
   NEWS_US,
 } from '../support/undisturbed.ts';
-import { trustOf } from '../trust/attested-trust.ts';
+import { surelyHasTrust } from '../trust/attested-trust.ts';
 
 /** Wire codes of candidates that timed out, were unreachable or were ejected by a circuit breaker. */
 const FAILED_CANDIDATES = [7, 9, 12];
 /** The reasons that `rates-kept` and `debtors-warned` check, and a failure of the device. */
 const CHECKED_ELSEWHERE = ['peer-rate-limit', 'unpaid-bills', 'accelerator-error'];
 const SERVICE_CHANGES = [...AUTHORITY_CHANGES, 'export', 'peering', 'model', 'release', 'audits'] as const;
+
+interface Overload {
+  readonly want: UserRequest['want'];
+  readonly untilUs: number;
+}
 
 /** Compares refusals with the true queues and quotas (R3-6). */
 export class SpareCapacityCheck extends Guarantee {
@@ -34,8 +39,8 @@ export class SpareCapacityCheck extends Guarantee {
   private readonly work = new OpenWork();
   /** When each node's queue was last full, by node index. */
   private readonly fullUs: number[] = [];
-  /** The requests that a gateway has received, and the end of the longest retry delay that it has given. */
-  private readonly gateways = new PerBoot(() => ({ asked: 0, busyUntilUs: -Infinity }));
+  /** The requests that a gateway has received, and those that it has refused for overload, with their retry times. */
+  private readonly gateways = new PerBoot(() => ({ asked: 0, overloads: [] as Overload[] }));
   /** The nodes that have refused each request for a true reason, as compute nodes or as routers. */
   private readonly excused = new WeakMap<UserRequest, { by: Machine; isRouter: boolean }[]>();
 
@@ -61,14 +66,20 @@ export class SpareCapacityCheck extends Guarantee {
     this.excused.set(request, excused);
     const gateway = this.gateways.of(by);
     if (call.kind === ASK && code === OVERLOADED && reason !== 'load-shed' && reason !== 'guest-quota')
-      gateway.busyUntilUs = Math.max(gateway.busyUntilUs, world.nowUs + retryAfterUs);
+      gateway.overloads = [
+        ...gateway.overloads.filter(({ untilUs }) => untilUs >= world.nowUs),
+        { want: request.want, untilUs: world.nowUs + retryAfterUs + SECOND_US },
+      ];
     // A router passes on its callee's reason, and repeats its outcome for a duplicate.
     const isRelayed = isRouter && excused.some((one) => one.isRouter);
-    const isTrue = isRelayed ? null : this.isTrue(world, by, call, reason, jobs);
+    const isTrue = isRelayed ? null : this.isTrue(world, by, call, reason, jobs, request);
     if (isTrue !== null) excused.push({ by, isRouter });
     const isFinal = call.kind === ASK && !excused.some((one) => one.by === by && one.isRouter);
     if (isFinal) excused.push({ by, isRouter });
-    if ((isTrue === null && !isFinal) || !isUndisturbed(world, by.cluster, request.askedUs)) return;
+    if (isTrue === null && !isFinal) return;
+    // No fault justifies shedding a request that is unlike the overloaded ones.
+    const isWronglyShed = reason === 'load-shed' && isTrue === false && by.adversary === null;
+    if (!isWronglyShed && !isUndisturbed(world, by.cluster, request.askedUs)) return;
     this.checked++;
     const complain = (what: string): void =>
       this.violate(world, `${labelOf(request)}: ${by.spec.name} refuses it ${what}`, request);
@@ -86,7 +97,14 @@ export class SpareCapacityCheck extends Guarantee {
   }
 
   /** Returns null if the reason names no queue or quota. Up to half of a quota may be reserved for higher priorities. */
-  private isTrue(world: World, by: Machine, call: Call, reason: string, jobs: number): boolean | null {
+  private isTrue(
+    world: World,
+    by: Machine,
+    call: Call,
+    reason: string,
+    jobs: number,
+    { want }: UserRequest,
+  ): boolean | null {
     const { slots, queueLimit, cluster } = by.spec;
     const [least] = parameterRangesOf(world);
     const { routed } = this.work.of(by);
@@ -101,7 +119,16 @@ export class SpareCapacityCheck extends Guarantee {
       case 'guest-quota':
         return this.gateways.of(by).asked > least.strangerRequests;
       case 'load-shed':
-        return world.nowUs <= this.gateways.of(by).busyUntilUs + SECOND_US;
+        // An overload says nothing about nodes that the refused request could not use.
+        return this.gateways
+          .of(by)
+          .overloads.some(
+            ({ want: { model, minTrust, allowedRegions }, untilUs }) =>
+              world.nowUs <= untilUs &&
+              model === want.model &&
+              minTrust <= want.minTrust &&
+              want.allowedRegions.every((region) => isCovered(region, allowedRegions)),
+          );
       case 'peering-limit': {
         const open = routed.filter(({ kind }) => kind === CROSS).length;
         const bridges = nodesOf(world, by.cluster, 'bridge').length;
@@ -123,7 +150,7 @@ export class SpareCapacityCheck extends Guarantee {
     const [, { heartbeatUs, modelApproval }] = parameterRangesOf(world);
     const excused = this.excused.get(request)!.filter(({ by, isRouter }) => !isRouter || by !== gateway);
     const isAble = (one: Machine, trust: number): boolean =>
-      isInService(world, one) && trustOf(world, one.peer) >= trust;
+      isInService(world, one) && surelyHasTrust(world, one.peer, trust);
     // Routers below the level `community` may forward only tests (R8.1-2).
     const routerTrust = want.minTrust < PEER ? want.minTrust : COMMUNITY;
     const hasAll = (cluster: number, type: string): boolean => {

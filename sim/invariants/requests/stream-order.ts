@@ -4,7 +4,7 @@ import type { UserRequest } from '../../people/users/users.ts';
 import type { World } from '../../world/world.ts';
 import { deleteKeysBelow, Guarantee, labelOf } from '../support/invariant.ts';
 import { RECEIPT } from '../economy/support/accounts.ts';
-import { CANCELLED, NOT_ACCEPTED } from '../support/constants.ts';
+import { CANCELLED, NO_NODE_CODES, NOT_ACCEPTED } from '../support/constants.ts';
 
 /** The part of a stream that one gateway has sent during its current boot. */
 interface Sent {
@@ -72,7 +72,10 @@ export class StreamOrderCheck extends Guarantee {
     if (kind === RECEIPT) return sent?.end === 'refused' ? 'bills a stream that ended with an error' : null;
     if (kind === kinds.REFUSED) {
       const { code, detail = '' } = body as kinds.Refused;
-      if (sent?.end === 'open' && !NOT_ACCEPTED.includes(code)) sent.end = 'refused';
+      const isBroken = sent?.end === 'open' && !NOT_ACCEPTED.includes(code);
+      if (isBroken) sent.end = 'refused';
+      if (isBroken && NO_NODE_CODES.includes(code))
+        return 'ends a stream with an error that denies that it began';
       if (code === CANCELLED && !request.isCancelled)
         return 'reports a cancellation that the user never sent';
       const isRerun = (this.runs.get(request.want.prompt.hash) ?? 0) > 1;

@@ -8,7 +8,7 @@ import { canRead } from '../pods/support/stored-data.ts';
 import { COMMUNITY, PEER } from '../support/constants.ts';
 import { Guarantee, isCovered, OK } from '../support/invariant.ts';
 import { isMemberOnDisk } from '../support/written-membership.ts';
-import { hasFixedTrust, trustOf } from '../trust/attested-trust.ts';
+import { surelyHasTrust } from '../trust/attested-trust.ts';
 
 /** Judges the final audit. A task is excused only if the disks and the nodes still in service cannot fulfil it. */
 export class FinalAuditCheck extends Guarantee {
@@ -45,7 +45,7 @@ function isAble(world: World, machine: Machine, trust: number): boolean {
     machine.isUp &&
     isMemberOnDisk(world, machine) &&
     !isDrained(world, machine) &&
-    (trust <= 1 || (hasFixedTrust(world, machine.peer) && trustOf(world, machine.peer) >= trust))
+    surelyHasTrust(world, machine.peer, trust)
   );
 }
 

@@ -1,6 +1,6 @@
 /**
  * With boards, operators attest. Removing them voids the attestations of the nodes that no other operator has attested.
- * Attestations also expire if a fault delays their renewal.
+ * Attestations also expire if a fault delays their renewal, and a node that joined later loses them with its disk.
  */
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
@@ -26,8 +26,8 @@ export function sampleAttestations(world: World): void {
 function isLapsing(world: World, machine: Machine): boolean {
   const { attestations } = world.boards!.replicas[machine.index];
   const nextTickUs = world.stepper.clockOf(machine).wallUs + SECOND_US;
-  if (attestations.length === 0 || attestations.some(({ untilWallUs }) => untilWallUs > nextTickUs))
-    return false;
+  const isUnattested = attestations.length === 0 && machine.spec.attestedTrust <= 1;
+  if (isUnattested || attestations.some(({ untilWallUs }) => untilWallUs > nextTickUs)) return false;
   const faultUs = lastFaultUs(world);
   return faultUs > 0 && world.nowUs < faultUs + SPREAD_US;
 }
@@ -35,9 +35,17 @@ function isLapsing(world: World, machine: Machine): boolean {
 /** Returns true from the expiry of a node's attestations, or a proposal that would void them, until their renewal has spread. */
 export function mayLackAttestations(world: World, machine: Machine): boolean {
   if (world.boards === null) return false;
-  if (maySpread(world, lapsedUs.get(machine))) return true;
+  if (
+    maySpread(world, lapsedUs.get(machine)) ||
+    (hasJustLostDisk(world, machine) && isLapsing(world, machine))
+  )
+    return true;
   if (proposedRemovals(world, machine, world.nowUs).length === 0) return false;
   return maySpread(world, dependsOnRemoved(world, machine) ? world.nowUs : dependedUs.get(machine));
+}
+
+function hasJustLostDisk({ nowUs }: World, { diskLostUs }: Machine): boolean {
+  return diskLostUs >= Math.max(0, nowUs - SECOND_US);
 }
 
 /** Returns true if a renewal that was still missing at `lastUs` may not have reached every node. */

@@ -49,13 +49,21 @@ export function trustOf({ machines }: World, peer: number): number {
   return Math.max(1, Math.min(claimedTrust, attestedTrust));
 }
 
+/** Returns true if the node has the level whatever happens to vouches and audits. A node that vouches too much loses its own. */
+export function surelyHasTrust(world: World, peer: number, least: number): boolean {
+  return least <= 1 || (hasFixedTrust(world, peer) && trustOf(world, peer) >= least);
+}
+
 /** Returns the trust level that a node must assume for itself: a valid level from an index node, or else the attested level. */
 export function ownLevelOf(world: World, machine: Machine): number {
   const { toldLevel, toldUntilUs } = machine.node.presence;
   const ceiling = ceilingAppliedBy(world, machine, machine.peer);
   if (world.stepper.clockOf(machine).monoUs >= toldUntilUs) {
-    if (mayHaveRisen(world, machine) && world.operators.isVerifiedAt(machine, machine)) return VERIFIED;
-    return isAttested(world, machine) ? Math.min(trustOf(world, machine.peer), ceiling) : 1;
+    const needsAudit = mayNeedAudit(world, machine);
+    if ((needsAudit || mayHaveRisen(world, machine)) && world.operators.isVerifiedAt(machine, machine))
+      return VERIFIED;
+    if (!isAttested(world, machine)) return 1;
+    return Math.min(trustOf(world, machine.peer), ceiling, needsAudit ? COMMUNITY : VERIFIED);
   }
   return Math.min(Math.max(1, machine.spec.claimedTrust), toldLevel, ceiling);
 }

@@ -101,6 +101,21 @@ describe('agent invariants', () => {
     expect(invariant.violated).to.equal(2);
   });
 
+  it('agents-stopped detects a stop request that is answered with a running agent', () => {
+    const { world, lineage, asked, said } = setAgents();
+    const invariant = new AgentStopCheck(lineage);
+    const body = { host: FRANCE_COMPUTE, state: 0 };
+    const running = said(asked, { kind: AGENT_STATE, from: FRANCE_COMPUTE, to: FRANCE_FRONT, body });
+    invariant.onSent(world, running);
+    expect(invariant.violated).to.equal(0);
+    invariant.onHandled(
+      world,
+      said(asked, { kind: AGENT_STOP, from: FRANCE_FRONT, to: FRANCE_COMPUTE, body: {} }),
+    );
+    invariant.onSent(world, running);
+    expect(invariant.breaches[0].what).to.match(/answers a stop request with a running agent/);
+  });
+
   it('agents-stopped and agents-admitted detect a step that starts or stays queued after its agent has ended', () => {
     const { world, lineage, asked, said, infer } = setAgents();
     const invariant = new AgentStopCheck(lineage);

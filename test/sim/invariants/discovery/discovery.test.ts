@@ -87,7 +87,7 @@ describe('discovery-true for bridges', () => {
 });
 
 describe('discovery-true after an index node starts', () => {
-  it('detects a lookup answered during warm-up', () => {
+  it('detects a lookup answered during warm-up, or before the first load reports', () => {
     const { world, lineage } = createStage();
     const invariant = new LookupResultsCheck(lineage);
     const find = { model: 'a', withBridges: false, minTrust: 4, allowedRegions: ['eu'] };
@@ -103,6 +103,11 @@ describe('discovery-true after an index node starts', () => {
     expect(told(invariant)[0]).to.match(/after warming up for only 0 µs/);
     world.nowUs += world.scenario.parameters.warmUs;
     expect(answer()).to.equal(1);
+    const { directory } = world.machines[FRANCE_FRONT].node.index!;
+    const listed = directory.get(FRANCE_COMPUTE)!;
+    directory.get = () => ({ ...listed, load: null });
+    expect(answer()).to.equal(2);
+    expect(told(invariant)[1]).to.match(/reports no offer of a before its nodes have reported/);
   });
 
   it('detects a model list that is sent during warm-up or is inaccurate', () => {

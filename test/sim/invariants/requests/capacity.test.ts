@@ -3,7 +3,7 @@ import type { Node } from '../../../../core/node/node-state.ts';
 import { withChecks } from '../../../../sim/checks/suspensions.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import type { Watcher } from '../../../../sim/world/world.ts';
-import { overflowScenario } from '../../support/overflow-scenario.ts';
+import { loadWithBundled, overflowScenario } from '../../support/overflow-scenario.ts';
 
 /** Runs a scenario, corrupts each node after each of its steps, and returns the violations. */
 function violationsOf(corrupt: (node: Node) => void, scenario = overflowScenario()): string {
@@ -31,6 +31,23 @@ describe('capacity-used', () => {
         search.crossed = config.record!.bridges.map(({ peer }) => peer);
     };
     expect(violationsOf(skipBridges)).to.contain('although big/helper-1 has room');
+  });
+
+  it('detects a gateway that sheds requests because requests for other regions found no room', () => {
+    const scenario = loadWithBundled(`
+duration: 40s
+clusters: { small: { region: eu/fr, nodes: { gateway: 1, index: 1, helper: { count: 1, queue: 1 } } } }
+economy: { lifeline: 0 }
+parameters: { lifelineRequests: 0 }
+users:
+  - { in: small, people: 4, rate: 4/s, from: 2s, until: 20s, demand: azure-conversation-2023, asks: [{ model: lifeos/memory-retriever-v1 }] }
+  - { in: small, people: 1, rate: 1/s, from: 2s, until: 20s, demand: azure-conversation-2023, asks: [{ model: lifeos/memory-retriever-v1, regions: [eu] }] }
+`);
+    const widen = ({ gateway }: Node): void => {
+      for (const entry of gateway?.full ?? []) entry.what = entry.what.replace('eu/fr', 'eu');
+    };
+    expect(violationsOf(() => {}, scenario)).to.equal('');
+    expect(violationsOf(widen, scenario)).to.contain('untrue reason load-shed');
   });
 
   it('detects a queue and a quota that are reported as full too early', () => {

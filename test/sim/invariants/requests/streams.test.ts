@@ -4,7 +4,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import type { ResolvedFault } from '../../../../sim/scenario/faults/resolved-faults.ts';
 import type { Watcher } from '../../../../sim/world/watcher.ts';
 import { RESEND, ANSWER, CANCEL, PIECE, REFUSED, RUN, WORKING } from '../../../../core/schema/kinds.ts';
-import { CANCELLED, UNKNOWN_OUTCOME } from '../../../../core/schema/outcomes.ts';
+import { CANCELLED, NO_CAPABLE_NODE, UNKNOWN_OUTCOME } from '../../../../core/schema/outcomes.ts';
 import { CancellationCheck } from '../../../../sim/invariants/requests/cancellation.ts';
 import { RECEIPT } from '../../../../sim/invariants/economy/support/accounts.ts';
 import { StreamOrderCheck } from '../../../../sim/invariants/requests/stream-order.ts';
@@ -57,6 +57,7 @@ describe('the invariant streams-whole', () => {
       'a restart of a model that ran once',
       [REFUSED, { code: UNKNOWN_OUTCOME, detail: because('stream-broke', because('model-restarted')) }],
     ],
+    ['an error that denies that it began', piece(0), [REFUSED, { code: NO_CAPABLE_NODE }]],
     ['bills a stream that ended with an error', piece(0), BROKEN, [RECEIPT, {}]],
   ];
   for (const [violation, ...messages] of BAD)
