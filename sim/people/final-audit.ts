@@ -52,7 +52,7 @@ export interface BillTask extends Task {
 }
 
 export class FinalAudit implements Actor {
-  /** Infinity unless the recovery phase heals every node. */
+  /** Infinity unless the recovery phase heals every node, or if the scenario suspends `final-audit`. */
   readonly fromUs: number;
   readonly untilUs: number;
   readonly models: ModelTask[] = [];
@@ -62,10 +62,11 @@ export class FinalAudit implements Actor {
   private readonly receipts = new Map<Peer, Set<string>>();
 
   constructor(world: World) {
-    const { calm, nodes, durationUs } = world.scenario;
-    const isWhole = calm?.settled?.core.length === nodes.length;
+    const { calm, nodes, durationUs, expectations } = world.scenario;
+    const isDue =
+      calm?.settled?.core.length === nodes.length && !expectations.suspends?.includes('final-audit');
     this.world = world;
-    this.fromUs = isWhole ? Math.max(durationUs + 1, calm.fromUs! + SETTLE_US) : Infinity;
+    this.fromUs = isDue ? Math.max(durationUs + 1, calm.fromUs! + SETTLE_US) : Infinity;
     this.untilUs = this.fromUs + RECOVERY_DEADLINE_US;
   }
 

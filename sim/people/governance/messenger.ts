@@ -9,7 +9,7 @@ import {
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { SECOND_US } from '../../../core/kernel/time.ts';
 import type { Machine } from '../../world/machine.ts';
-import { isStanding, receiptFrom, type Receipt } from '../receipt.ts';
+import { isStanding, receiptFrom, type Receipt } from '../base/receipt.ts';
 import type { DecisionReader } from './decision-reader.ts';
 import type { SignedDocument } from './signed-governance.ts';
 import { codeOf } from '../../../core/wording/reason.ts';

@@ -15,7 +15,7 @@ import { Invitees, REDEEMING_US } from '../economy/invitees.ts';
 import { demote, verify } from './rulings.ts';
 import { supplyDocuments } from './supplied-documents.ts';
 import { VouchSubmitter } from './vouchers.ts';
-import { isStanding, receiptFrom, type Receipt } from '../receipt.ts';
+import { isStanding, receiptFrom, type Receipt } from '../base/receipt.ts';
 import { READY } from '../../../core/node/node-state.ts';
 
 /** Retry delay if an owner still has an open request. */

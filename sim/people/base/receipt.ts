@@ -1,4 +1,4 @@
-import type { Machine } from '../world/machine.ts';
+import type { Machine } from '../../world/machine.ts';
 
 /** Records which node has accepted a person's action. The person repeats the action only if that node crashes. */
 export interface Receipt {
