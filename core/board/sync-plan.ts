@@ -13,7 +13,7 @@ import { hasAddress, isListedBridge, memberCardsOf } from './supply.ts';
 export const TICK_US = SECOND_US / 2;
 export const CALL_TIMEOUT_US = 15 * SECOND_US;
 export const JOIN_RETRY_US = 5 * SECOND_US;
-export const PERIOD_US = 30 * SECOND_US;
+const PERIOD_US = 30 * SECOND_US;
 /** A node without an address cannot be told of changes, so it polls more often. */
 const OUTBOUND_PERIOD_US = 10 * SECOND_US;
 const MAX_POLL_US = 15 * SECOND_US;
