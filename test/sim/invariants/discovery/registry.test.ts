@@ -1,7 +1,16 @@
 import { expect } from 'chai';
 import { Envelope } from '../../../../core/kernel/envelope.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
-import { EVIDENCE, FOUND, MANIFEST, NOTE_JOINED, NOTE_QUARANTINED, NOTED, ROWS, type Announcement } from '../../../../core/schema/kinds.ts';
+import {
+  EVIDENCE,
+  FOUND,
+  MANIFEST,
+  NOTE_JOINED,
+  NOTE_QUARANTINED,
+  NOTED,
+  ROWS,
+  type Announcement,
+} from '../../../../core/schema/kinds.ts';
 import { ManifestAuthenticityCheck } from '../../../../sim/invariants/discovery/manifest-authenticity.ts';
 import { EquivocationCheck } from '../../../../sim/invariants/discovery/equivocation.ts';
 import { DirectoryMergeCheck } from '../../../../sim/invariants/discovery/directory-merge.ts';
@@ -41,7 +50,9 @@ describe('registry invariants', () => {
     };
     invariant.onSent(world, sent(MANIFEST, FRANCE_FRONT, FRANCE_FRONT, forged));
     expect([list(genuine, region), list(forged, region), list(genuine, 'asia')]).to.deep.equal([0, 1, 2]);
-    expect(invariant.breaches[0].what).to.equal('france/front lists a manifest that france/compute never announced');
+    expect(invariant.breaches[0].what).to.equal(
+      'france/front lists a manifest that france/compute never announced',
+    );
   });
 
   const ways: [string, (faces: [Announcement, Announcement]) => [number, unknown]][] = [
@@ -87,7 +98,10 @@ describe('registry invariants', () => {
   it('quarantine-holds detects the quarantine of an honest node', () => {
     const { world, lineage } = createStage();
     const invariant = new EquivocationCheck(lineage);
-    invariant.onNoted(world, sent(NOTED, FRANCE_FRONT, -1, { note: NOTE_QUARANTINED, chosen: FRANCE_COMPUTE }));
+    invariant.onNoted(
+      world,
+      sent(NOTED, FRANCE_FRONT, -1, { note: NOTE_QUARANTINED, chosen: FRANCE_COMPUTE }),
+    );
     expect(invariant.breaches[0].what).to.match(/quarantines france\/compute, which has not equivocated/);
   });
 

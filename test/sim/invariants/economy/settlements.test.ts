@@ -53,7 +53,10 @@ describe('settlement invariants', () => {
     expect(say(REFUSED, brazil, refusal)).to.equal(3);
     expect(invariant.checked).to.equal(4);
     const serve = (): number => {
-      invariant.onHandled(world, said(request!, { kind: CROSS, from: france, to: brazil, body: { priority: PAID } }));
+      invariant.onHandled(
+        world,
+        said(request!, { kind: CROSS, from: france, to: brazil, body: { priority: PAID } }),
+      );
       return say(ANSWER, brazil, {});
     };
     expect(serve(), 'the limit is in force').to.equal(4);

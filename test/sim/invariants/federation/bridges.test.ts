@@ -102,14 +102,19 @@ describe('records-authentic', () => {
   it('accepts operator-signed records, including those of newly founded clusters', () => {
     const stage = createStage();
     expect(passOn(stage, () => ({}))).to.deep.equal([]);
-    const found = ({ genesis }: ClusterRecord) => ({ genesis: { ...genesis, operators: [US_COMPUTE] }, region: 'asia' });
+    const found = ({ genesis }: ClusterRecord) => ({
+      genesis: { ...genesis, operators: [US_COMPUTE] },
+      region: 'asia',
+    });
     expect(passOn(stage, found)).to.deep.equal([]);
   });
 
   it('detects a record with a false bridge or the wrong region', () => {
     const stage = createStage();
     const bridges = [{ peer: US_COMPUTE, region: 'americas/us-east', address: '' }];
-    expect(passOn(stage, () => ({ bridges }))[0]).to.match(/wrongly lists us-east\/compute as a bridge of us-east/);
+    expect(passOn(stage, () => ({ bridges }))[0]).to.match(
+      /wrongly lists us-east\/compute as a bridge of us-east/,
+    );
     expect(passOn(stage, () => ({ region: 'eu/fr' }))[0]).to.match(/lists us-east with the wrong region/);
   });
 

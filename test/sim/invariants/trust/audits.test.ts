@@ -9,18 +9,18 @@ import { tinyScenario } from '../../support/tiny-scenario.ts';
 
 /** Returns a run in which an operator has attested one of the community nodes as verified. */
 function attestFront() {
-    const order = {
-      kind: 'verify',
-      atUs: 10e6,
-      nodes: ['france/front'],
-      auditor: null,
-      uptimePpm: 0,
-      forUs: 60e6,
-    } as const;
-    const scenario = tinyScenario({ faults: [], orders: [order] });
-    const nodes = scenario.nodes.map((node) => ({ ...node, attestedTrust: 3 }));
-    const { world, checker } = simulate({ ...scenario, nodes }, { untilUs: 15e6 });
-    expect(checker.breaches()).to.deep.equal([]);
+  const order = {
+    kind: 'verify',
+    atUs: 10e6,
+    nodes: ['france/front'],
+    auditor: null,
+    uptimePpm: 0,
+    forUs: 60e6,
+  } as const;
+  const scenario = tinyScenario({ faults: [], orders: [order] });
+  const nodes = scenario.nodes.map((node) => ({ ...node, attestedTrust: 3 }));
+  const { world, checker } = simulate({ ...scenario, nodes }, { untilUs: 15e6 });
+  expect(checker.breaches()).to.deep.equal([]);
   return { world, checker };
 }
 
