@@ -15,6 +15,7 @@ import {
   answerJoined,
   certificateOf,
   DRAINING,
+  hasLeft,
   isCertificateExpired,
   mayCommand,
   storeAffiliation,
@@ -214,10 +215,23 @@ export function onSponsorAnswer(step: Step, envelope: Envelope): boolean {
     return false;
   } else {
     const { code, detail } = envelope.body as Refused;
-    if (isRetryable(code)) tryNext(step, affiliation, joining);
+    if (detail.code === 'sponsor-not-member' && mayResumeAlone(step, joining))
+      completeJoin(step, affiliation, joining, joining.certificate!);
+    else if (isRetryable(code)) tryNext(step, affiliation, joining);
     else endJoining(step, affiliation, joining, code, detail);
   }
   return true;
+}
+
+/**
+ * Returns true if an expired member has a renewal and has tried every contact. It then resumes without a sponsor, because
+ * none is left once every admission in the cluster has expired.
+ */
+function mayResumeAlone({ node, now }: Step, { certificate, contacts, next, rounds }: Joining): boolean {
+  const held = certificateOf(node);
+  if (held === null || !isCertificateExpired(held, now) || hasLeft(node)) return false;
+  const isRenewed = admit(node.pure, node.config.genesis, certificate, node.self, now) === null;
+  return certificate !== null && isRenewed && (rounds > 0 || next >= contacts.length);
 }
 
 export function onJoiningAlarm(step: Step, affiliation: Affiliation): void {
