@@ -4,7 +4,15 @@ import type { World } from '../world/world.ts';
 export function arePeered(world: World, left: string, right: string, atUs = world.nowUs): boolean {
   const { peerings, settlements } = world;
   const isOff = settlements.isSuspended(left, right, atUs) || settlements.isSuspended(right, left, atUs);
-  return !isOff && peerings.inForce(left, right, atUs) !== undefined;
+  if (isOff || peerings.inForce(left, right, atUs) === undefined) return false;
+  return !isCutOff(world, left, atUs) && !isCutOff(world, right, atUs);
+}
+
+/** Returns true if decisions have removed each of a cluster's bridges. Partners' boards do not take their word that a removal has ended. */
+function isCutOff({ boards, machines, settlements }: World, cluster: string, atUs: number): boolean {
+  if (boards === null) return false;
+  const bridges = machines.filter(({ spec }) => spec.cluster === cluster && spec.types.includes('bridge'));
+  return bridges.length > 0 && bridges.every((bridge) => settlements.wasRemoved(bridge, atUs));
 }
 
 /** Returns the subset of `clusters` that is reachable from `from` over peerings, plus `from` itself. */

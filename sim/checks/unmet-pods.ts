@@ -38,8 +38,16 @@ export function uncertifiedDeletions(world: World, machines: readonly Machine[])
       .filter(({ policies }) => !policies.some(({ document }) => document.terms.policy.retention.legalHold))
       .filter((pod) => gatewaysOf(world, pod, machines).length > 0)
       .filter((pod) => hostsOf(world, pod).every((host) => isAvailable(world, host, machines)))
+      .filter((pod) => !namesOnlyRemovedNodes(world, pod))
       .map((pod) => `the deletion of pod ${pod.name} has not been certified`)
   );
+}
+
+/** Returns true if the owner was told that only nodes which the operators have removed did not confirm the deletion. */
+function namesOnlyRemovedNodes({ machines, settlements, nowUs }: World, { unconfirmed }: OwnedPod): boolean {
+  const isRemoved = (peer: number): boolean =>
+    machines.some((machine) => machine.peer === peer && settlements.isRemoved(machine, nowUs));
+  return unconfirmed.length > 0 && unconfirmed.every(isRemoved);
 }
 
 /** Checks that an owner's latest policy takes effect if a majority of pod hosts is available (R6.1-3). */
@@ -107,14 +115,17 @@ function mayBeSafe(
   pod: OwnedPod,
 ): boolean {
   const policy = pod.policies[pod.policies.length - 1];
+  // A host's size limit applies to all concurrent versions together.
+  const lacksRoom = (host: Machine): boolean =>
+    mayFillUp(world, host) || host.spec.podStorage!.maxPodBytes < bytesOf(world, pod);
   const isAwaited = (host: Machine): boolean =>
-    isLive(host) && (!there.includes(host) || mayFillUp(world, host)) && allows(policy, host.spec.region);
+    isLive(host) && (!there.includes(host) || lacksRoom(host)) && allows(policy, host.spec.region);
   const able = there.filter(
     (host) =>
       mayHold(host, pod) &&
       isDurable(policy, host) &&
       trustOf(world, host.peer) >= COMMUNITY &&
-      !mayFillUp(world, host),
+      !lacksRoom(host),
   );
   const { crossBorderAllowed, requiredRegion } = policy.document.terms.policy;
   if (crossBorderAllowed && requiredRegion !== null) return able.length > 1;

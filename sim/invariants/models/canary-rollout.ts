@@ -26,7 +26,7 @@ import type {
 import type { CurrentRecord } from '../../../core/schema/model-record.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
-import { healthyForUs, parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
+import { healthyForUs, isDraining, parameterRangesOf, SECOND_US } from '../support/node-conditions.ts';
 import { InternalCheck, isCovered } from '../support/invariant.ts';
 import {
   liveMembersOf,
@@ -320,7 +320,7 @@ function findDelay(
   const mayWait =
     jobs.length >= machine.spec.slots ||
     jobs.some(({ want }) => want.prompt.hash === TRIAL_PROMPT.hash) ||
-    (machine.node.affiliation?.leaving ?? null) !== null ||
+    isDraining(machine.node) ||
     (isRunning && !mayRun(world, machine, id));
   if (
     isRunning &&

@@ -1,6 +1,8 @@
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
 import { isLeaving } from '../pods/support/host-views.ts';
+import { ceilingKnownTo } from '../trust/written-rulings.ts';
+import { COMMUNITY } from './constants.ts';
 
 /** Time after the last fault by which a lost disk's data has been repaired from other replicas. */
 export const REPAIR_US = 60_000_000;
@@ -12,7 +14,7 @@ export class DiskLosses {
   private blockedUs = 0;
   /** The last time at which all earlier losses had been repaired. */
   private repairedUs = 0;
-  /** When each node was last leaving or outside its cluster. It has handed over its data, even if it returns. */
+  /** When each node was last leaving, demoted or outside its cluster. It has handed over its data, even if it returns. */
   readonly leftUs = new Map<Machine, number>();
 
   /** Call this every simulated second. */
@@ -22,7 +24,7 @@ export class DiskLosses {
     let lostUs = -1;
     for (const machine of machines) {
       lostUs = Math.max(lostUs, machine.diskLostUs);
-      if (isLeaving(machine)) this.leftUs.set(machine, nowUs);
+      if (isLeaving(machine) || isDemoted(world, machine)) this.leftUs.set(machine, nowUs);
     }
     const isTime = nowUs - Math.max(lostUs, this.blockedUs) >= REPAIR_US;
     this.isMadeGood = isTime && lostUs >= 0;
@@ -38,6 +40,11 @@ export class DiskLosses {
   isBeyondOne({ machines }: World): boolean {
     return machines.filter(({ diskLostUs }) => diskLostUs >= this.repairedUs).length > 1;
   }
+}
+
+/** Returns true if a pod host knows that it has been demoted below the level that a replica needs. */
+function isDemoted(world: World, machine: Machine): boolean {
+  return machine.spec.podStorage !== null && ceilingKnownTo(world, machine, machine.peer) < COMMUNITY;
 }
 
 /** Returns true if repair may be blocked: a fault is active, or a pod host is down, frozen, Byzantine or has corrupt records. */

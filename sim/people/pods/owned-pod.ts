@@ -86,6 +86,8 @@ export interface OwnedPod {
   /** When deletion was first requested, and when it was certified. Infinity until then. */
   deletedUs: number;
   certifiedUs: number;
+  /** The nodes that the latest reply to a deletion named as not having confirmed it. */
+  unconfirmed: readonly Peer[];
   open: PodRequest | null;
 }
 
@@ -102,6 +104,7 @@ export function createPod(
     taken: [],
     deletedUs: Infinity,
     certifiedUs: Infinity,
+    unconfirmed: [],
     open: null,
   };
 }

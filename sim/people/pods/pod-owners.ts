@@ -192,7 +192,9 @@ export class PodOwners implements Population {
       pod.policies[pod.policies.length - 1].inForceUs = this.world.nowUs;
       this.end(request, OK);
     } else if (kind === kinds.POD_DELETED && request.act === 'delete') {
-      if ((body as PodDeleted).isCertified) pod.certifiedUs = Math.min(pod.certifiedUs, this.world.nowUs);
+      const { isCertified, missing } = body as PodDeleted;
+      pod.unconfirmed = missing;
+      if (isCertified) pod.certifiedUs = Math.min(pod.certifiedUs, this.world.nowUs);
       this.end(request, OK);
     }
   }

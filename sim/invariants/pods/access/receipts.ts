@@ -273,7 +273,11 @@ export class PodReceiptsCheck extends Guarantee {
       ({ cluster, spec }) =>
         cluster === host.cluster &&
         spec.podStorage !== null &&
-        applicablePolicies(world, pod).every((policy) => allows(policy, spec.region)),
+        applicablePolicies(world, pod).every(
+          (policy) =>
+            allows(policy, spec.region) &&
+            (spec.podStorage!.encryption || !policy.document.terms.policy.encryptionRequired),
+        ),
     );
     const staying = able.filter((machine) => !this.losses.hasLeftLately(machine));
     if (staying.length === 1 && staying[0].diskLostUs >= 0) return;
