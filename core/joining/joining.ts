@@ -28,7 +28,7 @@ import { startDetector, stopDetector } from '../membership/detector.ts';
 import { isStarted } from '../membership/members.ts';
 import { renewOwn } from '../membership/expiry.ts';
 import { ownApplication, startHeartbeats } from '../membership/announcing.ts';
-import { because, type Reason } from '../wording/reason.ts';
+import { because, codeOf, type Reason } from '../wording/reason.ts';
 
 /** The number of unanswered ticket polls after which an applicant tries another sponsor. */
 const MAX_UNANSWERED_POLLS = 3;
@@ -215,7 +215,7 @@ export function onSponsorAnswer(step: Step, envelope: Envelope): boolean {
     return false;
   } else {
     const { code, detail } = envelope.body as Refused;
-    if (detail.code === 'sponsor-not-member' && mayResumeAlone(step, joining))
+    if (codeOf(detail) === 'sponsor-not-member' && mayResumeAlone(step, joining))
       completeJoin(step, affiliation, joining, joining.certificate!);
     else if (isRetryable(code)) tryNext(step, affiliation, joining);
     else endJoining(step, affiliation, joining, code, detail);
