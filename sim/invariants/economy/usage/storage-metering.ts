@@ -8,7 +8,7 @@ import type { Treasurer } from '../../../people/economy/treasurer.ts';
 import type { World } from '../../../world/world.ts';
 import { hadAdversary } from '../../support/exemptions.ts';
 import { healthyForUs, lastFaultUs } from '../../support/node-conditions.ts';
-import { REPAIR_US } from '../../support/disk-losses.ts';
+import { REPAIR_US } from '../../pods/support/disk-losses.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { KnownAccounts, usesOnDisk } from '../support/accounts.ts';
 import { HOUR_US } from '../../support/constants.ts';

@@ -11,7 +11,7 @@ import { podHostsOf, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 import { circleOn } from '../support/host-views.ts';
 import { hasSignedDeparture } from '../support/removed-hosts.ts';
-import { REPAIR_US } from '../../support/disk-losses.ts';
+import { REPAIR_US } from '../support/disk-losses.ts';
 
 /** The consent on which a read relies. */
 interface UsedConsent {

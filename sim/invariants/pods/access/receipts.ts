@@ -7,7 +7,7 @@ import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode, keyOf } from '../support/envelopes.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
-import { DiskLosses } from '../../support/disk-losses.ts';
+import { DiskLosses } from '../support/disk-losses.ts';
 import { losesSyncedWrites, Guarantee } from '../../support/invariant.ts';
 import { findEligibleHosts } from '../support/replica-counts.ts';
 import { copyOn, hadRecentDiskFault, isSameDot, isSeenBy } from '../support/record-order.ts';

@@ -7,7 +7,7 @@ import type { World } from '../../../world/world.ts';
 import { parameterRangesOf, SECOND_US } from '../../support/node-conditions.ts';
 import { ceilingKnownTo } from '../../trust/attested-trust.ts';
 import { COMMUNITY } from '../../support/constants.ts';
-import { DiskLosses, REPAIR_US } from '../../support/disk-losses.ts';
+import { DiskLosses, REPAIR_US } from '../support/disk-losses.ts';
 import { losesSyncedWrites, Guarantee, OK } from '../../support/invariant.ts';
 import { countCopies, isRefused, lastSafeWrite } from '../support/replica-counts.ts';
 import { copyOn, hadRecentDiskFault, podHostsOf, policiesOn } from '../support/record-order.ts';

@@ -1,8 +1,8 @@
-import type { Machine } from '../../world/machine.ts';
-import type { World } from '../../world/world.ts';
-import { isLeaving } from '../pods/support/host-views.ts';
-import { ceilingKnownTo } from '../trust/written-rulings.ts';
-import { COMMUNITY } from './constants.ts';
+import type { Machine } from '../../../world/machine.ts';
+import type { World } from '../../../world/world.ts';
+import { isLeaving } from './host-views.ts';
+import { ceilingKnownTo } from '../../trust/written-rulings.ts';
+import { COMMUNITY } from '../../support/constants.ts';
 
 /** Time after the last fault by which a lost disk's data has been repaired from other replicas. */
 export const REPAIR_US = 60_000_000;
