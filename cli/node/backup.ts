@@ -1,6 +1,6 @@
 /** `watershed node backup`, `verify-backup` and `restore`. Each returns the exit code. */
 import { createReadStream, createWriteStream, existsSync, realpathSync } from 'node:fs';
-import { renameSync, rmSync, statSync } from 'node:fs';
+import { openSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
 import { addAbortSignal } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -90,7 +90,9 @@ async function writeArchive<T>(
 ): Promise<T> {
   const partial = `${file}.${process.pid}.partial`;
   try {
-    await pipeline(chunks, createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true }), { signal });
+    // A stream that opens the file itself may create it only after a failure has removed it.
+    const fd = openSync(partial, 'wx', 0o600);
+    await pipeline(chunks, createWriteStream(partial, { fd, flush: true }), { signal });
     const result = await onComplete();
     renameSync(partial, file);
     syncFolder(dirname(file));
