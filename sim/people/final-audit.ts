@@ -117,10 +117,12 @@ export class FinalAudit implements Actor {
     else this.fetchPage(task, next);
   }
 
-  /** Returns the hashes of the last write that was acknowledged as safe, and of the writes that the owner sent after it. */
-  latestWrites({ requests }: OwnedPod): string[] {
+  /** Returns the hashes of the last write that was acknowledged as safe by `byUs`, and of the writes that the owner sent after it. */
+  latestWrites({ requests }: OwnedPod, byUs = Infinity): string[] {
     const writes = requests.filter(({ act }) => act === 'write');
-    const last = writes.findLastIndex(({ code, isFragile }) => code === OK && !isFragile);
+    const last = writes.findLastIndex(
+      ({ code, isFragile, endedUs }) => code === OK && !isFragile && endedUs <= byUs,
+    );
     return last < 0 ? [] : writes.slice(last).map(({ content }) => content!.hash);
   }
 

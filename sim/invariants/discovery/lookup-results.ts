@@ -41,7 +41,7 @@ export class LookupResultsCheck extends InternalCheck {
   readonly watches = {
     handled: [kinds.BEAT, kinds.MANIFEST, kinds.FIND],
     sent: [kinds.FOUND, kinds.OFFERED],
-    notes: [kinds.NOTE_REMOVED, kinds.NOTE_READY, kinds.NOTE_DEAD, kinds.NOTE_LEFT],
+    notes: [kinds.NOTE_REMOVED, kinds.NOTE_READY, kinds.NOTE_DEAD, kinds.NOTE_LEFT, kinds.NOTE_EXPIRED],
   } as const;
   /** Indexed by index node. The entry is reset when that node restarts or rejoins its cluster. */
   private readonly heard: (HeartbeatLog | undefined)[] = [];
@@ -79,6 +79,11 @@ export class LookupResultsCheck extends InternalCheck {
     const { note, chosen } = body as kinds.Noted;
     if (note === kinds.NOTE_READY) {
       this.readyUs[from] = world.nowUs;
+      return;
+    }
+    if (note === kinds.NOTE_EXPIRED) {
+      // The member is gone, although its renewal may arrive within the same step.
+      this.heard[from]?.of.delete(chosen);
       return;
     }
     if (note !== kinds.NOTE_REMOVED) {

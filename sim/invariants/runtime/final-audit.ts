@@ -114,7 +114,8 @@ function findPodFault(world: World, { gateway, pod, last }: PodTask): Fault {
   const through = `through ${gateway.spec.name}`;
   if (last !== null && last.askedUs > pod.certifiedUs && last.code >= OK)
     return last.found.length === 0 ? null : `pod ${pod.name} is read ${through} after its certified deletion`;
-  const writes = world.finalAudit.latestWrites(pod);
+  // A read need not return a write that was acknowledged after the read began.
+  const writes = world.finalAudit.latestWrites(pod, last?.askedUs);
   if (pod.deletedUs < Infinity || mayBeExpired(world, pod) || writes.length === 0) return undefined;
   if (writes.some((hash) => last?.found.includes(hash))) return null;
   const mayHandle = (one: Machine): boolean =>

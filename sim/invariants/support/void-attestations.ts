@@ -14,13 +14,29 @@ const dependedUs = new WeakMap<Machine, number>();
 /** When each node's attestations were last expiring during or soon after a fault. */
 const lapsedUs = new WeakMap<Machine, number>();
 
+/** The expiry dates of the attestations that each node has held, until they pass. */
+const expiries = new WeakMap<Machine, Set<number>>();
+
 /** The checker calls this on every tick. */
 export function sampleAttestations(world: World): void {
   if (world.boards === null) return;
   for (const machine of world.machines) {
     if (dependsOnRemoved(world, machine)) dependedUs.set(machine, world.nowUs);
-    if (isLapsing(world, machine)) lapsedUs.set(machine, world.nowUs);
+    const isOutdated = takeExpired(world, machine) && isSoonAfterFault(world);
+    if (isOutdated || isLapsing(world, machine)) lapsedUs.set(machine, world.nowUs);
   }
+}
+
+/** Returns true if an earlier attestation expires by the next tick. Other nodes may not have its renewal yet. */
+function takeExpired(world: World, machine: Machine): boolean {
+  const dates = expiries.get(machine) ?? new Set();
+  expiries.set(machine, dates);
+  const nextTickUs = world.stepper.clockOf(machine).wallUs + SECOND_US;
+  const expired = [...dates].filter((untilWallUs) => untilWallUs <= nextTickUs);
+  for (const untilWallUs of expired) dates.delete(untilWallUs);
+  for (const { untilWallUs } of world.boards!.replicas[machine.index].attestations)
+    if (untilWallUs > nextTickUs) dates.add(untilWallUs);
+  return expired.length > 0;
 }
 
 function isLapsing(world: World, machine: Machine): boolean {
@@ -28,6 +44,10 @@ function isLapsing(world: World, machine: Machine): boolean {
   const nextTickUs = world.stepper.clockOf(machine).wallUs + SECOND_US;
   const isUnattested = attestations.length === 0 && machine.spec.attestedTrust <= 1;
   if (isUnattested || attestations.some(({ untilWallUs }) => untilWallUs > nextTickUs)) return false;
+  return isSoonAfterFault(world);
+}
+
+function isSoonAfterFault(world: World): boolean {
   const faultUs = lastFaultUs(world);
   return faultUs > 0 && world.nowUs < faultUs + SPREAD_US;
 }
