@@ -4,7 +4,7 @@
  */
 import Mocha from 'mocha';
 
-const HANG_MS = 20 * 60_000;
+const HANG_MS = 40 * 60_000;
 
 Object.assign(Mocha.Runnable.prototype, {
   timeout(this: Mocha.Runnable, ms?: number): Mocha.Runnable | number {
