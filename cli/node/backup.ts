@@ -90,7 +90,7 @@ async function writeArchive<T>(
 ): Promise<T> {
   const partial = `${file}.${process.pid}.partial`;
   try {
-    // A stream that opens the file itself may create it only after a failure has removed it.
+    // Open the file now. The stream would open it later, possibly after the clean-up of an early failure.
     const fd = openSync(partial, 'wx', 0o600);
     await pipeline(chunks, createWriteStream(partial, { fd, flush: true }), { signal });
     const result = await onComplete();

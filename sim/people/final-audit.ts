@@ -52,12 +52,13 @@ export interface BillTask extends Task {
 }
 
 export class FinalAudit implements Actor {
-  /** Infinity unless the recovery phase heals every node, or if the scenario suspends `final-audit`. */
+  /** Infinity if the recovery phase does not heal every node, or the scenario suspends `final-audit`. */
   readonly fromUs: number;
   readonly untilUs: number;
   readonly models: ModelTask[] = [];
   readonly pods: PodTask[] = [];
   readonly bills: BillTask[] = [];
+  private tasks: readonly (ModelTask | PodTask | BillTask)[] = [];
   private readonly world: World;
   private readonly receipts = new Map<Peer, Set<string>>();
 
@@ -77,12 +78,12 @@ export class FinalAudit implements Actor {
   /** Slot 0 lists the tasks. The other slots each attempt one task, until it has succeeded. */
   act(slot: number): void {
     const { nowUs } = this.world;
-    if (slot === 0) this.listTasks();
-    const tasks = [...this.models, ...this.pods, ...this.bills];
     if (slot === 0) {
-      const apartUs = Math.min(APART_US, Math.ceil(MIN_GAP_US / tasks.length));
-      for (let i = 1; i <= tasks.length; i++) this.plan(nowUs + i * apartUs, i);
-    } else if (this.attempt(tasks[slot - 1])) {
+      this.listTasks();
+      this.tasks = [...this.models, ...this.pods, ...this.bills];
+      const apartUs = Math.min(APART_US, Math.ceil(MIN_GAP_US / this.tasks.length));
+      for (let i = 1; i <= this.tasks.length; i++) this.plan(nowUs + i * apartUs, i);
+    } else if (this.attempt(this.tasks[slot - 1])) {
       const gapUs = Math.min(Math.max(MIN_GAP_US, Math.floor((nowUs - this.fromUs) / 2)), MAX_GAP_US);
       if (nowUs + gapUs < this.untilUs) this.plan(nowUs + gapUs, slot);
     }

@@ -39,7 +39,7 @@ export class ModelIntegrityCheck extends Guarantee {
     notes: [NOTE_LIED],
   } as const;
   /** The last invalid chunk, and the event in which it arrived. */
-  private false: { readonly event: number; readonly reply: ChunkReply } | null = null;
+  private lastInvalid: { readonly event: number; readonly reply: ChunkReply } | null = null;
   /** When each request for a chunk was sent to an adversary, keyed by node, boot and number. */
   private readonly askedUs = new Map<string, number>();
   /** When a sender's first invalid chunk arrived in time. Same keys as `liars`. */
@@ -59,7 +59,7 @@ export class ModelIntegrityCheck extends Guarantee {
     }
     if (!isFalse(world, body as ChunkReply)) return;
     this.checked++;
-    this.false = { event: world.events, reply: body as ChunkReply };
+    this.lastInvalid = { event: world.events, reply: body as ChunkReply };
     const [key, askedUs] = [keyOf(machine, `${from}`), this.askedUs.get(keyOf(machine, `${n}`)) ?? -Infinity];
     if (world.nowUs - askedUs > parameterRangesOf(world)[0].chunkUs / 2) return;
     // A node that has just cancelled its download ignores the chunk, so without a report it gets a second chance.
@@ -73,7 +73,7 @@ export class ModelIntegrityCheck extends Guarantee {
 
   /** Checks a write that an invalid chunk has caused. Another holder may already have delivered the valid chunk. */
   private checkStore(world: World, machine: Machine, { writes }: Store): void {
-    const { id, page, place, chunk } = this.false!.reply;
+    const { id, page, place, chunk } = this.lastInvalid!.reply;
     const signed = world.library!.find(id)!.pages[page].hashes[place];
     const held = writes.find(({ key }) => key === `model/held/${id}/${page}`)?.record?.model?.held;
     if (
@@ -89,7 +89,7 @@ export class ModelIntegrityCheck extends Guarantee {
     if (kind === CHUNK_WANTED && world.machines[to].adversary !== null)
       this.askedUs.set(keyOf(machine, `${n}`), world.nowUs);
     if (kind === STORE) {
-      if (this.false?.event === world.events) this.checkStore(world, machine, body as Store);
+      if (this.lastInvalid?.event === world.events) this.checkStore(world, machine, body as Store);
     } else if (kind === LOAD_MODEL) this.checkLoad(world, machine, body as LoadModel);
     else if (kind === INFER) this.checkRun(world, machine, body as Infer);
     else if (machine.adversary !== null) return;
