@@ -45,6 +45,12 @@ export const MARKS = {
   'consent-waits': 'a change of consent waits for a lease',
   'write-lacks-key': "a write waits for another host's key",
   'write-in-doubt': 'a write is refused after a host may have applied it',
+  'chunk-repaired': 'a host replaces a damaged chunk',
+  'damage-stops-handover': 'a host finds damage while another waits to erase its replica',
+  'pull-timed-out': 'a chunk of a pod does not arrive in time',
+  'upload-reclaimed': 'a host erases an unfinished upload',
+  'upload-rewound': 'a host lacks the earlier chunks of an upload',
+  'read-behind': 'a host learns during a read that it lacks a version',
 } as const;
 
 export type Mark = keyof typeof MARKS;

@@ -11,6 +11,7 @@ import { JOINING_MESSAGES } from '../joining/messages.ts';
 import { MEMBERSHIP_MESSAGES } from '../membership/messages.ts';
 import { MODEL_MESSAGES } from '../models/messages.ts';
 import { PEERING_MESSAGES } from '../peering/messages.ts';
+import { POD_CHUNK_MESSAGES } from '../pods/chunk-messages.ts';
 import { POD_KEY_MESSAGES } from '../pods/key-messages.ts';
 import { POD_MESSAGES } from '../pods/messages.ts';
 import { REQUEST_MESSAGES } from '../requests/messages.ts';
@@ -23,6 +24,7 @@ const MESSAGES: readonly Message<Step>[] = [
   ...DIRECTORY_MESSAGES,
   ...MODEL_MESSAGES,
   ...POD_MESSAGES,
+  ...POD_CHUNK_MESSAGES,
   ...POD_KEY_MESSAGES,
   ...INFERENCE_MESSAGES,
   ...REQUEST_MESSAGES,

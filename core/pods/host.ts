@@ -31,13 +31,12 @@ import {
   podKey,
   type PodMetadataUpdate,
 } from '../schema/pod-records.ts';
+import { DELETING } from './base/request-state.ts';
 import {
-  contentsFingerprintOf,
   createEntry,
-  DELETING,
   CONTINUE_OPERATION,
   MAX_CORRUPT,
-  fingerprintOf,
+  noteReplicaChanged,
   ACK_REPLICA,
   ACK_METADATA,
   type PodEntry,
@@ -46,7 +45,14 @@ import {
 } from './base/state.ts';
 import { confirmationOf, finishMetadata, onCertificateSigned } from './operations/confirmations.ts';
 import { refuseOperation } from './operations/operations.ts';
-import { onOperationsAlarm, proceedOperation } from './operations/progress.ts';
+import { onOperationsAlarm } from './operations/alarms.ts';
+import { proceedOperation } from './operations/progress.ts';
+import { contentsFingerprintOf, fingerprintOf } from './base/checksums.ts';
+import { countSpace } from './base/space.ts';
+import { restoreStaged } from './base/staging.ts';
+import { proceedPulls } from './replication/pulls.ts';
+import { nextScrubUs, onScrubAlarm, startScrub } from './replication/verification.ts';
+import { stagedKey } from '../schema/pod-chunks.ts';
 import { send } from '../base/send.ts';
 
 /**
@@ -55,7 +61,7 @@ import { send } from '../base/send.ts';
  * - client/ runs on gateways: it routes requests to hosts, and encrypts and decrypts contents.
  * - operations/ runs each request on a host until it is durable.
  * - metadata/ spreads policies, consent logs and tombstones (`law` in the code) to every host, under leases.
- * - replication/ sends and repairs replicas (`copy` in the code).
+ * - replication/ transfers, verifies and repairs replicas (`copy` in the code).
  * - access/ authorises reads, writes and exports, and manages encryption keys.
  * - base/ has the host's state, and the rules that place and merge replicas and receipts.
  *
@@ -80,6 +86,7 @@ export function restorePods(node: Node, pods: PodHost, key: string, record: Disk
     entry.law = law;
     entry.storedLawSeq = entry.lawSeq;
   }
+  if (record.podStaged !== null) restoreStaged(entryOf(pods, record.podStaged.pod), record.podStaged.damaged);
   if (record.pod !== null) {
     const { pod, copy } = record.pod;
     const entry = entryOf(pods, pod);
@@ -91,6 +98,7 @@ export function restorePods(node: Node, pods: PodHost, key: string, record: Disk
     entry.revision = 1;
     entry.print = fingerprintOf(node, entry.copy);
     entry.contents = contentsFingerprintOf(node, entry.copy);
+    noteReplicaChanged(pods, entry);
   }
 }
 
@@ -111,6 +119,7 @@ export function noteCorrupt(pods: PodHost, keys: readonly string[]): void {
     pods.unconfirmedUs = 0;
   }
   for (const key of keys) {
+    if (key.startsWith(stagedKey(''))) restoreStaged(entryOf(pods, key.slice(stagedKey('').length)), []);
     const prefix = [podKey(''), savedCountersKey('')].find((start) => key.startsWith(start));
     const pod = key.slice(prefix?.length);
     if (prefix !== undefined && !pods.rotten.includes(pod) && pods.rotten.length < MAX_CORRUPT)
@@ -126,7 +135,9 @@ export function startPods(step: Step, pods: PodHost): void {
     // A restarted host does not know what data it served before, so assume that every pod is in use for one lease
     // period.
     entry.inUseUntilUs = now.monoUs + podLeaseUs;
+    countSpace(pods, entry);
   }
+  startScrub(step, pods);
   startKeys(step);
   eraseCorrupt(step, pods);
   scheduleReady(node, pods, now);
@@ -178,6 +189,7 @@ export function onPodStored(step: Step, n: number, condition: number): void {
   if (entry === undefined) return;
   for (const task of onEntryStored(step, pods, entry, isWritten)) runTask(step, pods, entry, task, condition);
   if (isWritten && entry.law.deletion !== null) finishDeletions(step, pods, entry);
+  proceedPulls(step, pods);
 }
 
 /** Continues the local and remote deletions that were waiting for this host to erase the pod. */
@@ -207,7 +219,14 @@ function runTask(step: Step, pods: PodHost, entry: PodEntry, task: Task, conditi
   if (task.what === ACK_REPLICA) {
     if (entry.copy === null || entry.law.deletion !== null) return;
     const { pod, keys } = entry;
-    const body = { pod, revision: task.revision, keeping: KEPT, keys: [...keys], law: null };
+    const body = {
+      pod,
+      revision: task.revision,
+      keeping: KEPT,
+      keys: [...keys],
+      law: null,
+      isVerified: null,
+    };
     sendTaskReply(step, task, kinds.POD_KEPT, body);
   } else if (entry.storedLawSeq < entry.lawSeq) {
     // A confirmation covers all metadata known here, so newer metadata must be on disk first.
@@ -254,9 +273,12 @@ export function onPodHostAlarm(step: Step, pods: PodHost): void {
   if (!pods.isCircleStored || isTimeOld) storeKnownHosts(step, pods);
   onOperationsAlarm(step, pods);
   onRepairAlarm(step, pods);
+  if (step.now.monoUs >= pods.nextPullUs) proceedPulls(step, pods);
+  onScrubAlarm(step, pods);
 }
 
-export function nextPodHostUs({ nextRenewUs, nextRepairUs, nextPushUs, works }: PodHost): number {
+export function nextPodHostUs(pods: PodHost): number {
+  const { nextRenewUs, nextRepairUs, nextPushUs, nextPullUs, works } = pods;
   const pushUs = works.size === 0 ? NEVER_US : nextPushUs;
-  return Math.min(nextRenewUs, nextRepairUs, pushUs, works.deadlines.nextUs);
+  return Math.min(nextRenewUs, nextRepairUs, pushUs, nextPullUs, nextScrubUs(pods), works.deadlines.nextUs);
 }

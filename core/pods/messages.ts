@@ -19,8 +19,13 @@ import type { Step } from './node.ts';
 import { onConfirmation } from './operations/confirmations.ts';
 import { onPodConsent } from './operations/consent.ts';
 import { onReplicaAck } from './operations/progress.ts';
-import { onPodDelete, onPodPolicy, onPodRead, onPodWrite } from './operations/requests.ts';
-import { onPodCopy, onPodKept, onPodOffer } from './replication/replication.ts';
+import { onPodRead } from './operations/reading.ts';
+import { onPodDelete, onPodPolicy } from './operations/requests.ts';
+import { onPodWrite } from './operations/writes.ts';
+import { askInventory } from './replication/inventory.ts';
+import { onPodCopy, onPodOffer } from './replication/receiving.ts';
+import { onPodKept } from './replication/replication.ts';
+import { onSurplusAck } from './replication/surplus.ts';
 import { because } from '../wording/reason.ts';
 
 /** The cost of checking one signed policy. */
@@ -126,7 +131,7 @@ export const POD_MESSAGES: readonly Message<Step>[] = [
   {
     ...{ kind: kinds.LEASED, operation: 'lease', direction: 'pod host → caller', section: 'R6.1-3' },
     ...{ body: bodies.leasedBody, class: CONTROL, costUs: CHECK_US + 4 * POLICY_US, saidBy: 'members' },
-    on: atClientOrHost(onClientLeased, fromPeerHost(onLeased)),
+    on: atClientOrHost(onClientLeased, fromPeerHost(onHostLeased)),
   },
   {
     ...{ kind: kinds.POD_COPY, operation: 'pod', direction: 'pod host → pod host', section: 'R6.1-6' },
@@ -185,9 +190,17 @@ function onClientLeased({ node, now }: Step, envelope: Envelope): boolean {
   return node.podClient !== null && onPodClientLeased(node, node.podClient, now, envelope);
 }
 
+function onHostLeased(step: Step, pods: PodHost, envelope: Envelope): void {
+  onLeased(step, pods, envelope);
+  const { isComplete, laws } = envelope.body as bodies.Leased;
+  if (isComplete || laws.length === 0) askInventory(step, pods, envelope.from);
+}
+
 function onReplicaStored(step: Step, pods: PodHost, envelope: Envelope): void {
   const entry = onPodKept(step, pods, envelope);
-  if (entry !== null) onReplicaAck(step, pods, entry);
+  if (entry === null) return;
+  onSurplusAck(step, pods, entry, (envelope.body as bodies.PodKept).isVerified === true);
+  onReplicaAck(step, pods, entry);
 }
 
 function onMetadataStored(step: Step, pods: PodHost, envelope: Envelope): void {

@@ -9,6 +9,7 @@ import {
   podMetadataShape,
   podRecordShape,
 } from './pod-records.ts';
+import { stagedRecordShape } from './pod-chunks.ts';
 
 /** A node's disk is a key-value store. Keys are strings such as `node` or `agent/…`, ordered by code unit. */
 const MAX_DISK_KEY_BYTES = 160;
@@ -49,12 +50,13 @@ export const diskRecordShape = record({
   conduct: optional(conductRecordShape),
   feature: addedField(featureRecordShape),
   podAbsence: addedField(absenceRecordShape),
+  podStaged: addedField(stagedRecordShape),
 });
 export type DiskRecord = Readonly<Of<typeof diskRecordShape>>;
 
-/** Returns false for records that a backup must not restore: version counters (risk of reuse) and agents (may have ended). */
-export function outlivesBackup({ node, agent }: DiskRecord): boolean {
-  return node === null && agent === null;
+/** Returns false for records that a backup must not restore: counters (risk of reuse), agents and transfers (may have ended). */
+export function outlivesBackup({ node, agent, podStaged }: DiskRecord): boolean {
+  return node === null && agent === null && podStaged === null;
 }
 
 export function recordOf(sort: Partial<DiskRecord>): DiskRecord {
@@ -72,6 +74,7 @@ export function recordOf(sort: Partial<DiskRecord>): DiskRecord {
     conduct: sort.conduct ?? null,
     feature: sort.feature ?? null,
     podAbsence: sort.podAbsence ?? null,
+    podStaged: sort.podStaged ?? null,
   };
 }
 

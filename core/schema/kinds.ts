@@ -35,6 +35,8 @@ export const CLAIMS = kindOf('DISCOVER', 20);
 export const MODEL_ROUND = kindOf('DISCOVER', 24);
 export const FIND_HOLDERS = kindOf('DISCOVER', 25);
 export const FIND_CANARY = kindOf('DISCOVER', 26);
+export const POD_INVENTORY_WANTED = kindOf('DISCOVER', 32);
+export const POD_VERSIONS_WANTED = kindOf('DISCOVER', 33);
 
 export const MANIFEST = kindOf('ANNOUNCE', 0);
 export const MANIFEST_WANTED = kindOf('ANNOUNCE', 1);
@@ -51,6 +53,8 @@ export const CLAIMS_HELD = kindOf('ANNOUNCE', 20);
 export const MODEL_NEWS = kindOf('ANNOUNCE', 24);
 export const CANARY = kindOf('ANNOUNCE', 25);
 export const CANARY_WAITING = kindOf('ANNOUNCE', 32);
+export const POD_INVENTORY = kindOf('ANNOUNCE', 33);
+export const POD_VERSIONS = kindOf('ANNOUNCE', 34);
 
 export const ASK = kindOf('REQUEST', 0);
 export const RUN = kindOf('REQUEST', 1);
@@ -100,6 +104,7 @@ export const POD_CONSENTED = kindOf('RESPONSE', 22);
 export const POD_KEY_GIVEN = kindOf('RESPONSE', 23);
 export const HOLDER = kindOf('RESPONSE', 24);
 export const MODEL_STATE = kindOf('RESPONSE', 25);
+export const POD_UPLOADED = kindOf('RESPONSE', 32);
 
 export const MEMBERS = kindOf('REPLICATE', 0);
 export const ROWS = kindOf('REPLICATE', 1);
@@ -112,6 +117,8 @@ export const POD_KEY_COPY = kindOf('REPLICATE', 23);
 export const MODEL_PAGE = kindOf('REPLICATE', 24);
 export const CHUNK = kindOf('REPLICATE', 25);
 export const MODEL_STOCK = kindOf('REPLICATE', 26);
+export const POD_CHUNK_WANTED = kindOf('REPLICATE', 32);
+export const POD_CHUNK = kindOf('REPLICATE', 33);
 
 export const BEAT = kindOf('HEARTBEAT', 0);
 export const SESSION = kindOf('HEARTBEAT', 1);
@@ -153,6 +160,10 @@ export const SEALED = kindOf('DEVICE', 28);
 export const OPEN = kindOf('DEVICE', 29);
 export const OPENED = kindOf('DEVICE', 30);
 export const CONTENT_FALSE = kindOf('DEVICE', 31);
+export const VERIFY = kindOf('DEVICE', 32);
+export const VERIFIED = kindOf('DEVICE', 33);
+export const VERIFY_KEYS = kindOf('DEVICE', 34);
+export const KEYS_VERIFIED = kindOf('DEVICE', 35);
 
 /** The pod requests that users send through a gateway. */
 export const POD_REQUESTS: readonly number[] = [POD_WRITE, POD_READ, POD_DELETE, POD_RULE, POD_CONSENT];

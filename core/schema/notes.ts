@@ -48,6 +48,8 @@ export const NOTES = [
   'paid',
   'pod-absence',
   'pod-override',
+  'pod-damaged',
+  'pod-repaired',
 ] as const;
 export const NOTE_OPENED = 0;
 export const NOTE_ASKED = 1;
@@ -138,6 +140,9 @@ export const NOTE_PAID = 42;
 export const NOTE_POD_ABSENCE = 43;
 /** The operator `chosen` released a pod host's quarantine or confirmed its clock. `why` says which. */
 export const NOTE_POD_OVERRIDE = 44;
+/** The node found a damaged chunk or key of a pod on its disk, or its replica is intact again (R6.1-9). */
+export const NOTE_POD_DAMAGED = 45;
+export const NOTE_POD_REPAIRED = 46;
 
 /** The reasons why a pod host does or does not hold a replica of a pod. */
 const PLACEMENT_CODES = [

@@ -71,14 +71,17 @@ export function gatewayKeyConsentHash(pure: Pure, pod: string, gateway: Peer): s
 
 const boundShape = record({ what: text(32), pod: podId, writer: peer, writerBoot: integer, n: integer });
 
-/** Returns the hash that binds a ciphertext to its write, so that it cannot be decrypted as another version. */
+/** Returns the hash that binds a ciphertext to its write and its place, so that a host cannot swap, reorder or omit chunks. */
 export function ciphertextBindingHash(
   pure: Pure,
   pod: string,
   writer: Peer,
   writerBoot: number,
   n: number,
+  { index, isLast } = { index: 0, isLast: true },
 ): string {
-  const document = { what: 'sealing of pod', pod, writer, writerBoot, n };
+  const what =
+    index === 0 && isLast ? 'sealing of pod' : `${isLast ? 'last chunk' : 'chunk'} ${index} of pod`;
+  const document = { what, pod, writer, writerBoot, n };
   return hashDocument(pure, boundShape, document);
 }

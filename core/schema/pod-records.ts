@@ -21,7 +21,15 @@ import { consentLogShape, permissionShape, USES } from './consent-documents.ts';
 import { AUTHORISATIONS, consentShape } from './authorisations.ts';
 import { podDeletionShape, podId, podPolicyShape } from './pod-terms.ts';
 import { MAX_DEADLINE_US } from './request-spec.ts';
-import { dotShape, MAX_SIBLINGS, MAX_VERSIONS, vectorShape, versionShape } from './pod-version.ts';
+import {
+  dotShape,
+  listedVersionShape,
+  MAX_SIBLINGS,
+  MAX_VERSIONS,
+  vectorShape,
+  versionShape,
+} from './pod-version.ts';
+import { listingShape, readOptionsShape, uploadedChunkShape, writtenFileShape } from './pod-chunks.ts';
 import { reasonShape } from '../wording/reason-shape.ts';
 
 /** The maximum number of receipts that a pod holds until its owner collects them. One reader may use half. */
@@ -126,7 +134,9 @@ export type ClockReading = Readonly<Of<typeof clockReadingShape>>;
 /** An operator's command to a pod host. The reply has the same fields, and says which parts had an effect. */
 export const podOverrideBody = record({ release: flag, confirmClock: flag });
 export type PodOverride = Readonly<Of<typeof podOverrideBody>>;
-export const MAX_METADATA_PER_REPLY = 8;
+/** A reply has at most `FEW_METADATA` entries with a consent log, and that many in all for a host of an earlier release. */
+export const MAX_METADATA_PER_REPLY = 64;
+export const FEW_METADATA = 8;
 export const leasedBody = record({
   boot: integer,
   seen: integer,
@@ -148,8 +158,10 @@ export const leasedBody = record({
   removed: trailingField(list(peer, MAX_KNOWN_HOSTS)),
   /** For a readmitted host, the time of the latest removal after which it has quarantined its replicas. */
   removedWallUs: trailingField(integer),
+  /** The latest position in the host's inventory of replicas. Releases up to 0.3.0 neither send nor receive it. */
+  inventorySeq: trailingField(integer),
 });
-export const podWriteBody = record({
+const podWriteFields = record({
   policy: podPolicyShape,
   content: ref,
   /** The versions that the writer has seen, which this write supersedes. */
@@ -157,7 +169,12 @@ export const podWriteBody = record({
   /** For an encrypted pod, the owner's consent that the gateway encrypts the content. It is not forwarded to hosts. */
   opening: optional(consentShape),
   ...time,
+  /** Set if `content` is a chunk of an unfinished upload, which creates no version yet. */
+  chunk: trailingField(uploadedChunkShape),
+  /** Set if the version has details, or chunks that were uploaded before. */
+  file: trailingField(writtenFileShape),
 });
+export const podWriteBody: Shape<PodWrite> = podWriteFields;
 /** The `plan` value with which an owner also reads the overwritten versions that a legal hold keeps. */
 export const ALL_VERSIONS = 'all versions';
 const podReadFields = record({
@@ -175,6 +192,8 @@ const podReadFields = record({
   ...time,
   /** True if an agent's step reads the pod, and its result will be encrypted for the agent's owner (R6.1-4). */
   isResultEncrypted: trailingField(flag),
+  /** Set by a reader that understands `listed` and `mayBeStale` in the reply. */
+  options: trailingField(readOptionsShape),
 });
 export const podReadBody: Shape<PodRead> = podReadFields;
 /** The use of a pod by a running job, with the same fields as the read that began it. */
@@ -217,23 +236,31 @@ export const podDeleteBody = record({
   ...time,
 });
 export const podPolicyBody = record({ policy: podPolicyShape, ...time });
-export const podWrittenBody = record({
+const podWrittenFields = record({
   /** The context for the writer's next write. */
   vector: vectorShape,
   /** True if only one host stores the write, because no second host is allowed or available. */
   isFragile: flag,
   primary: peer,
+  /** True if the file's details were stored. Hosts of an earlier release cannot store them. */
+  hasDetails: trailingField(flag),
 });
+export const podWrittenBody: Shape<PodWritten> = podWrittenFields;
 /** A pod key, wrapped for one KEYS device. */
 export const wrappedKeyShape = record({ keyId: integer, wrapped: ref });
-export const podFoundBody = record({
+const podFoundFields = record({
   policy: podPolicyShape,
   copy: podCopyShape,
   /** The wrapped keys that the reader needs to decrypt the contents. */
   keys: list(wrappedKeyShape, MAX_POD_KEYS),
   /** The use must start within this time of the request, or the pod must be read again. 0 for the owner, who has no limit. */
   leftUs: integer,
+  /** Further versions, which are too large to send. The reader requests their chunks one by one. */
+  listed: trailingField(list(listedVersionShape, MAX_VERSIONS)),
+  /** True if the host could not establish that the reply has every acknowledged write (R6.1-8). */
+  mayBeStale: trailingField(flag),
 });
+export const podFoundBody: Shape<PodFound> = podFoundFields;
 /** A gateway's request for a pod key to encrypt a write. It is checked like a write, and needs the owner's consent. */
 export const podKeyBody = record({
   policy: podPolicyShape,
@@ -263,15 +290,20 @@ export const podRuledBody = record({
   /** The hosts that have not confirmed the policy, or null. They cannot act on an older policy, but may still hold a replica. */
   missing: trailingField(list(peer, MAX_KNOWN_HOSTS)),
 });
-export const podCopyBody = record({
+const podCopyFields = record({
   policy: podPolicyShape,
   copy: podCopyShape,
   /** The sender's revision of its replica, which the reply echoes. */
   revision: integer,
   /** The deadline of a write that the owner is waiting for, which needs no lease; 0 if there is none. */
   byWallUs: integer,
+  /** The replica's versions, if `copy` does not carry them. The receiver pulls the chunks that it lacks. */
+  listing: trailingField(listingShape),
+  /** True if the sender wants to erase its replica, so the receiver must verify its own first (R6.1-9). */
+  wantsVerified: trailingField(flag),
 });
-export const podOfferBody = record({
+export const podCopyBody: Shape<PodCopied> = podCopyFields;
+const podOfferFields = record({
   pod: podId,
   revision: integer,
   print: text(128),
@@ -279,15 +311,27 @@ export const podOfferBody = record({
   contents: text(128),
   /** The writes whose data cannot be sent in its current form. A host that has them, or later versions, is up to date. */
   writes: trailingField(list(dotShape, MAX_VERSIONS)),
+  wantsVerified: trailingField(flag),
 });
+export const podOfferBody: Shape<PodOffer> = podOfferFields;
 /** The possible replies to a replica or an offer. The numbers appear on the wire, so they must never be reused. */
-export const REPLICA_REPLIES = ['kept', 'refused', 'wanted', 'records-wanted'] as const;
+export const REPLICA_REPLIES = [
+  'kept',
+  'refused',
+  'wanted',
+  'records-wanted',
+  'pulling',
+  'verifying',
+] as const;
 export const KEPT = 0;
 export const NOT_KEPT = 1;
 export const WANTED = 2;
 /** The receiver has the same versions, and needs only the receipts and use counters. */
 export const RECORDS_WANTED = 3;
-export const podKeptBody = record({
+/** The receiver is making progress with its pulls, or with its verifications, and will reply again. */
+export const PULLING = 4;
+export const VERIFYING = 5;
+const podKeptFields = record({
   pod: podId,
   revision: integer,
   keeping: upTo(REPLICA_REPLIES.length - 1),
@@ -295,7 +339,10 @@ export const podKeptBody = record({
   keys: list(integer, MAX_POD_KEYS),
   /** Metadata that the replica's sender lacks. */
   law: optional(podMetadataShape),
+  /** True if the host has just read its replica and keys from its disk, and found them intact. */
+  isVerified: trailingField(flag),
 });
+export const podKeptBody: Shape<PodKept> = podKeptFields;
 export const podMetadataBody = record({
   law: podMetadataShape,
   /** The sender's sequence number for metadata, which the reply echoes. */
@@ -314,19 +361,19 @@ export const podMetadataAckBody = record({
 });
 export type Lease = Readonly<Of<typeof leaseBody>>;
 export type Leased = Readonly<Of<typeof leasedBody>>;
-export type PodWrite = Readonly<Of<typeof podWriteBody>>;
+export type PodWrite = WithOptional<Of<typeof podWriteFields>, 'chunk' | 'file'>;
 export type PodConsent = Readonly<Of<typeof podConsentBody>>;
 export type PodConsented = Readonly<Of<typeof podConsentedBody>>;
-export type PodRead = WithOptional<Of<typeof podReadFields>, 'isResultEncrypted'>;
+export type PodRead = WithOptional<Of<typeof podReadFields>, 'isResultEncrypted' | 'options'>;
 export type PodDelete = Readonly<Of<typeof podDeleteBody>>;
 export type PodRule = Readonly<Of<typeof podPolicyBody>>;
-export type PodWritten = Readonly<Of<typeof podWrittenBody>>;
-export type PodFound = Readonly<Of<typeof podFoundBody>>;
+export type PodWritten = WithOptional<Of<typeof podWrittenFields>, 'hasDetails'>;
+export type PodFound = WithOptional<Of<typeof podFoundFields>, 'listed' | 'mayBeStale'>;
 export type PodDeleted = Readonly<Of<typeof podDeletedBody>>;
 export type PodRuled = Readonly<Of<typeof podRuledBody>>;
-export type PodCopied = Readonly<Of<typeof podCopyBody>>;
-export type PodOffer = Readonly<Of<typeof podOfferBody>>;
-export type PodKept = Readonly<Of<typeof podKeptBody>>;
+export type PodCopied = WithOptional<Of<typeof podCopyFields>, 'listing' | 'wantsVerified'>;
+export type PodOffer = WithOptional<Of<typeof podOfferFields>, 'wantsVerified'>;
+export type PodKept = WithOptional<Of<typeof podKeptFields>, 'isVerified'>;
 export type PodMetadataUpdate = Readonly<Of<typeof podMetadataBody>>;
 export type PodKeyWanted = Readonly<Of<typeof podKeyBody>>;
 export type PodKeyGiven = Readonly<Of<typeof podKeyGivenBody>>;

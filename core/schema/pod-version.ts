@@ -1,6 +1,18 @@
 /** Dotted version vectors, which order the writes to a pod and keep concurrent ones as siblings. */
 import type { Peer, Pure } from '../kernel/peers.ts';
-import { integer, list, peer, record, ref, type Of } from '../kernel/shape.ts';
+import {
+  addedField,
+  integer,
+  list,
+  peer,
+  record,
+  ref,
+  text,
+  type Of,
+  type Ref,
+  type Shape,
+  type WithOptional,
+} from '../kernel/shape.ts';
 
 /** The maximum number of (host, epoch) entries in a version vector. A pod with more accepts no writes. */
 export const MAX_VECTOR = 64;
@@ -17,19 +29,67 @@ export type Dot = Readonly<Of<typeof dotShape>>;
 export const vectorShape = list(dotShape, MAX_VECTOR);
 export type Vector = readonly Dot[];
 
-/** A version of a pod: its complete content, the write that created it, and that write's causal context. */
-export const versionShape = record({
-  content: ref,
-  dot: dotShape,
-  /** The writes that the writer had seen. This version supersedes exactly those. */
-  context: vectorShape,
-  /** The id of the write request, for deduplication (R5.3-2). */
-  writer: peer,
-  writerBoot: integer,
-  n: integer,
-  wallUs: integer,
-});
-export type Version = Readonly<Of<typeof versionShape>>;
+/** Content up to this size is one chunk, which every release can read. Live nodes accept no larger chunk. */
+export const CHUNK_BYTES = 4 * 1024 * 1024;
+/** The maximum number of chunks before a version's last one. */
+export const MAX_CHUNKS = 256;
+/** The maximum number of chunks in all of a pod's versions, so that their names fit in one message. */
+export const MAX_POD_CHUNKS = 4_096;
+export const MAX_DETAILS_BYTES = 2_048;
+
+/** Names a chunk. Unlike a `ref`, it does not make a driver send or store the bytes. */
+export const chunkNameShape: Shape<Ref> = record({ hash: text(128), sizeBytes: integer, keyId: integer });
+
+function versionShapeOf(chunk: Shape<Ref>) {
+  return record({
+    /** The whole content, or its last chunk if `chunks` is set. */
+    content: chunk,
+    dot: dotShape,
+    /** The writes that the writer had seen. This version supersedes exactly those. */
+    context: vectorShape,
+    /** The id of the write request, for deduplication (R5.3-2). */
+    writer: peer,
+    writerBoot: integer,
+    n: integer,
+    wallUs: integer,
+    /** The chunks before `content`, in order. */
+    chunks: addedField(list(chunk, MAX_CHUNKS)),
+    /** The file's name, type and date, which the owner has encrypted. Nodes cannot read them. */
+    details: addedField(text(MAX_DETAILS_BYTES)),
+  });
+}
+
+/** A version of a pod: its content, the write that created it, and that write's causal context. */
+export type Version = WithOptional<Of<ReturnType<typeof versionShapeOf>>, 'chunks' | 'details'>;
+export const versionShape: Shape<Version> = versionShapeOf(ref);
+/** A version without its bytes. The receiver requests the chunks that it needs. */
+export const listedVersionShape: Shape<Version> = versionShapeOf(chunkNameShape);
+
+export function chunksOf({ chunks, content }: Pick<Version, 'chunks' | 'content'>): Ref[] {
+  return [...(chunks ?? []), content];
+}
+
+export function isChunked({ chunks }: Version): boolean {
+  return (chunks ?? null) !== null;
+}
+
+export function sizeOf(version: Pick<Version, 'chunks' | 'content'>): number {
+  return totalBytesOf(version.chunks ?? []) + version.content.sizeBytes;
+}
+
+export function totalBytesOf(chunks: readonly Pick<Ref, 'sizeBytes'>[]): number {
+  let bytes = 0;
+  for (const { sizeBytes } of chunks) bytes += sizeBytes;
+  return bytes;
+}
+
+/** Returns a text that is equal for versions with the same stored bytes. */
+function contentIdOf(version: Version): string {
+  if (!isChunked(version)) return version.content.hash;
+  return chunksOf(version)
+    .map(({ hash }) => hash)
+    .join(' ');
+}
 
 type Order = Pick<Pure, 'rank'>;
 
@@ -98,14 +158,20 @@ export function mergeVersions(
   const ordered = (isHeld ? all : currentVersionsOf(all)).sort((one, other) => {
     const difference = compareDots(pure, one.dot, other.dot);
     if (difference !== 0) return difference;
-    // A host that lost a write may accept the same write again under the same dot. The earlier one wins.
-    if (one.content.hash === other.content.hash) return one.wallUs - other.wallUs;
-    return one.content.hash < other.content.hash ? -1 : 1;
+    const [oneId, otherId] = [contentIdOf(one), contentIdOf(other)];
+    if (oneId !== otherId) return oneId < otherId ? -1 : 1;
+    // A host that lost a write may accept the same write again under the same dot. The earlier one wins. A version
+    // that passed through a host of an earlier release has lost its details.
+    return one.wallUs - other.wallUs || Number(!one.details) - Number(!other.details);
   });
   return ordered
-    .filter(({ dot, content }, i) => {
+    .filter((version, i) => {
       const before = ordered[i - 1];
-      return i === 0 || compareDots(pure, dot, before.dot) !== 0 || content.hash !== before.content.hash;
+      return (
+        i === 0 ||
+        compareDots(pure, version.dot, before.dot) !== 0 ||
+        contentIdOf(version) !== contentIdOf(before)
+      );
     })
     .slice(0, isHeld ? MAX_VERSIONS : MAX_SIBLINGS);
 }
@@ -127,8 +193,10 @@ export function onePerWrite<V extends Version>(versions: readonly V[]): V[] {
   return versions.filter((version) => preferred.find((one) => isSameWrite(one, version)) === version);
 }
 
-function isSameWrite(one: Version, { writer, writerBoot, n, content }: Version): boolean {
-  return (
-    one.writer === writer && one.writerBoot === writerBoot && one.n === n && one.content.hash === content.hash
-  );
+function isSameWrite(one: Version, other: Version): boolean {
+  if (one.writer !== other.writer || one.writerBoot !== other.writerBoot || one.n !== other.n) return false;
+  // Each attempt encrypts its chunks anew, and a listed version still has the hashes of the ciphertext.
+  return one.content.keyId !== 0 && isChunked(one)
+    ? sizeOf(one) === sizeOf(other)
+    : contentIdOf(one) === contentIdOf(other);
 }

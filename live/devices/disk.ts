@@ -18,7 +18,18 @@ import {
   type DiskWrite,
 } from '../../core/schema/disk-records.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { LOAD, LOADED, STORE, STORED, type Load, type Loaded, type Store } from '../../core/schema/kinds.ts';
+import {
+  LOAD,
+  LOADED,
+  STORE,
+  STORED,
+  VERIFIED,
+  VERIFY,
+  type Load,
+  type Loaded,
+  type Store,
+} from '../../core/schema/kinds.ts';
+import type { Verify } from '../../core/schema/pod-chunks.ts';
 import { KNOWN_HOSTS_KEY } from '../../core/schema/pod-records.ts';
 import { ContentFiles, refsOf } from './content-files.ts';
 import type { Contents } from './contents.ts';
@@ -84,6 +95,10 @@ export class Disk implements Device {
       this.log ??= this.open();
       if (asked.kind === LOAD) respond(LOADED, this.pageOf(this.log, (asked.body as Load).after));
       else if (asked.kind === STORE) this.store(this.log, asked.body as Store, respond);
+      else if (asked.kind === VERIFY) {
+        const { pod, chunk } = asked.body as Verify;
+        respond(VERIFIED, { pod, hash: chunk.hash, isIntact: this.files.read(chunk) !== undefined });
+      }
     } catch (error) {
       this.fail(error as Error);
     }

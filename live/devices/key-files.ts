@@ -57,6 +57,20 @@ export class KeyFiles {
     return keyId;
   }
 
+  /** Reads a key's file, and rewrites it from memory if it is damaged. Returns false if the key is not held. */
+  verify(keyId: number): boolean {
+    const held = this.held.get(keyId);
+    if (held === undefined) return false;
+    const file = keyFileName(held.pod, keyId);
+    if (readKey(this.folder, file) !== null) return true;
+    // If the write throws, the key counts as lost, so that a key from another host is written again.
+    this.held.delete(keyId);
+    if (existsSync(join(this.folder, file))) this.erase(file);
+    makeFolderDurably(this.folder, 0o700);
+    this.add(held.pod, held.key);
+    return true;
+  }
+
   /** Erases all keys of a pod from disk and memory. */
   destroy(pod: string): void {
     for (const file of readdirSync(this.folder)) if (file.startsWith(`${pod}-`)) this.erase(file);

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import * as kinds from '../../core/schema/kinds.ts';
+import type { VerifyKeys } from '../../core/schema/pod-chunks.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';
@@ -71,6 +72,10 @@ export class Keys implements Device {
         this.files.destroy(pod);
         return respond(kinds.KEYS_DESTROYED, { pod, isDone: true });
       }
+      case kinds.VERIFY_KEYS: {
+        const { pod, keys } = body as VerifyKeys;
+        return respond(kinds.KEYS_VERIFIED, { pod, keys: keys.filter((keyId) => !this.verify(keyId)) });
+      }
       case kinds.WRAP:
         return respond(kinds.WRAPPED, { wrapped: this.wrap(body as kinds.Wrap) });
       case kinds.SEAL:
@@ -93,6 +98,15 @@ export class Keys implements Device {
       throw error;
     } finally {
       key.fill(0);
+    }
+  }
+
+  private verify(keyId: number): boolean {
+    try {
+      return this.files.verify(keyId);
+    } catch (error) {
+      if (isFull(error)) return false;
+      throw error;
     }
   }
 

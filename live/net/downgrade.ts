@@ -4,7 +4,7 @@ import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { Encoder } from '../../core/node/codec.ts';
 import { RULINGS_GOSSIP, type Gossip } from '../../core/rulings/replication.ts';
-import { CROSS, RUN, type Cross } from '../../core/schema/kinds.ts';
+import { CROSS, LEASED, POD_CHUNK, RUN, type Cross } from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
 import type { Greeting } from './greeting.ts';
 import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
@@ -24,7 +24,10 @@ export function emitParcel(
   parcel: Parcel,
 ): string | null {
   if (isExtendedKind(parcel.kind) && !greeting.kinds.includes(parcel.kind)) return 'unsupported by peer';
-  socket.emit('bare', ...bareFrame(parcel, isLegacy(greeting)));
+  socket.emit(
+    'bare',
+    ...bareFrame(parcel, parcel.kind === LEASED ? !greeting.kinds.includes(POD_CHUNK) : isLegacy(greeting)),
+  );
   return null;
 }
 
@@ -40,6 +43,8 @@ export function downgrade(envelope: Envelope, ids: Ids): Uint8Array | null {
 }
 
 function downgradeBody({ kind, body }: Envelope): object | null {
+  // Release 0.3.0 needs this form too. A host that gets no inventory position sends the other no chunks.
+  if (kind === LEASED) return { ...(body as object), inventorySeq: null };
   if (kind === RUN) return shortenDeadline(body as RequestSpec);
   if (kind === LEDGER_GOSSIP) return omitRedemptions(body as LedgerGossip);
   if (kind === RULINGS_GOSSIP) return omitAudits(body as Gossip);

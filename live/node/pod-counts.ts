@@ -1,7 +1,8 @@
 import type { Node } from '../../core/node/node-state.ts';
 import { awaitedHosts } from '../../core/pods/metadata/absence.ts';
 import { eligibleHosts } from '../../core/pods/base/placement.ts';
-import { DELETING, placementRuleOf, type PodEntry, type PodHost } from '../../core/pods/base/state.ts';
+import { DELETING } from '../../core/pods/base/request-state.ts';
+import { placementRuleOf, type PodEntry, type PodHost } from '../../core/pods/base/state.ts';
 import { missingOf } from '../../core/pods/operations/confirmations.ts';
 
 export interface PodCounts {

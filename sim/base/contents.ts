@@ -14,7 +14,7 @@ export function refReaderOf(shape: Shape): RefReader | null {
       const read = refReaderOf(shape.item);
       if (read === null) return null;
       return (value, found) => {
-        if (value !== null) read(value, found);
+        if (value !== null && value !== undefined) read(value, found);
       };
     }
     case 'shared':

@@ -5,7 +5,8 @@ import * as kinds from '../../core/schema/kinds.ts';
 import type { LoadModel } from '../../core/schema/model-bodies.ts';
 import { infer, loadModel, unloadModel } from './accelerator.ts';
 import type { DeviceAnswer } from './device-answer.ts';
-import { load, store } from './disk.ts';
+import type { Verify, VerifyKeys } from '../../core/schema/pod-chunks.ts';
+import { load, store, verify } from './disk.ts';
 import * as keys from './keys.ts';
 import { dial } from './network-device.ts';
 import type { Machine } from '../world/machine.ts';
@@ -20,6 +21,9 @@ export function answerOf(world: World, machine: Machine, envelope: Envelope): De
     case kinds.STORE:
       assert(envelope.to === DISK, 'STORE is asked of the disk');
       return store(machine, envelope);
+    case kinds.VERIFY:
+      assert(envelope.to === DISK, 'VERIFY is asked of the disk');
+      return verify(machine, envelope.body as Verify);
     case kinds.SIGN:
       assert(envelope.to === KEYS, 'SIGN is asked of KEYS');
       return keys.sign(world, machine, envelope.body as kinds.Sign);
@@ -40,6 +44,7 @@ export function answerOf(world: World, machine: Machine, envelope: Envelope): De
     case kinds.TAKE_KEY:
     case kinds.LIST_KEYS:
     case kinds.DESTROY_KEYS:
+    case kinds.VERIFY_KEYS:
     case kinds.WRAP:
     case kinds.SEAL:
     case kinds.OPEN:
@@ -66,6 +71,8 @@ function answerOfKeys(world: World, machine: Machine, { kind, n, body }: Envelop
       return keys.listKeys(machine, body as kinds.ListKeys);
     case kinds.DESTROY_KEYS:
       return keys.destroyKeys(machine, body as kinds.DestroyKeys);
+    case kinds.VERIFY_KEYS:
+      return keys.verifyKeys(machine, body as VerifyKeys);
     case kinds.WRAP:
       return keys.wrap(world, machine, n, body as kinds.Wrap);
     case kinds.SEAL:

@@ -10,7 +10,16 @@ import {
   type DiskWrite,
 } from '../../core/schema/disk-records.ts';
 import type { Envelope } from '../../core/kernel/envelope.ts';
-import { LOADED, STORED, type Load, type Loaded, type Store, type Stored } from '../../core/schema/kinds.ts';
+import {
+  LOADED,
+  STORED,
+  VERIFIED,
+  type Load,
+  type Loaded,
+  type Store,
+  type Stored,
+} from '../../core/schema/kinds.ts';
+import type { Verified, Verify } from '../../core/schema/pod-chunks.ts';
 import type { Ref, Shape } from '../../core/kernel/shape.ts';
 import { refReaderOf } from '../base/contents.ts';
 import { activeFaults } from '../base/active-faults.ts';
@@ -138,9 +147,18 @@ export function load(machine: Machine, { after }: Load): DeviceAnswer {
     next: keys.length > page.length ? page[page.length - 1] : '',
     condition: DISK_FINE,
   };
-  // Model blobs are not read until the model is loaded.
-  const small = body.entries.filter(({ record }) => record.model === null);
+  // The blobs of models and pods are not read until they are used.
+  const small = body.entries.filter(({ record }) => record.agent !== null);
   return { kind: LOADED, body, delayUs: delayOf(machine, READ_US + contentUs(small)) };
+}
+
+export function verify(machine: Machine, { pod, chunk }: Verify): DeviceAnswer {
+  const body: Verified = { pod, hash: chunk.hash, isIntact: machine.platter.holds(chunk.hash) };
+  return {
+    kind: VERIFIED,
+    body,
+    delayUs: delayOf(machine, READ_US + Math.ceil(chunk.sizeBytes / CONTENT_BYTES_PER_US)),
+  };
 }
 
 /** Starts a write, which takes effect in `completeWrite`. */

@@ -5,6 +5,7 @@ import {
   KEYED,
   KEYS_DESTROYED,
   KEYS_LISTED,
+  KEYS_VERIFIED,
   MAX_KEYS_PAGE,
   OPENED,
   SEALED,
@@ -20,6 +21,7 @@ import {
   type Wrap,
 } from '../../core/schema/kinds.ts';
 import { SIGNED, type Sign } from '../../core/schema/kinds.ts';
+import type { VerifyKeys } from '../../core/schema/pod-chunks.ts';
 import { activeFaults } from '../base/active-faults.ts';
 import type { Machine } from '../world/machine.ts';
 import { drawKeyed } from '../engine/seeds.ts';
@@ -84,6 +86,11 @@ export function listKeys({ platter }: Machine, { after }: ListKeys): DeviceAnswe
 
 export function destroyKeys(machine: Machine, { pod }: DestroyKeys): DeviceAnswer {
   return { kind: KEYS_DESTROYED, body: { pod, isDone: true }, delayUs: delayOf(machine, SYNC_US) };
+}
+
+export function verifyKeys(machine: Machine, { pod, keys }: VerifyKeys): DeviceAnswer {
+  const lost = keys.filter((keyId) => machine.platter.keys.get(keyId) !== pod);
+  return { kind: KEYS_VERIFIED, body: { pod, keys: lost }, delayUs: delayOf(machine, AGREE_US) };
 }
 
 export function wrap(world: World, machine: Machine, n: number, asked: Wrap): DeviceAnswer {

@@ -39,6 +39,10 @@ export class Keyring {
         for (const [keyId, of] of this.keys) if (of === pod) this.keys.delete(keyId);
         return [kinds.KEYS_DESTROYED, { pod, isDone: true }];
       }
+      case kinds.VERIFY_KEYS: {
+        const { pod, keys } = body as { pod: string; keys: number[] };
+        return [kinds.KEYS_VERIFIED, { pod, keys: keys.filter((keyId) => this.keys.get(keyId) !== pod) }];
+      }
       case kinds.WRAP: {
         const asked = body as kinds.Wrap;
         const isHeld = this.keys.get(asked.keyId) === asked.pod;

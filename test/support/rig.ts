@@ -18,6 +18,7 @@ import { SimulatedEncryption } from '../../sim/base/sealed-contents.ts';
 import { archiveWrites, reopenArchive } from '../../sim/devices/archive.ts';
 import { TestPeers } from './test-peers.ts';
 import { loadPageOf, applyStore } from './healthy-disk.ts';
+import { DiskDamage } from './disk-damage.ts';
 import { Keyring } from './keyring.ts';
 import { attest, vouchFor, type VouchSpec } from './vouches.ts';
 import { deepFreeze } from './deep-freeze.ts';
@@ -120,6 +121,7 @@ export interface RigNode {
  * frozen, so a step that changes what it has received, sent or been given throws.
  */
 export class Rig {
+  readonly damage = new DiskDamage();
   /** The result that accelerators return for LOAD_MODEL. */
   loaded = { error: '', isUnread: false };
   readonly cast: TestPeers;
@@ -323,6 +325,7 @@ export class Rig {
 
   private store({ node, disk }: RigNode, body: kinds.Store): number {
     archiveWrites(node, body.writes);
+    this.damage.repair(disk, body.writes);
     return applyStore(disk, body);
   }
 
@@ -333,6 +336,8 @@ export class Rig {
           const { after } = envelope.body as kinds.Load;
           this.answerDevice(envelope, kinds.LOADED, loadPageOf(station.disk, after));
         }
+        if (envelope.kind === kinds.VERIFY)
+          this.answerDevice(envelope, kinds.VERIFIED, this.damage.verify(station.disk, envelope));
         if (envelope.kind !== kinds.STORE) return;
         return this.answerDevice(envelope, kinds.STORED, {
           condition: this.failsToStore(envelope) ?? this.store(station, envelope.body as kinds.Store),

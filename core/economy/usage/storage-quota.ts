@@ -1,7 +1,6 @@
 import type { Node } from '../../feature/node.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
-import { bytesOf } from '../../pods/base/state.ts';
 import { subscriptionOf, tariffAt } from '../ledger/accounts.ts';
 import { because, type Reason } from '../../wording/reason.ts';
 
@@ -19,12 +18,12 @@ export function findAccountFault(
   const hasAccount = (peer: Peer): boolean => subscriptionOf(node, peer, now.wallUs) !== null;
   if ((bytes <= 0 && pods === 0) || tariffAt(node, now.wallUs) === null || hasAccount(owner)) return null;
   let [usedBytes, usedPods] = [bytes, pods];
-  for (const { law, copy, wanted } of node.pods!.entries.values()) {
+  for (const { law, usedBytes: podBytes } of node.pods!.entries.values()) {
     // A deleted pod leaves a tombstone, which counts against `maxPods` too.
     const holder = law.policy?.terms.owner ?? law.deletion?.owner;
     // After a disk fault, the owner is unknown until another host supplies the policy.
     if (holder === undefined || hasAccount(holder)) continue;
-    usedBytes += Math.max(bytesOf(copy), bytesOf(wanted));
+    usedBytes += podBytes;
     usedPods++;
   }
   const { manifest, parameters } = node.config;

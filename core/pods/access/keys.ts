@@ -30,7 +30,8 @@ import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { mayExport } from './exports.ts';
 import { diskFault, fault, GONE, refuse, type Fault } from '../base/errors.ts';
 import { mayAcceptReplica } from '../metadata/lease.ts';
-import { findUseFault, readReplyFor } from './reads.ts';
+import { packReply } from './contents.ts';
+import { findUseFault, readReplyFor, versionsForOwner } from './reads.ts';
 import {
   isDeletedOrExpired,
   learnMetadata,
@@ -39,9 +40,7 @@ import {
   save,
 } from '../metadata/metadata.ts';
 import { placesOfPeerHosts, mayHaveKey, mayHold, ownPlace, type PlacementHost } from '../base/placement.ts';
-import { currentVersionsOf } from '../../schema/pod-version.ts';
 import {
-  ALL_VERSIONS,
   KEPT,
   NOT_KEPT,
   type PodCopy,
@@ -50,16 +49,19 @@ import {
   type PodRead,
 } from '../../schema/pod-records.ts';
 import {
-  createReplicaPeer,
-  createEntry,
-  entriesInOrder,
   KEY_FOR_READ,
   KEY_FOR_GATEWAY,
   KEY_FOR_HOST,
-  placementRuleOf,
   KEY_IMPORT,
   WAITING,
   type KeyRequest,
+} from '../base/request-state.ts';
+import {
+  createReplicaPeer,
+  createEntry,
+  entriesInOrder,
+  noteReplicaChanged,
+  placementRuleOf,
   type PodEntry,
   type PodHost,
 } from '../base/state.ts';
@@ -91,7 +93,7 @@ export function onKeysListed(step: Step, pods: PodHost, { keys, next }: KeysList
     // This host may have a key for a pod whose metadata it lost or never stored. Other hosts will resend the metadata.
     const entry =
       pods.entries.get(pod) ?? createEntry(pods, { pod, policy: null, deletion: null, book: NO_CONSENT_LOG });
-    addKey(entry, keyId);
+    addKey(pods, entry, keyId);
   }
   if (next !== 0) {
     callKeysDevice(step, LIST_KEYS, { after: next });
@@ -105,12 +107,11 @@ export function onKeysListed(step: Step, pods: PodHost, { keys, next }: KeysList
   }
 }
 
-function addKey(entry: PodEntry, keyId: number): boolean {
-  if (entry.keys.includes(keyId)) return true;
-  if (entry.keys.length >= MAX_POD_KEYS) return false;
+function addKey(pods: PodHost, entry: PodEntry, keyId: number): void {
+  if (entry.keys.includes(keyId) || entry.keys.length >= MAX_POD_KEYS) return;
   entry.keys.push(keyId);
   entry.keys.sort((left, right) => left - right);
-  return true;
+  noteReplicaChanged(pods, entry);
 }
 
 export function keysOf(copy: PodCopy | null): number[] {
@@ -125,14 +126,14 @@ export function findDecryptFault(
   { opening, region }: Pick<PodKeyWanted, 'opening' | 'region'>,
   owner: Peer,
   pod: string,
-  { from }: Envelope,
+  gateway: Peer,
 ): Fault | null {
   const refusal = findConsentFault(
     node.pure,
     now,
     opening,
     owner,
-    gatewayKeyConsentHash(node.pure, pod, from),
+    gatewayKeyConsentHash(node.pure, pod, gateway),
   );
   if (refusal === null) return null;
   return fault(CONSENT_REQUIRED, because('gateway-may-not-decrypt', region, refusal));
@@ -170,6 +171,7 @@ export function onPodKey(step: Step, pods: PodHost, envelope: Envelope): void {
     byWallUs: wanted.notAfterWallUs,
     wrapped: [],
     read: null,
+    mayBeStale: false,
   };
   if (entry.keys.length > 0) {
     askWrap(step, pods, ask);
@@ -198,7 +200,7 @@ function findKeyFault(
     return fault(OVERLOADED, because('key-request-limit'));
   const rule = placementRuleOf({ pod, policy, deletion: null, book: NO_CONSENT_LOG } as PodEntry['law'])!;
   if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, because('gateway-region'));
-  return findDecryptFault(node, now, wanted, terms.owner, pod, envelope);
+  return findDecryptFault(node, now, wanted, terms.owner, pod, envelope.from);
 }
 
 function askWrap(step: Step, pods: PodHost, ask: KeyRequest): void {
@@ -216,13 +218,16 @@ export function sendPodContents(
   entry: PodEntry,
   address: ReplyAddress,
   read: PodRead,
+  mayBeStale: boolean,
   wrapped: KeyRequest['wrapped'] = [],
 ): void {
   const { node, now } = step;
-  const found =
-    address.origin === read.owner
-      ? { policy: entry.law.policy!, copy: copyForOwner(entry, read), keys: [], leftUs: 0 }
-      : readReplyFor(node, pods, now, entry, read, address);
+  const isOwner = address.origin === read.owner;
+  const copy = { ...entry.copy!, versions: versionsForOwner(entry.copy!, read) };
+  const whole = isOwner
+    ? { policy: entry.law.policy!, copy, keys: [], leftUs: 0 }
+    : readReplyFor(node, pods, now, entry, read, address);
+  const found = packReply(entry, read, whole, { isOwner, mayBeStale });
   const needed = keysOf(found.copy);
   const next = needed.find((keyId) => !wrapped.some((key) => key.keyId === keyId));
   if (next === undefined) {
@@ -247,16 +252,13 @@ export function sendPodContents(
       byWallUs: 0,
       wrapped,
       read: read as KeyRequest['read'],
+      mayBeStale,
     });
     return;
   }
   const detail = isFull ? because('key-request-limit') : because('key-not-received');
   const code = isFull ? OVERLOADED : NO_CAPABLE_NODE;
   replyTo(step, address, REFUSED, { code, retryAfterUs: 500_000, detail, struck: [] });
-}
-
-function copyForOwner({ copy }: PodEntry, { plan }: PodRead): PodCopy {
-  return plan === ALL_VERSIONS ? copy! : { ...copy!, versions: currentVersionsOf(copy!.versions) };
 }
 
 /** Sends the pod's keys to the target hosts that have not acknowledged them. */
@@ -291,6 +293,7 @@ export function pushKeys(
         byWallUs,
         wrapped: [],
         read: null,
+        mayBeStale: false,
       });
     }
   }
@@ -333,6 +336,7 @@ export function onPodKeyCopy(step: Step, pods: PodHost, envelope: Envelope): voi
     byWallUs,
     wrapped: [],
     read: null,
+    mayBeStale: false,
   });
 }
 
@@ -356,13 +360,13 @@ export function onKeyStored(step: Step, pods: PodHost, { n, body }: Envelope): P
   const ask = pods.keyAsks.get(n);
   if (ask !== undefined) {
     pods.keyAsks.delete(n);
-    if (keyId !== 0) addKey(entry, keyId);
+    if (keyId !== 0) addKey(pods, entry, keyId);
     acknowledgeKeys(step, ask, pod, entry, keyId === 0 ? NOT_KEPT : KEPT);
     return null;
   }
   if (entry.minting !== n) return null;
   entry.minting = 0;
-  if (keyId !== 0) addKey(entry, keyId);
+  if (keyId !== 0) addKey(pods, entry, keyId);
   const asks = [...pods.keyAsks].sort(([left], [right]) => left - right);
   for (const [waiting, one] of asks) {
     if (one.what !== WAITING || one.pod !== pod) continue;
@@ -407,7 +411,7 @@ export function onWrapped(step: Step, pods: PodHost, { n, body }: Envelope): voi
 function continueRead(step: Step, pods: PodHost, entry: PodEntry, ask: KeyRequest): void {
   const read = ask.read as PodRead;
   const problem = findUseFault(step.node, pods, step.now, read, ask, entry, true);
-  if (problem === null) sendPodContents(step, pods, entry, ask, read, ask.wrapped);
+  if (problem === null) sendPodContents(step, pods, entry, ask, read, ask.mayBeStale, ask.wrapped);
   else {
     const refused = { code: problem.code, retryAfterUs: 500_000, detail: problem.detail, struck: [] };
     replyTo(step, ask, REFUSED, refused);

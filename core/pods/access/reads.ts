@@ -1,5 +1,5 @@
 import type { Peer } from '../../kernel/peers.ts';
-import type { Now } from '../../kernel/time.ts';
+import { HOUR_US, type Now } from '../../kernel/time.ts';
 import { hasMemberType } from '../../membership/members.ts';
 import { hasType } from '../../schema/manifest.ts';
 import type { Node } from '../node.ts';
@@ -28,21 +28,23 @@ import {
 } from '../../schema/outcomes.ts';
 import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { confirmedTime, QUARANTINED } from '../metadata/absence.ts';
-import { hasCiphertext } from './exports.ts';
+import { findContentsFault } from './contents.ts';
+import { awaitsEncryption, hasCiphertext } from './exports.ts';
 import { capacityFault, fault, GONE, type Fault } from '../base/errors.ts';
 import { hasLease, leaseLeftUs } from '../metadata/lease.ts';
 import { goneFault, isDeletedOrExpired } from '../metadata/metadata.ts';
 import { allocateReceiptDot } from '../base/counters.ts';
 import { hostsSharingLimits } from '../base/placement.ts';
 import { hasCounterRoom, hasRoom, shareOfLimit, spentAt } from '../base/receipts.ts';
-import type {
-  PodCheck,
-  PodChecked,
-  PodConsented,
-  PodCopy,
-  PodFound,
-  PodRead,
-  Receipt,
+import {
+  ALL_VERSIONS,
+  type PodCheck,
+  type PodChecked,
+  type PodConsented,
+  type PodCopy,
+  type PodFound,
+  type PodRead,
+  type Receipt,
 } from '../../schema/pod-records.ts';
 import { placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { currentVersionsOf, type Version } from '../../schema/pod-version.ts';
@@ -174,7 +176,10 @@ function authoriseKnownRead(
   if (rule === null || entry.copy === null || entry.wanted === null)
     return fault(NO_CAPABLE_NODE, because('no-replica'));
   if (!allowsStorage(rule, region)) return fault(NO_ELIGIBLE_NODE, because('reader-region'));
-  if (origin === owner) return null;
+  // A replica in a forbidden region serves only its handover (R6.1-9). One that awaits encryption has no other way out.
+  if (!allowsStorage(rule, node.config.manifest.region) && !awaitsEncryption(entry))
+    return fault(NO_CAPABLE_NODE, because('replica-in-handover'));
+  if (origin === owner) return findContentsFault(entry, read, versionsForOwner(entry.copy, read), true);
   const verdict = checkUse(node, now, entry, read, origin, isCounted);
   if (verdict.failedLock !== 0) return lockFault(verdict);
   const isExposed = read.use === AGENT_USE && read.isResultEncrypted !== true;
@@ -183,6 +188,8 @@ function authoriseKnownRead(
   if (!hasLease(node, pods, now)) return NO_LEASE;
   if (isCounted && isOverwritten(entry.wanted, node.self, asker))
     return fault(NOT_READY, because('pod-changed'));
+  const unavailable = findContentsFault(entry, read, versionsFor(entry.copy, read), false);
+  if (unavailable !== null) return unavailable;
   const reader = readerOf(node, read, origin);
   const spent = isCounted
     ? null
@@ -246,6 +253,24 @@ function versionsFor({ versions }: PodCopy, { permission }: PodRead): Version[] 
   return currentVersionsOf(versions).filter(({ wallUs }) => wallUs <= byWallUs);
 }
 
+export function versionsForOwner({ versions }: PodCopy, { plan, options }: PodRead): Version[] {
+  return plan === ALL_VERSIONS || options?.chunk ? versions : currentVersionsOf(versions);
+}
+
+/** The time after a read for which its receipt covers the download of the chunks. */
+const DOWNLOAD_US = 6 * HOUR_US;
+
+/** Returns true if a request for a chunk continues a read that a stored receipt records, and so is not a new use. */
+export function continuesRead(copy: PodCopy | null, now: Now, read: PodRead, reader: Peer): boolean {
+  const chunk = read.options?.chunk ?? null;
+  if (copy === null || chunk === null) return false;
+  const isSameUse = ({ asker, purpose, wallUs }: Receipt): boolean =>
+    asker === reader &&
+    purpose === read.permission?.proposal.terms.purpose &&
+    now.wallUs < wallUs + DOWNLOAD_US;
+  return copy.receipts.some((receipt) => isSameUse(receipt) && isNamed(receipt, chunk));
+}
+
 export function receiptFor({ receipts }: PodCopy, host: Peer, asker: RequestOrigin): Receipt | undefined {
   const { origin, originBoot, n } = asker;
   return receipts.find(
@@ -253,7 +278,7 @@ export function receiptFor({ receipts }: PodCopy, host: Peer, asker: RequestOrig
   ) as Receipt | undefined;
 }
 
-function isNamed({ versions }: Receipt, { dot: { host, epoch, n } }: Version): boolean {
+function isNamed({ versions }: Receipt, { dot: { host, epoch, n } }: Pick<Version, 'dot'>): boolean {
   return versions.some((dot) => dot.host === host && dot.epoch === epoch && dot.n === n);
 }
 

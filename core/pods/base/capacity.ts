@@ -11,7 +11,8 @@ import { OVERLOADED, UNKNOWN_OUTCOME } from '../../schema/outcomes.ts';
 import type { PodConsent, PodDelete, PodRead, PodRule, PodWrite } from '../../schema/pod-records.ts';
 import { fault, type Fault } from './errors.ts';
 import type { Node } from '../node.ts';
-import { CONSENTING, DELETING, SETTING_POLICY, WRITING, type Operation, type PodHost } from './state.ts';
+import { CONSENTING, DELETING, SETTING_POLICY, UPLOADING, WRITING, type Operation } from './request-state.ts';
+import { type PodHost } from './state.ts';
 import { because } from '../../wording/reason.ts';
 
 /**
@@ -35,14 +36,11 @@ export function classOfRequest({ kind, origin, body }: Pick<Envelope, 'kind' | '
   return kind === POD_RULE ? RESTRICTION : OWNER_DATA;
 }
 
-/**
- * A host answers an owner's read without opening an operation, so every open read is a non-owner's. An operation does
- * not keep its consent update, so an owner's update counts as a withdrawal if the pod's consent log contains one.
- */
-export function classOfOperation({ entries }: PodHost, { what, pod, origin }: Operation): number {
+/** An operation does not keep its consent update, so an owner's update counts as a withdrawal if the pod's consent log has one. */
+export function classOfOperation({ entries }: PodHost, { what, pod, origin, read }: Operation): number {
   if (what === DELETING) return DELETION;
   if (what === SETTING_POLICY) return RESTRICTION;
-  if (what === WRITING) return OWNER_DATA;
+  if (what === WRITING || what === UPLOADING || read?.owner === origin) return OWNER_DATA;
   const law = what === CONSENTING ? entries.get(pod)?.law : undefined;
   return law?.policy?.terms.owner === origin && hasWithdrawal(law.book) ? RESTRICTION : OTHER;
 }

@@ -44,8 +44,10 @@ export function diskFault(condition: number): Fault {
 
 export const GONE = fault(NO_ELIGIBLE_NODE, because('pod-deleted'));
 
+export const RETRY_US = 500_000;
+
 export function refuse(step: Step, envelope: Envelope, problem: Fault): void {
-  const { code, detail, retryAfterUs = 500_000 } = problem;
+  const { code, detail, retryAfterUs = RETRY_US } = problem;
   if (code === NOT_ADMITTED) countRefusal(step.node, REFUSAL_UNADMITTED);
   reply(step, envelope, REFUSED, { code, retryAfterUs, detail, struck: [] });
 }

@@ -7,19 +7,16 @@
  */
 import type { Peer } from '../../kernel/peers.ts';
 import type { Node } from '../node.ts';
-import { bytesOf, type PodHost } from './state.ts';
+import type { PodHost } from './state.ts';
 
 const HELD_PER_FREE = 4;
 
-/** Counts an owner's bytes and pods. A deleted pod counts too, because its tombstone stays in the table. */
-function holdingsOf({ entries }: PodHost, owner: Peer): { bytes: number; pods: number } {
-  const held = { bytes: 0, pods: 0 };
-  for (const { law, copy, wanted } of entries.values()) {
-    if ((law.policy?.terms.owner ?? law.deletion?.owner) !== owner) continue;
-    held.bytes += Math.max(bytesOf(copy), bytesOf(wanted));
-    held.pods++;
-  }
-  return held;
+/** Counts an owner's pods. A deleted pod counts too, because its tombstone stays in the table. */
+function countPodsOf({ entries }: PodHost, owner: Peer): number {
+  let count = 0;
+  for (const { law } of entries.values())
+    if ((law.policy?.terms.owner ?? law.deletion?.owner) === owner) count++;
+  return count;
 }
 
 /** Returns true if a write that leaves `freeBytes` would take the owner beyond its share of the space. */
@@ -41,12 +38,12 @@ function growsBeyond({ config, pods }: Node, owner: Peer, addedBytes: number, sh
   // A share always has room for one pod of the largest size that the host offers.
   const limitBytes = Math.max(shareBytes, maxPodBytes);
   if (addedBytes <= 0 || limitBytes >= availableBytes) return false;
-  return holdingsOf(pods!, owner).bytes + addedBytes > limitBytes;
+  return (pods!.bytesByOwner.get(owner) ?? 0) + addedBytes > limitBytes;
 }
 
 /** Returns true if one more pod would take the owner beyond its share of `maxPods`. A first pod never does. */
 export function exceedsPodShare({ config }: Node, pods: PodHost, owner: Peer): boolean {
   const free = config.parameters.maxPods - pods.entries.size - 1;
   const limit = Math.max(1, HELD_PER_FREE * free);
-  return free >= 0 && pods.entries.size >= limit && holdingsOf(pods, owner).pods >= limit;
+  return free >= 0 && pods.entries.size >= limit && countPodsOf(pods, owner) >= limit;
 }

@@ -2,7 +2,6 @@ import { PodIndex } from './host-index.ts';
 import type { Peer } from '../../kernel/peers.ts';
 import { NEVER_US } from '../../kernel/time.ts';
 import { attestationShape, MAX_ATTESTATIONS, name } from '../../schema/manifest.ts';
-import { hashDocument } from '../../kernel/document-codec.ts';
 import type { Node } from '../node.ts';
 import { agreementKey, MAX_POD_KEYS } from '../../schema/key-bodies.ts';
 import { RequestTable } from '../../kernel/request-table.ts';
@@ -28,12 +27,12 @@ import {
   MAX_USE_COUNTERS,
   podCopyShape,
   podMetadataShape,
-  podReadBody,
   spentShape,
-  wrappedKeyShape,
   type PodCopy,
 } from '../../schema/pod-records.ts';
-import { MAX_VERSIONS, versionShape } from '../../schema/pod-version.ts';
+import { sizeOf } from '../../schema/pod-version.ts';
+import { keyRequestShape, operationShape, type Operation } from './request-state.ts';
+import { pullShape, scrubShape, stagedShape, verificationShape } from './transfer-state.ts';
 
 /** Tasks to run after a pod's write: acknowledge a replica, continue an operation or confirm metadata. */
 export const ACK_REPLICA = 0;
@@ -63,10 +62,25 @@ const replicaPeerShape = record({
   /** The pod's keys that the other host has. `keyToldUs` is when a key was last sent to it. */
   keys: list(integer, MAX_POD_KEYS),
   keyToldUs: integer,
+  /** The local revision that the other host has verified in the current round. */
+  verified: integer,
+  /** The checksum in its inventory, or '' if it is not known to have an intact replica. */
+  print: text(128),
+  /** Replies to requests before this sequence number predate the other host's last reported change. */
+  sinceN: integer,
 });
 
 export function createReplicaPeer(): Of<typeof replicaPeerShape> {
-  return { revision: 0, toldUs: NEVER_SENT_US, idleUs: 0, keys: [], keyToldUs: 0 };
+  return {
+    revision: 0,
+    toldUs: NEVER_SENT_US,
+    idleUs: 0,
+    keys: [],
+    keyToldUs: 0,
+    verified: 0,
+    print: '',
+    sinceN: 0,
+  };
 }
 /** Far enough in the past to send immediately, even just after boot. */
 const NEVER_SENT_US = -1_000_000;
@@ -120,6 +134,15 @@ const podEntryShape = record({
   witnessed: list(peer, MAX_KNOWN_HOSTS),
   /** True once this host has signed a full or a qualified certificate. */
   isCertified: flag,
+  staged: optional(stagedShape),
+  /** The position of the replica's last change in this host's inventory; see inventory.ts. */
+  inventorySeq: integer,
+  /** The space that the pod takes, and the owner against whose share it is counted; see space.ts. */
+  usedBytes: integer,
+  chargedTo: optional(peer),
+  /** The current round of verification by other hosts: its first request number and its end; see surplus.ts. */
+  verifyFromN: integer,
+  verifyUntilUs: integer,
 });
 export type PodEntry = Of<typeof podEntryShape>;
 
@@ -144,79 +167,17 @@ const peerHostShape = record({
   askedN: integer,
   /** True while the host reports that it is in quarantine, and null otherwise. */
   isQuarantined: optional(flag),
+  /** The host's latest inventory position, or null if it runs release 0.3.0 or earlier. `inventorySeen` has been received. */
+  inventorySeq: optional(integer),
+  inventorySeen: integer,
+  /** Replies to requests before this sequence number may come from the host's previous boot. */
+  sinceN: integer,
 });
 export type PeerHost = Of<typeof peerHostShape>;
 
 /** The known pod hosts. Pod hosts and gateways both keep this table. */
 export const peerHostsShape = table(peer, peerHostShape);
 export type PeerHosts = Map<Peer, PeerHost>;
-
-export const WRITING = 0;
-export const SETTING_POLICY = 1;
-export const DELETING = 2;
-export const READING = 3;
-/** A consent update. */
-export const CONSENTING = 4;
-
-/** A request in progress on this host. */
-const operationShape = record({
-  key: integer,
-  origin: peer,
-  originBoot: integer,
-  n: integer,
-  attempt: integer,
-  asker: peer,
-  what: upTo(CONSENTING),
-  pod: podId,
-  /** For a write, the new version. `revision` is the replica revision that contains it. */
-  version: optional(shared(versionShape)),
-  revision: integer,
-  /** Identifies a metadata update: the policy version or the hash of a consent update. Otherwise ''. */
-  said: text(128),
-  /** For a non-owner's read, the request. */
-  read: optional(shared(podReadBody)),
-  /** The other hosts that have confirmed. */
-  heard: list(peer, MAX_KNOWN_HOSTS),
-  /** The policy version to confirm, or for a consent update the metadata sequence number. */
-  lawVersion: integer,
-  majorityUs: integer,
-  /** Until this time, an earlier reader may still start using the data. */
-  inUseUntilUs: integer,
-  dueUs: integer,
-  byWallUs: integer,
-  /** Id of the pending signing request. */
-  signing: integer,
-  atWallUs: integer,
-  /** While a qualified certificate is being signed, the removed hosts that it names. */
-  excepted: optional(list(peer, MAX_KNOWN_HOSTS)),
-});
-export type Operation = Of<typeof operationShape>;
-
-/** Purposes of a key request: wait for creation, give to a gateway, add to a read, send to a host, import. */
-export const WAITING = 0;
-export const KEY_FOR_GATEWAY = 1;
-export const KEY_FOR_READ = 2;
-export const KEY_FOR_HOST = 3;
-export const KEY_IMPORT = 4;
-/** A pending KEYS request and its recipient. */
-const keyRequestShape = record({
-  what: upTo(KEY_IMPORT),
-  pod: podId,
-  keyId: integer,
-  to: peer,
-  origin: peer,
-  originBoot: integer,
-  n: integer,
-  attempt: integer,
-  agreement: agreementKey,
-  /** For HANDING; see PodKeyCopied. */
-  byWallUs: integer,
-  /** For FINDING, the keys wrapped so far. */
-  wrapped: list(wrappedKeyShape, MAX_POD_KEYS),
-  /** For FINDING, the read request. */
-  read: optional(shared(podReadBody)),
-});
-export type KeyRequest = Of<typeof keyRequestShape>;
 
 /** The state for hosts that the operators have removed; see removals.ts. */
 const removalsShape = record({
@@ -229,6 +190,8 @@ const removalsShape = record({
   agreed: list(peer, MAX_KNOWN_HOSTS),
 });
 export type Removals = Of<typeof removalsShape>;
+
+export const MAX_VERIFICATIONS = 1_024;
 
 export const podHostShape = record({
   entries: table(podId, podEntryShape),
@@ -266,6 +229,21 @@ export const podHostShape = record({
   unconfirmedUs: optional(integer),
   /** Null unless a pod host has been removed. */
   removals: optional(removalsShape),
+  /** The number of repair passes that still scan more pods in each round, because the hosts have changed. */
+  hurriedPasses: integer,
+  inventorySeq: integer,
+  usedBytes: integer,
+  bytesByOwner: table(peer, integer),
+  pulls: table(podId, pullShape),
+  nextPullUs: integer,
+  /** Bytes that were pulled and are not on disk yet. */
+  unstoredBytes: integer,
+  /** When a pulled chunk was last stored, and when a write last failed. 0 means never. */
+  pulledUs: integer,
+  failedUs: integer,
+  /** The verifications that other hosts wait for, in order. Only the first is running. */
+  verifications: list(verificationShape, MAX_VERIFICATIONS),
+  scrub: scrubShape,
 });
 export type PodHost = Of<typeof podHostShape>;
 
@@ -295,6 +273,17 @@ export function createPodHost(node: Pick<Node, 'self'>): PodHost {
     keyAsks: new Map(),
     unconfirmedUs: null,
     removals: null,
+    hurriedPasses: 0,
+    inventorySeq: 0,
+    usedBytes: 0,
+    bytesByOwner: new Map(),
+    pulls: new Map(),
+    nextPullUs: NEVER_US,
+    unstoredBytes: 0,
+    pulledUs: 0,
+    failedUs: 0,
+    verifications: [],
+    scrub: { current: null, after: '', left: 0, startedUs: 0, nextUs: NEVER_US },
   };
 }
 
@@ -334,9 +323,31 @@ export function createEntry(pods: PodHost, law: PodEntry['law']): PodEntry {
     confirmed: [],
     witnessed: [],
     isCertified: false,
+    staged: null,
+    inventorySeq: 0,
+    usedBytes: 0,
+    chargedTo: null,
+    verifyFromN: 0,
+    verifyUntilUs: 0,
   };
   pods.entries.set(law.pod, entry);
   return entry;
+}
+
+/** Returns true if a host is known to pull, list and verify chunks, which releases up to 0.3.0 cannot. */
+export function knowsChunks(peerHosts: PeerHosts, host: Peer): boolean {
+  return (peerHosts.get(host)?.inventorySeq ?? null) !== null;
+}
+
+/** Adds a change of a pod's replica or keys to this host's inventory. */
+export function noteReplicaChanged(pods: PodHost, entry: PodEntry): void {
+  entry.inventorySeq = ++pods.inventorySeq;
+}
+
+/** Hurries the current repair pass, or starts the next one by `dueUs`. */
+export function hurryRepair(pods: PodHost, dueUs: number): void {
+  pods.nextRepairUs = Math.min(pods.nextRepairUs, dueUs);
+  pods.hurriedPasses = pods.repairedTo === '' ? 1 : 2;
 }
 
 /** Returns the hosts that must confirm a deletion: all that are known, possibly forgotten or named by gateways. */
@@ -368,28 +379,6 @@ export function hasLegalHold({ policy }: Pick<PodEntry['law'], 'policy'>): boole
 
 export function bytesOf(copy: PodCopy | null): number {
   let bytes = 0;
-  for (const { content } of copy?.versions ?? []) bytes += content.sizeBytes;
+  for (const version of copy?.versions ?? []) bytes += sizeOf(version);
   return bytes;
-}
-
-export function usedBytes({ entries }: PodHost): number {
-  let bytes = 0;
-  for (const { copy, wanted } of entries.values()) bytes += Math.max(bytesOf(copy), bytesOf(wanted));
-  return bytes;
-}
-
-const printedShape = podCopyShape;
-const contentsShape = record({ versions: list(versionShape, MAX_VERSIONS) });
-
-/** Returns a checksum of a replica's versions and receipts. Equal checksums mean equal replicas. */
-export function fingerprintOf(node: Node, copy: PodCopy | null): string {
-  if (copy === null) return '';
-  const withoutRecent = { ...copy, recent: [] } as Of<typeof podCopyShape>;
-  return hashDocument(node.pure, printedShape, withoutRecent);
-}
-
-export function contentsFingerprintOf(node: Node, copy: PodCopy | null): string {
-  if (copy === null) return '';
-  const { versions } = copy as Of<typeof podCopyShape>;
-  return hashDocument(node.pure, contentsShape, { versions });
 }

@@ -40,6 +40,7 @@ import type {
   PodRule,
   PodWrite,
 } from '../../schema/pod-records.ts';
+import { bodyForHost, canServe, markedReply, needsUpgrade } from './earlier-hosts.ts';
 import { requestDecrypt, requestEncrypt, needsEncryption, nextVersion, withPlaintext } from './encryption.ts';
 import { isStray, mergeReadReplies } from '../replication/strays.ts';
 import { findWriterFault } from '../access/write-checks.ts';
@@ -161,7 +162,17 @@ function podOf(node: Node, kind: number, body: unknown): string {
 function askNext(step: Step, client: PodClient, request: PendingRequest): void {
   const { node, now } = step;
   const body = client.bodies.byKey.get(request.key);
-  const places = candidatesFor(node, client.peerHosts, now, request, body);
+  const places = candidatesFor(node, client.peerHosts, now, request, body).filter(({ peer }) =>
+    canServe(node, peer, request.kind, body),
+  );
+  if (needsUpgrade(node, places, request.kind, body)) {
+    const refused = {
+      ...fault(request.isDoubtful ? UNKNOWN_OUTCOME : NO_ELIGIBLE_NODE, because('chunks-need-upgrade')),
+      retryAfterUs: 0,
+      struck: [],
+    };
+    return finish(step, client, request, kinds.REFUSED, refused);
+  }
   const next = places.find(({ peer }) => !request.tried.includes(peer));
   // Discard a result that could not be decrypted.
   if (request.stage === DECRYPTING) client.found.byKey.delete(request.key);
@@ -235,7 +246,16 @@ function sendToHost(
     'a request waits for a host beyond the timeout',
   );
   const { asked, origin, originBoot, n, tries } = request;
-  out.send(kind, node.self, asked, origin, originBoot, n, tries, { ...body, timeLeftUs });
+  out.send(
+    kind,
+    node.self,
+    asked,
+    origin,
+    originBoot,
+    n,
+    tries,
+    bodyForHost(node, asked, kind, { ...body, timeLeftUs }),
+  );
 }
 
 /** Handles a pod host's reply. Returns false if no request is waiting for it. */
@@ -247,16 +267,16 @@ export function onPodAnswer(step: Step, client: PodClient, envelope: Envelope): 
 
   if (kind === kinds.POD_KEY_GIVEN) {
     if (request.stage === FETCHING_KEY && request.asked === from) {
-      const { content } = client.bodies.byKey.get(request.key) as PodWrite;
+      const write = client.bodies.byKey.get(request.key) as PodWrite;
       request.stage = ENCRYPTING;
-      request.asking = requestEncrypt(step, request, content, body as PodKeyGiven);
+      request.asking = requestEncrypt(step, request, write, body as PodKeyGiven);
     }
     return true;
   }
   if (kind === kinds.POD_FOUND) {
     const read = client.bodies.byKey.get(request.key) as PodRead;
     const stray = client.found.byKey.get(request.key) as PodFound | undefined;
-    const found = body as PodFound;
+    const found = markedReply(step.node, from, read, body as PodFound);
     request.opened = [];
     client.found.byKey.set(
       request.key,
@@ -322,7 +342,8 @@ function decryptNext(step: Step, client: PodClient, request: PendingRequest): vo
     return;
   }
   request.stage = DECRYPTING;
-  request.asking = requestDecrypt(step, request.pod, found, version);
+  const read = client.bodies.byKey.get(request.key) as PodRead;
+  request.asking = requestDecrypt(step, request.pod, read, found, version);
   if (request.asking === 0) skipHost(step, client, request, because('decryption-key-missing'));
 }
 

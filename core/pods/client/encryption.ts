@@ -4,7 +4,7 @@ import type { Step } from '../node.ts';
 import type { Ref } from '../../kernel/shape.ts';
 import { ciphertextBindingHash } from '../../schema/pod-documents.ts';
 import { callKeysDevice } from '../access/keys.ts';
-import type { PodFound, PodKeyGiven, PodWrite } from '../../schema/pod-records.ts';
+import type { PodFound, PodKeyGiven, PodRead, PodWrite } from '../../schema/pod-records.ts';
 import type { Version } from '../../schema/pod-version.ts';
 
 /**
@@ -31,10 +31,13 @@ interface RequestOfPod {
 export function requestEncrypt(
   step: Step,
   { pod, origin, originBoot, n }: RequestOfPod,
-  content: Ref,
+  { content, chunk, file }: PodWrite,
   { key }: PodKeyGiven,
 ): number {
-  const bound = ciphertextBindingHash(step.node.pure, pod, origin, originBoot, n);
+  const { pure } = step.node;
+  const bound = chunk
+    ? ciphertextBindingHash(pure, pod, origin, chunk.boot, chunk.n, { index: chunk.index, isLast: false })
+    : ciphertextBindingHash(pure, pod, origin, originBoot, n, { index: file?.chunks ?? 0, isLast: true });
   const { keyId, wrapped } = key;
   return callKeysDevice(step, SEAL, { pod, keyId, wrapped, content, bound });
 }
@@ -49,17 +52,25 @@ export function nextVersion({ copy }: PodFound, opened: readonly Ref[]): Version
 export function requestDecrypt(
   step: Step,
   pod: string,
+  { options }: PodRead,
   { keys }: PodFound,
   { content, writer, writerBoot, n }: Version,
 ): number {
   const { keyId } = content;
   const key = keys.find((one) => one.keyId === keyId);
   if (key === undefined) return 0;
-  const bound = ciphertextBindingHash(step.node.pure, pod, writer, writerBoot, n);
+  const bound = ciphertextBindingHash(
+    step.node.pure,
+    pod,
+    writer,
+    writerBoot,
+    n,
+    options?.chunk ?? undefined,
+  );
   return callKeysDevice(step, OPEN, { pod, keyId, wrapped: key.wrapped, content, bound });
 }
 
-export function withPlaintext({ policy, copy, leftUs }: PodFound, opened: readonly Ref[]): PodFound {
-  const versions = copy.versions.map((version, i) => ({ ...version, content: opened[i] }));
-  return { policy, copy: { ...copy, versions }, keys: [], leftUs };
+export function withPlaintext(found: PodFound, opened: readonly Ref[]): PodFound {
+  const versions = found.copy.versions.map((version, i) => ({ ...version, content: opened[i] }));
+  return { ...found, copy: { ...found.copy, versions }, keys: [] };
 }

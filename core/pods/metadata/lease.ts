@@ -10,16 +10,26 @@ import { countRefusal, REFUSAL_LATE } from '../../base/refusals.ts';
 import { reply, send } from '../../base/send.ts';
 import { MAX_DEADLINE_US, WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
 import { EXPERIMENTAL, keepSigned, ownTrust } from '../../trust/attestation.ts';
+import { isEmptyLog } from '../../consent/consent-log.ts';
 import { hasUnconfirmedClock, onPeerClock } from './absence.ts';
 import { learnMetadata } from './metadata.ts';
 import { countedHosts, isRemovedHost, noteAgreement, retireHosts } from './removals.ts';
 import {
+  FEW_METADATA,
   MAX_KNOWN_HOSTS,
   MAX_METADATA_PER_REPLY,
   type Lease,
   type Leased,
 } from '../../schema/pod-records.ts';
-import { createReplicaPeer, type PeerHost, type PeerHosts, type PodHost } from '../base/state.ts';
+import {
+  createReplicaPeer,
+  knowsChunks,
+  hurryRepair,
+  type PeerHost,
+  type PeerHosts,
+  type PodEntry,
+  type PodHost,
+} from '../base/state.ts';
 
 /**
  * Returns true if this host holds a policy lease (R6.1-3).
@@ -160,6 +170,9 @@ function peerHostOf(peerHosts: PeerHosts, peer: Peer): PeerHost {
       askedUs: 0,
       askedN: 0,
       isQuarantined: null,
+      inventorySeq: null,
+      inventorySeen: 0,
+      sinceN: 0,
     };
     peerHosts.set(peer, peerHost);
   }
@@ -178,7 +191,7 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope): void {
           .filter(({ law, lawSeq }) => lawSeq > from && (law.policy !== null || law.deletion !== null))
           .sort((left, right) => left.lawSeq - right.lawSeq)
       : [];
-  const page = news.slice(0, MAX_METADATA_PER_REPLY);
+  const page = firstPageOf(news, knowsChunks(pods.peerHosts, envelope.from));
   const isAll = page.length === news.length;
 
   const wantsClock = (envelope.body as Lease).wantsClock === true;
@@ -199,8 +212,17 @@ export function onLease(step: Step, pods: PodHost, envelope: Envelope): void {
     clock: wantsClock ? { wallUs: now.wallUs, isUnconfirmed: hasUnconfirmedClock(pods) } : null,
     removed: removed?.filter((peer) => isRemovedHost(node, peer)) ?? null,
     removedWallUs: pods.removals?.ownWallUs || null,
+    inventorySeq: pods.inventorySeq,
   };
   reply(step, envelope, LEASED, body);
+}
+
+/** Limits a page by its consent logs, which can be large. */
+function firstPageOf(news: readonly PodEntry[], takesMany: boolean): PodEntry[] {
+  let logs = 0;
+  return news
+    .slice(0, takesMany ? MAX_METADATA_PER_REPLY : FEW_METADATA)
+    .filter(({ law }) => (logs += Number(!isEmptyLog(law.book))) <= FEW_METADATA);
 }
 
 /** Returns true if the node has received new attestations since it was configured. */
@@ -232,6 +254,7 @@ export function updatePeerHost(
   peerHost.agreement = agreement;
   peerHost.isLeaving = isLeaving;
   peerHost.isQuarantined = isQuarantined === true ? true : null;
+  peerHost.inventorySeq = (envelope.body as Leased).inventorySeq ?? null;
   return peerHost;
 }
 
@@ -262,7 +285,10 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope): void {
   }
   const { boot, seen, isComplete, laws, clock } = envelope.body as Leased;
   if (clock !== null) onPeerClock(step, pods, envelope.from, clock);
-  if (peerHost.boot !== boot) dropConfirmations(pods, envelope.from);
+  if (peerHost.boot !== boot) {
+    dropConfirmations(pods, envelope.from);
+    Object.assign(peerHost, { inventorySeen: 0, sinceN: node.nextN });
+  }
   let isAllTaken = true;
   for (const law of laws) if (learnMetadata(step, pods, law) === null) isAllTaken = false;
   // Invalid metadata, or metadata that does not fit, means that this reply grants no lease.
@@ -270,6 +296,9 @@ export function onLeased(step: Step, pods: PodHost, envelope: Envelope): void {
   peerHost.boot = boot;
   peerHost.seen = seen;
   if (isComplete) {
+    // A new or returning host may lack replicas, and this host may have been without a lease.
+    if (peerHost.grantedUs < 0 || now.monoUs >= peerHost.grantedUs + node.config.parameters.podLeaseUs)
+      hurryRepair(pods, now.monoUs + node.config.parameters.podPushUs);
     peerHost.grantedUs = peerHost.askedUs;
     noteAgreement(pods, envelope.from, envelope.body as Leased);
   }

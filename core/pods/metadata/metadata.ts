@@ -21,14 +21,10 @@ import {
   podKey,
   type PodMetadata,
 } from '../../schema/pod-records.ts';
-import {
-  contentsFingerprintOf,
-  createEntry,
-  fingerprintOf,
-  type PodEntry,
-  type PodHost,
-  type Task,
-} from '../base/state.ts';
+import { createEntry, noteReplicaChanged, type PodEntry, type PodHost, type Task } from '../base/state.ts';
+import { contentsFingerprintOf, fingerprintOf } from '../base/checksums.ts';
+import { countSpace } from '../base/space.ts';
+import { onStagedStored, reclaimStaged, stagedWritesOf } from '../base/staging.ts';
 import { send } from '../../base/send.ts';
 
 /** Applies signed metadata from any source at once, and stores it later. Returns null if it is invalid or does not fit. */
@@ -130,12 +126,21 @@ export function dropReplica(step: Step, pods: PodHost, entry: PodEntry): void {
   entry.destroying = send(step, DESTROY_KEYS, KEYS, { pod: entry.pod });
 }
 
-export function isClean(pods: PodHost, { copy, keys, minting, destroying }: PodEntry): boolean {
-  return copy === null && pods.areKeysListed && keys.length === 0 && minting === 0 && destroying === 0;
+export function isClean(pods: PodHost, { copy, staged, keys, minting, destroying }: PodEntry): boolean {
+  const hasKeys = !pods.areKeysListed || keys.length > 0 || minting !== 0 || destroying !== 0;
+  return copy === null && staged === null && !hasKeys;
+}
+
+/** Returns true if the entry has changes that no write has begun to store. */
+export function isUnsaved({ wanted, copy, staged, lawSeq, storedLawSeq }: PodEntry): boolean {
+  return wanted !== copy || storedLawSeq !== lawSeq || staged?.isChanged === true;
 }
 
 /** Writes a pod's metadata and replica together. If a write is in progress, another one follows it. */
 export function save(step: Step, entry: PodEntry): void {
+  const pods = step.node.pods!;
+  reclaimStaged(step, pods, entry, isDeletedOrExpired(entry, confirmedTime(pods, step.now)));
+  countSpace(pods, entry);
   entry.isChanged = entry.storing !== 0;
   if (entry.isChanged) return;
   // Drop data that was still waiting to be written when the pod was deleted.
@@ -156,11 +161,12 @@ export function save(step: Step, entry: PodEntry): void {
   if (isDroppingReplica) saveCounters(step.node, entry, copy);
   if (isDroppingReplica || (law.deletion !== null && entry.counted.length > 0))
     writes.push(countersWriteOf(entry));
+  writes.push(...stagedWritesOf(entry));
   entry.flyingLawSeq = lawSeq;
   entry.writing = wanted;
   entry.flying.push(...entry.queued.splice(0));
   entry.storing = store(step, 'pods', writes);
-  step.node.pods!.index.noteStore(entry.storing, pod);
+  pods.index.noteStore(entry.storing, pod);
 }
 
 /** Returns the write that stores a pod's counters, or erases them if the pod is deleted. */
@@ -182,6 +188,9 @@ export function onEntryStored(step: Step, pods: PodHost, entry: PodEntry, isWrit
     // A replica that could not be written is dropped. Metadata still applies, and its write is retried.
     entry.wanted = isDeleted && entry.keys.length === 0 ? null : entry.copy;
     entry.isChanged = false;
+    pods.failedUs = Math.max(1, step.now.monoUs);
+    onStagedStored(step, pods, entry, false);
+    countSpace(pods, entry);
     return [...tasks, ...entry.queued.splice(0)];
   }
   entry.storedLawSeq = Math.max(entry.storedLawSeq, entry.flyingLawSeq);
@@ -190,11 +199,15 @@ export function onEntryStored(step: Step, pods: PodHost, entry: PodEntry, isWrit
     entry.revision++;
     entry.print = fingerprintOf(step.node, entry.copy);
     entry.contents = contentsFingerprintOf(step.node, entry.copy);
+    noteReplicaChanged(pods, entry);
   }
+  onStagedStored(step, pods, entry, true);
+  countSpace(pods, entry);
   const isLeft = isDeleted && !isClean(pods, entry);
   if (isLeft) dropReplica(step, pods, entry);
   noteStored(step, entry, had, isDeletedOrExpired(entry, step.now), tasks);
-  if (entry.isChanged || (isLeft && entry.wanted !== entry.copy)) save(step, entry);
+  if (entry.isChanged || entry.staged?.isChanged === true || (isLeft && entry.wanted !== entry.copy))
+    save(step, entry);
   return tasks;
 }
 

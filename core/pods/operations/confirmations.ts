@@ -21,16 +21,9 @@ import {
   type PodMetadataUpdate,
   type PodRuled,
 } from '../../schema/pod-records.ts';
-import {
-  awaitedFor,
-  CONSENTING,
-  DELETING,
-  SETTING_POLICY,
-  type PodEntry,
-  type PodHost,
-  type Operation,
-} from '../base/state.ts';
-import { end, awaitsCopy } from '../operations/operations.ts';
+import { CONSENTING, DELETING, SETTING_POLICY, type Operation } from '../base/request-state.ts';
+import { awaitedFor, type PodEntry, type PodHost } from '../base/state.ts';
+import { end, awaitsMetadata } from '../operations/operations.ts';
 import { because } from '../../wording/reason.ts';
 
 /** Sends a pod's metadata to every host that has not confirmed it. */
@@ -133,7 +126,7 @@ export function onConfirmation(
     if (isAwaited && missing.length > 0) notePending(step, pods, entry, missing);
   }
   for (const operation of pods.works.entries()) {
-    if (operation.pod !== entry.pod || awaitsCopy(operation)) continue;
+    if (operation.pod !== entry.pod || !awaitsMetadata(operation)) continue;
     const isHeard =
       isDeleted ||
       (operation.what === SETTING_POLICY && version >= operation.lawVersion) ||

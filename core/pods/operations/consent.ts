@@ -28,7 +28,8 @@ import { capacityFault, fault, GONE, refuse, type Fault } from '../base/errors.t
 import { consentStateFor } from '../access/reads.ts';
 import { goneFault, isDeletedOrExpired, learnMetadata } from '../metadata/metadata.ts';
 import { EMPTY_COPY, type PodConsent, type PodMetadata } from '../../schema/pod-records.ts';
-import { CONSENTING, hasLegalHold, type PodEntry, type PodHost } from '../base/state.ts';
+import { CONSENTING } from '../base/request-state.ts';
+import { hasLegalHold, type PodEntry, type PodHost } from '../base/state.ts';
 import { createOperation } from '../operations/operations.ts';
 import { continueWhenStored } from '../operations/progress.ts';
 import { because, type Reason } from '../../wording/reason.ts';

@@ -4,8 +4,9 @@ import { REFUSED } from '../../schema/kinds.ts';
 import type { Step } from '../node.ts';
 import { replyTo, type ReplyAddress } from '../../base/reply-address.ts';
 import { displacedFault } from '../base/capacity.ts';
-import type { Fault } from '../base/errors.ts';
-import { noteMajorityReached, READING, WRITING, type PodHost, type Operation } from '../base/state.ts';
+import { RETRY_US, type Fault } from '../base/errors.ts';
+import { POLLING, READING, UPLOADING, WRITING, type Operation } from '../base/request-state.ts';
+import { noteMajorityReached, type PodHost } from '../base/state.ts';
 
 export function createOperation(
   pods: PodHost,
@@ -29,6 +30,10 @@ export function createOperation(
     revision: 0,
     said: '',
     read: null,
+    silent: [],
+    reported: [],
+    mayBeStale: false,
+    uploaded: 0,
     heard: [],
     lawVersion: 0,
     majorityUs: 0,
@@ -56,7 +61,7 @@ export function refuseOperation(
   step: Step,
   pods: PodHost,
   operation: Operation,
-  { code, detail, retryAfterUs = 0 }: Fault,
+  { code, detail, retryAfterUs = operation.what === POLLING ? RETRY_US : 0 }: Fault,
 ): void {
   end(step, pods, operation, REFUSED, { code, retryAfterUs, detail, struck: [] });
 }
@@ -65,10 +70,19 @@ export function refuseOperation(
 export function displaceOperation(step: Step, pods: PodHost, operation: Operation): void {
   const entry = pods.entries.get(operation.pod);
   if (entry !== undefined) noteMajorityReached(entry, operation);
-  refuseOperation(step, pods, operation, displacedFault(operation.what !== READING));
+  refuseOperation(step, pods, operation, displacedFault(changesPod(operation)));
 }
 
-/** Returns true if the operation waits for a second replica, and false if it waits for metadata confirmations. */
+/** Returns false for an operation whose outcome is never unknown, because readers of the pod see no effect of it. */
+export function changesPod({ what }: Operation): boolean {
+  return what !== READING && what !== POLLING && what !== UPLOADING;
+}
+
+export function awaitsMetadata(operation: Operation): boolean {
+  return changesPod(operation) && operation.what !== WRITING;
+}
+
+/** Returns true if the operation waits for a second replica. */
 export function awaitsCopy({ what }: Operation): boolean {
   return what === WRITING || what === READING;
 }

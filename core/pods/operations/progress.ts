@@ -1,15 +1,14 @@
 import type { Now } from '../../kernel/time.ts';
 import { mark } from '../../kernel/marks.ts';
-import { POD_DELETED, POD_WRITTEN } from '../../schema/kinds.ts';
+import { POD_UPLOADED, POD_WRITTEN } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { LEFT } from '../../membership/member.ts';
 import { memberStateOf } from '../../membership/members.ts';
-import { NOT_READY, UNKNOWN_OUTCOME } from '../../schema/outcomes.ts';
 import { pushEntry } from '../replication/replication.ts';
-import { fault } from '../base/errors.ts';
+import { hasDamagedChunk } from '../base/staging.ts';
 import { findUseFault } from '../access/reads.ts';
 import { sendPodContents } from '../access/keys.ts';
-import { isDeletedOrExpired, queueTask, save } from '../metadata/metadata.ts';
+import { isDeletedOrExpired, isUnsaved, queueTask, save } from '../metadata/metadata.ts';
 import { notePending } from '../base/notes.ts';
 import {
   eligibleHosts,
@@ -18,29 +17,19 @@ import {
   receiptHoldersFor,
   type PlacementHost,
 } from '../base/placement.ts';
-import type { PodDeleted, PodRead } from '../../schema/pod-records.ts';
+import type { PodRead } from '../../schema/pod-records.ts';
 import { vectorAfterWrite, type Version } from '../../schema/pod-version.ts';
-import {
-  CONSENTING,
-  DELETING,
-  CONTINUE_OPERATION,
-  replicaRuleOf,
-  noteMajorityReached,
-  READING,
-  SETTING_POLICY,
-  WRITING,
-  type PodEntry,
-  type PodHost,
-  type Operation,
-} from '../base/state.ts';
+import { DELETING, READING, UPLOADING, WRITING, type Operation } from '../base/request-state.ts';
+import { CONTINUE_OPERATION, replicaRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { end, addressOf, refuseOperation, awaitsCopy } from './operations.ts';
 import { spreadMetadata, missingOf, finishMetadata } from './confirmations.ts';
-import { because } from '../../wording/reason.ts';
 import { assertWriteVector } from '../base/assertions.ts';
 
 /** Continues an operation after its local write has completed. */
 export function proceedOperation(step: Step, pods: PodHost, operation: Operation): void {
   const entry = pods.entries.get(operation.pod)!;
+  if (operation.what === UPLOADING)
+    return end(step, pods, operation, POD_UPLOADED, { chunks: operation.uploaded });
   if (awaitsCopy(operation)) {
     operation.revision = entry.revision;
     // Replicate the new version or receipt.
@@ -52,7 +41,7 @@ export function proceedOperation(step: Step, pods: PodHost, operation: Operation
   finishOperation(step, pods, operation, entry);
 }
 
-function finishOperation(step: Step, pods: PodHost, operation: Operation, entry: PodEntry): void {
+export function finishOperation(step: Step, pods: PodHost, operation: Operation, entry: PodEntry): void {
   const finish =
     operation.what === WRITING ? finishWrite : operation.what === READING ? finishUse : finishMetadata;
   finish(step, pods, operation, entry);
@@ -70,6 +59,8 @@ function finishWrite(step: Step, pods: PodHost, operation: Operation, entry: Pod
     operation.revision === 0
   )
     return;
+  // Other hosts acknowledge a replica without its damaged versions.
+  if (hasDamagedChunk(entry, operation.version)) return;
   const { keyId } = operation.version.content;
   // Another host may have accepted the write first, with a key that has not arrived here yet.
   if (mark('write-lacks-key', keyId !== 0 && !entry.keys.includes(keyId))) return;
@@ -84,6 +75,7 @@ function finishWrite(step: Step, pods: PodHost, operation: Operation, entry: Pod
     vector: vectorAfterWrite(node.pure, operation.version as Version),
     isFragile: !isSafe,
     primary: node.self,
+    hasDetails: operation.version.details ? true : null,
   };
   assertWriteVector(body.vector, operation.version.context, operation.version.dot);
   end(step, pods, operation, POD_WRITTEN, body);
@@ -125,7 +117,7 @@ function finishUse(step: Step, pods: PodHost, operation: Operation, entry: PodEn
   if (problem !== null) refuseOperation(step, pods, operation, problem);
   else {
     pods.works.delete(operation);
-    sendPodContents(step, pods, entry, addressOf(operation), read);
+    sendPodContents(step, pods, entry, addressOf(operation), read, operation.mayBeStale);
   }
 }
 
@@ -141,58 +133,8 @@ export function onReplicaAck(step: Step, pods: PodHost, entry: PodEntry): void {
   if (isAwaited) pushEntry(step, pods, entry);
 }
 
-/** Fails expired operations, and resends unacknowledged messages for the others. */
-export function onOperationsAlarm(step: Step, pods: PodHost): void {
-  const { node, now } = step;
-  const { works } = pods;
-  for (let due = works.firstDue(now.monoUs); due !== undefined; due = works.firstDue(now.monoUs))
-    expireOperation(step, pods, due);
-  if (now.monoUs < pods.nextPushUs) return;
-  pods.nextPushUs = now.monoUs + node.config.parameters.podPushUs;
-  if (works.size === 0) return;
-  const busy = new Set(works.entries().map(({ pod }) => pod));
-  for (const pod of [...busy].sort((left, right) => (left < right ? -1 : 1))) {
-    const entry = pods.entries.get(pod);
-    if (entry !== undefined) pushEntry(step, pods, entry);
-  }
-  for (const operation of works.entries()) {
-    const entry = pods.entries.get(operation.pod)!;
-    if (!awaitsCopy(operation)) {
-      if (entry.storing !== 0) continue;
-      spreadMetadata(step, pods, operation, entry);
-    }
-    finishOperation(step, pods, operation, entry);
-  }
-}
-
-function expireOperation(step: Step, pods: PodHost, operation: Operation): void {
-  const entry = pods.entries.get(operation.pod);
-  if (entry !== undefined) noteMajorityReached(entry, operation);
-  if (operation.what !== DELETING || entry === undefined) {
-    const detail =
-      operation.what === SETTING_POLICY || operation.what === CONSENTING
-        ? because('too-few-confirmations')
-        : because('write-unconfirmed');
-    // A read does not change the data, so its outcome is never unknown.
-    const code = operation.what === READING ? NOT_READY : UNKNOWN_OUTCOME;
-    refuseOperation(step, pods, operation, fault(code, detail));
-    return;
-  }
-  const missing = missingOf(pods, entry, step.node.self);
-  notePending(step, pods, entry, missing);
-  const body: PodDeleted = {
-    pod: operation.pod,
-    isCertified: false,
-    missing,
-    by: step.node.self,
-    atWallUs: 0,
-    signature: '',
-  };
-  end(step, pods, operation, POD_DELETED, body);
-}
-
 export function continueWhenStored(step: Step, pods: PodHost, entry: PodEntry, operation: Operation): void {
-  const isStored = entry.storing === 0 && entry.storedLawSeq === entry.lawSeq && entry.wanted === entry.copy;
+  const isStored = entry.storing === 0 && !isUnsaved(entry);
   if (isStored) proceedOperation(step, pods, operation);
   else if (
     queueTask(entry, {

@@ -1,22 +1,16 @@
+/** Deletions and policy changes. */
 import type { Peer } from '../../kernel/peers.ts';
 import type { Now } from '../../kernel/time.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
-import { POD_WRITTEN } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
-import { reply } from '../../base/send.ts';
 import { isDurablePlace } from '../../schema/location-policy.ts';
 import { findPodPolicyFault, isDeletionSigned, podIdOf } from '../../schema/pod-documents.ts';
 import type { PodPolicy } from '../../schema/pod-terms.ts';
 import { NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, NOT_ADMITTED, NOT_READY } from '../../schema/outcomes.ts';
 import { HOSTS_UNKNOWN } from '../client/candidates.ts';
-import { exceedsSpaceShare } from '../base/fair-share.ts';
-import { mergeReplicas } from '../base/merge.ts';
-import { hasCiphertext, isFullyEncrypted } from '../access/exports.ts';
-import { fault, findPrimaryFault, GONE, capacityFault, refuse, type Fault } from '../base/errors.ts';
-import { authoriseRead, receiptFor, receiptOf } from '../access/reads.ts';
-import { findDecryptFault, sendPodContents } from '../access/keys.ts';
+import { isFullyEncrypted } from '../access/exports.ts';
+import { fault, findPrimaryFault, capacityFault, refuse, type Fault } from '../base/errors.ts';
 import { goneFault, isDeletedOrExpired, learnMetadata, NO_CONSENT_LOG } from '../metadata/metadata.ts';
-import { mergeBaseOf, allocateWriteDot } from '../base/counters.ts';
 import {
   countUnreported,
   eligibleHosts,
@@ -25,195 +19,14 @@ import {
   placesOf,
   type PlacementHost,
 } from '../base/placement.ts';
-import {
-  EMPTY_COPY,
-  MAX_KNOWN_HOSTS,
-  type PodCopy,
-  type PodDelete,
-  type PodMetadata,
-  type PodRead,
-  type PodRule,
-  type PodWrite,
-} from '../../schema/pod-records.ts';
-import { addUse } from '../base/receipts.ts';
-import {
-  bytesOf,
-  DELETING,
-  hasLegalHold,
-  READING,
-  placementRuleOf,
-  SETTING_POLICY,
-  usedBytes,
-  WRITING,
-  type PodEntry,
-  type PodHost,
-  type Operation,
-} from '../base/state.ts';
-import {
-  MAX_OPEN_SIBLINGS,
-  MAX_VERSIONS,
-  isSeen,
-  currentVersionsOf,
-  MAX_VECTOR,
-  type Version,
-} from '../../schema/pod-version.ts';
+import { MAX_KNOWN_HOSTS, type PodDelete, type PodMetadata, type PodRule } from '../../schema/pod-records.ts';
+import { DELETING, SETTING_POLICY } from '../base/request-state.ts';
+import { hasLegalHold, placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { createOperation } from './operations.ts';
-import { continueWhenStored, lacksSecondHost } from './progress.ts';
-import { findLegalHoldFault, findNewPodFault, findWriterFault, openPod } from '../access/write-checks.ts';
-import { replyAddressOf } from '../../base/reply-address.ts';
-import { because, type Reason } from '../../wording/reason.ts';
+import { continueWhenStored } from './progress.ts';
+import { findLegalHoldFault, findNewPodFault } from '../access/write-checks.ts';
+import { because } from '../../wording/reason.ts';
 import { check } from '../../kernel/check.ts';
-import { assertStorable, assertNewWrite, assertWriteVector } from '../base/assertions.ts';
-
-/** Handles a write. The new version supersedes every version that the owner has seen (R6.1-6). */
-export function onPodWrite(step: Step, pods: PodHost, envelope: Envelope): void {
-  const { node, now } = step;
-  const write = envelope.body as PodWrite;
-  const { owner, number } = write.policy.terms;
-  const pod = podIdOf(node.pure, owner, number);
-  const problem = findWriteFault(node, now, write, envelope, pods.entries.get(pod));
-  if (problem !== null) {
-    refuse(step, envelope, problem);
-    return;
-  }
-  const entry = openPod(step, pods, pod, write.policy);
-  if ('code' in entry) {
-    refuse(step, envelope, entry);
-    return;
-  }
-
-  const known = findWritten(entry, envelope);
-  const version = known ?? versionOf(node, entry, write, envelope, now);
-  if (version === null) {
-    // This retried write is already superseded. Reply with its own version vector, as the writer may not know later
-    // versions.
-    const vector = [...write.context];
-    assertWriteVector(vector, write.context, null);
-    const isFragile = lacksSecondHost(node, pods, entry, now, write.content.keyId);
-    reply(step, envelope, POD_WRITTEN, { vector, isFragile, primary: node.self });
-    return;
-  }
-  const refusal = known === null ? findRoomFault(node, pods, now, entry, version) : null;
-  if (refusal !== null) {
-    refuse(step, envelope, refusal);
-    return;
-  }
-
-  const operation = createOperation(pods, now, envelope, WRITING, pod, write);
-  operation.version = version as Operation['version'];
-  if (known === null) {
-    assertStorable(node, entry, now);
-    assertNewWrite(entry, write, version);
-    entry.wanted = withVersion(node, entry, version) as PodEntry['wanted'];
-  }
-  continueWhenStored(step, pods, entry, operation);
-}
-
-function findWriteFault(
-  node: Node,
-  now: Now,
-  { policy, content, context, notAfterWallUs }: PodWrite,
-  { origin }: Envelope,
-  entry: PodEntry | undefined,
-): Fault | null {
-  const problem = findWriterFault(node, now, policy, notAfterWallUs, origin, entry);
-  if (problem !== null) return problem;
-  if (policy.terms.policy.encryptionRequired && content.keyId === 0)
-    return fault(NO_ELIGIBLE_NODE, because('encryption-required'));
-  if (content.keyId !== 0 && !(entry?.keys ?? []).includes(content.keyId))
-    return fault(NO_CAPABLE_NODE, because('encryption-key-missing'));
-  if (!policy.terms.policy.encryptionRequired) return null;
-  const open = (entry?.wanted?.versions ?? []).filter((version) => version.content.keyId === 0);
-  if (open.some(({ dot }) => !isSeen(context, dot)))
-    return fault(NO_ELIGIBLE_NODE, because('plaintext-versions'));
-  return null;
-}
-
-function findRoomFault(node: Node, pods: PodHost, now: Now, entry: PodEntry, version: Version): Fault | null {
-  const { availableBytes, maxPodBytes } = node.config.manifest.podStorage!;
-  const next = withVersion(node, entry, version);
-  const isOld = next.versions.length > currentVersionsOf(next.versions).length;
-  const overLimit = (limit: Reason): Fault =>
-    fault(NO_ELIGIBLE_NODE, isOld ? because('limit-with-hold', limit) : limit);
-  if (bytesOf(next) > maxPodBytes) return overLimit(because('pod-size-limit', maxPodBytes));
-  if (next.versions.length >= MAX_VERSIONS) return overLimit(because('pod-version-limit', MAX_VERSIONS));
-  const addedBytes = bytesOf(next) - bytesOf(entry.wanted);
-  const freeBytes = availableBytes - usedBytes(pods) - addedBytes;
-  if (freeBytes < 0) return capacityFault(because('pod-storage-full'));
-  const { owner } = entry.law.policy!.terms;
-  const unpaid = node.hooks.findAccountFault(node, now, owner, addedBytes, 0);
-  if (unpaid !== null) return capacityFault(unpaid);
-  if (exceedsSpaceShare(node, owner, addedBytes, freeBytes))
-    return capacityFault(because('owner-space-share'));
-  if (currentVersionsOf(next.versions).length > MAX_OPEN_SIBLINGS)
-    return capacityFault(because('concurrent-version-limit'));
-  if (version.context.length >= MAX_VECTOR) return capacityFault(because('writer-limit'));
-  return null;
-}
-
-/** Returns the version that this request already wrote, if it is still stored. */
-function findWritten({ wanted }: PodEntry, { origin, originBoot, n }: Envelope): Version | null {
-  const isMatch = (one: Version): boolean =>
-    one.writer === origin && one.writerBoot === originBoot && one.n === n;
-  return (wanted?.versions ?? []).find(isMatch) ?? null;
-}
-
-/** Creates the version for a write, or returns null if the write was applied and has been superseded. */
-function versionOf(
-  node: Node,
-  entry: PodEntry,
-  { content, context }: PodWrite,
-  { origin: writer, originBoot: writerBoot, n }: Envelope,
-  now: Now,
-): Version | null {
-  const isPast = (entry.wanted?.recent ?? []).some(
-    (one) => one.writer === writer && one.writerBoot === writerBoot && one.n === n,
-  );
-  if (isPast) return null;
-  const dot = allocateWriteDot(node, entry, context);
-  return { content, dot, context, writer, writerBoot, n, wallUs: now.wallUs };
-}
-
-function withVersion(node: Node, entry: PodEntry, version: Version): PodCopy {
-  const { writer, writerBoot, n } = version;
-  const added = { ...EMPTY_COPY, versions: [version], recent: [{ writer, writerBoot, n }] };
-  return mergeReplicas(node, mergeBaseOf(entry), added as unknown as PodCopy, hasLegalHold(entry.law));
-}
-
-/** Handles a read by the owner or by a consented reader (R6.2-1, R6.2-4). */
-export function onPodRead(step: Step, pods: PodHost, envelope: Envelope): void {
-  const { node, now } = step;
-  const read = envelope.body as PodRead;
-  const pod = podIdOf(node.pure, read.owner, read.number);
-  const entry = pods.entries.get(pod);
-  // A retry reuses the existing receipt and gets the same versions.
-  const wanted = entry?.wanted ?? null;
-  const isKnown = wanted !== null && receiptFor(wanted, node.self, envelope) !== undefined;
-  const verdict = authoriseRead(node, pods, now, read, envelope, entry, isKnown);
-  if (entry === undefined || (verdict !== null && 'code' in verdict)) {
-    refuse(step, envelope, (verdict as Fault | null) ?? GONE);
-    return;
-  }
-
-  if (verdict === null) {
-    const denial = hasCiphertext(entry.copy!)
-      ? findDecryptFault(node, now, read, read.owner, pod, envelope)
-      : null;
-    if (denial === null) sendPodContents(step, pods, entry, replyAddressOf(envelope), read);
-    else refuse(step, envelope, denial);
-    return;
-  }
-  if (!isKnown) {
-    // Record the receipt before a non-owner gets any data.
-    const receipt = receiptOf(node, now, entry, read, envelope, verdict);
-    const counted = addUse(node.pure, entry.wanted!, receipt, verdict.limits);
-    entry.wanted = { ...entry.wanted, ...counted } as PodEntry['wanted'];
-  }
-
-  const operation = createOperation(pods, now, envelope, READING, pod, read);
-  operation.read = read as Operation['read'];
-  continueWhenStored(step, pods, entry, operation);
-}
 
 /** Handles a permanent deletion on all hosts (R6.2-2). Repeating the request reports its progress. */
 export function onPodDelete(step: Step, pods: PodHost, envelope: Envelope): void {

@@ -4,18 +4,26 @@ import { NOTE_POD_ASTRAY } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { noteDecision } from '../../base/send.ts';
 import { holdersFor } from '../base/placement.ts';
-import { entriesInOrder, type PodEntry } from '../base/state.ts';
+import { isDamaged } from '../base/staging.ts';
+import { entriesInOrder, hurryRepair, knowsChunks, type PodEntry } from '../base/state.ts';
 import { because } from '../../wording/reason.ts';
 
 /** Restarts repair when this host starts or cancels its departure, so that its pods move to other hosts (R5.1-3). */
 export function movePods({ pods }: Node, now: Now): void {
   if (pods === null) return;
-  pods.nextRepairUs = now.monoUs;
   pods.repairedTo = '';
+  hurryRepair(pods, now.monoUs);
 }
 
-function isHeld({ copy, wanted, keys, minting, destroying }: PodEntry): boolean {
-  return copy !== null || wanted !== null || keys.length > 0 || minting !== 0 || destroying !== 0;
+function isHeld({ copy, wanted, staged, keys, minting, destroying }: PodEntry): boolean {
+  return (
+    copy !== null ||
+    wanted !== null ||
+    staged !== null ||
+    keys.length > 0 ||
+    minting !== 0 ||
+    destroying !== 0
+  );
 }
 
 /** Returns true if no replica, key or pending operation is left on this host. */
@@ -41,14 +49,28 @@ export function podHoldings(node: Node, now: Now): Holding[] {
   if (pods === null) return [];
   const entries = [...pods.entries.values()];
   const held = entries.filter(isHeld);
-  const needsOperator = held.every((entry) => holdersFor(node, pods, entry, now).length === 0);
+  const causes = { 'unmoved-pods': 0, 'unverifiable-pods': 0, 'damaged-pods': 0 };
+  let needsOperator = true;
+  for (const entry of held) {
+    const holders = holdersFor(node, pods, entry, now);
+    const isUnverifiable = holders.some(
+      ({ peer }) => peer !== node.self && !knowsChunks(pods.peerHosts, peer),
+    );
+    causes[isUnverifiable ? 'unverifiable-pods' : isDamaged(entry) ? 'damaged-pods' : 'unmoved-pods']++;
+    if (holders.length > 0 && !isUnverifiable) needsOperator = false;
+  }
   const claims: Claim[] = [[`pods ${pure.idOf(node.self)} ${node.bootCount}`, pods.lawSeq]];
   const merged = [...pods.peerHosts].map(([peer, { boot, seen }]): Claim => [
     `pods ${pure.idOf(peer)} ${boot}`,
     seen,
   ]);
   return [
-    { what: because('unmoved-pods', held.length), heirs: ['pod-host'], unmoved: held.length, needsOperator },
+    ...(['unmoved-pods', 'unverifiable-pods', 'damaged-pods'] as const).map((cause): Holding => ({
+      what: because(cause, causes[cause]),
+      heirs: ['pod-host'],
+      unmoved: causes[cause],
+      needsOperator,
+    })),
     {
       what: because('unmoved-pod-rules'),
       heirs: ['pod-host'],

@@ -1,54 +1,67 @@
 import type { Now } from '../../kernel/time.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
-import { isDeparting } from '../../membership/affiliation.ts';
 import type { KeysDestroyed } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { confirmedTime } from '../metadata/absence.ts';
 import { hasLease } from '../metadata/lease.ts';
-import { isDeletedOrExpired, dropReplica, save } from '../metadata/metadata.ts';
+import { isDeletedOrExpired, dropReplica, isUnsaved, save } from '../metadata/metadata.ts';
 import { noteMisplaced, notePlacement } from '../base/notes.ts';
 import { holdersFor } from '../base/placement.ts';
-import { entriesInOrder, replicaRuleOf, hasLegalHold, type PodEntry, type PodHost } from '../base/state.ts';
+import { reclaimStaged } from '../base/staging.ts';
+import {
+  entriesInOrder,
+  noteReplicaChanged,
+  replicaRuleOf,
+  hasLegalHold,
+  type PodEntry,
+  type PodHost,
+} from '../base/state.ts';
 import { currentVersionsOf } from '../../schema/pod-version.ts';
-import { RESEND_US, mayDropReplica, pushEntry } from './replication.ts';
+import { proceedPulls } from './pulls.ts';
+import { pushEntry } from './replication.ts';
+import { mayDropReplica, releaseSurplus } from './surplus.ts';
 
+/** A round acts on at most this many pods. It scans as many, or `MAX_SCANNED` after the hosts have changed. */
 const MAX_PER_ROUND = 256;
+const MAX_SCANNED = 2_048;
 
 /** Repairs a batch of pods: replicates each to its intended holders, then erases it here if this host is not one. */
 export function onRepairAlarm(step: Step, pods: PodHost): void {
-  const { node, now } = step;
+  const { node, now, out } = step;
   if (now.monoUs < pods.nextRepairUs) return;
   const { podRepairUs, podPushUs } = node.config.parameters;
-  const next = entriesInOrder(pods, pods.repairedTo, MAX_PER_ROUND + 1);
-  const some = next.slice(0, MAX_PER_ROUND);
-  const isLast = some.length === next.length;
-  pods.repairedTo = isLast ? '' : some[some.length - 1].pod;
-  pods.nextRepairUs = now.monoUs + (isLast ? podRepairUs : podPushUs);
-
-  for (const entry of some) {
-    forgetFormerHolders(node, pods, entry, now);
-    const isHeld = entry.wanted !== null || entry.keys.length > 0;
-    if (isHeld && shouldErase(node, pods, entry, now)) dropReplica(step, pods, entry);
-    else if (
-      entry.wanted === entry.copy &&
-      isHeld &&
-      // A departing host always reconfirms, because the other holders may have started to leave too.
-      ((isDeparting(node) && entry.copy !== null) || mayDropReplica(node, pods, entry, now))
-    )
-      reconfirmHolders(step, pods, entry);
-    else {
-      if (!pods.isQuarantined) dropSuperseded(entry);
-      pushEntry(step, pods, entry);
-    }
-    const rule = replicaRuleOf(entry);
-    noteMisplaced(step, entry);
-    if (entry.copy !== null && rule !== null)
-      notePlacement(step, pods, entry, holdersFor(node, pods, entry, now));
-    const isUnsaved = entry.wanted !== entry.copy || entry.storedLawSeq !== entry.lawSeq;
-    // After the keys are destroyed, queued confirmations may be all that is left to do.
-    const isAwaited = entry.queued.length > 0 && entry.destroying === 0;
-    if ((isUnsaved || isAwaited) && entry.storing === 0) save(step, entry);
+  const most = pods.hurriedPasses > 0 ? MAX_SCANNED : MAX_PER_ROUND;
+  const next = entriesInOrder(pods, pods.repairedTo, most + 1);
+  let [scanned, acted] = [0, 0];
+  for (; scanned < Math.min(most, next.length) && acted < MAX_PER_ROUND; scanned++) {
+    const { count } = out;
+    repair(step, pods, next[scanned]);
+    if (out.count > count) acted++;
   }
+  const isLast = scanned === next.length;
+  pods.repairedTo = isLast ? '' : next[scanned - 1].pod;
+  if (isLast && pods.hurriedPasses > 0) pods.hurriedPasses--;
+  pods.nextRepairUs = now.monoUs + (isLast && pods.hurriedPasses === 0 ? podRepairUs : podPushUs);
+  proceedPulls(step, pods);
+}
+
+function repair(step: Step, pods: PodHost, entry: PodEntry): void {
+  const { node, now } = step;
+  forgetFormerHolders(node, pods, entry, now);
+  reclaimStaged(step, pods, entry, isDeletedOrExpired(entry, confirmedTime(pods, now)));
+  const isHeld = entry.wanted !== null || entry.keys.length > 0;
+  if (isHeld && shouldErase(node, pods, entry, now)) dropReplica(step, pods, entry);
+  else if (isHeld) {
+    if (!pods.isQuarantined) dropSuperseded(entry);
+    pushEntry(step, pods, entry);
+    releaseSurplus(step, pods, entry);
+  }
+  noteMisplaced(step, entry);
+  if (entry.copy !== null && replicaRuleOf(entry) !== null)
+    notePlacement(step, pods, entry, holdersFor(node, pods, entry, now));
+  // After the keys are destroyed, queued confirmations may be all that is left to do.
+  const isAwaited = entry.queued.length > 0 && entry.destroying === 0;
+  if ((isUnsaved(entry) || isAwaited) && entry.storing === 0) save(step, entry);
 }
 
 /**
@@ -66,22 +79,6 @@ function shouldErase(node: Node, pods: PodHost, entry: PodEntry, clock: Now): bo
     now.monoUs >= pods.readyUs + podMoveUs &&
     isDeletedOrExpired(entry, { ...now, wallUs: now.wallUs - podMoveUs })
   );
-}
-
-/** Requests fresh confirmations before this replica is erased. A holder may since have lost its disk or left. */
-function reconfirmHolders(step: Step, pods: PodHost, entry: PodEntry): void {
-  if (entry.copy === null) {
-    dropReplica(step, pods, entry);
-    return;
-  }
-  // Never move the last-sent time forward, or the rare retry to a host that is not accepting the pod would never be
-  // due.
-  const agoUs = Math.max(0, step.now.monoUs - RESEND_US);
-  for (const [peer, other] of entry.others)
-    entry.others.set(peer, { ...other, toldUs: Math.min(other.toldUs, agoUs) });
-  // A new revision invalidates confirmations that are still in flight.
-  entry.revision++;
-  pushEntry(step, pods, entry);
 }
 
 /** Former holders erase their replicas silently, so forget their confirmations in case they become holders again. */
@@ -109,6 +106,7 @@ export function onKeysDestroyed(step: Step, pods: PodHost, envelope: Envelope): 
   entry.destroying = 0;
   if (!isDone) return;
   entry.keys = [];
+  noteReplicaChanged(pods, entry);
   // Data that arrived during key destruction may exist only here.
   const isSettled = entry.wanted === entry.copy;
   const isToGo =

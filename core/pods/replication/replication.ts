@@ -1,29 +1,17 @@
+/** The sending side of replication: offers replicas to their holders, sends what they ask for, and records their replies. */
 import type { Peer } from '../../kernel/peers.ts';
-import type { Now } from '../../kernel/time.ts';
 import type { Envelope } from '../../kernel/envelope.ts';
 import { DEAD } from '../../membership/member.ts';
 import { memberStateOf } from '../../membership/members.ts';
-import { POD_COPY, POD_KEPT, POD_OFFER } from '../../schema/kinds.ts';
-import type { Node, Step } from '../node.ts';
+import { POD_CHUNK, POD_COPY, POD_OFFER } from '../../schema/kinds.ts';
+import type { Step } from '../node.ts';
 import { countRefusal, REFUSAL_LATE } from '../../base/refusals.ts';
 import { reply, send } from '../../base/send.ts';
-import { allowsStorage } from '../../schema/location-policy.ts';
-import { podIdOf } from '../../schema/pod-documents.ts';
-import { WALL_SKEW_BOUND_US } from '../../schema/request-spec.ts';
-import { isFullyEncrypted, awaitsEncryption, mayExport, mayOffer, waitingUntil } from '../access/exports.ts';
-import { keysOf, pushKeys } from '../access/keys.ts';
-import { hasLease, mayAcceptReplica } from '../metadata/lease.ts';
-import {
-  isDeletedOrExpired,
-  learnMetadata,
-  dropReplica,
-  NO_CONSENT_LOG,
-  queueTask,
-  save,
-  replyTask,
-} from '../metadata/metadata.ts';
-import { mergeBaseOf } from '../base/counters.ts';
-import { noteDeclined } from '../base/notes.ts';
+import { awaitsEncryption, mayExport, mayOffer, waitingUntil } from '../access/exports.ts';
+import { fitsInMessage } from '../access/contents.ts';
+import { pushKeys } from '../access/keys.ts';
+import { learnMetadata } from '../metadata/metadata.ts';
+import { contentsFingerprintOf, fingerprintOf, withoutDetails } from '../base/checksums.ts';
 import {
   eligibleHosts,
   placesOfPeerHosts,
@@ -32,43 +20,36 @@ import {
   isIdle,
   isPresent,
   canBeSecondReplica,
-  mayHaveKey,
-  mayHold,
-  ownPlace,
   receiptHoldersFor,
   type PlacementHost,
 } from '../base/placement.ts';
+import type { PodChunk, PodChunkWanted } from '../../schema/pod-chunks.ts';
 import {
   KEPT,
-  NOT_KEPT,
+  PULLING,
   RECORDS_WANTED,
+  VERIFYING,
   WANTED,
   type PodCopied,
-  type PodCopy,
   type PodKept,
   type PodOffer,
 } from '../../schema/pod-records.ts';
+import { READING } from '../base/request-state.ts';
+import { isDamaged } from '../base/staging.ts';
 import {
   bytesOf,
   replicaRuleOf,
-  hasLegalHold,
   createReplicaPeer,
-  fingerprintOf,
-  placementRuleOf,
-  ACK_REPLICA,
-  usedBytes,
+  knowsChunks,
   type PodEntry,
   type PodHost,
 } from '../base/state.ts';
-import { exceedsReplicaShare } from '../base/fair-share.ts';
-import { mergeReplicas } from '../base/merge.ts';
-import { compareDots, isSeen, type Dot } from '../../schema/pod-version.ts';
-import { because, type Reason } from '../../wording/reason.ts';
-import { check } from '../../kernel/check.ts';
-import { assertStorable } from '../base/assertions.ts';
+import { chunksOf, isChunked } from '../../schema/pod-version.ts';
 
 /** Retry interval for an unacknowledged replica or offer. */
-export const RESEND_US = 1_000_000;
+const RESEND_US = 1_000_000;
+/** While an owner waits, a replica up to this size is sent with its bytes, which saves a round trip. */
+const SMALL_BYTES = 16 * 1024;
 
 /** Sends a pod to the intended holders that have not acknowledged its current revision. */
 export function pushEntry(step: Step, pods: PodHost, entry: PodEntry): void {
@@ -85,7 +66,7 @@ export function pushEntry(step: Step, pods: PodHost, entry: PodEntry): void {
   // Hosts that can make a write durable come first, even if suspected, because only they can complete the write.
   const priorityOf = (place: PlacementHost): number =>
     2 * Number(canBeSecondReplica(rule, place, rule.needsKey === true)) + Number(isTrusted(place));
-  const isUsed = pods.works.entries().some(({ pod, read }) => pod === entry.pod && read !== null);
+  const isUsed = pods.works.entries().some(({ pod, what }) => pod === entry.pod && what === READING);
   const targets =
     byWallUs === 0
       ? (isUsed ? receiptHoldersFor : holdersFor)(node, pods, entry, now).filter(isAway)
@@ -112,242 +93,135 @@ function pushReplica(
   for (const place of targets) {
     const { peer } = place;
     const other = entry.others.get(peer);
-    // Recheck confirmed holders periodically. A host that briefly left the cluster drops its replica silently.
+    if (other?.print === entry.print) Object.assign(other, { revision: entry.revision, idleUs: 0 });
     const isConfirmed = other !== undefined && other.revision >= entry.revision;
+    // An inventory reports a lost or dropped replica. A host without one must be asked periodically.
+    if (isConfirmed && (byWallUs > 0 || knowsChunks(pods.peerHosts, peer))) continue;
     const isResting = isConfirmed || (!isUrgent && isIdle(node, entry, now, peer));
     const restUs = isResting ? node.config.parameters.podRepairAfterUs : RESEND_US;
-    if (other !== undefined && (now.monoUs - other.toldUs < restUs || (isConfirmed && byWallUs > 0)))
-      continue;
+    if (other !== undefined && now.monoUs - other.toldUs < restUs) continue;
     if (!mayOffer(node, pods, entry, now, place, byWallUs)) continue;
     const known = other ?? createReplicaPeer();
     const idleUs = isConfirmed || awaitsEncryption(entry) ? 0 : known.idleUs || Math.max(1, now.monoUs);
     entry.others.set(peer, { ...known, toldUs: now.monoUs, idleUs });
-    if (byWallUs > 0 && !awaitsEncryption(entry)) sendReplica(step, entry, peer, byWallUs);
-    else {
-      const { pod, revision, print, contents } = entry;
-      const writes = awaitsEncryption(entry) ? entry.copy!.versions.map(({ dot }) => dot) : null;
-      const body: PodOffer = { pod, revision, print, contents, writes };
-      send(step, POD_OFFER, peer, body);
-    }
+    if (byWallUs > 0 && !awaitsEncryption(entry)) sendReplica(step, pods, entry, peer, byWallUs);
+    else sendOffer(step, pods, entry, peer);
   }
 }
 
-/** Sends a replica. If `includesContents` is false, sends only the receipts and counters, without the versions. */
-function sendReplica(
+/** Returns the flag with which this host asks another to verify its replica; see surplus.ts. */
+function wantsVerified({ now }: Step, pods: PodHost, entry: PodEntry, peer: Peer): true | null {
+  return now.monoUs < entry.verifyUntilUs && knowsChunks(pods.peerHosts, peer) ? true : null;
+}
+
+export function sendOffer(step: Step, pods: PodHost, entry: PodEntry, peer: Peer): void {
+  const { pod, revision } = entry;
+  const copy = knowsChunks(pods.peerHosts, peer) ? entry.copy! : withoutDetails(entry.copy!);
+  const body: PodOffer = {
+    pod,
+    revision,
+    print: copy === entry.copy ? entry.print : fingerprintOf(step.node, copy),
+    contents: copy === entry.copy ? entry.contents : contentsFingerprintOf(step.node, copy),
+    writes: awaitsEncryption(entry) ? copy.versions.map(({ dot }) => dot) : null,
+    wantsVerified: wantsVerified(step, pods, entry, peer),
+  };
+  send(step, POD_OFFER, peer, body);
+}
+
+/**
+ * Sends a replica's records, and lists its versions unless `includesVersions` is false. A host of an earlier release
+ * cannot pull chunks, so it gets the bytes at once, or nothing if they do not fit in one message.
+ */
+export function sendReplica(
   step: Step,
+  pods: PodHost,
   entry: PodEntry,
   peer: Peer,
   byWallUs: number,
-  includesContents = true,
+  includesVersions = true,
 ): void {
-  const policy = entry.law.policy!;
-  const copy = includesContents ? entry.copy! : { ...entry.copy!, versions: [] };
-  const body: PodCopied = { policy, copy, revision: entry.revision, byWallUs };
-  send(step, POD_COPY, peer, body);
+  const { versions } = entry.copy!;
+  const body: PodCopied = {
+    policy: entry.law.policy!,
+    copy: { ...entry.copy!, versions: [] },
+    revision: entry.revision,
+    byWallUs,
+    listing: null,
+    wantsVerified: wantsVerified(step, pods, entry, peer),
+  };
+  const isSmall = byWallUs > 0 && bytesOf(entry.copy) <= SMALL_BYTES && !versions.some(isChunked);
+  if (!includesVersions) send(step, POD_COPY, peer, body);
+  else if (!knowsChunks(pods.peerHosts, peer)) {
+    if (fitsInMessage(versions) && !isDamaged(entry))
+      send(step, POD_COPY, peer, { ...body, copy: withoutDetails(entry.copy!) });
+  } else if (isSmall && !isDamaged(entry)) send(step, POD_COPY, peer, { ...body, copy: entry.copy });
+  else
+    send(step, POD_COPY, peer, {
+      ...body,
+      listing: { versions, damaged: [...(entry.staged?.damaged ?? [])] },
+    });
 }
 
-/** Merges a replica from another host if the latest metadata allows it here. Acknowledges once it is on disk. */
-export function onPodCopy(step: Step, pods: PodHost, envelope: Envelope): void {
+/** Sends one chunk of a replica, if the policy still allows the replica to go to that host. */
+export function onChunkWanted(step: Step, pods: PodHost, envelope: Envelope): void {
   const { node, now } = step;
-  const { policy, copy, revision, byWallUs } = envelope.body as PodCopied;
-  const pod = podIdOf(node.pure, policy.terms.owner, policy.terms.number);
-  const entry = learnMetadata(step, pods, { pod, policy, deletion: null, book: NO_CONSENT_LOG });
-  if (entry === null) {
-    noteDeclined(step, pod, envelope.from, because('replica-policy-declined'));
-    answer(step, envelope, pod, revision, NOT_KEPT, null);
-    return;
-  }
-
-  // Receipts without versions are useful only if this host has a replica and is not erasing it.
-  const isOfUse = copy.versions.length > 0 || (entry.copy !== null && entry.wanted !== null);
-  const isFit = isOfUse && (!policy.terms.policy.encryptionRequired || isFullyEncrypted(copy));
-  const isAsked = byWallUs > 0 && now.wallUs < byWallUs + WALL_SKEW_BOUND_US;
-  if (!isFit || !mayKeep(node, pods, entry, now, isAsked)) {
-    const why = isFit ? reasonDeclined(node, entry, now) : because('replica-plaintext');
-    noteDeclined(step, pod, envelope.from, why);
-    answer(step, envelope, pod, revision, NOT_KEPT, entry);
-    return;
-  }
-
-  const joined = mergeReplicas(node, mergeBaseOf(entry), copy, hasLegalHold(entry.law));
-  if (entry.copy !== null && entry.storing === 0 && fingerprintOf(node, joined) === entry.print) {
-    answer(step, envelope, pod, revision, KEPT, entry);
-    // Send the newer version back, because no other host may do so. Skip a sender that is about to drop its replica.
-    const isOld = copy.versions.length > 0 && fingerprintOf(node, copy) !== entry.print;
-    const known = { ...entry, copy: copy as PodEntry['copy'] };
-    const place = holdersFor(node, pods, known, now).find(({ peer }) => peer === envelope.from);
-    if (isOld && mayExport(node, pods, entry, now, place, 0)) sendReplica(step, entry, envelope.from, 0);
-    return;
-  }
-
-  const { availableBytes, maxPodBytes } = node.config.manifest.podStorage!;
-  const addedBytes = bytesOf(joined) - bytesOf(entry.wanted);
-  const fits = bytesOf(joined) <= maxPodBytes && usedBytes(pods) + addedBytes <= availableBytes;
-  const { owner } = policy.terms;
-  const isRoom =
-    fits &&
-    !exceedsReplicaShare(node, owner, addedBytes) &&
-    node.hooks.findAccountFault(node, now, owner, addedBytes, 0) === null;
-  const task = replyTask(ACK_REPLICA, envelope.from, envelope.originBoot, envelope.n, revision);
-  if (!isRoom || !queueTask(entry, task)) {
-    const why = isRoom ? because('replica-disk-busy') : because('replica-too-large', bytesOf(joined));
-    noteDeclined(step, pod, envelope.from, why);
-    answer(step, envelope, pod, revision, NOT_KEPT, entry);
-    return;
-  }
-
-  assertStorable(node, entry, now);
-  entry.wanted = joined as PodEntry['wanted'];
-  save(step, entry);
-}
-
-/** Returns true if the policy allows a replica here and this host's metadata is current. */
-function mayKeep(node: Node, pods: PodHost, entry: PodEntry, now: Now, isAsked: boolean): boolean {
-  const rule = placementRuleOf(entry.law);
-  if (rule === null || isDeletedOrExpired(entry, now)) return false;
-  return mayHold(rule, ownPlace(node, now)) && mayAcceptReplica(node, pods, now, isAsked);
-}
-
-function reasonDeclined(node: Node, entry: PodEntry, now: Now): Reason {
-  const rule = placementRuleOf(entry.law);
-  if (rule === null || isDeletedOrExpired(entry, now)) return because('replica-of-deleted-pod');
-  if (node.pods!.isQuarantined) return because('replica-quarantine');
-  const { region } = node.config.manifest;
-  const own = ownPlace(node, now);
-  if (rule.isSealed && !own.seals) return because('replica-encryption');
-  if (allowsStorage(rule, region) && !mayHold(rule, own)) return because('replica-trust');
-  return allowsStorage(rule, region) ? because('replica-without-lease') : because('replica-region', region);
-}
-
-/** Compares another host's checksums with the local replica, and requests whatever differs. */
-export function onPodOffer(step: Step, pods: PodHost, envelope: Envelope): void {
-  const { node, now } = step;
-  const { pod, revision, print, contents, writes } = envelope.body as PodOffer;
+  const { pod, hash } = envelope.body as PodChunkWanted;
   const entry = pods.entries.get(pod);
-  const rule = entry === undefined ? null : placementRuleOf(entry.law);
-  // An ineligible host never acknowledges. Otherwise two departing hosts could rely on each other and both erase.
-  const mayStay = rule !== null && mayHold(rule, ownPlace(node, now));
-  const isSame = entry !== undefined && entry.copy !== null && entry.print === print;
-  if (mayStay && isSame && entry.wanted === entry.copy) answer(step, envelope, pod, revision, KEPT, entry);
-  else if (entry === undefined || mayKeep(node, pods, entry, now, false)) {
-    const copy = entry === undefined || entry.wanted === null ? null : entry.copy;
-    const hasContents =
-      copy !== null && (entry!.contents === contents || knowsAll(node, copy, entry!.law, writes));
-    answer(step, envelope, pod, revision, hasContents ? RECORDS_WANTED : WANTED, entry ?? null);
-  } else answer(step, envelope, pod, revision, NOT_KEPT, entry);
-}
-
-/** Returns true if a replica has all these writes or, without a legal hold, versions that supersede them. */
-function knowsAll(
-  { pure }: Node,
-  { versions }: PodCopy,
-  law: PodEntry['law'],
-  writes: readonly Dot[] | null,
-): boolean {
-  const isKnown = (write: Dot): boolean =>
-    versions.some(
-      ({ dot, context }) =>
-        compareDots(pure, dot, write) === 0 || (!hasLegalHold(law) && isSeen(context, write)),
-    );
-  return writes !== null && writes.every(isKnown);
-}
-
-function answer(
-  step: Step,
-  envelope: Envelope,
-  pod: string,
-  revision: number,
-  keeping: number,
-  entry: PodEntry | null,
-): void {
-  check?.(
-    'state-consistent',
-    keeping !== KEPT || allowsStorage(placementRuleOf(entry!.law)!, step.node.config.manifest.region),
-    'a replica in a forbidden region is acknowledged',
-  );
-  const law = keeping === NOT_KEPT ? (entry?.law ?? null) : null;
-  reply(step, envelope, POD_KEPT, { pod, revision, keeping, keys: [...(entry?.keys ?? [])], law });
+  const place = placesOfPeerHosts(node, pods.peerHosts, now).find(({ peer }) => peer === envelope.from);
+  const maySend =
+    entry !== undefined &&
+    entry.staged?.damaged.includes(hash) !== true &&
+    mayExport(node, pods, entry, now, place, waitingUntil(pods, entry));
+  const chunks = maySend ? (entry.copy?.versions ?? []).flatMap(chunksOf) : [];
+  const body: PodChunk = { pod, hash, chunk: chunks.find((chunk) => chunk.hash === hash) ?? null };
+  reply(step, envelope, POD_CHUNK, body);
 }
 
 /** Handles the reply to a replica or offer sent in this boot. Returns the entry if the other host has stored it. */
 export function onPodKept(step: Step, pods: PodHost, envelope: Envelope): PodEntry | null {
   const { node, now } = step;
-  const { pod, revision, keeping, keys, law } = envelope.body as PodKept;
+  const { from, n } = envelope;
+  const { pod, revision, keeping, keys, law, isVerified } = envelope.body as PodKept;
   const entry = pods.entries.get(pod);
   if (entry === undefined || envelope.origin !== node.self || envelope.originBoot !== node.bootCount) {
     countRefusal(node, REFUSAL_LATE);
     return null;
   }
   if (law !== null && law.pod === pod) learnMetadata(step, pods, law);
-  const other = entry.others.get(envelope.from);
-  if (other === undefined) return null;
+  const other = entry.others.get(from);
+  if (other === undefined || n < Math.max(other.sinceN, pods.peerHosts.get(from)?.sinceN ?? 0)) return null;
+  if (keeping === PULLING || keeping === VERIFYING) {
+    if (other.idleUs > 0) other.idleUs = Math.max(1, now.monoUs);
+    if (keeping === VERIFYING && now.monoUs < entry.verifyUntilUs)
+      entry.verifyUntilUs = Math.max(
+        entry.verifyUntilUs,
+        now.monoUs + node.config.parameters.podRepairAfterUs,
+      );
+    return null;
+  }
 
-  const isConfirmed = keeping === KEPT;
-  const confirmedRevision = isConfirmed ? Math.max(other.revision, revision) : 0;
-  // Revision 0 confirms only a key. The host may have no room for the replica, or may have erased it.
-  const isKeyOnly = revision === 0 && entry.copy !== null;
-  const hadCopy = other.revision >= entry.revision;
-  // A host that has answered may be sent the next revision at once.
-  const toldUs = isConfirmed && !(isKeyOnly && hadCopy) ? Math.max(0, now.monoUs - RESEND_US) : other.toldUs;
-  const idleUs = isConfirmed && (!isKeyOnly || hadCopy) ? 0 : other.idleUs;
-  entry.others.set(envelope.from, { ...other, revision: confirmedRevision, toldUs, idleUs, keys: [...keys] });
-
-  const place = placesOfPeerHosts(node, pods.peerHosts, now).find(({ peer }) => peer === envelope.from);
+  const place = placesOfPeerHosts(node, pods.peerHosts, now).find(({ peer }) => peer === from);
   const byWallUs = waitingUntil(pods, entry);
-  if (isConfirmed) {
+  other.keys = [...keys];
+  if (keeping === KEPT) {
+    // Revision 0 confirms only a key. The host may have no room for the replica, or may have erased it.
+    const isKeyOnly = revision === 0 && entry.copy !== null;
+    const hadCopy = other.revision >= entry.revision;
+    // A host that has answered may be sent the next revision at once.
+    if (!(isKeyOnly && hadCopy)) other.toldUs = Math.max(0, now.monoUs - RESEND_US);
+    if (!isKeyOnly || hadCopy) other.idleUs = 0;
+    other.revision = Math.max(other.revision, revision);
+    if (isVerified === true && n >= entry.verifyFromN) other.verified = revision;
     if (place !== undefined) pushKeys(step, pods, entry, [place], byWallUs);
-    const isSettled = entry.copy !== null && entry.wanted === entry.copy;
-    if (isSettled && isConfirmedSince(entry, other.toldUs) && mayDropReplica(node, pods, entry, now)) {
-      dropReplica(step, pods, entry);
-      if (entry.wanted === null) save(step, entry);
-    }
     return entry;
   }
 
+  Object.assign(other, { revision: 0, verified: 0, print: '' });
   const isWanted = keeping === WANTED || keeping === RECORDS_WANTED;
   // Send the versions too if the replica has changed since the offer.
-  const includesContents = keeping === WANTED || revision !== entry.revision;
-  const mayGo = includesContents ? mayExport : mayOffer;
+  const includesVersions = keeping === WANTED || revision !== entry.revision;
+  const mayGo = includesVersions ? mayExport : mayOffer;
   if (isWanted && entry.copy !== null && mayGo(node, pods, entry, now, place, byWallUs))
-    sendReplica(step, entry, envelope.from, byWallUs, includesContents);
+    sendReplica(step, pods, entry, from, byWallUs, includesVersions);
   return null;
-}
-
-/** Returns true if all confirmations date from `sinceUs` or later. Otherwise `reconfirmHolders` requests new ones. */
-function isConfirmedSince({ others, revision }: PodEntry, sinceUs: number): boolean {
-  return [...others.values()].every(
-    (other) => other.revision < revision || other.toldUs + RESEND_US >= sinceUs,
-  );
-}
-
-/**
- * Returns true if this host may erase its replica: the intended holders have it and its keys. If the policy forbids a
- * replica here, the host does not wait for holders that are not accepting the pod.
- */
-export function mayDropReplica(node: Node, pods: PodHost, entry: PodEntry, now: Now): boolean {
-  const rule = replicaRuleOf(entry);
-  if (rule === null || pods.isQuarantined) return false;
-  const holders = holdersFor(node, pods, entry, now);
-  if (holders.some(({ peer }) => peer === node.self)) return false;
-  if (pods.works.entries().some(({ pod }) => pod === entry.pod)) return false;
-  const needed = keysOf(entry.copy);
-  const hasKeys = ({ peer }: PlacementHost): boolean =>
-    needed.every((key) => entry.others.get(peer)?.keys.includes(key) === true);
-  const haveIt = holders.filter((place) => {
-    const { revision = -1 } = entry.others.get(place.peer) ?? {};
-    return entry.copy === null || (revision === entry.revision && (hasKeys(place) || !mayHaveKey(place)));
-  });
-  // At least one holder must be alive, because absent ones may return without their replicas.
-  const isAvailable = (place: PlacementHost): boolean => hasKeys(place) && isAlive(node, place.peer);
-  // Wait for an idle holder unless it has a substitute, or two hosts have the pod and this region is forbidden
-  // (R6.1-3).
-  const readable = haveIt.filter(hasKeys).length;
-  const mustGo = readable > 1 && !allowsStorage(rule, node.config.manifest.region);
-  const awaited = mustGo ? holders.filter(({ peer }) => !isIdle(node, entry, now, peer)) : holders;
-  const { podCopies } = node.config.parameters;
-  if (haveIt.length < Math.min(podCopies, awaited.length) || !haveIt.some(isAvailable)) return false;
-  // Replicas without the key do not replace replicas with it.
-  if (readable < Math.min(podCopies, awaited.filter(mayHaveKey).length)) return false;
-  const mayStay = mayHold(rule, ownPlace(node, now));
-  return !mayStay || (holders.length >= podCopies && hasLease(node, pods, now));
 }

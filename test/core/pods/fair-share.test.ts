@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { usedBytes } from '../../../core/pods/base/state.ts';
 import { POD_DELETE, POD_WRITE, POD_WRITTEN, type Refused } from '../../../core/schema/kinds.ts';
 import type { Vector } from '../../../core/schema/pod-version.ts';
 import { codeOf } from '../../../core/wording/reason.ts';
@@ -36,7 +35,7 @@ function start(sizes: readonly number[], maxPods = 100) {
     vectors.set(owner.podId(number), (body as { vector: Vector }).vector);
     return 'written';
   };
-  return { rig, owners, write, resize, usedOn: (host: number) => usedBytes(rig.node(`host-${host}`).pods!) };
+  return { rig, owners, write, resize, usedOn: (host: number) => rig.node(`host-${host}`).pods!.usedBytes };
 }
 
 describe('an owner’s share of a pod host', () => {

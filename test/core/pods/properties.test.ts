@@ -207,6 +207,9 @@ describe('properties of pods', () => {
         grantedUs: 0,
         hasTold: true,
         isQuarantined: null,
+        inventorySeq: 0,
+        inventorySeen: 0,
+        sinceN: 0,
       };
       const peerHosts: PeerHosts = new Map();
       for (const [i, region] of places.entries()) {

@@ -1,0 +1,90 @@
+/** Selects the bytes that the reply to a read carries: whole versions up to a limit, or one chunk of a larger one. */
+import { NO_CAPABLE_NODE, NO_ELIGIBLE_NODE, NOT_READY } from '../../schema/outcomes.ts';
+import type { PodFound, PodRead } from '../../schema/pod-records.ts';
+import { CHUNK_BYTES, chunksOf, isChunked, isSeen, sizeOf, type Version } from '../../schema/pod-version.ts';
+import { because } from '../../wording/reason.ts';
+import { withoutDetails } from '../base/checksums.ts';
+import { fault, type Fault } from '../base/errors.ts';
+import { hasDamagedChunk } from '../base/staging.ts';
+import type { PodEntry } from '../base/state.ts';
+
+/** The limit for all versions in one message, which is the largest pod of releases up to 0.3.0. */
+export const MAX_CARRIED_BYTES = 4 * CHUNK_BYTES;
+
+export const DAMAGED = fault(NOT_READY, because('replica-damaged'));
+
+/** Returns the versions whose bytes one message can carry. A first version always fits unless it has several chunks. */
+function carriedOf(versions: readonly Version[]): Version[] {
+  let bytes = 0;
+  return versions
+    .filter((one) => !isChunked(one))
+    .filter((one, i) => (bytes += sizeOf(one)) <= MAX_CARRIED_BYTES || i === 0);
+}
+
+export function fitsInMessage(versions: readonly Version[]): boolean {
+  return carriedOf(versions).length === versions.length;
+}
+
+/** Returns the requested chunk as a version of its own, or null. */
+function findChunk(versions: readonly Version[], { options }: PodRead): Version | null {
+  const { dot, index, hash } = options!.chunk!;
+  const version = versions.find(
+    (one) => isSeen([one.dot], dot) && one.dot.n === dot.n && chunksOf(one).at(index)?.hash === hash,
+  );
+  return version === undefined
+    ? null
+    : { ...version, content: chunksOf(version)[index], chunks: null, details: null };
+}
+
+/** Returns why this host cannot send an authorised reader these versions, or null. */
+export function findContentsFault(
+  entry: PodEntry,
+  read: PodRead,
+  versions: readonly Version[],
+  isOwner: boolean,
+): Fault | null {
+  const chunk = read.options?.chunk ?? null;
+  if (chunk !== null) {
+    if (findChunk(versions, read) !== null)
+      return entry.staged?.damaged.includes(chunk.hash) === true ? DAMAGED : null;
+    return entry.copy!.versions.some(({ context }) => isSeen(context, chunk.dot))
+      ? fault(NO_ELIGIBLE_NODE, because('version-overwritten'))
+      : fault(NO_CAPABLE_NODE, because('chunk-missing'));
+  }
+  const damaged = versions.filter((version) => hasDamagedChunk(entry, version)).length;
+  // An owner can get the intact versions alone, if the reply can be marked.
+  if (damaged > 0 && (damaged === versions.length || !isOwner || !read.options)) return DAMAGED;
+  if (read.options || fitsInMessage(versions)) return null;
+  return fault(
+    NO_ELIGIBLE_NODE,
+    because(
+      'version-too-large',
+      versions.reduce((sum, one) => sum + sizeOf(one), 0),
+    ),
+  );
+}
+
+/** Fits a reply to its reader. `findContentsFault` must have found no fault. */
+export function packReply(
+  entry: PodEntry,
+  read: PodRead,
+  found: PodFound,
+  { isOwner, mayBeStale }: { readonly isOwner: boolean; readonly mayBeStale: boolean },
+): PodFound {
+  const copy = isOwner && read.options ? found.copy : withoutDetails(found.copy);
+  if (!read.options) return { ...found, copy, listed: null, mayBeStale: null };
+  if (read.options.chunk !== null) {
+    const versions = [findChunk(entry.copy!.versions, read)!];
+    const bare = { versions, recent: [], receipts: [], taken: [], spent: [] };
+    return { ...found, copy: bare, listed: null, mayBeStale: null };
+  }
+  const intact = copy.versions.filter((version) => !hasDamagedChunk(entry, version));
+  const versions = carriedOf(intact);
+  const listed = intact.filter((version) => !versions.includes(version));
+  return {
+    ...found,
+    copy: { ...copy, versions },
+    listed: listed.length === 0 ? null : listed,
+    mayBeStale: mayBeStale || intact.length < copy.versions.length ? true : null,
+  };
+}

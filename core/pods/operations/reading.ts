@@ -1,0 +1,188 @@
+/**
+ * Reads (R6.1-8). A write is acknowledged on two hosts, so any replica may lack it, even one that never restarted. Before
+ * a read, the host therefore asks the others which versions they have. If it lacks one, it refuses, and the gateway asks
+ * the next host. If too many hosts stay silent, or no host catches up, the reply is marked as possibly stale.
+ */
+import { reply, send } from '../../base/send.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
+import { mark } from '../../kernel/marks.ts';
+import type { Peer } from '../../kernel/peers.ts';
+import type { Now } from '../../kernel/time.ts';
+import { LEFT } from '../../membership/member.ts';
+import { hasDeparted, memberStateOf } from '../../membership/members.ts';
+import { POD_VERSIONS, POD_VERSIONS_WANTED } from '../../schema/kinds.ts';
+import { NOT_READY } from '../../schema/outcomes.ts';
+import type { PodVersions } from '../../schema/pod-chunks.ts';
+import { podIdOf } from '../../schema/pod-documents.ts';
+import type { PodRead } from '../../schema/pod-records.ts';
+import { currentVersionsOf, isSeen, MAX_VERSIONS, type Dot } from '../../schema/pod-version.ts';
+import { because } from '../../wording/reason.ts';
+import { DAMAGED } from '../access/contents.ts';
+import { awaitsEncryption, hasCiphertext } from '../access/exports.ts';
+import { findDecryptFault, sendPodContents } from '../access/keys.ts';
+import { authoriseRead, continuesRead, receiptFor, receiptOf, type RequestOrigin } from '../access/reads.ts';
+import { fault, GONE, refuse, type Fault } from '../base/errors.ts';
+import { hostsSharingLimits, isAlive } from '../base/placement.ts';
+import { addUse } from '../base/receipts.ts';
+import { isDamaged } from '../base/staging.ts';
+import { POLLING, READING, type Operation } from '../base/request-state.ts';
+import { knowsChunks, placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
+import { isRemovedHost } from '../metadata/removals.ts';
+import type { Node, Step } from '../node.ts';
+import { pushEntry } from '../replication/replication.ts';
+import { addressOf, createOperation, refuseOperation } from './operations.ts';
+import { continueWhenStored } from './progress.ts';
+
+/** A host that is behind refuses for this many of the gateway's rounds, unless the deadline is nearer than `LAST_US`. */
+const ROUNDS = 3;
+const LAST_US = 2_000_000;
+
+/** Handles a read by the owner or by a consented reader (R6.2-1, R6.2-4). */
+export function onPodRead(step: Step, pods: PodHost, envelope: Envelope): void {
+  const { node, now } = step;
+  const read = envelope.body as PodRead;
+  const pod = podIdOf(node.pure, read.owner, read.number);
+  const entry = pods.entries.get(pod);
+  const verdict = authoriseRead(
+    node,
+    pods,
+    now,
+    read,
+    envelope,
+    entry,
+    isRecorded(node, now, entry, read, envelope),
+  );
+  if (entry === undefined || (verdict !== null && 'code' in verdict))
+    return refuse(step, envelope, (verdict as Fault | null) ?? GONE);
+
+  const operation = createOperation(pods, now, envelope, POLLING, pod, read);
+  operation.read = read;
+  // A chunk belongs to a version that the reader has already chosen.
+  if (read.options?.chunk) return serveRead(step, pods, entry, operation);
+  operation.silent = possibleHolders(node, pods);
+  const asked = operation.silent.filter((host) => canReport(node, pods, host));
+  for (const host of asked)
+    send(step, POD_VERSIONS_WANTED, host, versionsOf(pods, entry, pod, operation.key));
+  const waitUs = Math.min(node.config.parameters.podSilenceUs / 3, read.timeLeftUs / 2);
+  if (asked.length === 0) endPoll(step, pods, operation);
+  else pods.works.deadlines.set(operation.key, now.monoUs + Math.ceil(waitUs));
+}
+
+/** Returns true if a receipt already records this request, or the read that it continues. */
+function isRecorded(
+  node: Node,
+  now: Now,
+  entry: PodEntry | undefined,
+  read: PodRead,
+  asker: RequestOrigin,
+): boolean {
+  if (entry?.wanted == null) return false;
+  return (
+    receiptFor(entry.wanted, node.self, asker) !== undefined ||
+    continuesRead(entry.copy, now, read, asker.origin)
+  );
+}
+
+/** Returns the other hosts that may have a replica. Hosts that have left have handed theirs over. */
+function possibleHolders(node: Node, { circle }: PodHost): Peer[] {
+  const isGone = (host: Peer): boolean =>
+    memberStateOf(node, host) === LEFT || hasDeparted(node, host) || isRemovedHost(node, host);
+  return circle.filter((host) => host !== node.self && !isGone(host));
+}
+
+function canReport(node: Node, pods: PodHost, host: Peer): boolean {
+  return isAlive(node, host) && knowsChunks(pods.peerHosts, host);
+}
+
+function versionsOf(pods: PodHost, entry: PodEntry | undefined, pod: string, key: number): PodVersions {
+  const writes = currentVersionsOf(entry?.copy?.versions ?? []).map(({ dot }) => dot);
+  return {
+    pod,
+    key,
+    writes,
+    isStuck: pods.isQuarantined || (entry !== undefined && awaitsEncryption(entry)),
+  };
+}
+
+/** Returns the writes that a replica neither has nor supersedes. */
+function unknownTo({ copy }: PodEntry, writes: readonly Dot[]): Dot[] {
+  const isSame = (one: Dot, other: Dot): boolean => one.n === other.n && isSeen([one], other);
+  return writes.filter(
+    (write) => !copy?.versions.some(({ dot, context }) => isSame(dot, write) || isSeen(context, write)),
+  );
+}
+
+export function onVersionsWanted(step: Step, pods: PodHost, envelope: Envelope): void {
+  const { pod, key } = envelope.body as PodVersions;
+  const entry = pods.entries.get(pod);
+  reply(step, envelope, POD_VERSIONS, versionsOf(pods, entry, pod, key));
+  // A reader is waiting, so do not leave an unacknowledged replica to the next repair pass.
+  if (entry !== undefined) pushEntry(step, pods, entry);
+}
+
+export function onVersions(step: Step, pods: PodHost, { from, originBoot, body }: Envelope): void {
+  const { node, now } = step;
+  const { key, writes, isStuck } = body as PodVersions;
+  const operation = pods.works.entries().find((one) => one.key === key && one.what === POLLING);
+  if (operation?.silent.includes(from) !== true || originBoot !== node.bootCount) return;
+  const entry = pods.entries.get(operation.pod)!;
+  const unknown = unknownTo(entry, writes);
+  operation.silent = operation.silent.filter((host) => host !== from);
+  if (!isStuck) operation.reported = [...operation.reported, ...unknown].slice(0, MAX_VERSIONS);
+  else if (unknown.length > 0) operation.mayBeStale = true;
+  const isAwaited = operation.silent.some((host) => canReport(node, pods, host));
+  if (!isAwaited || hasHeardEnough(node, pods, now, operation)) endPoll(step, pods, operation);
+}
+
+/** A write on two hosts is found if at most one host is silent. That host must not be a holder, which may have a fragile write. */
+function hasHeardEnough(node: Node, pods: PodHost, now: Now, { pod, silent }: Operation): boolean {
+  if (silent.length !== 1) return silent.length === 0;
+  const rule = placementRuleOf(pods.entries.get(pod)!.law);
+  return rule === null || !hostsSharingLimits(node, pods, now, pod, rule).includes(silent[0]);
+}
+
+/** Serves or refuses a read once the other hosts have reported, or have timed out. */
+export function endPoll(step: Step, pods: PodHost, operation: Operation): void {
+  const { node, now } = step;
+  const entry = pods.entries.get(operation.pod)!;
+  const isBehind = mark('read-behind', unknownTo(entry, operation.reported).length > 0);
+  const mayWait = operation.attempt <= ROUNDS * pods.circle.length && operation.dueUs - now.monoUs > LAST_US;
+  // The gateway merges a replica that awaits encryption with the next host's.
+  if ((isBehind || isDamaged(entry)) && mayWait && !awaitsEncryption(entry))
+    return refuseOperation(
+      step,
+      pods,
+      operation,
+      isBehind ? fault(NOT_READY, because('replica-behind')) : DAMAGED,
+    );
+  if (isBehind || !hasHeardEnough(node, pods, now, operation)) operation.mayBeStale = true;
+  serveRead(step, pods, entry, operation);
+}
+
+function serveRead(step: Step, pods: PodHost, entry: PodEntry, operation: Operation): void {
+  const { node, now } = step;
+  const read = operation.read!;
+  // A retry reuses the existing receipt and gets the same versions.
+  const isKnown = isRecorded(node, now, entry, read, operation);
+  const verdict = authoriseRead(node, pods, now, read, operation, entry, isKnown);
+  if (verdict !== null && 'code' in verdict) return refuseOperation(step, pods, operation, verdict);
+  const isDecrypting = verdict === null && hasCiphertext(entry.copy!);
+  const denial = isDecrypting
+    ? findDecryptFault(node, now, read, read.owner, entry.pod, operation.asker)
+    : null;
+  if (denial !== null) return refuseOperation(step, pods, operation, denial);
+
+  if (verdict === null) {
+    pods.works.delete(operation);
+    return sendPodContents(step, pods, entry, addressOf(operation), read, operation.mayBeStale);
+  }
+  if (!isKnown) {
+    // Record the receipt before a non-owner gets any data.
+    const receipt = receiptOf(node, now, entry, read, operation, verdict);
+    const counted = addUse(node.pure, entry.wanted!, receipt, verdict.limits);
+    entry.wanted = { ...entry.wanted, ...counted } as PodEntry['wanted'];
+  }
+  operation.what = READING;
+  pods.works.deadlines.set(operation.key, operation.dueUs);
+  continueWhenStored(step, pods, entry, operation);
+}

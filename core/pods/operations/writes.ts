@@ -1,0 +1,225 @@
+/** Writes, and the uploads that precede a write of several chunks. */
+import { reply } from '../../base/send.ts';
+import type { Envelope } from '../../kernel/envelope.ts';
+import { mark } from '../../kernel/marks.ts';
+import type { Ref } from '../../kernel/shape.ts';
+import type { Now } from '../../kernel/time.ts';
+import { POD_UPLOADED, POD_WRITTEN } from '../../schema/kinds.ts';
+import { NO_CAPABLE_NODE, NO_ELIGIBLE_NODE } from '../../schema/outcomes.ts';
+import { MAX_UPLOADS } from '../../schema/pod-chunks.ts';
+import { podIdOf } from '../../schema/pod-documents.ts';
+import { EMPTY_COPY, type PodCopy, type PodWrite, type WriteId } from '../../schema/pod-records.ts';
+import {
+  chunksOf,
+  currentVersionsOf,
+  isSeen,
+  MAX_CHUNKS,
+  MAX_OPEN_SIBLINGS,
+  MAX_POD_CHUNKS,
+  MAX_VECTOR,
+  MAX_VERSIONS,
+  totalBytesOf,
+  type Version,
+} from '../../schema/pod-version.ts';
+import { MAX_DEADLINE_US } from '../../schema/request-spec.ts';
+import { because, type Reason } from '../../wording/reason.ts';
+import { findWriterFault, openPod } from '../access/write-checks.ts';
+import { assertNewWrite, assertStorable, assertWriteVector } from '../base/assertions.ts';
+import { allocateWriteDot, mergeBaseOf } from '../base/counters.ts';
+import { capacityFault, fault, refuse, type Fault } from '../base/errors.ts';
+import { exceedsSpaceShare } from '../base/fair-share.ts';
+import { mergeReplicas } from '../base/merge.ts';
+import { changeStaged, repairWith } from '../base/staging.ts';
+import { UPLOADING, WRITING, type Operation } from '../base/request-state.ts';
+import { bytesOf, hasLegalHold, type PodEntry, type PodHost } from '../base/state.ts';
+import type { Upload } from '../base/transfer-state.ts';
+import type { Node, Step } from '../node.ts';
+import { createOperation } from './operations.ts';
+import { continueWhenStored, lacksSecondHost } from './progress.ts';
+
+/** Half of the limit is left for merging concurrent versions. */
+const MAX_WRITTEN_CHUNKS = MAX_POD_CHUNKS / 2;
+
+/** Handles a write. The new version supersedes every version that the owner has seen (R6.1-6). */
+export function onPodWrite(step: Step, pods: PodHost, envelope: Envelope): void {
+  const { node, now } = step;
+  const write = envelope.body as PodWrite;
+  const { owner, number } = write.policy.terms;
+  const pod = podIdOf(node.pure, owner, number);
+  const problem = findWriteFault(node, now, write, envelope, pods.entries.get(pod));
+  if (problem !== null) {
+    refuse(step, envelope, problem);
+    return;
+  }
+  const entry = openPod(step, pods, pod, write.policy);
+  if ('code' in entry) {
+    refuse(step, envelope, entry);
+    return;
+  }
+
+  if (write.chunk) stageChunk(step, pods, entry, envelope);
+  else addVersion(step, pods, entry, envelope);
+}
+
+function addVersion(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelope): void {
+  const { node, now } = step;
+  const write = envelope.body as PodWrite;
+  const { content, context, file } = write;
+  const id = { writer: envelope.origin, writerBoot: envelope.originBoot, n: envelope.n };
+  let version = entry.wanted?.versions.find((one) => isSameId(one, id)) ?? null;
+  if (version === null && wasApplied(entry, id)) {
+    // This retried write is already superseded. Reply with its own version vector, as the writer may not know later
+    // versions.
+    const vector = [...context];
+    assertWriteVector(vector, context, null);
+    const isFragile = lacksSecondHost(node, pods, entry, now, content.keyId);
+    const hasDetails = file?.details ? true : null;
+    return reply(step, envelope, POD_WRITTEN, { vector, isFragile, primary: node.self, hasDetails });
+  }
+
+  if (version === null) {
+    const upload = findUpload(entry, id, content);
+    const chunks = upload?.chunks.slice(0, file?.chunks ?? 0) ?? [];
+    if (mark('upload-rewound', chunks.length < (file?.chunks ?? 0)))
+      return reply(step, envelope, POD_UPLOADED, { chunks: chunks.length });
+    const dot = allocateWriteDot(node, entry, context);
+    const parts = { chunks: chunks.length === 0 ? null : chunks, details: file?.details ?? null };
+    version = { content, dot, context, ...id, wallUs: now.wallUs, ...parts };
+    const next = withVersion(node, entry, version);
+    const refusal =
+      findRoomFault(node, pods, now, entry, next, upload?.reservedBytes ?? 0) ??
+      findHistoryFault(next, version);
+    if (refusal !== null) return refuse(step, envelope, refusal);
+    assertStorable(node, entry, now);
+    assertNewWrite(entry, write, version);
+    if (upload !== undefined)
+      changeStaged(entry).uploads = entry.staged!.uploads.filter((one) => one !== upload);
+    repairWith(pods, entry, content);
+    entry.wanted = next as PodEntry['wanted'];
+  }
+  const operation = createOperation(pods, now, envelope, WRITING, entry.pod, write);
+  operation.version = version as Operation['version'];
+  continueWhenStored(step, pods, entry, operation);
+}
+
+/** Stores one chunk of an upload on this host alone. The whole upload must fit before its first chunk is accepted. */
+function stageChunk(step: Step, pods: PodHost, entry: PodEntry, envelope: Envelope): void {
+  const { node, now } = step;
+  const write = envelope.body as PodWrite;
+  const { boot, n, index, totalBytes } = write.chunk!;
+  const id = { writer: envelope.origin, writerBoot: boot, n };
+  if (wasApplied(entry, id)) return reply(step, envelope, POD_UPLOADED, { chunks: MAX_CHUNKS });
+  const chunks = [...(findUpload(entry, id, write.content)?.chunks ?? [])];
+  if (mark('upload-rewound', index > chunks.length))
+    return reply(step, envelope, POD_UPLOADED, { chunks: chunks.length });
+  chunks[index] = write.content;
+
+  // A new attempt must not be refused because an interrupted one still holds the space.
+  const { podUploadUs } = node.config.parameters;
+  const open = entry.staged?.uploads ?? [];
+  const others = open
+    .filter(
+      (one) => (one.boot !== boot || one.n !== n) && now.monoUs < one.dueUs - podUploadUs + MAX_DEADLINE_US,
+    )
+    .slice(1 - MAX_UPLOADS);
+  const reservedBytes = Math.max(totalBytes, totalBytesOf(chunks));
+  const uploads = [...others, { boot, n, chunks, reservedBytes, dueUs: now.monoUs + podUploadUs }];
+  const reservedBy = (some: readonly Upload[]): number =>
+    some.reduce((sum, one) => sum + one.reservedBytes, 0);
+  const { maxPodBytes } = node.config.manifest.podStorage!;
+  const refusal =
+    reservedBytes > maxPodBytes
+      ? fault(NO_ELIGIBLE_NODE, because('pod-size-limit', maxPodBytes))
+      : findSpaceFault(node, pods, now, entry, reservedBy(uploads) - reservedBy(open));
+  if (refusal !== null) return refuse(step, envelope, refusal);
+  assertStorable(node, entry, now);
+  changeStaged(entry).uploads = uploads;
+  repairWith(pods, entry, write.content);
+  const operation = createOperation(pods, now, envelope, UPLOADING, entry.pod, write);
+  operation.uploaded = chunks.length;
+  continueWhenStored(step, pods, entry, operation);
+}
+
+/** Returns the upload for a write, unless its chunks were encrypted with another key than `content`. */
+function findUpload({ staged }: PodEntry, { writerBoot, n }: WriteId, content: Ref): Upload | undefined {
+  return staged?.uploads.find(
+    (one) => one.boot === writerBoot && one.n === n && one.chunks[0].keyId === content.keyId,
+  );
+}
+
+function findWriteFault(
+  node: Node,
+  now: Now,
+  { policy, content, context, notAfterWallUs }: PodWrite,
+  { origin }: Envelope,
+  entry: PodEntry | undefined,
+): Fault | null {
+  const problem = findWriterFault(node, now, policy, notAfterWallUs, origin, entry);
+  if (problem !== null) return problem;
+  if (policy.terms.policy.encryptionRequired && content.keyId === 0)
+    return fault(NO_ELIGIBLE_NODE, because('encryption-required'));
+  if (content.keyId !== 0 && !(entry?.keys ?? []).includes(content.keyId))
+    return fault(NO_CAPABLE_NODE, because('encryption-key-missing'));
+  if (!policy.terms.policy.encryptionRequired) return null;
+  const open = (entry?.wanted?.versions ?? []).filter((version) => version.content.keyId === 0);
+  if (open.some(({ dot }) => !isSeen(context, dot)))
+    return fault(NO_ELIGIBLE_NODE, because('plaintext-versions'));
+  return null;
+}
+
+function findRoomFault(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  entry: PodEntry,
+  next: PodCopy,
+  reservedBytes: number,
+): Fault | null {
+  const { maxPodBytes } = node.config.manifest.podStorage!;
+  const isOld = next.versions.length > currentVersionsOf(next.versions).length;
+  const overLimit = (limit: Reason): Fault =>
+    fault(NO_ELIGIBLE_NODE, isOld ? because('limit-with-hold', limit) : limit);
+  if (bytesOf(next) > maxPodBytes) return overLimit(because('pod-size-limit', maxPodBytes));
+  if (next.versions.length >= MAX_VERSIONS) return overLimit(because('pod-version-limit', MAX_VERSIONS));
+  if (next.versions.flatMap(chunksOf).length > MAX_WRITTEN_CHUNKS)
+    return overLimit(because('pod-chunk-limit', MAX_WRITTEN_CHUNKS));
+  return findSpaceFault(node, pods, now, entry, bytesOf(next) - bytesOf(entry.wanted) - reservedBytes);
+}
+
+/** Checks the host's free space and the owner's share of it. */
+function findSpaceFault(
+  node: Node,
+  pods: PodHost,
+  now: Now,
+  entry: PodEntry,
+  addedBytes: number,
+): Fault | null {
+  const freeBytes = node.config.manifest.podStorage!.availableBytes - pods.usedBytes - addedBytes;
+  if (freeBytes < 0 && addedBytes > 0) return capacityFault(because('pod-storage-full'));
+  const { owner } = entry.law.policy!.terms;
+  const unpaid = node.hooks.findAccountFault(node, now, owner, addedBytes, 0);
+  if (unpaid !== null) return capacityFault(unpaid);
+  return exceedsSpaceShare(node, owner, addedBytes, freeBytes)
+    ? capacityFault(because('owner-space-share'))
+    : null;
+}
+
+function findHistoryFault(next: PodCopy, { context }: Version): Fault | null {
+  if (currentVersionsOf(next.versions).length > MAX_OPEN_SIBLINGS)
+    return capacityFault(because('concurrent-version-limit'));
+  return context.length >= MAX_VECTOR ? capacityFault(because('writer-limit')) : null;
+}
+
+function isSameId(one: WriteId, other: WriteId): boolean {
+  return one.writer === other.writer && one.writerBoot === other.writerBoot && one.n === other.n;
+}
+
+function wasApplied({ wanted }: PodEntry, id: WriteId): boolean {
+  return wanted !== null && [...wanted.versions, ...wanted.recent].some((one) => isSameId(one, id));
+}
+
+function withVersion(node: Node, entry: PodEntry, version: Version): PodCopy {
+  const { writer, writerBoot, n } = version;
+  const added = { ...EMPTY_COPY, versions: [version], recent: [{ writer, writerBoot, n }] };
+  return mergeReplicas(node, mergeBaseOf(entry), added as unknown as PodCopy, hasLegalHold(entry.law));
+}

@@ -1,0 +1,88 @@
+/**
+ * Erases a replica that this host should no longer hold (R6.1-9). Once the holders have acknowledged it, the host starts
+ * a round of verification, in which each of them reads its own replica and keys from disk. Only those replies count.
+ */
+import type { Now } from '../../kernel/time.ts';
+import { allowsStorage } from '../../schema/location-policy.ts';
+import { mayOffer } from '../access/exports.ts';
+import { keysOf } from '../access/keys.ts';
+import { holdersFor, isAlive, mayHaveKey, mayHold, ownPlace, type PlacementHost } from '../base/placement.ts';
+import { bytesOf, knowsChunks, replicaRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
+import { hasLease } from '../metadata/lease.ts';
+import { dropReplica, save } from '../metadata/metadata.ts';
+import type { Node, Step } from '../node.ts';
+import { sendOffer } from './replication.ts';
+
+/** A round allows `podRepairAfterUs`, and the time to read the replica at 10 MB/s. */
+const BYTES_PER_US = 10;
+
+/** Starts or continues a round of verification, if the replica could be erased after it. */
+export function releaseSurplus(step: Step, pods: PodHost, entry: PodEntry): void {
+  const { node, now } = step;
+  if (
+    entry.wanted !== entry.copy ||
+    entry.destroying !== 0 ||
+    !mayDropReplica(node, pods, entry, now, 'revision')
+  )
+    return;
+  if (entry.copy === null) return dropReplica(step, pods, entry);
+  // A round is also repeated if its replies would suffice by now, because a holder may since have lost its disk.
+  if (now.monoUs >= entry.verifyUntilUs || mayDropReplica(node, pods, entry, now)) {
+    entry.verifyFromN = node.nextN;
+    entry.verifyUntilUs =
+      now.monoUs + node.config.parameters.podRepairAfterUs + Math.ceil(bytesOf(entry.copy) / BYTES_PER_US);
+    for (const other of entry.others.values()) other.verified = 0;
+  }
+  for (const place of holdersFor(node, pods, entry, now)) {
+    const { revision, verified } = entry.others.get(place.peer) ?? {};
+    if (revision === entry.revision && verified !== revision && mayOffer(node, pods, entry, now, place, 0))
+      sendOffer(step, pods, entry, place.peer);
+  }
+}
+
+/** Handles a holder's acknowledgement: the last verified one erases the replica, and the last plain one starts a round. */
+export function onSurplusAck(step: Step, pods: PodHost, entry: PodEntry, isVerified: boolean): void {
+  const { node, now } = step;
+  if (entry.copy === null || entry.wanted !== entry.copy) return;
+  if (now.monoUs >= entry.verifyUntilUs) releaseSurplus(step, pods, entry);
+  else if (isVerified && mayDropReplica(node, pods, entry, now)) {
+    dropReplica(step, pods, entry);
+    if (entry.wanted === null) save(step, entry);
+  }
+}
+
+/**
+ * Returns true if this host may erase its replica: the intended holders have verified it and its keys. If the policy
+ * forbids a replica in this region, one holder is enough. With `evidence` set to `revision`, it counts acknowledgements.
+ */
+export function mayDropReplica(
+  node: Node,
+  pods: PodHost,
+  entry: PodEntry,
+  now: Now,
+  evidence: 'verified' | 'revision' = 'verified',
+): boolean {
+  const rule = replicaRuleOf(entry);
+  if (rule === null || pods.isQuarantined) return false;
+  const holders = holdersFor(node, pods, entry, now);
+  if (holders.some(({ peer }) => peer === node.self)) return false;
+  if (pods.works.entries().some(({ pod }) => pod === entry.pod) || entry.staged?.uploads.length) return false;
+  const needed = keysOf(entry.copy);
+  const hasKeys = ({ peer }: PlacementHost): boolean =>
+    needed.every((key) => entry.others.get(peer)?.keys.includes(key) === true);
+  const hasReplica = ({ peer }: PlacementHost): boolean =>
+    entry.others.get(peer)?.[evidence] === entry.revision && knowsChunks(pods.peerHosts, peer);
+  const haveIt = holders.filter(
+    (place) => entry.copy === null || (hasReplica(place) && (hasKeys(place) || !mayHaveKey(place))),
+  );
+  // At least one holder must be alive, because absent ones may return without their replicas.
+  if (!haveIt.some((place) => hasKeys(place) && isAlive(node, place.peer))) return false;
+  if (!allowsStorage(rule, node.config.manifest.region)) return true;
+  // An idle holder is awaited unless it has a substitute.
+  const { podCopies } = node.config.parameters;
+  if (haveIt.length < Math.min(podCopies, holders.length)) return false;
+  // Replicas without the key do not replace replicas with it.
+  if (haveIt.filter(hasKeys).length < Math.min(podCopies, holders.filter(mayHaveKey).length)) return false;
+  const mayStay = mayHold(rule, ownPlace(node, now));
+  return !mayStay || (holders.length >= podCopies && hasLease(node, pods, now));
+}
