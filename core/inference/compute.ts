@@ -262,7 +262,7 @@ function sendAnswer(
     region: regionOfModel(node.config, job.want.model),
     stage: STAGE_CLUSTER,
     provider: inferred.provider,
-    queuedUs: job.startedUs - job.acceptedUs,
+    queuedUs: job.startedUs - job.acceptedUs + (inferred.waitedUs ?? 0),
     computedUs: inferred.computedUs,
     run: job.want.isStreamed === true ? runIdOf(node, job) : null,
   };

@@ -69,6 +69,8 @@ export const inferredBody = record({
   promptTokens: trailingField(integer),
   /** If `answer` is null: one of the FAILURE_ constants in `infer-failures.ts`. Null means that the model or the machine failed. */
   failure: trailingField(upTo(INFER_FAILURES.length - 1)),
+  /** How long the job waited for the accelerator's memory. It is not part of `computedUs`. Null: not at all, or unknown. */
+  waitedUs: trailingField(integer),
 });
 export const signBody = record({ hash: text(128) });
 export const signedBody = record({ signature: text(256) });
@@ -105,7 +107,7 @@ export type Infer = WithOptional<
   Of<typeof inferBody>,
   'isStreamed' | 'timeLeftUs' | 'budgetTokens' | 'resultKey'
 >;
-export type Inferred = WithOptional<Of<typeof inferredBody>, 'promptTokens' | 'failure'>;
+export type Inferred = WithOptional<Of<typeof inferredBody>, 'promptTokens' | 'failure' | 'waitedUs'>;
 export type Sign = Readonly<Of<typeof signBody>>;
 export type Signed = Readonly<Of<typeof signedBody>>;
 export type Dial = Readonly<Of<typeof dialBody>>;

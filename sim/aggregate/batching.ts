@@ -1,6 +1,6 @@
 /** Derives a node's capacity from its accelerator profile. */
 import { sumOf } from '../base/arithmetic.ts';
-import { decodeUs, prefillUs } from '../devices/profile-times.ts';
+import { decodeRunUs, prefillUs } from '../devices/profile-times.ts';
 import type { ResolvedNode, ResolvedScenario } from '../scenario/resolved.ts';
 import { canServe, type FleetNode } from './fleet.ts';
 import { meanOf, nominalSeconds, sampleOf } from './user-group.ts';
@@ -24,7 +24,9 @@ export function withBatching(node: ResolvedNode, { workloads, models }: Resolved
       const model = models.find(({ name }) => name === ask.model)!;
       const requests = (((untilUs - fromUs) / meanGapUs) * ask.weight) / sumOf(asks, ({ weight }) => weight);
       const inBatchUs = (size: number): number =>
-        (model.requestUs ?? 0) + size * passUs + Math.max(0, written - 1) * decodeUs(profile.decode, size);
+        (model.requestUs ?? 0) +
+        size * passUs +
+        decodeRunUs(profile, size, size * read, Math.max(0, written - 1));
       nominalUs += requests * nominalSeconds(model, read, written) * 1e6;
       aloneUs += requests * inBatchUs(1);
       fullUs += requests * inBatchUs(slots);

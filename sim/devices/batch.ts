@@ -1,34 +1,42 @@
+import { sumOf } from '../base/arithmetic.ts';
 import type { Timings } from '../scenario/base/profile-schema.ts';
-import { decodeUs, prefillUs } from './profile-times.ts';
+import { decodeRunUs, prefillUs } from './profile-times.ts';
 
-/** One request in a batch. */
+/** One request in a batch. A preempted request is `waiting` again, and keeps its tokens. */
 export class Sequence {
   phase: 'waiting' | 'prefill' | 'decode' | 'done' = 'waiting';
-  /** The prompt tokens that are not cached. */
-  readonly prefillTokens: number;
-  /** The size of its KV cache at the end. */
-  readonly kvTokens: number;
+  readonly promptTokens: number;
+  readonly cachedTokens: number;
   readonly slowPpm: number;
-  stepsLeft: number;
+  /** The passes that it still needs. The first is its prefill, which produces the first token. */
+  passesLeft: number;
   private readonly steps: number;
   private readonly maxTokens: number;
 
   /** @param slowPpm the relative compute time of the model version; a slow version needs more steps for the same tokens */
   constructor(promptTokens: number, maxTokens: number, slowPpm = 1_000_000, cachedTokens = 0) {
-    this.prefillTokens = promptTokens - cachedTokens;
-    this.kvTokens = promptTokens + maxTokens;
+    this.promptTokens = promptTokens;
+    this.cachedTokens = cachedTokens;
     this.maxTokens = maxTokens;
     this.slowPpm = slowPpm;
-    // The prefill pass produces the first token.
     this.steps = Math.ceil((Math.max(0, maxTokens - 1) * slowPpm) / 1_000_000);
-    this.stepsLeft = this.steps;
+    this.passesLeft = this.steps + 1;
   }
 
   /** The number of tokens generated so far. */
   get tokens(): number {
-    if (this.phase === 'done') return this.maxTokens;
-    if (this.phase !== 'decode') return 0;
-    return 1 + Math.floor(((this.steps - this.stepsLeft) * (this.maxTokens - 1)) / this.steps);
+    return this.tokensAfter(0);
+  }
+
+  get hasReadPrompt(): boolean {
+    return this.passesLeft <= this.steps;
+  }
+
+  /** Returns the number of tokens that it will have generated after `passes` more passes. */
+  tokensAfter(passes: number): number {
+    const steps = this.steps - this.passesLeft + passes;
+    if (steps >= this.steps) return this.maxTokens;
+    return steps < 0 ? 0 : 1 + Math.floor((steps * (this.maxTokens - 1)) / this.steps);
   }
 }
 
@@ -36,27 +44,29 @@ export class Sequence {
  * Continuous batching. The accelerator runs one pass at a time, and never interrupts it. If prompts are waiting, the
  * next pass is a prefill of all of them. Otherwise it is a decode step, which gives every running request one token.
  *
- * A request reserves its whole KV cache before its prefill. If there is no room, it and all later requests wait.
+ * A request's KV cache holds its prompt and its tokens so far. If a prompt does not fit, it and all later requests wait.
+ * If the next step does not fit, the newest request is preempted: it frees its cache, waits at the head of the queue, and
+ * later recomputes the cache in a prefill.
  *
- * A run of equal decode steps is computed at once, so the cost does not depend on the number of tokens. Times are whole
- * microseconds at 100% speed.
+ * The decode steps between two changes of the batch are computed at once, so the cost does not depend on the number of
+ * tokens. Times are whole microseconds at 100% speed.
  */
 export class Batch {
   private readonly timings: Timings;
-  /** The requests in a prefill or past it, and those before it in arrival order. */
+  private readonly kvCapacity: number;
+  /** The requests that hold KV memory, and those that do not. Both lists are in arrival order. */
   private readonly sequences: Sequence[] = [];
   private readonly waiting: Sequence[] = [];
-  private freeTokens: number;
   private pass: 'prefill' | 'decode' | null = null;
   /** The end of the current pass, or the current time if there is none. */
   private freeAtUs = 0;
 
   constructor(timings: Timings, kvCapacity = Infinity) {
-    this.freeTokens = kvCapacity;
+    this.kvCapacity = kvCapacity;
     this.timings = timings;
   }
 
-  /** Adds a request at the time of the last `advance`. It must fit into an empty batch. */
+  /** Adds a request at the time of the last `advance`. Its prompt and answer must fit into an empty batch. */
   join(sequence: Sequence): void {
     this.waiting.push(sequence);
   }
@@ -65,9 +75,7 @@ export class Batch {
   leave(sequence: Sequence): void {
     const list = sequence.phase === 'waiting' ? this.waiting : this.sequences;
     const at = list.indexOf(sequence);
-    if (at < 0) return;
-    list.splice(at, 1);
-    if (list === this.sequences) this.freeTokens += sequence.kvTokens;
+    if (at >= 0) list.splice(at, 1);
   }
 
   /** Completes the passes that end by `nowUs`. A request that joins at the very end of a pass is in time for the next. */
@@ -76,15 +84,12 @@ export class Batch {
       if (this.pass !== null) this.finishPasses(1);
       if (this.isEmpty()) this.freeAtUs = nowUs;
       if (this.freeAtUs === nowUs) return;
-      if (!this.canAdmit()) {
-        // Skip all but the last step before `nowUs`, unless a request finishes first.
-        const stepUs = this.stepUs();
-        const steps = Math.min(this.fewestStepsLeft(), Math.floor((nowUs - this.freeAtUs) / stepUs)) - 1;
-        if (steps > 0) {
-          this.pass = 'decode';
-          this.freeAtUs += steps * stepUs;
-          this.finishPasses(steps);
-        }
+      // Skip all but the last step before `nowUs`, unless the batch changes first.
+      const steps = this.canAdmit() ? 0 : this.countSteps(0, nowUs) - 1;
+      if (steps > 0) {
+        this.pass = 'decode';
+        this.freeAtUs += this.runUs(0, steps);
+        this.finishPasses(steps);
       }
       this.startPass();
     }
@@ -95,22 +100,36 @@ export class Batch {
     if (this.isEmpty()) return Infinity;
     if (this.pass === null) this.startPass();
     if (this.pass === 'prefill' || this.canAdmit()) return this.freeAtUs;
-    return this.freeAtUs + (this.fewestStepsLeft() - 1) * this.stepUs();
+    return this.freeAtUs + this.runUs(1, this.countSteadySteps() - 1);
+  }
+
+  /** Returns the number of requests that wait for KV memory. */
+  countBlocked(): number {
+    return this.canAdmit() ? 0 : this.waiting.length;
+  }
+
+  /** Returns the number of decode steps that `advance(nowUs)` would complete, up to the time that `plan` returned. */
+  countEndedSteps(nowUs: number): number {
+    const hasEnded = this.pass === 'decode' && this.freeAtUs <= nowUs && this.sequences.length > 0;
+    return hasEnded ? 1 + this.countSteps(1, nowUs) : 0;
   }
 
   private startPass(): void {
     if (!this.canAdmit()) {
+      while (!this.fits(1)) {
+        this.waiting.unshift(this.sequences.pop()!);
+        this.waiting[0].phase = 'waiting';
+      }
       this.pass = 'decode';
-      this.freeAtUs += this.stepUs();
+      this.freeAtUs += this.runUs(0, 1);
       return;
     }
     let [count, tokens, slowPpm] = [0, 0, 0];
     for (; this.canAdmit(); count++) {
       const sequence = this.waiting.shift()!;
       this.sequences.push(sequence);
-      this.freeTokens -= sequence.kvTokens;
       sequence.phase = 'prefill';
-      tokens += sequence.prefillTokens;
+      tokens += sequence.promptTokens - sequence.cachedTokens + sequence.tokens;
       slowPpm += sequence.slowPpm;
     }
     this.pass = 'prefill';
@@ -121,8 +140,8 @@ export class Batch {
     for (let i = this.sequences.length - 1; i >= 0; i--) {
       const sequence = this.sequences[i];
       if (sequence.phase !== this.pass) continue;
-      if (this.pass === 'decode') sequence.stepsLeft -= count;
-      sequence.phase = sequence.stepsLeft === 0 ? 'done' : 'decode';
+      sequence.passesLeft -= count;
+      sequence.phase = sequence.passesLeft === 0 ? 'done' : 'decode';
       if (sequence.phase === 'done') this.leave(sequence);
     }
     this.pass = null;
@@ -132,15 +151,49 @@ export class Batch {
     return this.sequences.length + this.waiting.length === 0;
   }
 
+  /** A new request must leave room for the next token of every running one. */
   private canAdmit(): boolean {
-    return this.waiting.length > 0 && this.waiting[0].kvTokens <= this.freeTokens;
+    const next = this.waiting.at(0);
+    return next !== undefined && this.fits(1, next.promptTokens + next.tokensAfter(1));
   }
 
-  private stepUs(): number {
-    return decodeUs(this.timings.decode, this.sequences.length);
+  private fits(passes: number, moreTokens = 0): boolean {
+    return this.kvCapacity === Infinity || this.contextAfter(passes) + moreTokens <= this.kvCapacity;
   }
 
-  private fewestStepsLeft(): number {
-    return this.sequences.reduce((fewest, { stepsLeft }) => Math.min(fewest, stepsLeft), Infinity);
+  private contextAfter(passes: number): number {
+    return sumOf(this.sequences, (one) => one.promptTokens + one.tokensAfter(passes));
   }
+
+  /** Returns the time of `steps` decode steps that follow the next `skipped` ones. */
+  private runUs(skipped: number, steps: number): number {
+    return decodeRunUs(this.timings, this.sequences.length, this.contextAfter(skipped), steps);
+  }
+
+  /** Returns the number of decode steps until a request finishes or the memory runs out. */
+  private countSteadySteps(): number {
+    const fewest = this.sequences.reduce((least, { passesLeft }) => Math.min(least, passesLeft), Infinity);
+    return findLargest(fewest, (steps) => this.fits(steps));
+  }
+
+  /** Returns how many steady steps after the next `skipped` ones fit between `freeAtUs` and `nowUs`. */
+  private countSteps(skipped: number, nowUs: number): number {
+    const context = this.contextAfter(skipped);
+    return findLargest(
+      this.countSteadySteps() - skipped,
+      (steps) => this.freeAtUs + decodeRunUs(this.timings, this.sequences.length, context, steps) <= nowUs,
+    );
+  }
+}
+
+/** Returns the largest number from 1 to `most` that passes a monotonic test, or 0. */
+function findLargest(most: number, passes: (count: number) => boolean): number {
+  if (passes(most)) return most;
+  let [good, bad] = [0, most];
+  while (bad - good > 1) {
+    const middle = Math.floor((good + bad) / 2);
+    if (passes(middle)) good = middle;
+    else bad = middle;
+  }
+  return good;
 }

@@ -1,14 +1,25 @@
 /** Looks up times in an accelerator profile. The results are whole microseconds. */
-import type { Curve } from '../scenario/base/profile-schema.ts';
+import type { Curve, Timings } from '../scenario/base/profile-schema.ts';
 
 /** Returns the time of one pass over prompts with `tokens` in total. Beyond the last point, the throughput stays constant. */
 export function prefillUs(curve: Curve, tokens: number): number {
   return timeAt(curve, tokens, ORIGIN);
 }
 
-/** Returns the time of one step that gives a token to each of `requests`. Beyond the last point, the last segment continues. */
+/** Returns the time of one step for `requests` without any context. Beyond the last point, the last segment continues. */
 export function decodeUs(curve: Curve, requests: number): number {
   return timeAt(curve, requests, curve.at(-2) ?? ORIGIN);
+}
+
+/** Returns the time of `steps` consecutive decode steps. The batch starts with `contextTokens` in total, and each step adds to them. */
+export function decodeRunUs(
+  { decode, decodePer1000Tokens = 0 }: Timings,
+  requests: number,
+  contextTokens: number,
+  steps: number,
+): number {
+  const readTokens = steps * contextTokens + (requests * steps * (steps - 1)) / 2;
+  return steps * decodeUs(decode, requests) + Math.floor((readTokens * decodePer1000Tokens) / 1_000);
 }
 
 const ORIGIN = [0, 0] as const;

@@ -27,6 +27,8 @@ export class RunningJob {
   limitUs: number;
   /** True once the job has run to its end. */
   isComplete = false;
+  /** The tokens written by the last call of `advance`. */
+  advancedTokens = 0;
   private isStopped = false;
   private isLost = false;
   private pieces = 0;
@@ -62,8 +64,8 @@ export class RunningJob {
   /** @param sharedLeftUs the work that is left if the job shares a processor, or null if it has its own accelerator */
   advance(nowUs: number, sharedLeftUs: number | null, pieceIntervalUs: number): Progress {
     const leftUs = sharedLeftUs ?? this.whole.computedUs - (nowUs - this.startedUs);
-    const tokens =
-      leftUs >= this.writingUs ? 0 : Math.floor(this.whole.generatedTokens * (1 - leftUs / this.writingUs));
+    const tokens = this.tokensAt(nowUs, sharedLeftUs);
+    this.advancedTokens = tokens;
     const inferred = this.resultAt(nowUs, tokens, leftUs <= 0);
     if (inferred !== null) return { piece: null, inferred, nextUs: 0 };
     const piece = this.takePiece(nowUs, tokens, pieceIntervalUs);
@@ -72,6 +74,13 @@ export class RunningJob {
       inferred,
       nextUs: Math.min(leftUs, this.limitUs - nowUs, this.untilPieceUs(leftUs, pieceIntervalUs)),
     };
+  }
+
+  tokensAt(nowUs: number, sharedLeftUs: number | null): number {
+    const leftUs = Math.max(0, sharedLeftUs ?? this.whole.computedUs - (nowUs - this.startedUs));
+    return leftUs >= this.writingUs
+      ? 0
+      : Math.floor(this.whole.generatedTokens * (1 - leftUs / this.writingUs));
   }
 
   /** Returns the time until a piece may be due. As on a live node, the first token is sent without delay. */

@@ -10,6 +10,8 @@ import type { World } from '../world/world.ts';
 /** One joule at 1 g/kWh. */
 const MICROGRAMS_PER_JOULE = 1 / 3.6;
 
+export type JobTokens = Pick<ServingCounters, 'promptTokens' | 'cachedTokens' | 'outputTokens'>;
+
 /** Requests count for their user's cluster, and work for the cluster that did it. */
 class ClusterMeter {
   readonly firstTokenUs = new Distribution();
@@ -27,13 +29,15 @@ class ClusterMeter {
 /** Accumulates the serving metrics from time 0, in constant time per request and bounded memory. It never affects the run. */
 export class ServingMeter {
   readonly clusters: readonly ClusterMeter[];
-  /** The first start and the last end among the finished requests and jobs. */
-  fromUs = Infinity;
-  untilUs = 0;
+  /** The first start and the last end among the requests and jobs. */
+  private fromUs = Infinity;
+  private untilUs = 0;
   private readonly world: World;
   /** By machine index. */
   private readonly powered: Uint8Array;
   private readonly jobs: Uint16Array;
+  /** The jobs among them that wait for KV memory, and so count as queued. */
+  readonly blocked: Uint16Array;
 
   constructor(world: World) {
     const { clusters, nodes } = world.scenario;
@@ -41,12 +45,17 @@ export class ServingMeter {
     this.clusters = clusters.map(() => new ClusterMeter());
     this.powered = new Uint8Array(nodes.length);
     this.jobs = new Uint16Array(nodes.length);
+    this.blocked = new Uint16Array(nodes.length);
   }
 
-  /** Repeated calls are harmless. A machine that loses power loses its jobs. */
+  /** Repeated calls are harmless. A machine that loses power loses its jobs, but their tokens so far still count. */
   setPowered(machine: Machine, isPowered: boolean): void {
-    if (machine.spec.compute !== null)
-      this.setState(machine, isPowered, isPowered ? this.jobs[machine.index] : 0);
+    if (machine.spec.compute === null) return;
+    if (!isPowered && this.jobs[machine.index] > 0) {
+      this.addProgress(machine, this.clusters[machine.cluster].counters);
+      this.untilUs = this.world.nowUs;
+    }
+    this.setState(machine, isPowered, isPowered ? this.jobs[machine.index] : 0);
   }
 
   onJobStarted(machine: Machine): void {
@@ -54,13 +63,15 @@ export class ServingMeter {
     this.fromUs = Math.min(this.fromUs, this.world.nowUs);
   }
 
-  onJobEnded(machine: Machine, promptTokens: number, cachedTokens: number, outputTokens: number): void {
+  onJobEnded(machine: Machine, tokens: JobTokens): void {
     this.setState(machine, true, this.jobs[machine.index] - 1);
-    const { counters } = this.clusters[machine.cluster];
-    counters.promptTokens += promptTokens;
-    counters.cachedTokens += cachedTokens;
-    counters.outputTokens += outputTokens;
+    addTokens(this.clusters[machine.cluster].counters, tokens);
     this.untilUs = this.world.nowUs;
+  }
+
+  setBlocked(machine: Machine, blocked: number): void {
+    if (blocked !== this.blocked[machine.index])
+      this.setState(machine, true, this.jobs[machine.index], blocked);
   }
 
   onRequestEnded(request: UserRequest): void {
@@ -78,16 +89,39 @@ export class ServingMeter {
 
   /** Returns each cluster's totals until now. It works on copies, so that recording a run cannot change its rounding. */
   read(): ServingCounters[] {
-    return this.clusters.map(({ counters }, cluster) => this.integrate(cluster, { ...counters }));
+    const totals = this.clusters.map(({ counters }, cluster) => this.integrate(cluster, { ...counters }));
+    for (const machine of this.world.machines)
+      if (this.jobs[machine.index] > 0) this.addProgress(machine, totals[machine.cluster]);
+    return totals;
   }
 
-  private setState(machine: Machine, isPowered: boolean, jobs: number): void {
+  /** The time from the first request to the last outcome, or until now while a job runs. */
+  get activeUs(): number {
+    return Math.max(
+      0,
+      (this.jobs.some((count) => count > 0) ? this.world.nowUs : this.untilUs) - this.fromUs,
+    );
+  }
+
+  private addProgress(machine: Machine, counters: ServingCounters): void {
+    const { batches, jobs } = this.world.stepper;
+    for (const tokens of (machine.spec.profile === undefined ? jobs : batches).listProgress(machine))
+      addTokens(counters, tokens);
+  }
+
+  private setState(
+    machine: Machine,
+    isPowered: boolean,
+    jobs: number,
+    blocked = this.blocked[machine.index],
+  ): void {
     const meter = this.clusters[machine.cluster];
     this.integrate(machine.cluster, meter.counters);
     meter.sinceUs = Math.max(0, this.world.nowUs);
     this.addLevels(meter, machine, -1);
     this.powered[machine.index] = Number(isPowered);
     this.jobs[machine.index] = jobs;
+    this.blocked[machine.index] = Math.min(blocked, jobs);
     this.addLevels(meter, machine, 1);
   }
 
@@ -98,7 +132,7 @@ export class ServingMeter {
     meter.gpus += sign * gpus;
     if (jobs > 0) meter.busyGpus += sign * gpus;
     meter.slots += sign * spec.slots;
-    meter.busySlots += sign * jobs;
+    meter.busySlots += sign * (jobs - this.blocked[index]);
     meter.watts += sign * (spec.accelerator?.power?.[jobs > 0 ? 'busy' : 'idle'] ?? 0);
   }
 
@@ -120,4 +154,10 @@ export class ServingMeter {
     counters.micrograms += joules * intensity * MICROGRAMS_PER_JOULE;
     return counters;
   }
+}
+
+function addTokens(counters: ServingCounters, { promptTokens, cachedTokens, outputTokens }: JobTokens): void {
+  counters.promptTokens += promptTokens;
+  counters.cachedTokens += cachedTokens;
+  counters.outputTokens += outputTokens;
 }

@@ -9,10 +9,12 @@ export function readGauges({
   creditors,
   scenario,
   nowUs,
+  serving,
 }: World): Pick<Frame, 'queues' | 'cash'> {
   const queues: [number, number][] = [];
   for (const { isUp, node, index } of machines) {
-    const waiting = isUp && node.compute !== null ? node.compute.jobs.length - node.compute.running : 0;
+    if (!isUp || node.compute === null) continue;
+    const waiting = node.compute.jobs.length - node.compute.running + serving.blocked[index];
     if (waiting > 0) queues.push([index, waiting]);
   }
   const cash = treasurers.list.map(({ cluster, billing, outlays }): [number, number] => {

@@ -70,7 +70,7 @@ export function listServingInputs({ objective, clusters, nodes }: ResolvedScenar
 }
 
 export function reportServing({ scenario, serving }: World): ServingReport {
-  const activeUs = Math.max(0, serving.untilUs - serving.fromUs);
+  const { activeUs } = serving;
   const counters = serving.read();
   const inputs = listServingInputs(scenario);
   const figuresOf = (clusters: readonly number[]): ServingFigures => ({

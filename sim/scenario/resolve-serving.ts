@@ -1,4 +1,5 @@
 /** Resolves the inputs of the serving metrics, and reports those that cannot take effect. */
+import { groupBy } from '../base/group-by.ts';
 import { objectiveSchema } from './base/serving-schema.ts';
 import type { Problems } from './problems.ts';
 import type { ResolvedScenario } from './resolved.ts';
@@ -30,6 +31,20 @@ export function checkCarbon(
     else if (series?.[name]?.values.some((grams) => grams < 0))
       problems.add(place.at('carbon'), `the series ${name} has a negative value`, 'at least 0 grams per kWh');
   }
+}
+
+/** Names the profiles that time several models, whose own token rates then have no effect. */
+export function listProfileNotes({ nodes }: ResolvedScenario): string[] {
+  const profiled = nodes.filter(({ profile }) => profile !== undefined);
+  return groupBy(profiled, ({ profile }) => profile!.name).flatMap((same) => {
+    const models = [
+      ...new Set(same.flatMap((node) => [...node.installedModels, ...(node.wantedModels ?? [])])),
+    ];
+    if (models.length < 2) return [];
+    const names =
+      models.length === 2 ? models.join(' and ') : `${models[0]} and ${models.length - 1} other models`;
+    return `profile ${same[0].profile!.name} gives ${names} the same times, whatever their "reads" and "writes"; if they differ in speed, give each its own nodes and profile`;
+  });
 }
 
 export function listServingNotes({ objective, workloads, nodes, clusters }: ResolvedScenario): string[] {

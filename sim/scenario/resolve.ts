@@ -32,7 +32,7 @@ import { resolveNodes } from './places/resolve-nodes.ts';
 import { exportsOf, resolvePeerings } from './places/resolve-peerings.ts';
 import { resolveUsers } from './resolve-users.ts';
 import { resolveBills } from './economy/resolve-bills.ts';
-import { checkCarbon, listServingNotes, resolveObjective } from './resolve-serving.ts';
+import { checkCarbon, listProfileNotes, listServingNotes, resolveObjective } from './resolve-serving.ts';
 import { rolloutSchema } from './models/rollout-schema.ts';
 import { agentsSchema } from './agents/agents-schema.ts';
 import { resolveAgents } from './agents/resolve-agents.ts';
@@ -226,6 +226,7 @@ export function resolveSections(
   };
   const aggregate = problems.isAggregate ? { aggregate: resolveAggregate(reader, scenario, problems) } : {};
   const { notes, decimals } = problems;
+  notes.push(...listProfileNotes(scenario));
   if (!problems.isAggregate) notes.push(...listServingNotes(scenario));
   if (decimals.size > 0) notes.push(describeDecimals(decimals));
   return { ...scenario, ...(notes.length > 0 ? { notes } : {}), ...aggregate };

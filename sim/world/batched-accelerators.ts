@@ -11,6 +11,7 @@ import { Batch, Sequence } from '../devices/batch.ts';
 import { RunningJob } from '../devices/running-jobs.ts';
 import { PrefixCache, type CacheablePrompt } from '../devices/prefix-cache.ts';
 import { ratesOf } from '../devices/model-rates.ts';
+import type { JobTokens } from '../devices/serving-meter.ts';
 
 /** Event kind: a node's batch needs attention. */
 export const BATCH = 14;
@@ -22,12 +23,13 @@ interface Job {
   readonly running: RunningJob;
   readonly sequence: Sequence;
   readonly isStreamed: boolean;
-  readonly promptTokens: number;
   /** The cache and the prompt's description, if the job can use one. */
   readonly cache: PrefixCache | undefined;
   readonly prompt: CacheablePrompt | undefined;
   /** When the job joins the batch, or Infinity once it has. */
   joinsUs: number;
+  /** The time that it has waited for KV memory. */
+  waitedUs: number;
 }
 
 /** One accelerator during one boot of its node. */
@@ -37,6 +39,8 @@ class Device {
   readonly jobs = new Map<number, Job>();
   /** The time of the valid BATCH event. Any others in the schedule are stale. */
   dueUs = Infinity;
+  /** The time of the last BATCH event. */
+  wokenUs = 0;
   /** The batch has its own clock, which read `anchorBatchUs` at `anchorUs` and runs at the accelerator's speed. */
   private anchorUs = 0;
   private anchorBatchUs = 0;
@@ -110,11 +114,11 @@ export class BatchedAccelerators {
       cause: world.events,
       running,
       sequence: new Sequence(infer.contextTokens, whole.generatedTokens, slowPpm, cachedTokens),
-      promptTokens: infer.contextTokens,
       cache,
       prompt,
       isStreamed: infer.isStreamed === true,
       joinsUs,
+      waitedUs: 0,
     });
     this.setTimer(machine, device, Math.max(atUs, Math.min(joinsUs, running.limitUs)));
   }
@@ -142,12 +146,26 @@ export class BatchedAccelerators {
     this.devices.delete(machine.index);
   }
 
+  /** Returns the tokens of the jobs that have not ended. It changes nothing. */
+  listProgress(machine: Machine): JobTokens[] {
+    const device = this.devices.get(machine.index);
+    if (device === undefined) return [];
+    const steps = device.batch.countEndedSteps(device.batchUsAt(this.world.nowUs));
+    return [...device.jobs.values()].map(({ sequence }) =>
+      tokensOf(sequence, sequence.phase === 'decode' ? steps : 0),
+    );
+  }
+
   /** Handles a BATCH event, unless it is stale. */
   wake(machine: Machine): void {
-    const { nowUs, events } = this.world;
+    const { nowUs, events, serving } = this.world;
     const device = this.devices.get(machine.index);
     if (device?.dueUs !== nowUs) return;
     const { batch, jobs } = device;
+    if (serving.blocked[machine.index] > 0)
+      for (const job of jobs.values())
+        if (job.joinsUs === Infinity && job.sequence.phase === 'waiting')
+          job.waitedUs += nowUs - device.wokenUs;
     batch.advance(device.batchUsAt(nowUs));
     const { pieceIntervalUs } = this.world.pace;
     let nextUs = Infinity;
@@ -163,12 +181,12 @@ export class BatchedAccelerators {
         batch.leave(sequence);
         jobs.delete(n);
         this.onEnded(machine, job);
-        this.send(job.reply, job.cause, INFERRED, inferred);
+        this.send(job.reply, job.cause, INFERRED, withWait(inferred, job.waitedUs));
         continue;
       }
       const piece = running.takePiece(nowUs, sequence.tokens, pieceIntervalUs);
       if (piece !== null) this.send(job.reply, events, PIECE, piece);
-      const isStreaming = job.isStreamed && sequence.phase === 'decode';
+      const isStreaming = job.isStreamed && sequence.hasReadPrompt;
       nextUs = Math.min(
         nextUs,
         job.joinsUs,
@@ -178,17 +196,15 @@ export class BatchedAccelerators {
     }
     device.dueUs = Infinity;
     this.setTimer(machine, device, Math.max(nowUs + 1, Math.min(nextUs, device.worldUsAt(batch.plan()))));
+    serving.setBlocked(machine, batch.countBlocked());
+    device.wokenUs = nowUs;
   }
 
-  /** Counts a job's tokens and caches its prefix, even if it was stopped, provided that its prefill was complete. */
-  private onEnded(machine: Machine, { sequence, promptTokens, cache, prompt }: Job): void {
+  /** Counts a job's tokens and caches its prefix, even if it was stopped, provided that its KV cache is complete. */
+  private onEnded(machine: Machine, { sequence, cache, prompt }: Job): void {
     const { serving, nowUs } = this.world;
-    if (sequence.phase === 'waiting' || sequence.phase === 'prefill') {
-      serving.onJobEnded(machine, 0, 0, 0);
-      return;
-    }
-    serving.onJobEnded(machine, promptTokens, promptTokens - sequence.prefillTokens, sequence.tokens);
-    cache?.add(prompt!, sequence.tokens, nowUs);
+    serving.onJobEnded(machine, tokensOf(sequence, 0));
+    if (sequence.phase === 'decode' || sequence.phase === 'done') cache?.add(prompt!, sequence.tokens, nowUs);
   }
 
   private setTimer(machine: Machine, device: Device, atUs: number): void {
@@ -206,4 +222,15 @@ export class BatchedAccelerators {
     sent.sizeBytes = measureEnvelope(sent);
     world.pushFrom(reply.to, world.nowUs, ARRIVE, slot);
   }
+}
+
+function tokensOf(sequence: Sequence, moreSteps: number): JobTokens {
+  if (!sequence.hasReadPrompt) return { promptTokens: 0, cachedTokens: 0, outputTokens: 0 };
+  const { promptTokens, cachedTokens } = sequence;
+  return { promptTokens, cachedTokens, outputTokens: sequence.tokensAfter(moreSteps) };
+}
+
+/** Reports the wait for memory separately from the compute time. */
+function withWait(inferred: Inferred, waitedUs: number): Inferred {
+  return waitedUs === 0 ? inferred : { ...inferred, computedUs: inferred.computedUs - waitedUs, waitedUs };
 }

@@ -41,7 +41,7 @@ export class Stepper {
   private readonly chain = new Digest();
   private readonly sizes = new BodySizes();
   /** The jobs of nodes without an accelerator profile. */
-  private readonly jobs: UnbatchedAccelerators;
+  readonly jobs: UnbatchedAccelerators;
   /** The jobs of nodes that have an accelerator profile. */
   readonly batches: BatchedAccelerators;
 

@@ -6,6 +6,7 @@ import type { Machine } from './machine.ts';
 import { ARRIVE } from './transport.ts';
 import type { World } from './world.ts';
 import { ratesOf } from '../devices/model-rates.ts';
+import type { JobTokens } from '../devices/serving-meter.ts';
 
 interface Scheduled {
   readonly job: RunningJob;
@@ -58,6 +59,15 @@ export class UnbatchedAccelerators {
     machine.computer?.dropWorks(machine.index, this.world.nowUs);
   }
 
+  /** Returns the tokens of the jobs that have not ended. It changes nothing, so a shared processor is not asked for its progress. */
+  listProgress(machine: Machine): JobTokens[] {
+    const isShared = machine.computer?.runsModels === true;
+    return [...(this.running.get(machine)?.values() ?? [])].map(({ job, promptTokens }) => {
+      const outputTokens = isShared ? job.advancedTokens : job.tokensAt(this.world.nowUs, null);
+      return { promptTokens: outputTokens > 0 ? promptTokens : 0, cachedTokens: 0, outputTokens };
+    });
+  }
+
   /** Handles an envelope from the accelerator. Returns true if it was only a timer, which the node must not receive. */
   intercept(machine: Machine, slot: number): boolean {
     const { nowUs, transport } = this.world;
@@ -99,7 +109,11 @@ export class UnbatchedAccelerators {
       this.running.get(machine)!.delete(n);
       const { generatedTokens } = progress.inferred;
       const hasRead = generatedTokens > 0 || job.isComplete;
-      this.world.serving.onJobEnded(machine, hasRead ? promptTokens : 0, 0, generatedTokens);
+      this.world.serving.onJobEnded(machine, {
+        promptTokens: hasRead ? promptTokens : 0,
+        cachedTokens: 0,
+        outputTokens: generatedTokens,
+      });
     }
     return progress;
   }

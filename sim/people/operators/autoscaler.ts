@@ -110,7 +110,7 @@ export class Autoscaler implements Actor {
 
   private decide(pool: Pool): void {
     const { nodes, sent, failed } = pool;
-    const views = nodes.map(viewNode);
+    const views = nodes.map((one) => viewNode(one, this.world));
     const target = nodes.filter(({ isWanted }) => isWanted).length;
     const { cluster } = nodes[0].machine.spec;
     const view = { cluster, nodes: [...views], target, interval: pool.everyUs / 1e6, sent, failed };
@@ -186,9 +186,12 @@ export class Autoscaler implements Actor {
   }
 }
 
-function viewNode({ machine: { spec, isUp, node, offBy }, status, outage }: ScaledNode): ScaledNodeView {
+function viewNode(
+  { machine: { spec, isUp, node, offBy, index }, status, outage }: ScaledNode,
+  { serving }: World,
+): ScaledNodeView {
   const jobs = isUp ? (node.compute?.jobs ?? []) : [];
-  const running = jobs.filter(({ isStarted }) => isStarted).length;
+  const running = jobs.filter(({ isStarted }) => isStarted).length - serving.blocked[index];
   return Object.freeze({
     node: spec.name,
     region: spec.region,

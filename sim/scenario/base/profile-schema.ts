@@ -11,6 +11,8 @@ export interface Timings {
   readonly prefill: Curve;
   /** The time of one decode step, by the number of requests in the batch. */
   readonly decode: Curve;
+  /** The microseconds that a decode step takes in addition, per 1,000 tokens of context in the whole batch. */
+  readonly decodePer1000Tokens?: number | undefined;
 }
 
 export interface ResolvedProfile extends Timings {
@@ -53,6 +55,12 @@ export const profileSchema = mapField('The times of one model on one kind of mac
     'batch sizes',
     '{ 1: 45ms, 64: 72ms }',
   ),
+  decodePer1000Tokens: durationField(
+    'Extra time of a decode step per 1,000 tokens of context in the whole batch. Default 0.',
+    0,
+    MAX_POINT_US,
+    'a time from 0us to 1h',
+  ).optional(),
   ...acceleratorFields,
 });
 export type Profile = z.output<typeof profileSchema>;

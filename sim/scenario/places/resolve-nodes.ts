@@ -203,7 +203,9 @@ function profileOf(fields: Fields, { profiles, problems }: Definitions): Pick<Re
     problems.addOfKey(place, 'profile on a node that is not of type compute', 'compute among its types');
   if (!profiles.has(name)) problems.addUnknown(place, 'profile', name, profiles.keys());
   const found = profiles.get(name)?.value ?? null;
-  return found === null ? {} : { profile: { name, prefill: found.prefill, decode: found.decode } };
+  if (found === null) return {};
+  const { prefill, decode, decodePer1000Tokens = 0 } = found;
+  return { profile: { name, prefill, decode, ...(decodePer1000Tokens > 0 && { decodePer1000Tokens }) } };
 }
 
 function acceleratorOf(fields: Fields, { profiles, problems }: Definitions): Pick<Kind, 'accelerator'> {

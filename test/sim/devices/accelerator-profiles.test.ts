@@ -1,6 +1,8 @@
 import { expect } from 'chai';
 import { OK } from '../../../core/schema/outcomes.ts';
 import { simulate } from '../../../sim/run/simulate.ts';
+import { readGauges } from '../../../sim/record/gauges.ts';
+import { listProfileNotes } from '../../../sim/scenario/resolve-serving.ts';
 import { World } from '../../../sim/world/world.ts';
 import { ask, scenarioOf } from '../support/profile-scenario.ts';
 
@@ -108,10 +110,53 @@ describe('a compute node with an accelerator profile', () => {
     }
   });
 
-  it('delays a request until its KV cache fits', () => {
-    expectTimes(run([ask(10_000), ask(10_600)], { gpu: { kvCapacity: 402 } }), [1_700, 1_600]);
-    expectTimes(run([ask(10_000), ask(10_600)], { gpu: { kvCapacity: 401 } }), [1_100, 500 + 1_100]);
+  it('decodes more slowly as the context grows', () => {
+    const profiles = {
+      gpu: { prefill: { 100: '100ms' }, decode: { 1: '10ms' }, decodePer1000Tokens: '100ms' },
+    };
+    // The 100 steps read 101 to 200 tokens.
+    expect(run([ask(10_000)], { profiles }).users.requests[0].answer!.computedUs).to.equal(
+      (1_100 + 1_505) * MS,
+    );
   });
+
+  it('counts the wait for KV memory as queueing', () => {
+    const pair = [ask(10_000), ask(10_600)];
+    expectTimes(run(pair, { gpu: { kvCapacity: 402 } }), [1_700, 1_600]);
+    const world = run(pair, { gpu: { kvCapacity: 201 } });
+    expectTimes(world, [1_100, 1_100]);
+    expect(world.users.requests[1].answer!.queuedUs / MS).to.be.closeTo(500, 21);
+    const waiting = new World(scenarioOf(pair, { gpu: { kvCapacity: 201 } }));
+    waiting.start();
+    waiting.run(10_900 * MS);
+    expect(readGauges(waiting).queues!.map(([, jobs]) => jobs)).to.deep.equal([1]);
+  });
+
+  it('preempts the newest request when the memory runs out, and recomputes its cache', () => {
+    const world = run([ask(10_000), ask(10_050, { streamed: '100%' })], { gpu: { kvCapacity: 302 } });
+    // After 50 shared steps, the first finishes alone. The second then rereads 151 tokens, and has 49 steps left.
+    expectTimes(world, [200 + 1_000 + 500, 150 + 1_000 + 151 + 490]);
+    expect(world.users.requests[1].answer).to.include({ queuedUs: 500 * MS, generatedTokens: 101 });
+    expect(world.serving.read()[0]).to.include({ promptTokens: 200, outputTokens: 202 });
+  });
+
+  for (const gpu of [{}, { profile: undefined }])
+    it(`counts tokens as they are generated, even if it then crashes${'profile' in gpu ? ' and has no profile' : ''}`, () => {
+      const faults = [{ at: '10.9s', crash: 'lab/gpu' }];
+      const world = new World(
+        scenarioOf([ask(10_000)], { gpu, faults, model: { reads: 1_000, writes: 100 } }),
+      );
+      world.start();
+      for (const [ms, tokens] of [
+        [10_050, 0],
+        [10_400, 30],
+        [10_700, 60],
+        [12_000, 80],
+      ]) {
+        world.run(ms * MS);
+        expect(world.serving.read()[0].outputTokens).to.be.closeTo(tokens, 2);
+      }
+    });
 
   /** Requests at 10 s, 20 s, 30 s and 40 s, in conversations of three turns. */
   const chat = ask(10_000, { rate: '6/min', from: '0s', until: '45s', turns: 3 });
@@ -145,6 +190,16 @@ describe('a compute node with an accelerator profile', () => {
   it('loses its prefix cache in a crash', () => {
     const faults = [{ at: '12s', for: '1s', crash: 'lab/gpu' }];
     expect(cachedOf(run([chat], { gpu: { prefixCache: 1_000 }, faults }))).to.deep.equal([0, 0, 401, 0]);
+  });
+
+  it('gets a warning if its profile times two models', () => {
+    const models = {
+      llm: { memory: '1GB', reads: 1, writes: 150 },
+      big: { memory: '2GB', reads: 1, writes: 15 },
+    };
+    expect(listProfileNotes(scenarioOf([], { models }))).to.deep.equal([]);
+    const [note] = listProfileNotes(scenarioOf([], { models, gpu: { models: ['llm', 'big'] } }));
+    expect(note).to.include('profile gpu gives big and llm the same times');
   });
 
   const withCurve = (decode: unknown) => ({ profiles: { gpu: { prefill: { 1: '1ms' }, decode } } });

@@ -22,8 +22,12 @@ const requests = fc.array(
 type Request = { atUs: number; prompt: number; tokens: number; stayUs: number | null };
 
 /** The reference: visits every microsecond and counts every token. Returns each request's end and tokens. */
-function runStepByStep({ prefill, decode }: Timings, all: Request[], capacity: number): number[][] {
-  const jobs = all.map((one) => ({ ...one, made: 0, endUs: -1 }));
+function runStepByStep(
+  { prefill, decode, decodePer1000Tokens = 0 }: Timings,
+  all: Request[],
+  capacity: number,
+): number[][] {
+  const jobs = all.map((one) => ({ ...one, made: 0, endUs: -1, isCached: false }));
   let [pass, freeAtUs] = [[] as typeof jobs, 0];
   for (let nowUs = 0; jobs.some(({ endUs }) => endUs < 0); nowUs++) {
     if (nowUs === freeAtUs)
@@ -32,16 +36,17 @@ function runStepByStep({ prefill, decode }: Timings, all: Request[], capacity: n
       if (job.endUs < 0 && nowUs === job.atUs + (job.stayUs ?? Infinity)) job.endUs = nowUs;
     if (nowUs < freeAtUs) continue;
     const present = jobs.filter(({ atUs, endUs }) => atUs <= nowUs && endUs < 0);
-    const running = present.filter(({ made }) => made > 0);
-    let free = running.reduce((left, { prompt, tokens }) => left - prompt - tokens, capacity);
-    const fresh = present
-      .filter(({ made }) => made === 0)
+    // The oldest requests whose next token fits get the memory.
+    let free = capacity;
+    const fitting = present
       .sort((left, right) => left.atUs - right.atUs)
-      .filter(({ prompt, tokens }) => (free -= prompt + tokens) >= 0);
-    pass = fresh.length > 0 ? fresh : running;
-    const tokens = fresh.reduce((sum, { prompt }) => sum + prompt, 0);
-    if (pass.length > 0)
-      freeAtUs = nowUs + (fresh.length > 0 ? prefillUs(prefill, tokens) : decodeUs(decode, pass.length));
+      .filter(({ prompt, made, tokens }) => (free -= prompt + Math.min(made + 1, tokens)) >= 0);
+    const fresh = fitting.filter(({ isCached }) => !isCached);
+    for (const job of present) job.isCached = fitting.includes(job);
+    pass = fresh.length > 0 ? fresh : fitting;
+    const tokens = pass.reduce((sum, { prompt, made }) => sum + prompt + made, 0);
+    const stepUs = decodeUs(decode, pass.length) + (tokens * decodePer1000Tokens) / 1_000;
+    if (pass.length > 0) freeAtUs = nowUs + (fresh.length > 0 ? prefillUs(prefill, tokens) : stepUs);
   }
   return jobs.map(({ endUs, made, tokens }) => [endUs, Math.min(made, tokens)]);
 }
@@ -51,13 +56,17 @@ function runByEvents(
   timings: Timings,
   all: Request[],
   capacity: number,
-): { ends: number[][]; events: number } {
+): { ends: number[][]; events: number; preemptions: number } {
   const batch = new Batch(timings, capacity);
   const jobs = all.map((one) => ({ ...one, sequence: new Sequence(one.prompt, one.tokens), endUs: -1 }));
   const times = all.flatMap(({ atUs, stayUs }) => [atUs, atUs + (stayUs ?? Infinity)]);
-  let events = 0;
+  let [events, preemptions] = [0, 0];
   for (let nowUs = 0; nowUs < Infinity; events++) {
+    const steps = batch.countEndedSteps(nowUs);
+    const running = jobs.filter(({ sequence, endUs }) => sequence.phase === 'decode' && endUs < 0);
+    const foreseen = running.map(({ sequence }) => sequence.tokensAfter(steps));
     batch.advance(nowUs);
+    expect(running.map(({ sequence }) => sequence.tokens)).to.deep.equal(foreseen);
     for (const job of jobs) {
       if (job.atUs === nowUs) batch.join(job.sequence);
       const isOver = job.sequence.phase === 'done' || nowUs === job.atUs + (job.stayUs ?? Infinity);
@@ -66,20 +75,28 @@ function runByEvents(
       batch.leave(job.sequence);
     }
     nowUs = Math.min(batch.plan(), ...times.filter((atUs) => atUs > nowUs));
+    preemptions += running.filter(({ sequence }) => sequence.phase === 'waiting').length;
   }
-  return { ends: jobs.map(({ endUs, sequence }) => [endUs, sequence.tokens]), events };
+  return { ends: jobs.map(({ endUs, sequence }) => [endUs, sequence.tokens]), events, preemptions };
 }
 
 describe('continuous batching', () => {
-  it('equals a token-by-token simulation at any KV capacity, with at most five events per request', () => {
-    const timings = fc.record({ prefill: curves(30), decode: curves(3) });
+  it('equals a token-by-token simulation at any KV capacity, with at most five events per request or preemption', () => {
+    const timings = fc.record({
+      prefill: curves(30),
+      decode: curves(3),
+      decodePer1000Tokens: fc.constantFrom(0, 1_000),
+    });
     const capacities = fc.oneof(fc.constant(Infinity), upTo(120, 70));
+    let preempted = 0;
     const property = fc.property(timings, requests, capacities, (profile, all, capacity) => {
-      const { ends, events } = runByEvents(profile, all, capacity);
+      const { ends, events, preemptions } = runByEvents(profile, all, capacity);
       expect(ends).to.deep.equal(runStepByStep(profile, all, capacity));
-      expect(events).to.be.at.most(1 + 5 * all.length);
+      expect(events).to.be.at.most(1 + 5 * (all.length + preemptions));
+      preempted += preemptions;
     });
     fc.assert(property, { seed: 1, numRuns: 1_000 });
+    expect(preempted).to.be.above(100);
   });
 
   it('interpolates between the points of a profile, and extrapolates beyond them', () => {
