@@ -225,6 +225,8 @@ describe('§6.2 Consent to use pods', () => {
       const body = { ...(asked.body as object), region: 'eu/fr' };
       rig.deliver(Object.assign(asked, { from: front, to: cutOff, attempt: 1, body }));
       rig.pump();
+      // The host waits this long for the other hosts' versions.
+      rig.advance(SECOND_US);
       return rig.sent
         .slice(before)
         .find(({ kind, n: of }) => of === at && [kinds.POD_FOUND, kinds.REFUSED].includes(kind as never))!;

@@ -158,7 +158,7 @@ describe('pod migration', () => {
     expect(haveIt()).to.deep.equal(holders);
   });
 
-  it('R6.1-6: a host that the policy now excludes keeps its replica while a full disk leaves only one other', () => {
+  it('R6.1-9: a host that the policy now excludes erases its replica once one allowed holder has verified its own', () => {
     const abroad = { crossBorderAllowed: true, allowedRegions: ['eu'] };
     const { rig, ann, home } = stage(['eu/fr', 'eu/fr', 'eu/de'], abroad);
     const { primary, vector } = ann.write(home, 'letter')?.body as PodWritten;
@@ -168,7 +168,7 @@ describe('pod migration', () => {
     rig.advance(MINUTE_US);
     expect(ann.rule(signPolicy(rig.cast, ann.peer, 1, 2), 8 * SECOND_US)?.kind).to.equal(kinds.POD_RULED);
     rig.advance(MINUTE_US);
-    expect(holdersOf(rig, ann.podId())).to.include('host-3');
+    expect(holdersOf(rig, ann.podId())).not.to.include('host-3');
     rig.failsToStore = () => null;
     rig.advance(MINUTE_US);
     expect(holdersOf(rig, ann.podId())).to.deep.equal(['host-1', 'host-2']);

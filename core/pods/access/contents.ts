@@ -11,7 +11,7 @@ import type { PodEntry } from '../base/state.ts';
 /** The limit for all versions in one message, which is the largest pod of releases up to 0.3.0. */
 export const MAX_CARRIED_BYTES = 4 * CHUNK_BYTES;
 
-export const DAMAGED = fault(NOT_READY, because('replica-damaged'));
+const DAMAGED = fault(NOT_READY, because('replica-damaged'));
 
 /** Returns the versions whose bytes one message can carry. A first version always fits unless it has several chunks. */
 function carriedOf(versions: readonly Version[]): Version[] {
@@ -41,7 +41,6 @@ export function findContentsFault(
   entry: PodEntry,
   read: PodRead,
   versions: readonly Version[],
-  isOwner: boolean,
 ): Fault | null {
   const chunk = read.options?.chunk ?? null;
   if (chunk !== null) {
@@ -51,10 +50,9 @@ export function findContentsFault(
       ? fault(NO_ELIGIBLE_NODE, because('version-overwritten'))
       : fault(NO_CAPABLE_NODE, because('chunk-missing'));
   }
-  const damaged = versions.filter((version) => hasDamagedChunk(entry, version)).length;
-  // An owner can get the intact versions alone, if the reply can be marked.
-  if (damaged > 0 && (damaged === versions.length || !isOwner || !read.options)) return DAMAGED;
-  if (read.options || fitsInMessage(versions)) return null;
+  if (read.options) return null;
+  if (versions.some((version) => hasDamagedChunk(entry, version))) return DAMAGED;
+  if (fitsInMessage(versions)) return null;
   return fault(
     NO_ELIGIBLE_NODE,
     because(
@@ -78,13 +76,13 @@ export function packReply(
     const bare = { versions, recent: [], receipts: [], taken: [], spent: [] };
     return { ...found, copy: bare, listed: null, mayBeStale: null };
   }
-  const intact = copy.versions.filter((version) => !hasDamagedChunk(entry, version));
-  const versions = carriedOf(intact);
-  const listed = intact.filter((version) => !versions.includes(version));
+  // A damaged version is listed, so that the reader can get its chunks from other hosts, and the owner can overwrite it.
+  const versions = carriedOf(copy.versions.filter((version) => !hasDamagedChunk(entry, version)));
+  const listed = copy.versions.filter((version) => !versions.includes(version));
   return {
     ...found,
     copy: { ...copy, versions },
     listed: listed.length === 0 ? null : listed,
-    mayBeStale: mayBeStale || intact.length < copy.versions.length ? true : null,
+    mayBeStale: mayBeStale ? true : null,
   };
 }

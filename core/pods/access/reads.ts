@@ -179,7 +179,7 @@ function authoriseKnownRead(
   // A replica in a forbidden region serves only its handover (R6.1-9). One that awaits encryption has no other way out.
   if (!allowsStorage(rule, node.config.manifest.region) && !awaitsEncryption(entry))
     return fault(NO_CAPABLE_NODE, because('replica-in-handover'));
-  if (origin === owner) return findContentsFault(entry, read, versionsForOwner(entry.copy, read), true);
+  if (origin === owner) return findContentsFault(entry, read, versionsForOwner(entry.copy, read));
   const verdict = checkUse(node, now, entry, read, origin, isCounted);
   if (verdict.failedLock !== 0) return lockFault(verdict);
   const isExposed = read.use === AGENT_USE && read.isResultEncrypted !== true;
@@ -188,7 +188,7 @@ function authoriseKnownRead(
   if (!hasLease(node, pods, now)) return NO_LEASE;
   if (isCounted && isOverwritten(entry.wanted, node.self, asker))
     return fault(NOT_READY, because('pod-changed'));
-  const unavailable = findContentsFault(entry, read, versionsFor(entry.copy, read), false);
+  const unavailable = findContentsFault(entry, read, versionsFor(entry.copy, read));
   if (unavailable !== null) return unavailable;
   const reader = readerOf(node, read, origin);
   const spent = isCounted

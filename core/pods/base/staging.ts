@@ -17,6 +17,9 @@ import { mayHold, ownPlace } from './placement.ts';
 import { noteReplicaChanged, placementRuleOf, type PodEntry, type PodHost } from './state.ts';
 import type { Staged } from './transfer-state.ts';
 
+/** The pause after pulled bytes could not be stored. It keeps a full disk from being sent the same chunks again and again. */
+const PAUSE_US_PER_BYTE = 30;
+
 /** Returns the entry's staged state for a change, which the caller must then save. */
 export function changeStaged(entry: PodEntry): Staged {
   entry.staged ??= {
@@ -111,6 +114,11 @@ export function onStagedStored(step: Step, pods: PodHost, entry: PodEntry, isWri
   pods.unstoredBytes -= totalBytesOf(stored);
   if (!isWritten) {
     pods.unstoredBytes -= totalBytesOf(staged.arrived.splice(0));
+    const pauseUs = Math.min(
+      step.node.config.parameters.podRepairAfterUs,
+      PAUSE_US_PER_BYTE * totalBytesOf(stored),
+    );
+    pods.pausedUntilUs = Math.max(pods.pausedUntilUs, step.now.monoUs + pauseUs);
     dropPull(pods, entry);
     changeStaged(entry).uploads = [];
     return;

@@ -238,9 +238,9 @@ export const podHostShape = record({
   nextPullUs: integer,
   /** Bytes that were pulled and are not on disk yet. */
   unstoredBytes: integer,
-  /** When a pulled chunk was last stored, and when a write last failed. 0 means never. */
+  /** When a pulled chunk was last stored, or 0. After a failed write, repair pulls nothing until `pausedUntilUs`. */
   pulledUs: integer,
-  failedUs: integer,
+  pausedUntilUs: integer,
   /** The verifications that other hosts wait for, in order. Only the first is running. */
   verifications: list(verificationShape, MAX_VERIFICATIONS),
   scrub: scrubShape,
@@ -281,7 +281,7 @@ export function createPodHost(node: Pick<Node, 'self'>): PodHost {
     nextPullUs: NEVER_US,
     unstoredBytes: 0,
     pulledUs: 0,
-    failedUs: 0,
+    pausedUntilUs: 0,
     verifications: [],
     scrub: { current: null, after: '', left: 0, startedUs: 0, nextUs: NEVER_US },
   };

@@ -188,7 +188,6 @@ export function onEntryStored(step: Step, pods: PodHost, entry: PodEntry, isWrit
     // A replica that could not be written is dropped. Metadata still applies, and its write is retried.
     entry.wanted = isDeleted && entry.keys.length === 0 ? null : entry.copy;
     entry.isChanged = false;
-    pods.failedUs = Math.max(1, step.now.monoUs);
     onStagedStored(step, pods, entry, false);
     countSpace(pods, entry);
     return [...tasks, ...entry.queued.splice(0)];

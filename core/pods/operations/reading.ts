@@ -17,14 +17,12 @@ import { podIdOf } from '../../schema/pod-documents.ts';
 import type { PodRead } from '../../schema/pod-records.ts';
 import { currentVersionsOf, isSeen, MAX_VERSIONS, type Dot } from '../../schema/pod-version.ts';
 import { because } from '../../wording/reason.ts';
-import { DAMAGED } from '../access/contents.ts';
 import { awaitsEncryption, hasCiphertext } from '../access/exports.ts';
 import { findDecryptFault, sendPodContents } from '../access/keys.ts';
 import { authoriseRead, continuesRead, receiptFor, receiptOf, type RequestOrigin } from '../access/reads.ts';
 import { fault, GONE, refuse, type Fault } from '../base/errors.ts';
 import { hostsSharingLimits, isAlive } from '../base/placement.ts';
 import { addUse } from '../base/receipts.ts';
-import { isDamaged } from '../base/staging.ts';
 import { POLLING, READING, type Operation } from '../base/request-state.ts';
 import { knowsChunks, placementRuleOf, type PodEntry, type PodHost } from '../base/state.ts';
 import { isRemovedHost } from '../metadata/removals.ts';
@@ -33,7 +31,7 @@ import { pushEntry } from '../replication/replication.ts';
 import { addressOf, createOperation, refuseOperation } from './operations.ts';
 import { continueWhenStored } from './progress.ts';
 
-/** A host that is behind refuses for this many of the gateway's rounds, unless the deadline is nearer than `LAST_US`. */
+/** A host that is behind refuses for this many of the gateway's rounds. A reply needs `LAST_US` before the deadline. */
 const ROUNDS = 3;
 const LAST_US = 2_000_000;
 
@@ -76,7 +74,7 @@ function isRecorded(
   read: PodRead,
   asker: RequestOrigin,
 ): boolean {
-  if (entry?.wanted == null) return false;
+  if (!entry?.wanted) return false;
   return (
     receiptFor(entry.wanted, node.self, asker) !== undefined ||
     continuesRead(entry.copy, now, read, asker.origin)
@@ -146,17 +144,17 @@ export function endPoll(step: Step, pods: PodHost, operation: Operation): void {
   const { node, now } = step;
   const entry = pods.entries.get(operation.pod)!;
   const isBehind = mark('read-behind', unknownTo(entry, operation.reported).length > 0);
-  const mayWait = operation.attempt <= ROUNDS * pods.circle.length && operation.dueUs - now.monoUs > LAST_US;
   // The gateway merges a replica that awaits encryption with the next host's.
-  if ((isBehind || isDamaged(entry)) && mayWait && !awaitsEncryption(entry))
-    return refuseOperation(
-      step,
-      pods,
-      operation,
-      isBehind ? fault(NOT_READY, because('replica-behind')) : DAMAGED,
-    );
+  if (isBehind && mayWait(node, pods, now, operation) && !awaitsEncryption(entry))
+    return refuseOperation(step, pods, operation, fault(NOT_READY, because('replica-behind')));
   if (isBehind || !hasHeardEnough(node, pods, now, operation)) operation.mayBeStale = true;
   serveRead(step, pods, entry, operation);
+}
+
+/** After the first round, a host refuses only if the gateway can return to it in time, even if all other hosts time out. */
+function mayWait({ config }: Node, { circle }: PodHost, now: Now, { attempt, dueUs }: Operation): boolean {
+  const roundUs = attempt <= circle.length ? 0 : (circle.length - 1) * config.parameters.podSilenceUs;
+  return attempt <= ROUNDS * circle.length && dueUs - now.monoUs > roundUs + LAST_US;
 }
 
 function serveRead(step: Step, pods: PodHost, entry: PodEntry, operation: Operation): void {

@@ -38,11 +38,8 @@ export function isPulling({ config }: Node, { pulledUs }: PodHost, now: Now): bo
   return pulledUs > 0 && 2 * (now.monoUs - pulledUs) < config.parameters.podRepairAfterUs;
 }
 
-/** Returns true for a while after a failed write, so that a full disk is not sent the same chunks again and again. */
-export function isPaused({ config }: Node, { failedUs }: PodHost, now: Now, replica: PodCopied): boolean {
-  return (
-    failedUs > 0 && now.monoUs - failedUs < config.parameters.podRepairAfterUs && !isAwaited(replica, now)
-  );
+export function isPaused({ pausedUntilUs }: PodHost, now: Now, replica: PodCopied): boolean {
+  return now.monoUs < pausedUntilUs && !isAwaited(replica, now);
 }
 
 interface Transfer {
@@ -128,7 +125,7 @@ export function proceedPulls(step: Step, pods: PodHost): void {
       bytes < windows * podWindowBytes &&
       count < windows * MAX_ASKED &&
       totalBytesOf(pull.asked) < podWindowBytes;
-    for (const chunk of isPaused(node, pods, now, pull.replica) ? [] : pull.missing) {
+    for (const chunk of isPaused(pods, now, pull.replica) ? [] : pull.missing) {
       if (bytes > 0 && !hasRoom()) break;
       if (pull.asked.some(({ hash }) => hash === chunk.hash)) continue;
       send(step, POD_CHUNK_WANTED, pull.source.to, { pod: pull.pod, hash: chunk.hash });

@@ -156,7 +156,7 @@ function acceptReplica(step: Step, pods: PodHost, source: ReplyAddress, replica:
   const problem =
     findUnfit(node, pods, entry, now, { ...replica, copy }) ?? findLackOfRoom(node, pods, entry, now, joined);
   if (problem === null && missing.length > 0) {
-    if (isPaused(node, pods, now, replica)) return decline(step, offered, because('pod-disk-failed'));
+    if (isPaused(pods, now, replica)) return decline(step, offered, because('pod-disk-failed'));
     startPull(step, pods, entry, {
       source,
       replica,

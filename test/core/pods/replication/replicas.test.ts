@@ -10,8 +10,8 @@ const KEPT = 0;
 /** Delivers a replica with a new write from another host. */
 function bringNewer(rig: Rig, from: number, to: number, n: number): void {
   const told = rig.sent.findLast(({ kind }) => kind === kinds.POD_COPY)!;
-  const { copy, ...rest } = told.body as PodCopied;
-  const [version] = copy.versions;
+  const { copy, listing, ...rest } = told.body as PodCopied;
+  const [version] = listing?.versions ?? copy.versions;
   const content = { ...version.content, hash: `newer-${n}` };
   const newer = { ...version, dot: { ...version.dot, host: from, n }, content };
   const body = { ...rest, copy: { ...copy, versions: [newer] } };
