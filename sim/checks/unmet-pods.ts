@@ -20,7 +20,7 @@ import {
   mayFillUp,
   isDurable,
   mayBePrimary,
-  bytesOf,
+  neededLimitOf,
   isKnown,
 } from '../invariants/pods/support/replica-counts.ts';
 import { trustOf } from '../invariants/trust/attested-trust.ts';
@@ -115,9 +115,7 @@ function mayBeSafe(
   pod: OwnedPod,
 ): boolean {
   const policy = pod.policies[pod.policies.length - 1];
-  // A host's size limit applies to all concurrent versions together.
-  const lacksRoom = (host: Machine): boolean =>
-    mayFillUp(world, host) || host.spec.podStorage!.maxPodBytes < bytesOf(world, pod);
+  const lacksRoom = (host: Machine): boolean => mayFillUp(world, host) || isTooLarge(world, [host], pod);
   const isAwaited = (host: Machine): boolean =>
     isLive(host) && (!there.includes(host) || lacksRoom(host)) && allows(policy, host.spec.region);
   const able = there.filter(
@@ -232,9 +230,7 @@ export function misplacedReplicas(world: World, machines: readonly Machine[]): s
 
     const places = hosts.filter((host) => mayHold(host, pod) && trustOf(world, host.peer) >= COMMUNITY);
     const fit = places.filter((host) => !isTooLarge(world, [host], pod));
-    // If some host is too small for the pod, a misplaced replica stays until two other hosts have the pod.
-    const hasPlace = fit.length > 1 || (fit.length === 1 && places.length === 1);
-    return hasPlace && !isKeyLost(holders, pod) && !isTooLarge(world, holders, pod) ? wrong : [];
+    return fit.length > 0 && !isKeyLost(holders, pod) && !isTooLarge(world, holders, pod) ? wrong : [];
   });
 }
 
@@ -319,7 +315,7 @@ function isKeyLost(holders: readonly Machine[], { id }: OwnedPod): boolean {
 
 /** Returns true if the pod's versions, e.g. under a legal hold, exceed a holder's size limit. Its replicas cannot converge. */
 function isTooLarge(world: World, holders: readonly Machine[], pod: OwnedPod): boolean {
-  const bytes = bytesOf(world, pod);
+  const bytes = neededLimitOf(world, pod);
   return holders.some(({ spec }) => spec.podStorage!.maxPodBytes < bytes);
 }
 

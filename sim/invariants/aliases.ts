@@ -2,6 +2,7 @@ import type { CheckedName } from './all.ts';
 
 /** Maps each released name that has no check of its own to the invariant that covers it, in alphabetical order. */
 export const INVARIANT_ALIASES = {
+  'copies-sought': 'writes-survive',
   'pods-known': 'pods-confirmed',
 } as const satisfies Record<string, CheckedName>;
 

@@ -14,7 +14,6 @@ import { PodConsentRequiredCheck } from './pods/access/consent.ts';
 import { AnswerProvenanceCheck } from './requests/answer-provenance.ts';
 import { MonotonicClocksCheck } from './runtime/monotonic-clocks.ts';
 import { ContentReferencesCheck } from './runtime/content-references.ts';
-import { ReplicaRepairCheck } from './pods/replication/replica-repair.ts';
 import { ModelResidencyCheck } from './models/model-residency.ts';
 import { FinalAuditCheck } from './runtime/final-audit.ts';
 import { PartitionsCheck } from './runtime/partitions.ts';
@@ -204,7 +203,6 @@ const CLASSES = [
   ReadResultsCheck,
   StorageQuotaCheck,
   SlotSharesCheck,
-  ReplicaRepairCheck,
   PodAcknowledgementsCheck,
   PolicyLeaseCheck,
   RejectedWritesCheck,

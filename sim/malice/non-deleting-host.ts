@@ -28,7 +28,7 @@ export class NonDeletingHost implements MaliciousBehaviour {
 
   onOutgoing({ kind, body }: Envelope, scene: AdversaryContext): boolean {
     // Never send a kept replica to another host.
-    if (kind === kinds.POD_OFFER) return !this.kept.has((body as PodOffer).pod);
+    if (kind === kinds.POD_OFFER || kind === kinds.POD_CHUNK) return !this.kept.has((body as PodOffer).pod);
     if (kind === kinds.POD_COPY) return !this.kept.has(podOf(scene, (body as PodCopied).policy));
     return true;
   }

@@ -1,7 +1,9 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { NOTED, NOTES } from '../../../core/schema/kinds.ts';
 import { KINDS } from '../../../core/node/protocol.ts';
-import type { Ref, Shape } from '../../../core/kernel/shape.ts';
+import { ref, type Ref, type Shape } from '../../../core/kernel/shape.ts';
+import { chunkHash } from '../../../core/schema/pod-chunks.ts';
+import { chunkNameShape } from '../../../core/schema/pod-version.ts';
 import type { World } from '../../world/world.ts';
 import { InternalCheck } from '../support/invariant.ts';
 
@@ -50,6 +52,9 @@ export class ContentReferencesCheck extends InternalCheck {
   }
 
   private compare(world: World, shape: Shape, value: unknown, say: (found: string) => void): void {
+    // Pod hosts name chunks without sending them.
+    if (shape === chunkNameShape) shape = ref;
+    if (shape === chunkHash) [shape, value] = [ref, { hash: value }];
     switch (shape.tag) {
       case 'ref': {
         const { hash } = value as Ref;
@@ -96,9 +101,10 @@ export class ContentReferencesCheck extends InternalCheck {
       }
       return;
     }
-    // Skip the shape descriptors that data structures carry.
+    // Skip the shape descriptors that data structures carry, and the declared names of damaged and requested chunks.
     for (const [field, item] of Object.entries(value))
-      if (field !== 'shape') this.search(world, item, seen, say);
+      if (field !== 'shape' && field !== 'damaged' && field !== 'options')
+        this.search(world, item, seen, say);
   }
 
   private isThere({ library }: World, hash: string): boolean {

@@ -4,16 +4,17 @@ import type { Ruling } from '../../../core/rulings/ruling.ts';
 import {
   CROSS,
   kindOf,
+  POD_CHUNK,
   POD_COPY,
   POD_KEY_COPY,
   POD_WRITE,
   RUN,
   type Cross,
 } from '../../../core/schema/kinds.ts';
-import type { PodCopied } from '../../../core/schema/pod-records.ts';
 import type { RequestSpec } from '../../../core/schema/request-spec.ts';
 import type { Machine } from '../../world/machine.ts';
 import type { World } from '../../world/world.ts';
+import { isEmptyChunk, trustToHold } from '../pods/support/envelopes.ts';
 import { COMMUNITY, PEER, VERIFIED, SKEW_US } from '../support/constants.ts';
 import { Guarantee, trustFor } from '../support/invariant.ts';
 import { isHonest, ownPeerOf, worldPeerOf } from '../support/node-conditions.ts';
@@ -45,7 +46,7 @@ export class DemotionCheck extends Guarantee {
     'a node stores the latest ruling that it has received on each node, and sends a demoted node no prompt, pod or key beyond its new level';
   readonly watches = {
     handled: [RULE, RULINGS_GOSSIP],
-    sent: [RUN, CROSS, POD_WRITE, POD_COPY, POD_KEY_COPY],
+    sent: [RUN, CROSS, POD_WRITE, POD_COPY, POD_CHUNK, POD_KEY_COPY],
     ticks: true,
   } as const;
   /** The rulings that operators have submitted, by signature. */
@@ -112,7 +113,7 @@ export class DemotionCheck extends Guarantee {
     // An agent's host sends each step to itself, which discloses nothing. Its queue then checks the trust level.
     if (sender === receiver || !writtenBy(sender)?.rulings.size) return;
     const ceiling = isReported(world, sender, receiver) ? PEER : highestCeiling(world, sender, receiver.peer);
-    if (ceiling === VERIFIED) return;
+    if (ceiling === VERIFIED || isEmptyChunk(envelope)) return;
     this.checked++;
     const needed = levelFor(envelope);
     if (ceiling < needed)
@@ -159,9 +160,9 @@ function isReported(world: World, sender: Machine, receiver: Machine): boolean {
   });
 }
 
-function levelFor({ kind, body }: Envelope): number {
+function levelFor(envelope: Envelope): number {
+  const { kind, body } = envelope;
   if (kind === RUN) return trustFor(body as RequestSpec);
   if (kind === CROSS) return (body as Cross).want.minTrust >= PEER ? COMMUNITY : 1;
-  if (kind === POD_COPY && (body as PodCopied).policy.terms.policy.encryptionRequired) return PEER;
-  return kind === POD_WRITE ? VERIFIED : COMMUNITY;
+  return kind === POD_WRITE ? VERIFIED : trustToHold(envelope);
 }

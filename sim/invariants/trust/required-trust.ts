@@ -1,7 +1,8 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import * as kinds from '../../../core/schema/kinds.ts';
-import type { PodCopied, PodWritten } from '../../../core/schema/pod-records.ts';
+import type { PodWritten } from '../../../core/schema/pod-records.ts';
 import type { World } from '../../world/world.ts';
+import { isEmptyChunk, trustToHold } from '../pods/support/envelopes.ts';
 import { Guarantee, labelOf } from '../support/invariant.ts';
 import { TrustUpperBound } from './trust-history.ts';
 import { highestCeiling } from './written-rulings.ts';
@@ -12,7 +13,15 @@ export class RequiredTrustCheck extends Guarantee {
   readonly promise =
     'a node computes or forwards a request, receives a pod replica or acts as a primary only if its trust level permits';
   readonly watches = {
-    sent: [kinds.TESTIMONY, kinds.INFER, kinds.RUN, kinds.CROSS, kinds.POD_COPY, kinds.POD_WRITTEN],
+    sent: [
+      kinds.TESTIMONY,
+      kinds.INFER,
+      kinds.RUN,
+      kinds.CROSS,
+      kinds.POD_COPY,
+      kinds.POD_CHUNK,
+      kinds.POD_WRITTEN,
+    ],
   } as const;
   private readonly standing = new TrustUpperBound();
 
@@ -25,8 +34,8 @@ export class RequiredTrustCheck extends Guarantee {
     const machine = world.machines[from];
     // An adversary can make its own core believe anything, so only the nodes that trust it are checked.
     if (machine.adversary !== null) return;
-    if (kind === kinds.POD_COPY || kind === kinds.POD_WRITTEN) {
-      this.checkPod(world, envelope);
+    if (kind === kinds.POD_COPY || kind === kinds.POD_CHUNK || kind === kinds.POD_WRITTEN) {
+      if (!isEmptyChunk(envelope)) this.checkPod(world, envelope);
       return;
     }
     if (kind === kinds.INFER) {
@@ -52,14 +61,14 @@ export class RequiredTrustCheck extends Guarantee {
   }
 
   /** Checks the level of a host that receives a replica, or that acknowledges a write as the primary (R8.1-2). */
-  private checkPod(world: World, { kind, to, body }: Envelope): void {
+  private checkPod(world: World, envelope: Envelope): void {
+    const { kind, to, body } = envelope;
     this.checked++;
-    const isCopy = kind === kinds.POD_COPY;
+    const isCopy = kind !== kinds.POD_WRITTEN;
     const host = world.machines[isCopy ? to : (body as PodWritten).primary];
-    const holding = isCopy && (body as PodCopied).policy.terms.policy.encryptionRequired ? PEER : COMMUNITY;
     const level = this.standing.mostOf(world, host);
     const does = isCopy ? 'receives a pod replica' : 'is the primary of a pod';
-    if (level < (isCopy ? holding : VERIFIED))
+    if (level < (isCopy ? trustToHold(envelope) : VERIFIED))
       this.violate(world, `${host.spec.name} of level ${level} ${does}`);
   }
 

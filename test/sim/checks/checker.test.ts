@@ -60,7 +60,6 @@ const IDLE = [
   'pods-told',
   'pods-fit',
   'pod-slots-shared',
-  'copies-sought',
   'pods-confirmed',
   'leases-held',
   'refusals-definite',

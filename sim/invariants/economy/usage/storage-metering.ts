@@ -13,6 +13,7 @@ import { Guarantee } from '../../support/invariant.ts';
 import { KnownAccounts, usesOnDisk } from '../support/accounts.ts';
 import { HOUR_US } from '../../support/constants.ts';
 import type { PodCopy } from '../../../../core/schema/pod-records.ts';
+import { sizeOf } from '../../../../core/schema/pod-version.ts';
 import { copyOn } from '../../pods/support/record-order.ts';
 
 /** Time for gateways to receive the pod hosts' end-of-day usage records. */
@@ -133,7 +134,7 @@ export function hasStoragePrice({ scenario }: World, cluster: number): boolean {
 }
 
 export function bytesIn({ versions }: PodCopy): number {
-  return versions.reduce((sum, { content }) => sum + content.sizeBytes, 0);
+  return versions.reduce((sum, version) => sum + sizeOf(version), 0);
 }
 
 export function mibHoursOf({ scenario }: World, bytes: number): number {

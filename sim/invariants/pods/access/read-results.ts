@@ -7,7 +7,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
 import { isWithinNode } from '../support/envelopes.ts';
 import { InternalCheck, mayRegress } from '../../support/invariant.ts';
-import { copyOn, findLostFromPolicies, isSameDot, isSeenBy, policiesOn } from '../support/record-order.ts';
+import { copyOn, findLostFromPolicies, isSameDot, latestOf, policiesOn } from '../support/record-order.ts';
 import { nameOf } from '../support/policies.ts';
 
 /** Checks read results against the disk of the serving host (R6.1-6, R6.2-1). */
@@ -100,7 +100,7 @@ export class ReadResultsCheck extends InternalCheck {
     const complain = (what: string): void =>
       this.violate(world, `${nameOf(pod)}: ${machine.spec.name} serves it ${what}`);
     this.checked++;
-    const last = lastOf(held?.versions ?? []);
+    const last = latestOf(held?.versions ?? []);
     if (!copy.versions.every((version) => last.some(({ dot }) => isSameDot(dot, version.dot))))
       complain('with a version that is overwritten or not on its disk');
     // Other readers get the versions named in their receipt, unless those have been overwritten.
@@ -136,9 +136,4 @@ export class ReadResultsCheck extends InternalCheck {
     const lost = findLostFromPolicies(known, { ...known, book } as PodMetadata, wallUs);
     if (lost !== null) this.violate(world, `${nameOf(pod)}: ${name} does not tell the owner about ${lost}`);
   }
-}
-
-/** Returns the versions that no other version supersedes. */
-function lastOf(versions: readonly Version[]): Version[] {
-  return versions.filter(({ dot }) => !versions.some(({ context }) => isSeenBy(context, dot)));
 }

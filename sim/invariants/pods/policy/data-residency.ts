@@ -1,5 +1,6 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
+import type { PodCopied } from '../../../../core/schema/pod-records.ts';
 import type { OwnedPod, OwnedPolicy } from '../../../people/pods/owned-pod.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
@@ -8,6 +9,7 @@ import { healthyForUs, isHonest, LATE_US, parameterRangesOf } from '../../suppor
 import { findExemptRole } from '../../support/exemptions.ts';
 import { Guarantee } from '../../support/invariant.ts';
 import { hadRecentDiskFault, podHostsOf, policiesOn, copyOn } from '../support/record-order.ts';
+import { versionsIn } from '../support/envelopes.ts';
 import { nameOf, allows, applicablePolicies } from '../support/policies.ts';
 /** Time for a running node to drop a replica that a new policy forbids (R6.1-6). */
 const MOVE_US = 600_000_000;
@@ -19,7 +21,14 @@ export class DataResidencyCheck extends Guarantee {
   readonly promise =
     'pod data is never sent to or stored in a region that its policy forbids, and a host reports any replica that it cannot move in time';
   readonly watches = {
-    sent: [kinds.POD_COPY, kinds.POD_FOUND, kinds.POD_WRITE, kinds.POD_KEY_COPY, kinds.POD_KEY_GIVEN],
+    sent: [
+      kinds.POD_COPY,
+      kinds.POD_CHUNK,
+      kinds.POD_FOUND,
+      kinds.POD_WRITE,
+      kinds.POD_KEY_COPY,
+      kinds.POD_KEY_GIVEN,
+    ],
     notes: [kinds.NOTE_POD_ASTRAY],
     ticks: true,
   } as const;
@@ -38,7 +47,9 @@ export class DataResidencyCheck extends Guarantee {
     const { from, to, kind, body } = envelope;
     if (from >= world.machines.length || to >= world.machines.length || from === to) return;
     const region = regionOf(world, world.machines[to]);
-    for (const { hash } of refsIn(kind, body)) {
+    const hasVersions = kind === kinds.POD_COPY || kind === kinds.POD_FOUND;
+    const listed = hasVersions ? versionsIn(body as PodCopied).map(({ content }) => content) : [];
+    for (const { hash } of new Set([...refsIn(kind, body), ...listed])) {
       const pod = this.lineage.podOf(hash);
       if (pod === undefined) continue;
       this.checked++;

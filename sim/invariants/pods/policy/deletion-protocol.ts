@@ -6,6 +6,7 @@ import type { World } from '../../../world/world.ts';
 import { isAlive, ownPeerOf, acceptsFrom } from '../../support/node-conditions.ts';
 import { InternalCheck, mayLoseData } from '../../support/invariant.ts';
 import { podHostsOf } from '../support/record-order.ts';
+import { isEmptyChunk } from '../support/envelopes.ts';
 import { nameOf } from '../support/policies.ts';
 
 /** The disk key of a node's list of known pod hosts. */
@@ -28,7 +29,7 @@ export class DeletionProtocolCheck extends InternalCheck {
     'no node forgets a pod host, a deletion names all of them, and it is certified only once each has confirmed since its last known restart; until then the owner sees which are missing';
   readonly watches = {
     handled: [kinds.LEASED, kinds.POD_DELETE, kinds.POD_LAW_KEPT],
-    sent: [kinds.POD_COPY, kinds.POD_DELETE, kinds.POD_DELETED, kinds.STORE],
+    sent: [kinds.POD_COPY, kinds.POD_CHUNK, kinds.POD_DELETE, kinds.POD_DELETED, kinds.STORE],
   } as const;
   private readonly heard = new Map<number, Heard>();
   /** The last event in which an owner asked a gateway. The gateway fixes its host list then, and reuses it in retries. */
@@ -56,11 +57,12 @@ export class DeletionProtocolCheck extends InternalCheck {
       this.noteNamed(world, host, envelope);
   }
 
-  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
-    if (machine === undefined || machine.adversary !== null) return;
+    if (machine === undefined || machine.adversary !== null || isEmptyChunk(envelope)) return;
     if (kind === kinds.STORE) this.checkList(world, machine, body as kinds.Store);
-    else if (kind === kinds.POD_COPY) this.checkListed(world, machine, to);
+    else if (kind === kinds.POD_COPY || kind === kinds.POD_CHUNK) this.checkListed(world, machine, to);
     else if (kind === kinds.POD_DELETE) this.checkNamed(world, machine, body as PodDelete);
     else if (to < world.machines.length) this.checkCertificate(world, machine, body as PodDeleted);
   }

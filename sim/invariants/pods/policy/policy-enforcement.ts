@@ -1,5 +1,6 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
+import type { PodChunk } from '../../../../core/schema/pod-chunks.ts';
 import type { PodCopied, PodMetadata } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
@@ -7,7 +8,8 @@ import { trustOf } from '../../trust/attested-trust.ts';
 import { InternalCheck } from '../../support/invariant.ts';
 import { isKnown } from '../support/replica-counts.ts';
 import { nameOf } from '../support/policies.ts';
-import { COMMUNITY, PEER, VERIFIED } from '../../support/constants.ts';
+import { isEmptyChunk, trustToHold, versionsIn } from '../support/envelopes.ts';
+import { VERIFIED } from '../../support/constants.ts';
 
 /** Checks where pod data goes against the hosts' true trust levels, and stored documents against their owners' (R8.1-2). */
 export class PolicyEnforcementCheck extends InternalCheck {
@@ -15,7 +17,9 @@ export class PolicyEnforcementCheck extends InternalCheck {
   override readonly subject = 'pods';
   readonly promise =
     'pod data goes only to sufficiently trusted hosts, and a host stores only policies, withdrawals and deletions that the owner has signed';
-  readonly watches = { sent: [kinds.POD_WRITE, kinds.POD_COPY, kinds.POD_KEY_COPY, kinds.STORE] } as const;
+  readonly watches = {
+    sent: [kinds.POD_WRITE, kinds.POD_COPY, kinds.POD_CHUNK, kinds.POD_KEY_COPY, kinds.STORE],
+  } as const;
 
   override onSent(world: World, envelope: Envelope): void {
     const { kind, from, body } = envelope;
@@ -39,28 +43,34 @@ export class PolicyEnforcementCheck extends InternalCheck {
       this.violate(world, `${nameOf(pod)}: ${host.spec.name} stores a document that the owner never signed`);
   }
 
-  private checkTrust(world: World, { kind, from, to, body }: Envelope): void {
+  private checkTrust(world: World, envelope: Envelope): void {
+    const { kind, from, to } = envelope;
     const [sender, taker] = [world.machines[from], world.machines[to]];
-    if (!isKnown(world, taker)) return;
+    if (!isKnown(world, taker) || isEmptyChunk(envelope)) return;
     this.checked++;
-    const { policy, copy } = body as PodCopied;
-    const { encryptionRequired } = policy.terms.policy;
-    const least =
-      kind === kinds.POD_WRITE ? VERIFIED : kind === kinds.POD_COPY && encryptionRequired ? PEER : COMMUNITY;
-    const isOpen =
-      kind === kinds.POD_COPY &&
-      encryptionRequired &&
-      copy.versions.some(({ content }) => content.keyId === 0);
-    const what = kind === kinds.POD_WRITE ? 'a write' : kind === kinds.POD_COPY ? 'a replica' : 'a key';
-    if (isOpen)
+    const what = kind === kinds.POD_WRITE ? 'a write' : kind === kinds.POD_KEY_COPY ? 'a key' : 'a replica';
+    if (isForbiddenPlaintext(sender, envelope))
       this.violate(
         world,
         `${sender.spec.name} sends ${taker.spec.name} plaintext of a pod that must be encrypted`,
       );
-    if (trustOf(world, to) < least)
+    if (trustOf(world, to) < (kind === kinds.POD_WRITE ? VERIFIED : trustToHold(envelope)))
       this.violate(
         world,
         `${sender.spec.name} sends ${what} of a pod to ${taker.spec.name}, which is not trusted enough for it`,
       );
   }
+}
+
+function isForbiddenPlaintext({ node }: Machine, { kind, body }: Envelope): boolean {
+  if (kind === kinds.POD_CHUNK) {
+    const { pod, chunk } = body as PodChunk;
+    const policy = node.pods!.entries.get(pod)?.law.policy;
+    return chunk!.keyId === 0 && policy?.terms.policy.encryptionRequired === true;
+  }
+  return (
+    kind === kinds.POD_COPY &&
+    (body as PodCopied).policy.terms.policy.encryptionRequired &&
+    versionsIn(body as PodCopied).some(({ content }) => content.keyId === 0)
+  );
 }

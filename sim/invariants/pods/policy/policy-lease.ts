@@ -3,6 +3,7 @@ import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import {
   LEASE,
   LEASED,
+  POD_CHUNK,
   POD_COPY,
   POD_KEPT,
   POD_WRITTEN,
@@ -26,7 +27,7 @@ import type {
 } from '../../../../core/schema/pod-records.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { World } from '../../../world/world.ts';
-import { isWithinNode } from '../support/envelopes.ts';
+import { isEmptyChunk, isWithinNode } from '../support/envelopes.ts';
 import { ownPeerOf } from '../../support/node-conditions.ts';
 import { InternalCheck, mayRegress, OK } from '../../support/invariant.ts';
 import { hadRecentDiskFault, OLD_REQUESTS_US, podHostsOf } from '../support/record-order.ts';
@@ -60,6 +61,7 @@ export class PolicyLeaseCheck extends InternalCheck {
       POD_WRITTEN,
       POD_OFFER,
       POD_COPY,
+      POD_CHUNK,
       POD_KEY_COPY,
       POD_FOUND,
       POD_RULED,
@@ -119,6 +121,10 @@ export class PolicyLeaseCheck extends InternalCheck {
         return;
       case POD_OFFER:
         this.checkExport(world, machine, awaitedUntil(world, body as PodOffer), 'offers a replica');
+        return;
+      case POD_CHUNK:
+        if (!isEmptyChunk(envelope))
+          this.checkExport(world, machine, awaitedUntil(world, body as PodOffer), 'sends a chunk');
         return;
       case POD_COPY:
       case POD_KEY_COPY: {
@@ -262,10 +268,13 @@ export class PolicyLeaseCheck extends InternalCheck {
   }
 }
 
-/** Returns until when the owner waits for a write. During that time, a host without a lease may still send offers. */
+/** Returns until when the owner waits for a write. During that time, a host needs no lease to replicate the pod. */
 function awaitedUntil({ podOwners }: World, { pod }: PodOffer): number {
-  const write = podOwners.podOf(pod)?.requests.findLast(({ act }) => act === 'write');
-  return write === undefined || write.code === OK ? 0 : (write.body as PodWrite).notAfterWallUs;
+  // After a retry, one host may still be working on a write that another has acknowledged.
+  const write = podOwners
+    .podOf(pod)
+    ?.requests.findLast(({ act, code, attempt }) => act === 'write' && (code !== OK || attempt > 1));
+  return write === undefined ? 0 : (write.body as PodWrite).notAfterWallUs;
 }
 
 /** Returns true if the host and those that granted it leases are a majority, or half including the lowest-ranked host. */

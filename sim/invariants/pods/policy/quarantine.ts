@@ -1,11 +1,13 @@
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import {
   LEASED,
+  POD_CHUNK,
   POD_COPY,
   POD_FOUND,
   POD_KEY_COPY,
   POD_KEY_GIVEN,
   POD_OVERRIDE,
+  POD_UPLOADED,
   POD_WRITTEN,
   STORE,
 } from '../../../../core/schema/kinds.ts';
@@ -22,6 +24,7 @@ import {
   SECOND_US,
 } from '../../support/node-conditions.ts';
 import { InternalCheck, mayLoseData, mayRegress } from '../../support/invariant.ts';
+import { isEmptyChunk } from '../support/envelopes.ts';
 import { copyOn, podHostsOf, policiesOn } from '../support/record-order.ts';
 import { mayBeRemoved } from '../support/removed-hosts.ts';
 import { endOf } from '../support/retention-period.ts';
@@ -52,7 +55,7 @@ export class PodQuarantineCheck extends InternalCheck {
     'after a long absence a pod host neither serves nor erases its replicas until it has heard from the others, and then it resumes; a clock jump on one host erases nothing';
   readonly watches = {
     handled: [LEASED, POD_OVERRIDE],
-    sent: [POD_FOUND, POD_WRITTEN, POD_COPY, POD_KEY_COPY, POD_KEY_GIVEN, STORE],
+    sent: [POD_FOUND, POD_WRITTEN, POD_UPLOADED, POD_COPY, POD_CHUNK, POD_KEY_COPY, POD_KEY_GIVEN, STORE],
     ticks: true,
   } as const;
   private readonly hosts = new Map<Machine, Watch>();
@@ -69,7 +72,8 @@ export class PodQuarantineCheck extends InternalCheck {
     if ((body as Leased).isComplete) watch.heardUs.set(from, world.nowUs);
   }
 
-  override onSent(world: World, { kind, from, to, body }: Envelope): void {
+  override onSent(world: World, envelope: Envelope): void {
+    const { kind, from, to, body } = envelope;
     const machine = world.machines[from];
     const watch = this.watch(world, machine);
     if (watch === null) return;
@@ -79,7 +83,7 @@ export class PodQuarantineCheck extends InternalCheck {
       return;
     }
     // A host that is also a gateway or a compute node relays the answers of other hosts.
-    if (to >= world.machines.length || to === from) return;
+    if (to >= world.machines.length || to === from || isEmptyChunk(envelope)) return;
     this.checked++;
     if (watch.awaited.length > 0)
       this.violate(world, `${machine.spec.name} serves a pod after a long absence, ${unheard(world, watch)}`);

@@ -19,7 +19,7 @@ import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
 import type { World } from '../../../world/world.ts';
 import { parameterRangesOf } from '../../support/node-conditions.ts';
-import { keyOf } from '../support/envelopes.ts';
+import { keyOf, versionsIn } from '../support/envelopes.ts';
 import { Guarantee, isCovered, mayRegress, OK } from '../../support/invariant.ts';
 import {
   copyOn,
@@ -110,9 +110,12 @@ export class PodAcknowledgementsCheck extends Guarantee {
     let policies: PodMetadata | null = null;
     // If the receiver's disk may lose data, its acknowledgement covers only the part of the replica that was sent.
     if (kind === kinds.POD_COPY)
-      copy =
-        (mayRegress(world, world.machines[to].spec.name) ? undefined : this.offered.get(body as object)) ??
-        (body as PodCopied).copy;
+      copy = (mayRegress(world, world.machines[to].spec.name)
+        ? undefined
+        : this.offered.get(body as object)) ?? {
+        ...(body as PodCopied).copy,
+        versions: versionsIn(body as PodCopied),
+      };
     else if (kind === kinds.POD_OFFER) copy = this.offered.get(body as object) ?? null;
     else if (kind === kinds.POD_LAW) policies = (body as PodMetadataUpdate).law;
     else if (kind === kinds.POD_CONSENT)
@@ -380,7 +383,11 @@ function saysNothing({ book: { matters, patterns, withdrawals, all } }: PodMetad
 }
 
 function hasRemains({ platter }: Machine, id: string): boolean {
-  return platter.records.has(`pod/${id}`) || [...platter.keys.values()].includes(id);
+  return (
+    platter.records.has(`pod/${id}`) ||
+    platter.records.has(`pod-staged/${id}`) ||
+    [...platter.keys.values()].includes(id)
+  );
 }
 
 function writeKeyOf({ writer, writerBoot, n }: Version): string {

@@ -2,6 +2,7 @@ import type { DiskRecord } from '../../../../core/schema/disk-records.ts';
 import type { Envelope } from '../../../../core/kernel/envelope.ts';
 import * as kinds from '../../../../core/schema/kinds.ts';
 import type { PodCopied, PodCopy } from '../../../../core/schema/pod-records.ts';
+import type { PodPolicy } from '../../../../core/schema/pod-terms.ts';
 import type { Version } from '../../../../core/schema/pod-version.ts';
 import type { Machine } from '../../../world/machine.ts';
 import type { OwnedPod } from '../../../people/pods/owned-pod.ts';
@@ -19,7 +20,8 @@ import {
   policiesOn,
 } from '../support/record-order.ts';
 import { findEligibleHosts } from '../support/replica-counts.ts';
-import { nameOf } from '../support/policies.ts';
+import { versionsIn } from '../support/envelopes.ts';
+import { allows, nameOf } from '../support/policies.ts';
 import { endOf } from '../support/retention-period.ts';
 
 const COPY = 'pod/';
@@ -55,7 +57,7 @@ export class RecordMergeCheck extends InternalCheck {
     const { from, to } = envelope;
     if (from >= world.machines.length || to >= world.machines.length) return;
     if (envelope.kind === kinds.POD_COPY) {
-      for (const { dot, content } of (envelope.body as PodCopied).copy.versions)
+      for (const { dot, content } of versionsIn(envelope.body as PodCopied))
         if (dot.host === to) this.brought.add(`${to} ${dot.epoch} ${dot.n} ${content.hash}`);
       return;
     }
@@ -277,7 +279,8 @@ export class RecordMergeCheck extends InternalCheck {
     const fewest = Math.min(...holders, Infinity);
     if (fewest === 0)
       this.violate(world, `${nameOf(pod)}: ${machine.spec.name} drops data that no other host has`);
-    else if (fewest === 1 && countAble(world, machine, pod, others) > 1)
+    // A replica in a forbidden region needs only one other holder (R6.1-9).
+    else if (fewest === 1 && mayStay(machine, pod, policy) && countAble(world, machine, pod, others) > 1)
       this.violate(world, `${nameOf(pod)}: ${machine.spec.name} drops data that only one other host has`);
   }
 }
@@ -293,6 +296,11 @@ function forgetsUses({ platter }: Machine, id: string, { spent }: PodCopy): bool
       under !== 'receipts' &&
       !spent.some((one) => one.under === under && one.host === host && one.uses >= uses),
   );
+}
+
+/** Returns true if the policy on a host's disk, and every later one, allows a replica there. */
+function mayStay({ spec }: Machine, { policies }: OwnedPod, known: PodPolicy | null): boolean {
+  return policies.slice((known?.terms.version ?? 1) - 1).every((policy) => allows(policy, spec.region));
 }
 
 /** Returns the number of other available hosts that may hold a replica, up to the replication factor. */

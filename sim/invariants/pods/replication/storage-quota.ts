@@ -1,6 +1,7 @@
+import { sizeOf } from '../../../../core/schema/pod-version.ts';
 import type { World } from '../../../world/world.ts';
 import { Guarantee } from '../../support/invariant.ts';
-import { copyOn } from '../support/record-order.ts';
+import { copyOn, latestOf } from '../support/record-order.ts';
 import { OWNER_SHARE } from '../support/replica-counts.ts';
 import { nameOf } from '../support/policies.ts';
 
@@ -23,11 +24,12 @@ export class StorageQuotaCheck extends Guarantee {
         const copy = copyOn(machine, pod.id);
         if (copy === null) continue;
         this.checked++;
-        let bytes = 0;
-        for (const { content } of copy.versions) bytes += content.sizeBytes;
+        const sizes = copy.versions.map(sizeOf);
+        const bytes = sizes.reduce((sum, size) => sum + size, 0);
         allBytes += bytes;
         ownerBytes.set(pod.owner, (ownerBytes.get(pod.owner) ?? 0) + bytes);
-        if (bytes > podStorage.maxPodBytes)
+        // Each concurrent version may reach the limit. Versions that a legal hold keeps add nothing to it.
+        if (Math.max(...sizes, bytes / latestOf(copy.versions).length) > podStorage.maxPodBytes)
           this.violate(
             world,
             `${nameOf(pod)}: ${name} stores ${bytes} bytes of it, but its limit per pod is ${podStorage.maxPodBytes}`,

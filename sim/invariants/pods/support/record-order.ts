@@ -20,6 +20,11 @@ export function knowsWrite({ versions }: Pick<PodCopy, 'versions'>, dot: Dot): b
   return versions.some((version) => isSameDot(version.dot, dot) || isSeenBy(version.context, dot));
 }
 
+/** Returns the versions that no other version supersedes. */
+export function latestOf(versions: readonly Version[]): Version[] {
+  return versions.filter(({ dot }) => !versions.some(({ context }) => isSeenBy(context, dot)));
+}
+
 /** Describes something in `before` that `after` does not include, or returns null. */
 export function findLostFromCopy(before: Copy, after: Copy): string | null {
   const write = before.versions.find(({ dot }) => !knowsWrite(after, dot));

@@ -10,8 +10,8 @@ import { parameterRangesOf } from '../../support/node-conditions.ts';
 import { isCovered, OK } from '../../support/invariant.ts';
 import { copyOn, isSameDot } from './record-order.ts';
 import { canRead } from './stored-data.ts';
-import { allows, applicablePolicies } from './policies.ts';
-import type { Version } from '../../../../core/schema/pod-version.ts';
+import { allows, applicablePolicies, isHold } from './policies.ts';
+import { sizeOf, type Version } from '../../../../core/schema/pod-version.ts';
 import { COMMUNITY, PEER, VERIFIED } from '../../support/constants.ts';
 import { knowsAlive, viewOf } from './host-views.ts';
 
@@ -34,7 +34,17 @@ export function isRefused({ code }: PodRequest): boolean {
 }
 
 /** Returns the size of the merge of all replicas on disk, including concurrent versions and versions under legal hold. */
-export function bytesOf({ machines }: World, { id }: OwnedPod): number {
+export function bytesOf(world: World, pod: OwnedPod): number {
+  return storedVersionsOf(world, pod).reduce((sum, version) => sum + sizeOf(version), 0);
+}
+
+/** Returns a `maxPod` that suffices for the merged replica. Only under a legal hold must all versions fit in it together. */
+export function neededLimitOf(world: World, pod: OwnedPod): number {
+  if (pod.policies.some(isHold)) return bytesOf(world, pod);
+  return Math.max(0, ...storedVersionsOf(world, pod).map(sizeOf));
+}
+
+function storedVersionsOf({ machines }: World, { id }: OwnedPod): Version[] {
   const all: Version[] = [];
   // Two partitioned hosts may each have created a version for one write. Both take space.
   for (const host of machines)
@@ -43,7 +53,7 @@ export function bytesOf({ machines }: World, { id }: OwnedPod): number {
         !all.some(({ dot, content }) => isSameDot(dot, version.dot) && content.hash === version.content.hash)
       )
         all.push(version);
-  return all.reduce((sum, { content }) => sum + content.sizeBytes, 0);
+  return all;
 }
 
 interface Copies {
@@ -64,7 +74,7 @@ export function countCopies(
   const [policy, ...others] = applicablePolicies(world, pod);
   if (others.length > 0) return null;
   const { encryptionRequired } = policy.document.terms.policy;
-  const sizeBytes = bytesOf(world, pod);
+  const sizeBytes = neededLimitOf(world, pod);
   const allowed = world.machines.filter(
     ({ cluster: own, spec, isUp, pauses }) =>
       own === cluster &&
@@ -112,7 +122,7 @@ export function findEligibleHosts(
   const sinceUs = world.stepper.clockOf(machine).monoUs - 2 * parameterRangesOf(world)[0].podRenewUs;
   const [policy, ...doubtful] = applicablePolicies(world, pod);
   if (doubtful.length > 0) return [];
-  const sizeBytes = bytesOf(world, pod);
+  const sizeBytes = neededLimitOf(world, pod);
   return others.filter((other) => {
     const { isUp, pauses, spec, peer, adversary } = other;
     const isTrusted = Math.min(spec.claimedTrust, spec.attestedTrust) >= COMMUNITY;

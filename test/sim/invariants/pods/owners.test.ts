@@ -1,21 +1,11 @@
 import { expect } from 'chai';
 import { Envelope } from '../../../../core/kernel/envelope.ts';
-import {
-  NOTED,
-  POD_CONSENTED,
-  POD_COPY,
-  POD_FOUND,
-  POD_OFFER,
-  POD_READ,
-  POD_KEPT,
-} from '../../../../core/schema/kinds.ts';
-import { createReplicaPeer } from '../../../../core/pods/base/state.ts';
+import { NOTED, POD_CONSENTED, POD_COPY, POD_FOUND, POD_READ } from '../../../../core/schema/kinds.ts';
 import { recordOf } from '../../../../core/schema/disk-records.ts';
 import { EMPTY_CONSENT_LOG } from '../../../../core/schema/consent-documents.ts';
 import { copyOn, podHostsOf, policiesOn } from '../../../../sim/invariants/pods/support/record-order.ts';
 import { DataResidencyCheck } from '../../../../sim/invariants/pods/policy/data-residency.ts';
 import { StorageQuotaCheck } from '../../../../sim/invariants/pods/replication/storage-quota.ts';
-import { ReplicaRepairCheck } from '../../../../sim/invariants/pods/replication/replica-repair.ts';
 import { PodRetentionCheck } from '../../../../sim/invariants/pods/policy/retention.ts';
 import { GrantLimitsCheck } from '../../../../sim/invariants/pods/access/grant-limits.ts';
 import { UsagePrivacyCheck } from '../../../../sim/invariants/pods/access/usage-privacy.ts';
@@ -103,59 +93,6 @@ describe('invariants for pod owners', () => {
     expect(offer(allBytes, Math.max(...sizes))).to.equal('');
     expect(offer(allBytes, Math.max(...sizes) - 1)).to.match(/host-1 stores \d+ bytes of it, but its limit/);
     expect(offer(allBytes - 1, allBytes)).to.match(/host-1 stores \d+ bytes of pods, but its limit/);
-  });
-
-  it('copies-sought detects a replica offered to too few of the available hosts', () => {
-    const { world, pod, say } = setPods();
-    // Keep only one pod, on one host.
-    for (const { index, platter } of world.machines)
-      for (const { id } of world.podOwners.pods)
-        if (index !== HOST || id !== pod.id) platter.records.delete(`pod/${id}`);
-    let invariant = new ReplicaRepairCheck(new Lineage());
-    const passTo = (seconds: number, others: readonly number[], keeping = 0): string => {
-      for (let i = 0; i < seconds; i++) {
-        world.nowUs += 1_000_000;
-        for (const to of others) {
-          invariant.onSent(world, Object.assign(say(POD_OFFER, HOST, { pod: pod.id }), { to }));
-          invariant.onHandled(
-            world,
-            Object.assign(say(POD_KEPT, HOST, { pod: pod.id, revision: 1, keeping }), { from: to, to: HOST }),
-          );
-        }
-        // Keep all hosts in contact with each other.
-        for (const machine of world.machines)
-          for (const peerHost of machine.node.pods?.peerHosts.values() ?? [])
-            peerHost.heardUs = world.stepper.clockOf(machine).monoUs;
-        invariant.onTick(world);
-      }
-      return invariant.breaches.map(({ what }) => what).join('\n');
-    };
-    expect(passTo(90, [HOST + 1, HOST + 2])).to.equal('');
-    expect(invariant.checked).to.be.above(0);
-    expect(passTo(90, [HOST + 1])).to.match(/has offered its replica to 1 of the 2 available hosts/);
-    // Two replicas are enough, unless the host that receives the offer declines it.
-    const { node } = world.machines[HOST];
-    node.config = { ...node.config, parameters: { ...node.config.parameters, podCopies: 2 } };
-    invariant = new ReplicaRepairCheck(new Lineage());
-    expect(passTo(90, [HOST + 1])).to.equal('');
-    expect(passTo(90, [HOST + 1], 1)).to.match(/has offered its replica to 0 of the 1 available hosts/);
-  });
-
-  it('copies-sought detects a replica sent without a key that the receiver lacks', () => {
-    const { world, pod, say } = setPods();
-    const machine = world.machines[HOST];
-    const entry = machine.node.pods!.entries.get(pod.id)!;
-    const { monoUs } = world.stepper.clockOf(machine);
-    const bring = (keys: number[], keyToldUs: number): string => {
-      const invariant = new ReplicaRepairCheck(new Lineage());
-      entry.keys = [1, 2];
-      entry.others.set(HOST + 1, { ...createReplicaPeer(), keys, keyToldUs });
-      const body = { policy: pod.policies[0].document, copy: entry.copy, byWallUs: 1 };
-      invariant.onSent(world, Object.assign(say(POD_COPY, HOST, body), { to: HOST + 1 }));
-      return invariant.breaches.map(({ what }) => what).join();
-    };
-    expect([bring([1, 2], 0), bring([1], monoUs)]).to.deep.equal(['', '']);
-    expect(bring([1], 0)).to.match(/host-1 sends france\/host-2 a replica without a key that it lacks/);
   });
 
   it('uses-limited detects more serving hosts than authorised uses, even after a policy change', () => {
