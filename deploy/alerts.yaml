@@ -114,6 +114,46 @@ groups:
           summary: '{{ $value }} pods on {{ $labels.instance }} have too few replicas.'
           remedy: Restore the missing pod hosts, or add hosts in the regions that the pods allow.
 
+      - alert: WatershedPodsDamaged
+        expr: watershed_pods_damaged > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value }} replicas on {{ $labels.instance }} are damaged, and no host has repaired them.'
+          remedy: Run `watershed node status DIR`. Start the other pod hosts, or restore a backup.
+
+      - alert: WatershedPodsKeyless
+        expr: watershed_pods_keyless > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} lacks the keys of {{ $value }} pods.'
+          remedy: Start the other pod hosts, or restore a backup with its key file.
+
+      - alert: WatershedDiskDamagesPods
+        # A repair usually ends between two scrapes, so this is the only sign of a failing disk.
+        expr: increase(watershed_pod_damage_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has found damaged pod data on its disk.'
+          remedy: Check the disk, and replace the node if this recurs.
+
+      - alert: WatershedPodsBehind
+        expr: watershed_pods_behind > 0 and delta(watershed_pods_behind[15m]) >= 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is not catching up on {{ $value }} pods.'
+          remedy: Check its free disk space, and `podStorage` in node.yaml.
+
+      - alert: WatershedScrubStalled
+        expr: watershed_pods_scrubbed_ratio < 1 and changes(watershed_pods_scrubbed_ratio[1h]) == 0
+        for: 3h
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} does not verify its replicas.'
+          remedy: Check that the parameter `podScrubBytes` is not 0, and that the disk responds.
+
       - alert: WatershedDeletionStuck
         expr: watershed_pods_missing > 0
         for: 6h

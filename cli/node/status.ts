@@ -4,7 +4,7 @@ import { daysLeft } from '../../live/host/expiry.ts';
 import { SettingsError } from '../../live/folder/settings.ts';
 import { statusOf, type NodeStatus } from '../../live/host/status.ts';
 import { formatBytes } from '../federation/models/progress.ts';
-import { counted, escapeControls, printError, printLine, wrap } from '../terminal/lines.ts';
+import { counted, escapeControls, formatNumber, printError, printLine, wrap } from '../terminal/lines.ts';
 import { USAGE } from '../terminal/usage.ts';
 import { printGovernance } from './governance-status.ts';
 
@@ -60,6 +60,7 @@ function print(found: NodeStatus): void {
     );
   for (const upstream of found.upstreams)
     printLine(`  ${escapeControls(upstream.model)}: ${upstream.state}, upstream (${upstream.server})`);
+  if (found.pods !== null) printPods(found.pods);
   if (expiries.length > 0) console.log('\nExpiry dates:');
   for (const expiry of expiries) {
     const left = daysLeft(expiry) < 0 ? 'expired' : counted(daysLeft(expiry), 'day');
@@ -76,4 +77,24 @@ function print(found: NodeStatus): void {
     for (const line of wrap(escapeControls(remedy), 78)) console.log(`  ${line}`);
   }
   if (found.governance !== null) printGovernance(found.governance);
+  if (found.stop !== null) {
+    console.log(`\nSafe to stop: ${found.stop.isSafe ? 'yes' : 'no'}.`);
+    for (const { message } of found.stop.reasons) printLine(`  ${escapeControls(message)}`);
+  } else if (pid !== null && cluster !== null)
+    printLine('\nSafe to stop: unknown. The node is starting, or runs an earlier release.');
+}
+
+function printPods(pods: NonNullable<NodeStatus['pods']>): void {
+  const { held, bytes, short, damaged, keyless, behind, unknown, scrubbed, damageFound } = pods;
+  const [missing, faulty, locked, late] = [short, damaged, keyless, behind].map(formatNumber);
+  const pass = scrubbed === 0 ? 'not begun' : `${Math.floor(100 * (scrubbed ?? 0))} % of the latest pass`;
+  console.log(`\nPods:\n  ${counted(held, 'replica')} (${formatBytes(bytes)}), ${missing} under-replicated`);
+  console.log(`  ${faulty} damaged, ${locked} without a key, ${late} to catch up on`);
+  console.log(`  Scrubbing: ${scrubbed === null ? 'off' : pass}`);
+  if (damageFound > 0)
+    console.log(`  Damaged chunks and keys found since the start: ${formatNumber(damageFound)}`);
+  if (unknown > 0)
+    printLine(
+      `  The node has no replica of ${counted(unknown, 'pod')}. Hosts of earlier releases do not report whether such a pod has any content.`,
+    );
 }

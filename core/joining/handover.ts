@@ -75,7 +75,10 @@ export function reviewHandover(step: Step, leaving: Leaving): void {
       send(step, CLAIMS, to, { items, isLeaving: true } satisfies Claims);
   }
   if (isRound) leaving.nextAskUs = now.monoUs + ROUND_US;
-  if (count < leaving.leastCount) noteHandoverProgress(node, now);
+  if (count < leaving.leastCount) {
+    noteHandoverProgress(node, now);
+    leaving.movedBytes = 0;
+  }
   leaving.leastCount = Math.min(leaving.leastCount, count);
   leaving.remaining = remaining.slice(0, MAX_REMAINING);
 }

@@ -104,6 +104,8 @@ const leavingShape = record({
   /** The lowest number of remaining items so far, and the time at which the handover last advanced. */
   leastCount: integer,
   progressUs: integer,
+  /** The bytes of pods that other hosts have pulled or verified since that number last fell. */
+  movedBytes: integer,
 });
 export type Leaving = Of<typeof leavingShape>;
 
@@ -112,7 +114,7 @@ export function alreadyLeft(): Leaving {
   return {
     ...{ order: null, stage: GONE, untilUs: NEVER_US, podsUntilUs: 0, isLate: true },
     ...{ staying: [], stayingCount: 0, isHeld: false, remaining: [], confirmed: new Map(), leavers: [] },
-    ...{ firstN: 0, nextAskUs: 0, leastCount: Number.MAX_SAFE_INTEGER, progressUs: 0 },
+    ...{ firstN: 0, nextAskUs: 0, leastCount: Number.MAX_SAFE_INTEGER, progressUs: 0, movedBytes: 0 },
   };
 }
 

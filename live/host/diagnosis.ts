@@ -4,6 +4,7 @@ import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
 import { daysLeft, WARN_DAYS, type Expiry } from './expiry.ts';
 import type { MemberReport, NodeReport } from './node-report.ts';
 import type { Probe } from './probes.ts';
+import { podsText, stopVerdictOf } from './stop-verdict.ts';
 import { formatEndpoint, type Endpoint } from '../folder/settings-schema.ts';
 import type { NodeSettings } from '../folder/settings.ts';
 
@@ -21,6 +22,7 @@ export interface Problem {
     | 'port'
     | 'clock'
     | 'disk'
+    | 'data'
     | 'model'
     | 'expiry'
     | 'release';
@@ -58,6 +60,7 @@ export function diagnose(facts: Facts): Problem[] {
     checkReachability,
     checkClocks,
     checkDisk,
+    checkData,
     checkModels,
     checkUpstreams,
     checkExpiries,
@@ -245,6 +248,30 @@ function* checkDisk({ disk, report, settings, damagedLogs }: Facts): Generator<P
       `The node found a damaged record log, and kept it as ${path}.`,
       'Check the disk and your data, then delete that file.',
     );
+}
+
+function* checkData({ report }: Facts): Generator<Problem> {
+  const { damaged = 0, keyless = 0, unrepairable = 0 } = report?.pods ?? {};
+  if (damaged > 0)
+    yield error(
+      'data',
+      `The replicas of ${podsText(damaged)} are damaged.`,
+      "Other hosts that have these pods repair them. Check this machine's disk.",
+    );
+  if (keyless > 0)
+    yield warning(
+      'data',
+      `The node lacks the keys of ${podsText(keyless)}.`,
+      'Other hosts that have these keys send them again.',
+    );
+  if (unrepairable > 0)
+    yield error(
+      'data',
+      `No live host is known to have the missing data or keys of ${podsText(unrepairable)}.`,
+      'Start the other pod hosts. If that does not help, restore a backup with its key file, or have the owners write these pods again. `watershed node backup` names them.',
+    );
+  for (const { message, remedy } of stopVerdictOf(report)?.reasons ?? [])
+    if (remedy !== null) yield warning('data', message, remedy);
 }
 
 function* checkExpiries({ expiries }: Facts): Generator<Problem> {

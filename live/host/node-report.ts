@@ -14,6 +14,7 @@ import { LiveIds, type Identity } from '../base/identity.ts';
 import { RecordLog } from '../devices/record-log.ts';
 import { RECORDS_FILE } from '../devices/stored-format.ts';
 import type { KeyConflict } from '../net/instances.ts';
+import { podHealthOf, type PodHealth } from '../node/pod-health.ts';
 import { readinessOf, type Readiness } from '../node/readiness.ts';
 import { governanceWarningsOf, openVotesOf, type GovernanceReport } from '../ops/governance-report.ts';
 import type { UpstreamConfig } from '../upstream/config.ts';
@@ -62,6 +63,8 @@ export interface NodeReport {
   /** Keys that two processes use, and API keys that predate this gateway's disk. Both are absent like `models`. */
   readonly keyConflicts?: readonly (KeyConflict & Pick<MemberReport, 'name'>)[];
   readonly unverifiedApiKeys?: number;
+  /** Null unless the node is a pod host. It is absent if the core is not running, or runs 0.3.0 or earlier. */
+  readonly pods?: (PodHealth & { readonly damageFound: number }) | null;
   readonly isDiskFull: boolean;
   /** The keys of node.yaml that have changed since the node read them. */
   readonly staleSettings: readonly string[];
@@ -101,6 +104,7 @@ export function reportRunning(host: AdminHost): NodeReport {
         add(peer, address, 'unknown');
   for (let row = 1; table !== undefined && row < table.count; row++)
     add(table.peerAt(row), table.addressAt(row), MEMBER_STATES[table.stateAt(row)]!, table.typesAt(row));
+  const pods = podHealthOf(node, live.names, live.driver.readClocks());
   const departure = hasLeft(node) ? 'left' : isDeparting(node) ? 'leaving' : null;
   return {
     name: live.config.name,
@@ -124,6 +128,7 @@ export function reportRunning(host: AdminHost): NodeReport {
       name: live.names.get(one.id) ?? null,
     })),
     unverifiedApiKeys: node.gateway === null ? 0 : countKeysBeforeDisk(node, live.driver.readClocks()),
+    pods: pods && { ...pods, damageFound: live.damageFound },
     isDiskFull: live.room.isFull,
     ...own,
   };

@@ -7,6 +7,7 @@ import {
   DRAIN,
   NOTE_EXPIRED,
   NOTE_POD_ABSENCE,
+  NOTE_POD_DAMAGED,
   NOTE_POD_OVERRIDE,
   NOTE_READY,
   type Noted,
@@ -200,6 +201,8 @@ export class NodeRuntime {
       log.error('the admission has expired; the node is outside its cluster until the operators renew it');
     if (noted.note === NOTE_POD_ABSENCE)
       log.warn({ status: 'watershed pod hosts', reason: codeOf(noted.why) }, explain(noted.why));
+    if (noted.note === NOTE_POD_DAMAGED)
+      log.warn({ pod: noted.model.slice(0, 12), reason: codeOf(noted.why) }, explain(noted.why));
     if (noted.note === NOTE_POD_OVERRIDE)
       log.warn({ operator: live.ids.idOf(noted.chosen), reason: codeOf(noted.why) }, explain(noted.why));
     this.operations.onNoted(envelope, wallUs);

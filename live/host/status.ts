@@ -13,6 +13,7 @@ import { reportStored, type NodeReport, type UpstreamReport } from './node-repor
 import type { GovernanceReport } from '../ops/governance-report.ts';
 import type { ModelReport } from './pinned-models.ts';
 import { probeNode, probePort, type Probe } from './probes.ts';
+import { stopVerdictOf, type StopVerdict } from './stop-verdict.ts';
 import {
   OLD_CONFIG_FILE,
   readSettings,
@@ -41,6 +42,10 @@ export interface NodeStatus extends Pick<NodeReport, 'pid'> {
   readonly disk: Facts['disk'];
   /** The cluster's open votes and governance warnings. Null unless the node runs as a member. */
   readonly governance: GovernanceReport | null;
+  /** Null unless the node is a running pod host. */
+  readonly pods: NonNullable<NodeReport['pods']> | null;
+  /** Whether the node can be stopped now. Null if it is not running, or runs release 0.3.0 or earlier. */
+  readonly stop: StopVerdict | null;
   readonly problems: readonly Problem[];
 }
 
@@ -119,6 +124,8 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     models: report?.models ?? [],
     upstreams: report?.upstreams ?? [],
     governance: report?.governance ?? null,
+    pods: report?.pods ?? null,
+    stop: stopVerdictOf(report),
     problems: [...problems, ...diagnose(facts)],
   };
 }

@@ -166,7 +166,7 @@ function describeNode(live: LiveNode): unknown {
     version: { epoch: node.epoch, version: node.manifestVersion },
     trust: TRUST_LEVELS[attestedTrust(node.config, now, manifest, attestations, valid)],
     load: loadOf(node, now),
-    pods: countPods(node, live.names),
+    pods: countPods(node, live.names, live.driver.readClocks()),
   };
 }
 

@@ -10,7 +10,8 @@ import type { GatewayUser } from './inference/gateway-user.ts';
 import type { LiveNode } from '../node/live-node.ts';
 import { countRejections, viewOf, type NodeView } from '../node/node-view.ts';
 import type { OpenRequests } from './base/open-requests.ts';
-import type { PodCounts } from '../node/pod-counts.ts';
+import { countReplicas, type ReplicaCounts } from '../node/pod-counts.ts';
+import { scrubbedShareOf } from '../node/pod-health.ts';
 import type { PodRequests } from './pods/pod-requests.ts';
 
 /** A node's Prometheus metrics, collected at each scrape. They never identify a user or reveal a prompt. */
@@ -34,7 +35,7 @@ export class Metrics {
     const { driver, transport, journal, contents } = live;
     this.live = live;
     this.bookkeeper = bookkeeper;
-    this.view = viewOf(driver.node, live.names);
+    this.view = viewOf(driver.node, live.names, driver.readClocks());
     this.gauge(
       'phase',
       'Boot phase: 0 down, 1 loading, 2 storing, 3 signing, 4 ready',
@@ -110,7 +111,7 @@ export class Metrics {
 
   async read(): Promise<string> {
     const { node } = this.live.driver;
-    this.view = viewOf(node, this.live.names);
+    this.view = viewOf(node, this.live.names, this.live.driver.readClocks());
     if (node.gateway !== null && recordsOf(node).tariffs.length > 0)
       this.books = await this.bookkeeper.read();
     return this.registry.metrics();
@@ -122,10 +123,20 @@ export class Metrics {
   }
 
   private watchPods(): void {
-    const read = (): PodCounts => this.view.pods ?? NO_PODS;
+    const { driver, names } = this.live;
+    const read = (): ReplicaCounts => countReplicas(driver.node, names, driver.readClocks());
     this.gauge('pods_held', 'Pod replicas on this node', () => read().held);
     this.gauge('pods_bytes', 'Bytes of pod replicas on this node', () => read().bytes);
     this.gauge('pods_short', 'Under-replicated pods on this node', () => read().short);
+    this.gauge('pods_damaged', 'Replicas with a damaged chunk', () => read().damaged);
+    this.gauge('pods_keyless', 'Replicas without a key that this node may have', () => read().keyless);
+    this.gauge('pods_behind', 'Pods that this node is still catching up on', () => read().behind);
+    this.count('pod_damage', 'Damaged chunks and keys found in this boot', () => this.live.damageFound);
+    this.gauge(
+      'pods_scrubbed_ratio',
+      'Share of the pods that the latest scrubbing pass has verified',
+      () => (driver.node.pods && scrubbedShareOf(driver.node, driver.node.pods)) ?? 0,
+    );
     this.gauge('pods_deleting', 'Pod deletions that are not yet certified', () => read().deleting);
     this.gaugeBy(
       'pods_missing',
@@ -232,8 +243,6 @@ export class Metrics {
     });
   }
 }
-
-const NO_PODS: PodCounts = { held: 0, bytes: 0, short: 0, deleting: 0, missing: [] };
 
 function named(names: readonly string[], counts: readonly number[] | null): Map<string, number> {
   return new Map(names.map((name, i) => [name, counts?.[i] ?? 0]));

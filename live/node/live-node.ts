@@ -8,7 +8,14 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { addressOf } from '../../core/membership/members.ts';
 import { ACCELERATOR, DISK, NETWORK, type Peer } from '../../core/kernel/peers.ts';
 import { Envelope } from '../../core/kernel/envelope.ts';
-import { CONTENT_FALSE, DIALLED, NOTE_LIED, type Dialled, type Noted } from '../../core/schema/kinds.ts';
+import {
+  CONTENT_FALSE,
+  DIALLED,
+  NOTE_LIED,
+  NOTE_POD_DAMAGED,
+  type Dialled,
+  type Noted,
+} from '../../core/schema/kinds.ts';
 import type { CorruptContent } from '../../core/schema/model-bodies.ts';
 import type { Boot } from '../../core/node/node.ts';
 import { createNode } from '../../core/node/node-state.ts';
@@ -93,6 +100,8 @@ export class LiveNode {
   readonly upstreams: ReadonlyMap<string, Upstream>;
   /** Counts of invalid model data received, by sender name. */
   readonly lies = new Map<string, number>();
+  /** The number of damaged chunks and keys of pods that were found in this boot. */
+  damageFound = 0;
   /** The gateway's default user. Set it before `start`. */
   user: LocalUser | null = null;
   /** The in-process operator console. */
@@ -223,6 +232,7 @@ export class LiveNode {
       onNoted: (envelope, wallUs) => {
         const liar = this.liarIn(envelope);
         if (liar !== null) this.lies.set(liar, (this.lies.get(liar) ?? 0) + 1);
+        if ((envelope.body as Noted).note === NOTE_POD_DAMAGED) this.damageFound++;
         this.events.onNoted(envelope, wallUs);
       },
       onBroken: (error) => this.fail(error instanceof Error ? error : new Error(String(error))),

@@ -1,4 +1,5 @@
 /** A summary of a node's view of its cluster, for metrics and the launcher. */
+import type { Now } from '../../core/kernel/time.ts';
 import { DEAD, LEFT, MEMBER_STATES } from '../../core/membership/member.ts';
 import type { Node } from '../../core/node/node-state.ts';
 import { REFUSALS } from '../../core/base/refusals.ts';
@@ -20,7 +21,7 @@ export interface NodeView {
   readonly pods: PodCounts | null;
 }
 
-export function viewOf(node: Node, names: ReadonlyMap<string, string>): NodeView {
+export function viewOf(node: Node, names: ReadonlyMap<string, string>, now: Now): NodeView {
   const table = node.membership?.table;
   const states =
     table === undefined ? [] : Array.from({ length: table.count }, (_, row) => table.stateAt(row));
@@ -29,7 +30,7 @@ export function viewOf(node: Node, names: ReadonlyMap<string, string>): NodeView
     directory: node.index?.directory.size ?? null,
     agents: countEach(AGENT_STATES.length, node.agents?.agents.entries().map(({ state }) => state) ?? []),
     opinions: unhealthyMembers(node),
-    pods: countPods(node, names),
+    pods: countPods(node, names, now),
   };
 }
 

@@ -1,10 +1,36 @@
+import type { Peer } from '../../core/kernel/peers.ts';
+import { SECOND_US, type Now } from '../../core/kernel/time.ts';
 import type { Node } from '../../core/node/node-state.ts';
-import { awaitedHosts } from '../../core/pods/metadata/absence.ts';
-import { eligibleHosts } from '../../core/pods/base/placement.ts';
+import { keysOf } from '../../core/pods/access/keys.ts';
+import {
+  holdersFor,
+  isAlive,
+  isIdle,
+  mayHaveKey,
+  mayHold,
+  placesOf,
+  type PlacementHost,
+} from '../../core/pods/base/placement.ts';
 import { DELETING } from '../../core/pods/base/request-state.ts';
-import { placementRuleOf, type PodEntry, type PodHost } from '../../core/pods/base/state.ts';
+import { isDamaged } from '../../core/pods/base/staging.ts';
+import {
+  bytesOf,
+  knowsChunks,
+  replicaRuleOf,
+  type PodEntry,
+  type PodHost,
+} from '../../core/pods/base/state.ts';
+import { awaitedHosts } from '../../core/pods/metadata/absence.ts';
+import { isDeletedOrExpired } from '../../core/pods/metadata/metadata.ts';
 import { missingOf } from '../../core/pods/operations/confirmations.ts';
+import { isAwaited } from '../../core/pods/replication/pulls.ts';
 
+/** Hosts learn each other's checksums with their lease renewals, so a change this recent is not yet a difference. */
+const SETTLE_US = 5 * SECOND_US;
+/** A count is reused for this many times its own duration, which limits counting to 2 % of the CPU time. */
+const REUSE_FACTOR = 50;
+
+/** The counts that a node shares with its cluster and its users. */
 export interface PodCounts {
   /** The number and total size of its replicas. */
   readonly held: number;
@@ -14,6 +40,24 @@ export interface PodCounts {
   /** The number of uncertified deletions that this host coordinates, and the hosts that have not confirmed them. */
   readonly deleting: number;
   readonly missing: readonly string[];
+}
+
+/** The further counts that only its owner sees. */
+export interface ReplicaCounts extends PodCounts {
+  /** Replicas with a damaged chunk, and replicas that lack a key which this host may have. */
+  readonly damaged: number;
+  readonly keyless: number;
+  /** The damaged and keyless replicas that no live host is known to be able to repair. */
+  readonly unrepairable: number;
+  /** Pods of which this host still needs a replica, or a newer one. */
+  readonly behind: number;
+  /** Pods that this host should hold if they have any content, which a holder of release 0.3.0 or earlier does not report. */
+  readonly unknown: number;
+  /** Replicas that another live holder has not confirmed yet. */
+  readonly unconfirmed: number;
+  /** Intact replicas that no other live host is known to have with their keys, and those that no other host may have. */
+  readonly sole: number;
+  readonly confined: number;
 }
 
 /** A pod host's state after a long absence or a clock jump (R6.2-2). */
@@ -40,41 +84,129 @@ export function describeAbsence(node: Node, names: ReadonlyMap<string, string>):
   };
 }
 
+type Tally = { -readonly [Name in Exclude<keyof ReplicaCounts, 'missing'>]: number };
+
+const NO_PODS: ReplicaCounts = {
+  ...{ held: 0, bytes: 0, short: 0, damaged: 0, keyless: 0, unrepairable: 0, behind: 0, unknown: 0 },
+  ...{ unconfirmed: 0, sole: 0, confined: 0, deleting: 0, missing: [] },
+};
+
+const recent = new WeakMap<PodHost, { readonly counts: ReplicaCounts; readonly untilMs: number }>();
+
 /** Returns null unless the node is a pod host. */
-export function countPods(node: Node, names: ReadonlyMap<string, string>): PodCounts | null {
-  const { pods } = node;
-  if (pods === null) return null;
-  let [held, bytes, short, deleting] = [0, 0, 0, 0];
-  const missing = new Set<number>();
+export function countPods(node: Node, names: ReadonlyMap<string, string>, now: Now): PodCounts | null {
+  const { held, bytes, short, deleting, missing } = countReplicas(node, names, now);
+  return node.pods === null ? null : { held, bytes, short, deleting, missing };
+}
+
+/** Like `countReplicasNow`, but may return the previous result. It is a few seconds old on a host with many pods. */
+export function countReplicas(node: Node, names: ReadonlyMap<string, string>, now: Now): ReplicaCounts {
+  if (node.pods === null) return NO_PODS;
+  const [last, startMs] = [recent.get(node.pods), performance.now()];
+  if (last !== undefined && startMs < last.untilMs) return last.counts;
+  const counts = countReplicasNow(node, node.pods, names, now);
+  recent.set(node.pods, { counts, untilMs: startMs + REUSE_FACTOR * (performance.now() - startMs) });
+  return counts;
+}
+
+export function countReplicasNow(
+  node: Node,
+  pods: PodHost,
+  names: ReadonlyMap<string, string>,
+  now: Now,
+): ReplicaCounts {
+  const counts = { ...NO_PODS };
+  const places = placesOf(node, pods.peerHosts, now).filter(
+    ({ peer }) => pods.peerHosts.get(peer)?.isQuarantined !== true,
+  );
+  const live = new Set(places.map(({ peer }) => peer).filter((peer) => isResponsive(node, pods, now, peer)));
+  const survey = { node, pods, now, places, live, counts };
+  const deleting = new Set(pods.works.entries().flatMap(({ pod, what }) => (what === DELETING ? [pod] : [])));
+  const missing = new Set<Peer>();
   for (const entry of pods.entries.values()) {
-    if (entry.copy !== null) {
-      held++;
-      for (const { content } of entry.copy.versions) bytes += content.sizeBytes;
-      if (holdersKnown(node, pods, entry) < node.config.parameters.podCopies) short++;
-    }
-    const gone = unconfirmedHosts(node, pods, entry);
-    if (gone.length > 0) deleting++;
+    if (entry.copy !== null) counts.held++;
+    counts.bytes += bytesOf(entry.copy);
+    if (!isDeletedOrExpired(entry, now)) countReplica(survey, entry);
+    // Only the host that coordinates a deletion tracks its confirmations.
+    if (entry.law.deletion === null || entry.isCertified) continue;
+    const gone =
+      entry.confirmed.length > 0 || deleting.has(entry.pod) ? missingOf(pods, entry, node.self) : [];
+    if (gone.length > 0) counts.deleting++;
     for (const peer of gone) missing.add(peer);
   }
   const ids = [...missing].map((peer) => node.pure.idOf(peer));
-  return { held, bytes, short, deleting, missing: ids.map((id) => names.get(id) ?? id) };
+  return { ...counts, missing: ids.map((id) => names.get(id) ?? id) };
 }
 
-/** Counts the eligible hosts, including this one, that are known to have the same revision. */
-function holdersKnown(node: Node, pods: PodHost, { pod, law, others, revision }: PodEntry): number {
-  const rule = placementRuleOf(law);
-  if (rule === null) return 0;
-  const now = { monoUs: 0, wallUs: Date.now() * 1_000 };
-  return eligibleHosts(node, pods.peerHosts, now, pod, rule).filter(
-    ({ peer }) => peer === node.self || others.get(peer)?.revision === revision,
-  ).length;
+/** Returns true for another pod host that is alive and has answered a lease request within the lease period. */
+export function isResponsive(node: Node, { peerHosts }: PodHost, now: Now, peer: Peer): boolean {
+  const heardUs = peerHosts.get(peer)?.heardUs ?? 0;
+  return heardUs > 0 && now.monoUs - heardUs < node.config.parameters.podLeaseUs && isAlive(node, peer);
 }
 
-/** Returns the hosts that have not confirmed a deletion. Only the host that coordinates it tracks them. */
-function unconfirmedHosts(node: Node, pods: PodHost, entry: PodEntry): number[] {
-  if (entry.law.deletion === null || entry.isCertified) return [];
-  const isAsked =
-    entry.confirmed.length > 0 ||
-    pods.works.entries().some(({ pod, what }) => pod === entry.pod && what === DELETING);
-  return isAsked ? missingOf(pods, entry, node.self) : [];
+interface Survey {
+  readonly node: Node;
+  readonly pods: PodHost;
+  readonly now: Now;
+  /** This host, and then the other hosts outside quarantine. */
+  readonly places: readonly PlacementHost[];
+  readonly live: ReadonlySet<Peer>;
+  readonly counts: Tally;
+}
+
+function countReplica({ node, pods, now, places, live, counts }: Survey, entry: PodEntry): void {
+  const { copy, others } = entry;
+  const { podCopies } = node.config.parameters;
+  const rule = replicaRuleOf(entry);
+  const eligible = rule === null ? [] : places.filter((place) => mayHold(rule, place));
+  const peers = eligible.filter(({ peer }) => peer !== node.self && live.has(peer));
+  // Ranking the hosts is the expensive part, and is needed only for a pod that differs somewhere.
+  const isHolder = (host: Peer): boolean =>
+    eligible.some(({ peer }) => peer === host) &&
+    (eligible.length <= podCopies || holdersFor(node, pods, entry, now).some(({ peer }) => peer === host));
+  const printAt = (peer: Peer): string => others.get(peer)?.print ?? '';
+  const sources = [...others.keys()].filter((peer) => live.has(peer) && printAt(peer) !== '');
+  const pull = pods.pulls.get(entry.pod);
+  const isPulled = pull !== undefined && !isAwaited(pull.replica, now);
+  if (copy === null) {
+    // A pod that has all its replicas elsewhere is not this host's concern until it is offered.
+    if (isPulled || (sources.length > 0 && sources.length < podCopies && isHolder(node.self)))
+      counts.behind++;
+    else if (peers.some(({ peer }) => !knowsChunks(pods.peerHosts, peer)) && isHolder(node.self))
+      counts.unknown++;
+    return;
+  }
+
+  const isRecent = ({ wallUs }: { wallUs: number }): boolean => Math.abs(now.wallUs - wallUs) < SETTLE_US;
+  const isSettled = !copy.versions.some(isRecent) && !copy.receipts.some(isRecent);
+  const hasReplica = (peer: Peer): boolean =>
+    printAt(peer) === entry.print || others.get(peer)?.revision === entry.revision;
+  const keys = keysOf(copy);
+  const hasKeys = (held: readonly number[] = []): boolean => keys.every((key) => held.includes(key));
+  const isIntact = !isDamaged(entry);
+  const isKeyless = isSettled && pods.areKeysListed && mayHaveKey(places[0]) && !hasKeys(entry.keys);
+  const hasKeysAt = (peer: Peer): boolean => live.has(peer) && hasKeys(others.get(peer)?.keys);
+  if (!isIntact) counts.damaged++;
+  if (isKeyless) counts.keyless++;
+  // A host of an earlier release has no inventory, so only its acknowledgement shows that it has the pod.
+  const hasSource =
+    sources.length > 0 || peers.some(({ peer }) => !knowsChunks(pods.peerHosts, peer) && hasReplica(peer));
+  if ((!isIntact && !hasSource) || (isKeyless && ![...others.keys()].some(hasKeysAt))) counts.unrepairable++;
+  if (eligible.filter(({ peer }) => (peer === node.self ? isIntact : hasReplica(peer))).length < podCopies)
+    counts.short++;
+
+  const isMirror = ({ peer }: PlacementHost): boolean =>
+    !isSettled || (hasReplica(peer) && (hasKeysAt(peer) || !hasKeys(entry.keys)));
+  if (isIntact && !peers.some(isMirror)) {
+    const mayMirror = (place: PlacementHost): boolean =>
+      place.peer !== node.self && (keys.length === 0 || mayHaveKey(place));
+    counts[eligible.some(mayMirror) ? 'sole' : 'confined']++;
+  }
+  if (!isSettled || !isIntact) return;
+  // A host that has acknowledged this replica and still has another checksum has more than this one.
+  if (isPulled || sources.some((peer) => printAt(peer) !== entry.print && hasReplica(peer))) counts.behind++;
+  const lacking = peers.filter((place) => !hasReplica(place.peer) || (mayHaveKey(place) && !isMirror(place)));
+  const isComplete = peers.length - lacking.length + 1 >= podCopies;
+  if (!isComplete && lacking.some(({ peer }) => !isIdle(node, entry, now, peer) && isHolder(peer)))
+    counts.unconfirmed++;
 }

@@ -96,7 +96,7 @@ export class NodeReports {
       queued: node.compute === null ? 0 : node.compute.jobs.length - node.compute.running,
       open,
       isDiskFull: live.room.isFull,
-      view: viewOf(node, live.names),
+      view: viewOf(node, live.names, live.driver.readClocks()),
       decisions,
       isPriced: recordsOf(node).tariffs.length > 0,
       traffic,

@@ -51,6 +51,16 @@ tests:
       - { series: 'watershed_models_unavailable{instance="good"}', values: 0x390 1x9 }
       - { series: 'watershed_pods_short{instance="bad"}', values: 2x400 }
       - { series: 'watershed_pods_short{instance="good"}', values: 0x390 2x9 }
+      - { series: 'watershed_pods_damaged{instance="bad"}', values: 1x400 }
+      - { series: 'watershed_pods_damaged{instance="good"}', values: 0x395 1x4 }
+      - { series: 'watershed_pods_keyless{instance="bad"}', values: 1x400 }
+      - { series: 'watershed_pods_keyless{instance="good"}', values: 0x395 1x4 }
+      - { series: 'watershed_pod_damage_total{instance="bad"}', values: 0x380 1x19 }
+      - { series: 'watershed_pod_damage_total{instance="good"}', values: 3x400 }
+      - { series: 'watershed_pods_behind{instance="bad"}', values: 7x400 }
+      - { series: 'watershed_pods_behind{instance="good"}', values: 900-2x400 }
+      - { series: 'watershed_pods_scrubbed_ratio{instance="bad"}', values: 0x400 }
+      - { series: 'watershed_pods_scrubbed_ratio{instance="good"}', values: 0+0.002x400 }
       - { series: 'watershed_pods_missing{instance="bad",node="lyon"}', values: 1x400 }
       - { series: 'watershed_pods_missing{instance="good",node="lyon"}', values: _x300 1x100 }
       - {
@@ -79,6 +89,11 @@ tests:
           - { labels: '{alertname="WatershedDiskFull",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedRequestsFailing",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedPodsUnderReplicated",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedPodsDamaged",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedPodsKeyless",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedDiskDamagesPods",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedPodsBehind",instance="bad"}', value: 1 }
+          - { labels: '{alertname="WatershedScrubStalled",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedDeletionStuck",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedKeysUnverified",instance="bad"}', value: 1 }
           - { labels: '{alertname="WatershedModelUnavailable",instance="bad"}', value: 1 }

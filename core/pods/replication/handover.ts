@@ -1,11 +1,12 @@
 import type { Claim, Holding } from '../../base/holding.ts';
 import type { Now } from '../../kernel/time.ts';
+import { noteHandoverProgress } from '../../membership/affiliation.ts';
 import { NOTE_POD_ASTRAY } from '../../schema/kinds.ts';
 import type { Node, Step } from '../node.ts';
 import { noteDecision } from '../../base/send.ts';
-import { holdersFor } from '../base/placement.ts';
+import { holdersFor, type PlacementHost } from '../base/placement.ts';
 import { isDamaged } from '../base/staging.ts';
-import { entriesInOrder, hurryRepair, knowsChunks, type PodEntry } from '../base/state.ts';
+import { entriesInOrder, hurryRepair, knowsChunks, type PodEntry, type PodHost } from '../base/state.ts';
 import { because } from '../../wording/reason.ts';
 
 /** Restarts repair when this host starts or cancels its departure, so that its pods move to other hosts (R5.1-3). */
@@ -13,6 +14,18 @@ export function movePods({ pods }: Node, now: Now): void {
   if (pods === null) return;
   pods.repairedTo = '';
   hurryRepair(pods, now.monoUs);
+}
+
+/**
+ * Counts the transfer or verification of a chunk as progress of a departure, because one large pod can outlast the
+ * deadline. The limit ends a handover whose receiver starts again and again, e.g. on a full disk.
+ */
+export function noteMovedBytes({ node, now }: Step, pods: PodHost, bytes: number): void {
+  const leaving = node.affiliation?.leaving;
+  if (!leaving) return;
+  leaving.movedBytes += bytes;
+  if (leaving.movedBytes <= 2 * node.config.parameters.podCopies * pods.usedBytes)
+    noteHandoverProgress(node, now);
 }
 
 function isHeld({ copy, wanted, staged, keys, minting, destroying }: PodEntry): boolean {
@@ -51,8 +64,11 @@ export function podHoldings(node: Node, now: Now): Holding[] {
   const held = entries.filter(isHeld);
   const causes = { 'unmoved-pods': 0, 'unverifiable-pods': 0, 'damaged-pods': 0 };
   let needsOperator = true;
+  const hasEarlierHost = [...pods.peerHosts.keys()].some((peer) => !knowsChunks(pods.peerHosts, peer));
   for (const entry of held) {
-    const holders = holdersFor(node, pods, entry, now);
+    // This runs twice a second during a departure, so skip the placement when it cannot change the result.
+    const holders: PlacementHost[] =
+      needsOperator || hasEarlierHost ? holdersFor(node, pods, entry, now) : [];
     const isUnverifiable = holders.some(
       ({ peer }) => peer !== node.self && !knowsChunks(pods.peerHosts, peer),
     );

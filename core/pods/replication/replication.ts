@@ -44,7 +44,8 @@ import {
   type PodEntry,
   type PodHost,
 } from '../base/state.ts';
-import { chunksOf, isChunked } from '../../schema/pod-version.ts';
+import { CHUNK_BYTES, chunksOf, isChunked } from '../../schema/pod-version.ts';
+import { noteMovedBytes } from './handover.ts';
 
 /** Retry interval for an unacknowledged replica or offer. */
 const RESEND_US = 1_000_000;
@@ -174,6 +175,7 @@ export function onChunkWanted(step: Step, pods: PodHost, envelope: Envelope): vo
     mayExport(node, pods, entry, now, place, waitingUntil(pods, entry));
   const chunks = maySend ? (entry.copy?.versions ?? []).flatMap(chunksOf) : [];
   const body: PodChunk = { pod, hash, chunk: chunks.find((chunk) => chunk.hash === hash) ?? null };
+  if (body.chunk !== null) noteMovedBytes(step, pods, body.chunk.sizeBytes);
   reply(step, envelope, POD_CHUNK, body);
 }
 
@@ -192,6 +194,7 @@ export function onPodKept(step: Step, pods: PodHost, envelope: Envelope): PodEnt
   if (other === undefined || n < Math.max(other.sinceN, pods.peerHosts.get(from)?.sinceN ?? 0)) return null;
   if (keeping === PULLING || keeping === VERIFYING) {
     if (other.idleUs > 0) other.idleUs = Math.max(1, now.monoUs);
+    if (keeping === VERIFYING) noteMovedBytes(step, pods, CHUNK_BYTES);
     if (keeping === VERIFYING && now.monoUs < entry.verifyUntilUs)
       entry.verifyUntilUs = Math.max(
         entry.verifyUntilUs,

@@ -1,0 +1,60 @@
+/** Decides whether a node can be stopped without making data unavailable. It performs no I/O. */
+import type { NodeReport } from './node-report.ts';
+
+export interface StopReason {
+  readonly message: string;
+  /** Null if waiting does not help, as on a cluster's only pod host. Such a reason is not a problem of the node. */
+  readonly remedy: string | null;
+}
+
+export interface StopVerdict {
+  readonly isSafe: boolean;
+  readonly reasons: readonly StopReason[];
+}
+
+const WAIT = 'Wait before you stop this node or another one.';
+
+/** Returns null if the node's core is not running, or if its release does not report enough. */
+export function stopVerdictOf(report: NodeReport | null): StopVerdict | null {
+  if (report?.pods === undefined) return null;
+  const reasons = report.standing === 'left' || report.standing === 'removed' ? [] : [...podReasons(report)];
+  return { isSafe: reasons.length === 0, reasons };
+}
+
+export function podsText(count: number): string {
+  return `${count.toLocaleString('en-US')} ${count === 1 ? 'pod' : 'pods'}`;
+}
+
+function* podReasons({ pods }: NodeReport): Generator<StopReason> {
+  if (!pods) return;
+  const { behind, unconfirmed, sole, confined, awaited } = pods;
+  if (pods.isQuarantined)
+    yield {
+      message: "The node's replicas are in quarantine.",
+      remedy: 'Run `watershed pod hosts` for the cause.',
+    };
+  if (pods.isComparing)
+    yield { message: "The node is still comparing its pods with the other hosts'.", remedy: WAIT };
+  if (behind > 0)
+    yield {
+      message: `The node is still catching up on ${podsText(behind)}.`,
+      remedy: `${WAIT} If the number does not fall, check the free disk space, and \`podStorage\` in node.yaml.`,
+    };
+  if (unconfirmed > 0)
+    yield { message: `Other hosts are still catching up on ${podsText(unconfirmed)}.`, remedy: WAIT };
+  if (sole > 0)
+    yield {
+      message: `No other live host has confirmed an intact, current replica of ${podsText(sole)}.`,
+      remedy: `${WAIT} If the number does not fall, run \`watershed node status\` on the other pod hosts.`,
+    };
+  if (awaited.length > 0)
+    yield {
+      message: `Without this node, the pod hosts have no majority, because it does not reach ${awaited.join(', ')}.`,
+      remedy: 'Bring back the missing pod hosts first, or have the operators remove them.',
+    };
+  if (confined > 0)
+    yield {
+      message: `The node knows no other host that may hold ${podsText(confined)}, which cannot be read while it is stopped.`,
+      remedy: null,
+    };
+}
