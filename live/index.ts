@@ -10,6 +10,20 @@ import type { ModelSync } from './node/model-sync.ts';
 export { connect, type Answer, type Client, type ClientOptions, type Question } from './client/client.ts';
 export { CallFailed } from './client/caller.ts';
 export { GatewayRefused } from './client/gateway-calls.ts';
+export type { ByteSource } from './base/byte-source.ts';
+export { openFileSource, spoolStream, type FileSource } from './base/file-source.ts';
+export type { PodOwner } from './client/pod-owner.ts';
+export type { OpenOptions } from './client/pod-reader.ts';
+export type {
+  FileDetails,
+  OpenPod,
+  OpenVersion,
+  PodVersion,
+  StoredFile,
+  TransferOptions,
+  TransferProgress,
+} from './client/pod-responses.ts';
+export type { UploadOptions } from './client/pod-upload.ts';
 export type { Member } from './client/members.ts';
 export type { NodeManifest, TrustLevel } from './client/node-manifest.ts';
 export { NodeNotRunning } from './folder/admin-socket.ts';

@@ -49,6 +49,8 @@ export interface Gateway {
   readonly region: string;
   /** True if the gateway applies the route policy at this address, as all but the nodes of `watershed live` do. */
   readonly isGuarded: boolean;
+  /** False for release 0.3.0 and earlier, which cannot transfer a pod in chunks. */
+  readonly hasPodChunks: boolean;
 }
 
 export interface Call {
@@ -75,6 +77,10 @@ export interface Call {
   readonly signal?: AbortSignal;
   /** Returns a reason to skip a gateway, or null. */
   readonly findFault?: (gateway: Gateway) => string | null;
+  /** True to skip gateways that cannot transfer a pod in chunks. */
+  readonly needsPodChunks?: boolean;
+  /** The URL of the gateway to try first. */
+  readonly preferredUrl?: string;
 }
 
 const DEFAULT_WAIT_MS = 10_000;
@@ -88,6 +94,7 @@ const ABSENT_MS = 8_000;
 /** Transient errors, which are worth retrying. */
 const TRANSIENT_CODES: readonly string[] = ['NOT_READY', 'OVERLOADED', 'UNKNOWN_OUTCOME', 'UNREACHABLE'];
 const NOT_A_NODE = 'NOT_A_NODE';
+const OLD_GATEWAY = 'OLD_GATEWAY';
 
 export class GatewayCalls {
   private readonly identity: Identity;
@@ -111,6 +118,8 @@ export class GatewayCalls {
     let isDoubtful = false;
     let hasData = false;
     let attempt = call;
+    const rankOf = (url: string): number => (url === call.preferredUrl ? 0 : 1);
+    const urls = this.urls.toSorted((one, other) => rankOf(one) - rankOf(other));
     const onData = (data: Uint8Array): void => {
       hasData ||= call.onData !== undefined;
       call.onData?.(data);
@@ -118,7 +127,7 @@ export class GatewayCalls {
     for (;;) {
       let last = GatewayRefused.definitely('NO_GATEWAY', 'no gateway was named');
       let isAnybodyThere = false;
-      for (const url of this.urls) {
+      for (const url of urls) {
         try {
           return { answer: await this.askOne(url, { ...attempt, onData }, endMs), url };
         } catch (error) {
@@ -161,6 +170,12 @@ export class GatewayCalls {
     const gateway = await this.identify(url, Math.min(ROUND_TRIP_MS, Math.max(1, endMs - performance.now())));
     const fault = call.findFault?.(gateway) ?? null;
     if (fault !== null) throw GatewayRefused.definitely('ELSEWHERE', fault);
+    if (call.needsPodChunks === true && !gateway.hasPodChunks) {
+      // The next call must notice an upgrade.
+      this.known.delete(url);
+      const detail = `${gateway.name} runs release 0.3.0 or earlier, which limits a file to 4 MiB; ask its operator to upgrade it`;
+      throw GatewayRefused.definitely(OLD_GATEWAY, detail);
+    }
     const leftMs = Math.max(1, Math.floor(endMs - performance.now()));
     const waitMs = Math.min(call.waitMs ?? DEFAULT_WAIT_MS, leftMs);
     const target = `${call.path}${call.path.includes('?') ? '&' : '?'}waitMs=${Math.min(MAX_WAIT_MS, waitMs)}`;
@@ -226,7 +241,7 @@ export class GatewayCalls {
 
 /** Returns true if the refusal is specific to this gateway, so that another may succeed. */
 function isGatewaySpecific({ code, reason }: GatewayRefused): boolean {
-  return code === 'ELSEWHERE' || code === NOT_A_NODE || isRegionRefusal(reason);
+  return ['ELSEWHERE', NOT_A_NODE, OLD_GATEWAY].includes(code) || isRegionRefusal(reason);
 }
 
 function isRegionRefusal(reason: CodedReason | null): boolean {
@@ -265,7 +280,10 @@ async function send(
 /** Returns null if the response is not a node description. */
 function gatewayOf(url: string, answer: Uint8Array): Gateway | null {
   try {
-    const { name, manifest, isGuarded } = fieldsOf(JSON.parse(Buffer.from(answer).toString('utf8')), url);
+    const { name, manifest, isGuarded, hasPodChunks } = fieldsOf(
+      JSON.parse(Buffer.from(answer).toString('utf8')),
+      url,
+    );
     const { id, cluster, region } = fieldsOf(manifest, url);
     return {
       url,
@@ -274,6 +292,7 @@ function gatewayOf(url: string, answer: Uint8Array): Gateway | null {
       cluster: String(cluster),
       region: String(region),
       isGuarded: isGuarded === true,
+      hasPodChunks: hasPodChunks === true,
     };
   } catch {
     return null;

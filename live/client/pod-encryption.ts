@@ -2,7 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import type { Vector } from '../../core/schema/pod-version.ts';
-import { GatewayRefused, type PodOwner } from './pod-owner.ts';
+import { spoolStream } from '../base/file-source.ts';
+import { GatewayRefused, versionsWithPrefix, type PodOwner } from './pod-owner.ts';
+import type { TransferOptions } from './pod-responses.ts';
 
 /** Time for a few repair rounds, after which former hosts have dropped their replicas. */
 const STRAY_MS = 25_000;
@@ -16,15 +18,26 @@ export async function awaitEncrypted(owner: PodOwner, number: number): Promise<s
   }
 }
 
-/** Supersedes the plaintext with an encrypted version, and returns its vector. The caller then sets the policy. */
-export async function encryptContents(owner: PodOwner, policy: PodPolicy): Promise<Vector> {
-  const { versions, vector } = await owner.read(policy.terms.number);
-  const hashes = new Set(versions.map(({ content }) => content.hash));
-  if (hashes.size > 1)
+/**
+ * Supersedes the plaintext with an encrypted version, and returns its vector. The caller then sets the policy. The write
+ * supersedes only what was read, so a stale read loses nothing.
+ */
+export async function encryptContents(
+  owner: PodOwner,
+  policy: PodPolicy,
+  { onStale, ...transfer }: TransferOptions & { readonly onStale?: () => void } = {},
+): Promise<Vector> {
+  const found = await owner.open(policy.terms.number);
+  if (found.mayBeStale) onStale?.();
+  const versions = versionsWithPrefix(found, '');
+  if (versions.length > 1)
     throw GatewayRefused.definitely(
       'CONCURRENT_VERSIONS',
-      `it has ${hashes.size} concurrent versions: write a new version that replaces them, then turn on encryption`,
+      `it has ${versions.length} concurrent versions: write a new version that replaces them, then turn on encryption`,
     );
   const [version] = versions;
-  return version === undefined ? vector : (await owner.write(policy, version.bytes, vector)).vector;
+  if (version === undefined) return found.vector;
+  const source = await spoolStream(version.download(transfer), Infinity);
+  const options = { ...transfer, context: found.vector, file: version.file ?? {} };
+  return (await owner.upload(policy, source, options).finally(() => source.close())).vector;
 }

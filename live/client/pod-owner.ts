@@ -2,14 +2,11 @@
 import { randomUUID } from 'node:crypto';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Shape } from '../../core/kernel/shape.ts';
-import { authorisationHash, understandingHash } from '../../core/consent/consent.ts';
-import { consentShape, type Consent } from '../../core/schema/authorisations.ts';
 import {
   consentLogShape,
   EMPTY_CONSENT_LOG,
   WITHDRAW_ALL,
   FIRST_LOCK,
-  permissionShape,
   READING_USE,
   SECOND_LOCK,
   STANDING,
@@ -26,12 +23,11 @@ import {
   proposedHash,
   withdrawalHash,
 } from '../../core/consent/consent-hashes.ts';
-import { allowsStorage, compilePolicy, type DataLocationPolicy } from '../../core/schema/location-policy.ts';
+import type { DataLocationPolicy } from '../../core/schema/location-policy.ts';
 import {
   certificateHash,
   deletionHash,
   findPodPolicyFault,
-  gatewayKeyConsentHash,
   podIdOf,
   policyHash,
   qualifiedCertificateHash,
@@ -39,22 +35,24 @@ import {
 import { podPolicyShape, type PodPolicy, type PolicyTerms } from '../../core/schema/pod-terms.ts';
 import { acknowledgeReceipts } from '../../core/pods/base/receipts.ts';
 import * as records from '../../core/schema/pod-records.ts';
-import { onePerWrite, vectorOf, vectorShape, type Vector } from '../../core/schema/pod-version.ts';
-import { isContentOf } from '../devices/contents.ts';
+import { vectorShape, type Vector } from '../../core/schema/pod-version.ts';
 import { LiveIds, signHash, type Identity } from '../base/identity.ts';
-import { fieldsOf, fromJson, toJson } from '../base/json-shape.ts';
-import { GatewayCalls, type Gateway, GatewayRefused } from './gateway-calls.ts';
+import { fromJson, toJson } from '../base/json-shape.ts';
+import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 import type {
   KnownPod,
+  OpenPod,
   PodContents,
   PodDeletionState,
   PodDescription,
   ReplicaState,
   PodWriteResult,
 } from './pod-responses.ts';
-import { packParcel, readParcel } from '../http/base/pod-parcel.ts';
+import { PodCalls } from './pod-calls.ts';
+import { PodReader, type OpenOptions } from './pod-reader.ts';
+import { upload, type UploadOptions } from './pod-upload.ts';
 import { PodReplicas } from './pod-replicas.ts';
-import { MAX_CLOCK_ERROR_MS } from '../base/signed-request.ts';
+import { collect, sourceOf, type ByteSource } from '../base/byte-source.ts';
 
 export { GatewayRefused };
 export { versionsWithPrefix } from './pod-responses.ts';
@@ -67,20 +65,17 @@ export type {
 } from './pod-responses.ts';
 
 export interface PodOwnerOptions {
-  /** Total time allowed for retries, from 1 to 60,000. Default 20,000. */
+  /** Total time allowed for the retries of one call, from 1 to 60,000. Default 20,000. A chunk gets three times as long. */
   readonly patienceMs?: number;
 }
 
 const DEFAULT_PATIENCE_MS = 20_000;
-/** How long a gateway's permission to decrypt a pod lasts, by the local clock. */
-const DECRYPT_VALIDITY_MS = MAX_CLOCK_ERROR_MS + 60_000;
-const MAX_CONTENTS_BYTES = 64 * 4 * 1024 * 1024;
 
 export class PodOwner {
   readonly identity: Identity;
   readonly ids = new LiveIds([]);
   readonly peer: Peer;
-  private readonly calls: GatewayCalls;
+  private readonly calls: PodCalls;
   private readonly places: PodReplicas;
   private readonly patienceMs: number;
 
@@ -89,8 +84,8 @@ export class PodOwner {
     this.identity = identity;
     this.peer = this.ids.peerOf(identity.id);
     this.patienceMs = options.patienceMs ?? DEFAULT_PATIENCE_MS;
-    this.calls = new GatewayCalls(identity, gateways);
-    this.places = new PodReplicas(identity, this.ids, this.calls, this.patienceMs);
+    this.calls = new PodCalls(identity, this.ids, new GatewayCalls(identity, gateways), this.patienceMs);
+    this.places = new PodReplicas(identity, this.ids, this.calls.gateways, this.patienceMs);
   }
 
   get id(): string {
@@ -120,9 +115,9 @@ export class PodOwner {
   /** Sets a policy, and waits until no host can act on an older one. Returns the hosts that have not confirmed it. */
   async setPolicy(policy: PodPolicy, key: string = randomUUID()): Promise<readonly string[]> {
     const body = JSON.stringify(this.toJson(podPolicyShape, policy));
-    const { said, names } = await this.callJson(records.podRuledBody, {
+    const { said, names } = await this.calls.json(records.podRuledBody, {
       method: 'PUT',
-      path: `${this.pathOf(policy.terms.number)}/policy`,
+      path: `${this.calls.pathOf(policy.terms.number)}/policy`,
       body: Buffer.from(body),
       key,
       patienceMs: this.patienceMs,
@@ -131,91 +126,59 @@ export class PodOwner {
   }
 
   /** Writes a version that supersedes those in `context`, once per key. Skips gateways in forbidden regions. */
-  async write(
+  write(
     policy: PodPolicy,
     bytes: Uint8Array,
     context: Vector = [],
     key: string = randomUUID(),
   ): Promise<PodWriteResult> {
-    const { homeRegion, policy: places, number } = policy.terms;
-    const rule = compilePolicy(homeRegion, places);
-    const head = {
-      policy: this.toJson(podPolicyShape, policy),
-      context: this.toJson(vectorShape, context),
-    };
-    const { said, names } = await this.callJson(records.podWrittenBody, {
-      method: 'PUT',
-      path: `${this.pathOf(number)}/contents`,
-      body: packParcel(head, [bytes]),
-      key,
-      patienceMs: this.patienceMs,
-      headersFor: (gateway) => (places.encryptionRequired ? this.decryptionHeader(number, gateway) : {}),
-      findFault: ({ name, region }: Gateway) =>
-        allowsStorage(rule, region)
-          ? null
-          : `${name} is in ${region}, which the pod's policy does not allow, so nothing was sent there`,
-    });
-    const primary = this.ids.idOf(said.primary);
-    return { vector: said.vector, isFragile: said.isFragile, primary: names[primary] ?? primary };
+    return this.upload(policy, bytes, { context, key });
   }
 
-  /** Reads a pod. Other users need the owner's `permission`. `all` adds old versions that a legal hold retains. */
+  /** Like `write`, but reads up to 1 GiB piece by piece, and can store the file's name, type and date. */
+  upload(
+    policy: PodPolicy,
+    contents: Uint8Array | Blob | ByteSource,
+    options: UploadOptions = {},
+  ): Promise<PodWriteResult> {
+    return upload(this.calls, policy, sourceOf(contents), options, () => this.where(policy.terms.number));
+  }
+
+  /** Reads a pod into memory. Other users need the owner's `permission`. `all` adds old versions that a legal hold retains. */
   async read(
     number: number,
     owner = this.id,
     permission: Permission | null = null,
     which: 'last' | 'all' = 'last',
   ): Promise<PodContents> {
-    const answer = await this.calls.ask({
-      method: 'GET',
-      path: `${this.pathOf(number, owner)}/contents${which === 'all' ? '?versions=all' : ''}`,
-      headers: this.consentHeader(permission),
-      headersFor: (gateway) => (owner === this.id ? this.decryptionHeader(number, gateway) : {}),
-      patienceMs: this.patienceMs,
-    });
-    // The response is already in memory, so the header needs no size limit of its own.
-    const { head, content } = await readParcel(
-      chunksOf(answer),
-      MAX_CONTENTS_BYTES,
-      undefined,
-      answer.length,
-    );
-    const { policy, versions, vector, receipts } = this.describe(head);
-    let at = 0;
-    const read = versions.map((version) => {
-      const bytes = content.subarray(at, (at += version.content.sizeBytes));
-      if (!isContentOf(version.content, bytes))
-        throw new Error('the contents from the gateway do not match their hash');
-      return { ...version, bytes };
-    });
-    const { receipts: count } = fieldsOf(head, 'answer');
-    return { policy, versions: onePerWrite(read), vector, receiptCount: Number(count ?? receipts.length) };
+    const found = await this.open(number, { owner, permission, which });
+    const versions: PodContents['versions'][number][] = [];
+    for (const { download, ...version } of found.versions)
+      versions.push({ ...version, bytes: await collect(download()) });
+    return { ...found, versions };
+  }
+
+  /** Like `read`, but transfers a large version only when its `download` is called. */
+  open(number: number, options: OpenOptions = {}): Promise<OpenPod> {
+    return new PodReader(this.calls, number, options).open();
   }
 
   /** Returns a pod's versions, policy and access receipts, without the contents. */
-  async look(
+  look(
     number: number,
     owner = this.id,
     permission: Permission | null = null,
     which: 'last' | 'all' = 'last',
   ): Promise<PodDescription> {
-    const answer = await this.calls.ask({
-      method: 'GET',
-      path: `${this.pathOf(number, owner)}${which === 'all' ? '?versions=all' : ''}`,
-      headers: this.consentHeader(permission),
-      headersFor: (gateway) => (owner === this.id ? this.decryptionHeader(number, gateway) : {}),
-      patienceMs: this.patienceMs,
-    });
-    const described = this.describe(JSON.parse(Buffer.from(answer).toString('utf8')));
-    return { ...described, versions: onePerWrite(described.versions) };
+    return new PodReader(this.calls, number, { owner, permission, which }).look();
   }
 
   /** Deletes a pod permanently, and waits up to `waitMs` for the certificate. Repeating the call reports the progress. */
   async remove(number: number, waitMs = 5_000): Promise<PodDeletionState> {
     const signature = signHash(this.identity, deletionHash(this.ids, this.peer, number));
-    const { said, names } = await this.callJson(records.podDeletedBody, {
+    const { said, names } = await this.calls.json(records.podDeletedBody, {
       method: 'PUT',
-      path: `${this.pathOf(number)}/deletion`,
+      path: `${this.calls.pathOf(number)}/deletion`,
       body: Buffer.from(JSON.stringify({ signature })),
       // A new key for each call avoids a cached progress report.
       key: randomUUID(),
@@ -236,12 +199,12 @@ export class PodOwner {
 
   /** Asks every pod host in the cluster about its replica of a pod. */
   where(number: number): Promise<ReplicaState[]> {
-    return this.places.of(this.pathOf(number));
+    return this.places.of(this.calls.pathOf(number));
   }
 
   /** Lists the owner's pods. Only data signed by the owner is trusted. Throws GatewayRefused if no pod host responds. */
   pods(): Promise<KnownPod[]> {
-    return this.places.pods();
+    return this.places.pods(this.calls.cipher);
   }
 
   /**
@@ -329,9 +292,9 @@ export class PodOwner {
   ): Promise<records.PodConsented> {
     const log = { matters: [], patterns: [], withdrawals: [], all: null, ...told };
     const fields = { told: this.toJson(consentLogShape, log), taken: this.toJson(vectorShape, taken) };
-    const { said } = await this.callJson(records.podConsentedBody, {
+    const { said } = await this.calls.json(records.podConsentedBody, {
       method: 'PUT',
-      path: `${this.pathOf(number, owner)}/consent`,
+      path: `${this.calls.pathOf(number, owner)}/consent`,
       body: Buffer.from(JSON.stringify(fields)),
       key: randomUUID(),
       patienceMs: this.patienceMs,
@@ -353,62 +316,8 @@ export class PodOwner {
     return fromJson(shape, json, this.ids, place);
   }
 
-  /** Signs a short-lived consent (both locks) for a gateway to encrypt and decrypt a pod (R6.1-4). */
-  private decryptionHeader(number: number, gateway: Gateway): Record<string, string> {
-    const proposal = gatewayKeyConsentHash(this.ids, this.podId(number), this.ids.peerOf(gateway.id));
-    const untilWallUs = (Date.now() + DECRYPT_VALIDITY_MS) * 1_000;
-    const terms = { owner: this.peer, proposal, authorisation: 0, untilWallUs };
-    const opening: Consent = {
-      ...terms,
-      understood: signHash(this.identity, understandingHash(this.ids, this.peer, proposal)),
-      authorised: signHash(this.identity, authorisationHash(this.ids, terms)),
-    };
-    const json = JSON.stringify(this.toJson(consentShape, opening));
-    return { 'Watershed-Opening': Buffer.from(json).toString('base64url') };
-  }
-
-  private consentHeader(permission: Permission | null): Record<string, string> {
-    if (permission === null) return {};
-    const json = JSON.stringify(this.toJson(permissionShape, permission));
-    return { 'Watershed-Consent': Buffer.from(json).toString('base64url') };
-  }
-
-  private describe(json: unknown): PodDescription {
-    const { pod, said, names } = fieldsOf(json, 'answer');
-    const { policy, copy } = this.fromJson(records.podFoundBody, said, 'answer');
-    const { versions, receipts, taken } = copy;
-    const vector = vectorOf(this.ids, versions);
-    return {
-      pod: String(pod),
-      policy,
-      versions,
-      vector,
-      receipts,
-      taken,
-      names: names as Record<string, string>,
-    };
-  }
-
-  private async callJson<T>(
-    shape: Shape<T>,
-    call: Parameters<GatewayCalls['ask']>[0],
-  ): Promise<{ said: T; names: Readonly<Record<string, string>> }> {
-    const answer = fieldsOf(JSON.parse(Buffer.from(await this.calls.ask(call)).toString('utf8')), 'answer');
-    const said = this.fromJson(shape, answer['said'], 'answer');
-    return { said, names: answer['names'] as Record<string, string> };
-  }
-
   private nameIn(names: Readonly<Record<string, string>>, peer: Peer): string {
     const id = this.ids.idOf(peer);
     return names[id] ?? id;
   }
-
-  private pathOf(number: number, owner = this.id): string {
-    return `/v1/pods/${owner}/${number}`;
-  }
-}
-
-async function* chunksOf(bytes: Uint8Array): AsyncIterable<Uint8Array> {
-  await Promise.resolve();
-  yield bytes;
 }

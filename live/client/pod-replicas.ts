@@ -5,6 +5,7 @@ import { podPolicyShape, type PodPolicy } from '../../core/schema/pod-terms.ts';
 import { GatewayCalls, GatewayRefused } from './gateway-calls.ts';
 import type { Identity, LiveIds } from '../base/identity.ts';
 import { fromJson } from '../base/json-shape.ts';
+import type { DetailsCipher } from './pod-details.ts';
 import { resolveUrl } from './members.ts';
 import type { ReplicaResponse, KnownPod, PodPage, ReplicaState, PodListEntry } from './pod-responses.ts';
 
@@ -39,20 +40,26 @@ export class PodReplicas {
     return said.map(({ host, told }) => {
       if (told === null)
         return {
-          ...{ host, isSilent: true, region: '', sizes: [], isOpen: false },
+          ...{ host, isSilent: true, region: '', sizes: [], hashes: [], isOpen: false },
           policyVersion: 0,
           isDeleted: false,
         };
-      const { region, versions, policyVersion, isDeleted } = told;
+      const { region, versions, policyVersion, isDeleted, maxPodBytes, isDamaged, isQuarantined } = told;
       const sizes = versions.map(({ sizeBytes }) => sizeBytes);
       const isOpen = versions.some(({ isSealed }) => isSealed !== true);
-      const place = { host, isSilent: false, region, sizes, isOpen, policyVersion, isDeleted };
-      return told.isQuarantined === true ? { ...place, isQuarantined: true } : place;
+      const hashes = versions.map(({ hash }) => hash);
+      return {
+        ...{ host, isSilent: false, region, sizes, hashes, isOpen, policyVersion, isDeleted },
+        ...(maxPodBytes !== undefined && { maxPodBytes }),
+        ...(isDamaged && { isDamaged }),
+        ...(isQuarantined && { isQuarantined }),
+      };
     });
   }
 
   /** Lists the owner's pods. Only data signed by the owner is trusted. Throws GatewayRefused if no host responds. */
-  async pods(): Promise<KnownPod[]> {
+  async pods(cipher: DetailsCipher): Promise<KnownPod[]> {
+    const latest = new Map<number, NonNullable<PodListEntry['versions']>[number]>();
     const known = new Map<number, KnownPod>();
     for (let from = 0; from < Infinity;) {
       const said = await this.askHosts<PodPage>(`/v1/pods/${this.identity.id}?from=${from}`);
@@ -63,9 +70,15 @@ export class PodReplicas {
         const other = pod === null ? undefined : known.get(pod.number);
         // A deletion overrides every policy, and a newer policy overrides older ones.
         if (pod !== null && (other === undefined || rankOf(pod) > rankOf(other))) known.set(pod.number, pod);
+        for (const version of told.versions ?? [])
+          if (version.wallUs > (latest.get(told.number)?.wallUs ?? -1)) latest.set(told.number, version);
       }
       // Hosts may know different pods, so continue from the lowest cursor. Hosts of an earlier release do not paginate.
       from = Math.min(...pages.map(({ next }) => (next !== undefined && next > from ? next : Infinity)));
+    }
+    for (const [number, pod] of known) {
+      const file = pod.policy && (await cipher.decrypt(number, latest.get(number)?.details));
+      if (file !== null) known.set(number, { ...pod, file });
     }
     return [...known.values()].sort((left, right) => left.number - right.number);
   }

@@ -3,22 +3,71 @@ import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import type { Receipt } from '../../core/schema/pod-records.ts';
 import type { Vector, Version } from '../../core/schema/pod-version.ts';
 
-/** A pod's contents: one version, or several concurrent ones (R6.1-6). */
-export interface PodContents {
+/** What an owner says about a file. Nodes store it encrypted, and only the owner's key decrypts it. */
+export interface FileDetails {
+  /** Up to 256 characters. Slashes and control characters become `_`, so the name is safe to print and to use in a folder. */
+  readonly name?: string;
+  /** The media type, e.g. `image/jpeg`. */
+  readonly type?: string;
+  /** The time of the last change, in milliseconds since 1970. */
+  readonly modifiedMs?: number;
+}
+
+export interface StoredFile extends FileDetails {
+  readonly sizeBytes: number;
+  readonly sha256: string;
+}
+
+export interface TransferProgress {
+  /** An upload hashes the file, sends it, and waits for a second host to copy it. */
+  readonly phase: 'hashing' | 'sending' | 'replicating' | 'receiving';
+  readonly bytes: number;
+  readonly totalBytes: number;
+}
+
+export interface TransferOptions {
+  readonly onProgress?: (progress: TransferProgress) => void;
+  /** Stops the transfer, which then rejects with the signal's reason. */
+  readonly signal?: AbortSignal;
+}
+
+/**
+ * `content` has the size and the SHA-256 of the whole plaintext. If the version is too large for one reply and `file` is
+ * null, the hash is derived from the stored chunks instead.
+ */
+export interface PodVersion extends Omit<Version, 'chunks' | 'details'> {
+  /** Null if the reader is not the owner, or if the version has no details. */
+  readonly file: StoredFile | null;
+}
+
+export interface OpenVersion extends PodVersion {
+  /** Yields the contents in pieces of up to 4 MiB. It throws instead of yielding the last piece if verification fails. */
+  download(options?: TransferOptions): AsyncGenerator<Uint8Array>;
+}
+
+/** The result of a read: one version, or several concurrent ones (R6.1-6). */
+export interface OpenPod<V extends PodVersion = OpenVersion> {
   readonly policy: PodPolicy;
-  readonly versions: readonly (Version & { readonly bytes: Uint8Array })[];
+  readonly versions: readonly V[];
   /** The version vector to pass as the context of the next write. */
   readonly vector: Vector;
   /** The number of receipts that hosts store. Only the owner receives it. */
   readonly receiptCount: number;
+  /** True if the read may lack an acknowledged write, e.g. because a host did not respond (R6.1-8). */
+  readonly mayBeStale: boolean;
+  /** Present if the gateway runs release 0.3.0 or earlier. It does not compare replicas, so `mayBeStale` is true. */
+  readonly isGatewayOld?: true;
 }
+
+export type PodContents = OpenPod<PodVersion & { readonly bytes: Uint8Array }>;
 
 /** A pod's metadata. The owner also receives the receipts of other people's access (R6.2-1). */
 export interface PodDescription {
   readonly pod: string;
   readonly policy: PodPolicy;
-  readonly versions: readonly Version[];
+  readonly versions: readonly PodVersion[];
   readonly vector: Vector;
+  readonly mayBeStale: boolean;
   readonly receipts: readonly Receipt[];
   /** The receipts that the owner has collected, and that hosts no longer store. */
   readonly taken: Vector;
@@ -30,6 +79,8 @@ export interface PodWriteResult {
   readonly vector: Vector;
   readonly isFragile: boolean;
   readonly primary: string;
+  /** False if no details were sent, or if a gateway or host of release 0.3.0 or earlier dropped them. */
+  readonly hasDetails: boolean;
 }
 
 export interface PodDeletionState {
@@ -49,6 +100,8 @@ export interface PodDeletionState {
 export interface KnownPod {
   readonly number: number;
   readonly policy: PodPolicy | null;
+  /** The details of the latest version that a host reports, if it has any. */
+  readonly file?: StoredFile;
 }
 
 /** A pod host's report on its replica of a pod. */
@@ -59,6 +112,12 @@ export interface ReplicaState {
   readonly region: string;
   /** The size of each stored version in bytes. */
   readonly sizes: readonly number[];
+  /** A hash of each version's stored bytes. */
+  readonly hashes: readonly string[];
+  /** The host's limit for a pod. Hosts of release 0.3.0 or earlier do not report it. */
+  readonly maxPodBytes?: number;
+  /** Present if the host has found damage, and has not repaired it yet. */
+  readonly isDamaged?: true;
   /** True if any stored version is plaintext. */
   readonly isOpen: boolean;
   readonly policyVersion: number;
@@ -68,10 +127,14 @@ export interface ReplicaState {
 }
 
 /** A host's response about one replica. */
-export interface ReplicaResponse {
+export interface ReplicaResponse extends Pick<ReplicaState, 'maxPodBytes' | 'isDamaged'> {
   readonly region: string;
   /** Hosts of an earlier release omit `isSealed` (encrypted). */
-  readonly versions: readonly { readonly sizeBytes: number; readonly isSealed?: boolean }[];
+  readonly versions: readonly {
+    readonly hash: string;
+    readonly sizeBytes: number;
+    readonly isSealed?: boolean;
+  }[];
   readonly policyVersion: number;
   readonly isDeleted: boolean;
   readonly isQuarantined?: true;
@@ -85,10 +148,12 @@ export interface PodListEntry {
   readonly number: number;
   readonly policy: unknown;
   readonly deletion: string | null;
+  /** Hosts of release 0.3.0 or earlier omit it. */
+  readonly versions?: readonly { readonly wallUs: number; readonly details: string | null }[];
 }
 
 /** Returns the versions whose hash starts with a prefix, omitting versions with duplicate data. */
-export function versionsWithPrefix({ versions }: PodContents, beginning: string): PodContents['versions'] {
+export function versionsWithPrefix<V extends PodVersion>({ versions }: OpenPod<V>, beginning: string): V[] {
   const meant = versions.filter(({ content }) => content.hash.startsWith(beginning));
   return [...new Map(meant.map((version) => [version.content.hash, version])).values()];
 }

@@ -87,7 +87,8 @@ export function createHttp(
   );
   app.get('/v1/node', (request, response) => {
     const isStranger = isGuarded(request) && callerOf(request) === undefined;
-    const description = (isStranger ? describeIdentity(live) : describeNode(live)) as object;
+    const known = (isStranger ? describeIdentity(live) : describeNode(live)) as object;
+    const description = { ...known, hasPodChunks: true };
     response.json(isGuarded(request) ? { ...description, isGuarded: true } : description);
   });
   app.get('/metrics', async (_request, response) => {

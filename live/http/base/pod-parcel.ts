@@ -1,5 +1,7 @@
 /** The HTTP body format for pods (a parcel): one line of JSON, followed by the concatenated data of the versions. */
 import { createHash } from 'node:crypto';
+import { chunksOf, isChunked, type Version } from '../../../core/schema/pod-version.ts';
+import { hashBytes } from '../../base/identity.ts';
 import { parseJson, type JsonError } from '../../base/json-shape.ts';
 
 export const PARCEL_TYPE = 'application/vnd.watershed.pod';
@@ -61,6 +63,12 @@ export async function readParcel(
   }
   if (!isHeadRead) throw new ParcelError(400, 'a line of JSON is expected, and then the content');
   return { head, content: Buffer.concat(chunks), hash: hash.digest('hex') };
+}
+
+/** Returns one hash for a version's stored bytes, which is the same on every host. */
+export function storedHashOf(version: Version): string {
+  const hashes = chunksOf(version).map(({ hash }) => hash);
+  return isChunked(version) ? hashBytes(hashes.join(' ')) : hashes[0]!;
 }
 
 export function tooLarge(maxContentBytes: number): ParcelError {

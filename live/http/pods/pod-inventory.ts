@@ -5,6 +5,9 @@ import { hasMemberType, memberStateOf } from '../../../core/membership/members.t
 import { ALIVE, LEFT } from '../../../core/membership/member.ts';
 import type { Of } from '../../../core/kernel/shape.ts';
 import { podPolicyShape } from '../../../core/schema/pod-terms.ts';
+import { currentVersionsOf, sizeOf } from '../../../core/schema/pod-version.ts';
+import { isDamaged } from '../../../core/pods/base/staging.ts';
+import { storedHashOf } from '../base/pod-parcel.ts';
 import { nameOf, sendError } from '../base/http-replies.ts';
 import { relayPathOf } from '../../base/relay-path.ts';
 import { memberUrlOf } from '../cluster/members-http.ts';
@@ -36,20 +39,23 @@ export function routeOwnPods(app: Express, live: LiveNode, authenticator: Authen
     }
     const { node } = live.driver;
     const idOf = (peer: Peer): string => node.pure.idOf(peer);
-    const laws = [...node.pods!.entries.values()].map(({ law }) => law);
-    const all = laws.flatMap((law) => {
+    const all = [...node.pods!.entries.values()].flatMap(({ law, copy }) => {
       const { owner, number } = law.policy?.terms ?? law.deletion ?? { owner: -1, number: 0 };
-      return owner === visit.owner && number >= (from ?? 0) ? [{ ...law, number }] : [];
+      return owner === visit.owner && number >= (from ?? 0) ? [{ ...law, number, copy }] : [];
     });
     all.sort((left, right) => left.number - right.number);
     const page = from === null ? all : all.slice(0, PODS_PER_PAGE);
     response.json({
       host: live.config.name,
       ...(page.length < all.length ? { next: all[page.length]!.number } : {}),
-      pods: page.map(({ number, policy, deletion }) => ({
+      pods: page.map(({ number, policy, deletion, copy }) => ({
         number,
         policy: policy === null ? null : toJson(podPolicyShape, policy as Of<typeof podPolicyShape>, idOf),
         deletion: deletion?.signature ?? null,
+        versions: currentVersionsOf(copy?.versions ?? []).map(({ wallUs, details = null }) => ({
+          wallUs,
+          details,
+        })),
       })),
     });
   });
@@ -68,11 +74,13 @@ export function routeInventory(app: Express, live: LiveNode, authenticator: Auth
       host: live.config.name,
       region: node.config.manifest.region,
       isHeld: versions.length > 0,
-      versions: versions.map(({ content: { hash, sizeBytes, keyId } }) => ({
-        hash,
-        sizeBytes,
-        isSealed: keyId !== 0,
+      versions: versions.map((version) => ({
+        hash: storedHashOf(version),
+        sizeBytes: sizeOf(version),
+        isSealed: version.content.keyId !== 0,
       })),
+      maxPodBytes: node.config.manifest.podStorage!.maxPodBytes,
+      ...(entry !== undefined && isDamaged(entry) ? { isDamaged: true } : {}),
       policyVersion: entry?.law.policy?.terms.version ?? 0,
       isDeleted: entry !== undefined && entry.law.deletion !== null,
       ...(node.pods!.isQuarantined ? { isQuarantined: true } : {}),

@@ -10,17 +10,18 @@ import {
   type ConsentLog,
 } from '../../../core/schema/consent-documents.ts';
 import { consentShape, type Consent } from '../../../core/schema/authorisations.ts';
-import { allowsStorage, compilePolicy } from '../../../core/schema/location-policy.ts';
 import { podPolicyShape, type PodPolicy } from '../../../core/schema/pod-terms.ts';
 import * as records from '../../../core/schema/pod-records.ts';
 import { vectorShape, type Vector } from '../../../core/schema/pod-version.ts';
-import { NO_ELIGIBLE_NODE, OVERLOADED, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
+import { podUploadedBody } from '../../../core/schema/pod-chunks.ts';
+import { OVERLOADED, UNKNOWN_OUTCOME } from '../../../core/schema/outcomes.ts';
 import { MAX_CONTENT_BYTES } from '../../devices/contents.ts';
 import { nameOf, sendError, sendRefused } from '../base/http-replies.ts';
 import { IdempotencyKeys, requestIdOfKey } from '../base/idempotency-keys.ts';
 import { fieldsOf, fromJson, JsonError, parseJson, toJson } from '../../base/json-shape.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { packParcel, PARCEL_TYPE, readParcel, tooLarge } from '../base/pod-parcel.ts';
+import { readOptionsOf, readWriteHead, type WriteHead, type WritePart } from './pod-fields.ts';
 import type { PodOutcome, PodRequests } from './pod-requests.ts';
 import {
   BODY_MISMATCH,
@@ -44,16 +45,21 @@ export function routePods(
   const counter = new PodHandlers(live, authenticator, visitors);
   app.get(POD, (request, response) => counter.describe(request, response));
   app.get(`${POD}/contents`, (request, response) => counter.sendContents(request, response));
-  app.put(`${POD}/contents`, (request, response) => counter.write(request, response));
+  app.get(`${POD}/chunks`, (request, response) => counter.sendContents(request, response, true));
+  for (const part of ['contents', 'chunks', 'upload'] as const)
+    app.put(`${POD}/${part}`, (request, response) => counter.write(request, response, part));
   app.put(`${POD}/policy`, (request, response) => counter.rule(request, response));
   app.put(`${POD}/deletion`, (request, response) => counter.remove(request, response));
   app.put(`${POD}/consent`, (request, response) => counter.consent(request, response));
   app.all(
-    [POD, ...['contents', 'policy', 'deletion', 'consent'].map((part) => `${POD}/${part}`)],
+    [
+      POD,
+      ...['contents', 'chunks', 'upload', 'policy', 'deletion', 'consent'].map((part) => `${POD}/${part}`),
+    ],
     ({ path }, response) => {
-      const allowed = path.endsWith('/contents')
+      const allowed = /\/(contents|chunks)$/.test(path)
         ? 'GET, PUT'
-        : /\/(policy|deletion|consent)$/.test(path)
+        : /\/(upload|policy|deletion|consent)$/.test(path)
           ? 'PUT'
           : 'GET';
       sendError(
@@ -81,17 +87,17 @@ class PodHandlers {
     this.keys = new IdempotencyKeys(live.driver.node.config.parameters.rememberUs / 1_000);
   }
 
-  async write(request: Request, response: Response): Promise<void> {
+  async write(request: Request, response: Response, part: WritePart): Promise<void> {
     const visit = this.authenticator.admit(request, response);
     if (visit === null) return;
-    let head: { policy: PodPolicy; context: Vector } | null = null;
+    let head: WriteHead | null = null;
     try {
       const announced = Number(request.headers['content-length'] ?? 0);
       if (announced > MAX_CONTENT_BYTES + DOCUMENT_LIMIT) throw tooLarge(MAX_CONTENT_BYTES);
       // Keep the connection open, so that a client that is refused mid-upload receives the reason.
       const parts = request.iterator({ destroyOnReturn: false });
       const { content, hash } = await readParcel(parts, MAX_CONTENT_BYTES, (json) => {
-        head = this.readWriteHead(json);
+        head = readWriteHead(this.live, visit, part, json);
       });
       if (hash !== visit.bodyHash) throw new SignatureError(BODY_MISMATCH);
       const opening = this.readConsent(request, 'Watershed-Opening', consentShape);
@@ -113,11 +119,11 @@ class PodHandlers {
     );
   }
 
-  /** Sends all versions as a parcel. Its header only counts the receipts, because clients limit the header's size. */
-  async sendContents(request: Request, response: Response): Promise<void> {
+  /** Sends the versions, or one chunk, as a parcel. Its header only counts the receipts, because clients limit the header's size. */
+  async sendContents(request: Request, response: Response, isChunk = false): Promise<void> {
     const visit = this.authenticator.admit(request, response);
     if (visit === null) return;
-    const found = await this.read(visit, request, response);
+    const found = await this.read(visit, request, response, isChunk);
     if (found === null) return;
     const contents = found.copy.versions.map(({ content }) => this.live.contents.get(content));
     this.dropRelayed(found);
@@ -187,40 +193,28 @@ class PodHandlers {
     }
   }
 
-  /** Parses a write's header. Throws before any content is buffered if the policy forbids this region (R6.1-2). */
-  private readWriteHead(json: unknown): { policy: PodPolicy; context: Vector } {
-    const { policy, context } = fieldsOf(json, 'write');
-    const ids = this.live.ids.forStrangers;
-    const read = {
-      policy: fromJson(podPolicyShape, policy, ids, 'write.policy') as PodPolicy,
-      context: fromJson(vectorShape, context, ids, 'write.context') as Vector,
-    };
-    const { homeRegion, policy: places } = read.policy.terms;
-    const { region } = this.live.driver.node.config.manifest;
-    if (!allowsStorage(compilePolicy(homeRegion, places), region))
-      throw new Refusal(
-        NO_ELIGIBLE_NODE,
-        `this gateway is in ${region}, where the policy of the pod allows nothing`,
-      );
-    return read;
-  }
-
   private async take(
     visit: SignedPodCall,
-    { policy, context }: { policy: PodPolicy; context: Vector },
+    head: WriteHead,
     bytes: Uint8Array,
     opening: Consent | null,
     response: Response,
   ): Promise<void> {
+    const { policy, context, chunk, file } = head;
     this.checkSamePod(visit, policy.terms.owner, policy.terms.number);
     const { contents } = this.live;
     const content = policy.terms.policy.encryptionRequired ? contents.putPrivate(bytes) : contents.put(bytes);
     if (content === null) throw new Refusal(OVERLOADED, 'gateway content buffer is full; retry later');
     this.brought.set(content.hash, (this.brought.get(content.hash) ?? 0) + 1);
     try {
-      const body = { policy, content, context, opening, ...timeOf(visit) };
-      const said = await this.ask(visit, kinds.POD_WRITE, body);
-      this.send(response, visit, said, records.podWrittenBody);
+      const body = { ...head, content, opening, ...timeOf(visit) };
+      // A retry may come from a copy of the file with another date, so the details do not make it a different request.
+      const isWhole = chunk === null && !file?.chunks;
+      const bodyHash = isWhole ? JSON.stringify([policy.signature, context, content.hash]) : visit.bodyHash;
+      const said = await this.ask({ ...visit, bodyHash }, kinds.POD_WRITE, body);
+      if (said !== null && 'body' in said && said.kind === kinds.POD_UPLOADED)
+        this.send(response, visit, said, podUploadedBody, chunk === null ? 202 : 200);
+      else this.send(response, visit, said, records.podWrittenBody);
     } finally {
       this.release(content.hash);
     }
@@ -241,6 +235,7 @@ class PodHandlers {
     visit: SignedPodCall,
     request: Request,
     response: Response,
+    isChunk = false,
   ): Promise<records.PodFound | null> {
     try {
       const permission = this.readConsent(request, 'Watershed-Consent', permissionShape);
@@ -249,7 +244,8 @@ class PodHandlers {
       // The core fills in `region` and `agreement` for this gateway.
       const plan = request.query['versions'] === 'all' ? records.ALL_VERSIONS : '';
       const use = { permission, use: READING_USE, plan, opening, agreement: '' };
-      const body = { owner, number, ...use, region: '', ...timeOf(visit) };
+      const options = readOptionsOf(this.live, request, isChunk);
+      const body = { owner, number, ...use, region: '', options, ...timeOf(visit) };
       const said = await this.ask(visit, kinds.POD_READ, body);
       if (said !== null && 'body' in said) return said.body as records.PodFound;
       this.send(response, visit, said, records.podFoundBody);

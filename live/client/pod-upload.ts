@@ -1,0 +1,159 @@
+/** Writes a version: in one call up to 4 MiB, and otherwise as chunks, followed by a write that completes them. */
+import { createHash } from 'node:crypto';
+import { allowsStorage, compilePolicy } from '../../core/schema/location-policy.ts';
+import { podUploadedBody } from '../../core/schema/pod-chunks.ts';
+import { podWrittenBody } from '../../core/schema/pod-records.ts';
+import { podPolicyShape, type PodPolicy } from '../../core/schema/pod-terms.ts';
+import { CHUNK_BYTES, MAX_CHUNKS, vectorShape, type Vector } from '../../core/schema/pod-version.ts';
+import { because, explain } from '../../core/wording/reason.ts';
+import type { ByteSource } from '../base/byte-source.ts';
+import { hashBytes } from '../base/identity.ts';
+import { fieldsOf, fromJson } from '../base/json-shape.ts';
+import { ENCRYPTION_OVERHEAD } from '../devices/encryption.ts';
+import { packParcel } from '../http/base/pod-parcel.ts';
+import { GatewayRefused, type Call } from './gateway-calls.ts';
+import { fieldsOfAnswer, type PodCalls } from './pod-calls.ts';
+import { cleanDetails } from './pod-details.ts';
+import type { FileDetails, PodWriteResult, ReplicaState, TransferOptions } from './pod-responses.ts';
+
+export interface UploadOptions extends TransferOptions {
+  /** The versions that this one supersedes: the `vector` of an earlier read or write. */
+  readonly context?: Vector;
+  /**
+   * The idempotency key. The default is derived from the policy, the context, the contents and the details, so repeating
+   * an interrupted upload resumes it, and applies it once.
+   */
+  readonly key?: string | undefined;
+  readonly file?: FileDetails;
+}
+
+export const MAX_FILE_BYTES = MAX_CHUNKS * CHUNK_BYTES;
+const MIB = 1024 * 1024;
+/** The size of a large version's last chunk. It is small, because it is resent until a second host has the version. */
+const TAIL_BYTES = 1_024;
+/** The slowest copy between hosts that an upload waits for, in bytes per ms (2 Mbit/s). */
+const MIN_COPY_RATE = 250;
+const MAX_REWINDS = 8;
+
+export async function upload(
+  calls: PodCalls,
+  policy: PodPolicy,
+  source: ByteSource,
+  { context = [], key: givenKey, file = {}, onProgress, signal }: UploadOptions,
+  findHosts: () => Promise<ReplicaState[]>,
+): Promise<PodWriteResult> {
+  const { homeRegion, policy: places, number } = policy.terms;
+  const { size } = source;
+  if (size > MAX_FILE_BYTES)
+    throw GatewayRefused.definitely('TOO_LARGE', 'a file may have at most 1 GiB; split it over several pods');
+  const described = cleanDetails(file);
+  const bounds = chunkBoundsOf(size);
+  const count = bounds.length - 2;
+  const totalBytes = size + (places.encryptionRequired ? (count + 1) * ENCRYPTION_OVERHEAD : 0);
+  if (count > 0) checkHostLimits(await findHosts(), totalBytes);
+  const report = (phase: 'hashing' | 'sending' | 'replicating', index: number): void => {
+    signal?.throwIfAborted();
+    onProgress?.({ phase, bytes: bounds[index]!, totalBytes: size });
+  };
+  const { sha256, readChunk } = await hashChunks(source, bounds, (index) => report('hashing', index));
+  const hasDetails = count > 0 || Object.keys(described).length > 0;
+  const details = hasDetails
+    ? await calls.cipher.encrypt(number, { ...described, sizeBytes: size, sha256 })
+    : undefined;
+  const signed = calls.toJson(podPolicyShape, policy);
+  const head = { policy: signed, context: calls.toJson(vectorShape, context), details };
+  const key = givenKey ?? hashBytes(JSON.stringify([head, sha256]));
+  const rule = compilePolicy(homeRegion, places);
+  const callFor = async (part: string, fields: object, index: number): Promise<Call> => ({
+    ...{ method: 'PUT', path: `${calls.pathOf(number)}/${part}`, patienceMs: calls.patienceMs },
+    body: packParcel(fields, [await readChunk(index)]),
+    ...(index === count && { key }),
+    ...(signal && { signal }),
+    headersFor: (gateway) => (places.encryptionRequired ? calls.decryptionHeader(number, gateway) : {}),
+    findFault: ({ name, region }) =>
+      allowsStorage(rule, region)
+        ? null
+        : `${name} is in ${region}, which the pod's policy does not allow, so nothing was sent there`,
+  });
+  if (count === 0) {
+    report('sending', 0);
+    return resultOf(calls, fieldsOfAnswer(await calls.gateways.ask(await callFor('contents', head, 0))));
+  }
+
+  // A chunk creates no version, so the outcome is certain until the completing write is sent.
+  let mayBeApplied = false;
+  try {
+    for (let index = 0, rewinds = 0; rewinds <= MAX_REWINDS;) {
+      const isLast = index === count;
+      report(isLast ? 'replicating' : 'sending', isLast ? index + 1 : index);
+      const call = await (isLast
+        ? callFor('upload', { ...head, chunks: count }, index)
+        : callFor('chunks', { policy: signed, upload: key, index, totalBytes }, index));
+      const sent = calls.persist(call, isLast ? size / MIN_COPY_RATE : 0).catch((error: unknown) => {
+        mayBeApplied ||= isLast && error instanceof GatewayRefused && !error.definite;
+        throw error;
+      });
+      const answer = fieldsOfAnswer(await sent);
+      if ('vector' in fieldsOf(answer['said'], 'answer')) return resultOf(calls, answer);
+      // A former primary may have applied the write.
+      mayBeApplied ||= isLast;
+      const { chunks } = fromJson(podUploadedBody, answer['said'], calls.ids, 'answer');
+      if (chunks <= index) rewinds++;
+      // Only a derived key proves that the chunks of an earlier attempt have the same contents.
+      index = Math.min(chunks, count, givenKey === undefined ? count : index + 1);
+    }
+    const detail = `the pod's hosts lost the upload ${MAX_REWINDS + 1} times; retry when they are stable`;
+    throw new GatewayRefused({ code: 'NOT_READY', definite: true, retryable: true, retryAfterMs: 0, detail });
+  } catch (error) {
+    if (!(error instanceof GatewayRefused)) throw error;
+    throw new GatewayRefused({ ...error, detail: error.message, definite: !mayBeApplied });
+  }
+}
+
+/** Returns the offset of each chunk, followed by the size. Small chunks lose less work on a slow link. */
+function chunkBoundsOf(size: number): number[] {
+  if (size <= CHUNK_BYTES) return [0, size];
+  const tailAt = size - TAIL_BYTES;
+  const step = Math.ceil(tailAt / MAX_CHUNKS / MIB) * MIB;
+  return [...Array.from({ length: Math.ceil(tailAt / step) }, (_, i) => i * step), tailAt, size];
+}
+
+/** Refuses a version that exceeds every host's `maxPod`. In any other case the primary decides, at the first chunk. */
+function checkHostLimits(hosts: readonly ReplicaState[], bytes: number): void {
+  const limit = Math.max(...hosts.map(({ maxPodBytes = Infinity }) => maxPodBytes));
+  if (hosts.length > 0 && bytes > limit)
+    throw GatewayRefused.definitely(
+      'TOO_LARGE',
+      `the file needs ${bytes} bytes, but ${explain(because('pod-size-limit', limit))}; an operator can raise maxPod`,
+    );
+}
+
+/** Hashes the source. `readChunk` then throws if a chunk has changed, because no download could verify the mixture. */
+async function hashChunks(source: ByteSource, bounds: readonly number[], onChunk: (index: number) => void) {
+  const whole = createHash('sha256');
+  const hashes: string[] = [];
+  const readChunk = async (index: number): Promise<Uint8Array> => {
+    const [start, end] = [bounds[index]!, bounds[index + 1]!];
+    const bytes = await source.read(start, end);
+    const hash = hashBytes(bytes);
+    if (bytes.length !== end - start || hash !== (hashes[index] ??= hash))
+      throw GatewayRefused.definitely('FILE_CHANGED', 'the file changed during the upload; write it again');
+    return bytes;
+  };
+  for (let index = 0; index < bounds.length - 1; index++) {
+    onChunk(index);
+    whole.update(await readChunk(index));
+  }
+  return { sha256: whole.digest('hex'), readChunk };
+}
+
+function resultOf({ ids }: PodCalls, { said, names }: Record<string, unknown>): PodWriteResult {
+  const { vector, isFragile, primary, hasDetails } = fromJson(podWrittenBody, said, ids, 'answer');
+  const id = ids.idOf(primary);
+  return {
+    vector,
+    isFragile,
+    primary: (names as Record<string, string>)[id] ?? id,
+    hasDetails: hasDetails === true,
+  };
+}
