@@ -71,6 +71,7 @@ export interface PodOwnerOptions {
 
 const DEFAULT_PATIENCE_MS = 20_000;
 
+/** The pod operations of one key, as an owner or as a reader. `connect` provides it as `pods`. */
 export class PodOwner {
   readonly identity: Identity;
   readonly ids = new LiveIds([]);

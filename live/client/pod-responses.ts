@@ -1,7 +1,8 @@
 /** The responses that gateways and pod hosts send to a pod's owner. */
+import type { Ref } from '../../core/kernel/shape.ts';
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import type { Receipt } from '../../core/schema/pod-records.ts';
-import type { Vector, Version } from '../../core/schema/pod-version.ts';
+import type { Dot, Vector } from '../../core/schema/pod-version.ts';
 
 /** What an owner says about a file. Nodes store it encrypted, and only the owner's key decrypts it. */
 export interface FileDetails {
@@ -31,11 +32,17 @@ export interface TransferOptions {
   readonly signal?: AbortSignal;
 }
 
-/**
- * `content` has the size and the SHA-256 of the whole plaintext. If the version is too large for one reply and `file` is
- * null, the hash is derived from the stored chunks instead.
- */
-export interface PodVersion extends Omit<Version, 'chunks' | 'details'> {
+export interface PodVersion {
+  /** The plaintext's size and SHA-256. A large version without `file` has a hash of its stored chunks instead. */
+  readonly content: Ref;
+  readonly dot: Dot;
+  readonly context: Vector;
+  /** With `writerBoot` and `n`, the id of the write request. */
+  readonly writer: number;
+  readonly writerBoot: number;
+  readonly n: number;
+  /** The time of the write, in microseconds since 1970. */
+  readonly wallUs: number;
   /** Null if the reader is not the owner, or if the version has no details. */
   readonly file: StoredFile | null;
 }

@@ -60,9 +60,8 @@ export async function upload(
   const details = hasDetails
     ? await calls.cipher.encrypt(number, { ...described, sizeBytes: size, sha256 })
     : undefined;
-  const signed = calls.toJson(podPolicyShape, policy);
-  const head = { policy: signed, context: calls.toJson(vectorShape, context), details };
-  const key = givenKey ?? hashBytes(JSON.stringify([head, sha256]));
+  const head = { policy: calls.toJson(podPolicyShape, policy), context: calls.toJson(vectorShape, context) };
+  const key = givenKey ?? hashBytes(JSON.stringify([head, details, sha256]));
   const rule = compilePolicy(homeRegion, places);
   const callFor = async (part: string, fields: object, index: number): Promise<Call> => ({
     ...{ method: 'PUT', path: `${calls.pathOf(number)}/${part}`, patienceMs: calls.patienceMs },
@@ -77,7 +76,10 @@ export async function upload(
   });
   if (count === 0) {
     report('sending', 0);
-    return resultOf(calls, fieldsOfAnswer(await calls.gateways.ask(await callFor('contents', head, 0))));
+    return resultOf(
+      calls,
+      fieldsOfAnswer(await calls.gateways.ask(await callFor('contents', { ...head, details }, 0))),
+    );
   }
 
   // A chunk creates no version, so the outcome is certain until the completing write is sent.
@@ -87,8 +89,8 @@ export async function upload(
       const isLast = index === count;
       report(isLast ? 'replicating' : 'sending', isLast ? index + 1 : index);
       const call = await (isLast
-        ? callFor('upload', { ...head, chunks: count }, index)
-        : callFor('chunks', { policy: signed, upload: key, index, totalBytes }, index));
+        ? callFor('upload', { ...head, details, chunks: count }, index)
+        : callFor('chunks', { ...head, upload: key, index, totalBytes }, index));
       const sent = calls.persist(call, isLast ? size / MIN_COPY_RATE : 0).catch((error: unknown) => {
         mayBeApplied ||= isLast && error instanceof GatewayRefused && !error.definite;
         throw error;

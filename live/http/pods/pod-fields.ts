@@ -24,7 +24,7 @@ export function readWriteHead(
 ): WriteHead {
   const {
     policy: signed,
-    context,
+    context: seen,
     details = null,
     chunks,
     upload,
@@ -39,13 +39,14 @@ export function readWriteHead(
       NO_ELIGIBLE_NODE,
       `this gateway is in ${region}, where the policy of the pod allows nothing`,
     );
+  const context = fromJson(vectorShape, seen, ids, 'write.context');
   if (part === 'chunks') {
     if (typeof upload !== 'string' || upload === '' || upload === visit.key)
       throw new JsonError(
         'write.upload: the Idempotency-Key of the request that completes the upload is expected',
       );
     const place = { ...requestIdOfKey(live.ids.idOf(visit.person), upload), index, totalBytes };
-    return { policy, context: [], chunk: fromJson(uploadedChunkShape, place, ids, 'write'), file: null };
+    return { policy, context, chunk: fromJson(uploadedChunkShape, place, ids, 'write'), file: null };
   }
   if (part === 'upload' && visit.key === null)
     throw new JsonError('Idempotency-Key: the key that the chunks named as their upload is expected');
@@ -54,7 +55,7 @@ export function readWriteHead(
   const file = fromJson(writtenFileShape, { chunks: part === 'upload' ? chunks : 0, details }, ids, 'write');
   return {
     policy,
-    context: fromJson(vectorShape, context, ids, 'write.context'),
+    context,
     chunk: null,
     file: file.chunks === 0 && file.details === null ? null : file,
   };

@@ -105,8 +105,9 @@ describe('large files in pods', function () {
 
   it('R6.1-4: turning on encryption keeps a large file and its details', async () => {
     await ann.upload(policyOf(4), LARGE, { file: PHOTO });
-    await encryptContents(ann, policyOf(4, true, 2));
-    await ann.setPolicy(policyOf(4, true, 2));
+    const next = policyOf(4, true, 2);
+    await encryptContents(ann, next);
+    await ann.setPolicy(next);
     const { versions } = await ann.read(4);
     expect(versions.map(({ bytes, file }) => [hashBytes(bytes), file?.name])).to.deep.equal([
       [SHA256, PHOTO.name],
@@ -123,6 +124,7 @@ describe('large files in pods', function () {
   it('R6.1-2: a gateway in a forbidden region refuses a chunk', async () => {
     const head = {
       policy: JSON.parse(JSON.stringify(policyOf(5))) as PodPolicy,
+      context: [],
       upload: 'k',
       index: 0,
       totalBytes: 9,
@@ -196,8 +198,9 @@ describe('large files in pods', function () {
 
   it('R6.1-8: an upload survives the loss of its primary and gateway, and the next read is marked', async () => {
     const policy = policyOf(9, true);
-    const { primary, vector } = await ann.write(policy, Buffer.from('first'));
+    const { primary } = await ann.write(policy, Buffer.from('first'));
     const owner = personAt('ann', urlOf(primary), urlOf(FRONT));
+    const { vector } = await owner.look(9);
     let reads = 0;
     const read = async (start: number, end: number): Promise<Uint8Array> => {
       // The first pass over the file only hashes it.
