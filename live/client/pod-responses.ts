@@ -36,7 +36,7 @@ export interface PodVersion {
   /** The plaintext's size and SHA-256. A large version without `file` has a hash of its stored chunks instead. */
   readonly content: Ref;
   readonly dot: Dot;
-  readonly context: Vector;
+  readonly context: Dot[];
   /** With `writerBoot` and `n`, the id of the write request. */
   readonly writer: number;
   readonly writerBoot: number;
