@@ -39,6 +39,7 @@ import {
 import { checkOutput, describeFileFault, readInput, readJsonInput, writeOutput } from '../terminal/files.ts';
 import { ADDRESS_PATTERN } from '../connection/targets.ts';
 import { gatewaysAt, identityFor } from '../connection/owner.ts';
+import { warnIfIncomplete } from './incomplete.ts';
 import { createKey, listKeys, revokeKey } from './keys.ts';
 import { describePrices } from './prices.ts';
 import { DEFAULT_OWNER, UsageError, USAGE } from '../terminal/usage.ts';
@@ -96,7 +97,8 @@ class Subscriber extends AccountClient {
     for (let from: unknown = 0; typeof from === 'number'; from = pages.at(-1)!['next'])
       pages.push(await this.read(`/v1/receipts?from=${from}`));
     const [receipts, bills] = ['receipts', 'bills'].map((list) => pages.flatMap((page) => page[list]));
-    return { ...pages.at(-1), receipts, bills };
+    const incomplete = pages.find((page) => 'incomplete' in page)?.['incomplete'];
+    return { ...pages.at(-1), receipts, bills, incomplete };
   }
 
   /** Returns the cluster that holds the user's account, or null if none of these gateways has the account. */
@@ -208,7 +210,7 @@ async function showAccount(options: AccountOptions): Promise<number> {
   const prepaid = subscription === null ? 0 : Number(fieldsOf(subscription, 'answer')['prepaidTokens']);
   if (prepaid > 0) printLine(`  prepaid    ${counted(prepaid, 'token')} a month`);
   describePrices(money);
-  return 0;
+  return warnIfIncomplete(money, 'The balance') ? AGAIN : 0;
 }
 
 interface BillOptions extends AccountOptions {
@@ -254,7 +256,11 @@ async function showBill(word: string | undefined, options: BillOptions): Promise
     `${escapeControls(account.cluster)}, ${formatMonth(billing, month)}, account ${ids.idOf(account.subscriber).slice(0, 8)}`,
   );
   describeBill(checked.own, currencyOf(told), options.lines === true);
-  return describeCheck(checked, currencyOf(told));
+  if (account.incomplete === null) return describeCheck(checked, currencyOf(told));
+  if (checked.differences.length > 0) describeCheck(checked, currencyOf(told));
+  const remedy = file === undefined ? undefined : 'Export the receipts again.';
+  warnIfIncomplete(account, 'This bill', remedy);
+  return AGAIN;
 }
 
 function describeBill({ lines, fixedMicros, micros }: Bill, currency: string, isWhole: boolean): void {
@@ -355,7 +361,8 @@ async function showReceipts(options: ReceiptsOptions): Promise<number> {
         ? `Fetched ${counted(missing.length, 'receipt')}.`
         : `Missing on this device: ${counted(missing.length, 'receipt')}. If you sent those requests from elsewhere, use --fetch.`,
     );
-  if (file === undefined) return 0;
+  const exitCode = warnIfIncomplete(told, "The cluster's list") ? AGAIN : 0;
+  if (file === undefined) return exitCode;
   const idOf = (peer: number): string => ids.idOf(peer);
   const json = {
     ...answer,
@@ -365,5 +372,5 @@ async function showReceipts(options: ReceiptsOptions): Promise<number> {
   printLine(
     `Your receipts and the cluster's bills are in ${file}. To verify them: watershed bill --receipts ${file}`,
   );
-  return 0;
+  return exitCode;
 }

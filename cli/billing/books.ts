@@ -20,6 +20,7 @@ import { ClusterClient, readerIdentityOf, type ClusterOptions } from '../connect
 import { formatTime } from '../governance/format.ts';
 import { alignColumns, COLUMNS, printError, counted, escapeControls, printLine } from '../terminal/lines.ts';
 import { checkOutput, writeOutput } from '../terminal/files.ts';
+import { warnIfIncomplete } from './incomplete.ts';
 import { describePrices } from './prices.ts';
 import { UsageError } from '../terminal/usage.ts';
 
@@ -62,6 +63,7 @@ export async function showBooks(options: BooksOptions): Promise<number> {
     records && deriveBooks(ids, { ...records, subscriptions: new Map() }, billing, wallUs, others);
   if (ledger.silent.length > 0)
     printError(`The books may be incomplete: ${escapeControls(ledger.silent.join(', '))} did not answer.`);
+  warnIfIncomplete(ledger, 'The books');
   if (books === null && records !== null) throw new UsageError('the totals are too large to compute exactly');
   if (csv !== undefined) {
     const [journal = '', accounts = ''] = files;

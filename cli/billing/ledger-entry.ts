@@ -20,6 +20,7 @@ import { Operator } from '../../live/client/operator.ts';
 import { currencyOf, readLedger, type LedgerReport } from '../../live/client/ledger-client.ts';
 import { entryOf, Treasurer } from '../../live/client/treasurer.ts';
 import { ClusterClient, keyFolder, type ClusterOptions } from '../connection/cluster-client.ts';
+import { warnIfIncomplete } from './incomplete.ts';
 import { describeDocument, entryId } from './ledger-format.ts';
 import { counted, escapeControls, printError, printLine } from '../terminal/lines.ts';
 import { writeOutput } from '../terminal/files.ts';
@@ -52,6 +53,7 @@ export async function withLedger(
   const { url, log, told } = await at.read(ids);
   const identity = readIdentity(keyFolder(where, log.genesis.cluster));
   const ledger = await readLedger(at.nodesOf('gateway'), identity, ids);
+  warnIfIncomplete(ledger, 'The ledger');
   const caller = await Caller.open(url, identity, ids);
   const treasurer = new Treasurer(caller, log, ledger.genesis);
   try {

@@ -28,6 +28,13 @@ export async function status(folder: string, isJson: boolean): Promise<number> {
   return found.problems.length > 0 ? WARNINGS : 0;
 }
 
+function describeBilling({ gap, isReplicated }: NonNullable<NodeStatus['billing']>): string {
+  const copies = isReplicated
+    ? 'other gateways have its usage records'
+    : 'some usage records may exist only here';
+  return `${gap === null ? 'caught up' : 'not caught up'}; ${copies}`;
+}
+
 function print(found: NodeStatus): void {
   const { name, id, state, cluster, address, release, pid, members, expiries, disk, problems } = found;
   console.log(`${labelOf({ name, id })} is ${state}.`);
@@ -39,6 +46,7 @@ function print(found: NodeStatus): void {
     Address: address,
     Process: process,
     Disk: free,
+    Billing: found.billing && describeBilling(found.billing),
   }))
     if (value !== null) console.log(`  ${label.padEnd(9)}${escapeControls(value)}`);
   if (members.length > 0) console.log('\nOther members:');

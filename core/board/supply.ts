@@ -59,6 +59,12 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
   for (const model of offered.flatMap((one) => one.models))
     if (!models.has(model.name)) models.set(model.name, model);
 
+  const admittedAs = (types: readonly (typeof HOST_TYPES)[number][]): Peer[] =>
+    cards
+      .filter(({ roles }) => types.some((type) => roles.includes(type)))
+      .map(({ node }) => node)
+      .filter((node) => board.grants.get(node)!.certificate.untilWallUs > board.wallUs);
+
   return {
     admitted: [...board.grants.values()]
       .map(({ subject, certificate: { untilWallUs } }) => ({ subject, untilWallUs }))
@@ -76,10 +82,8 @@ export function suppliedDocumentsOf(board: Board, given: NodeConfig): SuppliedDo
     certificate: grant?.certificate ?? null,
     partners: relations.filter(({ peering }) => peering !== null).map(({ record }) => record),
     departed: [...departedOf(board.contents)],
-    keyHosts: cards
-      .filter(({ roles }) => HOST_TYPES.some((type) => roles.includes(type)))
-      .map(({ node }) => node)
-      .filter((node) => board.grants.get(node)!.certificate.untilWallUs > board.wallUs),
+    keyHosts: admittedAs(HOST_TYPES),
+    gateways: admittedAs(['gateway']),
   };
 }
 

@@ -36,6 +36,7 @@ const admitted = list(record({ subject: peer, untilWallUs: integer }), MAX_ADMIT
 /** The nodes whose cards on the board say that they have left. */
 const departed = trailingField(list(peer, 2 * MAX_ADMITTED));
 const keyHosts = trailingField(list(peer, MAX_ADMITTED));
+const gateways = trailingField(list(peer, MAX_ADMITTED));
 const savedShape = record({ admitted, departed });
 
 /** Values that override the configuration fields of the same names. */
@@ -46,7 +47,7 @@ const overridesShape = record({
   seeds: list(seedShape, MAX_SEEDS),
   models: list(knownModelShape, MAX_KNOWN_MODELS),
 });
-const stateShape = record({ admitted, overrides: optional(overridesShape), departed, keyHosts });
+const stateShape = record({ admitted, overrides: optional(overridesShape), departed, keyHosts, gateways });
 type State = Of<typeof stateShape>;
 
 const documentsBody = record({
@@ -58,6 +59,7 @@ const documentsBody = record({
   partners: list(clusterRecordShape, MAX_PARTNERS),
   departed,
   keyHosts,
+  gateways,
 });
 export type SuppliedDocuments = Of<typeof documentsBody>;
 
@@ -79,13 +81,15 @@ export const documents: Feature<State, Of<typeof savedShape>> = {
     },
   ],
   // The admission list is persisted, so that the node rejects backdated certificates even just after a restart.
-  onRestored: (step, _, saved) => void (step.state = { ...saved, overrides: null, keyHosts: null }),
+  onRestored: (step, _, saved) =>
+    void (step.state = { ...saved, overrides: null, keyHosts: null, gateways: null }),
   configure: (state, { genesis }) => ({
     ...state.overrides,
     genesis: withRecordedAdmissions(genesis, state.admitted),
     hasSuppliedDocuments: true,
     departed: state.departed ?? [],
     keyHosts: state.keyHosts ?? [],
+    ...(state.gateways && { gateways: state.gateways }),
   }),
 };
 
@@ -93,7 +97,7 @@ function onDocuments(step: Step<State>, body: SuppliedDocuments): void {
   const { node, now } = step;
   const { certificate, overrides } = body;
   const saved = { admitted: body.admitted, departed: body.departed };
-  step.state = { ...saved, overrides, keyHosts: body.keyHosts ?? null };
+  step.state = { ...saved, overrides, keyHosts: body.keyHosts ?? null, gateways: body.gateways ?? null };
   step.keep('admitted', saved);
   if (isAdmitted(node.pure, node.config.genesis, certificate, node.self, now)) {
     renewOwn(step, certificate!);

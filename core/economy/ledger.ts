@@ -1,7 +1,8 @@
 /**
- * The economy (R2) has four parts:
+ * The economy (R2) has five parts:
  * - ledger/ replicates operator-signed tariffs, subscriptions, payments and spending to every member, and redeems vouchers.
  * - usage/ meters answers and storage, replicates the usage records, and sets each request's priority.
+ * - catch-up/ tells a gateway whether it has all usage records and ledger entries, and fetches those that it lacks.
  * - billing/ has pure functions that derive bills and double-entry books from those two sets of documents.
  * - settlement/ lets the bridges of two clusters agree on what the clusters owe each other.
  */
@@ -15,6 +16,7 @@ import type { Peer } from '../kernel/peers.ts';
 import { list, optional, record, text, type Of } from '../kernel/shape.ts';
 import { kindOf } from '../schema/kinds.ts';
 import { CONTROL, REPLICATION } from '../schema/message-classes.ts';
+import { catchUp, startCatchUp } from './catch-up/catch-up.ts';
 import { isOperator } from './ledger/accounts.ts';
 import { findDocumentFault, findEntryFault } from './ledger/validation.ts';
 import { documentId, ledgerDocumentShape, type LedgerDocument } from './ledger/documents.ts';
@@ -29,6 +31,7 @@ import {
   type LedgerSync,
   type LedgerGossip,
   isSyncAnswered,
+  noteRepair,
 } from './ledger/gossip.ts';
 import {
   ledgerOf,
@@ -180,6 +183,7 @@ function acceptDocument(step: LedgerStep, document: LedgerDocument): Reason | nu
 
 function put(step: LedgerStep, name: string, document: LedgerDocument, isNews: boolean): void {
   putDocument(step, name, document, isNews);
+  startCatchUp(new Step(catchUp, step));
   if (document.tariff !== null) startCounting(new Step(storage, step));
 }
 
@@ -201,6 +205,7 @@ function onGossip(step: LedgerStep, { documents, isNews }: LedgerGossip, { from 
     put(step, name, document, isNews);
     hasHeard = true;
   }
+  if (!isNews && hasHeard) noteRepair(step.state!);
   // More documents may be missing, so repeat anti-entropy immediately for as long as it makes progress.
   if (mark('ledger-repaired', !isNews && hasHeard)) startLedgerSync(step, step.state!, from);
 }

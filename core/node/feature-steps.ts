@@ -103,6 +103,10 @@ export function onUnknownOperators(step: Step, sponsor: Peer): void {
   for (const feature of FEATURES) feature.onUnknownOperators?.(new FeatureStep(feature, step), sponsor);
 }
 
+export function onGatewaysChanged(step: Step): void {
+  for (const feature of FEATURES) feature.onGatewaysChanged?.(new FeatureStep(feature, step));
+}
+
 export function onLeaving(step: Step): void {
   for (const feature of FEATURES) feature.onLeaving?.(new FeatureStep(feature, step));
 }

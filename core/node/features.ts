@@ -1,4 +1,5 @@
 import { apiKeys } from '../economy/api-keys/api-keys.ts';
+import { catchUp } from '../economy/catch-up/catch-up.ts';
 import { documents } from '../documents/documents.ts';
 import { ledger } from '../economy/ledger.ts';
 import { settlement } from '../economy/settlement/settlement.ts';
@@ -19,5 +20,6 @@ export const FEATURES: readonly Feature[] = [
   settlement,
   usage,
   storage,
+  catchUp,
   apiKeys,
 ];

@@ -1,5 +1,6 @@
 import type { Peer } from '../kernel/peers.ts';
 import { NEVER_US } from '../kernel/time.ts';
+import { onGatewaysChanged } from './feature-steps.ts';
 import type { Node, Step } from './node-state.ts';
 import { startExchange } from '../directory/anti-entropy.ts';
 import { bitOfType, isLiveState } from '../membership/member.ts';
@@ -21,6 +22,7 @@ export function onMemberChanged(
   const isNew = before === null || !isLiveState(before);
   if (isNew && isLiveState(state) && (types & bitOfType('index')) !== 0) meetIndexNode(step, peer);
   if (isLiveState(state) && (types & bitOfType('pod-host')) !== 0) witnessPodHost(step, peer);
+  if (isNew === isLiveState(state) && (types & bitOfType('gateway')) !== 0) onGatewaysChanged(step);
   if (step.node.index !== null && !isLiveState(state)) dropMember(step, step.node.index, peer);
 }
 

@@ -126,6 +126,8 @@ export interface NodeConfig {
   readonly departed?: readonly Peer[];
   /** The admitted nodes on the cluster's board that store API keys. Empty without a board. */
   readonly keyHosts?: readonly Peer[];
+  /** The admitted gateways on the cluster's board, whether or not they run. */
+  readonly gateways?: readonly Peer[];
   /** Set by governance, never by the operator. Absent until the first decision. */
   readonly decided?: Decided;
   /** The effect of trust rulings on each node. Absent until the first ruling. */
@@ -163,6 +165,7 @@ export function plainConfig(config: NodeConfig): NodeConfig {
     slots,
     queueLimit,
     parameters,
+    ...(config.gateways === undefined ? {} : { gateways: config.gateways }),
     ...(config.upstreams === undefined ? {} : { upstreams: config.upstreams }),
     ...(config.isQueueElastic === true ? { isQueueElastic: true } : {}),
     ...(config.obeysOperators === true ? { obeysOperators: true } : {}),

@@ -31,16 +31,19 @@ export interface BillingInfo {
   readonly genesis: string;
   readonly billing: Billing;
   readonly tariffs: readonly TariffInForce[];
+  /** Why the response may lack usage records or ledger entries (R2-12), or null. Releases up to 0.3.0 never say. */
+  readonly incomplete: string | null;
 }
 
 export function readBillingInfo(json: unknown, ids: Ids, place: string): BillingInfo {
-  const { format, node, wallMs, cluster, genesis, billing, tariffs } = fieldsOf(json, place);
+  const { format, node, wallMs, cluster, genesis, billing, tariffs, incomplete } = fieldsOf(json, place);
   if (format !== 1 || typeof wallMs !== 'number' || !Array.isArray(tariffs))
     throw new JsonError(`${place}: expected billing data, as returned by GET /v1/ledger`);
   const { billingDayUs, billingMonthUs } = fieldsOf(billing, `${place}: billing`);
   return {
     ...{ node: String(node), wallUs: Math.floor(wallMs) * 1_000 },
     ...{ cluster: String(cluster), genesis: String(genesis) },
+    incomplete: typeof incomplete === 'string' ? incomplete : null,
     billing: { billingDayUs: Number(billingDayUs), billingMonthUs: Number(billingMonthUs) },
     tariffs: tariffs.map((one, i) => {
       const at = `${place}: tariffs[${i}]`;
@@ -129,7 +132,8 @@ export function mergeLedgers(
   const records = { ...collectRecords(ids, byName.values()), tariffs: money.tariffs };
   // Each gateway dates the current month's bills at the time of its response, so use the latest time.
   const wallUs = Math.max(...all.map((answer) => Math.floor(Number(answer['wallMs'])) * 1_000));
-  return { ...money, wallUs, records, documents: byName, bills: mergeBills(all) };
+  const incomplete = all.map((answer) => answer['incomplete']).find((one) => typeof one === 'string') ?? null;
+  return { ...money, wallUs, incomplete, records, documents: byName, bills: mergeBills(all) };
 }
 
 export function readLedgerDocument(json: unknown, ids: Ids, place: string): LedgerDocument {

@@ -24,6 +24,7 @@ export interface Problem {
     | 'disk'
     | 'data'
     | 'model'
+    | 'billing'
     | 'expiry'
     | 'release';
   readonly message: string;
@@ -61,6 +62,7 @@ export function diagnose(facts: Facts): Problem[] {
     checkClocks,
     checkDisk,
     checkData,
+    checkBilling,
     checkModels,
     checkUpstreams,
     checkExpiries,
@@ -272,6 +274,18 @@ function* checkData({ report }: Facts): Generator<Problem> {
     );
   for (const { message, remedy } of stopVerdictOf(report)?.reasons ?? [])
     if (remedy !== null) yield warning('data', message, remedy);
+}
+
+const GAP_REMEDIES = {
+  'catching-up':
+    'Wait before you stop another gateway. If this persists, run `watershed node status` on the others.',
+  unreachable: 'Restore the connection, or have the operators remove a gateway that is permanently lost.',
+  'old-release': 'Upgrade all gateways.',
+} as const;
+
+function* checkBilling({ report }: Facts): Generator<Problem> {
+  const gap = report?.billing?.gap;
+  if (gap) yield warning('billing', `Bills may be incomplete: ${gap.message}.`, GAP_REMEDIES[gap.cause]);
 }
 
 function* checkExpiries({ expiries }: Facts): Generator<Problem> {

@@ -1,6 +1,7 @@
 /** What a node knows about itself and its cluster: from the running core, or from its folder while it is down. */
 import { join } from 'node:path';
 import { countKeysBeforeDisk } from '../../core/economy/api-keys/key-status.ts';
+import { billingStatusOf } from '../../core/economy/catch-up/completeness.ts';
 import { bitOfType, MEMBER_STATES } from '../../core/membership/member.ts';
 import { certificateOf, hasLeft, isDeparting } from '../../core/membership/affiliation.ts';
 import { isStarted } from '../../core/membership/members.ts';
@@ -13,6 +14,7 @@ import { isRemoved } from '../../core/trust/genesis.ts';
 import { LiveIds, type Identity } from '../base/identity.ts';
 import { RecordLog } from '../devices/record-log.ts';
 import { RECORDS_FILE } from '../devices/stored-format.ts';
+import { describeGap, type DescribedGap } from '../http/economy/billing-gap.ts';
 import type { KeyConflict } from '../net/instances.ts';
 import { podHealthOf, type PodHealth } from '../node/pod-health.ts';
 import { readinessOf, type Readiness } from '../node/readiness.ts';
@@ -38,6 +40,13 @@ export interface MemberReport {
 }
 
 export type UpstreamReport = HealthReport & Pick<UpstreamConfig, 'model' | 'server'>;
+
+export interface BillingReport {
+  /** Why this gateway marks its bills as possibly incomplete, or null. */
+  readonly gap: DescribedGap | null;
+  /** True if other gateways have all of this node's usage records. */
+  readonly isReplicated: boolean;
+}
 
 export interface NodeReport {
   /** Null unless the core is running. */
@@ -65,6 +74,8 @@ export interface NodeReport {
   readonly unverifiedApiKeys?: number;
   /** Null unless the node is a pod host. It is absent if the core is not running, or runs 0.3.0 or earlier. */
   readonly pods?: (PodHealth & { readonly damageFound: number }) | null;
+  /** Absent unless the node runs and its cluster has a ledger. */
+  readonly billing?: BillingReport;
   readonly isDiskFull: boolean;
   /** The keys of node.yaml that have changed since the node read them. */
   readonly staleSettings: readonly string[];
@@ -105,6 +116,7 @@ export function reportRunning(host: AdminHost): NodeReport {
   for (let row = 1; table !== undefined && row < table.count; row++)
     add(table.peerAt(row), table.addressAt(row), MEMBER_STATES[table.stateAt(row)]!, table.typesAt(row));
   const pods = podHealthOf(node, live.names, live.driver.readClocks());
+  const billing = billingStatusOf(node, live.driver.readClocks());
   const departure = hasLeft(node) ? 'left' : isDeparting(node) ? 'leaving' : null;
   return {
     name: live.config.name,
@@ -129,6 +141,7 @@ export function reportRunning(host: AdminHost): NodeReport {
     })),
     unverifiedApiKeys: node.gateway === null ? 0 : countKeysBeforeDisk(node, live.driver.readClocks()),
     pods: pods && { ...pods, damageFound: live.damageFound },
+    ...(billing && { billing: { gap: describeGap(live), isReplicated: billing.isReplicated } }),
     isDiskFull: live.room.isFull,
     ...own,
   };

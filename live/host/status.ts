@@ -9,7 +9,7 @@ import { diagnose, type Facts, type Problem, type ProbedMember } from './diagnos
 import type { Expiry } from './expiry.ts';
 import { describeDeniedFiles, findDeniedFiles } from './file-access.ts';
 import { addressOf, listenerOf } from '../folder/node-config.ts';
-import { reportStored, type NodeReport, type UpstreamReport } from './node-report.ts';
+import { reportStored, type BillingReport, type NodeReport, type UpstreamReport } from './node-report.ts';
 import type { GovernanceReport } from '../ops/governance-report.ts';
 import type { ModelReport } from './pinned-models.ts';
 import { probeNode, probePort, type Probe } from './probes.ts';
@@ -46,6 +46,8 @@ export interface NodeStatus extends Pick<NodeReport, 'pid'> {
   readonly pods: NonNullable<NodeReport['pods']> | null;
   /** Whether the node can be stopped now. Null if it is not running, or runs release 0.3.0 or earlier. */
   readonly stop: StopVerdict | null;
+  /** Null unless the node runs and its cluster has a ledger. */
+  readonly billing: BillingReport | null;
   readonly problems: readonly Problem[];
 }
 
@@ -126,6 +128,7 @@ export async function statusOf(folder: string): Promise<NodeStatus> {
     governance: report?.governance ?? null,
     pods: report?.pods ?? null,
     stop: stopVerdictOf(report),
+    billing: report?.billing ?? null,
     problems: [...problems, ...diagnose(facts)],
   };
 }

@@ -56,8 +56,10 @@ async function loadAccount(session: Session): Promise<HTMLElement> {
   const json = await session.readAccount('/v1/account');
   const info = readBillingInfo(json, session.ids, 'account');
   const { billing, tariffs, wallUs } = info;
-  if (!tariffs.some(({ fromWallUs }) => fromWallUs <= wallUs))
+  const hasPrices = tariffs.some(({ fromWallUs }) => fromWallUs <= wallUs);
+  if (info.incomplete === null && !hasPrices)
     return paragraph('There is nothing to pay: no prices apply yet.', 'good');
+  if (info.incomplete !== null && !hasPrices) return describeIncomplete('bill', info.incomplete);
   const last = monthOf(billing, wallUs);
   const length = Math.min(MAX_MONTHS, last - monthOf(billing, tariffs[0].fromWallUs) + 1);
   const month = select(Array.from({ length }, (_, i) => [last - i, describeMonth(billing, last - i)]));
@@ -71,6 +73,7 @@ async function loadAccount(session: Session): Promise<HTMLElement> {
       'Your balance',
       typeof balance === 'number' &&
         row(balance < 0 ? 'You owe' : 'Your credit', formatPayable(Math.abs(balance), currencyOf(info))),
+      info.incomplete !== null && describeIncomplete('balance', info.incomplete),
       subscription !== null && row('Free answers left today', String(lifelinesLeft)),
       isInArrears === true && problem('A payment is overdue, so others go first when the service is busy.'),
       note('Your operator can tell you how to pay.'),
@@ -112,7 +115,9 @@ async function loadBill(session: Session, billing: Billing, month: number): Prom
   return card(
     describeMonth(billing, month),
     ...listCharges(own, currency),
-    describeCheck(checked, currency),
+    account.incomplete === null
+      ? describeCheck(checked, currency)
+      : describeIncomplete('bill', account.incomplete),
     elsewhere > 0 &&
       note(
         `For ${counted(elsewhere, 'answer')}, this browser had no receipt and used the service's signed copy. That is normal for other devices, apps and stopped answers. Check that you recognise them under “Every item”.`,
@@ -152,6 +157,12 @@ function describeLine({ use, micros }: BillLine, currency: string, keptIds: Read
   const source = keptIds.has(use.id) ? '' : " (the service's copy)";
   const what = isStorageUse(use) ? 'file storage' : counted(tokensOf(use), 'token') + source;
   return `${formatDate(use.wallUs)}: ${what}, ${formatAmount(micros, currency)}`;
+}
+
+function describeIncomplete(what: string, reason: string): HTMLElement {
+  return problem(
+    `This ${what} may be incomplete: ${reason}. Look again in a few minutes. If this notice stays, tell your operator.`,
+  );
 }
 
 function describeCheck({ own, told, differences }: CheckedBill, currency: string): HTMLElement {

@@ -115,6 +115,7 @@ import { AnswerMeteringCheck } from './economy/usage/answer-metering.ts';
 import { AgentMeteringCheck } from './economy/usage/agent-metering.ts';
 import { HostMeteringCheck } from './economy/usage/host-metering.ts';
 import { StorageMeteringCheck } from './economy/usage/storage-metering.ts';
+import { BillCompletenessCheck } from './economy/usage/bill-completeness.ts';
 import { UsageDurabilityCheck } from './economy/usage/usage-durability.ts';
 import { PriorityOrderCheck } from './economy/usage/priority-order.ts';
 import { CrossingRecordsCheck } from './economy/settlement/crossing-records.ts';
@@ -247,6 +248,7 @@ const CLASSES = [
   DebtNoticeCheck,
   AnswerMeteringCheck,
   UsageDurabilityCheck,
+  BillCompletenessCheck,
   StorageMeteringCheck,
   HostMeteringCheck,
   AgentMeteringCheck,

@@ -49,6 +49,8 @@ export interface BillTask extends Task {
   readonly missing: Set<string>;
   /** Whether the gateway names itself as a keeper of the account. Null until it has sent a last page. */
   isKeeper: boolean | null;
+  /** True if the gateway keeps the account, and marked its latest last page as possibly incomplete. */
+  isMarked: boolean;
 }
 
 export class FinalAudit implements Actor {
@@ -93,7 +95,7 @@ export class FinalAudit implements Actor {
   private attempt(task: ModelTask | PodTask | BillTask): boolean {
     const { users, podOwners } = this.world;
     if ('missing' in task) {
-      if (task.isKeeper !== null && task.missing.size === 0) return false;
+      if (task.isKeeper !== null && task.missing.size === 0 && !task.isMarked) return false;
       this.fetchPage(task, null);
       return true;
     }
@@ -105,17 +107,20 @@ export class FinalAudit implements Actor {
   }
 
   /** Observes a message to a person. */
-  hear({ kind, from, to, body }: Envelope): void {
+  hear({ kind, from, to, n, body }: Envelope): void {
     if (this.fromUs === Infinity) return;
     if (kind === RECEIPT)
       this.receipts.set(to, (this.receipts.get(to) ?? new Set<string>()).add((body as UsageRecord).id));
     const task =
-      kind === USES_PAGE && this.bills.find(({ user, gateway }) => user === to && gateway.peer === from);
+      kind === USES_PAGE &&
+      n === NO_REQUEST &&
+      this.bills.find(({ user, gateway }) => user === to && gateway.peer === from);
     if (!task) return;
-    const { uses, next, keepers } = body as UsesPage;
+    const { uses, next, keepers, isIncomplete } = body as UsesPage;
     for (const { id } of uses) task.missing.delete(id);
-    if (next === null) task.isKeeper = keepers.includes(from);
-    else this.fetchPage(task, next);
+    if (next !== null) return this.fetchPage(task, next);
+    task.isKeeper = keepers.includes(from);
+    task.isMarked = task.isKeeper && isIncomplete === true;
   }
 
   /** Returns the hashes of the last write that was acknowledged as safe by `byUs`, and of the writes that the owner sent after it. */
@@ -141,7 +146,11 @@ export class FinalAudit implements Actor {
   }
 
   private fetchPage({ gateway, user }: BillTask, after: UsesQuery['after']): void {
-    this.world.client.sendTo(gateway, user, USES_QUERY, NO_REQUEST, { subscriber: user, after });
+    this.world.client.sendTo(gateway, user, USES_QUERY, NO_REQUEST, {
+      subscriber: user,
+      after,
+      wantsCompleteness: true,
+    });
   }
 
   /** Every task is done once through each gateway of the person's cluster. */
@@ -163,7 +172,7 @@ export class FinalAudit implements Actor {
         this.pods.push({ ...route, pod, last: null });
     for (const [user, ids] of this.receipts)
       for (const route of routesOf(user, this.world.people(user).clusterOf(user)))
-        this.bills.push({ ...route, user, missing: new Set(ids), isKeeper: null });
+        this.bills.push({ ...route, user, missing: new Set(ids), isKeeper: null, isMarked: false });
   }
 }
 

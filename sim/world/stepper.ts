@@ -18,6 +18,7 @@ import { answerOf } from '../devices/devices.ts';
 import { completeWrite, losePower, mountDisk } from '../devices/disk.ts';
 import { completeKeys } from '../devices/keys.ts';
 import { haveSameVersion } from '../faults/node-faults.ts';
+import { supplyGatewayList } from '../people/economy/gateway-list.ts';
 import type { Machine } from './machine.ts';
 import { seedWordsOf } from '../engine/seeds.ts';
 import { ARRIVE, isConnectionRefused } from './transport.ts';
@@ -68,6 +69,7 @@ export class Stepper {
     const seedWords = seedWordsOf(world.roots.nodes, machine.key, machine.lives);
     machine.keepChain(machine.copyChain(this.chain).word(0x600d).integer(machine.bootCount));
     mountDisk(machine);
+    supplyGatewayList(world, machine);
     boot(machine.node, this.now, { bootCount: machine.bootCount, seedWords }, this.out);
     this.finishStep(machine, 0);
   }

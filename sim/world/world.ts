@@ -48,6 +48,7 @@ import { upgradeScenario } from '../scenario/upgrade.ts';
 import { Boards } from '../people/boards/boards.ts';
 import { Pace } from './pace.ts';
 import { Autoscaler } from '../people/operators/autoscaler.ts';
+import { BillReaders } from '../people/economy/bill-readers.ts';
 import { FinalAudit } from '../people/final-audit.ts';
 import { Retries } from '../people/users/retries.ts';
 import { DecisionsInMemory, WrittenDecisions } from './decision-sources.ts';
@@ -101,6 +102,7 @@ export class World extends EventLoop {
   /** The nodes' boards, or null unless the scenario has `boards: true`. */
   readonly boards: Boards | null;
   /** Acts as the users after a recovery phase that heals every node. */
+  readonly billReaders: BillReaders;
   readonly finalAudit: FinalAudit;
   /** Everything outside the nodes that schedules its own actions, in start order. */
   readonly actors: readonly Actor[];
@@ -174,6 +176,7 @@ export class World extends EventLoop {
     this.creditors = new Creditors(this);
     this.boards = scenario.hasBoards === true ? new Boards(this) : null;
     const ofBoards = this.boards === null ? [] : [this.boards, this.boards.calls, this.boards.signers];
+    this.billReaders = new BillReaders(this);
     this.finalAudit = new FinalAudit(this);
     this.actors = [
       ...this.populations,
@@ -185,6 +188,7 @@ export class World extends EventLoop {
       this.retries,
       this.autoscaler,
       this.finalAudit,
+      this.billReaders,
     ];
     this.faults = new Faults(this);
     this.adversaries = (scenario.malice ?? []).map((role) => {

@@ -26,6 +26,7 @@ const ASSIGNED: Readonly<Record<string, readonly string[]>> = {
     ...[
       'ledger-shown',
       'bills-true',
+      'bills-complete',
       'books-balanced',
       'lifelines-first',
       'lifelines-granted',

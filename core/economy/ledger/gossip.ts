@@ -1,3 +1,5 @@
+import type { Step } from '../../feature/feature.ts';
+import type { Node } from '../../feature/node.ts';
 import { check } from '../../kernel/check.ts';
 import { namesIn, type NameSet } from '../../kernel/name-set.ts';
 import { takeGossip } from '../../kernel/gossip-queue.ts';
@@ -16,6 +18,8 @@ const GOSSIP_US = 200_000;
 const ROUND_US = 10_000_000;
 const MAX_PARTS = 256;
 const MAX_NAMES = 1_024;
+/** Members may reject each other's documents, so this many comparisons without a new one count as agreement. */
+const COMPARISONS = 4;
 
 export const ledgerGossipShape = record({
   documents: list(shared(ledgerDocumentShape), MAX_PER_MESSAGE),
@@ -67,6 +71,21 @@ export function startLedgerSync(step: LedgerStep, ledger: Ledger, to: Peer): voi
   step.send(LEDGER_SYNC, to, { step: SUM, sums: [namesOf(ledger).sum], parts: [], names: [] });
 }
 
+/** Starts anti-entropy without a checksum, so that a member of any release replies even if the ledgers are equal. */
+export function requestLedgerSums(step: Step<unknown>, to: Peer): void {
+  step.send(LEDGER_SYNC, to, { step: SUM, sums: [], parts: [], names: [] });
+}
+
+/** Returns true if, since its boot, this node has fetched all documents of at least one other member. */
+export function hasComparedLedger({ features }: Node): boolean {
+  return ((features['ledger'] as Ledger | null)?.comparisons ?? 0) >= COMPARISONS;
+}
+
+/** Notes that anti-entropy has brought a document, so more may be missing. */
+export function noteRepair(ledger: Ledger): void {
+  if (ledger.comparisons < COMPARISONS) ledger.comparisons = 0;
+}
+
 export function onLedgerSync(step: LedgerStep, from: Peer, held: LedgerSync): void {
   const own = namesOf(step.state);
   const say = (at: number, sums: readonly number[], parts: readonly number[]): void => {
@@ -77,6 +96,7 @@ export function onLedgerSync(step: LedgerStep, from: Peer, held: LedgerSync): vo
   } else if (held.step === SUMS) {
     const differing = own.sums.flatMap((sum, part) => (sum === held.sums[part] ? [] : [part]));
     if (differing.length > 0) say(NAMES, [], differing);
+    if (step.state !== null) step.state.comparisons += differing.length > 0 ? 1 : COMPARISONS;
   } else {
     const theirs = new Set(held.names);
     sendMissing(step, from, own, held.parts, theirs);

@@ -31,6 +31,8 @@ export const ledgerShape = record({
   /** Monotonic times of the next gossip and the next anti-entropy round. */
   nextPassUs: integer,
   nextRoundUs: integer,
+  /** The comparisons with other members that have brought no document; see `hasComparedLedger`. */
+  comparisons: integer,
   names: derived<NameSet | null>(),
   /** The hashes of all reversed entries, including entries that have not arrived yet. */
   reversedNames: derived<Set<string> | null>(),
@@ -49,6 +51,7 @@ export function ledgerOf(step: LedgerStep): Ledger {
     news: [],
     nextPassUs: monoUs,
     nextRoundUs: monoUs,
+    comparisons: 0,
     names: null,
     reversedNames: null,
     records: null,

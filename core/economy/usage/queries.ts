@@ -1,7 +1,18 @@
 import type { Envelope } from '../../kernel/envelope.ts';
 import type { Peer } from '../../kernel/peers.ts';
-import { integer, list, optional, peer, record, shared, type Of } from '../../kernel/shape.ts';
+import {
+  flag,
+  integer,
+  list,
+  optional,
+  peer,
+  record,
+  shared,
+  trailingField,
+  type Of,
+} from '../../kernel/shape.ts';
 import { kindOf } from '../../schema/kinds.ts';
+import { findBillingGap } from '../catch-up/completeness.ts';
 import { isOperator } from '../ledger/accounts.ts';
 import { documentId, useShape, type UsageRecord } from '../ledger/documents.ts';
 import { monthOf, startOfMonth, type Billing } from '../billing/calendar.ts';
@@ -22,6 +33,8 @@ export const usesQueryShape = record({
   /** Null selects every subscriber that the caller may read. */
   subscriber: optional(peer),
   after: optional(cursorShape),
+  /** Asks for `isIncomplete`. Callers of releases up to 0.3.0 could not decode a page with that field. */
+  wantsCompleteness: trailingField(flag),
 });
 export type UsesQuery = Readonly<Of<typeof usesQueryShape>>;
 export const usesPageShape = record({
@@ -30,14 +43,25 @@ export const usesPageShape = record({
   next: optional(cursorShape),
   /** The two gateways that store the subscriber's usage records. They may have records that this node lacks. */
   keepers: list(peer, 2),
+  /** True if this node does not keep the account or has not caught up (R2-12). Null unless the caller asked. */
+  isIncomplete: trailingField(flag),
 });
 export type UsesPage = Readonly<Of<typeof usesPageShape>>;
 
-export function pageFrom(
+type Caller = Pick<Envelope, 'from' | 'origin'>;
+
+export function pageFrom(step: UsageStep, query: UsesQuery, caller: Caller): UsesPage {
+  const { node, now } = step;
+  const page = listPage(step, query, caller);
+  if (query.wantsCompleteness !== true) return { ...page, isIncomplete: null };
+  return { ...page, isIncomplete: !page.keepers.includes(node.self) || findBillingGap(node, now) !== null };
+}
+
+function listPage(
   step: UsageStep,
   { subscriber, after }: UsesQuery,
-  { from, origin }: Pick<Envelope, 'from' | 'origin'>,
-): UsesPage {
+  { from, origin }: Caller,
+): Omit<UsesPage, 'isIncomplete'> {
   const { node, state } = step;
   const mayReadAll = isOperator(node, from);
   const asked = mayReadAll ? subscriber : from;

@@ -33,7 +33,7 @@ import { requestsOf } from './totals.ts';
 /**
  * Each usage record is replicated to the subscriber's two keepers, which are gateways (R2-10). The node that created it
  * retries until both acknowledge the write. Periodic anti-entropy between keepers repairs lost disks, restored backups
- * and new keepers.
+ * and new keepers. A gateway that starts or returns does not wait for it; see catch-up/.
  *
  * A month that differs is resent a page at a time, newest record first, until the checksums agree. A crash or an outage
  * leaves out recent records, so its repair does not resend the whole month (R2-11).
@@ -111,6 +111,7 @@ export function queueForKeepers(
     use,
     heldBy: [...new Set([...known, ...heldBy])],
     isResent: fresh?.isResent ?? isResent,
+    queuedUs: fresh?.queuedUs ?? step.now.monoUs,
   });
   usage.nextBringUs = Math.min(usage.nextBringUs, step.now.monoUs + inUs);
 }
@@ -376,7 +377,7 @@ function endResend(
   return keepers.includes(step.node.self) && keepers.includes(other) && months!.delete(month);
 }
 
-function sumOf(
+export function sumOf(
   step: UsageStep,
   subscriber: Peer,
   month: number,

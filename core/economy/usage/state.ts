@@ -52,7 +52,12 @@ const signingShape = record({ use: shared(useShape), pending: optional(pendingSh
 /** Maximum recorded holders of a usage record, including this node. */
 const MAX_HOLDERS = 16;
 /** A record that some keeper still lacks, and the nodes that have stored it. A keeper may already have a resent record. */
-const freshShape = record({ use: shared(useShape), heldBy: list(peer, MAX_HOLDERS), isResent: flag });
+const freshShape = record({
+  use: shared(useShape),
+  heldBy: list(peer, MAX_HOLDERS),
+  isResent: flag,
+  queuedUs: integer,
+});
 /** A pending write. `from` is the sender, or this node. One sender's writes are acknowledged together. */
 const writeShape = record({ use: shared(useShape), from: peer, isKept: flag });
 

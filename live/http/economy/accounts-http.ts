@@ -28,6 +28,7 @@ import type { LiveNode } from '../../node/live-node.ts';
 import type { Bookkeeper } from './bookkeeper.ts';
 import { nameOf, sendError } from '../base/http-replies.ts';
 import type { Authenticator } from '../access/authenticator.ts';
+import { awaitCatchUp, describeGap } from './billing-gap.ts';
 import { itemise } from './itemised-bills.ts';
 
 /** With `?from=`, a response of `/v1/receipts` has at most this many receipts, unless they all belong to one month. */
@@ -47,6 +48,7 @@ export function routeAccounts(
       : undefined;
     if (visit === null) return;
     const mayReadAll = visit !== undefined && isOperator(live.driver.node, visit.person);
+    await awaitCatchUp(live);
     response.json(await describeLedger(live, bookkeeper, mayReadAll));
   });
   app.get('/v1/account', (request, response) =>
@@ -81,10 +83,10 @@ export async function describeLedger(
   mayReadAll: boolean,
 ): Promise<Record<string, unknown>> {
   const answers = new AccountAnswers(live);
-  const { bills, books, accounts, kept } = await bookkeeper.read();
+  const { bills, books, accounts, kept, incomplete } = await bookkeeper.read();
   return {
     ...answers.describe(),
-    ...{ accounts, kept, gateways: answers.gateways() },
+    ...{ accounts, kept, gateways: answers.gateways(), incomplete },
     balances: books === null ? null : Object.fromEntries(sumUpSubscribers(books.balances)),
     ...(mayReadAll ? { ...answers.documents(), bills } : {}),
   };
@@ -175,15 +177,14 @@ class AccountAnswers {
       const detail = 'only the subscriber and operators of the cluster may read this account';
       return sendError(response, 403, 'NOT_ADMITTED', detail);
     }
+    await awaitCatchUp(this.live);
     const { cluster } = node.config.genesis;
     if (subscriber === null || !recordsOf(node).subscriptions.has(subscriber)) {
       const whom = asked === undefined ? 'you have' : `${String(asked).slice(0, 64)} has`;
-      return sendError(
-        response,
-        404,
-        'ELSEWHERE',
-        `${whom} no account in ${cluster}: ask an operator to open one`,
-      );
+      const gap = describeGap(this.live);
+      const doubt = gap === null ? '' : `. If there is one, try again later: ${gap.message}`;
+      const detail = `${whom} no account in ${cluster}: ask an operator to open one${doubt}`;
+      return sendError(response, 404, 'ELSEWHERE', detail);
     }
     const keepers = findKeepers(node, subscriber);
     if (!keepers.includes(node.self)) {
@@ -244,7 +245,8 @@ class AccountAnswers {
   }
 
   private about(subscriber: Peer): object {
-    return { ...this.describe(), subscriber: this.live.ids.idOf(subscriber) };
+    const incomplete = describeGap(this.live)?.message;
+    return { ...this.describe(), subscriber: this.live.ids.idOf(subscriber), incomplete };
   }
 
   /** Returns the operator-signed documents of an account. */

@@ -10,6 +10,7 @@ import {
 import { findKeepers, historyOf } from '../../../core/economy/usage/account-status.ts';
 import { summariseBills } from '../../../core/economy/usage/charges.ts';
 import type { LiveNode } from '../../node/live-node.ts';
+import { describeGap } from './billing-gap.ts';
 
 /** Bills and balances, computed from this gateway's usage records. */
 export interface LedgerSummary {
@@ -21,6 +22,8 @@ export interface LedgerSummary {
   /** The number of accounts in the cluster, and the number stored here. */
   readonly accounts: number;
   readonly kept: number;
+  /** Why the bills may be incomplete, if the gateway had not caught up. */
+  readonly incomplete: string | undefined;
 }
 
 const TURN_MS = 10;
@@ -32,13 +35,16 @@ export class Bookkeeper {
   private readonly live: LiveNode;
   private last: Promise<LedgerSummary> | null = null;
   private againMs = 0;
+  private wasIncomplete = false;
 
   constructor(live: LiveNode) {
     this.live = live;
   }
 
   read(): Promise<LedgerSummary> {
-    if (this.last === null || performance.now() >= this.againMs) {
+    const hasCaughtUp = this.wasIncomplete && describeGap(this.live) === null;
+    if (this.last === null || hasCaughtUp || performance.now() >= this.againMs) {
+      this.wasIncomplete = false;
       this.againMs = Infinity;
       this.last = this.fold();
     }
@@ -60,6 +66,7 @@ export class Bookkeeper {
     const { parameters } = node.config;
     const wallUs = Date.now() * 1_000;
     const records = recordsOf(node);
+    const gap = describeGap(this.live);
     const bills: Transaction[] = [];
     let [kept, isExact] = [0, true];
     let turnMs = performance.now();
@@ -75,6 +82,8 @@ export class Bookkeeper {
     }
     const others = { ...records, subscriptions: new Map() };
     const books = isExact ? deriveBooks(node.pure, others, parameters, wallUs, bills) : null;
-    return { wallUs, bills, books, accounts: records.subscriptions.size, kept };
+    this.wasIncomplete = gap !== null;
+    const incomplete = (gap ?? describeGap(this.live))?.message;
+    return { wallUs, bills, books, accounts: records.subscriptions.size, kept, incomplete };
   }
 }

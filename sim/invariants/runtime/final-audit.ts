@@ -14,7 +14,7 @@ import { surelyHasTrust } from '../trust/attested-trust.ts';
 export class FinalAuditCheck extends Guarantee {
   readonly name = 'final-audit';
   readonly promise =
-    'within five minutes after every fault has ended, each gateway serves every model and pod that it may, and the gateways that keep an account list all its receipts';
+    'within five minutes after every fault has ended, each gateway serves every model and pod that it may, and the gateways that keep an account list all its receipts and no longer mark them as incomplete';
   readonly watches = { ticks: true } as const;
   /** True until every task is done or excused, or the deadline has passed. */
   isWaiting = false;
@@ -133,10 +133,15 @@ function findPodFault(world: World, { gateway, pod, last }: PodTask): Fault {
   return `pod ${pod.name} cannot be read ${through}, although ${holder.spec.name} has its last write (${outcome})`;
 }
 
-function findBillFault(world: World, { gateway, user, missing, isKeeper }: BillTask): Fault {
+function findBillFault(world: World, { gateway, user, missing, isKeeper, isMarked }: BillTask): Fault {
   if (!isAble(world, gateway, 1)) return undefined;
   const who = world.identities.names[user];
   if (isKeeper === null) return `${gateway.spec.name} does not send ${who} a bill`;
+  const mayBeAway = (one: Machine): boolean =>
+    one.cluster === gateway.cluster && one.spec.types.includes('gateway') && !isAble(world, one, 1);
+  // Without a member list, gateways do not exchange usage records.
+  if (isMarked && gateway.node.given.detector === 'swim' && !world.machines.some(mayBeAway))
+    return `${gateway.spec.name} still marks the bill of ${who} as possibly incomplete`;
   // `uses-kept` judges whether the loss of every copy was acceptable.
   const stored = [...missing].filter((id) =>
     world.machines.some(

@@ -120,7 +120,7 @@ export class Billing {
     const { world, treasurer, accounts } = this;
     const { speaker, cluster } = treasurer;
     const machine = world.client.gatewayOf(speaker, cluster, gateway);
-    const body: UsesQuery = { subscriber: accounts[account].payer.user, after };
+    const body: UsesQuery = { subscriber: accounts[account].payer.user, after, wantsCompleteness: null };
     this.asked.set(world.operators.say(speaker, machine, USES_QUERY, body), [gateway, account]);
   }
 

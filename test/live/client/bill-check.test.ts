@@ -35,7 +35,15 @@ describe('offline bill verification (R2-8)', () => {
     { ...line, id: 'b', tokens: 2_000, micros: 2_000_000 },
   ];
   const account = (changed: Partial<ReportedAccount['bills'][number]> = {}): ReportedAccount => ({
-    ...{ node: 'france/one', wallUs: at('2026-02-01'), cluster: 'france', genesis: '', tariffs, subscriber },
+    ...{
+      incomplete: null,
+      node: 'france/one',
+      wallUs: at('2026-02-01'),
+      cluster: 'france',
+      genesis: '',
+      tariffs,
+      subscriber,
+    },
     billing: { billingDayUs: 0, billingMonthUs: 0 },
     subscriptions: [subscriptionOf(subscriber, { untilWallUs: NEVER_US })],
     ...{ payments: [], rebates: [], receipts: uses },

@@ -107,6 +107,7 @@ const IDLE = [
   'debtors-warned',
   'uses-counted',
   'uses-kept',
+  'bills-complete',
   'storage-counted',
   'replicas-metered',
   'steps-counted',

@@ -189,7 +189,7 @@ describe('ledger invariants', () => {
     const record = other.platter.records.get(`usage/${id}`)!;
     other.platter.records.delete(`usage/${id}`);
     expectToSee(judge(), /does not replicate to .* a usage record that is on only one disk$/);
-    usageOf(by).fresh.set(id, { use: receipt.body as UsageRecord, heldBy: [], isResent: false });
+    usageOf(by).fresh.set(id, { use: receipt.body as UsageRecord, heldBy: [], isResent: false, queuedUs: 0 });
     expect(judge().violated).to.equal(0);
     usageOf(by).fresh.delete(id);
     const told = new LedgerReplicationCheck(new Lineage());

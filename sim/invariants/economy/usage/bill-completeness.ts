@@ -1,0 +1,43 @@
+import type { BillReading } from '../../../people/economy/bill-readers.ts';
+import type { World } from '../../../world/world.ts';
+import { Guarantee } from '../../support/invariant.ts';
+import { isMemberOnDisk } from '../../support/written-membership.ts';
+
+/** The documented 20 seconds, and an allowance for clock drift. */
+const WELL_BEFORE_US = 25_000_000;
+
+/** Compares each list of receipts that a gateway does not mark with the receipts that the subscriber holds (R2-12). */
+export class BillCompletenessCheck extends Guarantee {
+  readonly name = 'bills-complete';
+  readonly promise =
+    'unless a gateway marks a bill as possibly incomplete, it lists every answer that the user got more than 25 seconds earlier';
+  readonly watches = { ticks: true } as const;
+
+  override onTick(world: World): void {
+    for (const reading of world.billReaders.finished.splice(0))
+      if (!reading.isMarked && reading.gateway.adversary === null) this.check(world, reading);
+  }
+
+  private check(world: World, { user, gateway, askedUs, missing }: BillReading): void {
+    this.checked++;
+    // `uses-kept` judges whether the loss of every copy was acceptable.
+    const isStored = (key: string): boolean =>
+      world.machines.some(
+        (one) =>
+          one.cluster === gateway.cluster &&
+          one.adversary === null &&
+          one.platter.records.has(key) &&
+          !one.platter.isRotten(key) &&
+          isMemberOnDisk(world, one),
+      );
+    const omitted = [...missing].filter(
+      ([id, atUs]) => atUs < askedUs - WELL_BEFORE_US && isStored(`usage/${id}`),
+    );
+    if (omitted.length === 0) return;
+    const who = world.identities.names[user];
+    this.violate(
+      world,
+      `${gateway.spec.name} omits ${omitted.length} receipts from the bill of ${who}, and does not mark it`,
+    );
+  }
+}
