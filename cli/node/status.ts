@@ -29,6 +29,7 @@ export async function status(folder: string, isJson: boolean): Promise<number> {
 }
 
 function describeBilling({ gap, isReplicated }: NonNullable<NodeStatus['billing']>): string {
+  if (gap?.cause === 'old-release') return 'bills are marked as unconfirmed until all gateways are upgraded';
   const copies = isReplicated
     ? 'other gateways have its usage records'
     : 'some usage records may exist only here';

@@ -280,12 +280,13 @@ const GAP_REMEDIES = {
   'catching-up':
     'Wait before you stop another gateway. If this persists, run `watershed node status` on the others.',
   unreachable: 'Restore the connection, or have the operators remove a gateway that is permanently lost.',
-  'old-release': 'Upgrade all gateways.',
 } as const;
 
 function* checkBilling({ report }: Facts): Generator<Problem> {
   const gap = report?.billing?.gap;
-  if (gap) yield warning('billing', `Bills may be incomplete: ${gap.message}.`, GAP_REMEDIES[gap.cause]);
+  // Gateways of earlier releases are expected during a rolling upgrade.
+  if (gap && gap.cause !== 'old-release')
+    yield warning('billing', `Bills may be incomplete: ${gap.message}.`, GAP_REMEDIES[gap.cause]);
 }
 
 function* checkExpiries({ expiries }: Facts): Generator<Problem> {

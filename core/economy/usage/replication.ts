@@ -337,8 +337,9 @@ export function onUsesSync(step: UsageStep, { untilWallUs, months, step: at }: U
   for (const { subscriber, month, sum } of months) {
     const own = sumOf(step, subscriber, month, untilWallUs);
     if (own.sum !== sum) resendMonth(step, subscriber, month, untilWallUs);
-    // Replying with an equal checksum lets the other keeper stop resending too.
-    if (own.sum !== sum || endResend(step, subscriber, month, untilWallUs, from)) replies.push(own);
+    // An equal checksum lets the other keeper stop resending too. A keeper that is resending compares one month at a time.
+    const isReported = own.sum !== sum || endResend(step, subscriber, month, untilWallUs, from);
+    if (isReported || months.length === 1) replies.push(own);
   }
   if (at === 0) sendChecksums(step, from, replies, untilWallUs, 1);
 }

@@ -31,12 +31,12 @@ export function describeGap(live: LiveNode): DescribedGap | null {
   const old = unconfirmed.filter(
     (peer) => live.transport.greetings.get(live.ids.idOf(peer))?.kinds.includes(CATCH_UP) === false,
   );
-  if (old.length > 0)
+  if (old.length > 0 && old.length === unconfirmed.length)
     return {
       cause: 'old-release',
       message: `${own} cannot compare its billing records with the earlier release on ${namesOf(old)}`,
     };
-  const others = namesOf(unconfirmed) || 'the other members';
+  const others = namesOf(unconfirmed.filter((peer) => !old.includes(peer))) || 'the other members';
   return { cause: 'catching-up', message: `${own} is still catching up with ${others}` };
 }
 

@@ -262,4 +262,24 @@ describe('billing in a live cluster', function () {
     await done(`${from}-02-01 --prepaid 900`);
     expect(said).to.contain('the account has 500 tokens a month from');
   });
+
+  it('R2-12: calls no bill verified while a gateway is down, and does so again once it is back', async () => {
+    await federation.kill('france/three');
+    const isMarked = async (): Promise<boolean> =>
+      (await type('bill --owner ~/ann')) === 75 && said.includes('cannot reach');
+    expect(await until(isMarked, 40_000), said).to.equal(true);
+    expect(said).to.match(/total, in EUR.* This bill may be incomplete: .*three.* Try again/);
+    expect(said).not.to.contain('matches');
+    for (const line of ['account', 'receipts --fetch --export ~/partial.json'])
+      expect([await type(`${line} --owner ~/ann`), /may be incomplete/.test(said)], line).to.deep.equal([
+        75,
+        true,
+      ]);
+    await done('ledger');
+    expect(said).to.contain('The books may be incomplete');
+    await federation.restart('france/three');
+    const isVerified = async (): Promise<boolean> => (await type('bill --owner ~/ann')) === 0;
+    expect(await until(isVerified, 40_000), said).to.equal(true);
+    expect(await type('bill --receipts ~/partial.json'), 'an export keeps the mark').to.equal(75);
+  });
 });

@@ -134,7 +134,9 @@ describe('a gateway that may be behind', () => {
   });
 
   it('R2-12: marks its bills while another gateway is down, but still answers requests', () => {
-    const [rig, [keeper, , third]] = start();
+    const [rig, [keeper, ...others]] = start();
+    // `front` is the only index node.
+    const third = others.findLast((name) => name !== 'front')!;
     rig.crash(third);
     rig.advance(40 * SECOND_US);
     expect(statusAt(rig, keeper).gap).to.deep.equal({ unreachable: [rig.peer(third)], unconfirmed: [] });
@@ -167,7 +169,7 @@ describe('a gateway that may be behind', () => {
     const treasury = new Treasury(rig, 'front');
     for (const user of ['ann', 'ben'])
       treasury.bring([treasury.sign({ subscription: subscriptionOf(rig.peer(user)) }, 1)]);
-    rig.advance(3 * SECOND_US);
+    rig.advance(40 * SECOND_US);
     const [lost] = [...rig.station('front').disk.keys()].filter((key) => key.startsWith('ledger/'));
     restart(rig, 'front', new RegExp(lost));
     expectCatchUp(rig, 'front', 3, () => recordsOf(rig.node('front')).subscriptions.size === 2);

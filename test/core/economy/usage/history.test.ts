@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { billsOf } from '../../../../core/economy/billing/bill.ts';
 import { monthOf } from '../../../../core/economy/billing/calendar.ts';
+import { CATCH_UP } from '../../../../core/economy/catch-up/catch-up.ts';
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
 import { collectRecords, mergeUses } from '../../../../core/economy/ledger/records.ts';
@@ -162,9 +163,11 @@ describe('a keeper with a long usage history', () => {
   it('R2-11: repairs a recent gap without resending the whole month', () => {
     const rig = startMetered();
     const [[first, second], all] = [keepersIn(rig), oldUses(rig, 1_000)];
+    rig.drops = ({ kind }) => kind === CATCH_UP;
     restartWith(rig, first, all);
     rig.advance(2 * SECOND_US);
     restartWith(rig, second, all.slice(0, -3));
+    rig.drops = () => false;
     rig.advance(130 * SECOND_US);
     const resent = rig.sent.flatMap(({ kind, body }) => (kind === USES_PUSH ? (body as UsesPush).uses : []));
     expect(countAt(rig, second)).to.equal(1_000);

@@ -8,6 +8,7 @@ import { LIFELINE, PAID } from '../../../../core/schema/priority.ts';
 import { Lineage } from '../../../../sim/checks/lineage.ts';
 import { simulate } from '../../../../sim/run/simulate.ts';
 import type { Invariant } from '../../../../sim/invariants/support/invariant.ts';
+import { BillCompletenessCheck } from '../../../../sim/invariants/economy/usage/bill-completeness.ts';
 import { BillAmountsCheck } from '../../../../sim/invariants/economy/usage/bills.ts';
 import { LedgerDoubleEntryCheck } from '../../../../sim/invariants/economy/ledger/double-entry.ts';
 import { PriorityOrderCheck } from '../../../../sim/invariants/economy/usage/priority-order.ts';
@@ -88,6 +89,22 @@ describe('usage invariants', () => {
     };
     expect(complaintsAbout(null)).to.have.length(1);
     expect(complaintsAbout(true)).to.deep.equal([]);
+  });
+
+  it('bills-complete detects an old receipt that is missing from an unmarked bill', () => {
+    const countViolations = (isMarked: boolean, askedUs: number): number => {
+      const invariant = new BillCompletenessCheck(new Lineage());
+      const missing = new Map([[(receipt.body as UsageRecord).id, 0]]);
+      const reading = { user: receipt.to, gateway: world.machines[gateway]!, askedUs, missing, isMarked };
+      world.billReaders.finished.push(reading);
+      invariant.onTick(world);
+      return invariant.violated;
+    };
+    expect([
+      countViolations(false, 30e6),
+      countViolations(true, 30e6),
+      countViolations(false, 5e6),
+    ]).to.deep.equal([1, 0, 0]);
   });
 
   it('uses-kept detects a usage record that is lost, unreplicated or for a rejected request', () => {
