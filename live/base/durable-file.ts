@@ -10,6 +10,7 @@ import {
   statSync,
   writeSync,
 } from 'node:fs';
+import { open, rename, rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { withLock } from './file-lock.ts';
 
@@ -36,6 +37,24 @@ export function writeDurably(
     beforeMoved(aside);
     renameSync(aside, path);
   });
+}
+
+/** Like `writeDurably`, but does not block. The caller must sync the folder, which it can do once for many files. */
+export async function replaceFile(path: string, bytes: Uint8Array, mode: number): Promise<void> {
+  const aside = `${path}.${process.pid}-${written++}.new`;
+  try {
+    const file = await open(aside, 'w', mode);
+    try {
+      for (let at = 0; at < bytes.length;) at += (await file.write(bytes, at)).bytesWritten;
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await rename(aside, path);
+  } catch (error) {
+    await rm(aside, { force: true });
+    throw error;
+  }
 }
 
 /** Like `writeDurably`, but returns false and changes nothing if the file exists. */
@@ -105,6 +124,16 @@ export function syncFolder(path: string): void {
     } finally {
       closeSync(folder);
     }
+  } catch (error) {
+    if (!NO_FOLDER_SYNC.has((error as NodeJS.ErrnoException).code ?? '')) throw error;
+  }
+}
+
+/** Like `syncFolder`, but does not block. */
+export async function syncFolderLater(path: string): Promise<void> {
+  try {
+    const folder = await open(path, 'r');
+    await folder.sync().finally(() => folder.close());
   } catch (error) {
     if (!NO_FOLDER_SYNC.has((error as NodeJS.ErrnoException).code ?? '')) throw error;
   }

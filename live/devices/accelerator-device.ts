@@ -32,8 +32,6 @@ export interface AcceleratorDeviceOptions {
   readonly identity: Identity;
   /** Holds the files of published versions while they are loaded. Files of an earlier boot are deleted. */
   readonly folder: string;
-  /** Called for each pod blob once a job has read it. */
-  readonly onUsed?: (context: Ref) => void;
   /** Called once for each reason why a version cannot be loaded, however often loading is retried. */
   readonly onUnloadable?: (model: string, reason: string) => void;
 }
@@ -47,9 +45,9 @@ export class AcceleratorDevice implements Device {
   private readonly unloadable = new Map<string, string>();
 
   constructor(options: AcceleratorDeviceOptions) {
-    const { contents, identity, folder, onUsed = () => undefined } = options;
+    const { contents, identity, folder } = options;
     this.options = options;
-    this.jobs = new InferenceJobs(contents, deriveAgreement(identity), onUsed);
+    this.jobs = new InferenceJobs(contents, deriveAgreement(identity));
     rmSync(folder, { recursive: true, force: true });
   }
 

@@ -1,4 +1,4 @@
-/** Stores the blobs that disk records refer to, one file per hash. A file is deleted with its last reference. */
+/** Stores the blobs of models and agents, one file per hash. A file is deleted with its last reference. */
 import { existsSync, readdirSync, readFileSync, statSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { diskRecordShape, type DiskRecord } from '../../core/schema/disk-records.ts';
@@ -77,9 +77,8 @@ export class ContentFiles {
     }
   }
 
-  /** Updates the reference counts when a record is replaced. Deletes unreferenced blobs and returns their hashes. */
-  replace(old: DiskRecord | null, record: DiskRecord | null): string[] {
-    const erased: string[] = [];
+  /** Updates the reference counts when a record is replaced. Deletes unreferenced blobs. */
+  replace(old: DiskRecord | null, record: DiskRecord | null): void {
     for (const { hash } of refsOf(record)) {
       this.counts.set(hash, (this.counts.get(hash) ?? 0) + 1);
       this.unnamed.delete(hash);
@@ -90,10 +89,8 @@ export class ContentFiles {
       else {
         this.counts.delete(hash);
         this.erase(hash);
-        erased.push(hash);
       }
     }
-    return erased;
   }
 
   /** Deletes unreferenced files, which remain after a crash between writing a blob and writing its record. */

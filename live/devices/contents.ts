@@ -1,16 +1,22 @@
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import type { Ref } from '../../core/kernel/shape.ts';
+import { MAX_CHUNKS, MAX_POD_CHUNKS } from '../../core/schema/pod-version.ts';
 import type { ContentFiles } from './content-files.ts';
 import { hashBytes } from '../base/identity.ts';
+import { PodBuffer } from './pod-buffer.ts';
+import type { PodStore } from './pod-store.ts';
 import { payloadType } from './payloads.ts';
 import { ENCRYPTION_OVERHEAD } from './encryption.ts';
 
-/** Memory limit for all blobs of a node. */
+/** Memory limit for the blobs of inference, agents and models. */
 const MAX_TOTAL_BYTES = 64 * 1024 * 1024;
 export const MAX_CONTENT_BYTES = 4 * 1024 * 1024;
-/** Limit for all versions of a pod together, which must fit in one frame. */
-export const MAX_POD_BYTES = 16 * 1024 * 1024;
-/** How long an unused blob stays in memory: longer than a pod request plus its duplicate detection window (R5.3-3). */
+export const MAX_CHUNK_BYTES = MAX_CONTENT_BYTES + ENCRYPTION_OVERHEAD;
+/** The stored size of the largest version: 1 GiB, encrypted in whole chunks and an empty last one. */
+export const MAX_VERSION_BYTES = MAX_CHUNKS * MAX_CHUNK_BYTES + ENCRYPTION_OVERHEAD;
+/** The upper limit of `maxPod`. The core accepts no write that gives a pod more chunks than fit in this size. */
+export const MAX_POD_BYTES = (MAX_POD_CHUNKS / 2) * MAX_CONTENT_BYTES;
+/** How long an unused blob stays in memory: longer than a request plus its duplicate detection window (R5.3-3). */
 const HOLD_MS = 200_000;
 /** When memory is full, an agent's prompts may be evicted once it must have started, and outputs after their delivery. */
 const PROMPT_NEEDED_MS = 60_000;
@@ -28,8 +34,9 @@ interface Held {
   untilMs?: number;
 }
 
-/** A node's in-memory store of blobs (prompts, answers and pod data) by hash. It falls back to blobs on disk. */
+/** A node's blobs by hash. Prompts and answers are in memory here, pod data is in `pods`, and the rest is on disk. */
 export class Contents {
+  readonly pods: PodBuffer;
   /** Least recently used first. */
   private readonly held = new Map<string, Held>();
   private readonly maxTotalBytes: number;
@@ -37,10 +44,13 @@ export class Contents {
   totalBytes = 0;
   /** The on-disk store, or null if there is none. */
   files: ContentFiles | null = null;
+  /** The pods on disk, or null. `get` never reads them. */
+  podStore: PodStore | null = null;
   /** Called before blobs are evicted, so that pinned ones can be released. */
   onFull = (): void => undefined;
 
-  constructor(maxTotalBytes = MAX_TOTAL_BYTES) {
+  constructor(maxTotalBytes = MAX_TOTAL_BYTES, pods = new PodBuffer()) {
+    this.pods = pods;
     this.maxTotalBytes = maxTotalBytes;
   }
 
@@ -54,15 +64,24 @@ export class Contents {
     return this.keep(content, bytes) ? content : null;
   }
 
-  /** Like `put`, but encrypts the hash, so the journal reveals nothing of a pod's plaintext. For use on this node only. */
-  putPrivate(bytes: Uint8Array): Ref | null {
-    const cipher = createCipheriv(HASH_CIPHER, this.secret, null).setAutoPadding(false);
-    const hash = PRIVATE_PREFIX + cipher.update(hashBytes(bytes), 'hex', 'hex');
-    const content = { hash, sizeBytes: bytes.length, keyId: 0 };
-    return this.keep(content, bytes) ? content : null;
+  /** Like `put`, for a user's write to a pod. Deliver the request at once, because the blob has no owner until then. */
+  putPod(bytes: Uint8Array): Ref | null {
+    return this.offerPod({ hash: hashBytes(bytes), sizeBytes: bytes.length, keyId: 0 }, bytes);
   }
 
-  /** Turns a reference from `putPrivate` into one with the plain SHA-256. Any other reference is returned as it is. */
+  /** Like `putPod`, with a reference from `privateRefOf`. */
+  putPrivate(bytes: Uint8Array): Ref | null {
+    return this.offerPod(this.privateRefOf(bytes), bytes);
+  }
+
+  /** Returns a reference with an encrypted hash, so the journal reveals nothing of a pod's plaintext. For this node only. */
+  privateRefOf(bytes: Uint8Array): Ref {
+    const cipher = createCipheriv(HASH_CIPHER, this.secret, null).setAutoPadding(false);
+    const hash = PRIVATE_PREFIX + cipher.update(hashBytes(bytes), 'hex', 'hex');
+    return { hash, sizeBytes: bytes.length, keyId: 0 };
+  }
+
+  /** Turns a private reference into one with the plain SHA-256. Any other reference is returned as it is. */
   reveal(content: Ref): Ref {
     if (!content.hash.startsWith(PRIVATE_PREFIX)) return content;
     const decipher = createDecipheriv(HASH_CIPHER, this.secret, null).setAutoPadding(false);
@@ -70,14 +89,18 @@ export class Contents {
   }
 
   get(content: Ref): Uint8Array | undefined {
+    return this.getFromMemory(content) ?? this.files?.read(content);
+  }
+
+  getFromMemory(content: Ref): Uint8Array | undefined {
     const found = this.held.get(content.hash);
-    if (found === undefined) return this.files?.read(content);
+    if (found === undefined) return this.pods.get(content);
     if (found.bytes.length !== content.sizeBytes) return undefined;
     this.touch(content.hash, found);
     return found.bytes;
   }
 
-  /** Returns true if the blob is in memory or on disk, without reading it. */
+  /** Returns true if a blob other than pod data is in memory or on disk, without reading it. */
   has(content: Ref): boolean {
     const found = this.held.get(content.hash);
     return found === undefined
@@ -98,7 +121,7 @@ export class Contents {
       this.touch(content.hash, known);
       return true;
     }
-    if (bytes.length > MAX_CONTENT_BYTES + ENCRYPTION_OVERHEAD || !this.makeRoom(bytes.length)) return false;
+    if (bytes.length > MAX_CHUNK_BYTES || !this.makeRoom(bytes.length)) return false;
     this.held.set(content.hash, { bytes, usedMs: performance.now() });
     this.totalBytes += bytes.length;
     return true;
@@ -110,7 +133,7 @@ export class Contents {
     if (found !== undefined) found.isPinned = true;
   }
 
-  /** Drops a pinned prompt. One in plain text is left to expire, because a pod may have the same bytes. */
+  /** Drops a pinned prompt. One in plain text is left to expire, because an agent may need the same bytes. */
   release(hash: string): void {
     const found = this.held.get(hash);
     if (found === undefined) return;
@@ -130,6 +153,10 @@ export class Contents {
     if (found === undefined) return;
     this.held.delete(hash);
     this.totalBytes -= found.bytes.length;
+  }
+
+  private offerPod(content: Ref, bytes: Uint8Array): Ref | null {
+    return bytes.length <= MAX_CONTENT_BYTES && this.pods.offer('relayed', content, bytes) ? content : null;
   }
 
   /** Evicts blobs that are also on disk or no longer needed, in LRU order. Returns false if there is still no room. */

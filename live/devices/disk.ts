@@ -1,16 +1,19 @@
 /**
- * The DISK device: a live node's durable state. Usage records go to usage-database.ts, other records to record-log.ts, and
- * their blobs to content-files.ts.
+ * The DISK device: a live node's durable state. Usage records go to usage-database.ts, and other records to record-log.ts.
+ * pod-store.ts stores the chunks of pods, and content-files.ts the other blobs.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isUsageKey } from '../../core/economy/usage/tables.ts';
+import { sizeOfValue } from '../../core/kernel/document-codec.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
+import { MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
 import { nextBootNumber } from '../../core/node/boot-number.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { DISK_FAILED, DISK_FINE, DISK_FULL } from '../../core/schema/disk-conditions.ts';
 import {
   AFFILIATION_KEY,
+  diskEntryShape,
   MAX_DISK_PAGE,
   MEMBERSHIP_KEY,
   NODE_KEY,
@@ -36,6 +39,7 @@ import type { Contents } from './contents.ts';
 import type { Device, Respond } from './device.ts';
 import { isFull, writeDurably } from '../base/durable-file.ts';
 import { parseJournalName } from './journal-ring.ts';
+import { podOfKey, PodStore } from './pod-store.ts';
 import { findContentsInDamagedLogs, listDamagedLogs, type RecordLog } from './record-log.ts';
 import { withReserve } from './reserve.ts';
 import { BOOT_FILE, checkStoredFormat, CONTENTS_FOLDER, STORED_FORMAT, USAGE_FILE } from './stored-format.ts';
@@ -49,10 +53,22 @@ import { readAndMigrate } from './usage-migration.ts';
 const STOP_OLD_RELEASES =
   'This folder needs Watershed 0.2.0 or later. Do not edit or delete this file: 0.1.0 would erase the records.';
 const NODE_RECORD_KEYS: readonly string[] = [NODE_KEY, MEMBERSHIP_KEY, AFFILIATION_KEY, KNOWN_HOSTS_KEY];
+/** The rest of an envelope is left for its header and the keys of corrupt records. */
+const MAX_PAGE_BYTES = MAX_ENVELOPE_BYTES / 2;
+
+export interface DiskEvents {
+  /** Called if the record log is a restored backup. */
+  readonly onPutBack?: () => void;
+  /** Called if a write fails on a full disk. */
+  readonly onFull?: () => void;
+  /** Called if a pod's chunk is found damaged, other than by VERIFY. */
+  readonly onDamaged?: (pod: string, hash: string) => void;
+}
 
 /**
- * Serves STORE and LOAD. Blobs are written before the record that refers to them, and verified before it is loaded. A
- * full disk, a corrupt record or a missing blob is reported to the core. Any other I/O error stops the node.
+ * Serves STORE, LOAD and VERIFY. Blobs are written before the record that refers to them. Those of models and agents are
+ * verified before it is loaded. A full disk, a corrupt record or a damaged blob is reported to the core. Any other I/O
+ * error stops the node.
  */
 export class Disk implements Device {
   readonly usage: UsageDatabase;
@@ -60,28 +76,27 @@ export class Disk implements Device {
   private readonly contents: Contents;
   private readonly files: ContentFiles;
   private readonly fail: (error: Error) => void;
-  private readonly onPutBack: () => void;
-  private readonly onFull: () => void;
+  private readonly events: DiskEvents;
   private readonly folder: string;
   private migrated: RecordLog | null = null;
   private log: RecordLog | null = null;
+  private pods: PodStore | null = null;
+  /** True if files without a record are kept, because a damaged log may refer to them. */
+  private keepsStrays = false;
   /** The keys that the current sequence of LOADs has not returned yet, in descending order, and the last one returned. */
   private loading: { readonly keys: string[]; readonly after: string } | null = null;
   /** Writes of usage records that wait for one shared commit. */
   private readonly uncommitted: { readonly store: Store; readonly respond: Respond }[] = [];
 
-  /** `onPutBack` is called if the record log is a restored backup, and `onFull` if a write fails on a full disk. */
   constructor(
     folder: string,
     ids: Ids,
     contents: Contents,
     fail: (error: Error) => void,
-    onPutBack = (): void => undefined,
-    onFull = (): void => undefined,
+    events: DiskEvents = {},
   ) {
     this.folder = folder;
-    this.onFull = onFull;
-    this.onPutBack = onPutBack;
+    this.events = events;
     this.usage = new UsageDatabase(join(folder, USAGE_FILE));
     this.ids = ids;
     this.contents = contents;
@@ -97,7 +112,10 @@ export class Disk implements Device {
       else if (asked.kind === STORE) this.store(this.log, asked.body as Store, respond);
       else if (asked.kind === VERIFY) {
         const { pod, chunk } = asked.body as Verify;
-        respond(VERIFIED, { pod, hash: chunk.hash, isIntact: this.files.read(chunk) !== undefined });
+        this.pods!.verify(pod, chunk).then(
+          (isIntact) => respond(VERIFIED, { pod, hash: chunk.hash, isIntact }),
+          this.fail,
+        );
       }
     } catch (error) {
       this.fail(error as Error);
@@ -110,11 +128,30 @@ export class Disk implements Device {
     return (this.migrated ??= readAndMigrate(this.folder, this.ids, report));
   }
 
+  /** Reports missing chunks in the background. Call it once the core is ready to hear of them. */
+  checkChunks(): void {
+    this.pods?.reportMissing().catch(this.fail);
+  }
+
+  async close(): Promise<void> {
+    await this.pods?.close();
+    this.usage.close();
+  }
+
   private store(log: RecordLog, store: Store, respond: Respond): void {
+    if (store.writes.every(({ key }) => podOfKey(key) !== null))
+      this.storePods(store, respond).catch(this.fail);
     // A feature writes one key per STORE, so no batch spans both files.
-    if (!store.writes.some(({ key }) => isUsageKey(key)))
+    else if (!store.writes.some(({ key }) => isUsageKey(key)))
       respond(STORED, { condition: this.tryToStore(log, store) });
     else if (this.uncommitted.push({ store, respond }) === 1) queueMicrotask(() => this.commitUsage());
+  }
+
+  private async storePods({ writes }: Store, respond: Respond): Promise<void> {
+    const condition = await this.pods!.store(writes);
+    if (condition === DISK_FULL) this.events.onFull?.();
+    else if (condition === DISK_FINE) this.eraseDeleted(writes);
+    respond(STORED, { condition });
   }
 
   /** Commits all the usage records of one turn of the driver together. */
@@ -128,7 +165,7 @@ export class Disk implements Device {
       );
     } catch (error) {
       if (!isFull(error)) return this.fail(error as Error);
-      this.onFull();
+      this.events.onFull?.();
       condition = DISK_FULL;
     }
     for (const { respond } of batch) respond(STORED, { condition });
@@ -138,19 +175,33 @@ export class Disk implements Device {
     const log = this.migrate();
     if (log.isPutBack) {
       withReserve(this.folder, () => log.forgetStale());
-      this.onPutBack();
+      this.events.onPutBack?.();
     } else if (log.hasUsage) withReserve(this.folder, () => log.rewrite());
-    for (const { record } of log.records.values()) this.files.replace(null, record);
+    for (const [key, { record }] of log.records) if (podOfKey(key) === null) this.files.replace(null, record);
+    const pods = new PodStore(log, {
+      folder: this.folder,
+      contents: this.contents,
+      append: (writes) => this.append(log, writes),
+      onDamaged: (pod, hash) => this.events.onDamaged?.(pod, hash),
+    });
+    this.pods = this.contents.podStore = pods;
+    pods.adoptShared((hash) => this.files.has(hash));
     // A damaged log may refer to a blob's only copy. Keep unreferenced files until the operator deletes that log.
-    if (!log.isDamaged && listDamagedLogs(this.folder).length === 0) this.files.sweep();
-    else this.eraseDeleted([...log.records.values()]);
+    this.keepsStrays = log.isDamaged || listDamagedLogs(this.folder).length > 0;
+    if (this.keepsStrays) this.eraseDeleted([...log.records.values()]);
+    else this.files.sweep((names) => pods.findStrays(names));
     return log;
   }
 
   /** A deletion certificate covers every copy (R6.2-2), so a deletion also erases the files that were kept for a damaged log. */
   private eraseDeleted(writes: readonly Pick<DiskWrite, 'record'>[]): void {
     const pods = writes.flatMap(({ record }) => (record?.podLaw?.deletion ? [record.podLaw.pod] : []));
-    if (pods.length > 0) this.files.sweep((hashes) => findContentsInDamagedLogs(this.folder, pods, hashes));
+    if (pods.length === 0 || !this.keepsStrays) return;
+    this.files.sweep((names) => {
+      const strays = this.pods!.findStrays(names);
+      const own = strays.filter((name) => pods.some((pod) => name.startsWith(`${pod}-`)));
+      return [...own, ...findContentsInDamagedLogs(this.folder, pods, strays)];
+    });
   }
 
   private pageOf({ records, corrupt }: RecordLog, after: string): Loaded {
@@ -160,16 +211,22 @@ export class Disk implements Device {
         : [...records.keys(), ...corrupt]
             .filter((key) => key > after)
             .sort((left, right) => (left < right ? 1 : -1));
-    const page = keys.splice(-MAX_DISK_PAGE).reverse();
     const entries: DiskEntry[] = [];
     const damaged: string[] = [];
-    for (const key of page) {
+    let [last, pageBytes] = ['', 0];
+    while (keys.length > 0 && entries.length + damaged.length < MAX_DISK_PAGE) {
+      const key = keys.at(-1)!;
       const record = records.get(key)?.record;
-      const isWhole = record !== undefined && refsOf(record).every((content) => this.contents.get(content));
-      if (isWhole) entries.push({ key, record });
+      pageBytes += record === undefined ? 0 : sizeOfValue(diskEntryShape, { key, record });
+      if (pageBytes > MAX_PAGE_BYTES && last !== '') break;
+      last = keys.pop()!;
+      // A pod loads even if a chunk is damaged, so that its other versions survive and the chunk can be repaired.
+      const blobs = podOfKey(key) === null ? refsOf(record ?? null) : [];
+      if (record !== undefined && blobs.every((content) => this.contents.get(content)))
+        entries.push({ key, record });
       else damaged.push(key);
     }
-    const next = keys.length > 0 ? page[page.length - 1] : '';
+    const next = keys.length > 0 ? last : '';
     this.loading = next === '' ? null : { keys, after: next };
     return { entries, corrupt: damaged, next, condition: DISK_FINE };
   }
@@ -185,22 +242,18 @@ export class Disk implements Device {
       }
       const replaced = writes.map(({ key }) => log.records.get(key)?.record ?? null);
       this.append(log, writes);
-      writes.forEach(({ record }, i) => {
-        const erased = this.files.replace(replaced[i], record);
-        // Also drop an erased replica from memory, so that the host cannot serve it any more (R6.2-2).
-        if (replaced[i]?.pod) erased.forEach((hash) => this.contents.forget(hash));
-      });
-      this.eraseDeleted(writes);
+      writes.forEach(({ record }, i) => this.files.replace(replaced[i], record));
       return DISK_FINE;
     } catch (error) {
       if (!isFull(error)) throw error;
-      this.onFull();
+      this.events.onFull?.();
       return DISK_FULL;
     }
   }
 
   /** On a full disk, the node's own records may use all the reserved space. Updates and deletions may use half of it. */
   private append(log: RecordLog, writes: readonly DiskWrite[]): void {
+    if (writes.length === 0) return;
     const isOfNode = writes.every(({ key }) => NODE_RECORD_KEYS.includes(key));
     if (isOfNode || writes.every(({ key, record }) => record === null || log.records.has(key)))
       withReserve(this.folder, () => log.append(writes), isOfNode ? 0 : 0.5);

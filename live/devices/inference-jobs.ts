@@ -53,14 +53,12 @@ export interface Route {
 export class InferenceJobs {
   private readonly contents: Contents;
   private readonly agreement: Agreement;
-  private readonly onUsed: (context: Ref) => void;
   private readonly running = new Map<number, AbortController>();
 
-  /** `agreement` is the node's key for agents' encrypted results. `onUsed` is called when a pod's blob has been read. */
-  constructor(contents: Contents, agreement: Agreement, onUsed: (context: Ref) => void) {
+  /** `agreement` is the node's key for agents' encrypted results. */
+  constructor(contents: Contents, agreement: Agreement) {
     this.contents = contents;
     this.agreement = agreement;
-    this.onUsed = onUsed;
   }
 
   /** Responds with any number of pieces, and then with exactly one INFERRED. Never rejects. */
@@ -128,7 +126,6 @@ export class InferenceJobs {
     const task = decodeTask(decryptPayload(this.read(prompt), this.agreement));
     if (contexts.length === 0) return task;
     const pods = contexts.map((context) => this.read(context));
-    contexts.forEach(this.onUsed);
     if (task.kind !== 'text')
       throw new MalformedPayload('pods can be combined only with a plain text prompt');
     return { kind: 'text', text: [...pods.map(decodeText), task.text].join('\n') };

@@ -122,7 +122,13 @@ export class Keys implements Device {
   private wrap({ pod, keyId, agreement }: kinds.Wrap): Ref | null {
     const held = this.files.held.get(keyId);
     const wrapped = held?.pod === pod ? wrapKey(held.key, pod, agreement) : null;
-    return wrapped === null ? null : this.contents.put(wrapped);
+    return wrapped === null ? null : this.give(refOf(wrapped, 0), wrapped);
+  }
+
+  /** A result never fails for lack of memory, which the core would take for a wrong key. Its input was within the budget. */
+  private give(content: Ref, bytes: Uint8Array): Ref {
+    this.contents.pods.add('relayed', content, bytes);
+    return content;
   }
 
   /** Returns the key, or null unless it was wrapped for this boot and matches `keyId`. */
@@ -156,8 +162,7 @@ export class Keys implements Device {
       if (sealed >= MAX_ENCRYPTIONS_PER_KEY) return null;
       this.sealed.set(keyId, sealed + 1);
       const made = encryptContent(key, bytes, pod, bound);
-      const ref = { hash: hashBytes(made), sizeBytes: made.length, keyId };
-      return this.contents.keep(ref, made) ? ref : null;
+      return this.give(refOf(made, keyId), made);
     });
   }
 
@@ -165,7 +170,11 @@ export class Keys implements Device {
     const { pod, bound } = asked;
     return this.withKey(asked, (key, bytes) => {
       const opened = decryptContent(key, bytes, pod, bound);
-      return opened === null ? null : this.contents.putPrivate(opened);
+      return opened === null ? null : this.give(this.contents.privateRefOf(opened), opened);
     });
   }
+}
+
+function refOf(bytes: Uint8Array, keyId: number): Ref {
+  return { hash: hashBytes(bytes), sizeBytes: bytes.length, keyId };
 }

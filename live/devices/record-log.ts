@@ -15,9 +15,11 @@ import { assert } from '../../core/kernel/assert.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { decodeDocument } from '../../core/kernel/document-codec.ts';
 import { Encoder } from '../../core/node/codec.ts';
+import { list, optional, record as recordShape } from '../../core/kernel/shape.ts';
 import {
+  diskKey,
+  diskRecordShape,
   outlivesBackup,
-  storeShape,
   type DiskRecord,
   type DiskWrite,
 } from '../../core/schema/disk-records.ts';
@@ -29,7 +31,7 @@ import { checkLogHeader, LOG_HEADER, RECORDS_FILE, STORED_FORMAT, UnknownFormat 
 
 const HEADER = `${LOG_HEADER}${STORED_FORMAT}`;
 /** Headers of older formats whose lines need no conversion. */
-const OLDER_HEADERS = [1, 2, 3].map((format) => `${LOG_HEADER}${format}`);
+const OLDER_HEADERS = [1, 2, 3, 4].map((format) => `${LOG_HEADER}${format}`);
 /** A damaged log is preserved under its own name, this suffix and a hash of its bytes. */
 const DAMAGED = '.damaged-';
 /** Length of the SHA-256 prefix that starts each line. */
@@ -38,9 +40,15 @@ const NEWLINE = 0x0a;
 /** The log is compacted once it exceeds both this size and four times the size of its live records. */
 const MIN_COMPACT_BYTES = 64 * 1024;
 
+/** Several STOREs may share a line. With a line each, a power failure could garble one that is not the last. */
+export const MAX_LINE_WRITES = 1_024;
+const lineShape = recordShape({
+  writes: list(recordShape({ key: diskKey, record: optional(diskRecordShape) }), MAX_LINE_WRITES),
+});
+
 interface Held {
   readonly record: DiskRecord;
-  /** The length of the line that wrote the record. */
+  /** The record's share of the line that wrote it. */
   readonly sizeBytes: number;
 }
 
@@ -153,7 +161,7 @@ export class RecordLog {
   private read(line: string, lineNumber: number, ids: Ids): boolean {
     const payload = line.slice(CHECK_DIGITS + 1);
     if (line !== withChecksum(payload)) return false;
-    const batch = decodeDocument(Buffer.from(payload, 'base64'), storeShape, ids);
+    const batch = decodeDocument(Buffer.from(payload, 'base64'), lineShape, ids);
     if (batch === null)
       throw new UnknownFormat(
         `${this.path}: line ${lineNumber} is intact, but Watershed ${VERSION} cannot decode it. ` +
@@ -175,7 +183,8 @@ export class RecordLog {
     this.hasOlderHeader = false;
   }
 
-  private take(writes: readonly DiskWrite[], sizeBytes: number): void {
+  private take(writes: readonly DiskWrite[], lineBytes: number): void {
+    const sizeBytes = Math.ceil(lineBytes / writes.length);
     for (const { key, record } of writes) {
       if (isUsageKey(key)) {
         this.hasUsage = true;
@@ -220,6 +229,9 @@ export class RecordLog {
       const current = this.isOwn ? fingerprintOf(this.path) : '';
       writeDurably(markerPathOf(this.path), current + fingerprintOf(aside));
     });
+    [...this.records].forEach(([key, { record }], i) =>
+      this.hold(key, { record, sizeBytes: lines[i]!.length }),
+    );
     this.isOwn = true;
     this.hasOlderHeader = false;
     this.hasUsage = false;
@@ -228,7 +240,7 @@ export class RecordLog {
   }
 
   lineOf(writes: readonly DiskWrite[]): string {
-    const bytes = this.encoder.document(storeShape, { writes: writes as DiskWrite[] });
+    const bytes = this.encoder.document(lineShape, { writes: writes as DiskWrite[] });
     return `${withChecksum(Buffer.from(bytes).toString('base64'))}\n`;
   }
 }

@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
 
 /** Raise this whenever the previous release cannot decode new data. Formats 1 and 2 (0.1.0) are both labelled 1. */
-export const STORED_FORMAT = 4;
+export const STORED_FORMAT = 5;
 
 export const RECORDS_FILE = 'records.log';
 /** Holds the usage records, which formats 1 to 3 stored in the record log. */
 export const USAGE_FILE = 'usage.mdb';
-/** Holds the blobs that records refer to. Each file is named by its SHA-256 hash. */
+/** Holds the blobs that records refer to. Each file is named by its SHA-256 hash, after its pod's id if it is a pod's chunk. */
 export const CONTENTS_FOLDER = 'contents';
 export const BOOT_FILE = 'boot-count.json';
 /** The first line of the record log is this text and the format. */

@@ -7,7 +7,7 @@ import type { NodeConfig } from '../../core/schema/config.ts';
 import type { Manifest } from '../../core/schema/manifest.ts';
 import { idOfConsole, openUser, type Identity, type LiveIds } from '../base/identity.ts';
 import type { ModelFile } from '../devices/accelerator.ts';
-import { MAX_POD_BYTES } from '../devices/contents.ts';
+import { MAX_VERSION_BYTES } from '../devices/contents.ts';
 import { JOURNAL_LIMITS } from '../devices/journal-ring.ts';
 import { writeNodeConfig, type Launch, type LiveConfig } from '../node/config.ts';
 import type { Documents } from './documents.ts';
@@ -105,7 +105,7 @@ function manifestOf(settings: NodeSettings, cluster: string, id: Peer): Manifest
         ? null
         : {
             availableBytes: podStorage.size,
-            maxPodBytes: podStorage.maxPod ?? Math.min(MAX_POD_BYTES, Math.floor(podStorage.size / 10)),
+            maxPodBytes: podStorage.maxPod ?? Math.min(MAX_VERSION_BYTES, Math.floor(podStorage.size / 10)),
             encryption: podStorage.encryption,
           },
     compute:

@@ -111,7 +111,7 @@ export const settingsSchema = mapField('a node', {
       'the largest pod',
       1,
       MAX_POD_BYTES,
-      `at most ${MAX_POD_BYTES / 2 ** 20}MiB`,
+      `at most ${MAX_POD_BYTES / 2 ** 30}GiB`,
     ).optional(),
     encryption: flagField('whether the host stores data keys').default(true),
   }).optional(),

@@ -1,6 +1,5 @@
 /** Works out what an archive restores, from its record log and the blobs that pass through a backup, restore or verification. */
 import { createHash, type Hash } from 'node:crypto';
-import { posix } from 'node:path';
 import { decodeDocument } from '../../core/kernel/document-codec.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
 import { Encoder } from '../../core/node/codec.ts';
@@ -9,6 +8,7 @@ import { outlivesBackup, recordOf } from '../../core/schema/disk-records.ts';
 import { KNOWN_HOSTS_KEY, metadataKey } from '../../core/schema/pod-records.ts';
 import { podDeletionShape } from '../../core/schema/pod-terms.ts';
 import { LiveIds } from '../base/identity.ts';
+import { chunkPathOf } from '../devices/chunk-files.ts';
 import { refsOf } from '../devices/content-files.ts';
 import { RecordLog } from '../devices/record-log.ts';
 import { CONTENTS_FOLDER } from '../devices/stored-format.ts';
@@ -49,8 +49,14 @@ export class LogSnapshot {
     this.log = new RecordLog(path, this.ids, { bytes, isSnapshot: true });
   }
 
-  get blobs(): Ref[] {
-    return [...this.log.records.values()].flatMap(({ record }) => refsOf(record));
+  /** Returns the blobs of the records that an archive with these files lacks. A restore needs no unfinished transfer. */
+  findMissing(files: ReadonlySet<string>): string[] {
+    return [...this.log.records.values()].flatMap(({ record }) =>
+      (record.podStaged === null ? refsOf(record) : [])
+        .map(({ hash }) => pathsOf(hash, record.pod?.pod))
+        .filter((paths) => !paths.some((path) => files.has(path)))
+        .map(([path]) => path!),
+    );
   }
 
   /** The owners' signed deletions, encoded, by pod. */
@@ -92,7 +98,7 @@ export class LogSnapshot {
       const keys = keyIds.map((keyId) => saved?.keys.get(keyId)?.key);
       let state: PodState = 'whole';
       if (deletion || saved?.tombstones.has(pod) === true) state = 'deleted';
-      else if (!refs.every(({ hash }) => blobs.has(hash))) state = 'damaged';
+      else if (!refs.every(({ hash }) => blobs.has(hash, pod))) state = 'damaged';
       else if (keys.includes(undefined)) state = 'no-key';
       else if (keys.includes(null)) state = 'key-elsewhere';
       const name = policy ? { owner: this.ids.idOf(policy.terms.owner), number: policy.terms.number } : null;
@@ -111,15 +117,19 @@ export class LogSnapshot {
 /** The assessment of a node that has never started. */
 export const NOTHING_STORED: Assessment = { pods: [], hosts: 0, lostRecords: 0, lostBlobs: 0 };
 
+/** Returns the paths that a blob may have. A pod's chunk has the second one in stored formats 1 to 4. */
+function pathsOf(hash: string, pod: string | undefined): string[] {
+  return [...(pod === undefined ? [] : [chunkPathOf(pod, hash)]), `${CONTENTS_FOLDER}/${hash}`];
+}
+
 /** Hashes the blobs of an archive as they stream past, and remembers those that match their names. */
 export class IntactBlobs {
-  private readonly hashes = new Set<string>();
-  private current: { readonly expected: string; readonly hash: Hash } | null = null;
+  private readonly paths = new Set<string>();
+  private current: { readonly path: string; readonly hash: Hash } | null = null;
 
   begin(name: string): void {
     this.end();
-    if (name.startsWith(`${CONTENTS_FOLDER}/`))
-      this.current = { expected: posix.basename(name), hash: createHash('sha256') };
+    if (name.startsWith(`${CONTENTS_FOLDER}/`)) this.current = { path: name, hash: createHash('sha256') };
   }
 
   add(piece: Buffer): void {
@@ -128,11 +138,11 @@ export class IntactBlobs {
 
   end(): void {
     const hash = this.current?.hash.digest('hex');
-    if (hash !== undefined && hash === this.current!.expected) this.hashes.add(hash);
+    if (hash !== undefined && this.current!.path.endsWith(hash)) this.paths.add(this.current!.path);
     this.current = null;
   }
 
-  has(hash: string): boolean {
-    return this.hashes.has(hash);
+  has(hash: string, pod?: string): boolean {
+    return pathsOf(hash, pod).some((path) => this.paths.has(path));
   }
 }

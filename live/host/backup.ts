@@ -5,7 +5,7 @@
  * omits the keys of pods, which go into a separate file (backup-keys.ts).
  */
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, statSync } from 'node:fs';
-import { join, posix } from 'node:path';
+import { join } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
 import { KEY_FILE, readIdentity } from '../base/identity.ts';
 import { readKeys } from '../devices/key-files.ts';
@@ -98,10 +98,9 @@ export class Backup {
       const bytes = readFileSync(path);
       yield* this.filesOf(unwritten().slice(0, MAX_OPEN));
       const snapshot = new LogSnapshot(path, bytes);
-      const copied = new Set([...this.written].map((name) => posix.basename(name)));
-      const missed = snapshot.blobs.map(({ hash }) => hash).filter((hash) => !copied.has(hash));
+      const missed = snapshot.findMissing(this.written);
       // If a blob is missing for two successive log snapshots, it is lost. It was not just replaced during the backup.
-      if (missed.every((hash) => missedBefore.has(hash))) {
+      if (missed.every((name) => missedBefore.has(name))) {
         this.snapshot = snapshot;
         this.collectKeys();
         return yield* this.fileOf(RECORDS_FILE, bytes);

@@ -1,8 +1,9 @@
 /** Downloads one large blob over HTTP, and resumes with a range request after an interruption. */
+import { createHash } from 'node:crypto';
+import { sendRequest } from '../base/http-client.ts';
 import type { Identity } from '../base/identity.ts';
-import { peerRequest } from './peer-tls.ts';
+import { withHttps, type PeerAgent } from './peer-tls.ts';
 import type { Ref } from '../../core/kernel/shape.ts';
-import { isContentOf } from '../devices/contents.ts';
 import { urlOf } from './link.ts';
 
 /** Idle timeout for one attempt. */
@@ -31,21 +32,23 @@ export function pathOf({ hash }: Pick<Ref, 'hash'>): string {
   return `/v1/contents/${hash}`;
 }
 
-/** Never rejects. The result's `end` reports any failure. */
+/** Never rejects. To end it early, abort `ended` and destroy the agent. The result's `end` reports any failure. */
 export async function fetchContent(
-  source: ContentSource,
+  agent: PeerAgent,
+  address: string,
   content: Ref,
   token: string,
   ended: AbortSignal,
 ): Promise<FetchResult> {
-  const bytes = new Uint8Array(content.sizeBytes);
+  const url = withHttps(new URL(pathOf(content), urlOf(address)));
+  const bytes = Buffer.allocUnsafeSlow(content.sizeBytes);
   const part = new PartialDownload(bytes);
   for (let tries = 0; tries < MAX_TRIES && !ended.aborted; tries++) {
     if (tries > 0) await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-    const isTold = await resume(source, new URL(pathOf(content), urlOf(source.address)), part, token, ended);
+    const isTold = await resume(agent, url, part, token);
     if (part.isFull || !isTold) break;
   }
-  const isTrue = part.isFull && !part.isOver && isContentOf(content, bytes);
+  const isTrue = part.isFull && !part.isOver && part.digest.digest('hex') === content.hash;
   return { end: isTrue ? 'fetched' : part.isFull ? 'false' : 'lost', bytes, cameBytes: part.cameBytes };
 }
 
@@ -54,6 +57,7 @@ class PartialDownload {
   cameBytes = 0;
   /** True if the server sent more than the blob's size. */
   isOver = false;
+  readonly digest = createHash('sha256');
   private readonly bytes: Uint8Array;
 
   constructor(bytes: Uint8Array) {
@@ -71,31 +75,24 @@ class PartialDownload {
       return;
     }
     this.bytes.set(more, this.have);
+    this.digest.update(more);
     this.have += more.length;
   }
 }
 
 /** Requests the remaining bytes. Returns false if a retry cannot help. */
-async function resume(
-  { id, identity }: ContentSource,
-  url: URL,
-  part: PartialDownload,
-  token: string,
-  ended: AbortSignal,
-): Promise<boolean> {
+async function resume(agent: PeerAgent, url: URL, part: PartialDownload, token: string): Promise<boolean> {
   const silence = new AbortController();
-  let timer = setTimeout(() => silence.abort(), SILENT_MS);
+  const timer = setTimeout(() => silence.abort(), SILENT_MS);
   const headers = { authorization: `Bearer ${token}`, range: `bytes=${part.have}-` };
   try {
-    const signal = AbortSignal.any([silence.signal, ended]);
-    const response = await peerRequest(identity, id, url, { headers, signal });
+    const response = await sendRequest(url, { agent, headers, signal: silence.signal });
     if (response.statusCode !== 206) {
       response.destroy();
       return response.statusCode! >= 500;
     }
     for await (const more of response) {
-      clearTimeout(timer);
-      timer = setTimeout(() => silence.abort(), SILENT_MS);
+      timer.refresh();
       part.add(more as Uint8Array);
       if (part.isOver) break;
     }

@@ -11,8 +11,10 @@ const MAX_GRANTS = 4_096;
 /** A token allows downloading this multiple of the blob's size, so that interrupted downloads can resume. */
 const MAX_TIMES = 4;
 
-interface Grant {
+export interface Grant {
   readonly content: Ref;
+  /** The pod that the blob belongs to, or null for a model's chunk. */
+  readonly pod: string | null;
   readonly untilMs: number;
   leftBytes: number;
 }
@@ -21,19 +23,19 @@ export class ContentGrants {
   private readonly grants = new Map<string, Grant>();
 
   /** Issues the token that is sent in place of the bytes. */
-  give(content: Ref): string {
+  give(content: Ref, pod: string | null = null): string {
     const token = randomBytes(TOKEN_BYTES).toString('hex');
     const untilMs = performance.now() + GRANT_MS;
-    this.grants.set(token, { content, untilMs, leftBytes: MAX_TIMES * content.sizeBytes });
+    this.grants.set(token, { content, pod, untilMs, leftBytes: MAX_TIMES * content.sizeBytes });
     if (this.grants.size > MAX_GRANTS) this.grants.delete(this.grants.keys().next().value!);
     return token;
   }
 
-  /** Returns the token's blob, or null if the token is expired, used up or for another hash. */
-  find(token: string, hash: string): Ref | null {
+  /** Returns the token's grant, or null if the token is expired, used up or for another hash. */
+  find(token: string, hash: string): Grant | null {
     const grant = this.grants.get(token);
     if (grant === undefined || grant.content.hash !== hash) return null;
-    return performance.now() < grant.untilMs && grant.leftBytes > 0 ? grant.content : null;
+    return performance.now() < grant.untilMs && grant.leftBytes > 0 ? grant : null;
   }
 
   spend(token: string, bytes: number): void {

@@ -1,7 +1,7 @@
 /**
  * Transfers blobs between nodes. Small blobs travel in the envelope's frame. For a large model chunk the frame carries
  * a token, and the receiver downloads the chunk from the sender over HTTP. The envelope is delivered once all its blobs
- * are verified, and is otherwise dropped.
+ * are verified, and is otherwise dropped. pod-transfer.ts uses the same downloads for pod data.
  */
 import type { Envelope } from '../../core/kernel/envelope.ts';
 import { visitRefs, type Ref } from '../../core/kernel/shape.ts';
@@ -9,6 +9,7 @@ import { KINDS } from '../../core/node/protocol.ts';
 import type { FrameContent } from '../base/frames.ts';
 import { ContentGrants, isGrant } from './content-grants.ts';
 import { fetchContent, type ContentSource, type FetchEnd } from './content-fetch.ts';
+import { PeerAgent } from './peer-tls.ts';
 import { CHUNK, MODEL_STOCK } from '../../core/schema/kinds.ts';
 import { isContentOf, MAX_CONTENT_BYTES, type Contents } from '../devices/contents.ts';
 
@@ -30,7 +31,9 @@ export interface Fault {
   readonly isLie: boolean;
 }
 
-const fault = (reason: string, isLie = false): Fault => ({ reason, isLie });
+export const fault = (reason: string, isLie = false): Fault => ({ reason, isLie });
+export const NO_ROOM = fault('no room for content');
+export const NOT_HELD = 'content no longer held';
 
 export class ContentTransfer {
   /** Bytes of large blobs served and downloaded, including incomplete transfers. */
@@ -39,6 +42,8 @@ export class ContentTransfer {
   readonly grants = new ContentGrants();
   private readonly contents: Contents;
   private readonly waiting = new Map<string, number>();
+  /** The connections for downloads, by node id. Idle ones close after two seconds. */
+  private readonly agents = new Map<string, PeerAgent>();
   private readonly ended = new AbortController();
 
   constructor(contents: Contents) {
@@ -51,7 +56,7 @@ export class ContentTransfer {
     for (const content of refs) {
       const isFetched = isReachable && isOutOfBand(kind, content);
       const bytes = isFetched ? undefined : this.contents.get(content);
-      if (isFetched ? !this.contents.has(content) : bytes === undefined) return 'content no longer held';
+      if (isFetched ? !this.contents.has(content) : bytes === undefined) return NOT_HELD;
       packed.push(bytes ?? this.grants.give(content));
     }
     return packed;
@@ -70,7 +75,7 @@ export class ContentTransfer {
     const isFetched = (i: number): boolean =>
       isOutOfBand(kind, refs[i]!) && !(carried[i] instanceof Uint8Array);
     for (const [i, content] of refs.entries()) {
-      const found = isFetched(i) ? this.planDownload(content, carried[i]) : check(content, carried[i]);
+      const found = isFetched(i) ? this.planDownload(content, carried[i]) : checkInline(content, carried[i]);
       if (found !== null && 'reason' in found) return found;
       if (found !== null) missing.push(found);
     }
@@ -80,7 +85,7 @@ export class ContentTransfer {
       if (!isOutOfBand(kind, content)) return this.contents.keep(content, bytes);
       return content.sizeBytes <= MAX_CONTENT_BYTES && this.contents.keepApart(content, bytes);
     });
-    if (!areHeld) return fault('no room for content');
+    if (!areHeld) return NO_ROOM;
     if (missing.length === 0) return null;
     if (source === undefined) return fault('nowhere to fetch content from');
     const ofOne = this.waiting.get(from) ?? 0;
@@ -99,6 +104,20 @@ export class ContentTransfer {
   /** Aborts all downloads. */
   close(): void {
     this.ended.abort();
+    for (const agent of this.agents.values()) agent.destroy();
+  }
+
+  /** Returns a blob's verified bytes. Never rejects. */
+  async download(
+    { id, address, identity }: ContentSource,
+    content: Ref,
+    token: string,
+  ): Promise<Uint8Array | Fault> {
+    const agent = this.agents.get(id) ?? new PeerAgent(identity, id, false, undefined, true);
+    this.agents.set(id, agent);
+    const { end, bytes, cameBytes } = await fetchContent(agent, address, content, token, this.ended.signal);
+    this.fetchedBytes += cameBytes;
+    return end === 'fetched' ? bytes : fault(REASONS[end], end === 'false');
   }
 
   /** Returns the download that a large blob needs, a fault, or null if the blob is already stored. */
@@ -114,11 +133,9 @@ export class ContentTransfer {
     source: ContentSource,
   ): Promise<Fault | null> {
     for (const { content, token } of missing) {
-      const { end, bytes, cameBytes } = await fetchContent(source, content, token, this.ended.signal);
-      this.fetchedBytes += cameBytes;
-      if (end !== 'fetched') return fault(REASONS[end], end === 'false');
-      if (this.ended.signal.aborted || !this.contents.keepApart(content, bytes))
-        return fault('no room for content');
+      const bytes = await this.download(source, content, token);
+      if (!(bytes instanceof Uint8Array)) return bytes;
+      if (this.ended.signal.aborted || !this.contents.keepApart(content, bytes)) return NO_ROOM;
     }
     return null;
   }
@@ -129,7 +146,7 @@ const REASONS: Readonly<Record<Exclude<FetchEnd, 'fetched'>, string>> = {
   lost: 'content did not come',
 };
 
-function check(content: Ref, sent: unknown): Fault | null {
+export function checkInline(content: Ref, sent: unknown): Fault | null {
   if (!(sent instanceof Uint8Array)) return fault('malformed frame');
   return isContentOf(content, sent) ? null : fault('other content', true);
 }

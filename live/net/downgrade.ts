@@ -4,9 +4,9 @@ import { copyEnvelope, Envelope } from '../../core/kernel/envelope.ts';
 import type { Ids } from '../../core/kernel/peers.ts';
 import { Encoder } from '../../core/node/codec.ts';
 import { RULINGS_GOSSIP, type Gossip } from '../../core/rulings/replication.ts';
-import { CROSS, LEASED, POD_CHUNK, RUN, type Cross } from '../../core/schema/kinds.ts';
+import { CROSS, LEASED, RUN, type Cross } from '../../core/schema/kinds.ts';
 import type { RequestSpec } from '../../core/schema/request-spec.ts';
-import type { Greeting } from './greeting.ts';
+import { knowsChunks, type Greeting } from './greeting.ts';
 import { GOVERNANCE_GOSSIP, type DocumentBatch } from '../../core/governance/gossip.ts';
 import { isExtendedKind } from '../../core/schema/message-types.ts';
 import { bareFrame, type OutgoingFrame } from '../base/frames.ts';
@@ -26,7 +26,7 @@ export function emitParcel(
   if (isExtendedKind(parcel.kind) && !greeting.kinds.includes(parcel.kind)) return 'unsupported by peer';
   socket.emit(
     'bare',
-    ...bareFrame(parcel, parcel.kind === LEASED ? !greeting.kinds.includes(POD_CHUNK) : isLegacy(greeting)),
+    ...bareFrame(parcel, parcel.kind === LEASED ? !knowsChunks(greeting) : isLegacy(greeting)),
   );
   return null;
 }

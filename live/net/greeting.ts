@@ -2,6 +2,7 @@
 import { WIRE_VERSION } from '../../core/node/codec.ts';
 import { VERSION } from '../../core/node/version.ts';
 import { NETWORK_KINDS } from '../../core/node/protocol.ts';
+import { POD_CHUNK } from '../../core/schema/kinds.ts';
 import { isExtendedKind } from '../../core/schema/message-types.ts';
 
 export interface Greeting {
@@ -39,6 +40,11 @@ export function readGreeting(sent: unknown): PeerGreeting {
   const [older, newer] = newest < OWN_GREETING.wire[0] ? [theirs, OWN_GREETING] : [OWN_GREETING, theirs];
   const fault = `${describe(older)} cannot talk to ${describe(newer)}; upgrade the node that runs ${older.release ?? '0.1.0'}`;
   return { ...theirs, fault };
+}
+
+/** Returns true if a peer pulls and downloads the chunks of pods, which releases up to 0.3.0 cannot. */
+export function knowsChunks(greeting: Greeting | undefined): boolean {
+  return greeting?.kinds.includes(POD_CHUNK) === true;
 }
 
 function describe({ release, wire: [oldest, newest] }: Greeting): string {

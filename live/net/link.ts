@@ -4,16 +4,16 @@ import { lookup } from 'node:dns/promises';
 import type { Duplex } from 'node:stream';
 import { io, type Socket } from 'socket.io-client';
 import { MAX_ENVELOPE_BYTES } from '../../core/node/codec.ts';
+import { MAX_CARRIED_BYTES } from '../../core/pods/access/contents.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { idOfPublicKey, type Identity, type LiveIds } from '../base/identity.ts';
-import { MAX_POD_BYTES } from '../devices/contents.ts';
 import { emitParcel, type Parcel } from './downgrade.ts';
 import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import type { Instance } from './instances.ts';
 import { PeerAgent, withHttps } from './peer-tls.ts';
 import { Tunnel } from './tunnel.ts';
 
-export const MAX_FRAME_BYTES = MAX_ENVELOPE_BYTES + MAX_POD_BYTES;
+export const MAX_FRAME_BYTES = MAX_ENVELOPE_BYTES + MAX_CARRIED_BYTES;
 /** Limits on the messages per peer that wait for a connection. The oldest are dropped first. */
 const MAX_QUEUED = 256;
 const MAX_QUEUED_MS = 5_000;
@@ -98,13 +98,20 @@ export class Link {
     this.open(addresses()[0]!);
   }
 
+  /** The bytes that wait for the connection, or in its send buffer. */
+  get unsentBytes(): number {
+    if (this.isSpeaking) return unsentBytesOf(this.socket!.io.engine);
+    const blobs = this.queue.flatMap(({ parcel }) => [parcel.bytes, ...parcel.contents]);
+    return blobs.reduce((sum, blob) => sum + (blob?.length ?? 0), 0);
+  }
+
   /** Returns null if the message was sent or queued, or else the reason. */
   send(parcel: Parcel): string | null {
     this.isAwaited = true;
     this.usedMs = performance.now();
     if (this.isSpeaking) return this.emit(parcel);
     this.queue.push({ parcel, sinceMs: performance.now() });
-    if (this.queue.length > MAX_QUEUED) {
+    while (this.queue.length > MAX_QUEUED || (this.queue.length > 1 && this.unsentBytes > MAX_FRAME_BYTES)) {
       this.queue.shift();
       this.events.onLost('peer out of reach');
     }
@@ -202,19 +209,22 @@ export class Link {
   }
 }
 
-/**
- * Returns true if the send buffer is full. Most of it is in the WebSocket, because engine.io hands packets over at
- * once. engine.io's types hide that field, which is `ws` on a client and `socket` on a server.
- */
+/** The send buffer of an engine.io socket. Its types hide the WebSocket, which is `ws` on a client and `socket` on a server. */
+interface Engine {
+  readonly writeBuffer: readonly { readonly data?: string | Uint8Array }[];
+  readonly transport: Readonly<Partial<Record<'ws' | 'socket', { readonly bufferedAmount?: number } | null>>>;
+}
+
+/** Counts the packets that engine.io has queued, and the bytes that it has handed to the WebSocket. */
+export function unsentBytesOf(engine: object): number {
+  const { writeBuffer, transport } = engine as Engine;
+  const handedOver = (transport.ws ?? transport.socket)?.bufferedAmount ?? 0;
+  return writeBuffer.reduce((sum, { data }) => sum + (data?.length ?? 0), handedOver);
+}
+
+/** Returns true if the send buffer is full. */
 export function isStalled(engine: object): boolean {
-  const { writeBuffer, transport } = engine as {
-    readonly writeBuffer: readonly unknown[];
-    readonly transport: Readonly<
-      Partial<Record<'ws' | 'socket', { readonly bufferedAmount?: number } | null>>
-    >;
-  };
-  const wire = transport.ws ?? transport.socket;
-  return writeBuffer.length >= MAX_UNSENT || (wire?.bufferedAmount ?? 0) >= MAX_UNSENT_BYTES;
+  return (engine as Engine).writeBuffer.length >= MAX_UNSENT || unsentBytesOf(engine) >= MAX_UNSENT_BYTES;
 }
 
 /** The node found at an address. `url` names the specific machine if the address resolves to several. */

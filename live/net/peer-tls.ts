@@ -78,8 +78,9 @@ export class PeerAgent extends Agent {
     expectedId: string | null,
     isRelay = false,
     openStream?: () => Duplex | null,
+    keepAlive = isRelay,
   ) {
-    super({ keepAlive: isRelay, timeout: isRelay ? 2_000 : undefined });
+    super({ keepAlive, timeout: keepAlive ? 2_000 : undefined });
     this.context = contexts.get(identity) ?? createSecureContext(credentialsOf(identity));
     contexts.set(identity, this.context);
     this.expectedId = expectedId;

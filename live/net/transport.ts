@@ -1,7 +1,7 @@
 /**
  * Sends envelopes between live nodes over socket.io. link.ts manages outgoing connections, and content-transfer.ts
- * moves contents. Mutual TLS (peer-tls.ts) proves the sender, so a frame holds only the envelope and its contents.
- * Invalid frames are rejected and counted by reason, and never throw.
+ * and pod-transfer.ts move contents. Mutual TLS (peer-tls.ts) proves the sender, so a frame holds only the envelope and its
+ * contents. Invalid frames are rejected and counted by reason, and never throw.
  */
 import type { IncomingMessage, Server as HttpServer } from 'node:http';
 import type { Server as HttpsServer } from 'node:https';
@@ -13,15 +13,17 @@ import { Envelope } from '../../core/kernel/envelope.ts';
 import { NO_ADDRESS } from '../../core/schema/admission-documents.ts';
 import { ContentTransfer, refsOf, type Fault } from './content-transfer.ts';
 import type { Contents } from '../devices/contents.ts';
-import { readBareFrame } from '../base/frames.ts';
+import { readBareFrame, type FrameContent } from '../base/frames.ts';
 import { findSiteFault, type Site } from '../../formats/host-check.ts';
 import { PeerTableFull, signHello, type Identity, type LiveIds } from '../base/identity.ts';
-import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, urlOf } from './link.ts';
-import { downgrade, emitParcel } from './downgrade.ts';
-import { OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
+import { hrefOf, isStalled, Link, LINK_NONCE, MAX_FRAME_BYTES, unsentBytesOf, urlOf } from './link.ts';
+import { downgrade, emitParcel, type Parcel } from './downgrade.ts';
+import { knowsChunks, OWN_GREETING, readGreeting, type PeerGreeting } from './greeting.ts';
 import { Instances } from './instances.ts';
 import { PeerGuard } from './peer-guard.ts';
 import { peerIdOf } from './peer-tls.ts';
+import { carriesPodData } from './pod-cargo.ts';
+import { PodTransfer } from './pod-transfer.ts';
 import { isWelcome, maySend, type KnownPeers, type PeerClass } from './standing.ts';
 import { Tunnel } from './tunnel.ts';
 import { KINDS } from '../../core/node/protocol.ts';
@@ -95,6 +97,8 @@ export class Transport {
   readonly identity: Identity;
   readonly guard: PeerGuard;
   readonly instances: Instances;
+  private readonly pods: PodTransfer;
+  private isClosed = false;
   private readonly linkTimer: NodeJS.Timeout;
   /** The time of the last welcome (see standing.ts), by node id. */
   private readonly welcomedMs = new Map<string, number>();
@@ -109,6 +113,7 @@ export class Transport {
   constructor(options: TransportOptions) {
     this.options = options;
     this.carrier = new ContentTransfer(options.contents);
+    this.pods = new PodTransfer(options.contents, this.carrier, options.ids);
     const { tls, http, address } = options;
     this.server = this.serveSockets(http, PEER_SITE);
     this.identity = options.identity;
@@ -172,11 +177,9 @@ export class Transport {
     const to = this.options.ids.idOf(envelope.to);
     if (isWelcome(envelope)) this.welcomedMs.set(to, performance.now());
     const reason = this.trySend(envelope, bytes, to);
-    const count = this.countOf(to);
-    count.sent++;
-    if (reason === null) return;
-    count.dropped++;
-    increment(this.unsent, reason);
+    this.countOf(to).sent++;
+    if (reason instanceof Promise) void reason.then((late) => late !== null && this.countLost(to, late));
+    else if (reason !== null) this.countLost(to, reason);
   }
 
   /** Delivers a client's frame, or counts the reason why it was refused. The core decides what a client may ask. */
@@ -185,6 +188,7 @@ export class Transport {
   }
 
   async close(): Promise<void> {
+    this.isClosed = true;
     clearInterval(this.linkTimer);
     this.carrier.close();
     this.guard.close();
@@ -241,20 +245,30 @@ export class Transport {
     }
   }
 
-  private trySend(envelope: Envelope, bytes: Uint8Array, to: string): string | null {
+  private trySend(envelope: Envelope, bytes: Uint8Array, to: string): string | null | Promise<string | null> {
     if (bytes.length > MAX_ENVELOPE_BYTES) return 'too large';
+    const { ids, address, contents } = this.options;
+    const head = { kind: envelope.kind, bytes, legacyBytes: downgrade(envelope, ids) };
+    const emit = (blobs: FrameContent[]): string | null => this.emit(to, { ...head, contents: blobs });
+    if (!carriesPodData(envelope.kind)) {
+      const packed = this.carrier.pack(envelope.kind, refsOf(envelope), address !== NO_ADDRESS);
+      return typeof packed === 'string' ? packed : emit(packed);
+    }
+    const canServe = address !== NO_ADDRESS && contents.podStore !== null;
+    const canDownload = canServe && this.standingOf(to) === 'member' && knowsChunks(this.greetings.get(to));
+    return this.pods.send(envelope, { id: to, canDownload, unsentBytes: () => this.unsentBytesTo(to), emit });
+  }
+
+  private unsentBytesTo(id: string): number {
+    const back = this.inboundFrom(id);
+    return back === null ? (this.links.get(id)?.unsentBytes ?? 0) : unsentBytesOf(back.socket.conn);
+  }
+
+  private emit(to: string, parcel: Parcel): string | null {
+    if (this.isClosed) return 'not running';
     const addresses = this.addressesOf(to);
     const back = this.inboundFrom(to);
-    if (addresses.length === 0 && back === null) return 'no address';
-    const contents = this.carrier.pack(envelope.kind, refsOf(envelope), this.options.address !== NO_ADDRESS);
-    if (typeof contents === 'string') return contents;
-    const parcel = {
-      kind: envelope.kind,
-      bytes,
-      legacyBytes: downgrade(envelope, this.options.ids),
-      contents,
-    };
-    if (back === null) return this.linkTo(to, addresses).send(parcel);
+    if (back === null) return addresses.length === 0 ? 'no address' : this.linkTo(to, addresses).send(parcel);
     if (isStalled(back.socket.conn)) return 'peer too slow';
     return emitParcel(back.socket, back.greeting, parcel);
   }
@@ -370,7 +384,9 @@ export class Transport {
     if (!isClient && !maySend(standing, envelope.kind, this.isWelcomed(from))) return 'not a member';
     if (back?.acceptsReplies === true && this.announcedBy(from) === null) this.rememberInbound(from, back);
     const source = address === undefined ? undefined : { id: from, address, identity };
-    const fault = this.carrier.unpack(envelope.kind, refsOf(envelope), contents, from, source);
+    const fault = carriesPodData(envelope.kind)
+      ? this.pods.receive(envelope, contents, source)
+      : this.carrier.unpack(envelope.kind, refsOf(envelope), contents, from, source);
     if (!(fault instanceof Promise)) return this.finish(envelope, bytes, fault);
     // The envelope is counted when the download ends.
     void fault.then((late) => this.count(this.finish(envelope, bytes, late)));

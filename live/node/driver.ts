@@ -10,6 +10,8 @@ import type { Node } from '../../core/node/node-state.ts';
 import { Clocks } from '../base/clocks.ts';
 import type { Device } from '../devices/device.ts';
 import type { JournalStep } from '../devices/journal.ts';
+import type { Release } from '../devices/pod-buffer.ts';
+import type { PodBlobs } from './pod-blobs.ts';
 
 /** The driver's connections to the journal, devices and network. */
 export interface DriverHost {
@@ -19,6 +21,10 @@ export interface DriverHost {
   deviceOf(envelope: Envelope): Device;
   /** Sends an envelope to another node or a user. The envelope object is reused, so copy anything you keep. */
   send(envelope: Envelope, bytes: Uint8Array): void;
+  /** Owns the pod data that envelopes refer to. */
+  readonly blobs?: Pick<PodBlobs, 'claim' | 'loopBack'>;
+  /** Called after each batch of steps. */
+  onTurn?(): void;
   onNoted(envelope: Envelope, wallUs: number): void;
   /** Called when a step throws. Its outputs are discarded and the node stops. */
   onBroken(error: unknown): void;
@@ -27,6 +33,7 @@ export interface DriverHost {
 interface Arrival {
   readonly envelope: Envelope;
   readonly bytes: Uint8Array;
+  release: Release | null | undefined;
 }
 
 const MAX_TIMER_MS = 2 ** 31 - 1;
@@ -86,7 +93,9 @@ export class Driver {
   /** Queues an envelope from the network with its encoded bytes. Returns null, or the reason for rejecting it. */
   deliver(envelope: Envelope, bytes: Uint8Array): 'not running' | 'inbox full' | null {
     if (!this.isRunning) return 'not running';
-    if (!this.inbox.offer(classOfKind(envelope.kind), { envelope, bytes })) return 'inbox full';
+    const arrival: Arrival = { envelope, bytes, release: null };
+    if (!this.inbox.offer(classOfKind(envelope.kind), arrival)) return 'inbox full';
+    arrival.release = this.surroundings.blobs?.claim(envelope);
     this.turn ??= setImmediate(() => this.takeTurn());
     return null;
   }
@@ -113,14 +122,16 @@ export class Driver {
     for (let i = 0; i < STEPS_PER_TURN && this.isRunning; i++) {
       const arrival = this.inbox.take();
       if (arrival === undefined) break;
-      const { envelope, bytes } = arrival;
+      const { envelope, bytes, release } = arrival;
       this.step('receive', bytes, () => receive(this.node, this.now, envelope, this.out));
+      release?.();
     }
     // Queued envelopes go first, but a due timer runs in every turn so that it cannot starve.
     if (this.isAlarmDue && this.isRunning) {
       this.isAlarmDue = false;
       this.step('wake', null, () => wake(this.node, this.now, this.out));
     }
+    this.surroundings.onTurn?.();
     if (this.inbox.size > 0 && this.isRunning) this.turn ??= setImmediate(() => this.takeTurn());
   }
 
@@ -151,8 +162,9 @@ export class Driver {
     envelope.sizeBytes = sizeOfEnvelope(envelope);
     if (envelope.to === OBSERVER) this.surroundings.onNoted(envelope, this.now.wallUs);
     else if (envelope.to < 0) this.askDevice(copyEnvelope(envelope, new Envelope()));
-    else if (envelope.to === this.node.self) this.deliverOwn(envelope);
-    else this.surroundings.send(envelope, bytes);
+    else if (envelope.to !== this.node.self) this.surroundings.send(envelope, bytes);
+    else if (this.surroundings.blobs === undefined) this.deliverOwn(envelope);
+    else this.surroundings.blobs.loopBack(envelope, (loaded) => this.deliverOwn(loaded));
   }
 
   private askDevice(asked: Envelope): void {

@@ -13,12 +13,13 @@ import {
   DIALLED,
   NOTE_LIED,
   NOTE_POD_DAMAGED,
+  VERIFIED,
   type Dialled,
   type Noted,
 } from '../../core/schema/kinds.ts';
 import type { CorruptContent } from '../../core/schema/model-bodies.ts';
 import type { Boot } from '../../core/node/node.ts';
-import { createNode } from '../../core/node/node-state.ts';
+import { createNode, READY } from '../../core/node/node-state.ts';
 import { Accelerator } from '../devices/accelerator.ts';
 import { AcceleratorDevice } from '../devices/accelerator-device.ts';
 import { readNodeConfig, type LiveConfig } from './config.ts';
@@ -34,7 +35,7 @@ import { Keys } from '../devices/keys.ts';
 import { NetworkDevice } from '../net/network-device.ts';
 import { saveNode } from '../devices/node-snapshot.ts';
 import { OpenPrompts } from './open-prompts.ts';
-import { PodContexts } from './pod-contexts.ts';
+import { PodBlobs } from './pod-blobs.ts';
 import { DiskSpace, keepReserve } from '../devices/reserve.ts';
 import { createPeerServer } from '../net/peer-tls.ts';
 import { knownPeersOf } from '../net/standing.ts';
@@ -120,7 +121,8 @@ export class LiveNode {
   private readonly accelerator: Accelerator | null;
   private readonly boot: Boot;
   private readonly events: LiveNodeEvents;
-  private readonly podContexts: PodContexts;
+  private readonly podBlobs: PodBlobs;
+  private hasCheckedChunks = false;
   private readonly keys: Device;
   private readonly network: Device;
   private readonly acceleratorDevice: Device;
@@ -177,14 +179,12 @@ export class LiveNode {
       throw new Error(
         `${config.name}: maxPodBytes is ${maxPodBytes}; the limit in live mode is ${MAX_POD_BYTES}`,
       );
-    this.disk = new Disk(
-      folder,
-      this.ids,
-      this.contents,
-      (error) => this.fail(error),
-      () => this.events.onPutBack?.(),
-      () => this.room.doubt(),
-    );
+    this.disk = new Disk(folder, this.ids, this.contents, (error) => this.fail(error), {
+      onPutBack: () => this.events.onPutBack?.(),
+      onFull: () => this.room.doubt(),
+      onDamaged: (pod, hash) =>
+        this.notifyCore({ kind: VERIFIED, from: DISK, origin: self, body: { pod, hash, isIntact: false } }),
+    });
     this.disk.migrate((progress) => events.onMigrating?.(progress));
     const { count, number } = recordBoot(folder, Date.now() * 1_000);
     keepReserve(folder);
@@ -221,10 +221,13 @@ export class LiveNode {
       contents: this.contents,
       identity: this.identity,
       folder: join(folder, LOADED_FOLDER),
-      onUsed: ({ hash }) => this.podContexts.used(hash),
       onUnloadable: (model, reason) => this.events.onUnloadable?.(model, reason),
     });
-    this.driver = new Driver(createNode(self, nodeConfig, this.ids), {
+    const node = createNode(self, nodeConfig, this.ids);
+    this.podBlobs = new PodBlobs(node, this.contents);
+    this.driver = new Driver(node, {
+      blobs: this.podBlobs,
+      onTurn: () => this.afterTurn(),
       journal: this.journal,
       tables: this.disk.usage,
       deviceOf: (envelope) => this.deviceOf(envelope),
@@ -237,7 +240,6 @@ export class LiveNode {
       },
       onBroken: (error) => this.fail(error instanceof Error ? error : new Error(String(error))),
     });
-    this.podContexts = new PodContexts(this.driver.node, this.contents);
     this.prompts = new OpenPrompts(this.driver, this.contents);
     this.transport = new Transport({
       http: this.http,
@@ -248,7 +250,6 @@ export class LiveNode {
       tls: knownPeersOf(this.driver.node, this.ids),
       addressOf: (id) => addressOf(this.driver.node, this.ids.peerOf(id)),
       deliver: (envelope, bytes) => {
-        this.podContexts.hear(envelope);
         this.prompts.track(envelope);
         return this.driver.deliver(envelope, bytes);
       },
@@ -277,17 +278,24 @@ export class LiveNode {
     this.visitors?.close();
     this.callers?.close();
     this.sockets?.close();
-    this.podContexts.close();
     this.prompts.close();
     for (const upstream of this.upstreams.values()) upstream.close();
     // Let the final responses be sent before closing their connections.
     await nextTurn();
     this.http.closeAllConnections();
     await Promise.all([this.transport.close(), this.accelerator?.close()]);
-    this.disk.usage.close();
+    await this.disk.close();
+  }
+
+  private afterTurn(): void {
+    if (this.contents.pods.size > 0) this.contents.pods.collectSoon();
+    if (this.hasCheckedChunks || this.driver.node.phase !== READY) return;
+    this.hasCheckedChunks = true;
+    this.disk.checkChunks();
   }
 
   private send(envelope: Envelope, bytes: Uint8Array): void {
+    this.podBlobs.noteSent(envelope);
     if (envelope.to === this.user?.peer) this.user.receive(envelope);
     else if (envelope.to === this.console?.peer) this.console.receive(envelope);
     else if (

@@ -11,7 +11,7 @@ import * as kinds from '../../../core/schema/kinds.ts';
 import { isPublisher } from '../../../core/trust/authority.ts';
 import { readBareFrame, toBase64 } from '../../base/frames.ts';
 import { fieldsOf, JsonError } from '../../base/json-shape.ts';
-import { MAX_POD_BYTES } from '../../devices/contents.ts';
+import { MAX_CARRIED_BYTES } from '../../../core/pods/access/contents.ts';
 import { refsOf } from '../../net/content-transfer.ts';
 import type { LiveNode, SignedClients } from '../../node/live-node.ts';
 import { readDocument, sendRequestError, type Authenticator } from '../access/authenticator.ts';
@@ -29,7 +29,7 @@ const CLIENT_KINDS: ReadonlySet<number> = new Set([
 ]);
 /** Body limits, with room for base64. Only publishers send blobs. */
 const MAX_BYTES = 2 * MAX_ENVELOPE_BYTES;
-const MAX_PUBLISHER_BYTES = MAX_BYTES + 2 * MAX_POD_BYTES;
+const MAX_PUBLISHER_BYTES = MAX_BYTES + 2 * MAX_CARRIED_BYTES;
 
 export function routeEnvelopes(app: Express, live: LiveNode, authenticator: Authenticator): void {
   const calls = new EnvelopeCalls(live, authenticator);

@@ -6,6 +6,8 @@ import { sendError } from '../base/http-replies.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 
 const PATH = '/v1/contents/:hash';
+/** A download that makes no progress for this long is ended, which frees its file and memory. */
+const STALLED_MS = 30_000;
 
 export function routeContents(app: Express, live: LiveNode): void {
   app.get(PATH, (request, response) => serveContent(live, request, response));
@@ -26,31 +28,66 @@ export function routeContents(app: Express, live: LiveNode): void {
 }
 
 /** Serves a blob to a node that presents the download token from an envelope. */
-function serveContent({ contents, transport }: LiveNode, request: Request, response: Response): void {
+async function serveContent(
+  { contents, transport }: LiveNode,
+  request: Request,
+  response: Response,
+): Promise<void> {
   const { carrier } = transport;
   const token = /^Bearer (\S+)$/.exec(request.headers.authorization ?? '')?.[1] ?? '';
-  const content = carrier.grants.find(token, String(request.params['hash']));
-  if (content === null) {
+  const grant = carrier.grants.find(token, String(request.params['hash']));
+  if (grant === null) {
     const detail = 'downloading a blob needs the bearer token from an envelope that refers to it';
     return sendError(response.setHeader('WWW-Authenticate', 'Bearer'), 401, 'NOT_ADMITTED', detail);
   }
-  // Read the whole blob, so that its hash is verified and corrupt data is never served.
-  const bytes = contents.get(content);
-  if (bytes === undefined) return sendError(response, 404, 'NOT_FOUND', 'the content is no longer held here');
-  const range = request.range(bytes.length);
+  const { content, pod } = grant;
+  const { sizeBytes } = content;
+  // Reading verifies the hash, so corrupt data is never served.
+  const bytes = pod === null ? contents.get(content) : contents.getFromMemory(content);
+  if (bytes === undefined && pod === null) return sendGone(response);
+  const range = request.range(sizeBytes);
   response.setHeader('Accept-Ranges', 'bytes').setHeader('Cache-Control', 'no-store');
-  response.type('application/octet-stream');
   if (range === -1 || (Array.isArray(range) && range.length !== 1)) {
-    response.setHeader('Content-Range', `bytes */${bytes.length}`);
+    response.setHeader('Content-Range', `bytes */${sizeBytes}`);
     return sendError(response, 416, 'BAD_REQUEST', 'one range of bytes within the content is expected');
   }
-  const { start, end } = Array.isArray(range) ? range[0]! : { start: 0, end: bytes.length - 1 };
-  const part = bytes.subarray(start, end + 1);
-  if (Array.isArray(range))
-    response.status(206).setHeader('Content-Range', `bytes ${start}-${end}/${bytes.length}`);
-  carrier.grants.spend(token, part.length);
-  carrier.servedBytes += part.length;
-  response.setHeader('Content-Length', part.length).end(part);
+  const { start, end } = Array.isArray(range) ? range[0]! : { start: 0, end: sizeBytes - 1 };
+  const send = (piece: Uint8Array, at: number): Promise<void> | void => {
+    const part = piece.subarray(Math.max(0, start - at), Math.max(0, end + 1 - at));
+    if (part.length === 0) return;
+    if (!response.headersSent) {
+      if (Array.isArray(range))
+        response.status(206).setHeader('Content-Range', `bytes ${start}-${end}/${sizeBytes}`);
+      response.type('application/octet-stream').setHeader('Content-Length', end + 1 - start);
+    }
+    carrier.grants.spend(token, part.length);
+    carrier.servedBytes += part.length;
+    return write(response, part);
+  };
+  response.setTimeout(STALLED_MS, () => response.destroy());
+  try {
+    if (bytes !== undefined) await send(bytes, 0);
+    else if ((await contents.podStore?.read(pod!, content, send)) !== true)
+      return response.headersSent ? void response.destroy() : sendGone(response);
+    response.end();
+  } catch {
+    // The receiver has closed the connection.
+  }
+}
+
+/** Resolves once the bytes have left this process, and rejects if the connection closes first. */
+function write(response: Response, bytes: Uint8Array): Promise<void> {
+  return new Promise((resolve, reject) => {
+    response.once('close', reject).write(bytes, (error) => {
+      response.off('close', reject);
+      if (error) reject(error);
+      else resolve();
+    });
+  });
+}
+
+function sendGone(response: Response): void {
+  sendError(response, 404, 'NOT_FOUND', 'the content is no longer held here');
 }
 
 /** Stores a publisher's upload. It is deleted unless an envelope refers to it in time. */

@@ -77,8 +77,6 @@ class PodHandlers {
   private readonly authenticator: Authenticator;
   private readonly visitors: PodRequests;
   private readonly keys: IdempotencyKeys;
-  /** The number of writes in progress for each content hash. */
-  private readonly brought = new Map<string, number>();
 
   constructor(live: LiveNode, authenticator: Authenticator, visitors: PodRequests) {
     this.live = live;
@@ -113,7 +111,6 @@ class PodHandlers {
     if (visit === null) return;
     const found = await this.read(visit, request, response);
     if (found === null) return;
-    this.dropRelayed(found);
     response.json(
       this.documentOf(visit, records.podFoundBody, { ...found, copy: this.withPlainHashes(found) }),
     );
@@ -125,8 +122,8 @@ class PodHandlers {
     if (visit === null) return;
     const found = await this.read(visit, request, response, isChunk);
     if (found === null) return;
+    // The blobs have no owner any more, so they must be taken before anything else is awaited.
     const contents = found.copy.versions.map(({ content }) => this.live.contents.get(content));
-    this.dropRelayed(found);
     if (contents.some((bytes) => bytes === undefined)) {
       const detail = 'the gateway no longer has the contents; retry the read';
       const refused = { code: UNKNOWN_OUTCOME, retryAfterUs: 0, detail, struck: [] };
@@ -203,32 +200,18 @@ class PodHandlers {
     const { policy, context, chunk, file } = head;
     this.checkSamePod(visit, policy.terms.owner, policy.terms.number);
     const { contents } = this.live;
-    const content = policy.terms.policy.encryptionRequired ? contents.putPrivate(bytes) : contents.put(bytes);
+    const content = policy.terms.policy.encryptionRequired
+      ? contents.putPrivate(bytes)
+      : contents.putPod(bytes);
     if (content === null) throw new Refusal(OVERLOADED, 'gateway content buffer is full; retry later');
-    this.brought.set(content.hash, (this.brought.get(content.hash) ?? 0) + 1);
-    try {
-      const body = { ...head, content, opening, ...timeOf(visit) };
-      // A retry may come from a copy of the file with another date, so the details do not make it a different request.
-      const isWhole = chunk === null && !file?.chunks;
-      const bodyHash = isWhole ? JSON.stringify([policy.signature, context, content.hash]) : visit.bodyHash;
-      const said = await this.ask({ ...visit, bodyHash }, kinds.POD_WRITE, body);
-      if (said !== null && 'body' in said && said.kind === kinds.POD_UPLOADED)
-        this.send(response, visit, said, podUploadedBody, chunk === null ? 202 : 200);
-      else this.send(response, visit, said, records.podWrittenBody);
-    } finally {
-      this.release(content.hash);
-    }
-  }
-
-  /** Drops an uploaded blob from memory once no write in progress uses it. */
-  private release(hash: string): void {
-    const left = this.brought.get(hash)! - 1;
-    if (left > 0) {
-      this.brought.set(hash, left);
-      return;
-    }
-    this.brought.delete(hash);
-    this.live.contents.forget(hash);
+    const body = { ...head, content, opening, ...timeOf(visit) };
+    // A retry may come from a copy of the file with another date, so the details do not make it a different request.
+    const isWhole = chunk === null && !file?.chunks;
+    const bodyHash = isWhole ? JSON.stringify([policy.signature, context, content.hash]) : visit.bodyHash;
+    const said = await this.ask({ ...visit, bodyHash }, kinds.POD_WRITE, body);
+    if (said !== null && 'body' in said && said.kind === kinds.POD_UPLOADED)
+      this.send(response, visit, said, podUploadedBody, chunk === null ? 202 : 200);
+    else this.send(response, visit, said, records.podWrittenBody);
   }
 
   private async read(
@@ -305,12 +288,6 @@ class PodHandlers {
       ...copy,
       versions: copy.versions.map((one) => ({ ...one, content: contents.reveal(one.content) })),
     };
-  }
-
-  /** Frees the blobs that the gateway only relayed. */
-  private dropRelayed({ copy }: records.PodFound): void {
-    for (const { content } of copy.versions)
-      if (!this.brought.has(content.hash)) this.live.contents.forget(content.hash);
   }
 }
 

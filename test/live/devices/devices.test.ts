@@ -82,13 +82,9 @@ describe('the devices of a live node', function () {
     const path = (): string => join(folder, 'records.log');
     let putBack: number;
     const open = (): Disk =>
-      new Disk(
-        folder,
-        ids,
-        new Contents(),
-        (error) => expect.fail(error.message),
-        () => void putBack++,
-      );
+      new Disk(folder, ids, new Contents(), (error) => expect.fail(error.message), {
+        onPutBack: () => void putBack++,
+      });
 
     beforeEach(() => {
       putBack = 0;

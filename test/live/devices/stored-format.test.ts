@@ -50,9 +50,11 @@ describe('the stored format of a live node', () => {
       .sort()
       .map((name) => [name, statSync(join(folder, name)).isFile() ? read(join(folder, name)) : null]);
   const openDisk = (kind = LOAD, body: object = { after: '' }) =>
-    new Disk(folder, ids, new Contents(), (error) => expect.fail(error.message)).handle(
-      Object.assign(new Envelope(), { kind, body }),
-      () => undefined,
+    new Promise((resolve) =>
+      new Disk(folder, ids, new Contents(), (error) => expect.fail(error.message)).handle(
+        Object.assign(new Envelope(), { kind, body }),
+        resolve,
+      ),
     );
 
   describe('of an earlier release', () => {
@@ -77,7 +79,7 @@ describe('the stored format of a live node', () => {
           expect(readDocument(ids, disk!, document), `a document of ${feature}`).not.to.equal(null);
         }
         log.append(write('new'));
-        const upgraded = sample(format).replace('watershed records 1\n', 'watershed records 4\n');
+        const upgraded = sample(format).replace('watershed records 1\n', 'watershed records 5\n');
         expect(read().slice(0, upgraded.length)).to.equal(upgraded);
         expect(new RecordLog(path, ids).records).to.deep.equal(log.records);
         expect(listDamagedLogs(folder)).to.deep.equal([]);
@@ -88,7 +90,7 @@ describe('the stored format of a live node', () => {
       writeFileSync(file, '{"format":1,"bootCount":7,"bootNumber":9000}');
       expect(recordBoot(folder, 0)).to.deep.equal({ count: 8, number: 9_001 });
       const fields = JSON.parse(read(file));
-      expect(fields).to.include({ format: 4, version: VERSION, boots: 8 });
+      expect(fields).to.include({ format: 5, version: VERSION, boots: 8 });
       // 0.1.0 requires an integer here before it opens the log, and prints any other value.
       expect(fields.bootCount).to.be.a('string').that.includes('needs Watershed 0.2.0 or later');
       expect(recordBoot(folder, 0).count).to.equal(9);
@@ -97,9 +99,9 @@ describe('the stored format of a live node', () => {
 
   describe('of a later release', () => {
     for (const [name, text, advice] of [
-      ['records.log', 'watershed records 5\nanything\n', 'the later release'],
+      ['records.log', 'watershed records 6\nanything\n', 'the later release'],
       ['records.log', 'watershed records 12 compressed', 'the later release'],
-      ['boot-count.json', '{"format":5,"version":"0.4.0","boots":1}', 'Watershed 0.4.0 or later'],
+      ['boot-count.json', '{"format":6,"version":"0.5.0","boots":1}', 'Watershed 0.5.0 or later'],
     ] as const)
       it(`is refused by node and launcher, and no file changes: ${JSON.stringify(text)}`, async () => {
         const own = join(folder, 'nodes', 'france.gateway');
@@ -113,7 +115,7 @@ describe('the stored format of a live node', () => {
           (federation) => federation.stop(),
           (error) => error.message,
         );
-        expect(refusal).to.include(join(own, name)).and.include('reads only formats 1 to 4');
+        expect(refusal).to.include(join(own, name)).and.include('reads only formats 1 to 5');
         expect(snapshot()).to.deep.equal(before);
       });
 
@@ -149,19 +151,19 @@ describe('the stored format of a live node', () => {
         mkdirSync(join(folder, 'contents'));
         writeFileSync(content, 'only copy');
         for (let boot = 0; boot < 3; boot++) {
-          openDisk();
+          void openDisk();
           new RecordLog(path, ids).append(write('d'));
         }
         expect(listDamagedLogs(folder).map((file) => read(file))).to.deep.equal([damaged]);
         expect(new RecordLog(path, ids).isDamaged).to.equal(false);
         expect(existsSync(content)).to.equal(true);
         rmSync(listDamagedLogs(folder)[0]!);
-        openDisk();
+        void openDisk();
         expect(existsSync(content), 'after the operator has deleted the damaged log').to.equal(false);
       });
 
     for (const when of ['while it runs', 'before it starts'])
-      it(`erases the kept contents of a pod that is deleted ${when}, and no others`, () => {
+      it(`erases the kept contents of a pod that is deleted ${when}, and no others`, async () => {
         const owner = ids.peerOf(ephemeralIdentity().id);
         const [deleted, other] = [hashBytes('deleted'), hashBytes('other')];
         const log = new RecordLog(path, ids);
@@ -181,10 +183,10 @@ describe('the stored format of a live node', () => {
         const deletion = { owner, number: 1, signature: '' };
         const podLaw = { pod: deleted, policy: null, deletion, book: EMPTY_CONSENT_LOG };
         const writes = [{ key: metadataKey(deleted), record: recordOf({ podLaw }) }];
-        if (when === 'while it runs') openDisk(STORE, { writes });
+        if (when === 'while it runs') await openDisk(STORE, { writes });
         else {
           new RecordLog(path, ids).append(writes);
-          openDisk();
+          void openDisk();
         }
         expect(readdirSync(join(folder, 'contents'))).to.deep.equal([hashBytes(other)]);
       });

@@ -55,11 +55,7 @@ describe('a trial job on a live accelerator', () => {
       const backend = await Accelerator.create({ models: [{ name: model, path }], provider: 'cpu' });
       const folder = makeFolder();
       try {
-        const jobs = new InferenceJobs(
-          new Contents(),
-          deriveAgreement(openIdentity(folder)),
-          () => undefined,
-        );
+        const jobs = new InferenceJobs(new Contents(), deriveAgreement(openIdentity(folder)));
         const infer = {
           model,
           version: '',

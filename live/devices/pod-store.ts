@@ -1,0 +1,250 @@
+/**
+ * The part of the DISK device that stores pods. Chunks are written, read and erased outside the event loop, and the records
+ * of many pods share one sync of the log. The core has at most one STORE with chunks in progress for each pod.
+ */
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Ref } from '../../core/kernel/shape.ts';
+import { DISK_FAILED, DISK_FINE, DISK_FULL } from '../../core/schema/disk-conditions.ts';
+import { MAX_DISK_WRITES, type DiskRecord, type DiskWrite } from '../../core/schema/disk-records.ts';
+import { stagedKey } from '../../core/schema/pod-chunks.ts';
+import { metadataKey, podKey, savedCountersKey } from '../../core/schema/pod-records.ts';
+import { isFull } from '../base/durable-file.ts';
+import { ChunkFiles, chunkPathOf, isChunkName, type TakePiece } from './chunk-files.ts';
+import { refsOf } from './content-files.ts';
+import type { Contents } from './contents.ts';
+import { MAX_LINE_WRITES, type RecordLog } from './record-log.ts';
+import { CONTENTS_FOLDER } from './stored-format.ts';
+
+const PREFIXES = [podKey, metadataKey, savedCountersKey, stagedKey].map((keyOf) => keyOf(''));
+const MAX_GROUP = MAX_LINE_WRITES / MAX_DISK_WRITES;
+
+/** Returns the pod that a record's key belongs to, or null. */
+export function podOfKey(key: string): string | null {
+  const prefix = PREFIXES.find((one) => key.startsWith(one));
+  return prefix === undefined ? null : key.slice(prefix.length);
+}
+
+export interface PodStoreOptions {
+  readonly folder: string;
+  readonly contents: Contents;
+  /** Appends to the log, and throws file system errors. */
+  readonly append: (writes: readonly DiskWrite[]) => void;
+  /** Called when a read finds that a chunk is damaged. */
+  readonly onDamaged: (pod: string, hash: string) => void;
+}
+
+interface Chunk {
+  readonly pod: string;
+  readonly chunk: Ref;
+}
+
+interface Commit {
+  readonly writes: readonly DiskWrite[];
+  readonly hasFiles: boolean;
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
+}
+
+export class PodStore {
+  private readonly log: RecordLog;
+  private readonly options: PodStoreOptions;
+  private readonly files: ChunkFiles;
+  /** The STORE in progress for each pod. */
+  private readonly storing = new Map<string, Promise<unknown>>();
+  /** The pod to whose file a blob in memory was last written. */
+  private readonly writtenFor = new WeakMap<Uint8Array, string>();
+  private readonly uncommitted: Commit[] = [];
+  private isCommitting = false;
+  private isClosed = false;
+
+  constructor(log: RecordLog, options: PodStoreOptions) {
+    this.log = log;
+    this.options = options;
+    this.files = new ChunkFiles(options.folder);
+  }
+
+  /** Converts the files of earlier formats. `isStillUsed` says whether a record other than a pod's refers to a hash. */
+  adoptShared(isStillUsed: (hash: string) => boolean): void {
+    const folder = join(this.options.folder, CONTENTS_FOLDER);
+    const paths = new Set(
+      (existsSync(folder) ? readdirSync(folder) : []).map((name) => `${CONTENTS_FOLDER}/${name}`),
+    );
+    const users = new Map<string, string[]>();
+    for (const pod of this.listPods())
+      for (const hash of this.chunksOf(pod).keys())
+        if (
+          paths.has(`${CONTENTS_FOLDER}/${hash}`) &&
+          !paths.has(chunkPathOf(pod, hash)) &&
+          isChunkName(pod, hash)
+        )
+          users.set(hash, [...(users.get(hash) ?? []), pod]);
+    for (const [hash, pods] of users) this.files.adoptShared(hash, pods, isStillUsed(hash));
+  }
+
+  /** Returns those of the file names in the contents folder that no record of a pod refers to. */
+  findStrays(names: readonly string[]): string[] {
+    const known = new Map<string, Map<string, Ref>>();
+    return names.filter((name) => {
+      const [pod, hash] = [name.slice(0, name.indexOf('-')), name.slice(name.indexOf('-') + 1)];
+      if (!known.has(pod)) known.set(pod, this.chunksOf(pod));
+      return !known.get(pod)!.has(hash);
+    });
+  }
+
+  /** Resolves to the disk's condition once the records are durable and the files that they replace are erased. */
+  store(writes: readonly DiskWrite[]): Promise<number> {
+    const pods = [...new Set(writes.map(({ key }) => podOfKey(key)!))];
+    const done = this.write(pods, writes).finally(() => {
+      for (const pod of pods) if (this.storing.get(pod) === done) this.storing.delete(pod);
+    });
+    for (const pod of pods) this.storing.set(pod, done);
+    return done;
+  }
+
+  /** Reads a chunk's file, even if the bytes are in memory (R6.1-9). */
+  async verify(pod: string, chunk: Ref): Promise<boolean> {
+    const check = (): Promise<boolean> => this.files.read(pod, chunk, () => undefined);
+    if (await check()) return true;
+    // A STORE may be repairing or erasing the file, and the core must hear of that first.
+    await this.storing.get(pod)?.catch(() => undefined);
+    return check();
+  }
+
+  /** Passes a chunk to `take`. Returns false if it cannot be read, and reports any damage. */
+  async read(pod: string, chunk: Ref, take: TakePiece): Promise<boolean> {
+    if (await this.files.read(pod, chunk, take)) return true;
+    await this.reportIfDamaged(pod, chunk);
+    return false;
+  }
+
+  /** Like `read`, but returns the bytes. */
+  async readWhole(pod: string, chunk: Ref): Promise<Uint8Array | undefined> {
+    const bytes = Buffer.allocUnsafeSlow(chunk.sizeBytes);
+    return (await this.read(pod, chunk, (piece, at) => bytes.set(piece, at))) ? bytes : undefined;
+  }
+
+  /** Reports the chunks whose files are missing or have the wrong size, which the scrub might take hours to reach. */
+  async reportMissing(): Promise<void> {
+    for (const pod of this.listPods())
+      for (const chunk of this.chunksOf(pod).values())
+        if (!this.isClosed && !(await this.files.isPresent(pod, chunk)))
+          await this.reportIfDamaged(pod, chunk);
+  }
+
+  /** Waits for the writes in progress, so that none outlives the node's lock on its folder. */
+  async close(): Promise<void> {
+    this.isClosed = true;
+    await Promise.allSettled(this.storing.values());
+  }
+
+  private async reportIfDamaged(pod: string, chunk: Ref): Promise<void> {
+    if (!(await this.verify(pod, chunk)) && this.chunksOf(pod).has(chunk.hash))
+      this.options.onDamaged(pod, chunk.hash);
+  }
+
+  private listPods(): Set<string> {
+    const records = [...this.log.records.values()].map(({ record }) => record);
+    return new Set(records.flatMap(({ pod, podStaged }) => (pod ?? podStaged)?.pod ?? []));
+  }
+
+  /** Returns a pod's record as it will be after `writes`. */
+  private recordOf(key: string, writes: readonly DiskWrite[] = []): DiskRecord | null {
+    return (writes.findLast((write) => write.key === key) ?? this.log.records.get(key))?.record ?? null;
+  }
+
+  /** Returns, by hash, the chunks that a pod's records refer to after `writes`. */
+  private chunksOf(pod: string, writes: readonly DiskWrite[] = []): Map<string, Ref> {
+    const refs = [podKey(pod), stagedKey(pod)].flatMap((key) => refsOf(this.recordOf(key, writes)));
+    return new Map(refs.map((chunk) => [chunk.hash, chunk]));
+  }
+
+  private async write(pods: readonly string[], writes: readonly DiskWrite[]): Promise<number> {
+    const { contents } = this.options;
+    const fresh: (Chunk & { readonly bytes: Uint8Array })[] = [];
+    const [added, dropped]: Chunk[][] = [[], []];
+    for (const pod of pods) {
+      const [before, after] = [this.chunksOf(pod), this.chunksOf(pod, writes)];
+      const wereRepairs = repairsIn(this.recordOf(stagedKey(pod)));
+      const repairs = repairsIn(this.recordOf(stagedKey(pod), writes));
+      for (const [hash, chunk] of after) {
+        const bytes = contents.getFromMemory(chunk);
+        const isNeeded = !before.has(hash) || (repairs.has(hash) && !wereRepairs.has(hash));
+        if (isNeeded && (bytes === undefined || !isChunkName(pod, hash))) return DISK_FAILED;
+        // Bytes that arrive again replace the file, because it may have been damaged unnoticed.
+        if (bytes !== undefined && (isNeeded || repairs.has(hash) || this.writtenFor.get(bytes) !== pod))
+          fresh.push({ pod, chunk, bytes });
+        if (!before.has(hash)) added.push({ pod, chunk });
+      }
+      for (const [hash, chunk] of before) if (!after.has(hash)) dropped.push({ pod, chunk });
+    }
+
+    const release = contents.pods.hold(fresh.map(({ chunk }) => chunk));
+    try {
+      if (fresh.length > 0) await this.writeFiles(fresh);
+      await this.commit(writes, fresh.length > 0);
+    } catch (error) {
+      await this.erase(added);
+      if (isFull(error)) return DISK_FULL;
+      throw error;
+    } finally {
+      release();
+    }
+    await this.erase(dropped);
+    return DISK_FINE;
+  }
+
+  /** Waits for every write even if one fails, so that none creates a file after the clean-up. */
+  private async writeFiles(fresh: readonly (Chunk & { readonly bytes: Uint8Array })[]): Promise<void> {
+    const written = fresh.map(async ({ pod, chunk, bytes }) => {
+      await this.files.write(pod, chunk, bytes);
+      this.writtenFor.set(bytes, pod);
+    });
+    for (const result of await Promise.allSettled(written))
+      if (result.status === 'rejected') throw result.reason;
+  }
+
+  private async erase(chunks: readonly Chunk[]): Promise<void> {
+    for (const { pod, chunk } of chunks) await this.files.erase(pod, chunk.hash);
+  }
+
+  private commit(writes: readonly DiskWrite[], hasFiles: boolean): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.uncommitted.push({ writes, hasFiles, resolve, reject });
+      if (this.isCommitting) return;
+      this.isCommitting = true;
+      queueMicrotask(() => void this.commitAll());
+    });
+  }
+
+  private async commitAll(): Promise<void> {
+    while (this.uncommitted.length > 0) {
+      const group = this.uncommitted.splice(0, MAX_GROUP);
+      try {
+        if (group.some(({ hasFiles }) => hasFiles)) await this.files.sync();
+        this.append(group);
+      } catch (error) {
+        for (const { reject } of group) reject(error);
+      }
+    }
+    this.isCommitting = false;
+  }
+
+  /** On a full disk, each STORE is tried alone, because a deletion may use the reserve and a new pod may not. */
+  private append(group: readonly Commit[]): void {
+    try {
+      this.options.append(group.flatMap(({ writes }) => writes));
+      for (const { resolve } of group) resolve();
+    } catch (error) {
+      if (group.length > 1 && isFull(error)) for (const one of group) this.append([one]);
+      else for (const { reject } of group) reject(error);
+    }
+  }
+}
+
+/** Returns the damaged chunks for which a staged record has new bytes. */
+function repairsIn(record: DiskRecord | null): Set<string> {
+  const { chunks = [], damaged = [] } = record?.podStaged ?? {};
+  const hashes = new Set(damaged);
+  return new Set(chunks.map(({ hash }) => hash).filter((hash) => hashes.has(hash)));
+}
