@@ -122,6 +122,15 @@ const BENCHMARKS: Record<string, Benchmark> = {
     summary: 'simulated batches against GPU measurements that the fit has not seen  FILE',
     load: () => import('./profiles.ts'),
   },
+  vllm: {
+    summary: 'the shipped 8B profiles against two measured vLLM runs  FOLDER [--plot FILE]',
+    load: () => import('./vllm.ts'),
+  },
+  llama: {
+    summary:
+      'a llama-server, profiled by URL, against its simulation  --gguf FILE [--plot FILE] [--requests N] [--rounds N] [--seed N]',
+    load: () => import('./llama.ts'),
+  },
   routing: {
     summary:
       'routing against an ideal shared queue, and throughput under overload  [--federations N] [--first N]',

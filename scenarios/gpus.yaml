@@ -4,6 +4,8 @@
 # The times were fitted with `watershed profile` from data/perf_model.csv of github.com/Mutinifni/splitwise-sim
 # (MIT licence, copyright (c) 2024 Pratyush Patel). If you use them, cite Patel et al., "Splitwise", ISCA 2024.
 # With two GPUs, the measurements of batch size 64 are outliers, so those profiles end at 32.
+#
+# These measurements are dated, and current engines are much faster. docs/guides/accelerator-profiles.md compares them.
 models:
   meta/llama-2-70b:
     about: Llama 2 70B with 16-bit weights. The rates are those of one request on eight A100s, for nodes without a profile.
@@ -29,7 +31,9 @@ templates:
 
 profiles:
   llama2-70b-a100-tp2:
-    about: 'Llama 2 70B on 2 A100 80GB GPUs'
+    about: >-
+      Llama 2 70B on 2 A100 80GB GPUs. Splitwise, published March 2024; engine not recorded. Measured up to 32 requests
+      and 16,384 tokens at once. Error of latency at held-out batch sizes: median 5.3%, worst 85%.
     gpus: 2
     prefill:
       128: 81.1ms
@@ -48,7 +52,9 @@ profiles:
       16: 65.5ms
       32: 72.2ms
   llama2-70b-a100-tp4:
-    about: 'Llama 2 70B on 4 A100 80GB GPUs'
+    about: >-
+      Llama 2 70B on 4 A100 80GB GPUs. Splitwise, published March 2024; engine not recorded. Measured up to 64 requests
+      and 32,768 tokens at once. Error of latency at held-out batch sizes: median 3.0%, worst 12%.
     gpus: 4
     prefill:
       128: 63.7ms
@@ -69,7 +75,9 @@ profiles:
       32: 52.3ms
       64: 72.9ms
   llama2-70b-a100-tp8:
-    about: 'Llama 2 70B on 8 A100 80GB GPUs'
+    about: >-
+      Llama 2 70B on 8 A100 80GB GPUs. Splitwise, published March 2024; engine not recorded. Measured up to 64 requests
+      and 32,768 tokens at once. Error of latency at held-out batch sizes: median 1.9%, worst 13%.
     gpus: 8
     prefill:
       128: 65.3ms
@@ -90,7 +98,9 @@ profiles:
       32: 53ms
       64: 71.6ms
   llama2-70b-h100-tp2:
-    about: 'Llama 2 70B on 2 H100 80GB GPUs'
+    about: >-
+      Llama 2 70B on 2 H100 80GB GPUs. Splitwise, published March 2024; engine not recorded. Measured up to 32 requests
+      and 16,384 tokens at once. Error of latency at held-out batch sizes: median 3.4%, worst 83%.
     gpus: 2
     prefill:
       128: 48.3ms
@@ -109,7 +119,9 @@ profiles:
       16: 42ms
       32: 52.3ms
   llama2-70b-h100-tp4:
-    about: 'Llama 2 70B on 4 H100 80GB GPUs'
+    about: >-
+      Llama 2 70B on 4 H100 80GB GPUs. Splitwise, published March 2024; engine not recorded. Measured up to 64 requests
+      and 32,768 tokens at once. Error of latency at held-out batch sizes: median 2.1%, worst 10%.
     gpus: 4
     prefill:
       128: 49.1ms
@@ -130,7 +142,9 @@ profiles:
       32: 36.9ms
       64: 52.4ms
   llama2-70b-h100-tp8:
-    about: 'Llama 2 70B on 8 H100 80GB GPUs'
+    about: >-
+      Llama 2 70B on 8 H100 80GB GPUs. Splitwise, published March 2024; engine not recorded. Measured up to 64 requests
+      and 32,768 tokens at once. Error of latency at held-out batch sizes: median 1.7%, worst 3.2%.
     gpus: 8
     prefill:
       128: 54.6ms
@@ -151,7 +165,9 @@ profiles:
       32: 38.6ms
       64: 50.2ms
   bloom-176b-a100-tp8:
-    about: 'BLOOM 176B on 8 A100 80GB GPUs'
+    about: >-
+      BLOOM 176B on 8 A100 80GB GPUs. Splitwise, published March 2024; engine not recorded. Measured up to 64 requests
+      and 32,768 tokens at once. Error of latency at held-out batch sizes: median 1.1%, worst 7%.
     gpus: 8
     prefill:
       128: 79.7ms
@@ -172,7 +188,9 @@ profiles:
       32: 65.4ms
       64: 96.6ms
   bloom-176b-h100-tp8:
-    about: 'BLOOM 176B on 8 H100 80GB GPUs'
+    about: >-
+      BLOOM 176B on 8 H100 80GB GPUs. Splitwise, published March 2024; engine not recorded. Measured up to 64 requests
+      and 32,768 tokens at once. Error of latency at held-out batch sizes: median 2.7%, worst 8%.
     gpus: 8
     prefill:
       128: 48.3ms

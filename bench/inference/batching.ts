@@ -1,10 +1,8 @@
 /** Tokens a second with eight clients, against one client and against llama-server with eight. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
 import type { BenchmarkResults } from '../main.ts';
+import { withLlamaServer } from '../servers/llama-server.ts';
 import { findModel, MODEL, withCluster, type Settings } from './cluster.ts';
-import { Endpoint, readChat } from './endpoint.ts';
+import { readChat, type Endpoint } from './endpoint.ts';
 import { alternate, throughput, type Cost } from './rounds.ts';
 
 const PATH = '/chat/completions';
@@ -15,6 +13,9 @@ const REQUESTS = TOPICS.map((topic) => ({
   temperature: 0,
   max_tokens: 48,
 }));
+
+/** On a CPU with an fp32 cache, llama-server decodes faster without flash attention. */
+const LLAMA_OPTIONS = `--parallel ${REQUESTS.length} --ctx-size 2048 --cache-type-k f32 --cache-type-v f32 --flash-attn off`;
 
 /** Neither side uses a prompt cache. */
 export async function measureBatching(settings: Settings): Promise<BenchmarkResults> {
@@ -41,37 +42,8 @@ export async function measureBatching(settings: Settings): Promise<BenchmarkResu
       '8 clients against llama-server':
         gguf === undefined
           ? 'not measured: put llama-server on the PATH, and pass --gguf FILE with the same weights in fp32'
-          : await withLlamaServer(gguf, threads, (server) => compare(server, REQUESTS.length)),
+          : await withLlamaServer(gguf, threads, LLAMA_OPTIONS, (server) => compare(server, REQUESTS.length)),
       'batching, answers': { isSameText: texts.every(({ size }) => size === 1) },
     };
   });
-}
-
-async function withLlamaServer<T>(
-  gguf: string,
-  threads: number,
-  use: (server: Endpoint) => Promise<T>,
-): Promise<T> {
-  const finder = createServer().listen(0, '127.0.0.1');
-  await once(finder, 'listening');
-  const { port } = finder.address() as AddressInfo;
-  await once(finder.close(), 'close');
-  // On a CPU with an fp32 cache, llama-server decodes faster without flash attention.
-  const options =
-    `--host 127.0.0.1 --port ${port} --offline --threads ${threads} --parallel ${REQUESTS.length} --ctx-size 2048 ` +
-    '--cache-type-k f32 --cache-type-v f32 --flash-attn off --no-cache-prompt --cache-ram 0 --verbosity 1';
-  // A BLAS library has its own thread pool.
-  const env = { ...process.env, OMP_NUM_THREADS: `${threads}` };
-  const child = spawn('llama-server', ['--model', gguf, ...options.split(' ')], {
-    env,
-    stdio: ['ignore', 2, 2],
-  });
-  await once(child, 'spawn');
-  const server = new Endpoint(`http://127.0.0.1:${port}/v1`, [child.pid!]);
-  try {
-    return await use(server);
-  } finally {
-    server.close();
-    child.kill('SIGKILL');
-  }
 }

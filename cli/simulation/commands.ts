@@ -102,29 +102,35 @@ export function addSimulationCommands(program: CliCommand): void {
   program
     .add(
       'profile',
-      'Fit an accelerator profile to measured times',
-      "Prints a file for scenarios to include, and the fit's error on standard error.",
+      'Fit an accelerator profile to a table or a server',
+      "Prints a file for scenarios to include, and the fit's error on standard error. With a URL, it first sends synthetic requests to that server and times them.",
     )
     .argument(
       '<table>',
-      'CSV file with the columns batch_size, prompt_size, prompt_time and token_time (in ms)',
+      'CSV file with the columns batch_size, prompt_size, prompt_time and token_time (in ms), or the URL of an OpenAI-compatible server',
     )
-    .option('--model <name>', 'use only the rows of this model')
+    .option('--model <name>', 'use only the rows of this model, or measure this model')
     .option('--hardware <name>', 'use only the rows of this hardware')
     .option('--tensor-parallel <n>', 'use only the rows with this number of GPUs', positiveNumber)
     .addOption(
       new Option('--decimal <mark>', 'decimal mark of ambiguous numbers').choices(['point', 'comma']),
     )
-    .option('--name <name>', 'name of the profile (default: from the table)')
+    .option('--api-key-env <name>', "environment variable that holds the server's API key")
+    .option('--max-batch <n>', 'most requests to send at once (default: 32)', positiveNumber)
+    .option('--max-prompt <tokens>', 'longest prompt to send (default: 2048)', positiveNumber)
+    .option('--rounds <n>', 'measurements of each batch and prompt size (default: 3)', positiveNumber)
+    .option('--minutes <n>', 'time limit for measuring (default: 10)', positiveNumber)
+    .option('--name <name>', 'name of the profile (default: from the model)')
     .option('--out <file>', 'write the include file instead of printing it')
     .option('--force', FORCE_HELP)
     .examples(
       'profile timings.csv --name my-gpu --out my-gpu.yaml',
       'profile timings.csv --model llama2-70b --hardware a100-80gb',
+      'profile http://127.0.0.1:8080/v1 --max-batch 8 --out my-gpu.yaml',
     )
     .action(async (file: string, options: ProfileOptions) => {
-      const { fitProfileFile } = await import('./profile.ts');
-      process.exitCode = fitProfileFile(file, options);
+      const { createProfile } = await import('./profile.ts');
+      process.exitCode = await createProfile(file, options);
     });
 }
 

@@ -13,37 +13,64 @@ import { median } from '../../core/kernel/quantile.ts';
 import { checkOutput, readInput, writeOutput } from '../terminal/files.ts';
 import { counted, escapeControls, formatNumber, printError, printNote } from '../terminal/lines.ts';
 import { USAGE, UsageError } from '../terminal/usage.ts';
+import { TimingError } from '../../live/upstream/timing-client.ts';
+import { measureServer, type Measurements, type ServerOptions } from './profile-server.ts';
 
-export interface ProfileOptions extends Omit<TimingOptions, 'decimal'> {
+export interface ProfileOptions extends Omit<TimingOptions, 'decimal'>, ServerOptions {
   readonly decimal?: 'point' | 'comma';
   readonly name?: string;
   readonly out?: string;
   readonly force?: boolean;
 }
 
+const TABLE_OPTIONS = ['hardware', 'tensorParallel', 'decimal'] as const;
+const SERVER_OPTIONS = ['apiKeyEnv', 'maxBatch', 'maxPrompt', 'rounds', 'minutes'] as const;
+
 /** `watershed profile`: prints or writes an include file, and reports the fit's error on standard error. */
-export function fitProfileFile(file: string, options: ProfileOptions): number {
+export async function createProfile(source: string, options: ProfileOptions): Promise<number> {
   try {
-    const { name, out, force } = options;
-    if (name !== undefined && !isName(name)) throw new UsageError(`--name must be ${EXACT_NAME}`);
+    const { out, force } = options;
+    const isUrl = /^https?:\/\//i.test(source);
+    const unused = (isUrl ? TABLE_OPTIONS : SERVER_OPTIONS).find((key) => options[key] !== undefined);
+    if (unused !== undefined) {
+      const flag = unused.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+      throw new UsageError(
+        `--${flag} applies only to ${isUrl ? 'a table' : 'a URL that starts with http:// or https://'}; omit it`,
+      );
+    }
+    if (options.name !== undefined && !isName(options.name))
+      throw new UsageError(`--name must be ${EXACT_NAME}`);
     if (out !== undefined) checkOutput(out, force);
-    const decimal = options.decimal && ({ point: '.', comma: ',' } as const)[options.decimal];
-    const csv = decodeCsv(readInput(file), file, printNote);
-    const { rows, labels } = readTimingTable(csv, { ...options, decimal });
+    const { rows, labels, about, gaps } = isUrl
+      ? await measureServer(source, options)
+      : readTable(source, options);
     const fit = fitProfile(rows);
-    const about = [`Fitted from ${basename(file)}`, ...labels].join(', ');
-    const text = formatProfile(name ?? nameOf(labels), escapeControls(about), fit);
+    const name = options.name ?? nameOf(labels);
+    const text = formatProfile(name, escapeControls(`${about}; up to ${describeRange(fit)}`), fit);
+    try {
+      if (out !== undefined) writeOutput(out, Buffer.from(text), force);
+    } catch (error) {
+      // The measurements took minutes, so they must not be lost.
+      if (isUrl) console.log(text.trimEnd());
+      throw error;
+    }
     if (out === undefined) console.log(text.trimEnd());
-    else writeOutput(out, Buffer.from(text), force);
-    printError(describeFit(fit, rows.length).join('\n'));
+    printError(describeFit(fit, counted(rows.length, isUrl ? 'measurement' : 'row'), gaps).join('\n'));
     if (out !== undefined)
-      printError(`Wrote ${out}. Include it, and give a compute node "profile: ${name ?? nameOf(labels)}".`);
+      printError(`Wrote ${out}. Include it, and give a compute node "profile: ${name}".`);
     return 0;
   } catch (error) {
-    if (!(error instanceof DataError || error instanceof UsageError)) throw error;
-    printError(error instanceof DataError ? `${file}: ${error.message}` : error.message);
-    return USAGE;
+    if (!(error instanceof DataError || error instanceof UsageError || error instanceof TimingError))
+      throw error;
+    printError(error instanceof DataError ? `${source}: ${error.message}` : escapeControls(error.message));
+    return error instanceof TimingError ? 1 : USAGE;
   }
+}
+
+function readTable(file: string, options: ProfileOptions): Measurements {
+  const decimal = options.decimal && ({ point: '.', comma: ',' } as const)[options.decimal];
+  const table = readTimingTable(decodeCsv(readInput(file), file, printNote), { ...options, decimal });
+  return { ...table, about: [`Fitted from ${basename(file)}`, ...table.labels].join(', '), gaps: [] };
 }
 
 function isName(text: string): boolean {
@@ -60,7 +87,11 @@ function nameOf(labels: readonly string[]): string {
   return isName(name) ? name : 'measured';
 }
 
-function describeFit(fit: ProfileFit, rows: number): string[] {
+function describeRange({ prefill, decode }: ProfileFit): string {
+  return `${counted(decode.at(-1)![0], 'request')} or ${formatNumber(prefill.at(-1)![0])} prompt tokens at once`;
+}
+
+function describeFit(fit: ProfileFit, rows: string, gaps: readonly string[]): string[] {
   const { settings, outliers } = fit;
   const labelOf = ({ batch, promptTokens }: TimingRow): string => `batch ${batch}, prompt ${promptTokens}`;
   const percent = (share: number): string => `${(100 * share).toFixed(1)}%`;
@@ -70,13 +101,16 @@ function describeFit(fit: ProfileFit, rows: number): string[] {
     const where = labelOf(settings[errors.indexOf(worst)]);
     return `  ${phase.padEnd(7)}  median ${percent(median(errors))}, worst ${percent(worst)} (${where})`;
   };
-  const [tokens, batch] = [fit.prefill.at(-1)![0], fit.decode.at(-1)![0]];
+  const missing = [...gaps];
+  if (fit.decodePer1000Tokens === undefined)
+    missing.push('The effect of context on decoding: it needs two prompt sizes at one batch size above 1.');
   return [
-    `Read ${counted(rows, 'row')} with ${counted(settings.length + outliers.length, 'setting')} of batch and prompt size.`,
+    `Read ${rows} with ${counted(settings.length + outliers.length, 'setting')} of batch and prompt size.`,
     ...outliers.map((one) => `Left out ${labelOf(one)}: its times contradict the other settings.`),
     "Error against the fitted settings' median times:",
     errorOf('prefill'),
     errorOf('decode'),
-    `Times are extrapolated beyond ${counted(batch, 'request')} or ${formatNumber(tokens)} prompt tokens at once.`,
+    `Times are extrapolated beyond ${describeRange(fit)}.`,
+    ...(missing.length === 0 ? [] : ['Not measured:', ...missing.map((gap) => `  ${gap}`)]),
   ];
 }

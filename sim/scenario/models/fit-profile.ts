@@ -1,9 +1,10 @@
 /** Fits an accelerator profile to measured times, and formats it for an include file. */
-import { decodeUs, prefillUs } from '../../devices/profile-times.ts';
+import { decodeRunUs, prefillUs } from '../../devices/profile-times.ts';
 import { DataError } from '../data/data-error.ts';
 import type { TimingRow } from '../data/timing-table.ts';
-import { MAX_POINTS, type Curve, type Timings } from '../base/profile-schema.ts';
+import { MAX_POINT_US, MAX_POINTS, type Curve, type Timings } from '../base/profile-schema.ts';
 import { writeDuration } from '../../../formats/write-quantities.ts';
+import { sumOf } from '../../base/arithmetic.ts';
 import { groupBy } from '../../base/group-by.ts';
 import { median } from '../../../core/kernel/quantile.ts';
 
@@ -15,8 +16,8 @@ export interface ProfileFit extends Timings {
 }
 
 /**
- * Takes the median of each setting's rows, drops the settings that contradict the others, and makes both curves
- * non-decreasing. Throws DataError if there are too many settings.
+ * Takes the median of each setting's rows, drops the settings that contradict the others, separates the cost of context
+ * from the decode times, and makes both curves non-decreasing. Throws DataError if there are too many settings.
  */
 export function fitProfile(rows: readonly TimingRow[]): ProfileFit {
   const all = groupBy(rows, ({ batch, promptTokens }) => `${batch} ${promptTokens}`)
@@ -33,19 +34,46 @@ export function fitProfile(rows: readonly TimingRow[]): ProfileFit {
     );
   const outliers = findOutliers(all);
   const settings = all.filter((one) => !outliers.includes(one));
+  const decodePer1000Tokens = fitContextCost(settings);
+  const withoutContextUs = (one: TimingRow): number =>
+    Math.max(1, one.decodeUs - (contextOf(one) * (decodePer1000Tokens ?? 0)) / 1_000);
   return {
-    prefill: fitCurve(settings.map((one) => [one.batch * one.promptTokens, one.prefillUs])),
-    decode: fitCurve(settings.map((one) => [one.batch, one.decodeUs])),
+    prefill: fitCurve(settings.map((one) => [contextOf(one), one.prefillUs])),
+    decode: fitCurve(settings.map((one) => [one.batch, withoutContextUs(one)])),
+    decodePer1000Tokens,
     settings,
     outliers,
   };
 }
 
+function contextOf({ batch, promptTokens }: TimingRow): number {
+  return batch * promptTokens;
+}
+
+/**
+ * Returns the least-squares slope of the decode time on the context, within each batch size. Single requests alone give
+ * no result, because their small differences would be multiplied by the batch size.
+ */
+function fitContextCost(settings: readonly TimingRow[]): number | undefined {
+  const groups = groupBy(settings, ({ batch }) => batch).filter((same) => {
+    const prompts = same.map(({ promptTokens }) => promptTokens);
+    return Math.max(...prompts) >= 1.5 * Math.min(...prompts);
+  });
+  if (groups.every(([{ batch }]) => batch === 1)) return undefined;
+  let [covariance, variance] = [0, 0];
+  for (const same of groups) {
+    const mean = sumOf(same, contextOf) / same.length;
+    covariance += sumOf(same, (one) => (contextOf(one) - mean) * one.decodeUs);
+    variance += sumOf(same, (one) => (contextOf(one) - mean) * (contextOf(one) - mean));
+  }
+  return Math.min(MAX_POINT_US, Math.max(0, Math.round((1_000 * covariance) / variance)));
+}
+
 /** Returns the relative errors of a profile's two times for one setting, e.g. -0.1 if a time is 10% too short. */
-export function errorsOf({ prefill, decode }: Timings, row: TimingRow): { prefill: number; decode: number } {
+export function errorsOf(timings: Timings, row: TimingRow): { prefill: number; decode: number } {
   return {
-    prefill: prefillUs(prefill, row.batch * row.promptTokens) / row.prefillUs - 1,
-    decode: decodeUs(decode, row.batch) / row.decodeUs - 1,
+    prefill: prefillUs(timings.prefill, contextOf(row)) / row.prefillUs - 1,
+    decode: decodeRunUs(timings, row.batch, contextOf(row), 1) / row.decodeUs - 1,
   };
 }
 
@@ -98,7 +126,11 @@ function fitCurve(points: Curve): Curve {
 }
 
 /** Returns the text of an include file that defines one profile. */
-export function formatProfile(name: string, about: string, { prefill, decode }: Timings): string {
+export function formatProfile(
+  name: string,
+  about: string,
+  { prefill, decode, decodePer1000Tokens }: Timings,
+): string {
   const pointsOf = (curve: Curve): string[] =>
     curve.map(([size, us]) => `      ${size}: ${writeDuration(us)}`);
   return [
@@ -109,6 +141,11 @@ export function formatProfile(name: string, about: string, { prefill, decode }: 
     ...pointsOf(prefill),
     '    decode: # per step, by requests in the batch',
     ...pointsOf(decode),
+    ...(decodePer1000Tokens === undefined
+      ? []
+      : [
+          `    decodePer1000Tokens: ${writeDuration(decodePer1000Tokens)} # more per step, by the context of the whole batch`,
+        ]),
     '',
   ].join('\n');
 }

@@ -3,15 +3,17 @@ import fc from 'fast-check';
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import { errorOf, holdOut, simulateBatch } from '../../../bench/profiles.ts';
+import { comparePercentiles } from '../../../bench/servers/replay.ts';
+import { replayVllm, VLLM_RUNS } from '../../../bench/vllm.ts';
 import { readTimingTable } from '../../../sim/scenario/data/timing-table.ts';
 import { fitProfile, formatProfile } from '../../../sim/scenario/models/fit-profile.ts';
 import { median } from '../../../core/kernel/quantile.ts';
 import { profileSchema } from '../../../sim/scenario/base/profile-schema.ts';
 import { requireData } from '../../support/outside-data.ts';
 
-const SHIPPED = parse(
-  readFileSync(new URL('../../../scenarios/gpus.yaml', import.meta.url), 'utf8'),
-).profiles;
+const [SHIPPED, SHIPPED_8B] = ['gpus', 'gpus-8b'].map(
+  (name) => parse(readFileSync(new URL(`../../../scenarios/${name}.yaml`, import.meta.url), 'utf8')).profiles,
+);
 const HEADER = 'batch_size,prompt_size,prompt_time,token_time';
 
 const fitLines = (...lines: string[]) => fitProfile(readTimingTable([HEADER, ...lines].join('\n')).rows);
@@ -32,13 +34,25 @@ describe('fitting an accelerator profile', () => {
     expect(decode.flat()).to.deep.equal([1, 5_500, 2, 5_500, 4, 7_000]);
   });
 
+  it('separates the cost of context from that of the batch, unless only single requests show it', () => {
+    const lines = ['1,1000,10,11', '1,4000,40,14', '2,1000,20,14'];
+    expect(fitLines(...lines).decodePer1000Tokens).to.equal(undefined);
+    const { decode, decodePer1000Tokens } = fitLines(...lines, '2,4000,80,20');
+    expect([decodePer1000Tokens, ...decode.flat()]).to.deep.equal([1_000, 1, 10_000, 2, 12_000]);
+  });
+
   it('gives a valid profile for any rows, in any order', () => {
     const [size, time] = [fc.integer({ min: 1, max: 9 }), fc.integer({ min: 1, max: 3_600_000_000 })];
     const row = fc.record({ batch: size, promptTokens: size, prefillUs: time, decodeUs: time });
     const property = fc.property(fc.array(row, { minLength: 1 }), (rows) => {
-      const { prefill, decode } = fitProfile(rows);
+      const { prefill, decode, decodePer1000Tokens } = fitProfile(rows);
       const { profiles } = parse(formatProfile('p', 'a: "b"', fitProfile(rows.toReversed())));
-      expect(profileSchema.parse(profiles.p)).to.deep.equal({ about: 'a: "b"', prefill, decode });
+      expect({ decodePer1000Tokens: undefined, ...profileSchema.parse(profiles.p) }).to.deep.equal({
+        about: 'a: "b"',
+        prefill,
+        decode,
+        decodePer1000Tokens,
+      });
     });
     fc.assert(property, { seed: 1, numRuns: 200 });
   });
@@ -90,4 +104,24 @@ describe('the shipped GPU profiles', () => {
     expect(cases).to.have.length(32);
     expect(median(cases.map((one) => errorOf(one, 'latencyUs')))).to.be.below(0.1);
   });
+});
+
+describe('the shipped 8B profiles', () => {
+  for (const run of VLLM_RUNS) {
+    it(`equal a fresh fit: ${run.label}`, function () {
+      const table = readFileSync(requireData(this, `vllm/${run.prefix}-timings.csv`), 'utf8');
+      const { prefill, decode, decodePer1000Tokens } = fitProfile(readTimingTable(table).rows);
+      expect(profileSchema.parse(SHIPPED_8B[run.profile])).to.deep.include({
+        prefill,
+        decode,
+        decodePer1000Tokens,
+      });
+    });
+
+    it(`predict the p50 and p95 timings of a vLLM run within 10%: ${run.label}`, function () {
+      const comparisons = comparePercentiles(replayVllm(requireData(this, 'vllm'), run));
+      expect(comparisons).to.have.length(6);
+      for (const { name, error } of comparisons) expect(error, name).to.be.within(-0.1, 0.1);
+    });
+  }
 });

@@ -1,0 +1,59 @@
+import { expect } from 'chai';
+import { measureBatches, planSettings } from '../../../live/upstream/batch-timings.ts';
+import { TimingError, type TimedAnswer, type TimingClient } from '../../../live/upstream/timing-client.ts';
+
+type Answerer = (index: number, maxTokens: number) => Partial<TimedAnswer>;
+
+const ticks = (fromMs: number, count: number, gapMs: number) =>
+  Array.from({ length: count }, (_, i) => fromMs + i * gapMs);
+
+/** Measures one batch of four prompts of 100 tokens, whose answers have the given times. */
+function measure(answer: Answerer, signal = new AbortController().signal) {
+  let index = 0;
+  const time = async (promptTokens: number, maxTokens: number) => ({
+    ...{ promptTokens, generatedTokens: maxTokens, sentMs: 0 },
+    ...answer(index++, maxTokens),
+  });
+  const settings = [4, 8].map((batch) => ({ batch, promptTokens: 100 }));
+  return measureBatches({ time } as TimingClient, settings, () => (index = 0), signal);
+}
+
+describe('measuring a server by batch', () => {
+  it('plans doubling batches and quadrupling prompts up to the limits', () => {
+    const settings = planSettings(3, 128).map(({ batch, promptTokens }) => `${batch}x${promptTokens}`);
+    expect(settings).to.deep.equal(['1x32', '2x32', '3x32', '1x128', '2x128', '3x128']);
+  });
+
+  it('times decoding only after the last prefill, when the server reads one prompt per step', async () => {
+    const { rows } = await measure((i, tokens) => ({
+      eventsMs: [...ticks(100, 4, 100), ...ticks(410, tokens, 10)].slice(i, i + tokens),
+    }));
+    expect(rows[0]).to.deep.equal({ batch: 4, promptTokens: 100, prefillUs: 400_000, decodeUs: 10_000 });
+  });
+
+  it('allows for events that hold two tokens', async () => {
+    const { rows } = await measure((_, tokens) => ({ eventsMs: ticks(100, tokens / 2, 20) }));
+    expect(rows[0].decodeUs).to.equal(10_000);
+  });
+
+  for (const [reason, answer] of [
+    ['ran only 2 at once', (i, tokens) => ({ eventsMs: ticks(i < 2 ? 100 : 900, tokens, 10) })],
+    ['ended an answer too early', () => ({ eventsMs: [100, 110], generatedTokens: 2 })],
+    ['arrived all at once', (_, tokens) => ({ eventsMs: ticks(100, tokens, 0) })],
+  ] satisfies [string, Answerer][])
+    it(`tries no larger batch after it reports: ${reason}`, async () => {
+      const { rows, failures } = await measure(answer);
+      expect([rows.length, failures.length]).to.deep.equal([0, 1]);
+      expect(failures[0].reason).to.include(reason);
+    });
+
+  it('keeps its results when the time is up', async () => {
+    const limit = new AbortController();
+    const { rows, failures, finished } = await measure((i, tokens) => {
+      if (i < 4) return { eventsMs: ticks(100, tokens, 10) };
+      limit.abort();
+      throw new TimingError('aborted');
+    }, limit.signal);
+    expect([rows.length, failures.length, finished]).to.deep.equal([1, 0, 1]);
+  });
+});
