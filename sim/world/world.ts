@@ -101,8 +101,9 @@ export class World extends EventLoop {
   readonly creditors: Creditors;
   /** The nodes' boards, or null unless the scenario has `boards: true`. */
   readonly boards: Boards | null;
-  /** Acts as the users after a recovery phase that heals every node. */
+  /** Acts as the subscribers who fetch their receipts during random faults. */
   readonly billReaders: BillReaders;
+  /** Acts as the users after a recovery phase that heals every node. */
   readonly finalAudit: FinalAudit;
   /** Everything outside the nodes that schedules its own actions, in start order. */
   readonly actors: readonly Actor[];

@@ -236,6 +236,7 @@ describe('the member page @browser', function () {
     const alterations: [(json: Json) => unknown, string][] = [
       [(json) => json['bills'][0].lines[0].micros++, 'the price differs'],
       [(json) => json['receipts'][0].wallUs++, 'signature does not match'],
+      [(json) => (json['incomplete'] = 'gateway a cannot reach b'), 'may be incomplete: gateway a cannot'],
     ];
     for (const [alter, text] of alterations) {
       const json = JSON.parse(readFileSync(saved, 'utf8'));
