@@ -3,7 +3,7 @@ import type { NodeReport } from './node-report.ts';
 
 export interface StopReason {
   readonly message: string;
-  /** Null if waiting does not help, as on a cluster's only pod host. Such a reason is not a problem of the node. */
+  /** Null if the reason needs no warning: waiting does not help, as on a sole host, or another warning covers it. */
   readonly remedy: string | null;
 }
 
@@ -17,7 +17,8 @@ const WAIT = 'Wait before you stop this node or another one.';
 /** Returns null if the node's core is not running, or if its release does not report enough. */
 export function stopVerdictOf(report: NodeReport | null): StopVerdict | null {
   if (report?.pods === undefined) return null;
-  const reasons = report.standing === 'left' || report.standing === 'removed' ? [] : [...podReasons(report)];
+  const isOutside = report.standing === 'left' || report.standing === 'removed';
+  const reasons = isOutside ? [] : [...podReasons(report), ...billingReasons(report)];
   return { isSafe: reasons.length === 0, reasons };
 }
 
@@ -57,4 +58,20 @@ function* podReasons({ pods }: NodeReport): Generator<StopReason> {
       message: `The node knows no other host that may hold ${podsText(confined)}, which cannot be read while it is stopped.`,
       remedy: null,
     };
+}
+
+function* billingReasons({ billing, members }: NodeReport): Generator<StopReason> {
+  if (billing === undefined) return;
+  if (billing.gap?.cause === 'catching-up')
+    yield { message: 'The node is still catching up on billing records.', remedy: null };
+  if (billing.isReplicated) return;
+  // Gateways of earlier releases never confirm them.
+  const mayBeConfirmed =
+    billing.gap?.cause !== 'old-release' &&
+    members.some(({ roles, state }) => roles.includes('gateway') && state === 'alive');
+  yield {
+    message:
+      'Other gateways have not confirmed all usage records of this node, so bills may lack them while it is stopped.',
+    remedy: mayBeConfirmed ? WAIT : null,
+  };
 }

@@ -154,3 +154,18 @@ describe('the status of a pod host', () => {
     expectAllSafe(rig);
   });
 });
+
+describe('the status of a gateway whose usage records no other has confirmed', () => {
+  function reasonsOf(gap: string | null, ...others: string[]) {
+    const members = others.map((state) => ({ roles: ['gateway'], state }));
+    const billing = { gap: gap && { cause: gap }, isReplicated: false };
+    return stopVerdictOf({ pods: null, members, billing } as unknown as NodeReport)!.reasons;
+  }
+
+  it('forbids a stop, and asks the owner to wait only if that can help', () => {
+    const waits = [reasonsOf(null, 'alive'), reasonsOf(null), reasonsOf('old-release', 'alive')].map(
+      (reasons) => reasons.map(({ remedy }) => remedy !== null),
+    );
+    expect(waits).to.deep.equal([[true], [false], [false]]);
+  });
+});
