@@ -12,8 +12,11 @@ export interface Occasion {
   readonly say: (text: string) => void;
 }
 
-/** Prints the state of the pods, and a warning for each kind of loss. Returns false if there was a loss. */
-export function reportAssessment(assessment: Assessment, occasion: Occasion): boolean {
+/** `dependent`: nothing was lost, but some pods need keys that the node did not have. */
+export type Verdict = 'whole' | 'dependent' | 'incomplete';
+
+/** Prints the state of the pods, and a warning for each kind of loss. */
+export function reportAssessment(assessment: Assessment, occasion: Occasion): Verdict {
   const { pods, hosts, lostRecords, lostBlobs } = assessment;
   const { command, hasKeyFile, say } = occasion;
   const inState = (state: PodState): ArchivedPod[] => pods.filter((pod) => pod.state === state);
@@ -42,6 +45,12 @@ export function reportAssessment(assessment: Assessment, occasion: Occasion): bo
   };
   warn(keyless, 'encrypted pod', ...explainMissingKeys(occasion));
   warn(
+    dependent,
+    'encrypted pod',
+    'the node did not have the key either',
+    'This is normal below the trust level verified. Make sure that a host with the key is backed up.',
+  );
+  warn(
     damaged,
     'pod',
     "data was missing or damaged on the node's disk",
@@ -55,13 +64,10 @@ export function reportAssessment(assessment: Assessment, occasion: Occasion): bo
     printError(
       `warning: ${counted(lostBlobs, 'data file')} of published models cannot be restored: missing or damaged on the node's disk. Publish the models again if no other node has them.`,
     );
-  if (dependent.length > 0)
-    printNote(
-      `the node had no key for ${counted(dependent.length, 'encrypted pod')}, as is usual below the trust level verified. Only a host with the key, or its backup, can restore such a pod.`,
-    );
   if (command === 'backup' && !hasKeyFile && hosts > 0 && keyless.length === 0)
     printNote('no pod keys were saved. Add --pod-keys FILE before this node stores encrypted pods.');
-  return keyless.length + damaged.length + lostRecords + lostBlobs === 0;
+  if (keyless.length + damaged.length + lostRecords + lostBlobs > 0) return 'incomplete';
+  return dependent.length > 0 ? 'dependent' : 'whole';
 }
 
 function explainMissingKeys({ command, hasKeyFile }: Occasion): [cause: string, remedy: string] {

@@ -17,7 +17,7 @@ import { formatBytes, ProgressBar } from '../federation/models/progress.ts';
 import { checkOutput, describeFileFault } from '../terminal/files.ts';
 import { counted, formatNumber, printError, printLine, printNote, quoteForShell } from '../terminal/lines.ts';
 import { USAGE, UsageError } from '../terminal/usage.ts';
-import { reportAssessment } from './backup-report.ts';
+import { reportAssessment, type Verdict } from './backup-report.ts';
 import { readPassphrase } from './passphrase.ts';
 
 export interface BackupOptions {
@@ -28,8 +28,8 @@ export interface BackupOptions {
 
 const STREAM = '-';
 const FAILED = 1;
-/** Some data cannot be restored. Without --pod-keys, `backup` and `restore` only warn, as scripts for earlier releases expect. */
-const INCOMPLETE = 3;
+/** Without --pod-keys, `backup` and `restore` only warn, as scripts for earlier releases expect. */
+const EXIT_CODES: Readonly<Record<Verdict, number>> = { whole: 0, incomplete: 3, dependent: 4 };
 const INTERRUPTED = 130;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
@@ -72,12 +72,12 @@ export function backup(folder: string, file: string, options: BackupOptions): Pr
       );
     }
     if (job.links.size > 0) printNote(`symbolic links are not backed up: ${[...job.links].join(', ')}`);
-    const isWhole = reportAssessment(job.assess(saved), {
+    const verdict = reportAssessment(job.assess(saved), {
       command: 'backup',
       hasKeyFile: saved !== null,
       say,
     });
-    return isWhole || saved === null ? 0 : INCOMPLETE;
+    return saved === null ? 0 : EXIT_CODES[verdict];
   });
 }
 
@@ -116,7 +116,7 @@ export function verifyBackup(file: string, options: BackupOptions): Promise<numb
     if (isFolder(file)) throw new UsageError(`${file} is a folder; give the backup file`);
     const opened = await openArchive(file, options, 'verifying', abortOnSignals, verify);
     printLine(`Read the whole backup of ${describe(opened)}.`);
-    return report(opened, 'verify-backup', options) ? 0 : INCOMPLETE;
+    return EXIT_CODES[report(opened, 'verify-backup', options)];
   });
 }
 
@@ -133,7 +133,7 @@ export function restoreBackup(file: string, folder: string, options: BackupOptio
       }),
     ).finally(() => bar.clear());
     printLine(`Restored ${describe(opened)}.`);
-    const isWhole = report(opened, 'restore', options);
+    const verdict = report(opened, 'restore', options);
     if (opened.hosts > 1)
       printLine('The node asks the other pod hosts for later deletions before it serves any pod.');
     else if (opened.hosts === 1)
@@ -145,7 +145,7 @@ export function restoreBackup(file: string, folder: string, options: BackupOptio
     );
     printLine('Make sure that the original node no longer runs, and check the address in node.yaml.');
     console.log(`  watershed node start ${quoteForShell(folder)}`);
-    return isWhole || options.podKeys === undefined ? 0 : INCOMPLETE;
+    return options.podKeys === undefined ? 0 : EXIT_CODES[verdict];
   });
 }
 
@@ -182,14 +182,11 @@ function describe({ summary: { id, createdMs } }: Opened): string {
   return `the node ${id.slice(0, 12)} as it was at ${new Date(createdMs).toISOString()}`;
 }
 
-/** Returns true if everything in the archive can be restored. */
-function report(opened: Opened, command: 'verify-backup' | 'restore', { podKeys }: BackupOptions): boolean {
+function report(opened: Opened, command: 'verify-backup' | 'restore', { podKeys }: BackupOptions): Verdict {
   if (!opened.hasNodeKey)
     printError("warning: the backup lacks the node's key; the node needs its key.pem to start");
-  return (
-    reportAssessment(opened, { command, hasKeyFile: podKeys !== undefined, say: printLine }) &&
-    opened.hasNodeKey
-  );
+  const verdict = reportAssessment(opened, { command, hasKeyFile: podKeys !== undefined, say: printLine });
+  return opened.hasNodeKey ? verdict : 'incomplete';
 }
 
 function isFolder(file: string): boolean {

@@ -87,7 +87,7 @@ export function addNodeCommands(program: CliCommand): void {
     .add(
       'status',
       "Show a node's members and diagnose its problems",
-      'It checks clocks, ports, reachability, disk space and expiry dates, also while the node is down. The exit code is 0 without problems, 1 with warnings, 2 with errors, and 3 if the node is not running.',
+      'It checks clocks, ports, reachability, disk space and expiry dates, also while the node is down. A running node also reports damaged pods, and whether it is safe to stop it. The exit code is 0 without problems, 1 with warnings, 2 with errors, and 3 if the node is not running.',
     )
     .argument('<dir>', "the node's folder")
     .option('--json', 'print JSON')
@@ -115,7 +115,7 @@ export function addNodeCommands(program: CliCommand): void {
     .add(
       'backup',
       "Write an encrypted backup of a node's folder",
-      'The node can keep running. Encrypted pods also need their keys, which --pod-keys saves. Give the same key file every time: it opens all earlier backups, except for the pods that were deleted since. With --pod-keys, the exit code is 3 if some data cannot be restored.',
+      'The node can keep running. Encrypted pods also need their keys, which --pod-keys saves. Give the same key file every time: it opens all earlier backups, except for the pods that were deleted since. With --pod-keys, the exit code is 3 or 4 if some data cannot be restored.',
     )
     .argument('<dir>', "the node's folder")
     .argument('<file>', 'file to write, or - for stdout')
@@ -135,7 +135,7 @@ export function addNodeCommands(program: CliCommand): void {
     .add(
       'verify-backup',
       'Check that a backup can be restored',
-      'It reads the whole backup, writes nothing and needs no node. The exit code is 1 if a file cannot be opened, and 3 if some data cannot be restored.',
+      'It reads the whole backup, writes nothing and needs no node. The exit code is 1 if a file cannot be opened, 3 if some data cannot be restored, and 4 if that is only because the node had no key for it.',
     )
     .argument('<file>', 'the backup, or - for stdin')
     .option('--pod-keys <file>', NEWEST_KEYS_HELP)
@@ -150,7 +150,7 @@ export function addNodeCommands(program: CliCommand): void {
     .add(
       'restore',
       'Restore a node from a backup',
-      'A pod that was deleted since the backup stays deleted if the key file or another host knows of its deletion. With --pod-keys, the exit code is 3 if the node was restored without some of its data.',
+      'A pod that was deleted since the backup stays deleted if the key file or another host knows of its deletion. With --pod-keys, the exit code is 3 or 4 if the node was restored without some of its data.',
     )
     .argument('<file>', 'the backup, or - for stdin')
     .argument('<dir>', 'new or empty folder')

@@ -49,6 +49,10 @@ export class LogSnapshot {
     this.log = new RecordLog(path, this.ids, { bytes, isSnapshot: true });
   }
 
+  get isDamaged(): boolean {
+    return this.log.isDamaged;
+  }
+
   /** Returns the blobs of the records that an archive with these files lacks. A restore needs no unfinished transfer. */
   findMissing(files: ReadonlySet<string>): string[] {
     return [...this.log.records.values()].flatMap(({ record }) =>
@@ -124,6 +128,7 @@ function pathsOf(hash: string, pod: string | undefined): string[] {
 
 /** Hashes the blobs of an archive as they stream past, and remembers those that match their names. */
 export class IntactBlobs {
+  readonly damagedPaths: string[] = [];
   private readonly paths = new Set<string>();
   private current: { readonly path: string; readonly hash: Hash } | null = null;
 
@@ -137,8 +142,10 @@ export class IntactBlobs {
   }
 
   end(): void {
-    const hash = this.current?.hash.digest('hex');
-    if (hash !== undefined && this.current!.path.endsWith(hash)) this.paths.add(this.current!.path);
+    if (this.current === null) return;
+    const { path, hash } = this.current;
+    if (path.endsWith(hash.digest('hex'))) this.paths.add(path);
+    else this.damagedPaths.push(path);
     this.current = null;
   }
 

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { VERSION } from '../../core/node/version.ts';
 import { KEY_FILE, readIdentity } from '../base/identity.ts';
 import { readKeys } from '../devices/key-files.ts';
+import { listDamagedLogs } from '../devices/record-log.ts';
 import { checkStoredFormat, CONTENTS_FOLDER, RECORDS_FILE, USAGE_FILE } from '../devices/stored-format.ts';
 import { withStablePages } from '../devices/usage-database.ts';
 import { streamAdmin } from '../folder/admin-socket.ts';
@@ -27,6 +28,8 @@ const OMITTED =
   /^(dashboard|keys|loaded|models|lock|pid|reserve|admin\.sock|lost\+found|\..*|journal-.*|(node|stderr)\.log|.*\.here)$/;
 /** Files that are being written. */
 const TEMPORARY = /\.(new|(mdb-|new-)?lock|erasing)$/;
+/** The file of a pod's chunk; see `chunkPathOf`. */
+const CHUNK = /[0-9a-f]{64}-[0-9a-f]{64}$/;
 /** A restore needs these, so they are copied even if they are symbolic links. */
 const ESSENTIAL = [KEY_FILE, SETTINGS_FILE, RECORDS_FILE, USAGE_FILE, CONTENTS_FOLDER];
 const MAX_ROUNDS = 50;
@@ -85,19 +88,35 @@ export class Backup {
     // The database follows the log, because a migration moves records from the log to the database.
     if (existsSync(join(folder, USAGE_FILE))) yield* this.usage(signal);
     for (const name of names)
-      if (!written.has(name) && !name.startsWith(`${CONTENTS_FOLDER}/`)) yield* this.filesOf([name]);
+      if (!written.has(name) && !name.startsWith(`${CONTENTS_FOLDER}/`)) yield* this.fileAt(name);
   }
 
-  /** Blobs are immutable and written before their records, so a log snapshot is consistent once its blobs are copied. */
+  /**
+   * Blobs are immutable and written before their records, so a log snapshot is consistent once its blobs are copied. The
+   * chunks of unfinished transfers are left out.
+   */
   private *records(): Generator<Buffer> {
     const path = join(this.folder, RECORDS_FILE);
-    const unwritten = (): string[] => this.list(CONTENTS_FOLDER).filter((name) => !this.written.has(name));
-    let missedBefore = new Set<string>();
+    let [listed, missedBefore] = [new Set<string>(), new Set<string>()];
     for (let round = 0; round < MAX_ROUNDS; round++) {
-      for (const name of unwritten()) yield* this.filesOf([name]);
       const bytes = readFileSync(path);
-      yield* this.filesOf(unwritten().slice(0, MAX_OPEN));
-      const snapshot = new LogSnapshot(path, bytes);
+      const names = this.list(CONTENTS_FOLDER).filter((name) => !this.written.has(name));
+      // The newest files are the most likely to be replaced. An open file stays readable.
+      const newest = names.filter((name) => !listed.has(name)).slice(0, MAX_OPEN);
+      const handles = new Map(newest.map((name) => [name, openIfThere(join(this.folder, name))]));
+      listed = new Set(names);
+      let snapshot: LogSnapshot;
+      try {
+        snapshot = new LogSnapshot(path, bytes);
+        const needed = new Set(snapshot.findMissing(this.written));
+        // A damaged log may have lost the record of a chunk's only copy.
+        const needsAll = snapshot.isDamaged || listDamagedLogs(this.folder).length > 0;
+        for (const name of names)
+          if (needsAll || needed.has(name) || !CHUNK.test(name))
+            yield* handles.has(name) ? this.fileOf(name, handles.get(name)!) : this.fileAt(name);
+      } finally {
+        for (const handle of handles.values()) if (handle !== null) closeSync(handle);
+      }
       const missed = snapshot.findMissing(this.written);
       // If a blob is missing for two successive log snapshots, it is lost. It was not just replaced during the backup.
       if (missed.every((name) => missedBefore.has(name))) {
@@ -120,7 +139,7 @@ export class Backup {
     const copy = await streamAdmin(this.folder, '/usage-database', signal);
     signal?.throwIfAborted();
     if (copy === null)
-      return yield* withStablePages(join(this.folder, USAGE_FILE), () => this.filesOf([USAGE_FILE]));
+      return yield* withStablePages(join(this.folder, USAGE_FILE), () => this.fileAt(USAGE_FILE));
     try {
       yield this.begin(USAGE_FILE);
       for await (const chunk of copy as AsyncIterable<Buffer>) yield* this.dataOf(chunk);
@@ -134,20 +153,25 @@ export class Backup {
     }
   }
 
-  /** Opens all the files first, so that each stays readable if the node deletes or replaces it. */
-  private *filesOf(names: readonly string[]): Generator<Buffer> {
-    const handles = names.map((name) => openIfThere(join(this.folder, name)));
+  private *fileAt(name: string): Generator<Buffer> {
+    const handle = openIfThere(join(this.folder, name));
     try {
-      for (const [i, name] of names.entries()) yield* this.fileOf(name, handles[i]!);
+      yield* this.fileOf(name, handle);
     } finally {
-      for (const handle of handles) if (handle !== null) closeSync(handle);
+      if (handle !== null) closeSync(handle);
     }
   }
 
   private *fileOf(name: string, source: number | Buffer | null): Generator<Buffer> {
     if (source === null) return;
     yield this.begin(name);
-    yield* this.dataOf(source);
+    try {
+      yield* this.dataOf(source);
+    } catch (error) {
+      // A bad sector costs only its own blob, which then fails its hash and is reported.
+      if ((error as NodeJS.ErrnoException).code !== 'EIO' || !name.startsWith(`${CONTENTS_FOLDER}/`))
+        throw error;
+    }
     this.blobs.end();
   }
 

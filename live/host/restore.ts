@@ -47,9 +47,11 @@ export async function restore(
   makeFolderDurably(staging, 0o700);
   const files = new FileWriter(staging);
   try {
-    const { opened, snapshot } = await readArchive(source, files);
+    const { opened, snapshot, damagedPaths } = await readArchive(source, files);
     if (source.saved !== null) await writeKeys(files, opened, source.saved, onKey);
     await files.finish();
+    // A starting node notices a missing chunk at once, but a damaged one only when it reads it.
+    for (const path of damagedPaths) rmSync(join(staging, path));
     checkStoredFormat(staging);
     if (source.saved !== null && snapshot !== null) addTombstones(staging, snapshot, source.saved);
     chmodSync(folder, 0o700);
@@ -75,7 +77,7 @@ export function checkRestorable(folder: string): void {
 async function readArchive(
   { archive, passphrase, saved }: Source,
   files: FileWriter | null,
-): Promise<{ opened: Opened; snapshot: LogSnapshot | null }> {
+): Promise<{ opened: Opened; snapshot: LogSnapshot | null; damagedPaths: readonly string[] }> {
   const invalid = new BackupError('the backup decrypts, but its contents are invalid; use another one');
   const blobs = new IntactBlobs();
   const names = new Set<string>();
@@ -105,7 +107,8 @@ async function readArchive(
     ? new LogSnapshot(RECORDS_FILE, Buffer.concat(log.splice(0)))
     : null;
   const assessment = snapshot?.assess(blobs, saved) ?? NOTHING_STORED;
-  return { opened: { summary, hasNodeKey: names.has(KEY_FILE), ...assessment }, snapshot };
+  const opened = { summary, hasNodeKey: names.has(KEY_FILE), ...assessment };
+  return { opened, snapshot, damagedPaths: blobs.damagedPaths };
 }
 
 function isInside(name: string): boolean {

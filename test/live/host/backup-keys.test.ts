@@ -1,11 +1,14 @@
 import { appendFileSync, cpSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
-import { renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import fs, { renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { EMPTY_CONSENT_LOG } from '../../../core/schema/consent-documents.ts';
 import { recordOf, type DiskRecord } from '../../../core/schema/disk-records.ts';
+import { stagedKey } from '../../../core/schema/pod-chunks.ts';
 import { EMPTY_COPY, KNOWN_HOSTS_KEY, metadataKey, podKey } from '../../../core/schema/pod-records.ts';
 import { hashBytes, LiveIds, openIdentity } from '../../../live/base/identity.ts';
+import { chunkPathOf } from '../../../live/devices/chunk-files.ts';
 import { createKey } from '../../../live/devices/encryption.ts';
 import { KeyFiles, readKeys } from '../../../live/devices/key-files.ts';
 import { RecordLog } from '../../../live/devices/record-log.ts';
@@ -173,6 +176,53 @@ describe("a node's key file", function () {
     expect(podsWithKeys('restored')).to.have.members([DIARY, PHOTO]);
   });
 
+  describe('with a pod of several chunks and an unfinished upload', () => {
+    const film = hashBytes('film');
+    const pathOf = (node: string, text: string) => at(node, chunkPathOf(film, hashBytes(text)));
+    const restoredChunks = () =>
+      ['first', 'second', 'last', 'staged'].filter((text) => existsSync(pathOf('restored', text)));
+
+    beforeEach(() => {
+      const [first, second, content, staged] = ['first', 'second', 'last', 'staged'].map((text) => {
+        writeFileSync(pathOf('node', text), text);
+        return { hash: hashBytes(text), sizeBytes: text.length, keyId: 0 };
+      });
+      const ids = { dot: { host: self, epoch: 1, n: 1 }, writer: self, writerBoot: 1, n: 1 };
+      const version = { content, chunks: [first, second], context: [], wallUs: 1, ...ids };
+      store(podKey(film), { pod: { pod: film, copy: { ...EMPTY_COPY, versions: [version] } } });
+      store(stagedKey(film), { podStaged: { pod: film, chunks: [staged], damaged: [] } });
+    });
+
+    it('restores the chunks of the version only', async () => {
+      await must(`backup ~/node ~/first ${KEYS}`);
+      expect(await must(`restore ~/first ~/restored ${KEYS}`)).to.contain('3 of 3 pods');
+      expect(restoredChunks()).to.deep.equal(['first', 'second', 'last']);
+    });
+
+    for (const damage of ['changed', 'unreadable'])
+      it(`names the pod if a chunk is ${damage}, and restores it without that chunk`, async () => {
+        const { readSync } = fs;
+        const { ino } = statSync(pathOf('node', 'second'));
+        if (damage === 'changed') writeFileSync(pathOf('node', 'second'), 'Second');
+        else
+          fs.readSync = ((...given: Parameters<typeof readSync>) => {
+            if (fs.fstatSync(given[0]).ino === ino)
+              throw Object.assign(new Error('i/o error'), { code: 'EIO' });
+            return readSync(...given);
+          }) as typeof readSync;
+        syncBuiltinESMExports();
+        const backup = await run(`backup ~/node ~/first ${KEYS}`).finally(() => {
+          fs.readSync = readSync;
+          syncBuiltinESMExports();
+        });
+        for (const { code, said } of [backup, await run(`restore ~/first ~/restored ${KEYS}`)]) {
+          expect(code).to.equal(3);
+          expect(said).to.match(new RegExp(`2 of 3 pods.*missing or damaged.* pod ${film.slice(0, 12)}`));
+        }
+        expect(restoredChunks()).to.deep.equal(['first', 'last']);
+      });
+  });
+
   it('reports a damaged record log', async () => {
     const path = at('node', 'records.log');
     writeFileSync(path, readFileSync(path).fill('!', 30, 31));
@@ -180,11 +230,16 @@ describe("a node's key file", function () {
     expect([code, said.includes('record log was damaged')]).to.deep.equal([3, true]);
   });
 
-  it('notes the pods that a host stores without their keys, and takes a key once the host has it', async () => {
+  it('does not vouch for the pods that a host stores without their keys, and takes a key once the host has it', async () => {
     knowHosts(self, ids.peerOf(hashBytes('another host')));
     renameSync(at('node', 'keys'), at('withheld'));
-    expect(await must(`backup ~/node ~/first ${KEYS}`)).to.contain('had no key for 2 encrypted pods');
-    expect(await must(`verify-backup ~/first ${KEYS}`)).to.contain('0 of 2 pods');
+    for (const line of ['backup ~/node ~/first', 'verify-backup ~/first']) {
+      const { code, said } = await run(`${line} ${KEYS}`);
+      expect(code, line).to.equal(4);
+      expect(said).to.match(
+        /0 of 2 pods.*2 encrypted pods cannot be restored: the node did not have the key/,
+      );
+    }
     renameSync(at('withheld'), at('node', 'keys'));
     await must(`backup ~/node ~/second ${KEYS}`);
     expect(await must(`verify-backup ~/first ${KEYS}`)).to.contain('2 of 2 pods');
