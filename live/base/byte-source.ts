@@ -27,3 +27,17 @@ export async function collect(pieces: AsyncIterable<Uint8Array>): Promise<Uint8A
   for await (const piece of pieces) all.push(piece);
   return Buffer.concat(all);
 }
+
+/** Passes the pieces on, and reports how many bytes have passed. */
+export async function* withProgress<Phase>(
+  pieces: AsyncIterable<Uint8Array>,
+  phase: Phase,
+  totalBytes: number,
+  onProgress?: (progress: { phase: Phase; bytes: number; totalBytes: number }) => void,
+): AsyncGenerator<Uint8Array> {
+  let bytes = 0;
+  for await (const piece of pieces) {
+    onProgress?.({ phase, bytes: (bytes += piece.length), totalBytes });
+    yield piece;
+  }
+}

@@ -11,13 +11,15 @@ export interface FileSource extends ByteSource {
 }
 
 /** Opens a file for an upload. A pipe or a device is read at once, as by `spoolStream`. */
-export async function openFileSource(path: string): Promise<FileSource> {
+export async function openFileSource(path: string, maxBytes?: number): Promise<FileSource> {
   const file = await open(path);
   const stats = await file.stat();
   // Some special files report a size of 0, although they have contents.
   return stats.isFile() && stats.size > 0
     ? sourceOfFile(file, stats.size)
-    : spoolStream(file.createReadStream());
+    : spoolStream(file.createReadStream(), maxBytes).catch((error: NodeJS.ErrnoException) => {
+        throw Object.assign(error, { path: error.path ?? path });
+      });
 }
 
 /**

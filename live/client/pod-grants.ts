@@ -3,7 +3,8 @@ import { patternShape, type Pattern } from '../../core/schema/consent-documents.
 import { compilePolicy } from '../../core/schema/location-policy.ts';
 import type { PodPolicy } from '../../core/schema/pod-terms.ts';
 import { fieldsOf, JsonError } from '../base/json-shape.ts';
-import type { PodContents, PodOwner } from './pod-owner.ts';
+import type { PodOwner } from './pod-owner.ts';
+import type { OpenPod } from './pod-responses.ts';
 
 interface PodGrant {
   readonly owner: string;
@@ -49,8 +50,8 @@ export function readGrant(client: PodOwner, text: string): PodGrant {
   };
 }
 
-/** Reads another owner's pod under a grant. */
-export async function readShared(reader: PodOwner, text: string): Promise<PodContents> {
+/** Opens another owner's pod under a grant. */
+export async function openShared(reader: PodOwner, text: string): Promise<OpenPod> {
   const { owner, number, regions, pattern } = readGrant(reader, text);
-  return reader.read(number, owner, reader.readingUnder(pattern, regions));
+  return reader.open(number, { owner, permission: reader.readingUnder(pattern, regions) });
 }

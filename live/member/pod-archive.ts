@@ -1,7 +1,8 @@
 import type { Receipt } from '../../core/schema/pod-records.ts';
+import { collect } from '../base/byte-source.ts';
 import { PodLog } from '../client/pod-log.ts';
 import type { PodOwner } from '../client/pod-owner.ts';
-import { writeArchive } from '../portability/archive.ts';
+import { packArchive } from '../portability/large-archive.ts';
 import { exportPod } from '../portability/pod-migration.ts';
 import { FOLDER } from './session.ts';
 
@@ -9,5 +10,5 @@ import { FOLDER } from './session.ts';
 export async function packPod(owner: PodOwner, number: number): Promise<Uint8Array> {
   const usesWith = (held: readonly Receipt[]): Receipt[] => new PodLog(FOLDER, owner).keep(number, held);
   const archive = await exportPod(owner, number, { form: 'turtle', nowMs: Date.now(), usesWith });
-  return writeArchive(archive, owner.identity, owner.ids);
+  return collect(await packArchive(archive, owner.identity, owner.ids));
 }

@@ -2,6 +2,7 @@
 import { withHome } from '../../core/schema/location-policy.ts';
 import { GatewayRefused, type PodDeletionState, type PodOwner } from '../client/pod-owner.ts';
 import type { RecordedPod } from '../client/pod-records.ts';
+import type { StoredFile } from '../client/pod-responses.ts';
 import { MAX_CONTENT_BYTES } from '../devices/contents.ts';
 import {
   action,
@@ -42,7 +43,16 @@ export function showPods(session: Session): HTMLElement {
 
 async function listPods(session: Session): Promise<HTMLElement> {
   const { owner, records } = session;
-  const deleted = records.heed(await owner.pods());
+  const known = await owner.pods();
+  const deleted = records.heed(known);
+  const files = new Map(known.map(({ number, file }) => [number, file]));
+  // A pod from another device takes its file's name, unless that name is in use.
+  for (const { name, number } of records.pods) {
+    const given = files.get(number)?.name?.normalize();
+    const isFree =
+      given !== undefined && Buffer.byteLength(given) <= MAX_NAME_BYTES && !records.living(given);
+    if (name === `pod-${number}` && isFree) records.update(number, { name: given });
+  }
   const living = records.pods.filter(({ number, goneWallUs }) => !deleted.has(number) && goneWallUs === 0);
   const showDeleted = (number: number): HTMLElement => {
     const name = records.pods.find((pod) => pod.number === number)?.name ?? `pod-${number}`;
@@ -50,7 +60,7 @@ async function listPods(session: Session): Promise<HTMLElement> {
   };
   return stack(
     living.length === 0 && paragraph('You have no files here.'),
-    ...living.toReversed().map((pod) => showPod(session, pod)),
+    ...living.toReversed().map((pod) => showPod(session, pod, files.get(pod.number))),
     deleted.size > 0 && card('Deleted files', ...Array.from(deleted, showDeleted)),
   );
 }
@@ -62,7 +72,7 @@ async function uploadForm(session: Session, onChange: () => void): Promise<HTMLE
     regions.map((one) => [one, `${one === home ? 'Only' : 'Anywhere'} in ${describeRegion(one)}`]),
   );
   const upload = async (file: File): Promise<Child> => {
-    const bytes = await readUpload(file);
+    checkSize(file);
     const { owner, records } = session;
     const crossBorderAllowed = place.value !== home;
     const policy = {
@@ -78,7 +88,7 @@ async function uploadForm(session: Session, onChange: () => void): Promise<HTMLE
         if (error instanceof GatewayRefused && error.definite) records.forget(pod.number);
         throw error;
       });
-      return await write(owner, pod, bytes);
+      return await write(owner, pod, file);
     } finally {
       onChange();
     }
@@ -91,10 +101,9 @@ async function uploadForm(session: Session, onChange: () => void): Promise<HTMLE
   );
 }
 
-async function readUpload(file: File): Promise<Uint8Array> {
+function checkSize(file: File): void {
   if (file.size > MAX_FILE_MB * 1e6)
     throw new Error(`${file.name} is too large. Choose a file of at most ${MAX_FILE_MB} MB.`);
-  return new Uint8Array(await file.arrayBuffer());
 }
 
 function readName({ records }: Session, text: string): string {
@@ -108,19 +117,16 @@ function readName({ records }: Session, text: string): string {
   return name;
 }
 
-async function write(
-  owner: PodOwner,
-  { policy, name, vector }: RecordedPod,
-  bytes: Uint8Array,
-): Promise<Child> {
-  const { isFragile } = await owner.write(policy, bytes, vector);
+async function write(owner: PodOwner, { policy, name, vector }: RecordedPod, chosen: File): Promise<Child> {
+  const file = { name, type: chosen.type, modifiedMs: chosen.lastModified };
+  const { isFragile } = await owner.upload(policy, chosen, { context: vector, file });
   return paragraph(
     `${name} is stored.${isFragile ? ' Only one computer has it so far, so keep your own copy.' : ''}`,
     'good',
   );
 }
 
-function showPod(session: Session, pod: RecordedPod): HTMLElement {
+function showPod(session: Session, pod: RecordedPod, file?: StoredFile): HTMLElement {
   const { owner } = session;
   const { name, number } = pod;
   const erase = async (): Promise<void> => {
@@ -133,25 +139,47 @@ function showPod(session: Session, pod: RecordedPod): HTMLElement {
     });
     box.replaceWith(card(name, certificate));
   };
-  const onRenamed = (renamed: RecordedPod): void => box.replaceWith(showPod(session, renamed));
+  const onRenamed = (renamed: RecordedPod): void => box.replaceWith(showPod(session, renamed, file));
+  const onReplaced = async (): Promise<void> => {
+    file = (await owner.look(number)).versions[0]?.file ?? undefined;
+    details.textContent = describeFile(name, file);
+  };
+  const details = note(describeFile(name, file));
   const box = card(
     name,
     name === `pod-${number}` &&
       note('This file was named on another device. You can rename it under “More”.'),
-    action('Download', async () => downloadVersions(name, await owner.read(number))),
+    details,
+    action('Download', async () => downloadVersions(name, await owner.open(number))),
     element(
       'div',
       {},
       fold('Where it is', () => showPlaces(owner, number)),
       fold('Who used it', () => showReaders(owner, number)),
       fold('Sharing', () => showSharing(owner, pod)),
-      fold('More', () => stack(...listTools(session, pod, onRenamed), action('Delete', erase, 'danger'))),
+      fold('More', () =>
+        stack(...listTools(session, pod, onRenamed, onReplaced), action('Delete', erase, 'danger')),
+      ),
     ),
   );
   return box;
 }
 
-function listTools(session: Session, pod: RecordedPod, onRenamed: (pod: RecordedPod) => void): HTMLElement[] {
+function describeFile(shownName: string, file?: StoredFile): string {
+  if (file === undefined) return '';
+  const { name = shownName, type, sizeBytes, modifiedMs } = file;
+  const changed = modifiedMs !== undefined && `last changed ${formatDate(modifiedMs * 1_000)}`;
+  return [name !== shownName && `Stored as ${name}`, counted(sizeBytes, 'byte'), type, changed]
+    .filter(Boolean)
+    .join(', ');
+}
+
+function listTools(
+  session: Session,
+  pod: RecordedPod,
+  onRenamed: (pod: RecordedPod) => void,
+  onReplaced: () => Promise<void>,
+): HTMLElement[] {
   const { owner } = session;
   const { name, number } = pod;
   const input = element('input', { value: name, required: true });
@@ -161,10 +189,17 @@ function listTools(session: Session, pod: RecordedPod, onRenamed: (pod: Recorded
     onRenamed({ ...pod, ...changed });
   };
   const replace = async (file: File): Promise<Child> => {
-    const bytes = await readUpload(file);
+    checkSize(file);
     if (!confirm(`Replace the contents of ${name} with ${file.name}?`)) return false;
     const isEmpty = (await owner.where(number)).every(({ sizes }) => sizes.length === 0);
-    return write(owner, { ...pod, vector: isEmpty ? [] : [...(await owner.look(number)).vector] }, bytes);
+    const told = await write(
+      owner,
+      { ...pod, vector: isEmpty ? [] : [...(await owner.look(number)).vector] },
+      file,
+    );
+    // The write has succeeded, even if its details cannot be shown yet.
+    await onReplaced().catch(() => undefined);
+    return told;
   };
   // The RDF libraries are most of the page's code, so they are loaded on demand.
   const exportArchive = async (): Promise<Child> =>
@@ -178,13 +213,13 @@ function listTools(session: Session, pod: RecordedPod, onRenamed: (pod: Recorded
 
 async function showPlaces(owner: PodOwner, number: number): Promise<Child> {
   const places = (await owner.where(number)).flatMap(
-    ({ host, isSilent, region, sizes, isOpen, isQuarantined }) => {
+    ({ host, isSilent, region, sizes, isOpen, isQuarantined, isDamaged }) => {
       if (isSilent) return [`${host} does not answer, and may have a copy`];
       const size = counted(
         sizes.reduce((sum, one) => sum + one, 0),
         'byte',
       );
-      const state = `${isOpen ? 'not encrypted' : 'encrypted'}${isQuarantined ? ', unavailable for now' : ''}`;
+      const state = `${isOpen ? 'not encrypted' : 'encrypted'}${isQuarantined ? ', unavailable for now' : ''}${isDamaged ? ', damaged' : ''}`;
       return sizes.length === 0 ? [] : [`${describeRegion(region)}, on ${host}: ${size}, ${state}`];
     },
   );

@@ -3,11 +3,13 @@ import { patternHash } from '../../core/consent/consent-hashes.ts';
 import { lastRevocation } from '../../core/consent/consent-log.ts';
 import type { Peer } from '../../core/kernel/peers.ts';
 import type { Pattern } from '../../core/schema/consent-documents.ts';
+import { collect } from '../base/byte-source.ts';
 import { unwrapLine } from '../base/gateway-invitation.ts';
 import { JsonError } from '../base/json-shape.ts';
-import { formatGrant, readGrant, readShared } from '../client/pod-grants.ts';
+import { formatGrant, openShared, readGrant } from '../client/pod-grants.ts';
 import { HALF_RECEIPT_LIMIT, PodLog } from '../client/pod-log.ts';
-import { versionsWithPrefix, type PodContents, type PodOwner } from '../client/pod-owner.ts';
+import { versionsWithPrefix, type PodOwner } from '../client/pod-owner.ts';
+import type { OpenPod } from '../client/pod-responses.ts';
 import type { RecordedPod } from '../client/pod-records.ts';
 import {
   action,
@@ -19,6 +21,7 @@ import {
   loaded,
   note,
   paragraph,
+  problem,
   selectDays,
   stack,
   type Child,
@@ -125,7 +128,7 @@ export function sharedFileForm(reader: PodOwner): HTMLElement {
   const code = element('textarea', { required: true, rows: 3, spellcheck: false });
   const open = async (): Promise<Child> => {
     const text = unwrapLine(code.value);
-    const contents = await readShared(reader, text).catch((error: unknown) => {
+    const contents = await openShared(reader, text).catch((error: unknown) => {
       throw error instanceof JsonError
         ? new Error('This sharing code is incomplete. Paste all of it.')
         : error;
@@ -142,10 +145,17 @@ export function sharedFileForm(reader: PodOwner): HTMLElement {
 }
 
 /** Downloads every version of a pod. It has several if two devices wrote to it at once. */
-export function downloadVersions(name: string, contents: PodContents): Child {
-  const versions = versionsWithPrefix(contents, '');
+export async function downloadVersions(name: string, found: OpenPod): Promise<Child> {
+  const versions = versionsWithPrefix(found, '');
+  const saved: Child[] = [];
+  for (const [i, version] of versions.entries())
+    saved.push(download(i === 0 ? name : `version-${i + 1}-${name}`, await collect(version.download())));
   return stack(
+    found.mayBeStale &&
+      problem(
+        'This may not be the latest version, because not every computer could confirm it. Try again later.',
+      ),
     versions.length !== 1 && paragraph(`This file has ${versions.length} versions.`),
-    ...versions.map(({ bytes }, i) => download(i === 0 ? name : `version-${i + 1}-${name}`, bytes)),
+    ...saved,
   );
 }

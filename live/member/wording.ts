@@ -15,6 +15,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
   OVERLOADED: 'The service is busy or full. Try again later.',
   DEADLINE_EXCEEDED: 'That took too long. Try again in a moment.',
   NO_POD_HOST: 'No computer that stores files is available. Try again later, or ask your operator.',
+  MAY_BE_STALE: 'Not every computer that stores files could confirm the latest version. Try again later.',
   UNKNOWN_MODEL: 'This model is not available. Choose another model, or ask your operator.',
   'no-node-in-regions':
     'No computer in your region offers this model. Choose another model, or ask your operator.',

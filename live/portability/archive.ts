@@ -7,21 +7,33 @@
  */
 import { z } from 'zod';
 import { podIdOf } from '../../core/schema/pod-documents.ts';
+import type { ByteSource } from '../base/byte-source.ts';
 import { hashBytes, signHash, type Identity, type LiveIds } from '../base/identity.ts';
+import type { FileDetails } from '../client/pod-responses.ts';
 import { ArchiveError } from './archive-error.ts';
 import type { FileNameEncoding } from './file-names.ts';
 import { RDF_FORMAT_NAMES, RDF_FORMATS, type RdfFormatName } from './rdf-formats.ts';
 import { documentsFromJson, documentsToJson, type OwnerDocuments } from './owner-documents.ts';
+import { MAX_RESOURCE_BYTES } from './limits.ts';
 import { packFiles, unpackFiles, WHOLE_ARCHIVE, type Files } from './packing.ts';
 import { bytesOfJson, isTree, listedSchema, readJson } from './pod-content.ts';
 import { POD_ROOT } from './resource-path.ts';
 import { readTreeFiles, writeTreeFiles, type ManifestEntry } from './tree-files.ts';
 import { createTree, hashOfTree, type ResourceTree } from './tree.ts';
 
+/** Opaque bytes that are too large to hold in memory. large-archive.ts streams them. */
+export interface LargeContents {
+  readonly kind: 'large';
+  readonly source: ByteSource;
+  readonly sha256: string;
+  readonly crc32: number;
+}
+
 /** A pod's contents: a resource tree, opaque bytes, or nothing if it was deleted. */
 type PodContents =
   | { readonly kind: 'tree'; readonly tree: ResourceTree }
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array }
+  | LargeContents
   | { readonly kind: 'none' };
 
 export interface PodArchive {
@@ -34,6 +46,7 @@ export interface PodArchive {
   readonly form: RdfFormatName;
   readonly contents: PodContents;
   readonly documents: OwnerDocuments;
+  readonly file?: FileDetails;
 }
 
 export const MANIFEST = 'manifest.json';
@@ -42,15 +55,15 @@ const FORMAT = 'watershed pod archive';
 /** Domain separation: a signature on another document is never valid for an archive. */
 const SIGNED_DOMAIN = `${FORMAT}\0`;
 /** The resource path under which opaque bytes are archived. */
-const OWN_BYTES = 'content';
-const OWN_TYPE = 'application/octet-stream';
+export const OWN_BYTES = 'content';
+export const OWN_TYPE = 'application/octet-stream';
 
 const hash = z.string().regex(/^[0-9a-f]{64}$/, 'expected a hash of 64 hexadecimal digits');
 const manifestSchema = z.strictObject({
   format: z.literal(FORMAT),
-  /** Version 1 has percent-encoded file names. It is still written if no name needs encoding. */
-  version: z.union([z.literal(1), z.literal(2)], {
-    error: 'expected 1 or 2: a later version of Watershed wrote this archive',
+  /** Version 2 has decoded file names, and version 3 adds `file` and large contents. The lowest that fits is written. */
+  version: z.union([z.literal(1), z.literal(2), z.literal(3)], {
+    error: 'expected 1, 2 or 3: a later version of Watershed wrote this archive',
   }),
   owner: hash,
   number: z.int().nonnegative(),
@@ -65,16 +78,31 @@ const manifestSchema = z.strictObject({
   documents: z.unknown(),
   containers: z.array(z.string()),
   resources: listedSchema,
+  file: z
+    .strictObject({
+      name: z.string().optional(),
+      type: z.string().optional(),
+      modifiedMs: z.int().min(-8.64e15).max(8.64e15).optional(),
+    })
+    .optional(),
 });
 type Manifest = z.infer<typeof manifestSchema>;
-const NAMING: Readonly<Record<Manifest['version'], FileNameEncoding>> = { 1: 'encoded', 2: 'given' };
+const NAMING: Readonly<Record<Manifest['version'], FileNameEncoding>> = {
+  1: 'encoded',
+  2: 'given',
+  3: 'given',
+};
 
-/** @throws ArchiveError if the pod exceeds the archive limits, or the format cannot represent it */
+/**
+ * Large contents get an empty file, which `packArchive` fills.
+ * @throws ArchiveError if the pod exceeds the archive limits, or the format cannot represent it
+ */
 export async function writeArchive(archive: PodArchive, owner: Identity, ids: LiveIds): Promise<Uint8Array> {
-  const { ownerId, number, madeAt, form, contents, documents } = archive;
+  const { ownerId, number, madeAt, form, contents, documents, file } = archive;
   if (owner.id !== ownerId) throw new ArchiveError(SIGNATURE, 'only the owner of a pod can sign its archive');
   const tree = treeOf(contents);
-  const version = tree.resources.every(({ path }) => decodeURIComponent(path) === path) ? 1 : 2;
+  const isPlain = tree.resources.every(({ path }) => decodeURIComponent(path) === path);
+  const version = file !== undefined || contents.kind === 'large' ? 3 : isPlain ? 1 : 2;
   const { files, listed } = await writeTreeFiles(tree, RDF_FORMATS[form], NAMING[version]);
   const manifest: Manifest = {
     format: FORMAT,
@@ -85,11 +113,13 @@ export async function writeArchive(archive: PodArchive, owner: Identity, ids: Li
     madeAt,
     form,
     root: POD_ROOT,
-    contents: contents.kind,
+    contents: contents.kind === 'large' ? 'bytes' : contents.kind,
     treeHash: hashOfTree(tree),
     documents: documentsToJson(documents, ids),
     containers: [...tree.containers],
     resources: listed,
+    ...(contents.kind === 'large' && listLarge(contents)),
+    ...(file && { file: { name: file.name, type: file.type, modifiedMs: file.modifiedMs } }),
   };
   return packSigned(bytesOfJson(manifest), signHash(owner, signedHash(bytesOfJson(manifest))), files);
 }
@@ -108,8 +138,39 @@ export async function filesForManifest(manifest: Uint8Array, tree: ResourceTree)
   return (await writeTreeFiles(tree, RDF_FORMATS[form], NAMING[version])).files;
 }
 
-/** Reads and fully verifies an archive. Throws ArchiveError. */
-export async function readArchive(bytes: Uint8Array, ids: LiveIds): Promise<PodArchive> {
+/** Returns true if a manifest describes large contents. It verifies nothing. */
+export function listsLargeContents(manifest: Uint8Array = Buffer.of()): boolean {
+  try {
+    const { contents, resources } = readJson(manifest, MANIFEST, manifestSchema);
+    return contents === 'bytes' && resources.some(({ bytes }) => bytes > MAX_RESOURCE_BYTES);
+  } catch {
+    return false;
+  }
+}
+
+function listLarge(contents: LargeContents): Pick<Manifest, 'treeHash' | 'containers' | 'resources'> {
+  const { source, sha256 } = contents;
+  const tree = treeOf(contents);
+  const resource = {
+    path: OWN_BYTES,
+    mediaType: OWN_TYPE,
+    file: `tree/${OWN_BYTES}`,
+    bytes: source.size,
+    sha256,
+  };
+  return {
+    treeHash: hashOfTree(tree, () => sha256),
+    containers: [...tree.containers],
+    resources: [resource],
+  };
+}
+
+/** Reads and fully verifies an archive. `large` stands for its empty file, if any. Throws ArchiveError. */
+export async function readArchive(
+  bytes: Uint8Array,
+  ids: LiveIds,
+  large?: LargeContents,
+): Promise<PodArchive> {
   const files = unpackFiles(bytes);
   const names = [...files.keys()];
   if (isTree(bytes))
@@ -124,10 +185,13 @@ export async function readArchive(bytes: Uint8Array, ids: LiveIds): Promise<PodA
     throw new ArchiveError(`${MANIFEST}.pod`, "does not match the manifest's owner and pod number");
   const where = `${MANIFEST}.documents`;
   const documents = documentsFromJson(manifest.documents, ids, owner, manifest.number, where);
-  const tree = await readTree(files, manifest, names);
-  const { number, madeAt, form } = manifest;
+  const isListed = large && Buffer.from(bytesOfJson({ ...manifest, ...listLarge(large) })).equals(signed);
+  if (isListed === false) throw new ArchiveError(`tree/${OWN_BYTES}`, 'does not match its checksum');
+  const tree = large ? treeOf(large) : await readTree(files, manifest, names);
+  const { number, madeAt, form, file } = manifest;
   const contents = contentsOf(manifest, tree, documents);
-  return { ownerId: manifest.owner, number, madeAt, form, contents, documents };
+  const archive = { ownerId: manifest.owner, number, madeAt, form, contents: large ?? contents, documents };
+  return file === undefined ? archive : { ...archive, file: file as FileDetails };
 }
 
 async function readTree(
@@ -167,10 +231,12 @@ function signedHash(manifest: Uint8Array): string {
   return hashBytes(Buffer.concat([Buffer.from(SIGNED_DOMAIN), manifest]));
 }
 
-function treeOf(contents: PodContents): ResourceTree {
+/** Returns the contents as a tree, in which large contents are an empty resource. */
+export function treeOf(contents: PodContents): ResourceTree {
   if (contents.kind === 'tree') return contents.tree;
   if (contents.kind === 'none') return createTree([]);
-  return createTree([{ kind: 'bytes', path: OWN_BYTES, mediaType: OWN_TYPE, bytes: contents.bytes }]);
+  const bytes = contents.kind === 'large' ? Buffer.of() : contents.bytes;
+  return createTree([{ kind: 'bytes', path: OWN_BYTES, mediaType: OWN_TYPE, bytes }]);
 }
 
 function contentsOf({ contents }: Manifest, tree: ResourceTree, { deletion }: OwnerDocuments): PodContents {

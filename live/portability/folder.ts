@@ -4,34 +4,10 @@ import { join, resolve } from 'node:path';
 import { ArchiveError } from './archive-error.ts';
 import { checkMediaType, RDF_FORMATS, textOf } from './rdf-formats.ts';
 import { MAX_RESOURCE_BYTES, MAX_RESOURCES } from './limits.ts';
+import { mediaTypeOf } from './media-types.ts';
 import { iriOfPath } from './resource-path.ts';
 import { createTree, type Resource, type ResourceTree } from './tree.ts';
 
-/** Media types by file extension: https://www.iana.org/assignments/media-types */
-const MEDIA_TYPES: Readonly<Record<string, string>> = {
-  css: 'text/css',
-  csv: 'text/csv',
-  gif: 'image/gif',
-  html: 'text/html',
-  ics: 'text/calendar',
-  jpeg: 'image/jpeg',
-  jpg: 'image/jpeg',
-  json: 'application/json',
-  md: 'text/markdown',
-  mp3: 'audio/mpeg',
-  mp4: 'video/mp4',
-  // Unsupported RDF types are listed so that they are rejected. Stored as bytes, they would lose their triples.
-  n3: 'text/n3',
-  nt: 'application/n-triples',
-  owl: 'application/rdf+xml',
-  pdf: 'application/pdf',
-  png: 'image/png',
-  rdf: 'application/rdf+xml',
-  svg: 'image/svg+xml',
-  trig: 'application/trig',
-  txt: 'text/plain',
-  webp: 'image/webp',
-};
 const ANY_BYTES = 'application/octet-stream';
 /** Metadata files of desktop systems, in lower case. */
 const DESKTOP_FILES = ['.ds_store', 'thumbs.db', 'desktop.ini'];
@@ -73,8 +49,7 @@ async function readFile(file: string, container: string, name: string): Promise<
   const bytes = readFileSync(file);
   const form = Object.values(RDF_FORMATS).find(({ ending }) => name.toLowerCase().endsWith(ending));
   if (form === undefined) {
-    const ending = /\.([a-z0-9]+)$/i.exec(name)?.[1]?.toLowerCase() ?? '';
-    const mediaType = MEDIA_TYPES[ending] ?? ANY_BYTES;
+    const mediaType = mediaTypeOf(name) ?? ANY_BYTES;
     checkMediaType(mediaType, file);
     return { kind: 'bytes', path: container + segmentOf(name), mediaType, bytes };
   }

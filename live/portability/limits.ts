@@ -1,5 +1,4 @@
-/** Archive size limit. A reader holds two copies in memory, plus the tree and the current resource's triples. */
-
+/** Size limit of a tree's archive. A reader holds two copies in memory, plus the tree and the current resource's triples. */
 export const MAX_ARCHIVE_BYTES = 64 * 1024 * 1024;
 /** Applies to a resource's file and to its canonical text, which prefix expansion can make much larger. */
 export const MAX_RESOURCE_BYTES = 16 * 1024 * 1024;

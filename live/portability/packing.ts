@@ -11,6 +11,7 @@ export type Files = ReadonlyMap<string, Uint8Array>;
 
 /** The error location for the archive as a whole. */
 export const WHOLE_ARCHIVE = 'archive';
+export const STRAY_BYTES = 'has bytes that do not belong to its files, or were changed';
 /** The resources, plus the manifest and its signature. */
 const MAX_FILES = MAX_RESOURCES + 2;
 /** ZIP stores local time, so a local date gives the same bytes in every time zone. */
@@ -50,8 +51,7 @@ export function unpackFiles(packed: Uint8Array): Files {
       : new ArchiveError(WHOLE_ARCHIVE, `is not a ZIP file: ${(error as Error).message}`);
   }
   const files = new Map(names.map((name) => [name, found[name]!]));
-  if (!Buffer.from(packFiles(files)).equals(packed))
-    throw new ArchiveError(WHOLE_ARCHIVE, 'has bytes that do not belong to its files, or were changed');
+  if (!Buffer.from(packFiles(files)).equals(packed)) throw new ArchiveError(WHOLE_ARCHIVE, STRAY_BYTES);
   return files;
 }
 
@@ -68,6 +68,6 @@ function checkName(name: string): void {
     throw new ArchiveError(JSON.stringify(name.slice(0, 40)), 'is not a valid file name in a pod archive');
 }
 
-function tooLarge(bytes: number): ArchiveError {
+export function tooLarge(bytes: number): ArchiveError {
   return new ArchiveError(WHOLE_ARCHIVE, `has ${bytes} bytes; the limit is ${MAX_ARCHIVE_BYTES}`);
 }

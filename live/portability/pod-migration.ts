@@ -5,14 +5,19 @@ import { EMPTY_CONSENT_LOG, type ConsentLog, type Pattern } from '../../core/sch
 import { expiryOf, withHome } from '../../core/schema/location-policy.ts';
 import { deletionHash } from '../../core/schema/pod-documents.ts';
 import type { Receipt } from '../../core/schema/pod-records.ts';
-import { signHash } from '../base/identity.ts';
+import { collect, sourceOf, type ByteSource } from '../base/byte-source.ts';
+import { hashBytes, signHash } from '../base/identity.ts';
+import { cleanDetails } from '../client/pod-details.ts';
 import { GatewayRefused, versionsWithPrefix, type PodContents, type PodOwner } from '../client/pod-owner.ts';
+import type { OpenPod, OpenVersion, ReplicaState, TransferOptions } from '../client/pod-responses.ts';
 import type { PodArchive } from './archive.ts';
+import { hashPieces, measureLarge } from './large-archive.ts';
+import { MAX_ARCHIVE_BYTES, MAX_RESOURCE_BYTES } from './limits.ts';
 import type { RdfFormatName } from './rdf-formats.ts';
 import { MAX_RECEIPTS } from './owner-documents.ts';
-import { contentOfTree, treeOfContent } from './pod-content.ts';
+import { contentOfTree, isTree, treeOfContent } from './pod-content.ts';
 
-export interface ExportOptions {
+export interface ExportOptions extends TransferOptions {
   readonly form: RdfFormatName;
   readonly nowMs: number;
   /** A hash prefix that selects one of several concurrent versions. */
@@ -21,6 +26,10 @@ export interface ExportOptions {
   readonly patterns?: readonly Pattern[];
   /** Merges the hosts' receipts with those that the owner has collected. By default only the hosts' are archived. */
   readonly usesWith?: (held: readonly Receipt[]) => readonly Receipt[];
+  /** Buffers the downloaded contents. By default they stay in memory. */
+  readonly spool?: (pieces: AsyncIterable<Uint8Array>) => Promise<ByteSource>;
+  /** If this is given, a possibly stale read calls it, and is exported instead of being refused. */
+  readonly onStale?: (() => void) | undefined;
 }
 
 /** Returns a pod's current state as an archive, or its deletion if it was deleted. Throws GatewayRefused or ArchiveError. */
@@ -35,10 +44,8 @@ export async function exportPod(
     madeAt: new Date(options.nowMs).toISOString(),
     form: options.form,
   };
-  if (
-    (await owner.where(number)).some(({ isDeleted }) => isDeleted) &&
-    (await hasSignedDeletion(owner, number))
-  ) {
+  const places = await owner.where(number);
+  if (places.some(({ isDeleted }) => isDeleted) && (await hasSignedDeletion(owner, number))) {
     const signature = signHash(owner.identity, deletionHash(owner.ids, owner.peer, number));
     const deletion = { owner: owner.peer, number, signature };
     return {
@@ -47,19 +54,56 @@ export async function exportPod(
       documents: { policy: null, deletion, consent: EMPTY_CONSENT_LOG, receipts: [] },
     } as PodArchive;
   }
-  const found = await owner.read(number, owner.id, null, options.version ? 'all' : 'last');
+  const found = await owner.open(number, { which: options.version ? 'all' : 'last' });
+  if (mayLackWrites(found, places)) (options.onStale ?? refuseStale)();
   const { book, receipts } = await owner.say(number, {});
   const given = { ...EMPTY_CONSENT_LOG, patterns: [...(options.patterns ?? [])] };
   const consent = mergeLogs(owner.ids, owner.peer, book, given);
-  const { bytes } = chooseVersion(found, options.version ?? '');
-  const tree = await treeOfContent(bytes);
-  const contents = tree === null ? ({ kind: 'bytes', bytes } as const) : ({ kind: 'tree', tree } as const);
+  const version = chooseVersion(found, options.version ?? '');
+  const contents = await downloadContents(version, options);
+  const file = cleanDetails(version.file ?? {});
   const uses = (options.usesWith?.(receipts) ?? receipts).slice(-MAX_RECEIPTS);
   const documents = {
     ...{ policy: found.policy, deletion: null, consent },
     receipts: uses,
   } as PodArchive['documents'];
-  return { ...common, contents, documents };
+  return { ...common, contents, documents, ...(Object.keys(file).length > 0 && { file }) };
+}
+
+/**
+ * Returns true unless a read has every acknowledged write. Nodes of release 0.3.0 or earlier cannot establish that, so
+ * with them it is enough that every host responded before the read, and that all replicas were equal and intact.
+ */
+function mayLackWrites({ mayBeStale, isGatewayOld }: OpenPod, before: readonly ReplicaState[]): boolean {
+  if (!mayBeStale || before.some((one) => one.isSilent || one.isDamaged)) return mayBeStale;
+  const isOld = isGatewayOld === true || before.some(({ maxPodBytes }) => maxPodBytes === undefined);
+  const replicas = new Set(before.map(({ hashes }) => hashes.join()).filter(Boolean));
+  return !isOld || replicas.size !== 1;
+}
+
+function refuseStale(): never {
+  const detail = 'the read may lack the latest write, because a pod host does not answer or is catching up';
+  throw new GatewayRefused({
+    code: 'MAY_BE_STALE',
+    definite: true,
+    retryable: true,
+    retryAfterMs: 0,
+    detail,
+  });
+}
+
+async function downloadContents(
+  version: OpenVersion,
+  options: ExportOptions,
+): Promise<PodArchive['contents']> {
+  const pieces = version.download(options);
+  const source = await (options.spool?.(pieces) ?? collect(pieces).then(sourceOf));
+  const { size } = source;
+  if (size > MAX_RESOURCE_BYTES && (size > MAX_ARCHIVE_BYTES || !isTree(await source.read(0, 1_024))))
+    return measureLarge(source, options);
+  const bytes = await source.read(0, size);
+  const tree = await treeOfContent(bytes);
+  return tree === null ? { kind: 'bytes', bytes } : { kind: 'tree', tree };
 }
 
 /** Checks for the owner's own earlier signature, so that a host cannot trick the owner into signing a deletion. */
@@ -67,7 +111,7 @@ async function hasSignedDeletion(owner: PodOwner, number: number): Promise<boole
   return (await owner.pods()).some((pod) => pod.number === number && pod.policy === null);
 }
 
-export interface ImportOptions {
+export interface ImportOptions extends TransferOptions {
   readonly nowMs: number;
   readonly homeRegion?: string | null;
   /** The latest policy in the owner's local records. */
@@ -81,6 +125,7 @@ export interface Imported {
   /** True if the same contents were already there, so nothing was written. */
   readonly wasThere: boolean;
   readonly isFragile: boolean;
+  readonly hasDetails: boolean;
   /** Consent requests that the owner never answered. Hosts accept those only from their authors. */
   readonly requestsLeftOut: number;
 }
@@ -92,8 +137,8 @@ export interface Imported {
  */
 export async function importPod(
   owner: PodOwner,
-  { ownerId, number, contents, documents }: PodArchive,
-  { nowMs, homeRegion = null, noted = null }: ImportOptions,
+  { ownerId, number, contents, documents, file = {} }: PodArchive,
+  { nowMs, homeRegion = null, noted = null, ...transfer }: ImportOptions,
 ): Promise<Imported | 'deleted'> {
   if (ownerId !== owner.id)
     throw GatewayRefused.definitely('NOT_YOURS', `the archive belongs to the owner ${ownerId}`);
@@ -116,10 +161,19 @@ export async function importPod(
       'the pod was deleted in the target federation, which cannot be undone',
     );
   const known = Math.max(0, ...places.map(({ policyVersion }) => policyVersion));
-  const there = places.some(({ sizes }) => sizes.length > 0) ? await owner.read(number) : null;
-  const bytes = contents.kind === 'tree' ? await contentOfTree(contents.tree) : contents.bytes;
-  // Compare the bytes, because hashes differ if the hosts store the pod encrypted.
-  const others = there?.versions.filter(({ bytes: held }) => !Buffer.from(held).equals(bytes)) ?? [];
+  const there = places.some(({ sizes }) => sizes.length > 0) ? await owner.open(number) : null;
+  if (there !== null && mayLackWrites(there, places)) refuseStale();
+  const data =
+    contents.kind === 'large'
+      ? contents.source
+      : contents.kind === 'tree'
+        ? await contentOfTree(contents.tree)
+        : contents.bytes;
+  const sha256 = contents.kind === 'large' ? contents.sha256 : hashBytes(data as Uint8Array);
+  const others: OpenVersion[] = [];
+  // Hash the bytes, so that "already present" also means readable.
+  for (const version of there?.versions ?? [])
+    if ((await hashPieces(version.download(transfer))) !== sha256) others.push(version);
   if (others.length > 0) {
     const detail = `the target pod already has different contents: ${others.map(({ content }) => content.hash.slice(0, 12)).join(', ')}`;
     throw GatewayRefused.definitely('NOT_EMPTY', detail);
@@ -135,13 +189,16 @@ export async function importPod(
     : chooseImportPolicy(owner, { carried, held, noted, known }, homeRegion, nowMs);
   if (policy !== there?.policy) await owner.setPolicy(policy);
   const written =
-    there === null ? await owner.write(policy, bytes) : { vector: there.vector, isFragile: false };
+    there === null
+      ? await owner.upload(policy, data, { ...transfer, file })
+      : { vector: there.vector, isFragile: false, hasDetails: false };
   const requestsLeftOut = await importConsent(owner, number, pruneLog(documents.consent, nowMs * 1_000));
   return {
     policy,
     vector: written.vector,
     wasThere: there !== null,
     isFragile: written.isFragile,
+    hasDetails: written.hasDetails,
     requestsLeftOut,
   };
 }
@@ -222,7 +279,7 @@ function hasExpired({ terms }: PodPolicy, nowMs: number): boolean {
   return (expiryOf(terms.policy, terms.sinceWallUs) ?? Infinity) <= nowMs * 1_000;
 }
 
-function chooseVersion(found: PodContents, beginning: string): PodContents['versions'][number] {
+function chooseVersion(found: OpenPod, beginning: string): OpenVersion {
   const chosen = versionsWithPrefix(found, beginning);
   if (chosen.length === 1) return chosen[0]!;
   const hashes = versionsWithPrefix(found, '')

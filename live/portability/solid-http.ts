@@ -1,5 +1,7 @@
 /** HTTP requests to a Solid server (https://solidproject.org/TR/protocol). */
-import { exchange, ExchangeError, type Answer } from '../base/http-client.ts';
+import type { IncomingMessage } from 'node:http';
+import { pipeline } from 'node:stream/promises';
+import { exchange, ExchangeError, openRequest, type Answer } from '../base/http-client.ts';
 import { MAX_RESOURCE_BYTES } from './limits.ts';
 
 /** A pod's location on a Solid server. */
@@ -56,8 +58,40 @@ export async function solidRequestOk(
   return answer;
 }
 
+/** Like `solidRequest` for a resource that does not fit in memory. The response's body is `pieces`, which can throw SolidError. */
+export async function solidStream(
+  place: SolidLocation,
+  method: string,
+  path: string,
+  { headers, body }: { headers: Record<string, string>; body?: AsyncIterable<Uint8Array> },
+): Promise<Status & { readonly pieces: AsyncIterable<Uint8Array> }> {
+  const at = place.url + path;
+  const fail = (error: Error): never => {
+    throw new SolidError(`${at}: ${error.message}`);
+  };
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const options = { method, headers: { ...place.headers, ...headers }, timeout: SILENT_MS };
+    const sent = openRequest(new URL(at), options, resolve).on('error', reject);
+    sent.on('timeout', () => sent.destroy(new Error(`timed out after ${SILENT_MS / 1_000} s without data`)));
+    pipeline(body ?? [], sent).catch(reject);
+  }).catch(fail);
+  const { statusCode: status = 0, statusMessage: statusText = '' } = response;
+  const ok = status >= 200 && status < 300;
+  if (!ok || method !== 'GET') response.destroy();
+  async function* read(): AsyncGenerator<Uint8Array> {
+    try {
+      yield* response;
+    } catch (error) {
+      fail(error as Error);
+    }
+  }
+  return { ok, status, statusText, pieces: read() };
+}
+
+type Status = Pick<Answer, 'ok' | 'status' | 'statusText'>;
+
 /** Explains an error status. A successful status means that a resource unexpectedly exists. */
-export function refused({ ok, status, statusText }: Answer, at: string): SolidError {
+export function refused({ ok, status, statusText }: Status, at: string): SolidError {
   const reasons: Record<number, string> = {
     401: 'not authenticated (401); check your credentials',
     403: 'permission denied (403)',

@@ -1,13 +1,28 @@
 /** Reads a pod from a Solid server, and restores its signed archive if `solid-upload.ts` put one there. */
 import type { LiveIds } from '../base/identity.ts';
-import { filesForManifest, MANIFEST, packSigned, readArchive, SIGNATURE } from './archive.ts';
+import {
+  filesForManifest,
+  listsLargeContents,
+  MANIFEST,
+  OWN_BYTES,
+  packSigned,
+  readArchive,
+  SIGNATURE,
+} from './archive.ts';
 import { ArchiveError } from './archive-error.ts';
 import { RDF_FORMATS, isRdf, textOf, type RdfFormatName } from './rdf-formats.ts';
 import { MAX_ARCHIVE_BYTES, MAX_CONTAINERS, MAX_RESOURCE_BYTES, MAX_RESOURCES } from './limits.ts';
 import { quadsOf } from './n-quads.ts';
 import { rebase } from './rebase.ts';
 import { iriOfPath, POD_ROOT, RESERVED_CONTAINER } from './resource-path.ts';
-import { solidRequestOk, normalizeIri, SolidError, type SolidLocation } from './solid-http.ts';
+import {
+  refused,
+  solidRequestOk,
+  solidStream,
+  normalizeIri,
+  SolidError,
+  type SolidLocation,
+} from './solid-http.ts';
 import { createTree, type Resource, type ResourceTree } from './tree.ts';
 
 const CONTAINS = 'http://www.w3.org/ns/ldp#contains';
@@ -20,6 +35,8 @@ export interface FoundOnServer {
   readonly packed: Uint8Array | null;
   /** A warning for each piece of information that is lost. */
   readonly notKept: readonly string[];
+  /** The files in `watershed/`, if they describe large contents. `tree` lacks those, and `getLargeContents` streams them. */
+  readonly large: ReadonlyMap<string, Uint8Array> | null;
 }
 
 interface FoundResources {
@@ -27,6 +44,7 @@ interface FoundResources {
   readonly resources: readonly Resource[];
   /** The files in `watershed/`, by name. */
   readonly own: ReadonlyMap<string, Uint8Array>;
+  readonly isLarge: boolean;
   readonly notKept: readonly string[];
 }
 
@@ -36,9 +54,16 @@ export async function readFromSolidServer(
   form: RdfFormatName,
   ids: LiveIds,
 ): Promise<FoundOnServer> {
-  const { resources, containers, own, notKept } = await readResources(place, form);
+  const { resources, containers, own, notKept, isLarge } = await readResources(place, form);
   const tree = createTree(resources, containers);
-  return { tree, packed: await restore(tree, own, ids), notKept };
+  return { tree, packed: await restore(tree, own, ids), notKept, large: isLarge ? own : null };
+}
+
+/** Throws SolidError. */
+export async function* getLargeContents(place: SolidLocation): AsyncGenerator<Uint8Array> {
+  const answer = await solidStream(place, 'GET', OWN_BYTES, { headers: { accept: '*/*' } });
+  if (!answer.ok) throw refused(answer, place.url + OWN_BYTES);
+  yield* answer.pieces;
 }
 
 /** Throws SolidError or ArchiveError. */
@@ -49,6 +74,13 @@ export async function readResources(place: SolidLocation, form: RdfFormatName): 
     own: new Map<string, Uint8Array>(),
     notKept: [] as string[],
   };
+  const take = async (path: string): Promise<void> => {
+    const { resource, charset } = await getResource(place, path, form);
+    found.resources.push(resource);
+    if (!PLAIN_CHARSETS.includes(charset))
+      found.notKept.push(`${path}: its bytes are kept, but its charset ${charset} is lost`);
+  };
+  let hasOwnBytes = false;
   const waiting = [''];
   for (let container = waiting.pop(); container !== undefined; container = waiting.pop()) {
     for (const path of await listContainer(place, container)) {
@@ -62,19 +94,18 @@ export async function readResources(place: SolidLocation, form: RdfFormatName): 
           found.own.set(name, (await get(place, path, '*/*', MAX_ARCHIVE_BYTES)).bytes);
         else
           found.notKept.push(`${path}: is left out, as ${container} is reserved for the archive’s metadata`);
-      } else {
-        const { resource, charset } = await getResource(place, path, form);
-        found.resources.push(resource);
-        if (!PLAIN_CHARSETS.includes(charset))
-          found.notKept.push(`${path}: its bytes are kept, but its charset ${charset} is lost`);
-      }
+      } else if (path === OWN_BYTES) hasOwnBytes = true;
+      else await take(path);
     }
     if (found.resources.length > MAX_RESOURCES || found.containers.length > MAX_CONTAINERS)
       throw new SolidError(
         `${place.url}: has more than ${MAX_RESOURCES} resources or ${MAX_CONTAINERS} containers`,
       );
   }
-  return found;
+  // Only the manifest says whether this resource fits in memory.
+  const isLarge = hasOwnBytes && listsLargeContents(found.own.get(MANIFEST));
+  if (hasOwnBytes && !isLarge) await take(OWN_BYTES);
+  return { ...found, isLarge };
 }
 
 /** Rebuilds a pod's original archive. Returns null if the pod no longer matches it. */

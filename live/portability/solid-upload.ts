@@ -2,7 +2,10 @@
  * Uploads a pod to a Solid server, with its IRIs rebased to the new address. The manifest and signature go in the
  * owner-only container `watershed/`, so an unchanged pod can be downloaded as the same signed archive.
  */
-import { MANIFEST, SIGNATURE, type PodArchive } from './archive.ts';
+import { piecesOf, withProgress } from '../base/byte-source.ts';
+import type { TransferOptions } from '../client/pod-responses.ts';
+import { MANIFEST, OWN_BYTES, OWN_TYPE, SIGNATURE, treeOf, type PodArchive } from './archive.ts';
+import { hashPieces } from './large-archive.ts';
 import { ArchiveError } from './archive-error.ts';
 import { RDF_FORMATS } from './rdf-formats.ts';
 import { unpackFiles } from './packing.ts';
@@ -12,17 +15,19 @@ import { writeAccess, writeTemporaryAccess, type AccessLanguage, type SolidAcces
 import {
   solidRequest,
   solidRequestOk,
+  solidStream,
   linkTo,
   refused,
   normalizeIri,
   SolidError,
   type SolidLocation,
 } from './solid-http.ts';
-import { readResources } from './solid-server.ts';
-import { createTree, type Resource, type ResourceTree } from './tree.ts';
+import { getLargeContents, readResources } from './solid-server.ts';
+import { type Resource, type ResourceTree } from './tree.ts';
 
 const CONTAINER_TYPE = '<http://www.w3.org/ns/ldp#BasicContainer>; rel="type"';
 const ACP_TYPE = 'http://www.w3.org/ns/solid/acp#AccessControlResource';
+const ALTERED = 'the server altered this resource';
 const GONE = [404, 410];
 /** The manifest is uploaded as bytes, because some servers reformat JSON, which would break its signature. */
 const OWN_FILES = [
@@ -40,27 +45,27 @@ export async function putOnSolidServer(
   { contents }: PodArchive,
   place: SolidLocation,
   access: SolidAccess,
+  { onProgress }: TransferOptions = {},
 ): Promise<readonly string[]> {
   if (contents.kind === 'none')
     throw new ArchiveError(MANIFEST, 'the pod is deleted: there is nothing to upload');
   const files = unpackFiles(packed);
-  const tree =
-    contents.kind === 'tree'
-      ? contents.tree
-      : createTree([
-          { kind: 'bytes', path: 'content', mediaType: 'application/octet-stream', bytes: contents.bytes },
-        ]);
+  const tree = treeOf(contents);
   // Check for an existing container first, because some servers ignore If-None-Match on containers.
   const there = await solidRequest(place, 'HEAD', '');
   if (!GONE.includes(there.status)) throw refused(there, place.url);
   const made: string[] = [];
-  const put = async (path: string, headers: Record<string, string>, body: string | Uint8Array) => {
+  const put = async (
+    path: string,
+    more: Record<string, string>,
+    body: string | Uint8Array | AsyncGenerator<Uint8Array>,
+  ) => {
     // Record the path first: after a timeout or a proxy's 504, the resource may exist.
     made.push(path);
-    const answer = await solidRequest(place, 'PUT', path, {
-      headers: { ...headers, 'if-none-match': '*' },
-      body,
-    });
+    const headers = { ...more, 'if-none-match': '*' };
+    const answer = await (typeof body === 'string' || body instanceof Uint8Array
+      ? solidRequest(place, 'PUT', path, { headers, body })
+      : solidStream(place, 'PUT', path, { headers, body }));
     if (answer.ok) return;
     if (answer.status < 500) made.pop();
     throw refused(answer, place.url + path);
@@ -72,15 +77,23 @@ export async function putOnSolidServer(
     await checkOwner(place, access.ownerWebId);
     await putAccess(place, '', access);
     for (const container of tree.containers) await putContainer(container);
-    for (const resource of tree.resources) {
-      const [mediaType, body] = await writeResource(place, resource);
-      await put(resource.path, { 'content-type': mediaType }, body);
-    }
+    if (contents.kind === 'large') {
+      const { source } = contents;
+      const headers = { 'content-type': OWN_TYPE, 'content-length': String(source.size) };
+      await put(OWN_BYTES, headers, withProgress(piecesOf(source), 'sending', source.size, onProgress));
+    } else
+      for (const resource of tree.resources) {
+        const [mediaType, body] = await writeResource(place, resource);
+        await put(resource.path, { 'content-type': mediaType }, body);
+      }
     await putContainer(RESERVED_CONTAINER);
     await putAccess(place, RESERVED_CONTAINER, { ...access, readers: [] });
     for (const [name, mediaType] of OWN_FILES)
       await put(RESERVED_CONTAINER + name, { 'content-type': mediaType }, files.get(name)!);
-    return await findChanged(place, tree, files);
+    if (contents.kind !== 'large') return await findChanged(place, tree, files);
+    const pieces = withProgress(getLargeContents(place), 'receiving', contents.source.size, onProgress);
+    const altered = (await hashPieces(pieces)) === contents.sha256 ? [] : [`${OWN_BYTES}: ${ALTERED}`];
+    return [...altered, ...(await findChanged(place, { ...tree, resources: [] }, files))];
   } catch (error) {
     const left = await rollBack(place, made);
     if (left !== null)
@@ -150,7 +163,7 @@ async function findChanged(
   const found = await readResources(place, 'turtle');
   const there = new Map(found.resources.map((resource) => [resource.path, resource]));
   const changed = tree.resources.filter((resource) => !isSame(resource, there.get(resource.path)));
-  const lines = changed.map(({ path }) => `${path}: the server altered this resource`);
+  const lines = changed.map(({ path }) => `${path}: ${ALTERED}`);
   const isSigned = OWN_FILES.every(([name]) =>
     Buffer.from(files.get(name)!).equals(found.own.get(name) ?? Buffer.of()),
   );

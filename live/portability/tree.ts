@@ -60,11 +60,14 @@ export function createTree(resources: readonly Resource[], containers: readonly 
 }
 
 /** Returns a tree's SHA-256, which does not depend on the RDF format. */
-export function hashOfTree({ containers, resources }: ResourceTree): string {
+export function hashOfTree(
+  { containers, resources }: ResourceTree,
+  hashOfBytes: (bytes: Uint8Array) => string = hashOf,
+): string {
   const lines = resources.map((resource) =>
     resource.kind === 'graph'
       ? ['graph', resource.path, hashOf(resource.canonical)]
-      : [resource.mediaType, resource.path, hashOf(resource.bytes)],
+      : [resource.mediaType, resource.path, hashOfBytes(resource.bytes)],
   );
   return hashOf(JSON.stringify({ containers, resources: lines }));
 }

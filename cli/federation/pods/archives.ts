@@ -5,10 +5,15 @@ import type { Receipt } from '../../../core/schema/pod-records.ts';
 import type { RecordedPod, PodRecords } from '../../../live/client/pod-records.ts';
 import type { PodLog } from '../../../live/client/pod-log.ts';
 import { GatewayRefused, type PodOwner } from '../../../live/client/pod-owner.ts';
-import { readArchive, writeArchive, type PodArchive } from '../../../live/portability/archive.ts';
+import { piecesOf, sourceOf, withProgress, type ByteSource } from '../../../live/base/byte-source.ts';
+import { openFileSource, spoolStream, type FileSource } from '../../../live/base/file-source.ts';
+import { MAX_FILE_BYTES } from '../../../live/client/pod-upload.ts';
+import type { PodArchive } from '../../../live/portability/archive.ts';
+import { openArchive, packArchive, restoreLarge } from '../../../live/portability/large-archive.ts';
 import { ArchiveError } from '../../../live/portability/archive-error.ts';
 import { findUnportableNames } from '../../../live/portability/file-names.ts';
 import { readFolder } from '../../../live/portability/folder.ts';
+import { MAX_ARCHIVE_BYTES } from '../../../live/portability/limits.ts';
 import { RDF_FORMATS, type RdfFormatName } from '../../../live/portability/rdf-formats.ts';
 import { authorisedReadersIn } from '../../../live/portability/owner-documents.ts';
 import { contentOfTree } from '../../../live/portability/pod-content.ts';
@@ -16,11 +21,19 @@ import { exportPod, importPod } from '../../../live/portability/pod-migration.ts
 import { accessOf } from '../../../live/portability/solid-access.ts';
 import { putOnSolidServer } from '../../../live/portability/solid-upload.ts';
 import { SolidError, type SolidLocation } from '../../../live/portability/solid-http.ts';
-import { readFromSolidServer } from '../../../live/portability/solid-server.ts';
+import { getLargeContents, readFromSolidServer } from '../../../live/portability/solid-server.ts';
 import type { ResourceTree } from '../../../live/portability/tree.ts';
 import { printError, counted } from '../../terminal/lines.ts';
-import { checkOutput, readInput, writeOutput } from '../../terminal/files.ts';
+import { checkOutput, writeOutput } from '../../terminal/files.ts';
 import { describeEncryptionAndRetention } from './policy-options.ts';
+import {
+  endProgress,
+  printDetails,
+  saveStream,
+  SHOW_PROGRESS,
+  warnOfLostDetails,
+  warnOfStaleRead,
+} from './transfers.ts';
 import { UsageError, USAGE } from '../../terminal/usage.ts';
 
 export interface SolidOptions {
@@ -44,15 +57,33 @@ const REFUSED = 1;
 const MOST_NAMES = 10;
 const PRIVATE_KEY = /^-----BEGIN [A-Z ]*PRIVATE KEY-----/;
 
-/** Runs `act`, and turns archive and Solid errors into a message and an exit code. */
+/** The files that the running command has open. */
+const opened: FileSource[] = [];
+
+async function hold(opening: Promise<FileSource>): Promise<ByteSource> {
+  opened.push(await opening);
+  return opened.at(-1)!;
+}
+
+async function readArchiveFile(owner: PodOwner, file: string): ReturnType<typeof openArchive> {
+  return openArchive(
+    await hold(openFileSource(file, MAX_FILE_BYTES + MAX_ARCHIVE_BYTES)),
+    owner.ids,
+    SHOW_PROGRESS,
+  ).finally(endProgress);
+}
+
+/** Runs `act`, closes its files, and turns archive and Solid errors into a message and an exit code. */
 export async function withArchiveErrors(act: () => Promise<number>): Promise<number> {
   try {
-    return await act();
+    return await act().finally(endProgress);
   } catch (error) {
     const isOurs = error instanceof ArchiveError || error instanceof SolidError;
     if (!isOurs) throw error;
     console.error((error as Error).message);
     return REFUSED;
+  } finally {
+    for (const file of opened.splice(0)) await file.close();
   }
 }
 
@@ -67,11 +98,13 @@ export async function exportArchive(
     version = '',
     patterns,
     force,
+    allowStale,
   }: {
     readonly form: RdfFormatName;
     readonly version?: string;
     readonly patterns: readonly Pattern[];
     readonly force?: boolean;
+    readonly allowStale?: boolean;
   },
 ): Promise<number> {
   const to = file ?? `${name.replaceAll(/[^\p{L}\p{N}._-]/gu, '-')}${ENDING}`;
@@ -81,11 +114,21 @@ export async function exportArchive(
     throw new UsageError('--grant: only grants that you signed can be exported');
   const { number } = records.find(name);
   const usesWith = (held: readonly Receipt[]): Receipt[] => log.keep(number, held);
-  const archive = await exportPod(owner, number, { form, version, patterns, usesWith, nowMs: Date.now() });
-  const bytes = await writeArchive(archive, owner.identity, owner.ids);
-  writeOutput(to, bytes, force, 0o600);
+  const archive = await exportPod(owner, number, {
+    ...{ form, version, patterns, usesWith, nowMs: Date.now(), ...SHOW_PROGRESS },
+    spool: (pieces) => hold(spoolStream(pieces, Infinity)),
+    onStale: allowStale === true ? warnOfStaleRead : undefined,
+  }).catch((error: unknown) => {
+    if (error instanceof GatewayRefused && error.code === 'MAY_BE_STALE')
+      error.message += '; --allow-stale exports it anyway';
+    throw error;
+  });
+  const size = await saveStream(to, await packArchive(archive, owner.identity, owner.ids), {
+    force,
+    mode: 0o600,
+  });
   console.log(`${name}: ${contentsOf(archive)}`);
-  console.log(`${to}: ${counted(bytes.length, 'byte')}, signed by you`);
+  console.log(`${to}: ${counted(size, 'byte')}, signed by you`);
   if (archive.contents.kind === 'tree') warnOfLostNames(archive.contents.tree, form);
   if (archive.documents.policy?.terms.policy.encryptionRequired)
     console.log('The archive is not encrypted, although the pod is. Store it safely.');
@@ -99,7 +142,7 @@ export async function importArchive(
   file: string,
   { home }: { readonly home?: string },
 ): Promise<number> {
-  const archive = await readArchive(readInput(file), owner.ids);
+  const { archive } = await readArchiveFile(owner, file);
   const known = records.pods.find(({ number }) => number === archive.number);
   if (known?.goneWallUs === 0 && records.living(name) !== known)
     throw GatewayRefused.definitely('NAME_TAKEN', `this pod is already in your pod list as ${known.name}`);
@@ -109,16 +152,16 @@ export async function importArchive(
   if (isTaken && archive.contents.kind !== 'none')
     throw GatewayRefused.definitely('NAME_TAKEN', `another pod is already named ${name}`);
   const imported = await importPod(owner, archive, {
-    ...{ nowMs: Date.now(), homeRegion: home ?? null },
+    ...{ nowMs: Date.now(), homeRegion: home ?? null, ...SHOW_PROGRESS },
     noted: known?.policy ?? null,
-  });
+  }).finally(endProgress);
   if (imported === 'deleted') {
     console.log(
       `${isTaken ? `an earlier ${name}` : name} is now deleted here too, because the archive records its deletion`,
     );
     return 0;
   }
-  const { policy, vector, wasThere, isFragile, requestsLeftOut } = imported;
+  const { policy, vector, wasThere, isFragile, hasDetails, requestsLeftOut } = imported;
   const pod = known ?? records.add(name, policy);
   records.update(pod.number, {
     ...{ name, policy: policy as RecordedPod['policy'], vector: [...vector] },
@@ -129,6 +172,7 @@ export async function importArchive(
   for (const line of describeEncryptionAndRetention(policy.terms.policy)) console.log(line);
   if (isFragile)
     console.log('Warning: only one replica exists, because no other available host satisfies the policy.');
+  if (archive.file !== undefined && !wasThere && !hasDetails) warnOfLostDetails();
   if (requestsLeftOut > 0)
     printError(`Omitted ${counted(requestsLeftOut, 'request')} for consent that you have not answered.`);
   return 0;
@@ -136,7 +180,7 @@ export async function importArchive(
 
 /** Verifies an archive offline and prints its contents. */
 export async function showArchive(owner: PodOwner, file: string): Promise<number> {
-  const archive = await readArchive(readInput(file), owner.ids);
+  const { archive } = await readArchiveFile(owner, file);
   const { ownerId, number, madeAt, contents, documents } = archive;
   console.log(
     `pod ${number} of ${ownerId === owner.id ? 'yours' : shorten(ownerId, HASH_DIGITS + 1)}: ${contentsOf(archive)}`,
@@ -146,6 +190,7 @@ export async function showArchive(owner: PodOwner, file: string): Promise<number
   );
   if (documents.policy !== null)
     console.log(`policy ${documents.policy.terms.version}: home region ${documents.policy.terms.homeRegion}`);
+  printDetails(archive.file);
   if (contents.kind === 'tree') showTree(contents.tree);
   return 0;
 }
@@ -187,8 +232,7 @@ export async function uploadArchive(
   const webIds = new Map((options.reader ?? []).map((pair) => pair.split(/=(.*)/s, 2) as [string, string]));
   if (![options.webId, ...webIds.values()].every((webId) => URL.canParse(webId)))
     throw new UsageError('a WebID must be a URL, e.g. --web-id https://ann.example/#me or --reader ID=URL');
-  const packed = readInput(file);
-  const archive = await readArchive(packed, owner.ids);
+  const { archive, packed } = await readArchiveFile(owner, file);
   const consented = authorisedReadersIn(
     archive.documents,
     owner.ids,
@@ -196,7 +240,7 @@ export async function uploadArchive(
     archive.number,
   );
   const access = accessOf(consented, options.webId, webIds, Date.now());
-  const changed = await putOnSolidServer(packed, archive, place, access);
+  const changed = await putOnSolidServer(packed, archive, place, access, SHOW_PROGRESS).finally(endProgress);
   console.log(`${contentsOf(archive)}, uploaded to`);
   console.log(place.url);
   for (const { id, until } of access.readers)
@@ -222,14 +266,27 @@ export async function fetchArchive(
     return USAGE;
   }
   checkOutput(file, options.force);
-  const { tree, packed, notKept } = await readFromSolidServer(place, 'turtle', owner.ids);
-  const bytes = packed ?? (await contentOfTree(tree));
-  writeOutput(file, bytes, options.force, 0o600);
-  showTree(tree);
+  const { tree, packed, notKept, large } = await readFromSolidServer(place, 'turtle', owner.ids);
+  let source: ByteSource;
+  let signed: AsyncIterable<Uint8Array> | null = null;
+  if (large === null) source = sourceOf(packed ?? (await contentOfTree(tree)));
+  else {
+    source = await hold(
+      spoolStream(
+        withProgress(getLargeContents(place), 'receiving' as const, Infinity, SHOW_PROGRESS.onProgress),
+      ),
+    );
+    if (source.size > MAX_FILE_BYTES)
+      throw new SolidError(`${place.url}: its contents exceed a pod's limit of 1 GiB`);
+    signed = await restoreLarge(large, source, owner.ids, SHOW_PROGRESS);
+    printWarnings(tree.resources.map(({ path }) => `${path}: is left out, as the pod holds one large file`));
+  }
+  const size = await saveStream(file, signed ?? piecesOf(source), { force: options.force, mode: 0o600 });
+  if (large === null) showTree(tree);
   console.log(
-    packed === null
-      ? `${file}: ${counted(bytes.length, 'byte')}, unsigned; store it with watershed pod write`
-      : `${file}: ${counted(bytes.length, 'byte')}, the signed archive that was uploaded`,
+    (packed ?? signed) === null
+      ? `${file}: ${counted(size, 'byte')}, unsigned; store it with watershed pod write`
+      : `${file}: ${counted(size, 'byte')}, the signed archive that was uploaded`,
   );
   for (const line of notKept) printError(line);
   return 0;
@@ -275,6 +332,7 @@ function printWarnings(lines: readonly string[]): void {
 
 function contentsOf({ contents, form }: PodArchive): string {
   if (contents.kind === 'none') return 'deleted, no contents';
+  if (contents.kind === 'large') return `${counted(contents.source.size, 'byte')} of raw data`;
   if (contents.kind === 'bytes') return `${counted(contents.bytes.length, 'byte')} of raw data`;
   return `${counted(contents.tree.resources.length, 'resource')} in ${FORM_TITLES[form]}`;
 }

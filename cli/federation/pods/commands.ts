@@ -71,14 +71,20 @@ function addDataCommands(pod: CliCommand): void {
       'pod create photos --home eu/fr --allow eu --encrypt --days 365',
     )
     .action((name: string, options: Where) => run('create', options, name, options));
-  add(pod, 'write <name> [file]', 'Store a file or standard input as a new version')
+  add(
+    pod,
+    'write <name> [file]',
+    'Store a file or standard input as a new version',
+    'A file may have up to 1 GiB. Its name, type and date are encrypted for your key. To resume an interrupted upload, repeat the command.',
+  )
+    .option('--name <name>', "file name to store (default: the file's own)")
     .renamedOption(
       '--key',
       new Option('--idempotency-key <text>', 'writes that repeat this key are applied only once'),
     )
     .examples('pod write diary notes.txt')
-    .action((name: string, file: string | undefined, options: Where & { key?: string }) =>
-      run('write', options, name, file, options.key),
+    .action((name: string, file: string | undefined, options: Where) =>
+      run('write', options, name, file, options),
     );
   add(
     pod,
@@ -87,6 +93,12 @@ function addDataCommands(pod: CliCommand): void {
     "To read another owner's pod, pass the grant that they sent you instead of a name.",
   )
     .option('--out <file>', 'write the contents to this file')
+    .addOption(
+      new Option(
+        '--out-dir <folder>',
+        'save the file in this folder, with its stored name and date',
+      ).conflicts('out'),
+    )
     .option('--force', FORCE_HELP)
     .option('--version <hash>', VERSION_HELP)
     .examples('pod read diary', 'pod read "$(cat grant.txt)" --owner reader')
@@ -193,6 +205,7 @@ function addArchiveCommands(pod: CliCommand): void {
     )
     .option('--version <hash>', VERSION_HELP)
     .option('--force', FORCE_HELP)
+    .option('--allow-stale', 'export even if the read may lack the latest write')
     .option('--grant <grant...>', 'include grants that `pod grant` printed')
     .examples('pod export diary diary.pod.zip')
     .action((name: string, file: string | undefined, options: Where) =>

@@ -1,18 +1,12 @@
-import { buffer } from 'node:stream/consumers';
 import { currentVersionsOf } from '../../../core/schema/pod-version.ts';
-import { hashBytes, KeyError } from '../../../live/base/identity.ts';
+import { KeyError } from '../../../live/base/identity.ts';
 import { JsonError } from '../../../live/base/json-shape.ts';
-import { PodRecords, type RecordedPod } from '../../../live/client/pod-records.ts';
+import { PodRecords } from '../../../live/client/pod-records.ts';
 import { counted, escapeControls } from '../../terminal/lines.ts';
-import { HALF_RECEIPT_LIMIT, PodLog } from '../../../live/client/pod-log.ts';
-import { formatGrant, readGrant, readShared } from '../../../live/client/pod-grants.ts';
+import { PodLog } from '../../../live/client/pod-log.ts';
+import { formatGrant, readGrant } from '../../../live/client/pod-grants.ts';
 import { PodAgents } from '../../../live/client/pod-agents.ts';
-import {
-  PodOwner,
-  GatewayRefused,
-  versionsWithPrefix,
-  type PodContents,
-} from '../../../live/client/pod-owner.ts';
+import { PodOwner, GatewayRefused, type KnownPod } from '../../../live/client/pod-owner.ts';
 import type { RdfFormatName } from '../../../live/portability/rdf-formats.ts';
 import { startAgentFromFile, showAgents, stopAgent } from './agents.ts';
 import type { SolidOptions } from './archives.ts';
@@ -27,7 +21,9 @@ import {
 import { deletePod, showCertificate } from './deletion.ts';
 import { showOrSetPolicy } from './policy.ts';
 import { explainEmptyPod, warnOfGrant } from './empty-pods.ts';
-import { checkOutput, describeFileFault, readInput, writeOutput } from '../../terminal/files.ts';
+import { describeFileFault } from '../../terminal/files.ts';
+import { HASH_DIGITS, readPod, writePod, type ReadOptions, type WriteOptions } from './contents.ts';
+import { endProgress, printDetails, warnOfStaleRead } from './transfers.ts';
 import { dateOf, showLog } from './access-log.ts';
 import { checkName, findGatewaysOf, gatewaysAt, identityFor } from '../../connection/owner.ts';
 import { EXIT_TEMPORARY_FAILURE, UsageError, USAGE } from '../../terminal/usage.ts';
@@ -36,12 +32,12 @@ interface ExportOptions {
   readonly form: RdfFormatName;
   readonly version?: string;
   readonly force?: boolean;
+  readonly allowStale?: boolean;
   readonly grant?: readonly string[];
 }
 
 const DAY_US = 86_400_000_000;
 const REFUSED = 1;
-const HASH_DIGITS = 12;
 /** The archive libraries take 0.3 s to load, so only the subcommands that need them import them. */
 const archives = (): Promise<typeof import('./archives.ts')> => import('./archives.ts');
 /** Subcommands that contact no gateway. */
@@ -70,6 +66,7 @@ export async function runPodVerb(
       ...words: readonly unknown[]
     ) => Promise<number> | number;
     return await Promise.resolve(act.call(commands, ...words)).catch(async (error: unknown) => {
+      endProgress();
       await explainEmptyPod(error, owner, records, verb, words[0]);
       throw error;
     });
@@ -137,55 +134,18 @@ class PodCommands {
     return 0;
   }
 
-  async write(name: string, file: string | undefined, key: string | undefined): Promise<number> {
-    const pod = this.records.find(name);
-    const bytes = file === undefined ? await buffer(process.stdin) : readInput(file);
-    const { vector, isFragile, primary } = await this.owner.write(
-      pod.policy,
-      bytes,
-      pod.vector,
-      key ?? keyOf(pod, bytes),
-    );
-    this.records.update(pod.number, { vector: [...vector] });
-    console.log(`${name}: ${counted(bytes.length, 'byte')} written at ${primary}`);
-    if (isFragile)
-      console.log('Warning: only one replica exists, because no other available host satisfies the policy.');
-    return 0;
+  write(name: string, file: string | undefined, options: WriteOptions): Promise<number> {
+    return writePod(this.owner, this.records, name, file, options);
   }
 
-  async read(
-    name: string,
-    options: { readonly out?: string; readonly version?: string; readonly force?: boolean },
-  ): Promise<number> {
-    if (options.out !== undefined) checkOutput(options.out, options.force);
-    const found = await this.contentsOf(name, options.version === undefined ? 'last' : 'all');
-    const chosen = versionsWithPrefix(found, options.version ?? '');
-    if (chosen.length !== 1) {
-      const which = versionsWithPrefix(found, '')
-        .map(({ content }) => content.hash.slice(0, HASH_DIGITS))
-        .join(', ');
-      console.error(`${chosen.length} versions match; choose one with --version: ${which}`);
-      return REFUSED;
-    }
-    if (options.out === undefined) process.stdout.write(chosen[0]!.bytes);
-    else writeOutput(options.out, chosen[0]!.bytes, options.force);
-    // A write replaces all versions recorded as seen, so record versions only if the read showed their data.
-    const isOwn = this.records.lookUp(name) !== undefined;
-    const last = new Set(currentVersionsOf(found.versions).map(({ content }) => content.hash));
-    if (isOwn && last.has(chosen[0]!.content.hash)) {
-      this.records.update(this.records.find(name).number, { vector: [...found.vector] });
-      if (last.size > 1)
-        console.error(`Your next write replaces all ${last.size} versions: read the others first.`);
-    }
-    // Move receipts off the hosts now, so that a full access log does not block other readers.
-    if (found.receiptCount >= HALF_RECEIPT_LIMIT)
-      await this.usesOfPods.makeRoom(this.records.find(name).number);
-    return 0;
+  read(name: string, options: ReadOptions): Promise<number> {
+    return readPod(this.owner, this.records, this.usesOfPods, name, options);
   }
 
   async list(): Promise<number> {
     const heard = await this.askHosts();
-    const deleted = heard ?? new Set();
+    const deleted = this.records.heed(heard ?? []);
+    const files = new Map(heard?.map(({ number, file }) => [number, file]));
     const living = this.records.pods.filter(({ goneWallUs }) => goneWallUs === 0);
     for (const { name, number, policy, isBegun } of living) {
       const { homeRegion, policy: places, version } = policy.terms;
@@ -198,6 +158,7 @@ class PodCommands {
           describeEncryptionAndRetention(places),
         );
       if (!isBegun) console.log('  creation was not confirmed; repeat pod create');
+      if (expiry === null) printDetails(files.get(number));
       console.log(`  ${this.owner.id}/${number}`);
     }
     if (living.length === 0)
@@ -209,10 +170,10 @@ class PodCommands {
     return heard === null ? EXIT_TEMPORARY_FAILURE : 0;
   }
 
-  /** Learns of changes made on other devices. Returns the numbers of deleted pods, or null if no host answers. */
-  private async askHosts(): Promise<ReadonlySet<number> | null> {
+  /** Returns the pods that the hosts know, including those of other devices, or null if no host answers. */
+  private async askHosts(): Promise<KnownPod[] | null> {
     try {
-      return this.records.heed(await this.owner.pods());
+      return await this.owner.pods();
     } catch (error) {
       if (!(error instanceof GatewayRefused)) throw error;
       console.error(`${escapeControls(error.message)}; showing only the pods known on this device`);
@@ -222,7 +183,7 @@ class PodCommands {
 
   async history(name: string): Promise<number> {
     const { number } = this.records.find(name);
-    const { versions, names } = await this.owner.look(number, this.owner.id, null, 'all');
+    const { versions, names, mayBeStale } = await this.owner.look(number, this.owner.id, null, 'all');
     const last = currentVersionsOf(versions);
     for (const version of versions) {
       const { content, wallUs, dot } = version;
@@ -232,7 +193,9 @@ class PodCommands {
       console.log(
         `${content.hash.slice(0, HASH_DIGITS)}  ${counted(content.sizeBytes, 'byte')}  ${at}${kept}`,
       );
+      printDetails(version.file);
     }
+    if (mayBeStale) warnOfStaleRead();
     if (last.length > 1)
       console.log('These versions are concurrent. Read each with --version, then write the merge.');
     return 0;
@@ -241,17 +204,19 @@ class PodCommands {
   async where(name: string): Promise<number> {
     const places = await this.owner.where(this.records.find(name).number);
     const width = Math.max(0, ...places.map(({ host }) => host.length)) + 2;
-    for (const { host, isSilent, region, sizes, isQuarantined } of places) {
+    for (const { host, isSilent, region, sizes, isQuarantined, isDamaged } of places) {
       const bytes = sizes.reduce((sum, size) => sum + size, 0);
       const held =
         sizes.length === 0 ? 'nothing' : `${counted(sizes.length, 'version')}, ${counted(bytes, 'byte')}`;
-      const state = isQuarantined === true ? '  in quarantine' : '';
+      const state = isQuarantined === true ? '  in quarantine' : isDamaged === true ? '  damaged' : '';
       console.log(`${host.padEnd(width)}${isSilent ? 'does not answer' : `${region}  ${held}${state}`}`);
     }
     if (places.some(({ isQuarantined }) => isQuarantined === true))
       console.log(
         'A host in quarantine keeps its replica but does not serve it.\nFor details, run: watershed pod hosts',
       );
+    if (places.some(({ isDamaged }) => isDamaged === true))
+      console.log('A host repairs a damaged replica as soon as it reaches an intact one.');
     const silent = places.filter(({ isSilent }) => isSilent).map(({ host }) => host);
     if (places.length > 0 && silent.length === 0) return 0;
     console.error(
@@ -350,16 +315,4 @@ class PodCommands {
     const { fetchArchive, withArchiveErrors: refusing } = await archives();
     return refusing(() => fetchArchive(this.owner, url, file, options));
   }
-
-  private async contentsOf(name: string, which: 'last' | 'all'): Promise<PodContents> {
-    if (this.records.lookUp(name) !== undefined)
-      return this.owner.read(this.records.find(name).number, this.owner.id, null, which);
-    // A grant is much longer than any pod name.
-    return name.length > 256 ? readShared(this.owner, name) : this.owner.read(this.records.find(name).number);
-  }
-}
-
-/** Derives the default idempotency key, so that repeating a write after an unknown outcome applies it once. */
-function keyOf({ policy, vector }: RecordedPod, bytes: Uint8Array): string {
-  return hashBytes(JSON.stringify([policy.signature, vector, hashBytes(bytes)]));
 }

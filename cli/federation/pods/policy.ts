@@ -13,6 +13,7 @@ import {
   printWithTerms,
   type PolicyOptions,
 } from './policy-options.ts';
+import { endProgress, SHOW_PROGRESS, warnOfStaleRead } from './transfers.ts';
 import { checkPodIsKnown } from '../../connection/owner.ts';
 import { EXIT_TEMPORARY_FAILURE } from '../../terminal/usage.ts';
 
@@ -56,8 +57,12 @@ export async function showOrSetPolicy(
     if (open.length > 0)
       console.error(`${open.join(', ')} still has the plaintext, and keeps it until the hold is lifted`);
   }
-  if (options.encrypt === true && open.length > 0)
-    records.update(pod.number, { vector: [...(await encryptContents(owner, next))] });
+  if (options.encrypt === true && open.length > 0) {
+    const vector = await encryptContents(owner, next, { ...SHOW_PROGRESS, onStale: warnOfStaleRead }).finally(
+      endProgress,
+    );
+    records.update(pod.number, { vector: [...vector] });
+  }
   const missing = await setPolicy(owner, next);
   records.update(pod.number, { policy: next as RecordedPod['policy'], isBegun: true });
   const where = describeRegions(home, places);

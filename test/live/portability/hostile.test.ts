@@ -194,7 +194,7 @@ describe('archive validation', function () {
 
   it('R6.2-3: names the invalid manifest field', async () => {
     const wrong: [(manifest: Record<string, unknown>) => unknown, RegExp][] = [
-      [(manifest) => (manifest['version'] = 3), /^manifest\.json\.version: /],
+      [(manifest) => (manifest['version'] = 4), /^manifest\.json\.version: /],
       [(manifest) => (manifest['form'] = 'rdf-xml'), /^manifest\.json\.form: /],
       [(manifest) => (manifest['madeAt'] = 'yesterday'), /^manifest\.json\.madeAt: /],
       [(manifest) => (manifest['more'] = 1), /^manifest\.json: .*more/],

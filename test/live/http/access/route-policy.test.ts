@@ -85,6 +85,7 @@ describe('the route policy of a node made by node init', function () {
       'phase',
       'bootNumber',
       'manifest',
+      'hasPodChunks',
       'isGuarded',
     ]);
     expect(await fieldsFor({ signer: user })).to.include('load');

@@ -1,0 +1,121 @@
+/** `watershed pod write` and `read`. */
+import { lstatSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { currentVersionsOf, mergeVectors } from '../../../core/schema/pod-version.ts';
+import { openFileSource, spoolStream } from '../../../live/base/file-source.ts';
+import { openShared } from '../../../live/client/pod-grants.ts';
+import { HALF_RECEIPT_LIMIT, type PodLog } from '../../../live/client/pod-log.ts';
+import { versionsWithPrefix, type PodOwner } from '../../../live/client/pod-owner.ts';
+import type { PodRecords } from '../../../live/client/pod-records.ts';
+import type { FileDetails, OpenVersion } from '../../../live/client/pod-responses.ts';
+import { mediaTypeOf } from '../../../live/portability/media-types.ts';
+import { checkOutput } from '../../terminal/files.ts';
+import { counted, printLine } from '../../terminal/lines.ts';
+import { UsageError } from '../../terminal/usage.ts';
+import { endProgress, saveStream, SHOW_PROGRESS, warnOfLostDetails, warnOfStaleRead } from './transfers.ts';
+
+export interface WriteOptions {
+  readonly key?: string;
+  readonly name?: string;
+}
+
+export interface ReadOptions {
+  readonly out?: string;
+  readonly outDir?: string;
+  readonly version?: string;
+  readonly force?: boolean;
+}
+
+export const HASH_DIGITS = 12;
+const REFUSED = 1;
+
+export async function writePod(
+  owner: PodOwner,
+  records: PodRecords,
+  name: string,
+  path: string | undefined,
+  options: WriteOptions,
+): Promise<number> {
+  const pod = records.find(name);
+  const file = detailsOf(path, options.name);
+  const source = await (path === undefined ? spoolStream(process.stdin) : openFileSource(path));
+  const { vector, isFragile, primary, hasDetails } = await owner
+    .upload(pod.policy, source, { context: pod.vector, key: options.key, file, ...SHOW_PROGRESS })
+    .finally(() => source.close());
+  endProgress();
+  records.update(pod.number, { vector: [...vector] });
+  console.log(`${name}: ${counted(source.size, 'byte')} written at ${primary}`);
+  if (isFragile)
+    console.log('Warning: only one replica exists, because no other available host satisfies the policy.');
+  if (file.name !== undefined && !hasDetails) warnOfLostDetails();
+  return 0;
+}
+
+/** A pipe has no name or date of its own. */
+function detailsOf(path: string | undefined, givenName: string | undefined): FileDetails {
+  if (givenName === '') throw new UsageError('--name: expected a file name, e.g. notes.txt');
+  const stats = path === undefined || /^\/dev\/(stdin|fd\/)/.test(path) ? null : statSync(path);
+  const own = stats?.isFile() === true ? { name: basename(path!), modifiedMs: stats.mtimeMs } : null;
+  const name = givenName ?? own?.name;
+  const type = mediaTypeOf(name ?? '');
+  return { ...own, ...(name && { name }), ...(type && { type }) };
+}
+
+export async function readPod(
+  owner: PodOwner,
+  records: PodRecords,
+  log: PodLog,
+  name: string,
+  options: ReadOptions,
+): Promise<number> {
+  const { out, outDir, force } = options;
+  if (out !== undefined) checkOutput(out, force);
+  if (outDir !== undefined && !statSync(outDir).isDirectory())
+    throw new UsageError(`${outDir} is not a folder`);
+  // A grant is much longer than any pod name.
+  const pod = name.length > 256 && records.lookUp(name) === undefined ? null : records.find(name);
+  const which = options.version === undefined ? 'last' : 'all';
+  const found = await (pod === null ? openShared(owner, name) : owner.open(pod.number, { which }));
+  if (found.mayBeStale) warnOfStaleRead();
+  const chosen = versionsWithPrefix(found, options.version ?? '');
+  if (chosen.length !== 1) {
+    const hashes = versionsWithPrefix(found, '').map(({ content }) => content.hash.slice(0, HASH_DIGITS));
+    console.error(`${chosen.length} versions match; choose one with --version: ${hashes.join(', ')}`);
+    return REFUSED;
+  }
+  const version = chosen[0]!;
+  if (outDir !== undefined) await saveInFolder(version, outDir, force);
+  else if (out !== undefined) await saveStream(out, version.download(SHOW_PROGRESS), { force });
+  else await print(version);
+  if (pod === null) return 0;
+  // A write replaces all versions recorded as seen, so record versions only if the read showed their data.
+  const last = new Set(currentVersionsOf(found.versions).map(({ content }) => content.hash));
+  if (last.has(version.content.hash)) {
+    // A stale read may be older than this device's own last write.
+    records.update(pod.number, {
+      vector: mergeVectors(owner.ids, found.vector, found.mayBeStale ? pod.vector : []),
+    });
+    if (last.size > 1)
+      console.error(`Your next write replaces all ${last.size} versions: read the others first.`);
+  }
+  // Move receipts off the hosts now, so that a full access log does not block other readers.
+  if (found.receiptCount >= HALF_RECEIPT_LIMIT) await log.makeRoom(pod.number);
+  return 0;
+}
+
+async function saveInFolder(version: OpenVersion, folder: string, force?: boolean): Promise<void> {
+  const { name, modifiedMs } = version.file ?? {};
+  if (name === undefined) throw new UsageError('no file name is stored for you; choose one with --out');
+  const path = join(folder, name);
+  if (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true)
+    throw new UsageError(`${path} is a link, which may lead out of the folder; choose a file with --out`);
+  const size = await saveStream(path, version.download(SHOW_PROGRESS), { force, modifiedMs });
+  printLine(`${path}: ${counted(size, 'byte')}`);
+}
+
+/** Waits for each piece to be written, and stops if the reading end of a pipe is closed. */
+async function print(version: OpenVersion): Promise<void> {
+  for await (const piece of version.download(process.stdout.isTTY ? {} : SHOW_PROGRESS))
+    if (await new Promise((resolve) => process.stdout.write(piece, resolve))) break;
+  endProgress();
+}

@@ -1,0 +1,99 @@
+/** The progress, warnings and output files of the pod commands that transfer contents. */
+import { realpathSync, renameSync, rmSync, statSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { CHUNK_BYTES } from '../../../core/schema/pod-version.ts';
+import { syncFolder } from '../../../live/base/durable-file.ts';
+import type { FileDetails, TransferProgress } from '../../../live/client/pod-responses.ts';
+import { checkOutput } from '../../terminal/files.ts';
+import { escapeControls, formatNumber, printError, printLine } from '../../terminal/lines.ts';
+import { clearProgressLine, formatBar, showProgressLine } from '../../terminal/progress-line.ts';
+import { dateOf } from './access-log.ts';
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+let hasProgressLine = false;
+
+export const SHOW_PROGRESS = {
+  onProgress({ phase, bytes, totalBytes }: TransferProgress): void {
+    if (totalBytes <= CHUNK_BYTES) return;
+    hasProgressLine = true;
+    const [done, total] = [bytes, totalBytes].map((count) => formatNumber(Math.round(count / 1e6)));
+    const amount = totalBytes === Infinity ? done : `${formatBar(bytes / totalBytes)} ${done} of ${total}`;
+    showProgressLine(`${amount} MB  ${phase === 'replicating' ? 'waiting for a second host' : phase}`);
+  },
+};
+
+export function endProgress(): void {
+  if (hasProgressLine) clearProgressLine();
+  hasProgressLine = false;
+}
+
+export function warnOfStaleRead(): void {
+  printError(
+    'Warning: this read may lack the latest write. A pod host does not answer, is catching up, or a node runs an earlier release.',
+  );
+}
+
+export function warnOfLostDetails(): void {
+  printError(
+    "Warning: the file's name, type and date were not stored. They need an upgrade of the gateway and the pod hosts.",
+  );
+}
+
+export function printDetails(file: FileDetails | null | undefined): void {
+  const { name, type, modifiedMs } = file ?? {};
+  const parts = [name, type, modifiedMs !== undefined && dateOf(modifiedMs * 1_000)].filter(Boolean);
+  if (parts.length > 0) printLine(`  ${escapeControls(parts.join('  '))}`);
+}
+
+interface SaveOptions {
+  readonly force?: boolean | undefined;
+  readonly mode?: number;
+  readonly modifiedMs?: number | undefined;
+}
+
+/** Saves a stream, and returns its size. The file gets its name only when it is complete, and an interruption removes it. */
+export async function saveStream(
+  file: string,
+  pieces: AsyncIterable<Uint8Array>,
+  { force, mode = 0o666, modifiedMs }: SaveOptions,
+): Promise<number> {
+  checkOutput(file, force);
+  const there = statSync(file, { throwIfNoEntry: false });
+  // Pipes and devices have no contents to preserve. A symbolic link is written through.
+  const isFile = there?.isFile() ?? true;
+  const target = there?.isFile() === true ? realpathSync(file) : file;
+  const partial = join(dirname(target), `watershed-${process.pid}.partial`);
+  const interrupt = (signal: NodeJS.Signals): void => {
+    rmSync(partial, { force: true });
+    endProgress();
+    process.kill(process.pid, signal);
+  };
+  for (const signal of SIGNALS) process.once(signal, interrupt);
+  try {
+    const output = await open(isFile ? partial : file, 'w', there === undefined ? mode : there.mode & 0o777);
+    let size = 0;
+    try {
+      for await (const piece of pieces) {
+        await output.writeFile(piece);
+        size += piece.length;
+      }
+      if (!isFile) return size;
+      if (modifiedMs !== undefined) await output.utimes(new Date(), new Date(modifiedMs));
+      await output.sync();
+    } finally {
+      await output.close();
+    }
+    checkOutput(file, force);
+    renameSync(partial, target);
+    syncFolder(dirname(target));
+    return size;
+  } catch (error) {
+    if (statSync(partial, { throwIfNoEntry: false }) !== undefined) rmSync(partial);
+    throw 'syscall' in (error as Error) ? Object.assign(error as Error, { path: file }) : error;
+  } finally {
+    for (const signal of SIGNALS) process.off(signal, interrupt);
+    endProgress();
+  }
+}
