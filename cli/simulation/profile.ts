@@ -31,6 +31,7 @@ export async function createProfile(source: string, options: ProfileOptions): Pr
   try {
     const { out, force } = options;
     const isUrl = /^https?:\/\//i.test(source);
+    if (/^[\w.-]+:\d+(\/|$)/.test(source)) throw new UsageError('a URL must start with http:// or https://');
     const unused = (isUrl ? TABLE_OPTIONS : SERVER_OPTIONS).find((key) => options[key] !== undefined);
     if (unused !== undefined) {
       const flag = unused.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);

@@ -43,7 +43,7 @@ export async function measureBatches(
   onProgress: (index: number) => void,
   signal: AbortSignal,
 ): Promise<BatchTimings & { readonly finished: number }> {
-  const rows: BatchTiming[] = [];
+  const measured = new Map<string, BatchTiming[]>();
   const failures: BatchTimings['failures'][number][] = [];
   for (const [index, setting] of settings.entries()) {
     if (
@@ -54,14 +54,23 @@ export async function measureBatches(
       continue;
     onProgress(index);
     try {
-      rows.push(await timeBatch(client, setting));
+      const key = `${setting.batch} ${setting.promptTokens}`;
+      measured.set(key, [...(measured.get(key) ?? []), await timeBatch(client, setting)]);
     } catch (error) {
       if (!(error instanceof TimingError)) throw error;
-      if (signal.aborted) return { rows, failures, finished: index };
+      if (signal.aborted) return { rows: alignPrompts(measured), failures, finished: index };
       failures.push({ ...setting, reason: error.message });
     }
   }
-  return { rows, failures, finished: settings.length };
+  return { rows: alignPrompts(measured), failures, finished: settings.length };
+}
+
+/** Gives all rounds of a setting the same prompt size, so that the fit takes their median. The server's counts vary slightly. */
+function alignPrompts(measured: ReadonlyMap<string, readonly BatchTiming[]>): BatchTiming[] {
+  return [...measured.values()].flatMap((rounds) => {
+    const promptTokens = Math.round(median(rounds.map((row) => row.promptTokens)));
+    return rounds.map((row) => ({ ...row, promptTokens }));
+  });
 }
 
 /** The prefill lasts until every request has its first token. Decoding is timed from then until the first answer ends. */

@@ -82,6 +82,7 @@ describe('watershed profile with a URL', function () {
       [`${server.url} --max-batch 5000`, '--max-batch must be from 1 to 1024'],
       [`${server.url} --hardware a`, '--hardware applies only to a table'],
       [`${server.url}?key=${KEY}`, 'must not contain credentials'],
+      [server.url.replace('http://', ''), 'must start with http://'],
       ['times.csv --rounds 2', '--rounds applies only to a URL'],
     ]) {
       const { status, said } = await profile(line);

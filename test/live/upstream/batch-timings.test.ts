@@ -7,14 +7,14 @@ type Answerer = (index: number, maxTokens: number) => Partial<TimedAnswer>;
 const ticks = (fromMs: number, count: number, gapMs: number) =>
   Array.from({ length: count }, (_, i) => fromMs + i * gapMs);
 
-/** Measures one batch of four prompts of 100 tokens, whose answers have the given times. */
-function measure(answer: Answerer, signal = new AbortController().signal) {
+/** Measures batches of prompts of 100 tokens, whose answers have the given times. */
+function measure(answer: Answerer, signal = new AbortController().signal, batches = [4, 8]) {
   let index = 0;
   const time = async (promptTokens: number, maxTokens: number) => ({
     ...{ promptTokens, generatedTokens: maxTokens, sentMs: 0 },
     ...answer(index++, maxTokens),
   });
-  const settings = [4, 8].map((batch) => ({ batch, promptTokens: 100 }));
+  const settings = batches.map((batch) => ({ batch, promptTokens: 100 }));
   return measureBatches({ time } as TimingClient, settings, () => (index = 0), signal);
 }
 
@@ -34,6 +34,16 @@ describe('measuring a server by batch', () => {
   it('allows for events that hold two tokens', async () => {
     const { rows } = await measure((_, tokens) => ({ eventsMs: ticks(100, tokens / 2, 20) }));
     expect(rows[0].decodeUs).to.equal(10_000);
+  });
+
+  it('gives the rounds of a setting one prompt size', async () => {
+    const counts = [99, 76, 77];
+    const answer: Answerer = (_, tokens) => ({
+      eventsMs: ticks(100, tokens, 10),
+      promptTokens: counts.pop()!,
+    });
+    const { rows } = await measure(answer, undefined, [1, 1, 1]);
+    expect(rows.map(({ promptTokens }) => promptTokens)).to.deep.equal([77, 77, 77]);
   });
 
   for (const [reason, answer] of [
