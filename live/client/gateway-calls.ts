@@ -173,7 +173,7 @@ export class GatewayCalls {
     if (call.needsPodChunks === true && !gateway.hasPodChunks) {
       // The next call must notice an upgrade.
       this.known.delete(url);
-      const detail = `${gateway.name} runs release 0.3.0 or earlier, which limits a file to 4 MiB; ask its operator to upgrade it`;
+      const detail = `files above 4 MiB need an upgrade of ${gateway.name}`;
       throw GatewayRefused.definitely(OLD_GATEWAY, detail);
     }
     const leftMs = Math.max(1, Math.floor(endMs - performance.now()));

@@ -72,7 +72,7 @@ export class PodReader {
       const piece = carried ?? (await this.fetchChunk(stored, index, signal));
       if (file !== null) whole.update(piece);
       if (file !== null && index === count - 1 && whole.digest('hex') !== file.sha256)
-        throw corrupt('the SHA-256 that was stored with the file');
+        throw corrupt('their stored SHA-256');
       onProgress?.({ phase: 'receiving', bytes: (bytes += piece.length), totalBytes: content.sizeBytes });
       yield piece;
     }
@@ -154,8 +154,5 @@ export class PodReader {
 }
 
 function corrupt(expected: string): GatewayRefused {
-  return GatewayRefused.definitely(
-    'CORRUPT',
-    `the contents from the gateway do not match ${expected}; try another gateway`,
-  );
+  return GatewayRefused.definitely('CORRUPT', `the contents do not match ${expected}; try another gateway`);
 }

@@ -126,7 +126,7 @@ function checkHostLimits(hosts: readonly ReplicaState[], bytes: number): void {
   if (hosts.length > 0 && bytes > limit)
     throw GatewayRefused.definitely(
       'TOO_LARGE',
-      `the file needs ${bytes} bytes, but ${explain(because('pod-size-limit', limit))}; an operator can raise maxPod`,
+      `${explain(because('pod-size-limit', limit))} (maxPod), not ${bytes}`,
     );
 }
 

@@ -82,7 +82,7 @@ function mayLackWrites({ mayBeStale, isGatewayOld }: OpenPod, before: readonly R
 }
 
 function refuseStale(): never {
-  const detail = 'the read may lack the latest write, because a pod host does not answer or is catching up';
+  const detail = 'the read may lack the latest write; check with pod where';
   throw new GatewayRefused({
     code: 'MAY_BE_STALE',
     definite: true,

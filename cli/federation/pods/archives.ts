@@ -120,7 +120,7 @@ export async function exportArchive(
     onStale: allowStale === true ? warnOfStaleRead : undefined,
   }).catch((error: unknown) => {
     if (error instanceof GatewayRefused && error.code === 'MAY_BE_STALE')
-      error.message += '; --allow-stale exports it anyway';
+      error.message = 'the latest write may be missing; --allow-stale exports anyway';
     throw error;
   });
   const size = await saveStream(to, await packArchive(archive, owner.identity, owner.ids), {
