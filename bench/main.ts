@@ -133,7 +133,7 @@ const BENCHMARKS: Record<string, Benchmark> = {
   },
   routing: {
     summary:
-      'routing against an ideal shared queue, and throughput under overload  [--federations N] [--first N]',
+      'routing against three baselines and an ideal queue  [--only baselines|ideal] [--loads LIST] [--seeds N] [--first N]',
     load: () => import('./routing.ts'),
   },
   steps: {

@@ -1,10 +1,11 @@
-/** Compares routing with an ideal shared queue. All times are simulated, so the figures do not depend on the machine. */
+/** Compares routing with textbook policies and an ideal queue. Times are simulated, so they do not depend on the machine. */
 import { parseArgs } from 'node:util';
 import { OK } from '../core/schema/outcomes.ts';
 import { loadScenarioText } from '../sim/run/load.ts';
 import { World } from '../sim/world/world.ts';
-import { wholeNumber } from './arguments.ts';
+import { oneOf, wholeNumber } from './arguments.ts';
 import type { BenchmarkResults } from './main.ts';
+import { compareWithBaselines, FLEETS, WORKLOADS } from './routing/baselines.ts';
 import { CAPACITY, generateFederation, INCLUDES, LARGE_MODEL, SMALL_MODEL } from './routing/federations.ts';
 import { replayIdeally } from './routing/ideal-queue.ts';
 
@@ -58,12 +59,44 @@ users:
 }
 
 export function measure(args: string[]): BenchmarkResults {
+  const text = (value: string) => ({ type: 'string', default: value }) as const;
   const { values } = parseArgs({
     args,
-    options: { federations: { type: 'string', default: '50' }, first: { type: 'string', default: '1' } },
+    options: {
+      only: { type: 'string' },
+      fleets: text(Object.keys(FLEETS).join()),
+      workloads: text(Object.keys(WORKLOADS).join()),
+      gateways: text('1,3'),
+      loads: text('30,60,90,200'),
+      seeds: text('3'),
+      federations: text('50'),
+      first: text('101'),
+    },
   });
-  const length = wholeNumber('--federations', values.federations, 1, 10_000);
+  const only = values.only === undefined ? null : oneOf('--only', values.only, ['baselines', 'ideal']);
   const first = wholeNumber('--first', values.first, 1, 1_000_000);
+  const seeds = Array.from({ length: wholeNumber('--seeds', values.seeds, 1, 1_000) }, (_, i) => first + i);
+  const federations = wholeNumber('--federations', values.federations, 1, 10_000);
+  const keys = <T extends object>(option: 'fleets' | 'workloads', all: T) =>
+    values[option]
+      .split(',')
+      .map((one) => oneOf(`--${option}`, one, Object.keys(all) as (keyof T & string)[]));
+  const numbers = (option: 'gateways' | 'loads', most: number): number[] =>
+    values[option].split(',').map((one) => wholeNumber(`--${option}`, one, 1, most));
+  const settings = keys('workloads', WORKLOADS).flatMap((workload) =>
+    keys('fleets', FLEETS).flatMap((fleet) =>
+      numbers('gateways', 100).flatMap((gateways) =>
+        numbers('loads', 1_000).map((loadPercent) => ({ workload, fleet, gateways, loadPercent })),
+      ),
+    ),
+  );
+  return {
+    ...(only !== 'ideal' && compareWithBaselines(settings, seeds, console.error)),
+    ...(only !== 'baselines' && compareWithIdeal(first, federations)),
+  };
+}
+
+function compareWithIdeal(first: number, length: number): BenchmarkResults {
   const results = Array.from({ length }, (_, i) => compareFederation(first + i));
   const [lost, ratios] = [results.map((one) => one.lostPoints), results.map((one) => one.latencyRatio)];
   return {

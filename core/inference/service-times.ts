@@ -1,5 +1,5 @@
 import { check } from '../kernel/check.ts';
-import { integer, list, record, signed, type Of } from '../kernel/shape.ts';
+import { flag, integer, list, record, signed, type Of } from '../kernel/shape.ts';
 import { MAX_MODELS, name } from '../schema/manifest.ts';
 import type { RequestSpec } from '../schema/request-spec.ts';
 
@@ -23,6 +23,9 @@ const modelTimesShape = record({
   others: integer,
   variance: integer,
   covariance: signed,
+  /** The best pace since jobs last ran alone, and whether jobs that run together are much slower than that. */
+  basePaceNs: integer,
+  isCongested: flag,
 });
 type ModelTimes = Of<typeof modelTimesShape>;
 export const serviceTimesShape = list(modelTimesShape, MAX_MODELS);
@@ -33,6 +36,11 @@ export const WORK_PER_OUTPUT_TOKEN = 64;
 /** The numbers of jobs that the means cover. Lengths vary much more than the pace does. */
 export const LENGTH_WINDOW = 64;
 const PACE_WINDOW = 12;
+/** A node refuses no job for its deadline until it has timed this many jobs of the model. */
+export const LEAST_SAMPLES = 4;
+/** The slowdowns at which congestion begins and ends. They differ, or a node would accept a flood whenever it had caught up. */
+const CONGESTED_SLOWDOWN = 2;
+const RECOVERED_SLOWDOWN = 1.25;
 /** Until the batch size has varied by about half a job, the slope of the regression stays near zero. */
 const PRIOR_VARIANCE = 2_500;
 /** The pace assumed for a model that has not run yet: 100 generated tokens a second. */
@@ -69,14 +77,26 @@ export function recordJob(times: ServiceTimes, want: RequestSpec, sample: JobSam
   own.others = blend(own.others, others, weight);
   own.variance = blend(own.variance, Math.abs(deviation * (others - own.others)), weight);
   own.covariance = blend(own.covariance, deviation * (paceNs - own.paceNs), weight);
+  const isAlone = own.others < 100;
+  if (own.samples <= LEAST_SAMPLES || isAlone || own.paceNs < own.basePaceNs) own.basePaceNs = own.paceNs;
+  own.isCongested = own.paceNs > own.basePaceNs * (own.isCongested ? RECOVERED_SLOWDOWN : CONGESTED_SLOWDOWN);
+}
+
+/** Returns the expected duration of a request at the node's base pace. The model must have run. */
+export function baseJobUs(times: ServiceTimes, want: RequestSpec): number {
+  const own = timesOf(times, want.model)!;
+  return (workOf(own, want) * own.basePaceNs) / 1_000;
 }
 
 /** Returns the expected duration of a request that runs beside `otherJobs` others. */
 export function expectedJobUs(times: ServiceTimes, want: RequestSpec, otherJobs: number): number {
   const own = timesOf(times, want.model);
   if (own === undefined) return inputWorkOf(want) * UNKNOWN_PACE_US;
-  const outputWork = Math.min(own.outputWork, want.maxTokens * WORK_PER_OUTPUT_TOKEN || Infinity);
-  return (inputWorkOf(want) + outputWork) * paceUs(own, otherJobs);
+  return workOf(own, want) * paceUs(own, otherJobs);
+}
+
+function workOf({ outputWork }: ModelTimes, want: RequestSpec): number {
+  return inputWorkOf(want) + Math.min(outputWork, want.maxTokens * WORK_PER_OUTPUT_TOKEN || Infinity);
 }
 
 /** Returns the expected duration of the node's average job beside `otherJobs` others, or 0 if it has run none. */
@@ -101,17 +121,21 @@ function paceUs({ paceNs, others, variance, covariance }: ModelTimes, otherJobs:
 }
 
 /** The caller estimates the prompt's tokens, so they are capped at its bytes. */
-function inputWorkOf({ contextTokens, prompt }: RequestSpec): number {
-  return Math.min(contextTokens, prompt.sizeBytes) + WORK_PER_OUTPUT_TOKEN;
+export function promptTokensOf({ contextTokens, prompt }: RequestSpec): number {
+  return Math.min(contextTokens, prompt.sizeBytes);
+}
+
+function inputWorkOf(want: RequestSpec): number {
+  return promptTokensOf(want) + WORK_PER_OUTPUT_TOKEN;
 }
 
 function addModel(times: ServiceTimes, model: string): ModelTimes {
   if (times.length === MAX_MODELS) times.shift();
-  const regression = { paceNs: 0, others: 0, variance: 0, covariance: 0 };
+  const regression = { paceNs: 0, others: 0, variance: 0, covariance: 0, basePaceNs: 0, isCongested: false };
   times.push({ model, samples: 0, sharePpm: 0, work: 0, outputWork: 0, ...regression });
   return times[times.length - 1];
 }
 
-function blend(mean: number, sample: number, weight: number): number {
+export function blend(mean: number, sample: number, weight: number): number {
   return mean + Math.round((sample - mean) * weight);
 }

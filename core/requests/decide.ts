@@ -4,7 +4,7 @@ import { MAX_REJECTED, type Candidate, type RejectedCandidate } from '../schema/
 import type { Parameters } from '../schema/parameters.ts';
 import { isRegionAllowed } from '../schema/regions.ts';
 import { findEjected } from './breaker.ts';
-import { estimateAll, type Estimate, type Observations } from './estimates.ts';
+import { clearlySoonerUs, estimateAll, type Estimate, type Observations } from './estimates.ts';
 import {
   REJECTION_CODES,
   CLUSTER_UNREACHABLE,
@@ -44,10 +44,8 @@ import { because, type Reason } from '../wording/reason.ts';
 import { check } from '../kernel/check.ts';
 import { assertEjections } from './assertions.ts';
 
-/** The chosen node, and the reasons why others were rejected (R5.3-1). */
-export interface Decision {
-  readonly chosen: Candidate | null;
-  /** The candidates that passed the filters. */
+/** The candidates that passed the filters, and the reasons why others were rejected (R5.3-1). */
+export interface Shortlist {
   readonly eligible: readonly Estimate[];
   readonly struck: readonly RejectedCandidate[];
 }
@@ -60,18 +58,13 @@ export interface CallerState extends Observations {
   readonly priority?: Priority | null;
 }
 
-/**
- * Chooses a node: hard filters first, then the sooner of two distinct random candidates (R3-4), unless a simulation
- * supplies `route`. It reads only its arguments.
- */
-export function decide(
+/** Applies the hard filters (R3-4), and estimates the nodes that pass. It reads only its arguments. */
+export function filterCandidates(
   spec: RequestSpec,
   requiredMemoryBytes: number,
   candidates: readonly Candidate[],
   asker: CallerState,
-  random: RandomState,
-  route?: (eligible: readonly Estimate[]) => number,
-): Decision {
+): Shortlist {
   const { cluster, tried, targets, monoUs, parameters, priority = null } = asker;
   const struck: RejectedCandidate[] = [];
   let eligible: Candidate[] = [];
@@ -90,29 +83,32 @@ export function decide(
     for (const { peer } of ejected) struck.push({ peer, cluster, reason: REJECTED_EJECTED });
   }
   if (check !== null) assertEjections(ejected, eligible, targets, monoUs, parameters);
-  const estimates = estimateAll(eligible, asker);
-  if (eligible.length === 0) return { chosen: null, eligible: estimates, struck };
-  const place = route === undefined ? soonerOfTwo(estimates, random) : route(estimates);
-  return { chosen: eligible[place], eligible: estimates, struck };
-}
-
-function soonerOfTwo(estimates: readonly Estimate[], random: RandomState): number {
-  if (estimates.length === 1) return 0;
-  const first = drawBelow(random, estimates.length);
-  const other = drawBelow(random, estimates.length - 1);
-  const second = other < first ? other : other + 1;
-  if (isWorthMeasuring(estimates[first], estimates[second])) return first;
-  if (isWorthMeasuring(estimates[second], estimates[first])) return second;
-  return estimates[second].completionUs < estimates[first].completionUs ? second : first;
+  return { eligible: estimateAll(eligible, asker), struck };
 }
 
 /**
- * Returns true if an unmeasured node beats a measured one apart from the round trip. Only requests update that estimate,
- * so one slow exchange could otherwise keep all work from a node, and let a canary pass its version untested.
+ * Chooses the node with the lowest cost (R3-4). The first eligible of the `preferred` peers wins, unless that node is
+ * clearly better.
+ *
+ * Other callers' jobs count with a random weight, and ties are broken at random. All callers read the same reports, so
+ * they would otherwise all choose the same node until its next heartbeat.
  */
-function isWorthMeasuring(one: Estimate, rival: Estimate): boolean {
-  if (one.candidate.load.serviceUs > 0 || rival.candidate.load.serviceUs === 0) return false;
-  return one.waitUs + one.serviceUs < rival.waitUs + rival.serviceUs;
+export function chooseNode(
+  eligible: readonly Estimate[],
+  preferred: readonly Peer[],
+  random: RandomState,
+): Estimate {
+  if (eligible.length === 1) return eligible[0];
+  const costsUs = eligible.map(({ costUs, othersCostUs }) =>
+    othersCostUs === 0 ? costUs : costUs + (othersCostUs * (1 + drawBelow(random, 1_000))) / 1_000,
+  );
+  const leastUs = Math.min(...costsUs);
+  for (const peer of preferred) {
+    const at = eligible.findIndex(({ candidate }) => candidate.peer === peer);
+    if (at >= 0 && leastUs >= clearlySoonerUs(costsUs[at])) return eligible[at];
+  }
+  const best = eligible.filter((_, i) => costsUs[i] === leastUs);
+  return best[drawBelow(random, best.length)];
 }
 
 /** The first filter that a candidate fails, or REJECTED_NONE. */

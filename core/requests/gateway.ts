@@ -52,8 +52,8 @@ import { because } from '../wording/reason.ts';
  * A gateway, the entry point for users. It gives each request one final outcome, and caches it for duplicates.
  *
  * Gateways and bridges (`bridge.ts`) route each request as a search (`search.ts`). A search tries the local node, the
- * cluster and then peered clusters (`stages.ts`). It picks nodes with `decide.ts`, and skips failing ones with
- * `breaker.ts`. The other files add streaming, cancellation, load shedding and spillover.
+ * cluster and then peered clusters (`stages.ts`). It picks nodes with `decide.ts`, skips failing ones with `breaker.ts`,
+ * and calls them with `attempts.ts`. The other files add streaming, cancellation, load shedding and spillover.
  */
 export const gatewayShape = record({
   searcher: searcherShape,

@@ -7,8 +7,13 @@ import type { Search } from './search-state.ts';
 
 /** A simulation's routing policy. It gets only options that have passed every filter, and at least one of them. */
 export interface Router {
-  /** Returns the index of the candidate to ask. */
-  chooseNode(search: Search, eligible: readonly Estimate[], asker: CallerState, random: RandomState): number;
+  /** Returns the candidate to ask. */
+  chooseNode(
+    search: Search,
+    eligible: readonly Estimate[],
+    asker: CallerState,
+    random: RandomState,
+  ): Estimate;
   /** Returns the bridge to ask. If the search has `waitUs`, it may return null to leave the request at home. */
   chooseCluster(search: Search, options: readonly ClusterOption[], random: RandomState): ClusterOption | null;
 }

@@ -1,4 +1,5 @@
 import type { Step } from '../base/node.ts';
+import { promptTokensOf } from '../inference/service-times.ts';
 import { NOBODY, type Peer } from '../kernel/peers.ts';
 import { NEVER_US, type Now } from '../kernel/time.ts';
 import { name } from '../schema/manifest.ts';
@@ -137,6 +138,15 @@ export function reject(search: Search, rejected: readonly kinds.RejectedCandidat
 /** Returns true once a piece has been forwarded to the caller. The request is then never retried (R5.3-5). */
 export function hasStreamed({ stream }: { readonly stream?: Stream | null }): boolean {
   return (stream?.untilUs ?? null) !== null;
+}
+
+/** Returns, for each peer, the prompt tokens of the streams that it has been sent and has not begun. */
+export function countUnreadTokens({ searches }: Searcher): Map<Peer, number> {
+  const tokens = new Map<Peer, number>();
+  for (const { want, stream, isFinding, asked } of searches.entries())
+    if (stream === null && want.isStreamed === true && !isFinding)
+      tokens.set(asked, (tokens.get(asked) ?? 0) + promptTokensOf(want));
+  return tokens;
 }
 
 /** Sends a message about the request to the peer that the search is waiting for. */

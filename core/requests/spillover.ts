@@ -1,114 +1,62 @@
-import type { Peer } from '../kernel/peers.ts';
 import type { Now } from '../kernel/time.ts';
-import type { Candidate } from '../schema/kinds.ts';
 import type { Node } from './node.ts';
-import type { Decision } from './decide.ts';
 import { clearlySoonerUs, type Estimate } from './estimates.ts';
-import { ANY_CLUSTER, findLastTurn, remoteAnswerUs } from './history.ts';
+import { ANY_CLUSTER, remoteAnswerUs } from './history.ts';
 import type { RoutingPure } from './router.ts';
 import { STAGE_FEDERATION, STAGE_LOCAL, REJECTED_NOT_SOONER } from '../schema/outcomes.ts';
-import { DEFAULT_PARAMETERS } from '../schema/parameters.ts';
 import { SCOPE_ALL, SCOPE_INWARD, reject, type Search, type Searcher } from './search-state.ts';
 
 /**
- * The preference for nearby nodes, and spillover to peered clusters (R3-6).
+ * The preference for the user's own cluster, and spillover to peered clusters (R3-6).
  *
- * A request's delay is its expected completion time minus that on an idle, fast node. If the delay exceeds
- * `leaveAfterUs` on every local node, the gateway first offers the request to other clusters, with a completion time to
- * beat. They refuse unless they expect to beat it, and the request then runs locally.
+ * A request's delay is its expected completion time minus that on an idle, fast node. If the delay is long on every
+ * local node, the gateway first offers the request to other clusters, with a completion time to beat. They refuse unless
+ * they expect to beat it, and the request then runs locally.
  */
 
-/** Nodes do not report their service time when idle. A batch of this many jobs is assumed to double it. */
-const DOUBLING_BATCH = 32;
-/** By default, a request is offered to other clusters only if its delay is more than this share of its completion time. */
+/** A refused offer costs a round trip, so a delay must exceed this share of the completion time as well as `leaveAfterUs`. */
 const LEAST_GAIN = 0.25;
 
-/** Returns the node to ask, or null if none is eligible or the spillover rules exclude them all. */
-export function chooseOrSpill(
+/** Returns the eligible nodes that may take the request now. There are none if another cluster should get it. */
+export function keepOrSpill(
   node: Node,
   { history }: Searcher,
   search: Search,
   { monoUs }: Now,
-  { chosen, eligible }: Decision,
-): Candidate | null {
-  if (chosen === null) return null;
-  const { leaveAfterUs } = node.config.parameters;
-  const { want, scope } = search;
-  const drawn = eligible.find(({ candidate }) => candidate === chosen)!;
-  const soonest = eligible.reduce((best, one) => (one.completionUs < best.completionUs ? one : best), drawn);
-  const idleUs = idleServiceUs(eligible);
-  if (awaitsClusterChoice(node, search)) {
-    search.waitUs = toFieldUs(soonest.waitUs);
-    search.withinUs = toFieldUs(soonest.completionUs);
-    return null;
-  }
-
-  const hasPolicy = (node.pure as RoutingPure).nodeRouter !== undefined;
-  // An extension's choice stands, unless the scenario sets its own limit on the delay.
-  const mayOverride = !hasPolicy || leaveAfterUs !== DEFAULT_PARAMETERS.leaveAfterUs;
-  let best = mayOverride && delayUs(drawn, idleUs) > leaveAfterUs ? soonest : drawn;
-  if (!hasPolicy) {
-    const turn = findLastTurn(history, want, monoUs);
-    const own = findUnlessSlower(eligible, node.self, 0, best);
-    best = (turn && findUnlessSlower(eligible, turn.peer, turn.savedPpm, best)) ?? own ?? best;
-  }
-  if (scope === SCOPE_INWARD) {
-    if (beatsOffer(best, search)) return best.candidate;
-    if (beatsOffer(soonest, search)) return soonest.candidate;
+  eligible: readonly Estimate[],
+): readonly Estimate[] {
+  if (eligible.length === 0) return eligible;
+  const soonest = eligible.reduce((best, one) => (one.completionUs < best.completionUs ? one : best));
+  if (search.scope === SCOPE_INWARD) {
+    const fastEnough = eligible.filter((one) => beatsOffer(one, search));
     const { cluster } = node.config.manifest;
-    reject(search, [{ peer: soonest.candidate.peer, cluster, reason: REJECTED_NOT_SOONER }]);
-    return null;
+    if (fastEnough.length === 0)
+      reject(search, [{ peer: soonest.candidate.peer, cluster, reason: REJECTED_NOT_SOONER }]);
+    return fastEnough;
   }
-  if (!mayLeave(search)) return best.candidate;
+  if (!mayLeave(search)) return eligible;
+  // Only bridges know the other clusters. If a policy chooses the cluster, a gateway offers every request to a bridge.
+  if ((node.pure as RoutingPure).clusterRouter !== undefined)
+    return offer(search, soonest.waitUs, soonest.completionUs);
 
   // An unmeasured node's service time is a guess. If a fast peer always beat it, the node would never be measured.
   const isUnmeasured = eligible.every(({ candidate }) => candidate.load.serviceUs === 0);
-  const remoteUs = remoteAnswerUs(history, ANY_CLUSTER, want.model, monoUs) || Infinity;
-  const leastDelayUs = delayUs(soonest, isUnmeasured ? idleUs : Math.min(idleUs, remoteUs));
-  // A refused offer delays the request, and estimates vary with the lengths that each node happened to see.
-  const leastGainUs =
-    leaveAfterUs === DEFAULT_PARAMETERS.leaveAfterUs ? LEAST_GAIN * soonest.completionUs : 0;
-  if (leastDelayUs <= Math.max(leaveAfterUs, leastGainUs)) return best.candidate;
+  const remoteUs = isUnmeasured ? 0 : remoteAnswerUs(history, ANY_CLUSTER, search.want.model, monoUs);
+  const leastUs = eligible.reduce((least, { idleUs }) => Math.min(least, idleUs), remoteUs || Infinity);
+  const delayUs = soonest.waitUs + soonest.serviceUs - leastUs;
+  const limitUs = Math.max(node.config.parameters.leaveAfterUs, LEAST_GAIN * soonest.completionUs);
+  return delayUs <= limitUs ? eligible : offer(search, delayUs, clearlySoonerUs(soonest.completionUs));
+}
 
-  search.waitUs = toFieldUs(leastDelayUs);
-  search.withinUs = toFieldUs(clearlySoonerUs(Math.min(best.completionUs, soonest.completionUs)));
-  return null;
+function offer(search: Search, waitUs: number, withinUs: number): readonly Estimate[] {
+  search.waitUs = toFieldUs(waitUs);
+  search.withinUs = toFieldUs(withinUs);
+  return [];
 }
 
 /** A gateway offers a request to other clusters at most once, and never if it uses pod data. */
 function mayLeave({ scope, hasLeft, want, bridges }: Search): boolean {
   return scope === SCOPE_ALL && !hasLeft && want.pods.length === 0 && bridges.length > 0;
-}
-
-/** Only bridges know the other clusters. If a policy chooses the cluster, a gateway offers every request to a bridge. */
-export function awaitsClusterChoice(node: Node, search: Search): boolean {
-  return (node.pure as RoutingPure).clusterRouter !== undefined && mayLeave(search);
-}
-
-/** Returns the estimate of a preferred node, less the work that it saves, unless `rival` is clearly sooner. */
-function findUnlessSlower(
-  eligible: readonly Estimate[],
-  peer: Peer,
-  savedPpm: number,
-  rival: Estimate,
-): Estimate | null {
-  const preferred = eligible.find(({ candidate }) => candidate.peer === peer);
-  if (preferred === undefined) return null;
-  const completionUs = preferred.completionUs - (preferred.serviceUs * savedPpm) / 1_000_000;
-  return rival.completionUs < clearlySoonerUs(completionUs) ? null : { ...preferred, completionUs };
-}
-
-function idleServiceUs(eligible: readonly Estimate[]): number {
-  let leastUs = Infinity;
-  for (const { candidate, serviceUs } of eligible) {
-    const batch = Math.max(0, Math.min(candidate.load.running, candidate.load.slots - 1));
-    leastUs = Math.min(leastUs, serviceUs / (1 + batch / DOUBLING_BATCH));
-  }
-  return leastUs;
-}
-
-function delayUs({ waitUs, serviceUs }: Estimate, idleUs: number): number {
-  return waitUs + (serviceUs - idleUs);
 }
 
 /** Returns true if a node meets the condition of another cluster's request, or if there is none. */

@@ -8,7 +8,6 @@ import {
   AGENT,
   CROSS,
   FIND,
-  NOTE_ASKED,
   RUN,
   type Candidate,
   type Cross,
@@ -16,14 +15,19 @@ import {
   type RejectedCandidate,
 } from '../schema/kinds.ts';
 import type { Node, Step } from './node.ts';
-import { noteRequest } from '../base/send.ts';
 import { loadOf } from '../inference/load.ts';
 import { ownTrust } from '../trust/attestation.ts';
-import { findEjected, noteJob, recordAttempt } from './breaker.ts';
-import { UNKNOWN_SERVICE_US, type Estimate } from './estimates.ts';
+import { findEjected } from './breaker.ts';
+import { UNKNOWN_SERVICE_US } from './estimates.ts';
 import { findLastTurn } from './history.ts';
 import { chooseCrossing, type ClusterOption } from './bridge-choice.ts';
-import { decide, describeBorderRefusal, errorOfRejections, type CallerState } from './decide.ts';
+import {
+  chooseNode,
+  describeBorderRefusal,
+  errorOfRejections,
+  filterCandidates,
+  type CallerState,
+} from './decide.ts';
 import { refusal, type Outcome } from '../base/request-outcome.ts';
 import {
   DEADLINE_EXCEEDED,
@@ -38,11 +42,12 @@ import {
   REJECTED_UNREACHABLE,
   type RejectionReason,
 } from '../schema/outcomes.ts';
+import { ask, forwarded, mayAttempt, runOf } from './attempts.ts';
 import { cancelled } from './cancellation.ts';
 import {
   awaitPeer,
+  countUnreadTokens,
   hasStreamed,
-  MAX_TRIED,
   SCOPE_ALL,
   SCOPE_OUTWARD,
   reject,
@@ -50,15 +55,15 @@ import {
   type Searcher,
 } from './search-state.ts';
 import type { RoutingPure } from './router.ts';
-import { awaitsClusterChoice, chooseOrSpill, endSpillover, isSpillingOver } from './spillover.ts';
+import { endSpillover, keepOrSpill } from './spillover.ts';
 import { findAnswer, nextIndex } from './index-cache.ts';
-import { isTooLate, type RequestSpec, type Run } from '../schema/request-spec.ts';
+import { isTooLate } from '../schema/request-spec.ts';
 import { trustCeilingOf } from '../trust/ruled-levels.ts';
 import { forwardingOperation, isPermitted } from '../trust/permissions.ts';
 import { hasApprovedVersion, needsApproval } from '../models/approval.ts';
 import { because } from '../wording/reason.ts';
 import { check } from '../kernel/check.ts';
-import { assertAttempt, assertEjections } from './assertions.ts';
+import { assertEjections } from './assertions.ts';
 
 /** Advances a search through its stages: this node, its cluster, then peered clusters. Returns null while it waits. */
 export function advance(step: Step, searcher: Searcher, search: Search): Outcome | null {
@@ -151,15 +156,19 @@ function askOneOf(step: Step, searcher: Searcher, search: Search, candidates: re
   const asker = callerStateOf(node, searcher, search, now);
   const allowed = applyDecisions(node, search.want.model, candidates);
   const able = search.plan === null ? allowed : ableFor(search, allowed, asker.cluster);
-  const router = awaitsClusterChoice(node, search) ? undefined : (node.pure as RoutingPure).nodeRouter;
-  const route = router && ((all: readonly Estimate[]) => router.chooseNode(search, all, asker, node.random));
-  const decision = decide(search.want, required, able, asker, node.random, route);
-  reject(search, decision.struck);
-  const chosen = chooseOrSpill(node, searcher, search, now, decision);
-  if (chosen === null) return false;
-  if (chosen.peer === node.self) search.stage = STAGE_LOCAL;
-  if (search.plan !== null) return ask(step, searcher, search, chosen.peer, AGENT, search.plan);
-  return ask(step, searcher, search, chosen.peer, RUN, runOf(search, now));
+  const { eligible, struck } = filterCandidates(search.want, required, able, asker);
+  reject(search, struck);
+  const options = keepOrSpill(node, searcher, search, now, eligible);
+  // A policy may have state, so it is asked only if its answer will be used.
+  if (options.length === 0 || !mayAttempt(node, searcher, search)) return false;
+  const { nodeRouter: router }: RoutingPure = node.pure;
+  const chosen =
+    router?.chooseNode(search, options, asker, node.random) ??
+    chooseNode(options, [asker.turn?.peer ?? NOBODY, node.self], node.random);
+  const { peer } = chosen.candidate;
+  if (peer === node.self) search.stage = STAGE_LOCAL;
+  if (search.plan !== null) return ask(step, searcher, search, peer, AGENT, search.plan);
+  return ask(step, searcher, search, peer, RUN, runOf(search, now));
 }
 
 /** Applies this node's known trust rulings and governance decisions to the candidates from a lookup. */
@@ -221,7 +230,8 @@ function lostBridges(node: Node): RejectedCandidate[] {
 /** Asks a local bridge to forward the request to another cluster. */
 function askBridge(step: Step, searcher: Searcher, search: Search): boolean {
   const { node, now } = step;
-  const { cluster, targets, monoUs, parameters } = callerStateOf(node, searcher, search, now);
+  const { manifest, parameters } = node.config;
+  const [{ cluster }, { targets }, { monoUs }] = [manifest, searcher, now];
   const pool = search.bridges
     .filter(
       (peer) => !search.crossed.includes(peer) && isStillMember(node, search, peer, REJECTED_UNREACHABLE),
@@ -261,7 +271,9 @@ function askCluster(step: Step, searcher: Searcher, search: Search): boolean {
   // A policy's choice stands even if the chosen cluster is slower than this one.
   const { waitUs, withinUs } = router === undefined ? search : { waitUs: 0, withinUs: 0 };
   const choose =
-    router && ((all: readonly ClusterOption[]) => router.chooseCluster(search, all, node.random));
+    router !== undefined && mayAttempt(node, searcher, search)
+      ? (all: readonly ClusterOption[]) => router.chooseCluster(search, all, node.random)
+      : undefined;
   const { sessions } = node.bridge!;
   const { session, struck } = chooseCrossing(
     node,
@@ -286,47 +298,14 @@ function askCluster(step: Step, searcher: Searcher, search: Search): boolean {
   return ask(step, searcher, search, session.peer, CROSS, body);
 }
 
-/** Sends the request to a peer. Returns false if the retry limit or the retry budget is exhausted (R5.3-3). */
-function ask(
-  step: Step,
-  searcher: Searcher,
-  search: Search,
-  asked: Peer,
-  kind: number,
-  body: unknown,
-): boolean {
-  const { node, now, out } = step;
-  const { parameters } = node.config;
-  if (search.tried.length >= MAX_TRIED) return false;
-  if (search.tries > 0 && !search.isRedirected) {
-    const shareOfInFlight = Math.floor((searcher.searches.size * parameters.retryBudgetPpm) / 1_000_000);
-    const budget = Math.max(parameters.retryBudgetLeast, shareOfInFlight);
-    if (search.tries > parameters.retries || searcher.retriesInFlight >= budget) return false;
-    search.isRetrying = true;
-    searcher.retriesInFlight++;
-  }
-  // A spillover attempt does not count against the retry limit.
-  if (!isSpillingOver(search)) {
-    if (!search.isRedirected) search.tries++;
-    search.isRedirected = false;
-  }
-  search.attempt++;
-  (kind === CROSS && search.scope === SCOPE_ALL ? search.crossed : search.tried).push(asked);
-  recordAttempt(searcher.targets, asked, now.monoUs, parameters);
-  if (kind === RUN) noteJob(searcher.targets, asked, 'sentUs', now.monoUs);
-  out.send(kind, node.self, asked, search.origin, search.originBoot, search.n, search.attempt, body);
-  awaitPeer(searcher, search, now, asked, parameters.silenceUs);
-  if (check !== null) assertAttempt(searcher, search, now.monoUs, parameters);
-  noteRequest(step, search, NOTE_ASKED, search.want.model, asked, search.stage, 0, search.struck);
-  return true;
-}
-
 function callerStateOf(node: Node, searcher: Searcher, search: Search, now: Now): CallerState {
   const { config } = node;
   return {
     cluster: config.manifest.cluster,
     tried: search.tried,
     inFlight: searcher.inFlight,
+    unread: countUnreadTokens(searcher),
+    turn: findLastTurn(searcher.history, search.want, now.monoUs),
     targets: searcher.targets,
     monoUs: now.monoUs,
     // A cluster that has timed no job accepts an offer, however short, if it has a free slot.
@@ -345,29 +324,6 @@ export function estimateRetryUs({ retryAfterUs, candidates }: Search): number {
     if (oneUs > 0 && (soonestUs === 0 || oneUs < soonestUs)) soonestUs = oneUs;
   }
   return soonestUs;
-}
-
-/** Returns the request with its remaining time, for the next hop. */
-function forwarded(search: Search, now: Now): RequestSpec {
-  return { ...search.want, timeLeftUs: search.deadlineUs - now.monoUs };
-}
-
-/** Copies field by field, which is faster than a spread. */
-function runOf(search: Search, now: Now): Run {
-  const want = forwarded(search, now);
-  return {
-    model: want.model,
-    prompt: want.prompt,
-    contextTokens: want.contextTokens,
-    maxTokens: want.maxTokens,
-    minTrust: want.minTrust,
-    allowedRegions: want.allowedRegions,
-    pods: want.pods,
-    timeLeftUs: want.timeLeftUs,
-    notAfterWallUs: want.notAfterWallUs,
-    priority: search.priority,
-    isStreamed: want.isStreamed ?? null,
-  };
 }
 
 /** This node as a candidate for its own request, or null if it does not offer the model. */

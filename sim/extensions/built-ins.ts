@@ -11,13 +11,19 @@ import {
 } from './built-in-aggregate.ts';
 import { VOTER_BEHAVIOURS } from './built-in-voters.ts';
 import { DEFAULT_DEMAND, SAMPLED } from './demand-model.ts';
-import { DEFAULT_ROUTING, TWO_CHOICES } from './routing-policy.ts';
+import { BASELINE_ROUTING, CORE_ROUTING } from './routing-policy.ts';
 
-/** The definitions that need no extension. An extension may not reuse their names. */
+/** Extensions for release 0.3.0 could use these names, so an extension's definition replaces the built-in one. */
+export const REPLACEABLE: { readonly [K in Kind]?: readonly string[] } = {
+  routingPolicies: ['least-work', ...Object.keys(BASELINE_ROUTING)],
+};
+
+/** The definitions that need no extension. An extension may not reuse their names, except those in `REPLACEABLE`. */
 export const BUILT_INS: { readonly [K in Kind]: Readonly<Record<string, Definitions[K]>> } = {
   voterBehaviours: VOTER_BEHAVIOURS,
   demandModels: { [DEFAULT_DEMAND]: SAMPLED },
-  routingPolicies: { [DEFAULT_ROUTING]: TWO_CHOICES },
+  // `two-choices` is the name that the default had in release 0.3.0.
+  routingPolicies: { 'least-work': CORE_ROUTING, 'two-choices': CORE_ROUTING, ...BASELINE_ROUTING },
   retryPolicies: { never: { retry: () => null } },
   scalingPolicies: { fixed: { scale: ({ target }) => target } },
   metrics: {},

@@ -84,12 +84,13 @@ export function describeExtension(id: ExtensionId): string {
 
 /** Lists the definitions of one kind that a scenario can use: the built-in ones, then those of its extensions. */
 export function listDefinitions<K extends Kind>(scenario: UsesExtensions, kind: K): Found<K>[] {
-  return [null, ...extensionsOf(scenario)].flatMap((extension) => {
+  const all = [null, ...extensionsOf(scenario)].flatMap((extension) => {
     const named = extension === null ? BUILT_INS[kind] : (extension.definitions[kind] ?? {});
     return Object.entries(named as Record<string, Definitions[K]>).map(([name, definition]) =>
       Object.freeze({ kind, name, extension, definition }),
     );
   });
+  return all.filter((one) => one.extension !== null || all.findLast(({ name }) => name === one.name) === one);
 }
 
 /** Looks up a definition. Call it once per run. Throws ExtensionError if there is none with this name. */

@@ -43,7 +43,12 @@ export class PolicyRouter implements Router {
     };
   }
 
-  chooseNode(search: Search, eligible: readonly Estimate[], asker: CallerState, random: RandomState): number {
+  chooseNode(
+    search: Search,
+    eligible: readonly Estimate[],
+    asker: CallerState,
+    random: RandomState,
+  ): Estimate {
     const views = eligible.map(({ candidate, waitUs, completionUs }): CandidateView => {
       const { peer, load } = candidate;
       const rttUs = asker.targets.get(peer)?.rttUs ?? 0;
@@ -65,9 +70,12 @@ export class PolicyRouter implements Router {
     // The policy gets its own list, which it may sort.
     const view = Object.assign(this.viewRequest(search), { candidates: [...views] });
     const check = expectMember(views, 'candidates');
-    return views.indexOf(
-      this.policy.call(new NodeRandom(random), (own, context) => own.choose!(view, context), check),
+    const chosen = this.policy.call(
+      new NodeRandom(random),
+      (own, context) => own.choose!(view, context),
+      check,
     );
+    return eligible[views.indexOf(chosen)];
   }
 
   chooseCluster(

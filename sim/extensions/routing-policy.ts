@@ -1,3 +1,4 @@
+import { compareTexts } from '../../core/kernel/texts.ts';
 import type { Definition, PolicyContext } from './definition.ts';
 
 /** A node that may serve the request, as the routing node knows it. Times are in seconds. */
@@ -76,14 +77,26 @@ export interface RoutingPolicy extends Definition {
   chooseCluster?(view: ClusterRoutingView, context: PolicyContext): ClusterView;
 }
 
-export const DEFAULT_ROUTING = 'two-choices';
+/** The default policy makes no choice of its own, so the core makes both. */
+export const CORE_ROUTING: RoutingPolicy = {};
 
-/** The draw of the default policy. The core makes it without building views, and then applies its preferences. */
-export const TWO_CHOICES: RoutingPolicy = {
-  choose({ candidates }, { random }) {
-    if (candidates.length === 1) return candidates[0];
-    const first = random.pick(candidates);
-    const second = random.pick(candidates.filter((one) => one !== first));
-    return second.expectedCompletion < first.expectedCompletion ? second : first;
+/** Textbook policies to compare with. */
+export const BASELINE_ROUTING: Readonly<Record<string, RoutingPolicy>> = {
+  random: { choose: ({ candidates }, { random }) => random.pick(candidates) },
+  /** Each gateway and bridge takes the nodes in the order of their names, separately for each model. */
+  'round-robin': {
+    choose({ node, model, candidates }, { state }) {
+      const key = `${node} ${model}`;
+      const sorted = [...candidates].sort((left, right) => compareTexts(left.node, right.node));
+      const next = sorted.find((one) => one.node > (state[key] ?? '')) ?? sorted[0];
+      state[key] = next.node;
+      return next;
+    },
+  },
+  'least-in-flight': {
+    choose({ candidates }, { random }) {
+      const least = Math.min(...candidates.map(({ inFlight }) => inFlight));
+      return random.pick(candidates.filter(({ inFlight }) => inFlight === least));
+    },
   },
 };

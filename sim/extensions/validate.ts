@@ -1,6 +1,6 @@
 import { didYouMean, nearestSpelling } from '../../core/kernel/did-you-mean.ts';
 import { INVARIANTS_AND_ALIASES } from '../invariants/names.ts';
-import { BUILT_INS } from './built-ins.ts';
+import { BUILT_INS, REPLACEABLE } from './built-ins.ts';
 import { ExtensionError } from './extension-error.ts';
 import { describeValue, isPromise } from './guard.ts';
 import { KINDS, type Extension, type Kind } from './kinds.ts';
@@ -62,7 +62,8 @@ function checkDefinition(kind: Kind, name: string, definition: unknown): string[
   const functions = [...required, ...optional];
   if (!NAME.test(name))
     return ['a name must have at most 64 lower-case letters, digits and hyphens, e.g. my-rule'];
-  if (Object.hasOwn(BUILT_INS[kind], name) || RESERVED[kind]?.includes(name) === true)
+  const isBuiltIn = Object.hasOwn(BUILT_INS[kind], name) && REPLACEABLE[kind]?.includes(name) !== true;
+  if (isBuiltIn || RESERVED[kind]?.includes(name) === true)
     return ['this is the name of a built-in definition; choose another name'];
   if (!isMap(definition))
     return [

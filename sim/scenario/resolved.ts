@@ -210,7 +210,7 @@ export interface ResolvedCluster {
   readonly auditors?: readonly string[];
   /** The failure detector. Defaults to `swim`. */
   readonly detector?: DetectorName;
-  /** The routing policy of the cluster's gateways and bridges. Defaults to `two-choices`. */
+  /** The routing policy of the cluster's gateways and bridges. Defaults to `least-work`. */
   readonly routing?: ResolvedUse;
   readonly scaling?: ResolvedScaling;
 }

@@ -269,7 +269,7 @@ export const clusterSchema = mapField('A cluster.', {
     DETECTORS,
   ).optional(),
   routing: extensionUseField(
-    'The routing policy of gateways and bridges: two-choices (default), or one from an extension.',
+    'The routing policy of gateways and bridges: least-work (default), random, round-robin, least-in-flight, or one from an extension.',
   ).optional(),
   scaling: scalingSchema.optional(),
   nodes: namedField(

@@ -9,7 +9,7 @@ import { renumberConfig, Wire } from '../base/wire.ts';
 import { auditorNames, configureNodes, operatorNames } from '../base/configure.ts';
 import type { World } from './world.ts';
 import { Policy } from '../extensions/policy.ts';
-import { DEFAULT_ROUTING } from '../extensions/routing-policy.ts';
+import { CORE_ROUTING } from '../extensions/routing-policy.ts';
 import { PolicyRouter } from '../extensions/router.ts';
 
 /** Creates the scenario's machines in order, without booting their nodes. */
@@ -38,11 +38,10 @@ export function createMachines(
   );
   const clusters = new Map(scenario.clusters.map(({ name }, i) => [name, i]));
   const regions = new Map(scenario.regions.map(({ path }, i) => [path, i]));
-  const policies = scenario.clusters.map(({ routing }) =>
-    routing === undefined || routing.name === DEFAULT_ROUTING
-      ? null
-      : new Policy(world, 'routingPolicies', routing),
-  );
+  const policies = scenario.clusters.map(({ routing }) => {
+    const policy = routing === undefined ? null : new Policy(world, 'routingPolicies', routing);
+    return policy?.definition === CORE_ROUTING ? null : policy;
+  });
   // Once optimized, `map` returns a different V8 array kind, which would deoptimize all code that reads the machines.
   return Array.from(scenario.nodes, (spec, i) => {
     const cluster = clusters.get(spec.cluster)!;

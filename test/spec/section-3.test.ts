@@ -101,9 +101,9 @@ describe('§3 Federation and cluster', () => {
     });
 
     /** Sends the index node a heartbeat with a compute node's current load. */
-    function report(rig: Rig, name: string, running: number): void {
+    function report(rig: Rig, name: string, running: number, slots = 64): void {
       const { version, load } = rig.node('front').index!.directory.get(rig.peer(name))!;
-      const body = { version, load: { ...load!, running, slots: 64, room: 64 } };
+      const body = { version, load: { ...load!, running, slots, room: 64 } };
       rig.deliver(envelopeOf(kinds.BEAT, rig.peer(name), rig.peer('front'), body));
     }
 
@@ -130,11 +130,11 @@ describe('§3 Federation and cluster', () => {
       expect(share(rig, 'compute-2', 20, { minTrust: 2 })).to.be.below(15);
     });
 
-    it('R3-4: gateway picks the shorter expected wait of two randomly sampled nodes', () => {
+    it('R3-4: gateway picks the node with less work in flight', () => {
       const rig = new Rig(wide).start();
       report(rig, 'compute-1', 5);
       report(rig, 'compute-2', 0);
-      expect(share(rig, 'compute-2', 200), 'both nodes are always sampled').to.equal(200);
+      expect(share(rig, 'compute-2', 200)).to.equal(200);
     });
 
     it('R3-4: gateway counts its own in-flight requests and discounts old load reports', () => {
@@ -148,10 +148,10 @@ describe('§3 Federation and cluster', () => {
       );
 
       const aged = new Rig(wide).start();
-      report(aged, 'compute-1', 6);
+      report(aged, 'compute-1', 6, 1);
       aged.drops = ({ kind }) => kind === kinds.BEAT;
       aged.advance(4 * SECOND_US);
-      report(aged, 'compute-2', 5);
+      report(aged, 'compute-2', 5, 1);
       expect(
         share(aged, 'compute-1', 200),
         'six jobs reported four seconds ago count as fewer than five',

@@ -1,5 +1,6 @@
 import type { Envelope } from '../../../core/kernel/envelope.ts';
 import { RUN, type Candidate } from '../../../core/schema/kinds.ts';
+import type { RoutingPure } from '../../../core/requests/router.ts';
 import type { Search, Searcher } from '../../../core/requests/search-state.ts';
 import type { UserRequest } from '../../people/users/users.ts';
 import type { Machine } from '../../world/machine.ts';
@@ -10,11 +11,10 @@ import { NO_ACCOUNT } from '../support/constants.ts';
 
 /** The half-life of a reported queue length. */
 const HALF_LIFE_US = 10_000_000;
-/** The most by which a router assumes a full batch to be slower than reported. */
-const MOST_SLOWDOWN = 0.75;
-/** With the default threshold, a request may stay at home if it waits for at most this share of its completion time. */
+/** The most that one job in flight adds to a router's cost of a large node, as a share of the service time. */
+const MOST_COST_PER_JOB = 0.1;
+/** A request may stay at home if it waits for at most this share of its completion time. */
 const LEAST_GAIN = 0.25;
-const DEFAULT_LEAVE_AFTER_US = 750_000;
 
 /** The range of the estimates that a router can justify for a node. */
 interface Bounds {
@@ -22,9 +22,11 @@ interface Bounds {
   readonly leastWaitUs: number;
   readonly leastUs: number;
   readonly mostUs: number;
+  /** `mostUs`, plus the allowance for work in flight. */
+  readonly mostCostUs: number;
 }
 
-/** Checks the choice of a compute node (R3-4, R3-6, R6.1-7). The better of two distinct nodes is never the worst of all. */
+/** Checks the choice of a compute node (R3-4, R3-6, R6.1-7). The chosen node is never the worst of all. */
 export class LoadBalancingCheck extends InternalCheck {
   readonly name = 'choices-better';
   readonly promise =
@@ -37,8 +39,9 @@ export class LoadBalancingCheck extends InternalCheck {
     const machine = world.machines[from];
     // With `isChecking`, nodes have their own peer numbers but make the same choices.
     if (request === null || machine.adversary !== null || machine.wire !== null || to === from) return;
-    // An extension's policy may prefer any eligible node.
-    if ((world.scenario.clusters[machine.cluster].routing?.name ?? 'two-choices') !== 'two-choices') return;
+    // Another policy may prefer any eligible node.
+    const { nodeRouter, clusterRouter }: RoutingPure = machine.node.pure;
+    if ((nodeRouter ?? clusterRouter) !== undefined) return;
     for (const searcher of [machine.node.gateway?.searcher, machine.node.bridge?.inward]) {
       const search = searcher?.searches.get(origin, originBoot, n);
       // A timer can move several requests in one step, and the state is visible only after the last of them.
@@ -73,7 +76,7 @@ function findFault(
   const isNew = searcher.targets.get(asked!)?.rttUs === 0;
   if (isNew && router.node.config.parameters.maxTargets < world.machines.length) return null;
   const others = all.filter((one) => one !== chosen);
-  const isNoSlower = ({ mostUs }: Bounds): boolean => mostUs + 1 < chosen.leastUs;
+  const isNoSlower = ({ mostCostUs }: Bounds): boolean => mostCostUs + 1 < chosen.leastUs;
   const last =
     (want.conversation ?? null) === null || want.pods.length > 0
       ? undefined
@@ -92,14 +95,17 @@ function findFault(
   if (others.length > 0 && others.every(isNoSlower)) return 'sends it to the slowest node';
   const mayLeave = bridges.length > 0 && !hasLeft && want.pods.length === 0;
   const { leaveAfterUs } = router.node.config.parameters;
-  const leastShare = leaveAfterUs === DEFAULT_LEAVE_AFTER_US ? LEAST_GAIN : 0;
   const isLong = all.every(
-    ({ leastWaitUs, mostUs }) => leastWaitUs > Math.max(leaveAfterUs, leastShare && leastShare * mostUs) + 1,
+    ({ leastWaitUs, mostUs }) => leastWaitUs > Math.max(leaveAfterUs, LEAST_GAIN * mostUs) + 1,
   );
   return mayLeave && isLong ? 'makes it wait without asking another cluster' : null;
 }
 
-function boundsOf({ peer, load, ageUs }: Candidate, { targets, inFlight }: Searcher, search: Search): Bounds {
+function boundsOf(
+  { peer, load, ageUs }: Candidate,
+  { targets, inFlight, searches }: Searcher,
+  search: Search,
+): Bounds {
   const { rttUs = 0, sentUs = [], endedUs = [] } = targets.get(peer) ?? {};
   const countNew = (timesUs: readonly number[]): number =>
     timesUs.filter((us) => us > search.askedUs - ageUs).length;
@@ -109,13 +115,21 @@ function boundsOf({ peer, load, ageUs }: Candidate, { targets, inFlight }: Searc
   const most = Math.max(own, reported + countNew(sentUs));
   const slots = Math.max(1, load.slots);
   const waitUs = (jobs: number): number => (Math.max(0, jobs - slots + 1) * load.serviceUs) / slots;
-  const slowestUs = (load.serviceUs || Infinity) * (1 + (MOST_SLOWDOWN * Math.min(most, slots - 1)) / slots);
+  const mostUs = waitUs(most) + (load.serviceUs || Infinity) + rttUs;
+  const sharing = slots === 1 ? 0 : most;
+  // A prompt that the node has not read yet may be of any length.
+  const isReading = (one: Search): boolean =>
+    one !== search && one.asked === peer && one.want.isStreamed === true && one.stream === null;
+  const hasUnread = sharing > 0 && own > 0 && searches.entries().some(isReading);
   const leastWaitUs = waitUs(fewest);
   return {
     peer,
     leastWaitUs,
     // The round trip does not count against an unmeasured node.
     leastUs: leastWaitUs + (load.serviceUs === 0 ? 0 : load.serviceUs + rttUs),
-    mostUs: waitUs(most) + slowestUs + rttUs,
+    mostUs,
+    mostCostUs: hasUnread
+      ? Infinity
+      : mostUs + sharing * Math.max(MOST_COST_PER_JOB, 1 / slots) * load.serviceUs,
   };
 }

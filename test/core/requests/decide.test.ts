@@ -1,10 +1,16 @@
 import { expect } from 'chai';
-import { createRandom } from '../../../core/kernel/rng.ts';
+import { createRandom, type RandomState } from '../../../core/kernel/rng.ts';
 import type { Load } from '../../../core/schema/manifest.ts';
 import { MAX_REJECTED, type Candidate } from '../../../core/schema/kinds.ts';
 import { DEFAULT_PARAMETERS } from '../../../core/schema/parameters.ts';
 import type { Target } from '../../../core/requests/breaker.ts';
-import { decide, errorOfRejections, findRejection, type CallerState } from '../../../core/requests/decide.ts';
+import {
+  chooseNode,
+  errorOfRejections,
+  filterCandidates,
+  findRejection,
+  type CallerState,
+} from '../../../core/requests/decide.ts';
 import { estimateAll } from '../../../core/requests/estimates.ts';
 import * as outcomes from '../../../core/schema/outcomes.ts';
 import { deepFreeze, Rig } from '../../support/rig.ts';
@@ -44,6 +50,8 @@ function asker(changes: Partial<CallerState> = {}): CallerState {
     cluster: 'france',
     tried: [],
     inFlight: new Map(),
+    unread: new Map(),
+    turn: null,
     targets: new Map(),
     monoUs: 10,
     parameters,
@@ -52,6 +60,22 @@ function asker(changes: Partial<CallerState> = {}): CallerState {
 }
 
 const want = deepFreeze(new Rig().want({ allowedRegions: ['eu'], minTrust: 3 }));
+
+function decide(candidates: readonly Candidate[], caller: CallerState, random: RandomState) {
+  const { eligible, struck } = filterCandidates(want, 8e9, candidates, caller);
+  return {
+    chosen: eligible.length === 0 ? null : chooseNode(eligible, [], random).candidate,
+    eligible,
+    struck,
+  };
+}
+
+/** Returns the share of 1,000 choices that each candidate gets. */
+function sharesOf(candidates: readonly Candidate[], caller: CallerState): number[] {
+  const random = createRandom([1, 2, 3, 4]);
+  const chosen = Array.from({ length: 1_000 }, () => decide(candidates, caller, random).chosen);
+  return candidates.map((one) => chosen.filter((other) => other === one).length / 1_000);
+}
 
 describe('compute node selection', () => {
   const filters: [string, number, Candidate][] = [
@@ -81,7 +105,7 @@ describe('compute node selection', () => {
       candidate({ peer: 2 }),
       candidate({ peer: 3 }, { room: 0 }),
     ];
-    const none = decide(want, 8e9, candidates, asker({ tried: [2] }), createRandom([1, 2, 3, 4]));
+    const none = decide(candidates, asker({ tried: [2] }), createRandom([1, 2, 3, 4]));
     expect(none).to.deep.equal({
       chosen: null,
       eligible: [],
@@ -90,19 +114,42 @@ describe('compute node selection', () => {
         { peer: 3, cluster: 'france', reason: outcomes.REJECTED_BUSY },
       ],
     });
-    const { chosen } = decide(want, 8e9, candidates, asker(), createRandom([1, 2, 3, 4]));
+    const { chosen } = decide(candidates, asker(), createRandom([1, 2, 3, 4]));
     expect(chosen).to.equal(candidates[1]);
   });
 
-  it('picks the better of two distinct samples, so the less loaded of two nodes gets every request', () => {
+  it('gives every request to a node with a free slot rather than to one with a queue', () => {
     const candidates = [candidate({ peer: 1 }, { running: 2, queued: 3 }), candidate({ peer: 2 })];
-    const random = createRandom([1, 2, 3, 4]);
-    let better = 0;
-    for (let i = 0; i < 4_000; i++) {
-      const { chosen } = decide(want, 8e9, candidates, asker(), random);
-      if (chosen!.peer === 2) better++;
-    }
-    expect(better).to.equal(4_000);
+    expect(sharesOf(candidates, asker())).to.deep.equal([0, 1]);
+  });
+
+  it('does not fill a small node that only seems a little faster', () => {
+    const nodes = [1e6, 1.2e6].map((serviceUs, i) => candidate({ peer: i + 1 }, { slots: 4, serviceUs }));
+    expect(sharesOf(nodes, asker({ inFlight: new Map([[1, 1]]) }))).to.deep.equal([0, 1]);
+  });
+
+  describe('among batching nodes', () => {
+    const nodes = (seconds: readonly number[], running = 0): Candidate[] =>
+      seconds.map((one, i) => candidate({ peer: i + 1 }, { slots: 64, running, serviceUs: one * 1e6 }));
+
+    it('lets a few jobs in flight outweigh noise in the service time, but not a much faster pace', () => {
+      const caller = asker({ inFlight: new Map([[1, 4]]) });
+      expect(sharesOf(nodes([5, 5.5]), caller)).to.deep.equal([0, 1]);
+      expect(sharesOf(nodes([5, 8]), caller)).to.deep.equal([1, 0]);
+    });
+
+    it('avoids a node that is still reading a long prompt', () => {
+      const inFlight = new Map([1, 2].map((peer) => [peer, peer]));
+      expect(sharesOf(nodes([5, 5]), asker({ inFlight }))).to.deep.equal([1, 0]);
+      expect(sharesOf(nodes([5, 5]), asker({ inFlight, unread: new Map([[1, 1_000]]) }))).to.deep.equal([
+        0, 1,
+      ]);
+    });
+
+    it('spreads ties, and similar nodes that other callers keep busy', () => {
+      for (const candidates of [nodes([5, 5, 5]), nodes([5, 5.2, 5.4], 20)])
+        for (const share of sharesOf(candidates, asker())) expect(share).to.be.within(0.2, 0.5);
+    });
   });
 
   it('prefers the nearer node unless it is busy', () => {
@@ -115,7 +162,7 @@ describe('compute node selection', () => {
     const shareOfNear = (inFlight: Map<number, number>) => {
       const random = createRandom([1, 2, 3, 4]);
       const by = asker({ targets, inFlight });
-      const chosen = Array.from({ length: 400 }, () => decide(want, 8e9, [near, far], by, random).chosen);
+      const chosen = Array.from({ length: 400 }, () => decide([near, far], by, random).chosen);
       return chosen.filter((one) => one === near).length / 400;
     };
     expect(shareOfNear(new Map())).to.equal(1);
@@ -127,17 +174,17 @@ describe('compute node selection', () => {
     const targets = new Map([[1, { ...target, ejectedUntilUs: 11 }]]);
     const random = createRandom([1, 2, 3, 4]);
     for (let i = 0; i < 20; i++) {
-      const { chosen, struck } = decide(want, 8e9, candidates, asker({ targets }), random);
+      const { chosen, struck } = decide(candidates, asker({ targets }), random);
       expect(chosen).to.equal(candidates[1]);
       expect(struck).to.deep.equal([{ peer: 1, cluster: 'france', reason: outcomes.REJECTED_EJECTED }]);
     }
-    const { struck } = decide(want, 8e9, candidates, asker({ targets, monoUs: 11 }), random);
+    const { struck } = decide(candidates, asker({ targets, monoUs: 11 }), random);
     expect(struck, 'the ejection has ended').to.deep.equal([]);
   });
 
   it('reports at most MAX_REJECTED rejections', () => {
     const many = Array.from({ length: 200 }, (_, peer) => candidate({ peer, trust: 1 }));
-    const { struck } = decide(want, 8e9, many, asker(), createRandom([1, 2, 3, 4]));
+    const { struck } = decide(many, asker(), createRandom([1, 2, 3, 4]));
     expect(struck).to.have.length(MAX_REJECTED);
   });
 
@@ -145,8 +192,8 @@ describe('compute node selection', () => {
     const caller = asker({ targets: new Map([[1, { ...target, rttUs: 50_000 }]]) });
     const random = createRandom([1, 2, 3, 4]);
     const choose = (load: Partial<Load>): unknown =>
-      decide(want, 8e9, [candidate({}, load), candidate({ peer: 2 }, { serviceUs: 1_000 })], caller, random)
-        .chosen?.peer;
+      decide([candidate({}, load), candidate({ peer: 2 }, { serviceUs: 1_000 })], caller, random).chosen
+        ?.peer;
     for (let draw = 0; draw < 8; draw++)
       expect(
         [{ serviceUs: 0 }, { serviceUs: 900 }, { serviceUs: 0, running: 2, queued: 2 }].map(choose),
@@ -165,7 +212,6 @@ describe('compute node selection', () => {
     expect(secondsAt(busy, 2, { sentUs: [9, 11] }), 'one was sent since').to.equal(3);
     expect(secondsAt(busy, 0, { endedUs: [11, 12] }), 'two have ended since').to.equal(1.5);
     expect(secondsAt({ ...busy, ageUs: 10_000_000 }), 'half after ten seconds').to.equal(1.5);
-    expect(secondsAt(candidate({}, { running: 1 })), 'a fuller batch').to.be.above(1);
     expect(secondsAt(candidate({}, { serviceUs: 0, slots: 0 }), 2), 'one second a job by default').to.equal(
       3,
     );

@@ -33,7 +33,7 @@ describe('routing, retry and scaling policies', function () {
   };
 
   it("the guide's commands compare a policy with the baseline", () => {
-    const away = BASE.replace('baseline', 'away').replace('two-choices', 'away-at-peak');
+    const away = BASE.replace('baseline', 'away').replace('least-work', 'away-at-peak');
     const cwd = dirname(write({ 'policies.ts': block('ts'), 'baseline.yaml': BASE, 'away.yaml': away }));
     const cli = fileURLToPath(new URL('../../../cli/watershed.js', import.meta.url));
     for (const line of block('sh').replaceAll('\\\n', '').trim().split('\n')) {
@@ -48,7 +48,7 @@ describe('routing, retry and scaling policies', function () {
   });
 
   it('a cluster policy sends work away from an idle home while a series is high', async () => {
-    const { requests } = await run(BASE.replace('two-choices', 'away-at-peak').replace('1/s', '20/min'));
+    const { requests } = await run(BASE.replace('least-work', 'away-at-peak').replace('1/s', '20/min'));
     const servers = (from: number, until: number) => [
       ...new Set(
         requests
@@ -61,7 +61,7 @@ describe('routing, retry and scaling policies', function () {
 
   it('a run warns if a routing policy reads a maxTokens that no scenario key sets', async () => {
     const warningsOf = async (hook: string, users = '') => {
-      const text = BASE.replace('two-choices', 'mine')
+      const text = BASE.replace('least-work', 'mine')
         .replace('130s', '60s')
         .replace('rate:', `${users}rate:`);
       const record = new RunRecord(
@@ -80,7 +80,7 @@ describe('routing, retry and scaling policies', function () {
   });
 
   it('a request returns home if the chosen cluster has no trusted node', async () => {
-    const text = BASE.replace('two-choices', '{ name: away-at-peak, above: 0 }')
+    const text = BASE.replace('least-work', '{ name: away-at-peak, above: 0 }')
       .replace('gpu: 2', 'gpu: { trust: peer }')
       .replace('[eu]', '[eu], minTrust: verified');
     const { requests } = await run(text);
@@ -99,7 +99,7 @@ describe('routing, retry and scaling policies', function () {
     );
     const text = JSON.stringify(rows.join('\n'));
     const { world, requests } = await run(
-      BASE.replace('two-choices', 'x')
+      BASE.replace('least-work', 'x')
         .replace('initial: 2', 'initial: 3')
         .replace(
           /users:[^]*/,
@@ -165,7 +165,7 @@ describe('routing, retry and scaling policies', function () {
 
   it('state is fresh in each run, copied by checkpoints and independent of partitioning', async () => {
     const scenario = await load(
-      BASE.replace(/two-choices|fixed|never/g, 'x').replace(
+      BASE.replace(/least-work|fixed|never/g, 'x').replace(
         '1/s',
         '2/s\n    deadline: 1s\n    demandModel: x',
       ),
@@ -194,7 +194,7 @@ describe('routing, retry and scaling policies', function () {
 
   for (const [usual, body, reason] of [
     [
-      'two-choices',
+      'least-work',
       'routingPolicies: { x: { chooseCluster: (v) => ({ ...v.clusters[0] }) } }',
       /objects in "clusters"/,
     ],

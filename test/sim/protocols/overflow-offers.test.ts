@@ -25,9 +25,9 @@ function medianFirstTokenMs(leaveAfter?: string): number {
 }
 
 describe('overflow between lightly loaded, distant clusters', () => {
-  it('R3-6: delays the median first token only if the scenario asks for eager offers', () => {
-    const atHomeMs = medianFirstTokenMs('24h');
-    expect(medianFirstTokenMs()).to.be.below(1.3 * atHomeMs);
-    expect(medianFirstTokenMs('0s')).to.be.above(1.3 * atHomeMs);
+  it('R3-6: does not delay the median first token, at the default threshold or just beside it', () => {
+    const usualMs = medianFirstTokenMs();
+    expect(usualMs).to.be.below(1.3 * medianFirstTokenMs('24h'));
+    expect(medianFirstTokenMs('749ms')).to.equal(usualMs);
   });
 });
