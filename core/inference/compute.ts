@@ -84,6 +84,9 @@ export const computeShape = record({
   /** The integral of `running` over time since the node was last idle, and when `running` last changed. */
   busyUs: integer,
   changedUs: integer,
+  /** The mean busy time between the ends of two jobs, and the time of the last end. */
+  answerGapUs: integer,
+  answeredUs: integer,
   nextWorkingUs: integer,
   /** Recent answers. A duplicate request gets the cached answer and does not run again (R5.3-2). */
   answered: duplicateCacheShape,
@@ -102,6 +105,8 @@ function createCompute(): Compute {
     times: [],
     busyUs: 0,
     changedUs: 0,
+    answerGapUs: 0,
+    answeredUs: 0,
     nextWorkingUs: NEVER_US,
     answered: createDuplicateCache(),
     evenUs: 0,

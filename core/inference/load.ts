@@ -11,10 +11,12 @@ import type { Inferred } from '../schema/kinds.ts';
 import { FAILURE_TIMED_OUT } from '../schema/infer-failures.ts';
 import type { Job } from './jobs.ts';
 import { freeCapacity } from './queue-limits.ts';
-import { countSamples, LENGTH_WINDOW, recordJob, typicalJobUs } from './service-times.ts';
+import { blend, countSamples, LENGTH_WINDOW, recordJob, typicalJobUs } from './service-times.ts';
 
 /** An idle node reports its service time for this long per job timed. Callers then try it again, even if it was slow. */
 const TRUSTED_US_PER_SAMPLE = 4_000_000;
+/** The number of jobs that `answerGapUs` covers. */
+const GAP_WINDOW = 32;
 
 export function loadOf(node: Node, now: Now): Load {
   const { compute, config } = node;
@@ -93,11 +95,15 @@ export function countRunning(compute: Compute, { monoUs }: Now, change: 1 | -1):
 }
 
 /** Learns from a job that has ended. Jobs cut off at their deadline count too, or a slow node would never look slow. */
-export function timeJob({ times, busyUs }: Compute, job: Job, inferred: Inferred, { monoUs }: Now): void {
+export function timeJob(compute: Compute, job: Job, inferred: Inferred, { monoUs }: Now): void {
+  const { times, busyUs } = compute;
   const tookUs = monoUs - job.startedUs;
   const isTimedOut = inferred.failure === FAILURE_TIMED_OUT;
   if (tookUs === 0 || (inferred.answer === null && !isTimedOut)) return;
   const otherJobs = (busyUs - job.busyUsAtStart) / tookUs - 1;
   check?.('services-timed', otherJobs >= 0 && job.startedUs >= job.acceptedUs, 'a job is timed wrongly');
   recordJob(times, job.want, { generatedTokens: inferred.generatedTokens, tookUs, otherJobs });
+  const gapUs = Math.min(monoUs - compute.answeredUs, tookUs);
+  compute.answerGapUs = blend(compute.answerGapUs, gapUs, 1 / Math.min(countSamples(times), GAP_WINDOW));
+  compute.answeredUs = monoUs;
 }

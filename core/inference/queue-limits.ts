@@ -4,15 +4,17 @@ import type { Run } from '../schema/request-spec.ts';
 import type { Compute } from './compute.ts';
 import { mayEvict, queuePositionFor, type Job } from './jobs.ts';
 import type { Node } from './node.ts';
-import { expectedJobUs, timesOf } from './service-times.ts';
+import { baseJobUs, expectedJobUs, LEAST_SAMPLES, timesOf } from './service-times.ts';
 
 /** Admission control: how much work a compute node queues, and which jobs would only waste its time (R3-6). */
 
 /** An elastic queue grows beyond `queueLimit` until it holds this much work for every slot, or this many jobs. */
 export const ELASTIC_WORK_US = 20_000_000;
 export const ELASTIC_JOBS = 1_024;
-/** A node refuses no job for its deadline until it has timed this many jobs of the model. */
-const LEAST_SAMPLES = 4;
+/** Fewer running jobs than this are not taken for a queue inside the engine. */
+const LEAST_CROWD = 4;
+/** The wait inside an engine varies by about this factor. Without a margin, many accepted jobs would end just too late. */
+const ENGINE_MARGIN = 1.25;
 /** Most jobs end within this multiple of their expected duration. */
 export const LONG_JOB_FACTOR = 2;
 
@@ -27,13 +29,15 @@ export function freeCapacity({ config }: Node, { jobs, times }: Compute): number
 }
 
 /**
- * Returns true if a new job would queue for so long that it would miss its deadline. A job that can start at once is
- * always accepted: its answer may be short, and running it corrects an estimate that is too high.
+ * Returns true if a new job would queue for so long, at the node or inside its engine, that it would miss its deadline.
+ * A job that need not queue is always accepted: its answer may be short, and running it corrects a high estimate.
  */
-export function wouldMissDeadline({ config }: Node, { jobs, times }: Compute, want: Run): boolean {
+export function wouldMissDeadline({ config }: Node, compute: Compute, want: Run): boolean {
   const { slots } = config;
+  const { jobs, times } = compute;
   const { priority = null } = want;
-  if (jobs.length < slots || (timesOf(times, want.model)?.samples ?? 0) < LEAST_SAMPLES) return false;
+  if ((timesOf(times, want.model)?.samples ?? 0) < LEAST_SAMPLES) return false;
+  if (jobs.length < slots) return priority !== LIFELINE && isEngineTooSlow(compute, want);
   if (priority === LIFELINE && mayEvict(jobs, priority)) return false;
   const ahead = queuePositionFor(jobs, priority);
   let workUs = 0;
@@ -42,6 +46,25 @@ export function wouldMissDeadline({ config }: Node, { jobs, times }: Compute, wa
   // The deadline of a stream applies to its first piece.
   const ownUs = want.isStreamed === true ? 0 : expectedJobUs(times, want, slots - 1);
   return workUs > 0 && workUs / slots + ownUs > want.timeLeftUs;
+}
+
+/**
+ * An engine that is out of memory, or an upstream server with fewer slots than the node, accepts jobs and makes them
+ * wait. The node sees only that its jobs have become much slower. The engine is then at its highest throughput, so a new
+ * job ends after as many intervals between answers as there are jobs (Little's law).
+ */
+function isEngineTooSlow({ jobs, times, running, answerGapUs }: Compute, want: Run): boolean {
+  if (running < LEAST_CROWD || !timesOf(times, want.model)!.isCongested) return false;
+  const durationUs = ENGINE_MARGIN * (running + 1) * answerGapUs;
+  if (want.isStreamed !== true) {
+    const baseUs = baseJobUs(times, want);
+    const waitUs = durationUs - baseJobUs(times, { ...want, maxTokens: 0 });
+    return waitUs > baseUs / 2 && waitUs + LONG_JOB_FACTOR * baseUs > want.timeLeftUs;
+  }
+  // A full batch is slow too, but only a queue delays first pieces.
+  const streams = jobs.filter((job) => job.isStarted && job.want.isStreamed === true);
+  const waiting = streams.filter(({ pieces }) => pieces === null).length;
+  return (durationUs * waiting) / (streams.length + 1) > want.timeLeftUs;
 }
 
 /**
