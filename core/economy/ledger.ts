@@ -1,8 +1,8 @@
 /**
- * The economy (R2) has five parts:
+ * The economy (R2) has four parts:
  * - ledger/ replicates operator-signed tariffs, subscriptions, payments and spending to every member, and redeems vouchers.
  * - usage/ meters answers and storage, replicates the usage records, and sets each request's priority.
- * - catch-up/ tells a gateway whether it has all usage records and ledger entries, and fetches those that it lacks.
+ *   It also tells a gateway whether its bills are complete.
  * - billing/ has pure functions that derive bills and double-entry books from those two sets of documents.
  * - settlement/ lets the bridges of two clusters agree on what the clusters owe each other.
  */
@@ -16,7 +16,7 @@ import type { Peer } from '../kernel/peers.ts';
 import { list, optional, record, text, type Of } from '../kernel/shape.ts';
 import { kindOf } from '../schema/kinds.ts';
 import { CONTROL, REPLICATION } from '../schema/message-classes.ts';
-import { catchUp, startCatchUp } from './catch-up/catch-up.ts';
+import { catchUp, startCatchUp } from './usage/catch-up.ts';
 import { isOperator } from './ledger/accounts.ts';
 import { findDocumentFault, findEntryFault } from './ledger/validation.ts';
 import { documentId, ledgerDocumentShape, type LedgerDocument } from './ledger/documents.ts';

@@ -1,5 +1,5 @@
 import { apiKeys } from '../economy/api-keys/api-keys.ts';
-import { catchUp } from '../economy/catch-up/catch-up.ts';
+import { catchUp } from '../economy/usage/catch-up.ts';
 import { documents } from '../documents/documents.ts';
 import { ledger } from '../economy/ledger.ts';
 import { settlement } from '../economy/settlement/settlement.ts';

@@ -1,7 +1,7 @@
 /** What a node knows about itself and its cluster: from the running core, or from its folder while it is down. */
 import { join } from 'node:path';
 import { countKeysBeforeDisk } from '../../core/economy/api-keys/key-status.ts';
-import { billingStatusOf } from '../../core/economy/catch-up/completeness.ts';
+import { billingStatusOf } from '../../core/economy/usage/completeness.ts';
 import { bitOfType, MEMBER_STATES } from '../../core/membership/member.ts';
 import { certificateOf, hasLeft, isDeparting } from '../../core/membership/affiliation.ts';
 import { isStarted } from '../../core/membership/members.ts';

@@ -12,7 +12,7 @@ import {
   type Of,
 } from '../../kernel/shape.ts';
 import { kindOf } from '../../schema/kinds.ts';
-import { findBillingGap } from '../catch-up/completeness.ts';
+import { findBillingGap } from './completeness.ts';
 import { isOperator } from '../ledger/accounts.ts';
 import { documentId, useShape, type UsageRecord } from '../ledger/documents.ts';
 import { monthOf, startOfMonth, type Billing } from '../billing/calendar.ts';

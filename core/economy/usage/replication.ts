@@ -33,7 +33,7 @@ import { requestsOf } from './totals.ts';
 /**
  * Each usage record is replicated to the subscriber's two keepers, which are gateways (R2-10). The node that created it
  * retries until both acknowledge the write. Periodic anti-entropy between keepers repairs lost disks, restored backups
- * and new keepers. A gateway that starts or returns does not wait for it; see catch-up/.
+ * and new keepers. A gateway that starts or returns does not wait for it; see catch-up.ts.
  *
  * A month that differs is resent a page at a time, newest record first, until the checksums agree. A crash or an outage
  * leaves out recent records, so its repair does not resend the whole month (R2-11).

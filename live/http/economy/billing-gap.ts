@@ -1,7 +1,7 @@
 /** Explains why a gateway's bills may be incomplete (R2-12). */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CATCH_UP } from '../../../core/economy/catch-up/catch-up.ts';
-import { billingStatusOf } from '../../../core/economy/catch-up/completeness.ts';
+import { CATCH_UP } from '../../../core/economy/usage/catch-up.ts';
+import { billingStatusOf } from '../../../core/economy/usage/completeness.ts';
 import type { Peer } from '../../../core/kernel/peers.ts';
 import type { LiveNode } from '../../node/live-node.ts';
 import { nameOf } from '../base/http-replies.ts';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { CATCH_UP } from '../../../../core/economy/catch-up/catch-up.ts';
-import { billingStatusOf, type BillingStatus } from '../../../../core/economy/catch-up/completeness.ts';
+import { CATCH_UP } from '../../../../core/economy/usage/catch-up.ts';
+import { billingStatusOf, type BillingStatus } from '../../../../core/economy/usage/completeness.ts';
 import { recordsOf } from '../../../../core/economy/ledger/accounts.ts';
 import { LEDGER_GOSSIP } from '../../../../core/economy/ledger/gossip.ts';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';

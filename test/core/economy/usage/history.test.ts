@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { billsOf } from '../../../../core/economy/billing/bill.ts';
 import { monthOf } from '../../../../core/economy/billing/calendar.ts';
-import { CATCH_UP } from '../../../../core/economy/catch-up/catch-up.ts';
+import { CATCH_UP } from '../../../../core/economy/usage/catch-up.ts';
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
 import { collectRecords, mergeUses } from '../../../../core/economy/ledger/records.ts';

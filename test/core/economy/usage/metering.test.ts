@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import type { UsageRecord } from '../../../../core/economy/ledger/documents.ts';
+import { CATCH_UP } from '../../../../core/economy/usage/catch-up.ts';
 import { RECEIPT } from '../../../../core/economy/usage/metering.ts';
 import { nameOf } from '../../../../core/economy/ledger/names.ts';
 import { mergeUses, tokensOf } from '../../../../core/economy/ledger/records.ts';
@@ -146,6 +147,8 @@ describe('the usage record of a request', () => {
     ask(rig, 'front');
     rig.advance(10 * SECOND_US);
     const before = holdersOf(rig);
+    // This leaves periodic anti-entropy, which is all that gateways of earlier releases have.
+    rig.drops = ({ kind }) => kind === CATCH_UP;
     rig.crash(before[0]);
     rig.station(before[0]).disk.clear();
     rig.boot(before[0]);

@@ -2,9 +2,9 @@
 import type { Peer } from '../../kernel/peers.ts';
 import { NEVER_US } from '../../kernel/time.ts';
 import { billingSumOf } from '../ledger/billing-sum.ts';
-import { monthsOf, resendMonth, sumOf } from '../usage/replication.ts';
-import { gatewaysOf, keepersOf, type UsageStep } from '../usage/state.ts';
-import { MAX_LISTED, type AccountMonth, type Question, type Report } from './state.ts';
+import { monthsOf, resendMonth, sumOf } from './replication.ts';
+import { gatewaysOf, keepersOf, type UsageStep } from './state.ts';
+import { MAX_LISTED, type AccountMonth, type Question, type Report } from './catch-up-state.ts';
 
 /** Limits the archive reads of one step. */
 const MAX_ACCOUNTS = 64;

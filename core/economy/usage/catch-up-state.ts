@@ -3,7 +3,7 @@ import type { Node } from '../../feature/node.ts';
 import { Digest } from '../../kernel/digest.ts';
 import { flag, integer, list, optional, peer, record, table, text, type Of } from '../../kernel/shape.ts';
 import { SECOND_US } from '../../kernel/time.ts';
-import { gatewaysOf } from '../usage/state.ts';
+import { gatewaysOf } from './state.ts';
 
 /** A gateway marks its bills as incomplete if they may lack a usage record or ledger entry that is older than this. */
 export const MAX_LAG_US = 20 * SECOND_US;

@@ -7,8 +7,8 @@ import { hasDeparted, membersOf, memberStateOf } from '../../membership/members.
 import { knownContactsOf } from '../../membership/push-pull.ts';
 import { isRemoved } from '../../trust/genesis.ts';
 import { hasComparedLedger } from '../ledger/gossip.ts';
-import { gatewaysOf, keepersOf, type Usage } from '../usage/state.ts';
-import { MAX_LAG_US, viewOf, type CatchUp, type Link } from './state.ts';
+import { gatewaysOf, keepersOf, type Usage } from './state.ts';
+import { MAX_LAG_US, viewOf, type CatchUp, type Link } from './catch-up-state.ts';
 
 /** After a boot, a gateway waits this long for its first member before it assumes that it is alone. */
 const STARTING_US = 5 * SECOND_US;

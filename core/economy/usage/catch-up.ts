@@ -2,7 +2,7 @@
  * Tells a gateway whether its bills are complete, and fetches what they lack (R2-12).
  *
  * Any gateway may hold records of any account, so each gateway asks all others. It first compares the checksum of every
- * month that it keeps, and the other gateway resends the months that differ (holder.ts). From then on, only the other's
+ * month that it keeps, and the other gateway resends the months that differ (catch-up-reports.ts). From then on, only the other's
  * queue of unacknowledged records can hold anything new, so a periodic question about that queue's age is enough.
  *
  * Records move between gateways whenever one restarts or changes its view of the live gateways. Each such event changes
@@ -17,10 +17,10 @@ import { kindOf } from '../../schema/kinds.ts';
 import { CONTROL } from '../../schema/message-classes.ts';
 import { billingSumOf } from '../ledger/billing-sum.ts';
 import { hasComparedLedger, requestLedgerSums } from '../ledger/gossip.ts';
-import { usage } from '../usage/metering.ts';
-import { sumOf } from '../usage/replication.ts';
-import { gatewaysOf } from '../usage/state.ts';
-import { ALL_DATES_US, reportTo } from './holder.ts';
+import { usage } from './metering.ts';
+import { sumOf } from './replication.ts';
+import { gatewaysOf } from './state.ts';
+import { ALL_DATES_US, reportTo } from './catch-up-reports.ts';
 import {
   catchUpShape,
   MAX_LAG_US,
@@ -33,7 +33,7 @@ import {
   type Question,
   type Reply,
   type Report,
-} from './state.ts';
+} from './catch-up-state.ts';
 
 export const CATCH_UP = kindOf('DISCOVER', 34);
 const CATCH_UP_REPLY = kindOf('ANNOUNCE', 35);
