@@ -60,6 +60,6 @@ describe('§6.1 Reads from a replica that is behind', () => {
     const { rig, ann, home, hosts } = startHosts(Array(4).fill('eu/fr'));
     ann.write(home, 'only', [], 10 * SECOND_US);
     rig.crash(hosts.find((host) => !holdersOf(rig, ann.podId()).includes(host))!);
-    expect(seenIn(look(ann, { waitUs: 0 }))).to.deep.equal(['only']);
+    expect(seenIn(look(ann, { waitUs: 2 * SECOND_US }))).to.deep.equal(['only']);
   });
 });

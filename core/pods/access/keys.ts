@@ -8,6 +8,7 @@ import {
   MAX_POD_KEYS,
   NEW_KEY,
   TAKE_KEY,
+  VERIFY_KEYS,
   WRAP,
   type Keyed,
   type KeysListed,
@@ -31,7 +32,7 @@ import { mayExport } from './exports.ts';
 import { diskFault, fault, GONE, refuse, type Fault } from '../base/errors.ts';
 import { mayAcceptReplica } from '../metadata/lease.ts';
 import { packReply } from './contents.ts';
-import { findUseFault, readReplyFor, versionsForOwner } from './reads.ts';
+import { findUseFault, omitsVersion, readReplyFor, versionsForOwner } from './reads.ts';
 import {
   isDeletedOrExpired,
   learnMetadata,
@@ -227,7 +228,8 @@ export function sendPodContents(
   const whole = isOwner
     ? { policy: entry.law.policy!, copy, keys: [], leftUs: 0 }
     : readReplyFor(node, pods, now, entry, read, address);
-  const found = packReply(entry, read, whole, { isOwner, mayBeStale });
+  const isPartial = !isOwner && omitsVersion(entry.copy!, node.self, address);
+  const found = packReply(entry, read, whole, { isOwner, mayBeStale: mayBeStale || isPartial });
   const needed = keysOf(found.copy);
   const next = needed.find((keyId) => !wrapped.some((key) => key.keyId === keyId));
   if (next === undefined) {
@@ -389,6 +391,8 @@ export function onWrapped(step: Step, pods: PodHost, { n, body }: Envelope): voi
   const entry = pods.entries.get(ask.pod);
   const { keyId, byWallUs } = ask;
   const isGone = entry === undefined || entry.law.policy === null || isDeletedOrExpired(entry, now);
+  // The key may be damaged. Once this host has forgotten it, other hosts send it again.
+  if (wrapped === null && !isGone) callKeysDevice(step, VERIFY_KEYS, { pod: ask.pod, keys: [keyId] });
   if (ask.what === KEY_FOR_HOST) {
     if (isGone || wrapped === null) return;
     const place = placesOfPeerHosts(node, pods.peerHosts, now).find(({ peer }) => peer === ask.to);

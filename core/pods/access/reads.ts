@@ -288,6 +288,15 @@ function isOverwritten(copy: PodCopy, host: Peer, asker: RequestOrigin): boolean
   return !currentVersionsOf(copy.versions).some((version) => isNamed(receipt, version));
 }
 
+/** Returns true if a version in a read's receipt has been overwritten. The reply may carry neither it nor its successor. */
+export function omitsVersion(copy: PodCopy, host: Peer, asker: RequestOrigin): boolean {
+  const receipt = receiptFor(copy, host, asker);
+  if (receipt === undefined) return false;
+  return (
+    currentVersionsOf(copy.versions).filter((one) => isNamed(receipt, one)).length < receipt.versions.length
+  );
+}
+
 /** Builds the reply for a non-owner: only the versions in its receipt, and the time within which use must start. */
 export function readReplyFor(
   node: Node,

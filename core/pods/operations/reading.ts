@@ -119,7 +119,7 @@ export function onVersionsWanted(step: Step, pods: PodHost, envelope: Envelope):
 }
 
 export function onVersions(step: Step, pods: PodHost, { from, originBoot, body }: Envelope): void {
-  const { node, now } = step;
+  const { node } = step;
   const { key, writes, isStuck } = body as PodVersions;
   const operation = pods.works.entries().find((one) => one.key === key && one.what === POLLING);
   if (operation?.silent.includes(from) !== true || originBoot !== node.bootCount) return;
@@ -128,8 +128,8 @@ export function onVersions(step: Step, pods: PodHost, { from, originBoot, body }
   operation.silent = operation.silent.filter((host) => host !== from);
   if (!isStuck) operation.reported = [...operation.reported, ...unknown].slice(0, MAX_VERSIONS);
   else if (unknown.length > 0) operation.mayBeStale = true;
-  const isAwaited = operation.silent.some((host) => canReport(node, pods, host));
-  if (!isAwaited || hasHeardEnough(node, pods, now, operation)) endPoll(step, pods, operation);
+  // Any live host may have a fragile write, so each gets the time to reply.
+  if (!operation.silent.some((host) => canReport(node, pods, host))) endPoll(step, pods, operation);
 }
 
 /** A write on two hosts is found if at most one host is silent. That host must not be a holder, which may have a fragile write. */
